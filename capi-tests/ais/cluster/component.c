@@ -7,12 +7,7 @@ static SaAmfHandleT amf;
 
 static void on_set(SaInvocationT invocation, const SaNameT *name, SaAmfHAStateT state, SaAmfCSIDescriptorT *csi)
 {
-	const SaAmfCSIActiveDescriptorT *before = &csi->csiStateDescriptor.activeDescriptor;
-
-	if (state == SA_AMF_HA_ACTIVE)
-		printf("active %d '%.*s'\n", before->transitionDescriptor, before->activeCompName.length, before->activeCompName.value);
-	else
-		puts(state == SA_AMF_HA_STANDBY ? "standby" : "quiesced");
+	puts(state == SA_AMF_HA_ACTIVE ? "active" : state == SA_AMF_HA_STANDBY ? "standby" : "quiesced");
 	OK(saAmfResponse(amf, invocation, SA_AIS_OK));
 }
 

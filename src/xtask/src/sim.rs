@@ -1,5 +1,5 @@
 //! `make sim`: runs the simulations, optimised and with all checks: corosync alone, whole clusters, administered and upgraded ones, pacemaker
-//! on a model of corosync, and fencers alone.
+//! on a model of corosync, fencers alone, and aisd.
 
 use crate::{Result, run};
 use clap::Args;
@@ -16,7 +16,7 @@ pub(crate) struct Seeds {
     /// Run only the first seed and print every event.
     #[arg(long)]
     trace: bool,
-    /// Leave out the simulation of corosync alone.
+    /// Leave out the simulations of corosync alone and of aisd.
     #[arg(long)]
     pacemaker: bool,
     /// Print the cost of forming rings instead.
@@ -39,5 +39,6 @@ pub(crate) fn sim(seeds: &Seeds) -> Result<()> {
     let corosync = if seeds.pacemaker { Ok(()) } else { run("testkit", "sim", arguments) };
     let kinds: [&[&str]; 5] = [&[], &["administration"], &["upgrade"], &["model"], &["fencing"]];
     let others = kinds.map(|kind| run("pacemaker-sim", "pacemaker-sim", &[kind, arguments].concat()));
-    others.into_iter().fold(corosync, Result::and)
+    let ais = if seeds.pacemaker { Ok(()) } else { run("ais-sim", "ais-sim", arguments) };
+    others.into_iter().chain([ais]).fold(corosync, Result::and)
 }

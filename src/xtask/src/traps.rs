@@ -138,10 +138,65 @@ const ADMINISTRATION_TRAPS: [Trap; 5] = [
     },
 ];
 
-/// Returns all mistakes, each with the arguments that select its simulation.
+/// Mistakes of aisd.
+const AIS_TRAPS: [Trap; 8] = [
+    Trap {
+        name: "aisd trusts the quorum of an earlier ring",
+        file: "../ais/replica/src/replica.rs",
+        place: "Some((Quorum::Held(ring), current)) if «ring == current»",
+        wrong: "true",
+    },
+    Trap {
+        name: "the larger side of aisd wins against the quorate one",
+        file: "../ais/replica/src/round.rs",
+        place: "Reverse(«*term»)",
+        wrong: "0",
+    },
+    Trap {
+        name: "aisd takes states of one round for equal",
+        file: "../ais/replica/src/replica.rs",
+        place: "«history.record(from)»;",
+        wrong: "",
+    },
+    Trap {
+        name: "aisd repeats operations that were applied",
+        file: "../ais/replica/src/replica.rs",
+        place: "«self.outbox.confirm()»;",
+        wrong: "",
+    },
+    Trap {
+        name: "aisd stamps operations with its own clock",
+        file: "../ais/replica/src/replica.rs",
+        place: "self.apply(from, operation, «sent», local)",
+        wrong: "now",
+    },
+    Trap {
+        name: "the loser of a merge keeps its locks",
+        file: "../ais/services/src/lck.rs",
+        place: "«loser.revoke(\"on the losing side of a merge\", now, local)»;",
+        wrong: "",
+    },
+    Trap {
+        name: "a lost node's lock is granted before quorum is known",
+        file: "../ais/services/src/state.rs",
+        place: "«locks.suspend()»;",
+        wrong: "",
+    },
+    Trap {
+        name: "a lock is granted while shared ones are left",
+        file: "../ais/services/src/lck.rs",
+        place: ".filter(|_| «self.mode().is_none()»)",
+        wrong: "true",
+    },
+];
+
+/// Returns all mistakes, each with the program and the arguments of its simulation.
 fn all_traps() -> impl Iterator<Item = (&'static Trap, &'static [&'static str])> {
-    let of_faults = FAULT_TRAPS.iter().map(|trap| (trap, &["seeds"][..]));
-    of_faults.chain(ADMINISTRATION_TRAPS.iter().map(|trap| (trap, &["administration", "seeds"][..])))
+    let of_faults = FAULT_TRAPS.iter().map(|trap| (trap, &["pacemaker-sim", "seeds"][..]));
+    let of_ais = AIS_TRAPS.iter().map(|trap| (trap, &["ais-sim", "seeds"][..]));
+    of_faults
+        .chain(of_ais)
+        .chain(ADMINISTRATION_TRAPS.iter().map(|trap| (trap, &["pacemaker-sim", "administration", "seeds"][..])))
 }
 
 impl Trap {
@@ -188,10 +243,20 @@ pub(crate) fn traps(only: &str) -> Result<()> {
     }
     let mut cargo = run::cargo();
     cargo.current_dir(&folder).env("RUSTFLAGS", "--cap-lints allow");
-    run::run(cargo.args(["build", "--profile", "fuzz", "--package", "pacemaker-sim", "--target-dir", "target"]))?;
+    run::run(cargo.args([
+        "build",
+        "--profile",
+        "fuzz",
+        "-p",
+        "pacemaker-sim",
+        "-p",
+        "ais-sim",
+        "--target-dir",
+        "target",
+    ]))?;
     let mut tally = Tally::default();
     for (trap, kind) in all_traps().filter(|(trap, _)| trap.name.contains(only)) {
-        match trap.find_violation(&folder.join("target/fuzz/pacemaker-sim"), kind) {
+        match trap.find_violation(&folder.join("target/fuzz").join(kind[0]), &kind[1..]) {
             Ok(violation) => tally.pass(&format!("{}: {violation}", trap.name)),
             Err(reason) => tally.fail(&format!("{}: {reason}", trap.name)),
         }

@@ -150,8 +150,10 @@ impl Corosync {
         if user == 0 {
             return Ok(());
         }
-        for (kind, id) in [("config.uid", user), ("config.gid", group), ("uid", user), ("gid", group)] {
-            match self.map.get(format!("uidgid.{kind}.{id}").as_bytes(), GET_MAX) {
+        for (source, kind, id) in
+            [(".config", "uid", user), (".config", "gid", group), ("", "uid", user), ("", "gid", group)]
+        {
+            match self.map.get(format!("uidgid{source}.{kind}.{id}").as_bytes(), GET_MAX) {
                 Ok(found) if found.value == [1] => return Ok(()),
                 Ok(_) | Err(CsError::NotExist) => {}
                 Err(_) => return Err(Error::TryAgain),

@@ -125,7 +125,9 @@ impl Cluster {
 
     /// Starts aisd on a host, and waits until it accepts clients. Returns before a state transfer has ended.
     pub fn start_aisd(&mut self, host: usize) {
-        self.spawn(host, &self.aisd.clone(), &[]);
+        // below a shell, because nsenter stays stopped when a test stops and continues its child
+        let aisd = self.aisd.to_string_lossy().into_owned();
+        self.spawn(host, Path::new("sh"), &["-c", r#""$0"; exit"#, &aisd]);
         self.await_daemon(host, |host| UnixStream::connect(host.path(SOCKET)).is_ok());
     }
 

@@ -118,6 +118,12 @@ impl<T: Content, A: Copy> Directory<T, A> {
         self.handles.range(Key { owner, handle: 0 }..=Key { owner, handle: Handle::MAX }).map(|(key, _)| *key).collect()
     }
 
+    /// Returns each handle of an object that is not unlinked, with its name and content.
+    pub(crate) fn named_handles(&self) -> impl Iterator<Item = (Key, &Name, &T)> {
+        let objects = self.names.values().filter_map(|id| self.objects.get(id));
+        objects.flat_map(|object| object.users.iter().map(|key| (*key, &object.name, &object.content)))
+    }
+
     /// Returns the session of each handle.
     pub(crate) fn owners(&self) -> impl Iterator<Item = Owner> {
         self.handles.keys().map(|key| key.owner)

@@ -293,14 +293,21 @@ impl Queues {
         }
     }
 
-    /// Drops the loser's queues and handles: this side may have delivered the same messages.
+    /// Drops the loser's queues, because this side may have delivered the same messages. Its handles lead to our queues
+    /// of the same names.
     pub(crate) fn merge(&mut self, mut loser: Queues, now: Stamp, local: &mut Local) {
         self.sender_ids.merge(&loser.sender_ids);
+        let handles: Vec<_> =
+            loser.directory.named_handles().map(|(key, name, queue)| (key, name.clone(), queue.reopening())).collect();
         let mut dropped = 0;
         loser.directory.update_all(|queue| {
             dropped += queue.count();
+            queue.end_waits(Error::TryAgain, local);
             queue.close(now.wall, local);
         });
+        for (key, name, options) in handles {
+            let _ignored = self.open(key, name, options, local); // if the queue is busy or gone, the handle is invalid
+        }
         for sender in loser.senders.by_call.into_keys() {
             local.answer(sender, Err(Error::QueueNotAvailable));
         }

@@ -80,6 +80,11 @@ impl Queue {
         }
     }
 
+    /// Returns the options with which the handle opens another copy of this queue.
+    pub(crate) fn reopening(&self) -> Options {
+        Options { create: None, notifies: self.listener.is_some(), empties: false }
+    }
+
     /// Returns the number of messages.
     pub(crate) fn count(&self) -> usize {
         self.areas.iter().map(|area| area.messages.len()).sum()

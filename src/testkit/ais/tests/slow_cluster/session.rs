@@ -2,11 +2,13 @@
 
 use core_ais_messages::frame::{self, Reader};
 use core_ais_messages::limits::{ANSWER_GRACE, FRAME_MAX};
-use core_ais_messages::{Answer, Call, Event, Hello, Mode, Outcome, Reply, Request, Role, SOCKET, VERSION, Welcome};
+use core_ais_messages::{
+    Answer, Call, Error, Event, Hello, Mode, Outcome, Reply, Request, Role, SOCKET, VERSION, Welcome,
+};
 use std::io::{Read, Write};
 use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
-use test_ais::{Build, Cluster, project_file};
+use test_ais::{Build, Cluster, project_file, wait_until};
 
 pub(crate) fn compile(build: &Build, name: &str) -> PathBuf {
     build.compile(&project_file(&format!("capi-tests/ais/cluster/{name}.c")))
@@ -34,7 +36,7 @@ impl Session {
         let (mut session, welcome) = Session::greet(cluster, host, Hello { version: VERSION, role: Role::Calls });
         welcome.unwrap();
         for request in requests {
-            session.call(request.clone()).unwrap();
+            session.insist(request).unwrap();
         }
         session
     }
@@ -64,6 +66,16 @@ impl Session {
     pub(crate) fn call(&mut self, request: Request) -> Outcome {
         self.begin(Mode::WaitFor(0), request).unwrap();
         self.finish()
+    }
+
+    /// Repeats a call while the node has no quorum.
+    pub(crate) fn insist(&mut self, request: &Request) -> Outcome {
+        let mut outcome = Err(Error::TryAgain);
+        wait_until("the node has quorum", || {
+            outcome = self.call(request.clone());
+            outcome != Err(Error::TryAgain)
+        });
+        outcome
     }
 
     pub(crate) fn read(&mut self, section: &str) -> Vec<u8> {

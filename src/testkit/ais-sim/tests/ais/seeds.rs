@@ -1,0 +1,31 @@
+//! A few seeds of the simulation, and tests of its judge.
+
+use ais_sim::{Flaw, Rule, run};
+use std::collections::BTreeSet;
+
+#[test]
+fn clusters_with_faults_keep_all_guarantees() {
+    let kinds =
+        |seed| run(seed, None, false).unwrap_or_else(|violation| panic!("seed {seed}: {violation:?}")).into_keys();
+    let seen: BTreeSet<_> = (0..100).flat_map(kinds).collect();
+    for kind in ["writes", "received messages", "granted locks", "joins", "crashes in a round", "new rings in a round"]
+    {
+        assert!(seen.contains(kind), "no {kind}");
+    }
+}
+
+#[test]
+fn the_judge_names_the_rule_that_a_flaw_breaks() {
+    for (flaw, rule) in [
+        (Flaw::FalseQuorum, Rule::Quorum),
+        (Flaw::EmptyWrites, Rule::WritesLast),
+        (Flaw::EmptyMessages, Rule::MessagesArriveOnce),
+        (Flaw::WeakLocks, Rule::NoConflict),
+        (Flaw::LeakedSessions, Rule::Answers),
+    ] {
+        assert!(
+            (0..20).any(|seed| run(seed, Some(flaw), false).is_err_and(|violation| violation.0 == rule)),
+            "{flaw:?}"
+        );
+    }
+}
