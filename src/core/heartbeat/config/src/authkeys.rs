@@ -46,6 +46,9 @@ fn number(word: &str) -> Result<u8, &'static str> {
 /// Parses `METHOD SECRET`. Like the reference, ignores further words.
 fn key(text: &str) -> Result<Key, &'static str> {
     let (method, rest) = next_word(text);
+    if rest.starts_with(core_types::text::MARK) {
+        return Err("the character after the method has an unknown encoding; use a space");
+    }
     let secret = core_types::text::to_bytes(rest.split_ascii_whitespace().next().unwrap_or_default());
     match (method.to_ascii_lowercase().as_str(), &*secret) {
         ("crc", [] | [b'#', ..]) => Ok(Key::new(Method::Crc, b"")),

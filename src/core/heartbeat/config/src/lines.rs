@@ -1,6 +1,7 @@
 //! Decodes a file and splits it into statements: lines without comments, joined where they end in a backslash.
 
 use crate::problem::Problem;
+use core_types::text::{MARK, from_bytes};
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 
 /// The character that DOS programs write at the end of a file.
@@ -14,7 +15,7 @@ pub(crate) fn decode(content: &[u8]) -> String {
         _ => (UTF_8, 0),
     });
     let text = if encoding == UTF_8 {
-        core_types::text::from_bytes(&content[start..])
+        from_bytes(&content[start..])
     } else {
         encoding.decode_without_bom_handling(&content[start..]).0
     };
@@ -52,6 +53,10 @@ pub(crate) fn statements(file: &str, content: &[u8], continuation: Continuation)
     let mut open: Option<Statement> = None;
     for (text, line) in decode(content).lines().zip(1..) {
         let (code, comment) = text.split_once('#').unwrap_or((text, ""));
+        // The stand-ins of these bytes would pass for white space or control characters.
+        if code.match_indices(MARK).any(|(at, _)| code[..at].ends_with(|c| matches!(c, '\u{80}'..='\u{a0}'))) {
+            return Err(Problem::new(file, line, "a character has an unknown encoding; save the file as UTF-8"));
+        }
         if let Some(control) = code.chars().find(|c| c.is_control() && !c.is_whitespace()) {
             return Err(Problem::new(
                 file,

@@ -172,3 +172,10 @@ fn errors_in_authkeys_name_the_line_but_no_secret() {
         assert!(error.starts_with("authkeys:2: ") && !error.contains("hush"), "{error}");
     }
 }
+
+#[test]
+fn no_break_space_of_latin_1_is_refused_outside_comments() {
+    let error = Resources::parse("haresources", b"#\xa0\nash a\xa0b", &pair("")).unwrap_err().to_string();
+    assert!(error.starts_with("haresources:2: ") && error.contains("UTF-8"), "{error}");
+    assert!(parse_authkeys("authkeys", b"auth 1\n1 md5\xa0secret").is_err());
+}
