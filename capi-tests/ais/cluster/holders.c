@@ -53,6 +53,7 @@ int main(int argc, char **argv)
 	CHECK(shared != MAP_FAILED);
 	shared->nodes++;
 	UNTIL(shared->nodes == atoi(argv[2]));
+	unlink(argv[1]);
 	for (int round = 0; round < atoi(argv[3]); round++) {
 		pid_t holder = start_child(hold);
 

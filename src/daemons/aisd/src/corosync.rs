@@ -83,6 +83,11 @@ impl Corosync {
         patiently(|| self.group.local_get())
     }
 
+    /// Returns whether corosync is configured for real-time scheduling.
+    pub(crate) fn is_real_time(&self) -> bool {
+        self.map.text("system.sched_rr").is_none_or(|text| text == "yes")
+    }
+
     /// Joins the group, and returns when the server knows the ring.
     pub(crate) fn join(&mut self, server: &mut Server) -> Result<(), CsError> {
         if self.has_quorum_provider {

@@ -22,6 +22,8 @@ use sys_os::{LockError, LockFile};
 use system::{log, now};
 
 const PID_FILE: &str = "/run/aisd.pid";
+/// The real-time priority: ahead of the programs that wait for answers, and behind corosync's token.
+const PRIORITY: i32 = 1;
 const MILLISECOND: Time = 1_000_000;
 /// Longest sleep, in milliseconds. With `qb.ipc_type: socket`, only an attempt to read shows that corosync has ended.
 const SLEEP_MAX: Time = 1000;
@@ -69,6 +71,11 @@ fn run() -> Result<Infallible, Failure> {
         _ => Failure::PidFile,
     })?;
     let mut corosync = Corosync::connect()?;
+    if corosync.is_real_time()
+        && let Err(errno) = sys_os::round_robin(PRIORITY)
+    {
+        log(Level::Notice, &format!("No real-time scheduling ({errno}); calls are slower on a busy node"));
+    }
     let identity =
         Identity { node: corosync.node()?, incarnation: sys_os::random() as u64, boot_time: system::boot_time() };
     let mut server = Server::new(identity, system::processes);
