@@ -31,6 +31,11 @@ pub(crate) fn load_hosts() -> String {
     fs::read_to_string(Path::new(paths::STATE).join(HOSTS)).unwrap_or_default()
 }
 
+/// Creates a log file to which ccm and ipfail can write, too.
+fn create_shared(path: &Path) -> std::io::Result<()> {
+    std::os::unix::fs::fchown(fs::File::create_new(path)?, sys_os::user_id("hacluster")?, None)
+}
+
 enum Job {
     Log(Level, String),
     StoreHosts(String),
@@ -47,6 +52,9 @@ pub(crate) struct Disk {
 
 impl Disk {
     pub(crate) fn start(logging: &Logging) -> Disk {
+        for path in logging.logfile.iter().chain(&logging.debugfile) {
+            let _ignored = create_shared(path); // it usually exists
+        }
         let mut log = Log::new(c"heartbeat", logging.logfile.clone(), logging.debugfile.clone());
         log.set_facility(logging.facility.map(|facility| facility.0));
         let (jobs, queue) = mpsc::sync_channel(BACKLOG_MAX);

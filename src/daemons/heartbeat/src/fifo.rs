@@ -23,9 +23,11 @@ impl Fifo {
     pub(crate) fn create() -> Result<Fifo, Failure> {
         let path = Path::new(paths::STATE).join("fifo");
         let open = || -> io::Result<Fifo> {
-            if fs::remove_file(&path).is_ok() || !path.exists() {
-                mkfifo(&path, Mode::S_IRUSR | Mode::S_IWUSR)?;
-            }
+            // while the name is free, a script would create a plain file
+            let fresh = path.with_extension("new");
+            let _ignored = fs::remove_file(&fresh); // it only exists after a crash
+            mkfifo(&fresh, Mode::S_IRUSR | Mode::S_IWUSR)?;
+            fs::rename(&fresh, &path)?;
             // with a writer of its own, the daemon never reads the end of the file
             let file = File::options().read(true).write(true).custom_flags(OFlag::O_NONBLOCK.bits()).open(&path)?;
             Ok(Fifo { readable: Readable::of(&file)?, file, stream: TextStream::default() })

@@ -32,7 +32,8 @@ impl Drop for Call {
 /// This node's fence device.
 pub(crate) struct Stonith {
     plugin: String,
-    parameters: PathBuf,
+    /// `None` for a plugin without parameters: `stonith` refuses an empty file.
+    parameters: Option<PathBuf>,
     peer: Option<NodeName>,
     call: Option<io::Result<Call>>,
 }
@@ -42,9 +43,10 @@ impl Stonith {
     pub(crate) fn of(config: &Config, node: &NodeName) -> Result<Option<Stonith>, Failure> {
         let Some(device) = config.stonith_of(node) else { return Ok(None) };
         let parameters = match &device.parameters {
-            StonithParameters::File(path) => path.clone(),
+            StonithParameters::File(path) => Some(path.clone()),
+            StonithParameters::Inline(values) if values.is_empty() => None,
             StonithParameters::Inline(values) => {
-                disk::write_private("stonith", &core_types::text::to_bytes(&format!("{values}\n")))?
+                Some(disk::write_private("stonith", &core_types::text::to_bytes(&format!("{values}\n")))?)
             }
         };
         let peer = config.nodes.iter().find(|name| *name != node).cloned();
@@ -55,7 +57,10 @@ impl Stonith {
     pub(crate) fn start(&mut self, command: DeviceCommand, environment: Vec<(String, String)>) {
         self.call = None;
         let mut stonith = Command::new("/usr/sbin/stonith");
-        stonith.args(["-t", &self.plugin, "-F"]).arg(&self.parameters).envs(environment);
+        stonith.args(["-t", &self.plugin]).envs(environment);
+        if let Some(file) = &self.parameters {
+            stonith.arg("-F").arg(file);
+        }
         match command {
             DeviceCommand::Check => stonith.arg("-S"),
             DeviceCommand::Reset => stonith.args(["-T", "reset"]).args(self.peer.as_ref().map(NodeName::as_str)),
@@ -76,7 +81,10 @@ impl Stonith {
         };
         self.call = None;
         if let Some(reason) = &failure {
-            disk.log(Level::Error, format!("stonith -t {} -F {}: {reason}", self.plugin, self.parameters.display()));
+            disk.log(
+                Level::Error,
+                format!("stonith -t {}: {reason}; check the device and its line in ha.cf", self.plugin),
+            );
         }
         Some(failure.is_none())
     }

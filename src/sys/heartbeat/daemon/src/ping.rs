@@ -23,7 +23,8 @@ impl Pinger {
     /// The process may not use raw sockets.
     pub fn open(hosts: &[IpAddr]) -> io::Result<Pinger> {
         let is_ipv4 = hosts.iter().all(IpAddr::is_ipv4);
-        let (domain, protocol) = if is_ipv4 { (Domain::IPV4, Protocol::ICMPV4) } else { (Domain::IPV6, Protocol::ICMPV6) };
+        let (domain, protocol) =
+            if is_ipv4 { (Domain::IPV4, Protocol::ICMPV4) } else { (Domain::IPV6, Protocol::ICMPV6) };
         Ok(Pinger {
             socket: Socket::new(domain, Type::RAW.nonblocking(), Some(protocol))?.into(),
             hosts: hosts.iter().map(|host| SocketAddr::new(*host, 0)).collect(),
@@ -39,7 +40,8 @@ impl Pinger {
     /// The first one; the other hosts were still tried.
     pub fn send(&self, payload: &[u8]) -> io::Result<()> {
         let sequence = self.sequence.replace(self.sequence.get().wrapping_add(1)).to_be_bytes();
-        let mut packet = [&[if self.is_ipv4 { 8 } else { 128 }, 0, 0, 0][..], &self.identifier, &sequence, payload].concat();
+        let mut packet =
+            [&[if self.is_ipv4 { 8 } else { 128 }, 0, 0, 0][..], &self.identifier, &sequence, payload].concat();
         // for IPv6, the kernel does this
         if self.is_ipv4 {
             let checksum = checksum(&packet);
@@ -56,7 +58,9 @@ impl Pinger {
         let length = self.socket.recv(buffer)?;
         let (ip_header, reply) = if self.is_ipv4 { (usize::from(buffer[0] & 15) * 4, 0) } else { (0, 129) };
         let parts = buffer.get(ip_header..length).and_then(<[u8]>::split_first_chunk::<8>);
-        Ok(parts.filter(|(header, _)| header[0] == reply && header[4..6] == self.identifier).map(|(_, payload)| payload))
+        Ok(parts
+            .filter(|(header, _)| header[0] == reply && header[4..6] == self.identifier)
+            .map(|(_, payload)| payload))
     }
 }
 

@@ -9,7 +9,8 @@ use nix::errno::Errno;
 pub fn run_in_real_time(priority: u8) -> Result<(), Errno> {
     let parameters = libc::sched_param { sched_priority: priority.into() };
     // SAFETY: sched_setscheduler(2) only reads the parameters, which outlive the call.
-    Errno::result(unsafe { libc::sched_setscheduler(0, libc::SCHED_RR | libc::SCHED_RESET_ON_FORK, &parameters) }).map(drop)
+    Errno::result(unsafe { libc::sched_setscheduler(0, libc::SCHED_RR | libc::SCHED_RESET_ON_FORK, &parameters) })
+        .map(drop)
 }
 
 /// Returns the UUID for `uuidfrom nodename`. It equals the reference's only if it comes from the C library's generator.

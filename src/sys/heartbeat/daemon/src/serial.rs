@@ -26,7 +26,8 @@ impl SerialLine {
             460_800 => BaudRate::B460800,
             _ => return Err(io::Error::other(format!("the speed {baud} is not supported"))),
         };
-        let file = File::options().read(true).write(true).custom_flags(libc::O_NOCTTY | libc::O_NONBLOCK).open(device)?;
+        let file =
+            File::options().read(true).write(true).custom_flags(libc::O_NOCTTY | libc::O_NONBLOCK).open(device)?;
         file.try_lock().map_err(|_| io::ErrorKind::ResourceBusy)?;
         let mut settings = termios::tcgetattr(&file)?;
         termios::cfmakeraw(&mut settings);

@@ -15,7 +15,8 @@ const BUFFER: usize = 2 << 20;
 #[must_use]
 pub fn broadcast_address(interface: &str) -> Option<Ipv4Addr> {
     // without one, the C library repeats the interface's own address
-    let entries = getifaddrs().ok()?.filter(|entry| entry.interface_name == interface && entry.broadcast != entry.address);
+    let entries =
+        getifaddrs().ok()?.filter(|entry| entry.interface_name == interface && entry.broadcast != entry.address);
     entries.filter_map(|entry| Some(entry.broadcast?.as_sockaddr_in()?.ip())).find(|address| !address.is_unspecified())
 }
 
