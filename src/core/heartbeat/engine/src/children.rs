@@ -133,3 +133,51 @@ impl Children {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn running(on_exit: OnExit) -> Children {
+        let programs = [true, false].map(|is_pacemaker| Program { name: String::new(), on_exit, is_pacemaker });
+        let mut children = Children::new(programs.into());
+        children.start(Duration::ZERO);
+        assert_eq!(step(&mut children, None, 0), "[StartChild(0), StartChild(1)]");
+        children
+    }
+
+    /// Lets the second program exit, runs the timers, and returns the actions without log lines.
+    fn step(children: &mut Children, exit: Option<ChildExit>, seconds: u64) -> String {
+        let (mut out, now) = (Vec::new(), Duration::from_secs(seconds));
+        exit.into_iter().for_each(|exit| children.handle_exit(1, exit, now, &mut out));
+        children.tick(now + RETRY_DELAY, &mut out);
+        out.retain(|action| !matches!(action, Action::Log(..)));
+        format!("{out:?}")
+    }
+
+    #[test]
+    fn a_program_is_respawned_unless_it_declines_or_keeps_failing() {
+        assert_eq!(step(&mut running(OnExit::Respawn), Some(ChildExit::Code(100)), 50), "[]");
+        let mut children = running(OnExit::Respawn);
+        let starts =
+            (1..20).filter(|second| step(&mut children, Some(ChildExit::Code(1)), *second) == "[StartChild(1)]");
+        assert_eq!(starts.count(), 10);
+    }
+
+    #[test]
+    fn failfast_reboots_only_after_a_failure() {
+        let mut children = running(OnExit::Reboot);
+        assert_eq!(step(&mut children, Some(ChildExit::Code(0)), 1), "[StartChild(1)]");
+        assert_eq!(step(&mut children, Some(ChildExit::Signal(11)), 2), "[End(Reboot)]");
+    }
+
+    #[test]
+    fn programs_stop_in_reverse_order_and_pacemaker_is_never_killed() {
+        let mut children = running(OnExit::Reboot);
+        children.stop();
+        assert_eq!(step(&mut children, None, 1), "[TerminateChild(1)]");
+        assert_eq!(step(&mut children, None, 61), "[KillChild(1)]");
+        assert_eq!(step(&mut children, Some(ChildExit::Signal(9)), 62), "[TerminateChild(0)]");
+        assert_eq!(step(&mut children, None, 3000), "[]");
+    }
+}

@@ -115,6 +115,32 @@ fn client_messages_arrive_once_and_in_order_despite_loss() {
 }
 
 #[test]
+fn replayed_packets_neither_keep_a_node_alive_nor_bring_it_back() {
+    let mut world = World::running(1, "auto_failback on");
+    let recorded = std::mem::take(&mut world.hosts[1].sent);
+    world.power_off(1);
+    for second in 0..60 {
+        recorded.iter().for_each(|packet| world.input(0, Input::Packet("e0".into(), packet.datagram.clone())));
+        world.run(seconds(1));
+        assert!(second < 12 || world.placement() == [ALL, ""]);
+    }
+}
+
+#[test]
+fn a_large_message_is_compressed_and_one_that_cannot_fit_blocks_nothing() {
+    let mut world = World::running(1, FENCED);
+    (0..2).for_each(|host| assert_eq!(sign_on(&mut world, host, 1, "test", PERMITTED), None));
+    let noise: Vec<u8> = (0..70_000).map(|_| world.random.draw() as u8).collect();
+    for bytes in [noise, vec![0; 150_000]] {
+        world.input(0, Input::Client(ClientId(1), PERMITTED, Message::new("data").with_binary("bytes", bytes)));
+    }
+    world.run(seconds(1));
+    assert!(
+        world.hosts[1].delivered.iter().filter_map(|message| message.binary("bytes")).map(<[u8]>::len).eq([150_000])
+    );
+}
+
+#[test]
 fn only_the_kernels_credentials_admit_a_client() {
     let mut world = World::running(1, FENCED);
     let stranger = Credentials { uid: 9, ..PERMITTED };

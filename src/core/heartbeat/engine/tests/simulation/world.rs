@@ -3,7 +3,7 @@
 use core_hb_config::{Config, Resources, parse_authkeys};
 use core_hb_engine::{Action, Ending, Engine, Input, Setup};
 use core_hb_message::{Message, encode, field};
-use core_hb_messaging::{Identity, Permitted};
+use core_hb_messaging::{Identity, Packet, Permitted};
 use core_hb_resources::{DeviceCommand, Holding, Pair, Script};
 use core_types::Now;
 use std::collections::{BTreeMap, BTreeSet};
@@ -40,6 +40,8 @@ pub(crate) struct Host {
     pub(crate) frozen_until: Duration,
     /// What its clients have received.
     pub(crate) delivered: Vec<Message>,
+    /// The packets that it has sent.
+    pub(crate) sent: Vec<Rc<Packet>>,
     generation: u64,
     has_crashed: bool,
 }
@@ -219,7 +221,10 @@ impl World {
         let mut replies = Vec::new();
         for action in self.hosts[host].engine.as_mut().map(Engine::take_actions).unwrap_or_default() {
             match action {
-                Action::Transmit(packet) => self.transmit(host, &packet.datagram),
+                Action::Transmit(packet) => {
+                    self.transmit(host, &packet.datagram);
+                    self.hosts[host].sent.push(packet);
+                }
                 Action::ReadGroups => {
                     let text = GROUPS.map(|key| format!("{} {key}\n", &key[..2])).concat();
                     replies.push(Input::Groups(
