@@ -103,20 +103,24 @@ impl Pair {
     /// Returns what this node holds, or `None` during a transition. The legacy protocol only knows it of a node that is alone.
     #[must_use]
     pub fn settled_holding(&self) -> Option<Holding> {
+        let is_known = !self.is_legacy() || self.peer.presence() == Presence::Gone;
+        (self.is_settled() && self.scripts.is_idle()).then_some(if is_known { self.held } else { Holding::NONE })
+    }
+
+    /// Returns the answer to `cl_status rscstatus`. The hook for a lost ping node is no transition: ipfail asks only once.
+    #[must_use]
+    pub fn describe(&self) -> &'static str {
+        let held = if self.is_legacy() { Holding::NONE } else { self.held };
+        if self.is_settled() { held.as_str() } else { "transition" }
+    }
+
+    fn is_settled(&self) -> bool {
         let is_peer_settled = match self.peer.presence() {
             Presence::Uncertain => false,
             Presence::Active => self.is_legacy() || self.peer.is_stable(),
             Presence::Gone => true,
         };
-        let is_settled = self.is_free() && is_peer_settled && self.scripts.is_idle() && !self.scripts.awaits_grants();
-        let is_known = !self.is_legacy() || self.peer.presence() == Presence::Gone;
-        is_settled.then_some(if is_known { self.held } else { Holding::NONE })
-    }
-
-    /// Returns the answer to `cl_status rscstatus`.
-    #[must_use]
-    pub fn describe(&self) -> &'static str {
-        self.settled_holding().map_or("transition", |held| if self.is_legacy() { Holding::NONE } else { held }.as_str())
+        self.is_free() && is_peer_settled && !self.scripts.moves_groups()
     }
 
     /// Returns whether this node has begun to stop all groups. If nobody has asked for that, the daemon must then start again.

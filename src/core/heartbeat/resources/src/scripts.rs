@@ -61,7 +61,10 @@ enum Step {
     /// haresources is read only now, because administrators edit it while Heartbeat runs.
     ForEach(Task, Holding),
     ForGroup(Task, String),
+    /// A hook that starts or stops groups.
     Hook(Message),
+    /// A hook that merely informs.
+    Notice(Message),
     /// The hook that gives a group to the peer and then sends the grant.
     PeersRequest(Message),
     Mark(Milestone),
@@ -103,6 +106,12 @@ impl Scripts {
         self.queue.is_empty() && self.running.is_none()
     }
 
+    /// Returns whether a group has yet to start or stop.
+    pub(crate) fn moves_groups(&self) -> bool {
+        !self.requested.is_empty()
+            || self.running.iter().chain(&self.queue).any(|step| !matches!(step, Step::Notice(_)))
+    }
+
     /// Returns whether hooks that merely inform must be left out.
     pub(crate) fn is_full(&self) -> bool {
         self.queue.len() >= HOOKS_MAX
@@ -117,7 +126,7 @@ impl Scripts {
         self.queue.push_back(if message.kind() == GROUP_REQUEST {
             Step::PeersRequest(message)
         } else {
-            Step::Hook(message)
+            Step::Notice(message)
         });
     }
 
@@ -143,7 +152,7 @@ impl Scripts {
     pub(crate) fn handle_grant(&mut self, grant: &Message) {
         if let Some(at) = self.requested.iter().position(|key| grant.value(GROUP) == Some(key)) {
             self.requested.swap_remove(at);
-            self.push_hook(grant.clone());
+            self.queue.push_back(Step::Hook(grant.clone()));
         }
     }
 
@@ -185,7 +194,9 @@ impl Scripts {
             Step::ForGroup(Task::Take, key) => Need::Run(Script::Take(key.clone())),
             Step::ForGroup(Task::Give, key) => Need::Run(Script::Give(key.clone())),
             Step::ForGroup(Task::Acquire | Task::Request, key) => Need::Run(Script::Status(key.clone())),
-            Step::Hook(message) | Step::PeersRequest(message) => Need::Run(Script::Hook(message.clone())),
+            Step::Hook(message) | Step::Notice(message) | Step::PeersRequest(message) => {
+                Need::Run(Script::Hook(message.clone()))
+            }
         };
         self.running = self.queue.pop_front().filter(|step| !matches!(step, Step::Mark(_)));
         Some(need)

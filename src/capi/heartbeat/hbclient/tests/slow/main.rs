@@ -8,22 +8,19 @@ use test_heartbeat::{
 };
 use testkit::{library::assert_same_lines, needs};
 
-/// Frequent heartbeats. Debian's daemon often notices input only at the next one.
-const QUICK: &str = "keepalive 100ms\ndeadping 4\n";
-
 /// The ping node, which is the third host on the second network.
-const PING: &str = "ping 10.77.1.3\n";
+const PING: &str = "ping 10.77.1.3\ndeadping 4\n";
 
 /// Succeeds on the host that has the pair's address.
 const HAS_ADDRESS: &str = "ip -o address | grep -q 10.77.0.100";
 
 /// Starts a pair with Systole's library, and waits until n1 holds the address. `more` are further lines of `ha.cf`.
-fn start_pair(daemons: [Origin; 2], more: &[&str]) -> Option<Cluster> {
+fn start_pair(daemons: [Origin; 2], more: &str) -> Option<Cluster> {
     needs::has_files(&["/usr/include/heartbeat/ha_msg.h"], "cluster-glue-dev").then_some(())?;
     let cluster = Cluster::boot(3, 2)?;
     let clients = ["test", "lost", "plain", "ordered"].map(|name| format!("apiauth {name} uid=root\n")).concat();
-    let settings = "deadtime 30\ninitdead 60\nauto_failback on\nbcast e0\n";
-    cluster.configure(&[&ha_cf(2), settings, &clients, &more.concat()].concat(), "n1 IPaddr2::10.77.0.100/24/e0\n");
+    let settings = "keepalive 100ms\ndeadtime 30\ninitdead 60\nauto_failback on\nbcast e0\n";
+    cluster.configure(&[&ha_cf(2), settings, &clients, more].concat(), "n1 IPaddr2::10.77.0.100/24/e0\n");
     for (host, daemon) in daemons.into_iter().enumerate() {
         cluster.select_library(host, "hbclient", Systole);
         cluster.start(host, daemon);
@@ -49,7 +46,7 @@ fn call_all_functions(daemon: Origin) {
     if !needs::has_files(&["/usr/bin/valgrind"], "valgrind") {
         return;
     }
-    let Some(cluster) = start_pair([daemon; 2], &[QUICK, PING]) else { return };
+    let Some(cluster) = start_pair([daemon; 2], PING) else { return };
     let program = compile(&cluster, "functions");
     let valgrind = "valgrind -q --error-exitcode=9 --leak-check=full --errors-for-leak-kinds=definite";
     for (library, wrapper) in [(Debian, ""), (Systole, valgrind)] {
@@ -73,7 +70,7 @@ fn both_libraries_print_the_same_on_systoles_daemon() {
 
 #[test]
 fn two_thousand_messages_each_way_arrive_once_in_a_mixed_pair_also_with_loss() {
-    let Some(cluster) = start_pair([Systole, Debian], &[QUICK]) else { return };
+    let Some(cluster) = start_pair([Systole, Debian], "") else { return };
     cluster.select_library(1, "hbclient", Debian);
     let program = compile(&cluster, "flood");
     for (loss, kind) in [(0, "plain"), (20, "plain"), (20, "ordered")] {
@@ -92,7 +89,7 @@ fn two_thousand_messages_each_way_arrive_once_in_a_mixed_pair_also_with_loss() {
 
 #[test]
 fn debians_cl_status_and_api_test_work() {
-    let Some(cluster) = start_pair([Systole; 2], &[QUICK, PING]) else { return };
+    let Some(cluster) = start_pair([Systole; 2], PING) else { return };
     for (command, expected) in [
         ("hbstatus", "Heartbeat is running on this machine.\n"),
         ("listnodes -n", "n2\nn1\n"),
@@ -117,10 +114,11 @@ fn debians_cl_status_and_api_test_work() {
 
 #[test]
 fn debians_ipfail_moves_the_address_away_from_the_node_that_loses_the_ping_node() {
-    // ipfail tries once, after two keepalives. The script for the ping node's new status must have ended by then.
-    let more = "keepalive 3\ndeadping 10\nrespawn hacluster /usr/libexec/heartbeat/ipfail\n";
-    let Some(cluster) = start_pair([Systole; 2], &[PING, more]) else { return };
+    let more = format!("{PING}respawn hacluster /usr/libexec/heartbeat/ipfail\n");
+    let Some(cluster) = start_pair([Systole; 2], &more) else { return };
     await_client(&cluster, "ipfail");
+    // ipfail decides while this hook runs
+    cluster.output(0, "echo 'sleep 3' >> /etc/ha.d/rc.d/status");
     cluster.lan().cut(1, 0);
     cluster.await_success(1, HAS_ADDRESS);
     assert!(!cluster.run(0, HAS_ADDRESS).success());
@@ -129,7 +127,7 @@ fn debians_ipfail_moves_the_address_away_from_the_node_that_loses_the_ping_node(
 #[test]
 fn debians_dopd_outdates_the_peers_disk() {
     let more = "respawn hacluster /usr/libexec/heartbeat/dopd\napiauth dopd gid=haclient uid=hacluster\n";
-    let Some(cluster) = start_pair([Systole; 2], &[QUICK, more]) else { return };
+    let Some(cluster) = start_pair([Systole; 2], more) else { return };
     cluster.write(1, "/usr/sbin/drbdadm", "#!/bin/sh\necho \"$*\" > /run/heartbeat/dopd/call\n", 0o755);
     await_client(&cluster, "dopd");
     cluster.await_success(0, "grep -q outdater /proc/net/unix");
