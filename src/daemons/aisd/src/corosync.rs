@@ -150,15 +150,13 @@ impl Corosync {
         Ok(true)
     }
 
-    /// Admits root, and the users and groups that corosync's map lists now.
+    /// Admits root, and the users and groups of corosync's files. Pacemaker adds all of `haclient` under other keys.
     pub(crate) fn admit(&self, user: u32, group: u32) -> Result<(), Error> {
         if user == 0 {
             return Ok(());
         }
-        for (source, kind, id) in
-            [(".config", "uid", user), (".config", "gid", group), ("", "uid", user), ("", "gid", group)]
-        {
-            match self.map.get(format!("uidgid{source}.{kind}.{id}").as_bytes(), GET_MAX) {
+        for (kind, id) in [("uid", user), ("gid", group)] {
+            match self.map.get(format!("uidgid.config.{kind}.{id}").as_bytes(), GET_MAX) {
                 Ok(found) if found.value == [1] => return Ok(()),
                 Ok(_) | Err(CsError::NotExist) => {}
                 Err(_) => return Err(Error::TryAgain),

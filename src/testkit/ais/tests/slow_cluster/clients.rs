@@ -12,6 +12,8 @@ pub(crate) fn only_root_and_listed_users_get_in(cluster: &Cluster, build: &Build
     let program = compile(build, "user");
     let results = || [["0", "7"], ["1", "7"], ["7", "2"], ["2", "1"]].map(|ids| cluster.run(0, &program, &ids));
     let only_root = ["1", "100", "100", "100"];
+    // pacemaker admits its group to corosync in this way
+    prepare(cluster.host(0), "corosync-cmapctl -s uidgid.gid.1 u8 1").unwrap();
     assert_eq!(results(), only_root);
     for (text, expected) in [("uidgid {\nuid: 1\ngid: 2\n}\n", ["1", "1", "1", "100"]), ("", only_root)] {
         cluster.host(0).write("/etc/corosync/uidgid.d/ais", text).unwrap();
