@@ -153,7 +153,7 @@ impl Comparison {
 
     /// Compares the outcomes for the inputs of all seeds. Panics if others than the `intended` ones differ.
     fn compare_all(&self, intended: &[u64], input: impl Fn(u64) -> String + Sync) {
-        let seeds = env::var("SEEDS").map_or(SEEDS, |text| range(&text).expect("SEEDS is a range such as 0..100"));
+        let seeds = testkit::random::seeds(SEEDS);
         let (next, counts) = (AtomicU64::new(seeds.start), Counts::default());
         let workers = thread::available_parallelism().map_or(1, usize::from);
         let work = || {
@@ -211,11 +211,6 @@ fn without_intervals(text: &str) -> String {
         _ => line.to_owned(),
     };
     text.lines().map(|line| shorten(line) + "\n").collect()
-}
-
-fn range(text: &str) -> Option<Range<u64>> {
-    let (start, end) = text.split_once("..")?;
-    Some(start.parse().ok()?..end.parse().ok()?)
 }
 
 /// Returns one of several things.
