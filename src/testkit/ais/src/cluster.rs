@@ -72,6 +72,8 @@ pub struct Cluster {
     pub lan: Lan,
     corosync: PathBuf,
     aisd: PathBuf,
+    /// Only for benchmarks. Debian's corosync can spin under load, and two of them then leave other tests no processor.
+    is_real_time: bool,
     /// The started programs and their logs.
     processes: Vec<(Child, PathBuf)>,
     folder: Folder,
@@ -84,10 +86,12 @@ impl Cluster {
         Cluster::boot(hosts, corosync, aisd).start_all()
     }
 
-    /// Like [`Cluster::start`], on the kernel's bridges: fast, but without network faults.
+    /// Like [`Cluster::start`], on the kernel's bridges and in real time: fast, but without network faults.
     #[must_use]
     pub fn start_bridged(hosts: usize, corosync: &Path, aisd: &Path) -> Cluster {
-        Cluster::on(|disks| Lan::bridged(hosts, 1, disks), corosync, aisd).start_all()
+        let mut cluster = Cluster::on(|disks| Lan::bridged(hosts, 1, disks), corosync, aisd);
+        cluster.is_real_time = true;
+        cluster.start_all()
     }
 
     fn start_all(mut self) -> Cluster {
@@ -107,7 +111,14 @@ impl Cluster {
     fn on(start_lan: impl FnOnce(&Path) -> std::io::Result<Lan>, corosync: &Path, aisd: &Path) -> Cluster {
         let folder = Folder::new("ais-cluster");
         let lan = start_lan(&folder.0.join("disks")).expect("virtual hosts");
-        Cluster { lan, corosync: corosync.to_owned(), aisd: aisd.to_owned(), processes: Vec::new(), folder }
+        Cluster {
+            lan,
+            corosync: corosync.to_owned(),
+            aisd: aisd.to_owned(),
+            is_real_time: false,
+            processes: Vec::new(),
+            folder,
+        }
     }
 
     /// Returns a host that has power.
@@ -118,7 +129,9 @@ impl Cluster {
 
     /// Configures and starts corosync on a host, and waits until it serves clients.
     pub fn start_corosync(&mut self, host: usize) {
-        NETWORK.install(self.host(host), &NETWORK.configuration_with(self.lan.hosts(), "")).expect("a configuration");
+        let scheduling = if self.is_real_time { "" } else { "system {\n\tsched_rr: no\n}\n" };
+        let configuration = NETWORK.configuration_with(self.lan.hosts(), "") + scheduling;
+        NETWORK.install(self.host(host), &configuration).expect("a configuration");
         self.spawn(host, &self.corosync.clone(), &["-f"]);
         self.await_daemon(host, |host| host.listening().expect("sockets").iter().any(|name| name == "votequorum"));
     }

@@ -261,7 +261,8 @@ impl Drop for Cluster {
         }
         for host in 0..self.lan.hosts() {
             let log = self.log(host);
-            let lines: Vec<&str> = log.lines().collect();
+            // on a busy machine, Debian's daemon writes several of these each second
+            let lines: Vec<&str> = log.lines().filter(|line| !line.contains("Gmain_timeout_dispatch")).collect();
             let last = &lines[lines.len().saturating_sub(SHOWN_LINES)..];
             eprintln!("---- log of {} ----\n{}", host_name(host), last.join("\n"));
         }
