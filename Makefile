@@ -24,7 +24,7 @@
 #   make drill           runs random administration and faults on clusters of real daemons (as root); SEEDS=12; FROM=0
 #                        MEMBERS=rrr: on the reference; SCRIPT=steps.sh: the steps that a failed seed has left
 #   make machines        runs the Debian packages on emulated machines with systemd, a watchdog and DRBD (as root)
-#                        ONLY=watchdog: only this trial; others are systemd, disks, handlers and standalone
+#                        ONLY=watchdog: only this trial; others are systemd, disks, handlers, heartbeat and standalone
 #   make fencing         runs pacemaker's own tests of its fencer on Systole's (as root); ONLY=topology: only some of them
 #   make lab             runs pacemaker's own CTS lab on clusters of Systole (as root); ONLY=Remote: tests whose names begin so
 #   make repeats         repeats a fault on clusters of two nodes (as root); ROUNDS=50

@@ -26,11 +26,12 @@ const COMMON: &str = include_str!("common.sh");
 const TRIAL_TIMEOUT: Duration = Duration::from_secs(1800);
 
 /// A trial: its name, Debian's release, the number of machines, and the script that all of them run.
-const TRIALS: [(&str, &Generation, usize, &str); 6] = [
+const TRIALS: [(&str, &Generation, usize, &str); 7] = [
     ("systemd", &OLDER, 1, include_str!("systemd.sh")),
     ("watchdog", &OLDER, 3, include_str!("watchdog.sh")),
     ("disks", &OLDER, 2, include_str!("disks.sh")),
     ("handlers", &OLDER, 2, include_str!("handlers.sh")),
+    ("heartbeat", &OLDER, 1, include_str!("heartbeat.sh")),
     ("standalone-12", &OLDER, 2, include_str!("standalone.sh")),
     ("standalone-13", &NEWER, 2, include_str!("standalone.sh")),
 ];

@@ -5,7 +5,7 @@ DEBIAN_FRONTEND=noninteractive unshare --mount --pid --fork sh -ec 'mount -t pro
 others="dlm-controld corosync-qdevice corosync-notifyd booth booth-pacemaker"
 apt-get update
 apt-get install -y --no-install-recommends systemd-sysv udev dbus iproute2 procps psmisc kmod bzip2 linux-image-amd64 corosync pacemaker \
-  pacemaker-cli-utils resource-agents crmsh pcs sbd drbd-utils corosync-qnetd $others
+  pacemaker-cli-utils resource-agents crmsh pcs sbd drbd-utils corosync-qnetd heartbeat $others
 mkdir root/others root/replaced
 (cd root/others; apt-get download $others)
 cd root/replaced
@@ -23,7 +23,7 @@ ExecStart=/bin/sh -c 'modprobe qemu_fw_cfg; exec /bin/sh /sys/firmware/qemu_fw_c
 WantedBy=multi-user.target
 END
 ln -s ../trial.service etc/systemd/system/multi-user.target.wants/trial.service
-for unit in corosync pacemaker pcsd dlm booth; do rm -f etc/systemd/system/*.wants/$unit*; done
+for unit in corosync pacemaker pcsd dlm booth heartbeat; do rm -f etc/systemd/system/*.wants/$unit*; done
 cp boot/vmlinuz-* boot/vmlinuz.new
 cp boot/initrd.img-*-amd64 boot/initrd.new
 rm -f boot/*-amd64 boot/*.dpkg-bak vmlinuz* initrd.img*

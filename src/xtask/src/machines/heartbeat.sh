@@ -1,0 +1,87 @@
+# A node with the packages of Heartbeat resets itself in each of three ways, and changes to Debian's daemon and back.
+systemctl disable sbd
+modprobe i6300esb
+cd /etc/ha.d
+cat > ha.cf <<END
+node n1
+ucast $device 10.1.1.1
+keepalive 1
+deadtime 20
+initdead 40
+logfacility daemon
+auto_failback off
+watchdog /dev/watchdog
+failfast root /bin/sleep 7777
+END
+# the resets of these two boots must not come from the watchdog
+case $boots in 2 | 3) sed -i /watchdog/d ha.cf ;; esac
+printf 'auth 1\n1 sha1 secret\n' > authkeys
+chmod 600 authkeys
+echo 'n1 Mark' > haresources
+cat > resource.d/Mark <<'END'
+#!/bin/sh
+case $1 in
+  start) touch /run/mark ;;
+  stop) touch /run/was-stopped; rm -f /run/mark ;;
+  status) [ -e /run/mark ] && echo running ;;
+esac
+END
+chmod 755 resource.d/Mark
+pid() { systemctl show -P MainPID heartbeat; }
+is_settled() { [ -e /run/mark ] && [ ! -e /run/was-stopped ] && cl_status rscstatus | grep -x all; }
+is_systole() { /proc/$(pid)/exe -V | grep Systole; }
+expect_reset() { # after this command
+  sync
+  eval "$1"
+  sleep 120
+  echo "failed: no reset after: $1"
+}
+
+cd /root
+# the headers would need packages from the network
+packages=$(ls ./target/deb/heartbeat/*.deb | grep -v -- -dev_)
+case $boots in
+  1)
+    check "the packages install" 'apt install --yes $packages ./target/deb/ais/*.deb'
+    check "aisd runs from its unit" 'systemctl start corosync aisd && journalctl -u aisd | grep synchronized'
+    systemctl start heartbeat
+    check "Systole's daemon runs the group" 'is_settled && is_systole'
+    check "only the daemon has a real-time priority" 'chrt -p $(pid) | grep SCHED_RR && chrt -p $(pgrep -f "^/bin/sleep 7777") | grep SCHED_OTHER'
+    sleep 30
+    systemctl stop heartbeat
+    sleep 30
+    check "the watchdog is fed, and is off after a clean stop" 'rm /run/was-stopped && ! systemctl is-failed heartbeat && touch survived'
+    systemctl start heartbeat
+    check "it starts again" is_settled
+    expect_reset 'kill -STOP $(pid)'
+    ;;
+  2)
+    check "the watchdog has reset the node with the frozen daemon, and no sooner" '[ -e survived ]'
+    systemctl start heartbeat
+    check "it starts again" is_settled
+    expect_reset 'pkill -f "^/bin/sleep 7777"'
+    ;;
+  3)
+    echo "ok: failfast has reset the node"
+    systemctl start heartbeat
+    check "it starts again" is_settled
+    expect_reset 'rm /run/mark; mkdir /run/mark; systemctl stop --no-block heartbeat'
+    ;;
+  4)
+    echo "ok: a failed stop has reset the node"
+    sed -i '/failfast/d' /etc/ha.d/ha.cf
+    systemctl start heartbeat
+    check "it starts again" is_settled
+    # the commands of docs/guide/heartbeat.md
+    check "the packages are removed while it runs" "apt purge --yes 'systole-*' && is_systole"
+    touch /etc/ha.d/ha.cf
+    kill -HUP $(cat /run/heartbeat.pid)
+    # without a peer, it reports a transition for ever
+    check "Debian's daemon takes its place" '! is_systole && cl_status nodestatus n1 | grep active'
+    check "the packages install while that runs" 'apt install --yes $packages'
+    touch /etc/ha.d/ha.cf
+    /usr/libexec/heartbeat/heartbeat -r
+    check "Systole's daemon takes its place" 'is_systole && is_settled'
+    ;;
+esac
+echo done
