@@ -2,7 +2,7 @@
 
 use crate::world::{World, seconds, standby};
 use core_hb_engine::Input;
-use core_hb_message::{Message, api::Request, field};
+use core_hb_message::{Message, api::Request, decode, field};
 use core_hb_messaging::{ClientId, Credentials};
 use std::time::Duration;
 
@@ -60,6 +60,20 @@ fn only_the_passive_node_fences_after_a_split() {
     world.run(seconds(28));
     assert_eq!(world.resets, 1);
     assert_eq!(world.placement(), ["", ALL]);
+}
+
+#[test]
+fn a_peer_that_dies_before_its_first_claim_is_reset_while_all_groups_are_claimed() {
+    let mut world = World::running(1, FENCED);
+    world.power_off(1);
+    world.start(1);
+    world.power_off(1);
+    world.faults.failures = 1000;
+    world.run(seconds(15));
+    assert!(world.resets > 0);
+    assert_eq!(world.placement(), ["n1a n1b", ""]);
+    let mut sent = world.hosts[0].sent.iter().map(|packet| decode(&packet.datagram).unwrap());
+    assert!(sent.any(|message| message.text(field::HOLDING) == Some("all")));
 }
 
 #[test]
