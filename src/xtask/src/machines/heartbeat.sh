@@ -77,7 +77,7 @@ case $boots in
     touch /etc/ha.d/ha.cf
     kill -HUP $(cat /run/heartbeat.pid)
     # without a peer, it reports a transition for ever
-    check "Debian's daemon takes its place" '! is_systole && cl_status nodestatus n1 | grep active'
+    check "Debian's daemon takes its place" '! is_systole && cl_status rscstatus | grep -x transition'
     check "the packages install while that runs" 'apt install --yes $packages'
     touch /etc/ha.d/ha.cf
     /usr/libexec/heartbeat/heartbeat -r
