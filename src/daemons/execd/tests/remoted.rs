@@ -209,13 +209,10 @@ fn a_containers_first_process_sets_variables_collects_orphans_and_passes_on_sign
     let container = start(&host, &["unshare", "--pid", "--fork"]);
     let (mut controller, reply) = Controller::sign_on(KEY, Release::OLDEST).expect("a handshake");
     assert_eq!(Welcome::of(&reply).start_state, Some("standby"));
-    assert!(
-        shell(
-            &host,
-            "nsenter --pid --target $(pgrep -x pcmk-init) sh -c 'sleep 1000 >&- 2>&- &' && pkill -xf 'sleep 1000'"
-        )
-        .success()
-    );
+    let orphaned = shell(&host, "nsenter --pid --target $(pgrep -x pcmk-init) sh -c 'sleep 1000 >&- 2>&- &'");
+    assert!(orphaned.success(), "{}", orphaned.stderr);
+    // the shell may end before its child has become `sleep`
+    await_success(&host, "pkill -x -P $(pgrep -x pcmk-init) sleep");
     await_success(&host, "test $(pgrep -c -P $(pgrep -x pcmk-init)) = 1");
     assert!(shell(&host, "pkill -x pcmk-init").success());
     controller.await_relayed(ProxyOperation::Shutdown);
