@@ -15,7 +15,7 @@ use sys_hb_client::Client;
 
 /// Number of messages that Heartbeat may queue for this daemon before it disconnects it.
 const QUEUE_LENGTH: u32 = 1024;
-/// The original's default plugins for quorum, whose rule is built in.
+/// The reference's default plugins for quorum, whose rule is built in.
 const QUORUM_RULE: &str = "majority:twonodes";
 
 /// The reason for the daemon's end.

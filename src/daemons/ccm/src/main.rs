@@ -36,6 +36,6 @@ fn main() -> ExitCode {
         Ok(()) => log.write(Level::Info, "Stopped by a signal"),
         Err(error) => log.write(Level::Error, &error.to_string()),
     }
-    // The original, too, has no successful end.
+    // The reference, too, has no successful end.
     ExitCode::FAILURE
 }

@@ -37,7 +37,7 @@ pub(crate) struct Subscription {
     callback: Callback,
     tracker: Tracker,
     connection: Option<Connection>,
-    /// As in the original, the latest membership stays valid after `oc_ev_callback_done`, until the next one.
+    /// As in the reference, the latest membership stays valid after `oc_ev_callback_done`, until the next one.
     latest: Option<Delivery>,
 }
 

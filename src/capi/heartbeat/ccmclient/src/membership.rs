@@ -39,7 +39,7 @@ unsafe impl Send for CMembership {}
 unsafe impl Sync for CMembership {}
 
 impl CMembership {
-    /// Puts the lists at the same positions as the original.
+    /// Puts the lists at the same positions as the reference.
     fn new(snapshot: &Snapshot) -> CMembership {
         let count = snapshot.members.len();
         let mut array = [CNode { name: null(), id: 0, born: 0 }; 3 * NODES_MAX];

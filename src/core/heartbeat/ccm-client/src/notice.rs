@@ -50,7 +50,7 @@ pub enum Notice {
     Membership(Membership),
     /// The last membership is in doubt.
     InFlux,
-    /// The local node is no longer a member. Neither the original daemon nor Systole's sends this.
+    /// The local node is no longer a member. Neither the reference's daemon nor Systole's sends this.
     Evicted,
 }
 

@@ -1,4 +1,4 @@
-//! Chooses members that all reach each other. Finding the largest such set is NP-hard; like the original, this is a heuristic.
+//! Chooses members that all reach each other. Finding the largest such set is NP-hard; like the reference, this is a heuristic.
 
 use crate::nodes::{Node, NodeSet};
 use std::collections::BTreeMap;

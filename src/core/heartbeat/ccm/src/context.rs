@@ -18,7 +18,7 @@ pub struct Timing {
     pub deadtime: Duration,
 }
 
-/// A time limit. Where daemons wait for each other, the limits are the original's.
+/// A time limit. Where daemons wait for each other, the limits are the reference's.
 #[derive(Clone, Copy)]
 pub(crate) enum Timer {
     /// Until a seeker asks again, and until the leader of a new view looks for other views.
@@ -29,7 +29,7 @@ pub(crate) enum Timer {
     Reports,
     /// For the senior's claim, and for its verdict.
     Verdict,
-    /// Until a silent seeker is forgotten. The original asks every 9 keepalives.
+    /// Until a silent seeker is forgotten. The reference asks every 9 keepalives.
     Seeker,
     /// Until a seeker stops waiting for live nodes that do not answer.
     Founding,

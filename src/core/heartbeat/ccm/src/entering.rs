@@ -17,7 +17,7 @@ impl Entering {
     /// Asks for admission to a view.
     pub(crate) fn new(leader: Node, view: ViewId, context: &mut Context) -> Entering {
         let stamp = Stamp { view, round: 0, birth: None };
-        // The leader may still count this node as a member. The original would then list it twice.
+        // The leader may still count this node as a member. The reference would then list it twice.
         context.unicast(leader, &stamp, Body::Leave);
         context.broadcast(&stamp, Body::Enter);
         Entering { leader, stamp, deadline: context.after(Timer::Exchange) }

@@ -5,7 +5,7 @@
 //!
 //! **Checks.** Messages get lost while a node counts as dead, so a view can be out of date without any event that says so.
 //! Followers therefore ask their leader for an offer at intervals, and the leader asks the live nodes outside. If two leaders
-//! meet, the one with fewer members dissolves its view. The original makes no checks, but answers them.
+//! meet, the one with fewer members dissolves its view. The reference makes no checks, but answers them.
 
 use crate::context::{Context, Next, Timer};
 use crate::message::{Body, PeerMessage, Stamp};
@@ -85,7 +85,7 @@ impl Settled {
             Body::Enter => self.record_witness(from, context.own(), context),
             Body::Witness(newcomer) if self.is_leader => self.record_witness(*newcomer, from, context),
             Body::Change(view) if from == self.view.leader => Some(context.follow(view)),
-            // The original answers `NODE_LEAVE` with the wrong node, upon which its leader starts this same election.
+            // The reference answers `NODE_LEAVE` with the wrong node, upon which its leader starts this same election.
             Body::Lost(_) => Some(self.elect()),
             Body::Vote => Some(Next::Elect(self.stamp.in_round(stamp.round))),
             _ => None,
@@ -105,7 +105,7 @@ impl Settled {
             context.unicast(from, &self.stamp, Body::Rival);
             return None;
         }
-        // Sent to all nodes, this would also dissolve a larger view of the original.
+        // Sent to all nodes, this would also dissolve a larger view of the reference.
         for member in (self.view.members() - NodeSet::only(context.own())).iter() {
             context.send(Some(member), &PeerMessage::Dissolve { instance: self.view.id.instance });
         }
@@ -164,7 +164,7 @@ impl Settled {
         }
         for node in (context.reachable() - self.view.members()).iter() {
             if self.probed.contains(node) && self.view.has_quorum {
-                // The original can wait forever in an election that has ended. This makes it start over.
+                // The reference can wait forever in an election that has ended. This makes it start over.
                 context.unicast(node, &self.stamp, Body::Rival);
             }
             self.probe(node, context);
@@ -186,7 +186,7 @@ impl Settled {
         Next::Settle(view)
     }
 
-    /// Starts an election in round 1. As in the original, round 0 is for the loss of the leader.
+    /// Starts an election in round 1. As in the reference, round 0 is for the loss of the leader.
     fn elect(&self) -> Next {
         Next::Elect(self.stamp.next_round())
     }

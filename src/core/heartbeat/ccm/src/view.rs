@@ -9,7 +9,7 @@ use std::{cmp::Reverse, collections::BTreeMap};
 pub(crate) struct Cookie(String);
 
 impl Cookie {
-    /// Maximum length in bytes. The original has no room for more.
+    /// Maximum length in bytes. The reference has no room for more.
     const LENGTH: usize = 14;
 
     /// Returns the cookie that shows the lower 56 bits of a number.
@@ -58,7 +58,7 @@ impl View {
         self.births.keys().copied().collect()
     }
 
-    /// Returns the view as clients see it. As in the original, an only member appears to have just joined.
+    /// Returns the view as clients see it. As in the reference, an only member appears to have just joined.
     pub(crate) fn membership(&self) -> Membership {
         let instance = self.id.instance;
         let is_alone = self.births.len() == 1;

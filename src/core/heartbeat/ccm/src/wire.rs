@@ -1,6 +1,6 @@
 //! Converts between Heartbeat's messages and those of the protocol. Counterpart: `ccmmsg.c`.
 //!
-//! Two types of the original are ignored. `NODE_LEAVE` answers a notice that Systole does not send. `ABORT` answers a vote with
+//! Two types of the reference are ignored. `NODE_LEAVE` answers a notice that Systole does not send. `ABORT` answers a vote with
 //! the same cookie and a higher instance, which cannot occur, because each instance has its own cookie.
 
 use crate::message::{Body, PeerMessage, Stamp};
