@@ -49,7 +49,7 @@ impl Stonith {
                 Some(disk::write_private("stonith", &core_types::text::to_bytes(&format!("{values}\n")))?)
             }
         };
-        let peer = config.nodes.iter().find(|name| *name != node).cloned();
+        let peer = config.peer_of(node).cloned();
         Ok(Some(Stonith { plugin: device.plugin.clone(), parameters, peer, call: None }))
     }
 

@@ -108,6 +108,11 @@ impl Config {
         self.nodes.iter().find(|node| **node == name)
     }
 
+    /// Returns the other node of a pair, or `None` if `node` is alone.
+    pub fn peer_of(&self, node: &NodeName) -> Option<&NodeName> {
+        self.nodes.iter().find(|name| *name != node)
+    }
+
     /// Returns the device with which `node` fences its peers: the last one that it may use.
     pub fn stonith_of(&self, node: &NodeName) -> Option<&Stonith> {
         self.stonith.iter().rfind(|device| device.host.as_ref().is_none_or(|host| host == node))

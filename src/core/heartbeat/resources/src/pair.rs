@@ -80,7 +80,7 @@ impl Pair {
     /// Returns the manager of `node`, on which the groups `held` are running. `None` stands for a crashed daemon's unknown groups.
     #[must_use]
     pub fn new(config: &Config, node: &NodeName, hooks: BTreeSet<String>, held: Option<Holding>) -> Pair {
-        let peer_name = config.nodes.iter().find(|name| *name != node).cloned();
+        let peer_name = config.peer_of(node).cloned();
         let presence = if peer_name.is_some() { Presence::Uncertain } else { Presence::Gone };
         Pair {
             mode: config.auto_failback,
