@@ -18,8 +18,12 @@ const PROGRESS_INTERVAL: u16 = 30_000;
 pub(crate) fn running_daemon() -> Option<u32> {
     let pid = fs::read_to_string(PID_FILE).ok()?.trim().parse().ok()?;
     // a process that has ended keeps its name until it is reaped
-    let is_alive = fs::read(format!("/proc/{pid}/cmdline")).is_ok_and(|line| !line.is_empty());
+    let is_alive = Watched::attach(pid).is_ok_and(|process| ends_within(&process, 0) == Ok(false));
     (is_alive && pid != std::process::id() && sys_os::process_name(pid)?.starts_with("heartbeat")).then_some(pid)
+}
+
+fn ends_within(process: &Watched, milliseconds: u16) -> nix::Result<bool> {
+    Ok(poll(&mut [PollFd::new(process.end_fd(), PollFlags::POLLIN)], milliseconds)? > 0)
 }
 
 fn signal(daemon: u32, signal: Signal) -> Result<(), Failure> {
@@ -33,10 +37,7 @@ pub(crate) fn stop(daemon: Option<u32>) -> Result<(), Failure> {
         return Ok(());
     };
     signal(daemon.pid(), Signal::SIGTERM)?;
-    while poll(&mut [PollFd::new(daemon.end_fd(), PollFlags::POLLIN)], PROGRESS_INTERVAL)
-        .map_err(Failure::of("poll"))?
-        == 0
-    {
+    while !ends_within(&daemon, PROGRESS_INTERVAL).map_err(Failure::of("poll"))? {
         sys_os::print_error("heartbeat: still stopping; the log shows what it waits for\n");
     }
     Ok(())

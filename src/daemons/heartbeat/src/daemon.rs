@@ -4,24 +4,19 @@ use crate::children::{Children, NOT_STARTED};
 use crate::disk::{self, Disk};
 use crate::files::{self, Files, path_of};
 use crate::{arguments::Arguments, clients::Connections, failure::Failure, fifo::Fifo, media::Media};
-use crate::{scripts::Scripts, stonith::Stonith};
+use crate::{scripts::Scripts, signals::Signals, stonith::Stonith};
 use core_hb_config::{Config, Failback};
 use core_hb_engine::{Action, Ending, Engine, Input, Setup};
 use core_hb_message::{Keys, NodeName, paths};
 use core_hb_resources::{Holding, Pair};
 use core_types::{Level, Now};
-use nix::sys::signal::{SigSet, Signal};
+use nix::sys::signal::Signal;
 use nix::time::{ClockId, clock_gettime};
 use std::time::{SystemTime, UNIX_EPOCH};
 use std::{fs, ops::ControlFlow, path::Path, rc::Rc};
 use sys_os::machine::Watchdog;
-use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc::{self, Receiver};
-use tokio::task::{JoinSet, spawn_local};
-
-/// The signals that the daemon handles.
-pub(crate) const SIGNALS: [Signal; 5] =
-    [Signal::SIGTERM, Signal::SIGINT, Signal::SIGHUP, Signal::SIGUSR1, Signal::SIGUSR2];
+use tokio::task::JoinSet;
 
 /// Number of inputs that may wait. Clients can exceed the window of unacknowledged messages by as many.
 const INPUTS_MAX: usize = 16;
@@ -45,7 +40,7 @@ pub(crate) struct Daemon {
     node: NodeName,
     debug: u8,
     inputs: Receiver<Input>,
-    signals: Receiver<Signal>,
+    signals: Signals,
     media: Media,
     fifo: Fifo,
     connections: Connections,
@@ -75,7 +70,7 @@ impl Daemon {
             pair,
         };
         Ok(Daemon {
-            signals: catch_signals().map_err(Failure::of("signals"))?,
+            signals: Signals::catch().map_err(Failure::of("signals"))?,
             media: Media::open(media, config.timers.deadtime, &sender, &disk)?,
             fifo: Fifo::create()?,
             scripts: resources
@@ -111,7 +106,7 @@ impl Daemon {
                 Some(is_success) = async { self.stonith.as_mut()?.finish(&self.disk).await } => {
                     self.handle_input(Input::DeviceExit(is_success));
                 }
-                Some(signal) = self.signals.recv() => match signal {
+                signal = self.signals.next() => match signal {
                     Signal::SIGHUP => {
                         let arguments = arguments.clone();
                         rereads.detach_all();
@@ -134,6 +129,7 @@ impl Daemon {
         {
             self.disk.log(Level::Critical, format!("Cannot turn the watchdog off: {error}"));
         }
+        self.signals.pass_on().await;
         ending
     }
 
@@ -261,17 +257,6 @@ impl Daemon {
         let settings = config.environment().map(|(name, value)| (name, value.to_owned()));
         settings.chain(own.map(|(name, value)| (name.to_owned(), value))).collect()
     }
-}
-
-/// Installs the handlers, and then lets the signals in that have been blocked since the start.
-fn catch_signals() -> std::io::Result<Receiver<Signal>> {
-    let (sender, receiver) = mpsc::channel(1);
-    for number in SIGNALS {
-        let (mut caught, sender) = (signal(SignalKind::from_raw(number as i32))?, sender.clone());
-        spawn_local(async move { while caught.recv().await.is_some() && sender.send(number).await.is_ok() {} });
-    }
-    SigSet::all().thread_unblock()?;
-    Ok(receiver)
 }
 
 /// Starts the watchdog with a timeout just above `deadtime`. Like the reference, the daemon also runs if that fails.

@@ -15,6 +15,7 @@ mod media;
 mod run;
 mod scripts;
 mod serial;
+mod signals;
 mod stonith;
 
 use arguments::Arguments;

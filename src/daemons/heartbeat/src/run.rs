@@ -1,13 +1,12 @@
 //! One run of the daemon: becomes a service, runs the event loop, and ends as the engine says.
 
-use crate::daemon::{Daemon, SIGNALS};
 use crate::{arguments::Arguments, control::PID_FILE, disk::Disk, failure::Failure, files::Files};
+use crate::{daemon::Daemon, signals};
 use core_hb_config::Config;
 use core_hb_engine::Ending;
 use core_hb_message::paths;
 use core_types::Level;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
-use nix::sys::signal::SigSet;
 use nix::sys::stat::{Mode, umask};
 use std::os::unix::{fs::PermissionsExt, process::CommandExt};
 use std::{env, fs, io, mem::ManuallyDrop, path::Path, process::Command};
@@ -15,7 +14,7 @@ use sys_os::{LockError, LockFile};
 
 /// Runs the daemon. Errors in the configuration are reported before it leaves the terminal.
 pub(crate) fn run(arguments: &Arguments) -> Result<(), Failure> {
-    block_signals()?;
+    signals::block();
     let files = Files::read(arguments)?;
     if !arguments.foreground && !arguments.restarted {
         sys_os::detach().map_err(|(call, error)| Failure::of(call)(error))?;
@@ -27,11 +26,6 @@ pub(crate) fn run(arguments: &Arguments) -> Result<(), Failure> {
     result
 }
 
-/// Keeps signals pending while they have no handler, so that none ends a daemon whose groups are running.
-fn block_signals() -> Result<(), Failure> {
-    SIGNALS.into_iter().collect::<SigSet>().thread_block().map_err(Failure::of("signals"))
-}
-
 fn serve(files: Files, arguments: &Arguments, disk: &Disk) -> Result<(), Failure> {
     // After an update, this path has the new program.
     let program = env::current_exe().map_err(Failure::of("/proc/self/exe"))?;
@@ -40,12 +34,14 @@ fn serve(files: Files, arguments: &Arguments, disk: &Disk) -> Result<(), Failure
     let lock = ManuallyDrop::new(lock()?);
     prepare_process(&files.config, arguments, disk);
     let held = (!has_crashed).then(|| arguments.held.unwrap_or_default());
-    let runtime =
-        tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::of("event loop"))?;
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .on_thread_start(signals::block)
+        .build()
+        .map_err(Failure::of("event loop"))?;
     let ending = tokio::task::LocalSet::new().block_on(&runtime, async {
         Ok::<_, Failure>(Daemon::start(files, held, arguments.debug, disk.clone())?.run(arguments).await)
     })?;
-    block_signals()?;
     runtime.shutdown_background();
     match ending {
         Ending::Exit => {

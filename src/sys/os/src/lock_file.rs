@@ -4,7 +4,7 @@ use crate::process::write_pid_to;
 use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, fcntl};
 use std::fs::{self, File, OpenOptions};
-use std::io;
+use std::io::{self, Seek};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
@@ -38,7 +38,8 @@ impl LockFile {
         let options = OpenOptions::new().write(true).create(true).truncate(false).mode(0o640).open(path);
         let file = options.map_err(LockError::Create)?;
         lock(&file)?;
-        if let Err(error) = file.set_len(0).and_then(|()| write_pid_to(&file)) {
+        // in this order, the file of a daemon that has executed itself again is never empty
+        if let Err(error) = write_pid_to(&file).and_then(|()| file.set_len((&file).stream_position()?)) {
             let _ignored = fs::remove_file(path); // the first error is returned
             return Err(LockError::Write(error));
         }
