@@ -25,3 +25,4 @@ pub mod stack;
 pub mod switch;
 pub mod texts;
 pub mod tools;
+pub mod waiting;

@@ -3,8 +3,9 @@
 
 use Origin::{Debian, Systole};
 use std::{cmp::Reverse, thread, time::Duration};
-use test_heartbeat::{CCM, Cluster, LOG, Origin, ha_cf, wait_until};
+use test_heartbeat::{CCM, Cluster, LOG, Origin, ha_cf};
 use testkit::library::build_library;
+use testkit::waiting::wait_until;
 
 const ALL: [usize; 3] = [0, 1, 2];
 const LIBRARIES: [Origin; 2] = [Debian, Systole];

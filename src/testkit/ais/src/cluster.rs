@@ -7,7 +7,6 @@ use std::{
     path::{Path, PathBuf},
     process::Child,
     thread,
-    time::{Duration, Instant},
 };
 use testkit::{
     cluster::conf::NetworkSettings,
@@ -16,12 +15,13 @@ use testkit::{
     library::{self, Folder},
     needs,
     pacemaker::shell,
+    waiting::wait_until,
 };
 
 const DEBIAN_COROSYNC: &str = "/usr/sbin/corosync";
 /// aisd's socket. Importing it would add the protocol to the build of xtask, and so to that of `make demo`.
 const SOCKET: &str = "/run/aisd.sock";
-/// Time limit of a program or a wait, in seconds.
+/// Time limit of a program, in seconds.
 const TIMEOUT: u32 = 120;
 /// Number of lines of each log that a failed test prints.
 const LOG_TAIL: usize = 25;
@@ -53,16 +53,6 @@ impl Corosync {
 pub fn can_run() -> bool {
     needs::has_files(&[DEBIAN_COROSYNC, "/usr/include/corosync/cpg.h"], "corosync libcpg-dev")
         && lan::skip_reason().inspect(|reason| library::skipped(reason)).is_none()
-}
-
-/// Polls until a condition holds. Panics with `what` after two minutes.
-#[track_caller]
-pub fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
-    let start = Instant::now();
-    while !condition() {
-        assert!(start.elapsed().as_secs() < TIMEOUT.into(), "timed out waiting until {what}");
-        thread::sleep(Duration::from_millis(20));
-    }
 }
 
 /// Virtual hosts on one network. Dropping it ends all their processes.

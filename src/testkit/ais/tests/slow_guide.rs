@@ -1,7 +1,8 @@
 //! Builds the counter of `docs/guide/ais.md` with the page's command, and cuts the power of its node.
 
 use std::{fs, path::Path};
-use test_ais::{Build, Cluster, Corosync, can_run, project_file, wait_until};
+use test_ais::{Build, Cluster, Corosync, can_run, project_file};
+use testkit::waiting::wait_until;
 
 /// Returns the first block of a language in a page.
 fn code_block<'a>(page: &'a str, language: &str) -> &'a str {

@@ -11,7 +11,6 @@ use std::{
     fs,
     path::{Path, PathBuf},
     thread,
-    time::{Duration, Instant},
 };
 use testkit::{
     host::{Host, Outcome},
@@ -19,6 +18,7 @@ use testkit::{
     library::{self, Folder},
     needs,
     network_conditions::NetworkConditions,
+    waiting::wait_until,
 };
 
 /// Heartbeat's daemon on a host.
@@ -33,11 +33,8 @@ pub const LOG: &str = "/var/lib/heartbeat/log";
 /// The keys that [`Cluster::configure`] writes.
 pub const AUTHKEYS: &str = "auth 1\n1 sha1 key-of-the-tests\n";
 
-/// Time limit for a command or a condition, in seconds.
+/// Time limit for a command, in seconds.
 const TIMEOUT: u32 = 120;
-
-/// Interval between checks of a condition.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Number of lines of each log that a failed test shows.
 const SHOWN_LINES: usize = 80;
@@ -266,15 +263,5 @@ impl Drop for Cluster {
             let last = &lines[lines.len().saturating_sub(SHOWN_LINES)..];
             eprintln!("---- log of {} ----\n{}", host_name(host), last.join("\n"));
         }
-    }
-}
-
-/// Waits for a condition, which `what` states. Fails the test after two minutes.
-#[track_caller]
-pub fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(TIMEOUT.into());
-    while !holds() {
-        assert!(Instant::now() < deadline, "not within {TIMEOUT} s: {what}");
-        thread::sleep(POLL_INTERVAL);
     }
 }

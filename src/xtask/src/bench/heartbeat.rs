@@ -3,7 +3,8 @@
 use super::table::{self, Figure};
 use crate::{Result, layout, run};
 use std::{fs, path::Path, process::Command, time::SystemTime};
-use test_heartbeat::{Cluster, HEARTBEAT, ha_cf, wait_until};
+use test_heartbeat::{Cluster, HEARTBEAT, ha_cf};
+use testkit::waiting::wait_until;
 
 /// Number of rounds. The table has the medians.
 const ROUNDS: usize = 3;

@@ -1,7 +1,8 @@
 //! The daemon as administrators handle it: its files, reloads, child programs and crashes.
 
-use crate::pair::{CALLS, HOME, ON_N2, Pair};
-use test_heartbeat::{HEARTBEAT, Origin, wait_until};
+use crate::pair::{CALLS, HOME, ON_N2, Pair, for_each};
+use test_heartbeat::{Cluster, HEARTBEAT, LOG, Origin, ha_cf};
+use testkit::waiting::wait_until;
 
 const SETTINGS: &str = "bcast e0\nauto_failback on";
 
@@ -27,6 +28,49 @@ fn a_reload_replaces_debians_daemon_and_back_without_stopping_a_group() {
     assert!((0..2).all(|host| !cluster.read(host, CALLS).contains("stop")));
     cluster.stop(0);
     pair.await_placement(ON_N2);
+}
+
+#[test]
+fn reloads_in_quick_succession_move_no_group_and_lose_no_stop() {
+    for_each(["or", "oo"], |letters| {
+        let settings = format!("{SETTINGS}\nstonith_host * external/outlet SHARED/off");
+        let Some(pair) = Pair::boot(letters, &settings) else { return };
+        let cluster = &pair.cluster;
+        let reload = format!("touch /etc/ha.d/ha.cf; {HEARTBEAT} -r");
+        pair.start_both();
+        cluster.spawn(0, &format!("while [ ! -e /run/done ]; do {HEARTBEAT} -s | grep -v OK; done"));
+        cluster.output(0, &format!("for pause in $(seq 0 0.02 0.3); do {reload} || exit; sleep $pause; done"));
+        cluster.output(0, "touch /run/done");
+        assert!(!cluster.log(0).contains("heartbeat is stopped"));
+        cluster.await_log(1, "Heartbeat restart on node n1");
+        cluster.await_success(0, "cl_status rscstatus | grep -x local");
+        pair.await_placement(HOME);
+        assert!((0..2).all(|host| !cluster.read(host, CALLS).contains("stop")));
+        assert!(!cluster.read(1, CALLS).contains("a1 start"));
+
+        let restarts = format!("$(grep -c Restarting {LOG})");
+        let await_restart = format!("while [ {restarts} = $before ]; do :; done");
+        cluster.output(0, &format!("before={restarts}; {reload}; {await_restart}; {HEARTBEAT} -k"));
+        pair.await_placement(ON_N2);
+        assert!((0..2).all(|host| !cluster.read(host, CALLS).contains("reset")));
+    });
+}
+
+#[test]
+fn a_stop_at_the_last_moment_of_a_reload_is_carried_out() {
+    // The daemon finds the signal and the end of its last child at once. Chance decides which it handles first.
+    for_each(0..4, |_| {
+        let Some(cluster) = Cluster::boot(1, 1) else { return };
+        let child = "#!/bin/sh\ntrap 'mkdir /run/once && kill -STOP $PPID; exit' TERM\nsleep 1000 & wait\n";
+        cluster.write(0, "/usr/bin/freezer", child, 0o755);
+        cluster.configure(&format!("{}{SETTINGS}\nrespawn root /usr/bin/freezer\n", ha_cf(1)), "");
+        cluster.start(0, Origin::Systole);
+        cluster.await_success(0, "pgrep -x -P $(pgrep -ox freezer) sleep");
+        cluster.output(0, &format!("touch /etc/ha.d/ha.cf; {HEARTBEAT} -r"));
+        cluster.await_success(0, "pgrep -r Z -x freezer");
+        cluster.output(0, "pid=$(cat /run/heartbeat.pid); kill $pid; kill -CONT $pid");
+        cluster.await_log(0, "Heartbeat shutdown complete.");
+    });
 }
 
 #[test]
@@ -65,6 +109,7 @@ fn a_child_is_respawned_and_a_crashed_daemon_stops_its_groups_first() {
     let Some(pair) = Pair::boot("oo", &format!("{SETTINGS}\nrespawn hacluster /bin/sleep 1000")) else { return };
     let cluster = &pair.cluster;
     pair.start_both();
+    cluster.await_success(0, "pgrep -u hacluster -x sleep");
     let first = cluster.output(0, "pgrep -u hacluster -x sleep && pkill -u hacluster -x sleep");
     cluster.await_success(0, &format!("pgrep -u hacluster -x sleep | grep -vx {first}"));
     // this is how ResourceManager ends the daemon after a failed stop

@@ -1,6 +1,7 @@
 //! Two hosts whose groups consist of recording agents: `a1 a2` prefers n1, and `b1` prefers n2.
 
-use test_heartbeat::{Cluster, Origin, ha_cf, wait_until};
+use test_heartbeat::{Cluster, Origin, ha_cf};
+use testkit::waiting::wait_until;
 
 pub(crate) const HARESOURCES: &str = "n1 Record::a1 Record::a2\nn2 Record::b1\n";
 pub(crate) const TIMES: &str = "keepalive 500ms\ndeadtime 8\ninitdead 40\n";

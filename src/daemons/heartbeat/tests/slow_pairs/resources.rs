@@ -3,7 +3,7 @@
 
 use crate::pair::{CALLS, HOME, ON_N1, ON_N2, Pair, Placement, for_each};
 use std::{collections::BTreeSet, fmt::Write, fs};
-use test_heartbeat::wait_until;
+use testkit::waiting::wait_until;
 
 /// Returns the modes and pairs to try.
 fn cases(usual: [&str; 3]) -> Vec<(&'static str, String)> {

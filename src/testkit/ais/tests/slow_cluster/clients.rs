@@ -5,8 +5,9 @@ use ais_sim::requests::*;
 use core_ais_messages::limits::{BACKLOG_MAX, FRAME_MAX};
 use core_ais_messages::{Error, Hello, Mode, Role, VERSION, frame};
 use std::io::{Read, Write};
-use test_ais::{Build, Cluster, wait_until};
+use test_ais::{Build, Cluster};
 use testkit::pacemaker::{prepare, shell};
+use testkit::waiting::wait_until;
 
 pub(crate) fn only_root_and_listed_users_get_in(cluster: &Cluster, build: &Build) {
     let program = compile(build, "user");

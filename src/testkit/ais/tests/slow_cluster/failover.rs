@@ -5,8 +5,9 @@ use ais_sim::requests::name;
 use core_ais_messages::amf::{self, ClusterRequest, HaState};
 use core_ais_messages::{Reply, Request};
 use std::fs;
-use test_ais::{Build, Cluster, wait_until};
+use test_ais::{Build, Cluster};
 use testkit::pacemaker::{prepare, shell};
+use testkit::waiting::wait_until;
 
 pub(crate) const PACEMAKER: &str = "/usr/sbin/pacemakerd";
 const CALLBACKS: &str = "/run/callbacks";

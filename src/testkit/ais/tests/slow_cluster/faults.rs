@@ -6,7 +6,8 @@ use core_ais_messages::{Change, Error, Event, Mode, Outcome, Reply, Request, TIM
 use std::path::Path;
 use std::sync::Arc;
 use std::thread;
-use test_ais::{Build, Cluster, wait_until};
+use test_ais::{Build, Cluster};
+use testkit::waiting::wait_until;
 
 const GRANTED: Outcome = Ok(Reply::Lock(lck::Status::Granted));
 

@@ -8,7 +8,8 @@ use core_ais_messages::{
 use std::io::{Read, Write};
 use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
-use test_ais::{Build, Cluster, project_file, wait_until};
+use test_ais::{Build, Cluster, project_file};
+use testkit::waiting::wait_until;
 
 pub(crate) fn compile(build: &Build, name: &str) -> PathBuf {
     build.compile(&project_file(&format!("capi-tests/ais/cluster/{name}.c")))

@@ -3,9 +3,11 @@
 use crate::hosts::{self, ADDRESS, CLIENT, await_address};
 use std::collections::BTreeSet;
 use std::path::Path;
-use test_heartbeat::{Cluster, HEARTBEAT, Origin, ha_cf, wait_until};
+use test_heartbeat::{Cluster, HEARTBEAT, Origin, ha_cf};
+use testkit::waiting::wait_until;
 
 const CALLS: &str = "/var/lib/heartbeat/calls";
+const SHELLFUNCS: &str = "/etc/ha.d/shellfuncs";
 const PINGS: &str = "/var/lib/heartbeat/pings";
 
 const HA_CF: &str = "keepalive 500ms\ndeadtime 10\ninitdead 30\nauto_failback off\n\
@@ -59,15 +61,27 @@ fn replies(cluster: &Cluster) -> BTreeSet<usize> {
     cluster.read(CLIENT, PINGS).lines().filter_map(number).collect()
 }
 
-/// Runs the steps, and checks on the way that their two guards refuse an unsafe pair.
+/// Moves n2's group while n2 can no longer stop it. n1, which still has its haresources, must not start it.
+fn interfere(cluster: &Cluster) {
+    cluster.output(1, "/usr/share/heartbeat/hb_standby");
+    cluster.await_success(0, "cl_status rscstatus | grep -x all");
+    assert!(!cluster.run(0, "test -e /run/disk-r1").success(), "a group runs twice");
+}
+
+/// Runs the steps, and checks on the way that their guards refuse an unsafe pair.
 fn hand_over(cluster: &Cluster) {
     let steps = steps(cluster);
     let position = |text| steps.iter().position(|step| step.script.contains(text)).expect(text);
-    let (release, plan) = (position("haresources.old"), position("plan="));
+    let [lock, release, stop, plan] =
+        ["-U ready", "haresources.old", "disable --now heartbeat;", "plan="].map(position);
     for (number, step) in steps.iter().enumerate() {
         for &host in step.hosts {
+            if number == lock && host == 0 {
+                assert!(!cluster.run(1, &steps[release].script).success(), "n1 can still start groups");
+            }
             if number == release && host == 0 {
-                assert!(!cluster.run(1, &steps[release + 1].script).success(), "n1 still has its haresources");
+                assert!(!cluster.run(0, &steps[stop].script).success(), "n1 still has its haresources");
+                interfere(cluster);
             }
             println!("{}", cluster.output(host, &step.script));
         }
@@ -97,6 +111,7 @@ fn running_pair_is_handed_over_without_a_stop_and_fails_over_later() {
     for host in [0, 1] {
         assert_eq!(cluster.read(host, CALLS), calls[host], "a script was started or stopped");
         assert!(!cluster.run(host, "cl_status hbstatus").success());
+        assert_eq!(cluster.read(host, SHELLFUNCS), std::fs::read_to_string(SHELLFUNCS).expect("Debian's file"));
     }
     let before = replies(&cluster).len();
     wait_until("the client still pings", || replies(&cluster).len() > before);
