@@ -145,23 +145,21 @@ fn change_role(states: &[HaState], score: &str, deadline: Instant) -> Result<Exi
     Ok(Exit::Success)
 }
 
+/// A failure leaves the score alone. Pacemaker would otherwise cancel this monitor to demote, and never get its result.
 fn monitor(deadline: Instant) -> Result<Exit, Failure> {
     let Some(instance) = Instance::find()? else { return Ok(Exit::NotRunning) };
-    let result = health(&instance, deadline).and_then(|Health { state, failure }| match (state, failure) {
-        (_, Some(reason)) => Err(Failure::Unhealthy { reason, is_active: state == Some(HaState::Active) }),
-        (Some(HaState::Active), None) => Ok(Exit::Promoted),
-        (Some(HaState::Standby), None) => Ok(Exit::Success),
-        (_, None) => Err(Failure::BetweenRoles),
-    });
-    match result {
-        // a standby takes over, instead of waiting for this one's restart
-        Err(_) => set_score(NO_SCORE),
-        // pacemaker forgets the scores when it is restarted
-        Ok(Exit::Promoted) if settings::is_probe() => set_score(ACTIVE_SCORE),
-        Ok(_) if settings::is_probe() => set_score(STANDBY_SCORE),
-        Ok(_) => {}
+    let Health { state, failure } = health(&instance, deadline)?;
+    let (exit, score) = match (state, failure) {
+        (_, Some(reason)) => return Err(Failure::Unhealthy { reason, is_active: state == Some(HaState::Active) }),
+        (Some(HaState::Active), None) => (Exit::Promoted, ACTIVE_SCORE),
+        (Some(HaState::Standby), None) => (Exit::Success, STANDBY_SCORE),
+        (_, None) => return Err(Failure::BetweenRoles),
+    };
+    // pacemaker forgets the scores when it is restarted
+    if settings::is_probe() {
+        set_score(score);
     }
-    result
+    Ok(exit)
 }
 
 /// Gives the component half of the time to end by itself. Only a process that survives SIGKILL makes this fail.

@@ -57,14 +57,14 @@ fn take_active(cluster: &Cluster, hosts: &mut Vec<usize>) -> usize {
 }
 
 pub(crate) fn trial(cluster: &mut Cluster, build: &Build) {
-    let agent = build.aisd().with_file_name("amf");
-    let install = format!(
-        "cd /usr/lib/ocf && mount -t tmpfs tmpfs resource.d && install -D -t resource.d/systole '{}'",
-        agent.display()
-    );
+    // The agent is slow to report a failure, so that pacemaker first acts on all else that it has changed.
+    let program = build.aisd().with_file_name("amf");
+    let agent = format!("#!/bin/sh\n'{}' \"$@\"\ncode=$?\n[ $code != 9 ] || sleep 3\nexit $code\n", program.display());
+    let install = "cd /usr/lib/ocf && mount -t tmpfs tmpfs resource.d && install -D -t resource.d/systole /run/amf";
     let mut hosts = vec![0, 1, 2];
     for &host in &hosts {
-        prepare(cluster.host(host), &install).unwrap();
+        cluster.host(host).write("/run/amf", &agent).unwrap();
+        prepare(cluster.host(host), install).unwrap();
         cluster.spawn(host, "env".as_ref(), &["PCMK_stderr=yes", PACEMAKER]);
     }
     cluster.host(0).write("/run/cib.xml", &configuration(compile(build, "component").to_str().unwrap())).unwrap();
@@ -76,10 +76,9 @@ pub(crate) fn trial(cluster: &mut Cluster, build: &Build) {
     let second = take_active(cluster, &mut hosts);
     assert!(callbacks(cluster, second).contains("standby\nactive\n"));
 
+    let restarted = callbacks(cluster, second) + "quiesced\nstandby\nremoved\nterminated\nstandby\n";
     Session::open(cluster, hosts[0], &[ask(ClusterRequest::ReportError(name(&component(second))))]);
-    wait_until("the faulty component is restarted", || {
-        callbacks(cluster, second).contains("quiesced\nstandby\nremoved\nterminated\nstandby\n")
-    });
+    wait_until("the faulty component is restarted", || callbacks(cluster, second).starts_with(&restarted));
     hosts.push(second);
     take_active(cluster, &mut hosts);
 }
