@@ -150,6 +150,16 @@ impl Cluster {
             Origin::Systole => library::daemon(path.rsplit('/').next().unwrap_or(path)),
         };
         self.install(host, &source, path, 0o755);
+        if path == HEARTBEAT {
+            self.select_fifo_writer(host, origin);
+        }
+    }
+
+    /// Makes scripts write each message in one piece and on a new line for Debian's daemon, which can otherwise lose it.
+    /// Systole's daemon gets the scripts as they are.
+    fn select_fifo_writer(&self, host: usize, daemon: Origin) {
+        let writer = if daemon == Origin::Debian { "(echo; cat) | dd obs=4096 status=none" } else { "cat -" };
+        self.output(host, &format!("sed -i 's/| .* >> $HA_FIFO/| {writer} >> $HA_FIFO/' /etc/ha.d/shellfuncs"));
     }
 
     /// Selects the host's library `hbclient`, `ccmclient` or `clm`. A host begins with Debian's.

@@ -47,6 +47,7 @@ fn start_pair(cluster: &Cluster) {
         cluster.write(host, "/etc/ha.d/resource.d/disk", include_str!("disk.sh"), 0o755);
         cluster.output(host, "mkdir /run/data");
     }
+    cluster.select_program(0, HEARTBEAT, Origin::Debian);
     cluster.select_program(1, HEARTBEAT, Origin::Systole);
     // Delay stands for the agents that keep their state under their id. Its status would sleep for 30 seconds.
     (0..2).for_each(|host| cluster.spawn(host, &format!("OCF_RESKEY_mondelay=0 exec {HEARTBEAT} -f")));
@@ -98,6 +99,7 @@ fn running_pair_is_handed_over_without_a_stop_and_fails_over_later() {
     let Some(mut cluster) = hosts::boot() else { return };
     start_pair(&cluster);
     cluster.output(0, "touch /run/data/same-mount");
+    let shellfuncs = [0, 1].map(|host| cluster.read(host, SHELLFUNCS));
     let calls = [0, 1].map(|host| cluster.read(host, CALLS));
     assert!(calls[0].ends_with("service start\n"), "{calls:?}");
     cluster.spawn(CLIENT, &format!("exec ping -n -i 0.05 {ADDRESS} > {PINGS}"));
@@ -111,7 +113,7 @@ fn running_pair_is_handed_over_without_a_stop_and_fails_over_later() {
     for host in [0, 1] {
         assert_eq!(cluster.read(host, CALLS), calls[host], "a script was started or stopped");
         assert!(!cluster.run(host, "cl_status hbstatus").success());
-        assert_eq!(cluster.read(host, SHELLFUNCS), std::fs::read_to_string(SHELLFUNCS).expect("Debian's file"));
+        assert_eq!(cluster.read(host, SHELLFUNCS), shellfuncs[host]);
     }
     let before = replies(&cluster).len();
     wait_until("the client still pings", || replies(&cluster).len() > before);
