@@ -85,6 +85,20 @@ fn agents_see_the_same_calls_as_under_the_reference() {
     });
 }
 
+/// Runs a script on n1, and again after each logged refusal: a daemon refuses while its peer's last report is on its way.
+#[track_caller]
+fn move_groups(pair: &Pair, script: &str, placement: Placement) {
+    let is_refusal = |line: &&str| line.ends_with("in flux.") || line.contains("Standby request ignored");
+    let mut known = None;
+    wait_until(&format!("`{script}` leads to {placement:?}"), || {
+        let refusals = [0, 1].map(|host| pair.cluster.log(host).lines().filter(is_refusal).count());
+        if known.replace(refusals) != Some(refusals) {
+            pair.run_script(0, script);
+        }
+        pair.has_placement(placement)
+    });
+}
+
 #[test]
 fn groups_move_despite_loss_and_run_once_after_a_split() {
     for_each(cases(["or", "ro", "or"]), |(mode, letters)| {
@@ -96,12 +110,11 @@ fn groups_move_despite_loss_and_run_once_after_a_split() {
             pair.await_placement(ON_N2);
             pair.cluster.await_status(1, 0, "dead");
             pair.start(0);
+            pair.await_placement(HOME);
         } else {
-            pair.run_script(0, "hb_standby");
-            pair.await_placement(ON_N2);
-            pair.run_script(0, "hb_takeover local");
+            move_groups(&pair, "hb_standby", ON_N2);
+            move_groups(&pair, "hb_takeover local", HOME);
         }
-        pair.await_placement(HOME);
         pair.cluster.set_loss(0);
 
         pair.cluster.lan().split(&[0]);
