@@ -5,12 +5,13 @@ use crate::{
     events::{AgentAction, Event, Input, Process, ResourceAction},
     mutation::Mutation,
     part::Part,
+    systemd::job_path,
 };
 use core_agents::{Invocation, ProcessExit, ocf};
 use core_executor::{OperationId, Work};
 use core_fencer::{Agent, RunId};
 use core_messages::attributes::{Change, Task, update};
-use scenario::{Action, Misbehaviour, Resource, Role, SLOW_ACTION};
+use scenario::{Action, Host, Main, Misbehaviour, Resource, Pace, Role};
 use std::{collections::BTreeMap, time::Duration};
 
 /// What fence agents print about themselves.
@@ -24,10 +25,16 @@ pub(crate) const RESOURCE_METADATA: &str = "<resource-agent name='Sim'><version>
 const FOR_EVER: Duration = Duration::from_secs(86_400);
 
 /// What is wrong with agents.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct AgentFaults {
     /// What the next call of an action does.
     pub(crate) misbehaviours: BTreeMap<(Resource, Action), Misbehaviour>,
+    /// The only node on which these misbehaviours happen, if there is one.
+    pub(crate) place: Option<usize>,
+    /// What a story's main action does when it is called next, unless it misbehaves otherwise.
+    pub(crate) delay: Option<(Main, Option<Misbehaviour>)>,
+    /// Whether agents that hang survive SIGKILL.
+    pub(crate) is_unkillable: bool,
     /// Whether no fence device can turn a node off.
     pub(crate) is_switch_broken: bool,
 }
@@ -44,63 +51,110 @@ fn last_value<'a>(pairs: &'a [(String, String)], names: &[&str]) -> &'a str {
 
 impl Cluster {
     /// Records a running agent of the daemon `part`, and schedules its end after `duration`.
-    fn start_process(&mut self, node: usize, part: Part, work: AgentAction, record: Option<Work>, duration: Duration) {
+    pub(crate) fn start_process(&mut self, node: usize, part: Part, work: AgentAction, record: Option<Work>, duration: Duration) {
         self.last_process += 1;
-        let process = Process { life: self.nodes[node].life(part), since: self.queue.now, work, record };
+        let is_unkillable = duration == FOR_EVER && self.agent_faults.is_unkillable;
+        let process = Process { life: self.nodes[node].life(part), since: self.queue.now, work, record, is_unkillable };
         self.processes.insert((node, self.last_process), process);
         self.queue.add(duration, Event::End(node, self.last_process));
     }
 
-    /// Starts a simulated resource agent, which acts when it ends. Monitors take up to 50 ms, other actions up to 1.5 s.
-    pub(crate) fn start_agent(&mut self, node: usize, operation: OperationId, call: &Invocation, record: Option<Work>) {
-        let resource = Resource::named(last_value(&call.environment, &["OCF_RESOURCE_INSTANCE"])).expect("a resource");
-        let interval = last_value(&call.environment, &["OCF_RESKEY_CRM_meta_interval"]).parse().unwrap_or(0);
-        let action = call.arguments.first().and_then(|name| Action::named(name));
-        let misbehaviour = action.and_then(|action| self.agent_faults.misbehaviours.remove(&(resource, action)));
-        let duration = match (misbehaviour, action) {
-            (Some(Misbehaviour::Hangs), _) => FOR_EVER,
-            (Some(Misbehaviour::IsSlow), _) => SLOW_ACTION,
-            (_, None | Some(Action::Monitor)) => self.random_delay((5, 50)),
-            _ => self.random_delay((20, 1500)),
-        };
-        if let (Some(how @ (Misbehaviour::Fails | Misbehaviour::Hangs)), Some(action)) = (misbehaviour, action) {
-            self.trace(&format!("{}: {action:?} of {resource:?} {how:?}", self.nodes[node].name));
+    /// Returns how a story's main action misbehaves, if this is its first call.
+    fn take_delay(&mut self, call: Main) -> Option<Misbehaviour> {
+        let (_, how) = self.agent_faults.delay.take_if(|(main, _)| *main == call)?;
+        self.main_begin = Some(self.queue.now);
+        how
+    }
+
+    /// Returns the duration of an action, which is within `usual` milliseconds unless it misbehaves.
+    fn choose_duration(&mut self, action: Action, misbehaviour: Option<Misbehaviour>, usual: (u64, u64)) -> Duration {
+        let pace = self.judge.scenario.as_ref().map_or(Pace::QUICK, |judge| judge.configuration().pace(action));
+        match misbehaviour {
+            Some(Misbehaviour::Hangs) => FOR_EVER,
+            Some(Misbehaviour::IsSlow) => pace.slow,
+            _ => self.random_delay(usual),
+        }
+    }
+
+    /// Reports the begin of an action to the judge. Returns what it will do, and its duration: monitors take up to 50 ms, other
+    /// actions up to 1.5 s.
+    pub(crate) fn begin_action(&mut self, node: usize, resource: Resource, action: Action) -> (Option<Misbehaviour>, Duration) {
+        let is_here = self.agent_faults.place.is_none_or(|place| place == node);
+        let misbehaviour = is_here.then(|| self.agent_faults.misbehaviours.remove(&(resource, action))).flatten();
+        let misbehaviour = misbehaviour.or_else(|| self.take_delay(Main::Agent(resource, action, Host(node))));
+        if action != Action::Monitor || misbehaviour.is_some() {
+            self.record_moment(&format!("{}: {action:?} of {resource:?} begins, {misbehaviour:?}", self.nodes[node].name));
+        }
+        if misbehaviour.is_some_and(|how| how != Misbehaviour::IsSlow) {
             self.judge.record_failed_action(node, resource, action);
         }
-        let fails = misbehaviour == Some(Misbehaviour::Fails);
-        let work = ResourceAction { resource, action, interval: Duration::from_millis(interval), fails };
+        if misbehaviour == Some(Misbehaviour::Hangs) && self.agent_faults.is_unkillable {
+            // no stop gets past it
+            self.judge.record_failed_action(node, resource, Action::Stop);
+        }
+        if action != Action::Monitor {
+            self.judge.check_begin(node, resource, action);
+        }
+        let usual = if action == Action::Monitor { (5, 50) } else { (20, 1500) };
+        (misbehaviour, self.choose_duration(action, misbehaviour, usual))
+    }
+
+    /// Starts a simulated resource agent, which acts when it ends.
+    pub(crate) fn start_agent(&mut self, node: usize, operation: OperationId, call: &Invocation, record: Option<Work>) {
+        let variable = |name| last_value(&call.environment, &[name]);
+        let resource = Resource::named(variable("OCF_RESOURCE_INSTANCE")).expect("a resource");
+        let interval = Duration::from_millis(variable("OCF_RESKEY_CRM_meta_interval").parse().unwrap_or(0));
+        let target = Host::named(variable("OCF_RESKEY_CRM_meta_migrate_target"));
+        let target = target.map(|Host(target)| (target, self.nodes[target].boots));
+        let action = call.arguments.first().and_then(|name| Action::named(name));
+        let (misbehaviour, duration) = match action {
+            Some(action) => self.begin_action(node, resource, action),
+            None => (None, self.random_delay((5, 50))),
+        };
+        let work = ResourceAction { resource, action, interval, misbehaviour, target };
         self.start_process(node, Part::Executor, AgentAction::Resource(operation, work), record, duration);
     }
 
-    /// Kills an operation's resource agent before it has an effect, and reports signal 9 to the executor. Does nothing
-    /// if the agent has ended.
+    /// Ends the process of a daemon's agent that matches `is_meant` before it has an effect, and returns it. Returns `None` if it
+    /// has ended or cannot be killed.
+    fn kill_process(&mut self, node: usize, part: Part, is_meant: impl Fn(&AgentAction) -> bool) -> Option<Process> {
+        let life = self.nodes[node].life(part);
+        let can_kill = |process: &Process| process.life == life && !process.is_unkillable && is_meant(&process.work);
+        let (&key, _) = self.processes.iter().find(|((owner, _), process)| *owner == node && can_kill(process))?;
+        self.processes.remove(&key)
+    }
+
+    /// Kills an operation's resource agent, and reports signal 9 to the executor.
     pub(crate) fn kill_agent(&mut self, node: usize, operation: OperationId) {
-        let life = self.nodes[node].life(Part::Executor);
-        let is_meant = |process: &Process| {
-            process.life == life && matches!(&process.work, AgentAction::Resource(own, ..) if *own == operation)
-        };
-        let found = self.processes.iter().find(|((owner, _), process)| *owner == node && is_meant(process));
-        if let Some(key) = found.map(|(key, _)| *key) {
-            self.processes.remove(&key);
+        let is_meant = |work: &AgentAction| matches!(work, AgentAction::Resource(own, _) if *own == operation);
+        if let Some(Process { work: AgentAction::Resource(_, work), .. }) = self.kill_process(node, Part::Executor, is_meant) {
+            if work.action.is_some_and(|action| action != Action::Monitor) {
+                self.record_moment(&format!("{}: the agent of {:?} is killed", self.nodes[node].name, work.resource));
+                self.judge.record_kill(node, work.resource);
+            }
             self.dispatch_input(node, Part::Executor, Input::AgentExit(operation, killed()));
         }
     }
 
     /// Starts a simulated fence agent, which acts when it ends. Metadata takes up to 50 ms, other actions up to 3 s.
     pub(crate) fn start_fence_agent(&mut self, node: usize, run: RunId, agent: &Agent) {
-        let is_metadata = last_value(&agent.parameters, &["action"]) == "metadata";
-        let duration = self.random_delay(if is_metadata { (1, 50) } else { (20, 3000) });
+        let [action, kind] = ["action", "kind"].map(|name| last_value(&agent.parameters, &[name]));
+        let fences = matches!(action, "off" | "reboot") && kind != "broken";
+        let misbehaviour = fences.then(|| self.take_delay(Main::Fencing)).flatten();
+        if fences {
+            self.record_moment(&format!("{}: fencing begins, {misbehaviour:?}", self.nodes[node].name));
+        }
+        let usual = if action == "metadata" { (1, 50) } else { (20, 3000) };
+        let duration = self.choose_duration(Action::Stop, misbehaviour, usual);
         self.start_process(node, Part::Fencer, AgentAction::Fence(run, agent.parameters.clone()), None, duration);
     }
 
-    /// Kills a fence agent before it has an effect, and reports signal 9 to the fencer.
+    /// Kills a fence agent, and reports signal 9 to the fencer.
     pub(crate) fn kill_fence_agent(&mut self, node: usize, run: RunId) {
-        let life = self.nodes[node].life(Part::Fencer);
-        let is_meant = |process: &Process| {
-            process.life == life && matches!(&process.work, AgentAction::Fence(own, ..) if *own == run)
-        };
-        self.processes.retain(|(owner, _), process| *owner != node || !is_meant(process));
-        self.dispatch_input(node, Part::Fencer, Input::FenceAgentExit(run, killed()));
+        let is_meant = |work: &AgentAction| matches!(work, AgentAction::Fence(own, _) if *own == run);
+        if self.kill_process(node, Part::Fencer, is_meant).is_some() {
+            self.dispatch_input(node, Part::Fencer, Input::FenceAgentExit(run, killed()));
+        }
     }
 
     /// Applies an agent's action and reports its exit to the daemon that started it. Does nothing if the agent was
@@ -118,6 +172,10 @@ impl Cluster {
                 }
                 (Part::Executor, Input::AgentExit(operation, exit(code, "")))
             }
+            AgentAction::Job(work) => {
+                self.apply_resource_action(node, work);
+                return self.dispatch_input(node, Part::Executor, Input::JobRemoved(job_path(number)));
+            }
             AgentAction::Fence(run, parameters) => {
                 let code = self.apply_fence_action(node, &parameters, process.since);
                 let stdout = if last_value(&parameters, &["action"]) == "metadata" { METADATA } else { "" };
@@ -133,14 +191,30 @@ impl Cluster {
     fn apply_resource_action(&mut self, node: usize, work: ResourceAction) -> i32 {
         let lies = work.action == Some(Action::Stop) && self.has_mutation(Mutation::LyingAgent);
         let Some(action) = work.action.filter(|_| !lies) else { return ocf::OK };
-        let before = self.nodes[node].resources.get(&work.resource).copied().unwrap_or_default();
-        let (role, code) = action.apply(before, work.fails);
+        let resource = work.resource;
+        let before = self.nodes[node].resources.get(&resource).copied().unwrap_or_default();
+        let target = work.target.filter(|_| action == Action::MigrateTo);
+        let fails = work.misbehaviour == Some(Misbehaviour::Fails)
+            || target.is_some_and(|(target, boots)| !self.reaches(node, target) || self.nodes[target].boots != boots);
+        let (role, code) = match work.misbehaviour {
+            Some(Misbehaviour::IsDegraded) => (before, before.degraded_code()),
+            _ => action.apply(before, fails),
+        };
         if role != before {
-            self.set_role(node, work.resource, role);
-            self.judge.check_resource_change(&self.nodes, node, work.resource, role);
+            self.set_role(node, resource, role);
+            self.judge.check_resource_change(&self.nodes, node, resource, role);
         }
+        if action != Action::Monitor {
+            self.record_moment(&format!("{}: {action:?} of {resource:?} ends with {code}", self.nodes[node].name));
+            self.judge.check_end(node, resource, action, (role, code));
+        }
+        if let Some((target, _)) = target.filter(|_| code == ocf::OK) {
+            self.set_role(target, resource, Role::Started);
+            self.judge.check_role(target, resource, Role::Started);
+        }
+        self.power_guest();
         let is_probe = action == Action::Monitor && work.interval.is_zero();
-        if work.resource == Resource::Store && !is_probe {
+        if resource == Resource::Store && !is_probe {
             let (name, value) =
                 (Some("master-store".to_owned()), role.promotion_score().map(|score| score.to_string()));
             self.send_attribute_request(
@@ -168,16 +242,18 @@ impl Cluster {
         match (action, kind) {
             ("off" | "reboot", _) if kind == "broken" || self.agent_faults.is_switch_broken => 1,
             ("off" | "reboot", _) => {
-                self.trace(&format!("{} fences {port} ({kind} {action})", self.nodes[node].name));
+                self.record_moment(&format!("{} fences {port} ({kind} {action})", self.nodes[node].name));
                 let Some(target) = self.judge.check_fencing(&self.nodes, node, port, since) else { return 1 };
-                if kind != "storage" && !self.has_mutation(Mutation::LyingDevice) {
+                if kind == "storage" {
+                    self.judge.record_cut_off(target);
+                } else if !self.has_mutation(Mutation::LyingDevice) {
                     self.reboot(target);
                 }
                 0
             }
             ("on", "storage") => {
-                self.trace(&format!("{} unfences {port}", self.nodes[node].name));
-                self.judge.record_unfencing(port);
+                self.record_moment(&format!("{} unfences {port}", self.nodes[node].name));
+                self.judge.check_unfencing(port);
                 0
             }
             ("metadata" | "monitor" | "status" | "on", _) => 0,

@@ -20,6 +20,7 @@ use testkit::random::Random;
 const EPOCH: u64 = 1_800_000_000;
 
 /// Everything in a run.
+#[derive(Clone)]
 pub(crate) struct Cluster {
     pub(crate) queue: Events,
     pub(crate) random: Random,
@@ -35,6 +36,10 @@ pub(crate) struct Cluster {
     pub(crate) held_segments: Vec<Event>,
     /// Number of faults that may still be aimed at a protocol step.
     pub(crate) targeted_faults_left: usize,
+    /// The times of the steps that [`crate::moments`] disturbs.
+    pub(crate) moments: Vec<Duration>,
+    /// When a story's main action began.
+    pub(crate) main_begin: Option<Duration>,
     pub(crate) is_traced: bool,
     pub(crate) mutation: Option<Mutation>,
     /// Hash of all log lines.
@@ -67,6 +72,8 @@ impl Cluster {
             agent_faults: AgentFaults::default(),
             held_segments: Vec::new(),
             targeted_faults_left: 0,
+            moments: Vec::new(),
+            main_begin: None,
             is_traced,
             digest: 0,
         }
@@ -93,6 +100,12 @@ impl Cluster {
         if self.is_traced {
             println!("{:9.3} {text}", self.queue.now.as_secs_f64());
         }
+    }
+
+    /// Records and traces a step after which a disturbance can have another effect than before.
+    pub(crate) fn record_moment(&mut self, text: &str) {
+        self.trace(text);
+        self.moments.push(self.queue.now);
     }
 
     /// Returns the nodes except for a remote one.

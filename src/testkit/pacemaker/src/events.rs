@@ -1,14 +1,14 @@
 //! What happens in a cluster.
 
 use crate::{corosync::Delivery, part::Part, queue::Queue};
-use core_agents::ProcessExit;
+use core_agents::{ProcessExit, UnitAnswer};
 use core_controller::Agent;
 use core_executor::{OperationId, Work};
 use core_fencer::RunId;
 use core_messages::fencer::Call;
 use core_pcmk_ipc::{ClientId, Flags};
 use core_xml::Document;
-use scenario::{Action, Resource};
+use scenario::{Action, Misbehaviour, Resource};
 use std::{rc::Rc, time::Duration};
 
 /// The events to come. A channel leads from a daemon or corosync (`None`) to a daemon on the same node.
@@ -70,6 +70,10 @@ pub(crate) enum Input {
     CorosyncLost,
     /// A resource agent has ended.
     AgentExit(OperationId, ProcessExit),
+    /// Systemd answers a call for an operation.
+    Systemd(OperationId, UnitAnswer),
+    /// A job of systemd has ended.
+    JobRemoved(String),
     /// A fence agent has ended.
     FenceAgentExit(RunId, ProcessExit),
     /// One of the launcher's daemons has ended.
@@ -104,7 +108,9 @@ pub(crate) struct ResourceAction {
     /// `None` for an action without an effect.
     pub(crate) action: Option<Action>,
     pub(crate) interval: Duration,
-    pub(crate) fails: bool,
+    pub(crate) misbehaviour: Option<Misbehaviour>,
+    /// The target of a migration, and the number of its power losses when that began.
+    pub(crate) target: Option<(usize, u64)>,
 }
 
 /// What a process does.
@@ -112,6 +118,8 @@ pub(crate) struct ResourceAction {
 pub(crate) enum AgentAction {
     /// An action on a resource, for an operation.
     Resource(OperationId, ResourceAction),
+    /// A job of systemd.
+    Job(ResourceAction),
     /// An action of a fence agent, with its parameters.
     Fence(RunId, Vec<(String, String)>),
 }
@@ -126,6 +134,8 @@ pub(crate) struct Process {
     pub(crate) work: AgentAction,
     /// What the executor has recorded about it for its successor.
     pub(crate) record: Option<Work>,
+    /// Whether it survives SIGKILL, as on dead storage.
+    pub(crate) is_unkillable: bool,
 }
 
 impl Events {

@@ -5,6 +5,7 @@ use crate::{
     events::{Event, Input},
     part::Part,
 };
+use scenario::{Host, Resource};
 use std::time::Duration;
 
 /// Time until corosync notices that a node is lost, and time until one can join.
@@ -49,9 +50,14 @@ impl Cluster {
         self.start_pacemaker(node);
     }
 
+    /// Returns whether a node has power, and a member its corosync.
+    pub(crate) fn has_cluster_layer(&self, node: usize) -> bool {
+        if self.nodes[node].is_remote() { self.nodes[node].has_power } else { self.network.is_up(node) }
+    }
+
     /// Starts pacemaker again on a node where it has stopped as a user wanted. Does nothing on other nodes.
     pub(crate) fn resume_pacemaker(&mut self, node: usize) {
-        if self.nodes[node].is_stopped && self.nodes[node].is_stopping && self.network.is_up(node) {
+        if self.nodes[node].is_stopped && self.nodes[node].is_stopping && self.has_cluster_layer(node) {
             self.trace(&format!("pacemaker starts on {}", self.nodes[node].name));
             self.judge.record_restart(node);
             self.start_pacemaker(node);
@@ -75,7 +81,27 @@ impl Cluster {
         if !self.nodes[node].is_remote() {
             self.network.stop(node);
             self.schedule_rings_after_loss();
+            self.power_guest();
         }
+    }
+
+    /// Gives a guest node power while its machine runs, and only then.
+    pub(crate) fn power_guest(&mut self) {
+        if !self.judge.scenario.as_ref().is_some_and(|judge| judge.configuration().has_guest()) {
+            return;
+        }
+        let guest = Host::REMOTE.0;
+        if self.members().iter().any(|node| node.resources.contains_key(&Resource::Machine)) {
+            self.nodes[guest].is_kept_off = false;
+            self.boot(guest);
+        } else {
+            self.keep_off(guest);
+        }
+    }
+
+    /// Returns whether a node reaches another one, which has power.
+    pub(crate) fn reaches(&self, node: usize, other: usize) -> bool {
+        self.nodes[other].has_power && !self.nodes[node].is_cut_off && !self.nodes[other].is_cut_off
     }
 
     /// Cuts a node's power, and keeps it from booting.

@@ -35,6 +35,8 @@ pub enum Rule {
     Truth,
     /// The CIB's feature set is never above that of the oldest member, and states have times only if that member reads them.
     FeatureSet,
+    /// A story ends within a time that its timeouts bound, and what it does not concern is recovered without waiting for it.
+    InTime,
     /// Corosync keeps its own guarantees.
     Corosync,
     /// No daemon panics.
@@ -54,7 +56,7 @@ const DEVICE: &str = "power";
 const SINGLE: [Resource; 3] = [Resource::Address, Resource::Database, Resource::Alone];
 
 /// The first violation, and what is needed to recognise one.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Judge {
     violation: Option<Flaw>,
     /// The judge of resources and of fencing, if the run follows a scenario.
@@ -145,10 +147,35 @@ impl Judge {
         self.scenario.iter_mut().for_each(|judge| judge.record_failed_action(Host(node), resource, action));
     }
 
-    /// Records that a device has unfenced the node at an outlet.
-    pub(crate) fn record_unfencing(&mut self, outlet: &str) {
-        if let (Some(judge), Some(host)) = (&mut self.scenario, Host::at_outlet(outlet)) {
-            judge.record_unfencing(host);
+    /// Checks the begin of an action other than a monitor.
+    pub(crate) fn check_begin(&mut self, node: usize, resource: Resource, action: Action) {
+        self.check_scenario(|judge| judge.check_begin(Host(node), resource, action));
+    }
+
+    /// Checks the end of such an action, with the role that it leaves and its exit code.
+    pub(crate) fn check_end(&mut self, node: usize, resource: Resource, action: Action, result: (Role, i32)) {
+        self.check_scenario(|judge| judge.check_end(Host(node), resource, action, result));
+    }
+
+    /// Records that the agent of such an action was killed.
+    pub(crate) fn record_kill(&mut self, node: usize, resource: Resource) {
+        self.scenario.iter_mut().for_each(|judge| judge.record_kill(Host(node), resource));
+    }
+
+    /// Checks a role that no action on this node has given a resource.
+    pub(crate) fn check_role(&mut self, node: usize, resource: Resource, role: Role) {
+        self.check_scenario(|judge| judge.check_role(Host(node), resource, role));
+    }
+
+    /// Records that a device has cut a node off from the disks.
+    pub(crate) fn record_cut_off(&mut self, node: usize) {
+        self.scenario.iter_mut().for_each(|judge| judge.record_cut_off(Host(node)));
+    }
+
+    /// Checks that a device may unfence the node at an outlet.
+    pub(crate) fn check_unfencing(&mut self, outlet: &str) {
+        if let Some(host) = Host::at_outlet(outlet) {
+            self.check_scenario(|judge| judge.check_unfencing(host));
         }
     }
 
@@ -173,11 +200,13 @@ impl Judge {
         Some((Rule::Scenario(rule), text))
     }
 
-    /// Checks a resource that has got a new role, and counts starts. A single-instance resource must not run twice, and
-    /// none may stop in a run in which only daemons die.
+    /// Checks a resource that has got a new role, and counts starts. Outside of scenarios, a single-instance resource must not
+    /// run twice, and none may stop in a run in which only daemons die.
     pub(crate) fn check_resource_change(&mut self, nodes: &[Node], node: usize, resource: Resource, role: Role) {
         self.starts += usize::from(role == Role::Started);
-        self.check_scenario(|judge| judge.check_role(Host(node), resource, role));
+        if self.scenario.is_some() {
+            return;
+        }
         if role == Role::Stopped && self.only_daemons {
             self.record_violation(Rule::Daemons, format!("{resource:?} was stopped on {}", nodes[node].name));
         }

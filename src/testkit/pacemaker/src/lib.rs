@@ -1,8 +1,8 @@
 //! Simulates pacemaker on all nodes of a cluster in one thread: the state machines of its daemons, with a virtual clock and
 //! simulated resources, fence devices and networks. One seed determines everything.
 //!
-//! A cluster has random faults and must then recover, or follows the steps of a scenario ([`Kind`]). [`fencing`] simulates only
-//! fencers. The `judge` sees only what a user could see: what runs where, which nodes have power, and the CIB.
+//! A cluster has random faults and must then recover, or follows the steps of a scenario ([`Kind`]). [`moments`] tries each
+//! disturbance at each point of a story, and [`fencing`] simulates only fencers. The `judge` sees only what a user could see: what runs where, which nodes have power, and the CIB.
 
 mod administration;
 mod agents;
@@ -15,11 +15,13 @@ mod faults;
 pub mod fencing;
 mod hosts;
 mod judge;
+pub mod moments;
 mod mutation;
 mod node;
 mod part;
 mod queue;
 mod run;
+mod systemd;
 mod upgrade;
 
 use cluster::Cluster;

@@ -1,10 +1,10 @@
-//! `make sim`: runs seeds of the simulated pacemaker clusters on all processors.
+//! `make sim` and `make moments`: run seeds and cases of the simulated pacemaker clusters on all processors.
 
-use pacemaker_sim::{Kind, fencing, run, run_twice};
+use pacemaker_sim::{Kind, Outcome, Violation, fencing, moments, run, run_twice};
 use std::{
     process::ExitCode,
     sync::{
-        atomic::{AtomicU64, Ordering},
+        Mutex,
         mpsc,
     },
     time::{Duration, Instant},
@@ -55,13 +55,24 @@ const UPGRADED: Simulation = Simulation {
     ..CLUSTERS
 };
 
+const MOMENTS: Simulation = Simulation {
+    name: "stories with two disturbances",
+    run: |seed| run_cluster(seed, Kind::Moments),
+    trace: |seed| trace_cluster(seed, Kind::Moments),
+    ..CLUSTERS
+};
+
 /// Runs a seed of a whole cluster, twice for every [`TWICE_INTERVAL`]th seed. Returns the numbers of starts and
 /// fencings and the recovery time, or the violation as text.
 fn run_cluster(seed: u64, kind: Kind) -> Result<Counts, String> {
     let is_repeated = seed.is_multiple_of(TWICE_INTERVAL);
     let result = if is_repeated { run_twice(seed, kind) } else { run(seed, kind, None, false) };
-    let outcome = result.map_err(|violation| violation.to_string())?;
-    Ok(([outcome.starts, outcome.fencings], outcome.recovery))
+    result.map(count).map_err(|violation| violation.to_string())
+}
+
+/// Returns what a whole cluster did.
+fn count(outcome: Outcome) -> Counts {
+    ([outcome.starts, outcome.fencings], outcome.recovery)
 }
 
 /// Runs a seed of a whole cluster and prints all events. Returns the outcome or the violation as text.
@@ -92,6 +103,9 @@ fn main() -> ExitCode {
         ["administration", ref rest @ ..] => (&ADMINISTERED, rest),
         ["upgrade", ref rest @ ..] => (&UPGRADED, rest),
         ["model", ref rest @ ..] => (&MODELS, rest),
+        ["moments", "cases", only] => return run_cases(only, 1),
+        ["moments", "cases", only, every] if let Ok(every @ 1..) = every.parse() => return run_cases(only, every),
+        ["moments", ref rest @ ..] => (&MOMENTS, rest),
         ref all => (&CLUSTERS, all),
     };
     let number = |word: &str| word.parse::<u64>().ok();
@@ -111,63 +125,77 @@ fn main() -> ExitCode {
         }
         _ => {
             eprintln!(
-                "usage: pacemaker-sim [administration | upgrade | model | fencing] {{seeds FROM COUNT | trace SEED}}"
+                "usage: pacemaker-sim [administration | upgrade | model | moments | fencing] {{seeds FROM COUNT | trace SEED}}\n\
+                 \x20      pacemaker-sim moments cases NAME [EVERY]"
             );
             ExitCode::FAILURE
         }
     }
 }
 
-/// Runs `count` seeds, beginning with `from`, on all processors. Prints violations, progress and a summary. Fails if
-/// any seed does.
-fn run_seeds(kind: &'static Simulation, from: u64, count: u64) -> ExitCode {
-    let begin = Instant::now();
-    let next = AtomicU64::new(from);
+/// Runs `count` seeds, beginning with `from`.
+fn run_seeds(kind: &Simulation, from: u64, count: u64) -> ExitCode {
+    let name = format!("{}, seeds {from} to {}", kind.name, (from + count).saturating_sub(1));
+    run_all(&name, kind.counted, (from..from + count).collect(), |seed| vec![(kind.run)(seed)])
+}
+
+/// Runs one in `every` of the cases whose names begin with `only`. If that names a moment, prints all events.
+fn run_cases(only: &str, every: usize) -> ExitCode {
+    let selection = moments::Selection::new(only, every);
+    let is_traced = selection.is_one_moment();
+    // traces must not mix
+    let printing = Mutex::new(());
+    let describe = |Violation { text, rule, at, .. }| format!("case {text} ({rule:?} after {:.3} s)", at.as_secs_f64());
+    run_all(&format!("moments `{only}`"), CLUSTERS.counted, selection.plots(), |plot| {
+        let _turn = is_traced.then(|| printing.lock());
+        let results = selection.run(plot, is_traced).into_iter();
+        results.map(|result| result.map(count).map_err(describe)).collect()
+    })
+}
+
+/// Runs jobs on all processors. Prints violations, progress and a summary. Fails if any run does, or if there is none.
+fn run_all<T: Send>(name: &str, counted: [&str; 2], jobs: Vec<T>, run: impl Fn(T) -> Vec<Result<Counts, String>> + Sync) -> ExitCode {
+    let (begin, count) = (Instant::now(), jobs.len());
+    let jobs = Mutex::new(jobs.into_iter());
+    let next = || jobs.lock().ok()?.next();
     let workers = std::thread::available_parallelism().map_or(1, usize::from);
     let (sender, results) = mpsc::channel();
     let (mut done, mut failed, mut counts, mut slowest) = (0_u64, 0_u64, [0, 0], Duration::ZERO);
     std::thread::scope(|scope| {
         for _ in 0..workers {
-            let (sender, next) = (sender.clone(), &next);
-            scope.spawn(move || {
-                loop {
-                    let seed = next.fetch_add(1, Ordering::Relaxed);
-                    if seed >= from + count || sender.send((kind.run)(seed)).is_err() {
-                        return;
-                    }
-                }
-            });
+            let (sender, next, run) = (sender.clone(), &next, &run);
+            scope.spawn(move || std::iter::from_fn(next).try_for_each(|job| sender.send(run(job))));
         }
         drop(sender);
         let mut last_report = Instant::now();
-        for result in results {
-            done += 1;
-            match result {
-                Ok((own, recovery)) => {
-                    counts = [counts[0] + own[0], counts[1] + own[1]];
-                    slowest = slowest.max(recovery);
-                }
-                Err(violation) => {
-                    failed += 1;
-                    println!("{violation}");
+        for (index, results) in results.into_iter().enumerate() {
+            for result in results {
+                done += 1;
+                match result {
+                    Ok((own, recovery)) => {
+                        counts = [counts[0] + own[0], counts[1] + own[1]];
+                        slowest = slowest.max(recovery);
+                    }
+                    Err(violation) => {
+                        failed += 1;
+                        println!("{violation}");
+                    }
                 }
             }
             if last_report.elapsed() > PROGRESS_INTERVAL {
                 last_report = Instant::now();
-                println!("{done} of {count} seeds, {failed} failed, {} s", begin.elapsed().as_secs());
+                println!("{} %: {done} done, {failed} failed, {} s", 100 * (index + 1) / count, begin.elapsed().as_secs());
             }
         }
     });
     let ([one, other], recovered) = (counts, slowest.as_secs());
     let recovery = if recovered > 0 { format!("recovered after {recovered} s at most; ") } else { String::new() };
     println!(
-        "{}, seeds {from} to {}: {} passed, {failed} failed; {one} {}, {other} {}; {recovery}{} s",
-        kind.name,
-        from + count - 1,
+        "{name}: {} passed, {failed} failed; {one} {}, {other} {}; {recovery}{} s",
         done - failed,
-        kind.counted[0],
-        kind.counted[1],
+        counted[0],
+        counted[1],
         begin.elapsed().as_secs()
     );
-    if failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    if failed == 0 && done > 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }

@@ -18,6 +18,7 @@ use std::{
 };
 
 /// A member of the cluster, or a remote node.
+#[derive(Clone)]
 pub(crate) struct Node {
     pub(crate) name: String,
     /// Its id in `corosync.conf`. `None` for a remote node, and for a member that was removed.
@@ -119,6 +120,11 @@ impl Node {
     /// Returns whether this is a remote node.
     pub(crate) fn is_remote(&self) -> bool {
         self.id == 0
+    }
+
+    /// Returns the daemon that the service manager starts.
+    pub(crate) fn main_part(&self) -> Part {
+        if self.is_remote() { Part::Executor } else { Part::Launcher }
     }
 
     /// Returns a counter that rises whenever the daemon `part` ends. It distinguishes the daemon's processes.

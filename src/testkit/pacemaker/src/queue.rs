@@ -3,6 +3,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 /// The events to come. Some belong to a channel (`L`), on which none overtakes another.
+#[derive(Clone)]
 pub(crate) struct Queue<E, L> {
     pub(crate) now: Duration,
     events: BTreeMap<(Duration, u64), E>,

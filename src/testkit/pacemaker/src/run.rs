@@ -5,6 +5,7 @@ use crate::{
     administration::{self, Administrator},
     events::Event,
     judge::{Flaw, Rule},
+    moments,
     mutation::Mutation,
     node::{Node, node_id},
     upgrade,
@@ -82,6 +83,8 @@ pub enum Kind {
     /// Nodes with 2.1.5, 2.1.7 and 3.0.0 are upgraded to 3.0.0 one by one. Multiples of [`UPGRADE_WITH_FAULTS`] then have
     /// the faults of [`Kind::Faults`], which take much longer.
     Upgrade,
+    /// A story of [`moments`] has two disturbances.
+    Moments,
 }
 
 /// Simulates a cluster for a seed. `mutation` injects a bug. `is_traced` prints all events.
@@ -89,22 +92,34 @@ pub enum Kind {
 /// # Errors
 /// The first violation of a [`Rule`].
 pub fn run(seed: u64, kind: Kind, mutation: Option<Mutation>, is_traced: bool) -> Result<Outcome, Violation> {
+    if kind == Kind::Moments {
+        return moments::run_seed(seed, is_traced);
+    }
     let scenario = (kind == Kind::Administration).then(|| Scenario::new(seed));
     let corosync = if kind == Kind::Model { Corosync::Model } else { Corosync::Real };
     let mut cluster = match &scenario {
-        Some(scenario) => administration::new_cluster(seed, scenario, mutation, is_traced),
+        Some(scenario) => Cluster { mutation, ..administration::new_cluster(seed, &scenario.configuration, corosync, is_traced) },
         None => Cluster::new(seed, new_nodes(seed), corosync, mutation, is_traced),
     };
-    let result = catch_unwind(AssertUnwindSafe(|| match &scenario {
-        Some(scenario) => Administrator::run(&mut cluster, scenario),
-        None if kind == Kind::Upgrade => upgrade::run(&mut cluster).and_then(|()| {
-            if seed.is_multiple_of(UPGRADE_WITH_FAULTS) { run_phases(&mut cluster, seed) } else { Ok(Duration::ZERO) }
+    observe(&mut cluster, seed, |cluster| match &scenario {
+        Some(scenario) => Administrator::run(cluster, scenario),
+        None if kind == Kind::Upgrade => upgrade::run(cluster).and_then(|()| {
+            if seed.is_multiple_of(UPGRADE_WITH_FAULTS) { run_phases(cluster, seed) } else { Ok(Duration::ZERO) }
         }),
         None => {
             cluster.schedule_first_boots();
-            run_phases(&mut cluster, seed)
+            run_phases(cluster, seed)
         }
-    }));
+    })
+}
+
+/// Calls `run`, which returns the time for the recovery. A panic is a violation, and after one, a trace ends with the CIBs.
+pub(crate) fn observe(
+    cluster: &mut Cluster,
+    seed: u64,
+    run: impl FnOnce(&mut Cluster) -> Result<Duration, Flaw>,
+) -> Result<Outcome, Violation> {
+    let result = catch_unwind(AssertUnwindSafe(|| run(cluster)));
     match result.unwrap_or_else(|_| Err((Rule::Panic, "a daemon panicked".to_owned()))) {
         Ok(recovery) => Ok(Outcome {
             digest: cluster.digest,
@@ -113,8 +128,8 @@ pub fn run(seed: u64, kind: Kind, mutation: Option<Mutation>, is_traced: bool) -
             recovery,
         }),
         Err((rule, text)) => {
-            for node in &cluster.nodes {
-                let cib = node.current_cib().filter(|_| is_traced).map(|cib| cib.text(cib.root(), Form::Compact));
+            for node in cluster.nodes.iter().filter(|_| cluster.is_traced) {
+                let cib = node.current_cib().map(|cib| cib.text(cib.root(), Form::Compact));
                 cluster.trace(&format!("CIB of {}: {}", node.name, cib.as_ref().map_or("none", |text| text.as_str())));
             }
             Err(Violation { seed, at: cluster.queue.now, rule, text })

@@ -1,15 +1,28 @@
 //! How the test's resource agent behaves.
 //!
 //! An action has its effect when it ends, also if it fails: a failed start leaves the resource running. Only a failed stop or
-//! demotion has none. Then the agent of [`crate::Resource::Store`] sets its promotion score. The parameter `generation` needs a
+//! demotion and a failed migration have none. Then the agent of [`crate::Resource::Store`] sets its promotion score. The parameter `generation` needs a
 //! restart; `note` is reloadable.
 
 use std::time::Duration;
 
-/// The timeout of each action.
-pub const ACTION_TIMEOUT: Duration = Duration::from_secs(15);
-/// The duration of a slow action.
-pub const SLOW_ACTION: Duration = Duration::from_secs(5);
+/// How long actions may take, and how long slow ones do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Pace {
+    /// The timeout.
+    pub timeout: Duration,
+    /// The duration of a slow action.
+    pub slow: Duration,
+}
+
+impl Pace {
+    /// The pace of all monitors, and of the other actions in most clusters.
+    pub const QUICK: Pace = Pace::in_seconds(15, 5);
+
+    pub(crate) const fn in_seconds(timeout: u64, slow: u64) -> Pace {
+        Pace { timeout: Duration::from_secs(timeout), slow: Duration::from_secs(slow) }
+    }
+}
 
 /// The state of a resource on a host.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,6 +43,12 @@ impl Role {
         [7, 0, 8][self as usize]
     }
 
+    /// Returns the exit code of a monitor that is [`Misbehaviour::IsDegraded`].
+    #[must_use]
+    pub fn degraded_code(self) -> i32 {
+        [7, 190, 191][self as usize]
+    }
+
     /// Returns the promotion score that the agent sets. `None` deletes it.
     #[must_use]
     pub fn promotion_score(self) -> Option<u32> {
@@ -43,7 +62,7 @@ impl Role {
     }
 }
 
-/// An action that can misbehave. Others, such as `notify` and `reload-agent`, succeed at once.
+/// An action that can misbehave. Others, such as `notify`, succeed at once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Action {
     /// `start`
@@ -56,16 +75,22 @@ pub enum Action {
     Promote,
     /// `demote`
     Demote,
+    /// `migrate_to`. At its end, the resource leaves this host and runs on the target.
+    MigrateTo,
+    /// `migrate_from`, which checks that the resource has arrived.
+    MigrateFrom,
+    /// `reload-agent`
+    Reload,
 }
 
 impl Action {
-    /// All actions. The last two are for promotable clones.
-    pub const ALL: [Action; 5] = [Action::Start, Action::Stop, Action::Monitor, Action::Promote, Action::Demote];
+    /// All actions.
+    pub const ALL: [Action; 8] = [Action::Start, Action::Stop, Action::Monitor, Action::Promote, Action::Demote, Action::MigrateTo, Action::MigrateFrom, Action::Reload];
 
     /// Returns the agent's argument.
     #[must_use]
     pub fn name(self) -> &'static str {
-        ["start", "stop", "monitor", "promote", "demote"][self as usize]
+        ["start", "stop", "monitor", "promote", "demote", "migrate_to", "migrate_from", "reload-agent"][self as usize]
     }
 
     /// Returns the action with a name.
@@ -78,10 +103,12 @@ impl Action {
     #[must_use]
     pub fn apply(self, role: Role, fails: bool) -> (Role, i32) {
         let (role, code) = match (self, role) {
-            (Action::Stop | Action::Demote, _) if fails => (role, 0),
+            (Action::Stop | Action::Demote | Action::MigrateTo, _) if fails => (role, 0),
+            (Action::MigrateTo | Action::MigrateFrom, Role::Stopped) => (role, 1),
+            (Action::MigrateFrom | Action::Reload, _) => (role, 0),
             (Action::Monitor, _) | (Action::Promote | Action::Demote, Role::Stopped) => (role, role.monitor_code()),
             (Action::Start, _) => (role.max(Role::Started), 0),
-            (Action::Stop, _) => (Role::Stopped, 0),
+            (Action::Stop | Action::MigrateTo, _) => (Role::Stopped, 0),
             (Action::Promote, _) => (Role::Promoted, 0),
             (Action::Demote, _) => (Role::Started, 0),
         };
@@ -96,6 +123,8 @@ pub enum Misbehaviour {
     Fails,
     /// It never ends, and has no effect.
     Hangs,
-    /// It takes [`SLOW_ACTION`].
+    /// It takes as long as its [`Pace`] says.
     IsSlow,
+    /// A monitor reports that its resource runs, but not well.
+    IsDegraded,
 }

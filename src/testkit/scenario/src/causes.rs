@@ -9,10 +9,12 @@ use crate::{
 use std::collections::BTreeSet;
 
 /// Causes to fence hosts and to stop resources.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Causes {
     /// Hosts that may be fenced.
     hosts: BTreeSet<Host>,
+    /// Those among them that the others cannot reach, unlike a member with a frozen daemon of pacemaker.
+    unreachable: BTreeSet<Host>,
     /// Members that were asked to stop.
     stopped: BTreeSet<Host>,
     /// Resources that may stop, with those related to them.
@@ -49,6 +51,12 @@ impl Causes {
             }
             // they also stop with these daemons
             Step::Kill(_, Daemon::Cib | Daemon::Fencer | Daemon::Executor) => self.is_general |= is_loose,
+            Step::Freeze(host, daemon) if daemon != Daemon::Corosync => {
+                self.hosts.insert(host);
+                self.is_general = true;
+            }
+            // resources that take longer to stop are left to fencing
+            Step::Stop(host) if configuration.time_option("shutdown-escalation").is_some() => self.record_loss(host),
             Step::Freeze(host, _) | Step::PowerOff(host) | Step::Split(host) | Step::Remove(host) => {
                 self.record_loss(host);
             }
@@ -67,22 +75,35 @@ impl Causes {
             | Command::Ban(resource, _)
             | Command::Clear(resource)
             | Command::Restart(resource)
+            | Command::Disable(resource)
             | Command::Enable(resource)
             | Command::SetGeneration(resource, _) => drop(self.resources.insert(resource)),
+            Command::Promote(_) => drop(self.resources.insert(Resource::Store)),
             // a cancelled monitor takes its later success out of the history, so that its failure counts again
             Command::Cleanup(_) | Command::Refresh(_) | Command::Maintenance(_) => self.resources.extend(&self.failed),
-            Command::Standby(..) | Command::RestoreCib(_) => self.is_general = true,
+            Command::Standby(..) | Command::RestoreCib(_) | Command::Connect(_) => self.is_general = true,
             Command::Fence(host) | Command::Confirm(host) => self.record_loss(host),
             // a changed parameter clears the failures
             Command::SetNote(resource, _) => self.resources.extend(self.failed.get(&resource)),
-            Command::SaveCib => {}
+            Command::SaveCib | Command::Push(..) | Command::MoveConnection(_) => {}
         }
     }
 
     /// Records that a host may be fenced.
     pub(crate) fn record_loss(&mut self, host: Host) {
         self.hosts.insert(host);
+        self.unreachable.insert(host);
         self.is_general = true;
+    }
+
+    /// Returns the resources that have ever failed.
+    pub(crate) fn failed(&self) -> &BTreeSet<Resource> {
+        &self.failed
+    }
+
+    /// Returns the number of members that may be lost or stopped.
+    pub(crate) fn missing_count(&self) -> usize {
+        self.hosts.union(&self.stopped).filter(|host| **host != Host::REMOTE).count()
     }
 
     /// Records that a resource has failed.
@@ -111,11 +132,11 @@ impl Causes {
 
     /// Returns whether a host may be fenced.
     pub(crate) fn may_fence(&self, host: Host, configuration: &Configuration) -> bool {
-        let missing = self.hosts.union(&self.stopped).filter(|host| **host != Host::REMOTE).count();
-        let is_suicide = missing >= 2 && configuration.has_option("no-quorum-policy", "suicide");
-        // the remote node is fenced if its connection fails, or if no member can take it over
-        let may_lose_connection = host == Host::REMOTE && missing > 0;
-        let is_alone = Host::MEMBERS.iter().all(|other| *other == host || self.hosts.contains(other));
+        let is_suicide = self.missing_count() >= 2 && configuration.has_option("no-quorum-policy", "suicide");
+        // the remote node is fenced if its connection fails with a member
+        let may_lose_connection = host == Host::REMOTE && !self.hosts.is_empty();
+        // the other two may find each other first, and then have the quorum
+        let is_alone = Host::MEMBERS.iter().all(|other| *other == host || self.unreachable.contains(other));
         self.hosts.contains(&host) || is_suicide || is_alone || may_lose_connection
     }
 

@@ -1,9 +1,11 @@
 //! The configuration of a cluster, chosen by a seed.
 
 use crate::{
-    agent::{ACTION_TIMEOUT, Role},
+    agent::{Action, Pace, Role},
     names::{Host, Resource},
 };
+use core_values::parse_interval;
+use std::time::Duration;
 use testkit::random::Random;
 
 /// Options of the cluster, with values to choose from.
@@ -34,6 +36,9 @@ const OPERATION_DEFAULTS: [(&str, &[&str]); 1] = [("record-pending", &["false"])
 /// Probability that one of these is set, per mille.
 const OPTION_CHANCE: u32 = 300;
 
+/// The pace of clusters whose slow actions outlast the controller's timers in [`OPTIONS`], apart from that of the finalization.
+const PATIENT: Pace = Pace::in_seconds(50, 35);
+
 /// Names and values.
 type Pairs = Vec<(&'static str, &'static str)>;
 
@@ -50,7 +55,7 @@ pub struct Site<'a> {
 
 /// The fence devices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Devices {
+pub(crate) enum Devices {
     /// One device with a map of all hosts.
     Shared,
     /// One device for each host, with the parameter `plug`.
@@ -59,26 +64,53 @@ enum Devices {
     Fallback,
     /// One level with two devices: the access to the storage, which needs unfencing, and the power switch.
     Unfencing,
+    /// Only the access to the storage. A fenced host keeps its power.
+    Storage,
+}
+
+/// What the fourth host is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Remote {
+    /// There is none.
+    None,
+    /// A remote node.
+    Node,
+    /// A guest node in [`Resource::Machine`].
+    Guest,
+}
+
+/// A preference of a resource, or of the remote node's connection, for a host.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Location {
+    pub(crate) id: &'static str,
+    pub(crate) role: Role,
+    pub(crate) host: Host,
+    pub(crate) score: &'static str,
 }
 
 /// Resources, fence devices and options.
 ///
 /// Resources have the agent `ocf:drill:Mark`. Devices have the agent `fence_drill`. Its parameter `plug`, also called `port`, is an
-/// outlet. Its parameter `kind` is `power`, `broken` (cannot turn anything off) or `storage` (only `on` has an effect: it unfences).
+/// outlet. Its parameter `kind` is `power`, `broken` (cannot turn anything off) or `storage` (cuts a host off from its disks, until `on` unfences it).
 #[derive(Clone, Debug)]
 pub struct Configuration {
-    resources: Vec<Resource>,
+    pub(crate) resources: Vec<Resource>,
     /// Pairs of a resource and one that it needs on its host.
-    dependencies: Vec<(Resource, Resource)>,
-    hosts: &'static [Host],
-    devices: Devices,
-    options: Pairs,
-    resource_defaults: Pairs,
-    operation_defaults: Pairs,
+    pub(crate) dependencies: Vec<(Resource, Resource)>,
+    pub(crate) locations: Vec<Location>,
+    pub(crate) remote: Remote,
+    pub(crate) devices: Devices,
+    pub(crate) options: Pairs,
+    pub(crate) resource_defaults: Pairs,
+    pub(crate) operation_defaults: Pairs,
     /// Value of the clones' option `notify`.
-    notify: &'static str,
+    pub(crate) notify: &'static str,
     /// Value of the monitors' `start-delay`.
-    start_delay: &'static str,
+    pub(crate) start_delay: &'static str,
+    /// The `on-fail` of monitors; `None` if there are no monitors. `demote` applies only to the promoted role, and `ignore` to the other.
+    pub(crate) on_fail: Option<&'static str>,
+    /// The pace of all actions but monitors.
+    pub(crate) pace: Pace,
 }
 
 /// Returns some of the options, each with one of its values.
@@ -106,22 +138,30 @@ impl Configuration {
                 dependencies.extend(random.permille(500).then_some((dependent, clone)));
             }
         }
+        resources.extend(random.permille(500).then_some(Resource::Machine));
         let mut resource_defaults = choose_pairs(random, &RESOURCE_DEFAULTS);
         resource_defaults.push(("resource-stickiness", random.choose(&["0", "100", "100", "1000"])));
         let mut configuration = Configuration {
             resources,
             dependencies,
-            hosts: if random.permille(300) { &Host::ALL } else { &Host::MEMBERS },
+            locations: Vec::new(),
+            remote: if random.permille(300) { Remote::Node } else { Remote::None },
             devices: random.choose(&[Devices::Shared, Devices::PerHost, Devices::Fallback, Devices::Unfencing]),
             options: choose_pairs(random, &OPTIONS),
             resource_defaults,
             operation_defaults: choose_pairs(random, &OPERATION_DEFAULTS),
             notify: random.choose(&["true", "false"]),
             start_delay: random.choose(&["0", "0", "2s"]),
+            on_fail: Some(random.choose(&["restart", "restart", "demote"])),
+            pace: if random.permille(300) { PATIENT } else { Pace::QUICK },
         };
         // a remote node's resources outlive the loss of all members, and then only probes can find them
-        if configuration.hosts.contains(&Host::REMOTE) {
+        if configuration.remote == Remote::Node {
             configuration.options.retain(|(name, _)| *name != "enable-startup-probes");
+            let on_remote = |id, score| Location { id, role: Role::Started, host: Host::REMOTE, score };
+            configuration.locations.push(on_remote("spare", "50"));
+            let has_store = configuration.resources.contains(&Resource::Store);
+            configuration.locations.extend(has_store.then(|| on_remote("stores", "-INFINITY")));
         }
         configuration
     }
@@ -135,12 +175,50 @@ impl Configuration {
     /// Returns the members, and the remote node if there is one.
     #[must_use]
     pub fn hosts(&self) -> &'static [Host] {
-        self.hosts
+        if self.remote == Remote::None { &Host::MEMBERS } else { &Host::ALL }
+    }
+
+    /// Returns whether the fourth host is a guest, which has power while [`Resource::Machine`] runs.
+    #[must_use]
+    pub fn has_guest(&self) -> bool {
+        self.remote == Remote::Guest
+    }
+
+    /// Returns whether the cluster looks for active resources. If not, whoever deletes their history starts them twice.
+    #[must_use]
+    pub fn has_probes(&self) -> bool {
+        !self.has_option("enable-startup-probes", "false")
+    }
+
+    /// Returns the pace of an action.
+    #[must_use]
+    pub fn pace(&self, action: Action) -> Pace {
+        if action == Action::Monitor { Pace::QUICK } else { self.pace }
+    }
+
+    /// Returns the value of an option that is a time, or `None` if it is not set.
+    #[must_use]
+    pub fn time_option(&self, name: &str) -> Option<Duration> {
+        let (_, value) = self.options.iter().find(|(known, _)| *known == name)?;
+        Some(Duration::from_millis(parse_interval(value)?.into())).filter(|time| !time.is_zero())
+    }
+
+    /// Returns each resource that another one needs on its host, with the role that it must have, and that other resource.
+    pub(crate) fn needs(&self) -> impl Iterator<Item = ((Resource, Role), Resource)> {
+        let in_group = self.resources.contains(&Resource::Database).then_some((Resource::Database, Resource::Address));
+        self.dependencies.iter().copied().chain(in_group).map(|(dependent, needed)| {
+            ((needed, if needed == Resource::Store { Role::Promoted } else { Role::Started }), dependent)
+        })
+    }
+
+    /// Returns whether a constraint of the first CIB keeps a resource off a host.
+    pub(crate) fn bans(&self, resource: Resource, host: Host) -> bool {
+        self.locations.iter().any(|at| (at.id, at.host, at.score) == (resource.top_id(), host, "-INFINITY"))
     }
 
     /// Returns whether a host must be unfenced before resources start there.
     pub(crate) fn has_unfencing(&self) -> bool {
-        self.devices == Devices::Unfencing
+        matches!(self.devices, Devices::Unfencing | Devices::Storage)
     }
 
     /// Returns whether an option of the cluster or a default of resources has this value.
@@ -162,10 +240,10 @@ impl Configuration {
     pub fn cib(&self, site: Site<'_>) -> String {
         // tests share the processors, and their load must not slow the cluster down
         let mut options = [&[("load-threshold", "0%")], &self.options[..]].concat();
-        if site.has_reference_tools && self.hosts.contains(&Host::REMOTE) {
+        if site.has_reference_tools && self.remote != Remote::None {
             options.retain(|(name, _)| *name != "shutdown-lock");
         }
-        let timeout = format!("{}s", ACTION_TIMEOUT.as_secs());
+        let timeout = format!("{}s", Pace::QUICK.timeout.as_secs());
         let operation_defaults = [&[("timeout", timeout.as_str())], &self.operation_defaults[..]].concat();
         format!(
             "<cib crm_feature_set='3.16.1' validate-with='pacemaker-3.9' admin_epoch='1' epoch='1' num_updates='0'>\
@@ -193,7 +271,8 @@ impl Configuration {
                 write_set("meta_attributes", &format!("{id}-meta_attributes"), provides),
             )
         };
-        let map: Vec<String> = self.hosts.iter().map(|host| format!("{}:{}", host.name(), host.outlet())).collect();
+        let hosts = if self.has_guest() { &Host::MEMBERS } else { self.hosts() };
+        let map: Vec<String> = hosts.iter().map(|host| format!("{}:{}", host.name(), host.outlet())).collect();
         let shared = |kind: &str| device(kind, kind, &[("pcmk_host_map", &map.join(";"))]);
         let own = |host: &Host| {
             device(
@@ -204,16 +283,17 @@ impl Configuration {
         };
         match self.devices {
             Devices::Shared => shared("power"),
-            Devices::PerHost => self.hosts.iter().map(own).collect(),
+            Devices::PerHost => hosts.iter().map(own).collect(),
             Devices::Fallback => shared("broken") + &shared("power"),
             Devices::Unfencing => shared("storage") + &shared("power"),
+            Devices::Storage => shared("storage"),
         }
     }
 
     /// Returns the fencing levels, if there are any.
     fn write_levels(&self) -> String {
         let levels: &[&str] = match self.devices {
-            Devices::Shared | Devices::PerHost => return String::new(),
+            Devices::Shared | Devices::PerHost | Devices::Storage => return String::new(),
             Devices::Fallback => &["broken", "power"],
             Devices::Unfencing => &["storage,power"],
         };
@@ -223,42 +303,63 @@ impl Configuration {
         format!("<fencing-topology>{}</fencing-topology>", levels.collect::<Vec<_>>().concat())
     }
 
-    /// Returns the primitive of a resource, with a monitor for each role.
+    /// Returns the operations of a resource: a monitor for each role, and the timeouts of its other actions.
+    fn write_operations(&self, resource: Resource) -> String {
+        let id = resource.id();
+        let roles: &[Role] = if resource == Resource::Store { &[Role::Started, Role::Promoted] } else { &[Role::Started] };
+        let monitors = roles.iter().filter_map(|role| {
+            let (interval, delay) = (role.monitor_interval().as_secs(), self.start_delay);
+            let (on_fail, role) = match (self.on_fail?, role) {
+                // a failed demotion would be ignored, too
+                ("ignore", Role::Promoted) => ("restart", "role='Promoted'"),
+                (on_fail, Role::Promoted) => (on_fail, "role='Promoted'"),
+                ("demote", _) => ("restart", ""),
+                (on_fail, _) => (on_fail, ""),
+            };
+            Some(format!(
+                "<op id='{id}-monitor-{interval}' name='monitor' interval='{interval}s' start-delay='{delay}' on-fail='{on_fail}' {role}/>"
+            ))
+        });
+        let others = Action::ALL.into_iter().filter(|action| self.pace(*action) != Pace::QUICK && resource.has(*action));
+        let others = others.map(|action| {
+            let (name, timeout) = (action.name(), self.pace.timeout.as_secs());
+            format!("<op id='{id}-{name}' name='{name}' interval='0' timeout='{timeout}s'/>")
+        });
+        monitors.chain(others).collect()
+    }
+
+    /// Returns the primitive of a resource.
     fn write_primitive(&self, resource: Resource) -> String {
         let id = resource.id();
-        let monitor = |role: Role, attribute: &str| {
-            let (interval, delay) = (role.monitor_interval().as_secs(), self.start_delay);
-            format!(
-                "<op id='{id}-monitor-{interval}' name='monitor' interval='{interval}s' start-delay='{delay}' {attribute}/>"
-            )
+        let parameters = [("generation", "0"), ("note", "0")];
+        let parameters = write_set("instance_attributes", &format!("{id}-instance_attributes"), &parameters);
+        let options = [("allow-migrate", "true"), ("remote-node", Host::REMOTE.name())];
+        let options = match resource {
+            Resource::Machine => write_set("meta_attributes", "machine-meta_attributes", &options[..=self.has_guest().into()]),
+            _ => String::new(),
         };
-        let mut monitors = monitor(Role::Started, "");
-        if resource == Resource::Store {
-            monitors += &monitor(Role::Promoted, "role='Promoted'");
-        }
-        let parameters = write_set(
-            "instance_attributes",
-            &format!("{id}-instance_attributes"),
-            &[("generation", "0"), ("note", "0")],
-        );
-        format!(
-            "<primitive id='{id}' class='ocf' provider='drill' type='Mark'>{parameters}<operations>{monitors}</operations>\
-             </primitive>"
-        )
+        let (agent, operations) = (resource.agent(), self.write_operations(resource));
+        format!("<primitive id='{id}' {agent}>{parameters}{options}<operations>{operations}</operations></primitive>")
     }
 
     /// Returns the resources and the remote node's connection.
     fn write_resources(&self, site: Site<'_>) -> String {
-        let [address, database, alone, spare, ..] = Resource::ALL.map(|resource| self.write_primitive(resource));
-        let mut parts = vec![format!("<group id='service'>{address}{database}</group>{alone}{spare}")];
-        for resource in self.resources.iter().filter(|resource| resource.is_cloned()) {
-            let id = resource.top_id();
-            let promotable = (*resource == Resource::Store).to_string();
-            let options = [("interleave", "true"), ("notify", self.notify), ("promotable", &promotable)];
-            let options = write_set("meta_attributes", &format!("{id}-meta_attributes"), &options);
-            parts.push(format!("<clone id='{id}'>{options}{}</clone>", self.write_primitive(*resource)));
+        let mut parts = Vec::new();
+        for resource in self.resources.iter().copied() {
+            let (id, primitive) = (resource.top_id(), self.write_primitive(resource));
+            parts.push(match resource {
+                Resource::Address => format!("<group id='{id}'>{primitive}"),
+                Resource::Database => format!("{primitive}</group>"),
+                Resource::Each | Resource::Store => {
+                    let promotable = (resource == Resource::Store).to_string();
+                    let options = [("interleave", "true"), ("notify", self.notify), ("promotable", &promotable)];
+                    let options = write_set("meta_attributes", &format!("{id}-meta_attributes"), &options);
+                    format!("<clone id='{id}'>{options}{primitive}</clone>")
+                }
+                _ => primitive,
+            });
         }
-        if self.hosts.contains(&Host::REMOTE) {
+        if self.remote == Remote::Node {
             parts.push(format!(
                 "<primitive id='remote' class='ocf' provider='pacemaker' type='remote'>{}\
                  <operations><op id='remote-monitor' name='monitor' interval='10s'/></operations></primitive>",
@@ -281,13 +382,11 @@ impl Configuration {
                  then='{dependent}' then-action='start'/>"
             ));
         }
-        if self.hosts.contains(&Host::REMOTE) {
-            parts.push("<rsc_location id='spare-on-remote' rsc='spare' node='remote' score='50'/>".to_owned());
-            if self.resources.contains(&Resource::Store) {
-                parts.push(
-                    "<rsc_location id='stores-on-members' rsc='stores' node='remote' score='-INFINITY'/>".to_owned(),
-                );
-            }
+        for Location { id, role, host, score } in &self.locations {
+            let attribute = if *role == Role::Promoted { "role='Promoted'" } else { "" };
+            parts.push(format!(
+                "<rsc_location id='{id}-{role:?}-on-{host:?}' rsc='{id}' {attribute} node='{host:?}' score='{score}'/>"
+            ));
         }
         parts.concat()
     }

@@ -7,7 +7,7 @@ use crate::{
     agent::{Action, Misbehaviour},
     configuration::Configuration,
     names::{Daemon, Host, Resource},
-    step::{Command, Step},
+    step::{Command, Section, Step},
 };
 use std::{collections::BTreeSet, time::Duration};
 use testkit::random::Random;
@@ -29,6 +29,7 @@ enum Kind {
     Note,
     Maintenance,
     Save,
+    Push,
     Move,
     Restart,
     Generation,
@@ -46,7 +47,7 @@ enum Kind {
 
 /// The kinds by their harm: they stop nothing, they move resources, they make resources fail, they make hosts fail.
 const KINDS: [&[Kind]; 4] = [
-    &[Kind::Refresh, Kind::Cleanup, Kind::Kill, Kind::Clock, Kind::Note, Kind::Maintenance, Kind::Save],
+    &[Kind::Refresh, Kind::Cleanup, Kind::Kill, Kind::Clock, Kind::Note, Kind::Maintenance, Kind::Save, Kind::Push],
     &[Kind::Move, Kind::Restart, Kind::Generation, Kind::Standby, Kind::Restore, Kind::Stop],
     &[Kind::Misbehave, Kind::Crash],
     &[Kind::Freeze, Kind::Fence, Kind::PowerOff, Kind::Split, Kind::KillCorosync],
@@ -142,11 +143,6 @@ impl Generator<'_> {
         u32::try_from(self.steps.len()).expect("few steps")
     }
 
-    /// Returns whether the cluster looks for active resources. If not, whoever deletes their history starts them twice.
-    fn has_probes(&self) -> bool {
-        !self.configuration.has_option("enable-startup-probes", "false")
-    }
-
     /// Chooses the kinds of steps for a round: one of a random harm, and up to three that do no more.
     fn choose_kinds(&mut self) -> Vec<Kind> {
         let harm = self.random.choose(&[0, 1, 2, 3, 3]);
@@ -156,17 +152,17 @@ impl Generator<'_> {
         }
         // A node that stops in maintenance leaves its resources running, and a saved CIB would bring maintenance back.
         if kinds.contains(&Kind::Maintenance) {
-            kinds.retain(|kind| !matches!(kind, Kind::Stop | Kind::Save | Kind::Restore));
+            kinds.retain(|kind| !matches!(kind, Kind::Stop | Kind::Save | Kind::Restore | Kind::Push));
         }
         // A new member's CIB is empty until it has joined.
         if matches!(self.steps.last(), Some((_, Step::Add(..)))) {
             kinds
                 .iter_mut()
-                .filter(|kind| matches!(kind, Kind::Save | Kind::Restore))
+                .filter(|kind| matches!(kind, Kind::Save | Kind::Restore | Kind::Push))
                 .for_each(|kind| *kind = Kind::Move);
         }
         // Failures could not be cleaned up.
-        if !self.has_probes() {
+        if !self.configuration.has_probes() {
             let needs_probes = |kind: &&mut Kind| matches!(kind, Kind::Refresh | Kind::Cleanup | Kind::Misbehave);
             kinds.iter_mut().filter(needs_probes).for_each(|kind| *kind = Kind::Kill);
         }
@@ -258,9 +254,17 @@ impl Generator<'_> {
                 self.add_command(Command::RestoreCib(self.new_number() + 1));
             }
             Kind::Save | Kind::Restore => self.add_command(Command::SaveCib),
+            Kind::Push => {
+                let section = self.random.choose(&Section::ALL);
+                self.add_command(Command::Push(section, self.new_number()));
+            }
             Kind::Move => {
                 let ban = Command::Ban(resource, host);
-                let prefer = if resource.is_cloned() { ban } else { Command::Move(resource, host) };
+                let prefer = match resource {
+                    Resource::Each => ban,
+                    Resource::Store => Command::Promote(member),
+                    _ => Command::Move(resource, host),
+                };
                 let command = self.random.choose(&[prefer, ban, Command::Clear(resource)]);
                 self.add_command(command);
             }
@@ -298,14 +302,20 @@ impl Generator<'_> {
 
     /// Makes an action of a resource misbehave. Adds a step that calls the action, unless it recurs.
     fn add_misbehaviour(&mut self, resource: Resource) {
-        let action = self.random.choose(if resource == Resource::Store { &Action::ALL } else { &Action::ALL[..3] });
-        let how = self.random.choose(&[Misbehaviour::Fails, Misbehaviour::Hangs, Misbehaviour::IsSlow]);
+        let actions: Vec<Action> = Action::ALL.into_iter().filter(|action| resource.has(*action)).collect();
+        let action = self.random.choose(&actions);
+        let last = if action == Action::Monitor { Misbehaviour::IsDegraded } else { Misbehaviour::IsSlow };
+        let how = self.random.choose(&[Misbehaviour::Fails, Misbehaviour::Hangs, Misbehaviour::IsSlow, last]);
         self.add(Step::Misbehave(resource, action, how));
-        if action != Action::Monitor {
-            let change = self.run(Command::SetGeneration(resource, self.new_number()));
-            let trigger = self.random.choose(&[change, Step::Crash(resource)]);
-            self.add_at_once(trigger);
-        }
+        let command = match action {
+            Action::Monitor => return,
+            Action::MigrateTo | Action::MigrateFrom => Command::Move(resource, self.random.choose(&Host::MEMBERS)),
+            Action::Reload => Command::SetNote(resource, self.new_number()),
+            _ if self.random.permille(500) => return self.add_at_once(Step::Crash(resource)),
+            _ => Command::SetGeneration(resource, self.new_number()),
+        };
+        let trigger = self.run(command);
+        self.add_at_once(trigger);
     }
 
     /// Brings all hosts back, and takes back each command that can keep a resource from running. Then all must run.
@@ -320,17 +330,18 @@ impl Generator<'_> {
         for (_, step) in &self.steps {
             let command = match *step {
                 Step::Run(_, Command::Move(resource, _) | Command::Ban(resource, _)) => Command::Clear(resource),
+                Step::Run(_, Command::Promote(_)) => Command::Clear(Resource::Store),
                 Step::Run(_, Command::Restart(resource)) => Command::Enable(resource),
                 Step::Run(_, Command::Standby(host, true)) => Command::Standby(host, false),
                 _ => continue,
             };
             commands.extend((!commands.contains(&command)).then_some(command));
         }
-        commands.extend(self.has_probes().then_some(Command::Cleanup(None)));
+        commands.extend(self.configuration.has_probes().then_some(Command::Cleanup(None)));
         for command in commands {
             let step = self.run(command);
             self.add_at_once(step);
         }
-        self.add_at_once(Step::Check(self.has_probes()));
+        self.add_at_once(Step::Check(self.configuration.has_probes()));
     }
 }

@@ -1,10 +1,12 @@
 //! Judges a cluster by what agents and the power switch see.
 
 use crate::{
-    agent::{Action, Role},
+    activity::{Activity, Place},
+    agent::{Action, Pace, Role},
     causes::Causes,
     configuration::Configuration,
-    names::{Host, Resource},
+    names::{Daemon, Host, Resource},
+    runs::Runs,
     step::{Command, Step},
 };
 use std::{
@@ -14,7 +16,7 @@ use std::{
 
 /// Time within which each monitor must have run in a calm cluster.
 pub const WATCH: Duration = Duration::from_secs(8);
-/// Maximum time for a step that waits. After it, the last flaw is a violation.
+/// Maximum time for a step that waits, if actions are quick. After it, the last flaw is a violation.
 pub const STEP_TIMEOUT: Duration = Duration::from_secs(240);
 
 /// What users rely on.
@@ -22,7 +24,13 @@ pub const STEP_TIMEOUT: Duration = Duration::from_secs(240);
 pub enum Rule {
     /// No resource runs twice unless it is cloned, and none is promoted twice.
     Once,
-    /// No host is fenced without a cause, pacemaker ends on none, and a reported success is true.
+    /// A resource starts after what it needs has started or was promoted, and stops before that begins to end.
+    Order,
+    /// In a calm cluster, mandatory colocations and bans hold.
+    Together,
+    /// An action runs at most once for each cause, and a migration is not followed by a start.
+    Repeat,
+    /// A stop that fails leads to fencing. No host is fenced without a cause, pacemaker ends on none, and a reported success is true.
     Fencing,
     /// No resource starts on a host that needs unfencing.
     Unfencing,
@@ -39,7 +47,7 @@ pub enum Rule {
 }
 
 /// A rule that does not hold, and what happened instead.
-type Verdict = Result<(), (Rule, String)>;
+pub(crate) type Verdict = Result<(), (Rule, String)>;
 
 /// What a cluster says about itself.
 #[derive(Clone, Debug, Default)]
@@ -50,17 +58,22 @@ pub struct Snapshot {
     pub unclean: BTreeSet<Host>,
     /// The resources that are active.
     pub roles: BTreeMap<(Resource, Host), Role>,
+    /// The bans that commands have added.
+    pub bans: BTreeSet<(Resource, Host)>,
     /// Actions on resources and nodes that the scheduler still wants.
     pub actions: Vec<String>,
 }
 
 /// The true state of a cluster. It must get all events in their order.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Judge {
     configuration: Configuration,
     causes: Causes,
-    /// The resources that run.
-    roles: BTreeMap<(Resource, Host), Role>,
+    activity: Activity,
+    /// `None` until the first calm: resources are balanced while the nodes join.
+    runs: Option<Runs>,
+    /// Resources whose last stop has failed, on hosts that were not fenced since.
+    unstopped: BTreeSet<Place>,
     /// Resources whose monitor has run since [`Judge::begin_watch`].
     monitored: BTreeSet<(Resource, Host)>,
     /// Hosts without power.
@@ -78,7 +91,9 @@ impl Judge {
         Judge {
             configuration: configuration.clone(),
             causes: Causes::at_start(),
-            roles: BTreeMap::new(),
+            activity: Activity::default(),
+            runs: None,
+            unstopped: BTreeSet::new(),
             monitored: BTreeSet::new(),
             off: BTreeSet::new(),
             unfenced: BTreeSet::new(),
@@ -91,62 +106,165 @@ impl Judge {
         self.causes.accept_kills();
     }
 
+    /// Returns the configuration with which the cluster has started.
+    #[must_use]
+    pub fn configuration(&self) -> &Configuration {
+        &self.configuration
+    }
+
+    /// Returns the maximum time for a step that waits. It grows with the timeouts of actions.
+    #[must_use]
+    pub fn step_timeout(&self) -> Duration {
+        STEP_TIMEOUT.mul_f64(self.configuration.pace.timeout.div_duration_f64(Pace::QUICK.timeout))
+    }
+
     /// Records a step before it is carried out.
     pub fn record_step(&mut self, step: Step) {
         self.causes.record_step(step, &self.configuration);
+        match step {
+            Step::Run(_, command) => self.allow_runs_for(command),
+            Step::Crash(resource) => self.allow_runs(resource),
+            Step::Kill(host, Daemon::Corosync | Daemon::Executor)
+            | Step::Freeze(host, _)
+            | Step::PowerOff(host)
+            | Step::Split(host) => self.allow_runs_after_loss(host),
+            Step::Stop(_) | Step::Start(_) | Step::Heal | Step::Remove(_) | Step::Repair => self.allow_all_runs(),
+            _ => {}
+        }
         if let Step::Run(_, Command::Fence(host)) = step {
             self.to_fence.extend((!self.off.contains(&host)).then_some(host));
+        }
+    }
+
+    /// Records a cause for the actions of a resource and its relatives.
+    fn allow_runs(&mut self, resource: Resource) {
+        self.runs.iter_mut().for_each(|runs| runs.allow(resource, &self.configuration));
+    }
+
+    /// Records a cause for the actions of all resources.
+    fn allow_all_runs(&mut self) {
+        self.runs.iter_mut().for_each(Runs::allow_all);
+    }
+
+    /// Records a command as a cause for the actions of the resources that it concerns.
+    fn allow_runs_for(&mut self, command: Command) {
+        match command {
+            Command::Move(resource, _)
+            | Command::Ban(resource, _)
+            | Command::Clear(resource)
+            | Command::Disable(resource)
+            | Command::Enable(resource)
+            | Command::SetGeneration(resource, _)
+            | Command::SetNote(resource, _) => self.allow_runs(resource),
+            Command::Promote(_) => self.allow_runs(Resource::Store),
+            Command::Restart(resource) => [resource; 2].into_iter().for_each(|resource| self.allow_runs(resource)),
+            Command::Cleanup(_) | Command::Refresh(_) | Command::Maintenance(_) => {
+                self.causes.failed().clone().into_iter().for_each(|resource| self.allow_runs(resource));
+            }
+            Command::Standby(..) | Command::RestoreCib(_) | Command::Connect(_) => self.allow_all_runs(),
+            Command::Fence(host) | Command::Confirm(host) => self.allow_runs_after_loss(host),
+            Command::SaveCib | Command::Push(..) | Command::MoveConnection(_) => {}
+        }
+    }
+
+    /// Records the loss of a host or its executor as a cause for the resources that it has had, apart from instances that all
+    /// hosts have. Without two members, there is no quorum.
+    fn allow_runs_after_loss(&mut self, host: Host) {
+        if self.causes.missing_count() >= 2 {
+            return self.allow_all_runs();
+        }
+        for resource in Resource::ALL {
+            let exclusive = if resource.is_cloned() { Role::Promoted } else { Role::Started };
+            let has_acted = self.runs.as_ref().is_some_and(|runs| runs.has_any((resource, host)));
+            if has_acted || self.activity.claim((resource, host)) >= exclusive {
+                self.allow_runs(resource);
+            }
         }
     }
 
     /// Records that an action has begun to fail or to hang.
     pub fn record_failed_action(&mut self, host: Host, resource: Resource, action: Action) {
         self.causes.record_failed_action(host, resource, action);
+        self.allow_runs(resource);
+        self.unstopped.extend((action == Action::Stop).then_some((resource, host)));
     }
 
-    /// Records the role that an agent, or [`Step::Crash`], has given a resource.
+    /// Returns whether a resource has ever crashed, or one of its actions has failed.
+    #[must_use]
+    pub fn has_failed(&self, resource: Resource) -> bool {
+        self.causes.failed().contains(&resource)
+    }
+
+    /// Records the begin of an action other than a monitor.
     ///
     /// # Errors
-    /// [`Rule::Once`], [`Rule::Unfencing`] or [`Rule::Stops`].
+    /// [`Rule::Order`], [`Rule::Once`] or [`Rule::Unfencing`].
+    pub fn check_begin(&mut self, host: Host, resource: Resource, action: Action) -> Verdict {
+        self.activity.check_order((resource, host), action, &self.configuration, |other| self.has_failed(other))?;
+        self.activity.set_running((resource, host), Some(action));
+        if action == Action::Start && self.configuration.has_unfencing() && !self.unfenced.contains(&host) {
+            return Err((Rule::Unfencing, format!("{} started on {host:?}, which was not unfenced", resource.id())));
+        }
+        self.activity.check_once()
+    }
+
+    /// Records that the agent of such an action was killed before it had an effect.
+    pub fn record_kill(&mut self, host: Host, resource: Resource) {
+        self.activity.set_running((resource, host), None);
+    }
+
+    /// Records the end of such an action, and the role that it has left.
+    ///
+    /// # Errors
+    /// Those of [`Judge::check_role`], or [`Rule::Repeat`].
+    pub fn check_end(&mut self, host: Host, resource: Resource, action: Action, (role, code): (Role, i32)) -> Verdict {
+        let place = (resource, host);
+        self.activity.set_running(place, None);
+        self.check_role(host, resource, role)?;
+        // with these options, each plan and each expiry can be a cause
+        let is_restless = [("resource-stickiness", "0"), ("failure-timeout", "20s")]
+            .iter()
+            .any(|(name, value)| self.configuration.has_option(name, value));
+        self.runs.as_mut().filter(|_| !is_restless).map_or(Ok(()), |runs| runs.check_run(place, action))?;
+        if code != 0 {
+            self.record_failed_action(host, resource, action);
+        } else if action == Action::Stop {
+            self.unstopped.remove(&place);
+        }
+        Ok(())
+    }
+
+    /// Records the role that a resource has got: from its agent, by [`Step::Crash`], or on the target of a migration.
+    ///
+    /// # Errors
+    /// [`Rule::Once`] or [`Rule::Stops`].
     pub fn check_role(&mut self, host: Host, resource: Resource, role: Role) -> Verdict {
-        let key = (resource, host);
-        let before = if role == Role::Stopped { self.roles.remove(&key) } else { self.roles.insert(key, role) };
-        let (before, id) = (before.unwrap_or_default(), resource.id());
+        let (before, id) = (self.activity.role((resource, host)), resource.id());
+        self.activity.set_role((resource, host), role);
         if role < before && !self.causes.may_stop(resource, &self.configuration) {
             return Err((Rule::Stops, format!("{id} went from {before:?} to {role:?} on {host:?} without a cause")));
         }
-        if before == Role::Stopped
-            && role > before
-            && self.configuration.has_unfencing()
-            && !self.unfenced.contains(&host)
-        {
-            return Err((Rule::Unfencing, format!("{id} started on {host:?}, which was not unfenced")));
-        }
-        let exclusive = if resource.is_cloned() { Role::Promoted } else { Role::Started };
-        let hosts = self.hosts_with(resource, exclusive);
-        if hosts.len() > 1 {
-            return Err((Rule::Once, format!("{id} is {exclusive:?} on {hosts:?}")));
-        }
-        Ok(())
+        self.activity.check_once()
     }
 
     /// Returns the hosts on which a resource has at least this role.
     #[must_use]
     pub fn hosts_with(&self, resource: Resource, role: Role) -> Vec<Host> {
-        let found = self.roles.iter().filter(|((own, _), own_role)| *own == resource && **own_role >= role);
-        found.map(|((_, host), _)| *host).collect()
+        Host::ALL.into_iter().filter(|host| self.activity.role((resource, *host)) >= role).collect()
     }
 
     /// Records a recurring monitor. It counts only if its interval is that of the resource's role.
     pub fn record_monitor(&mut self, host: Host, resource: Resource, interval: Duration) {
-        if self.roles.get(&(resource, host)).is_some_and(|role| role.monitor_interval() == interval) {
+        if self.activity.roles().get(&(resource, host)).is_some_and(|role| role.monitor_interval() == interval) {
             self.monitored.insert((resource, host));
         }
     }
 
     /// Records that a host has lost its power, for whatever reason.
     pub fn record_power_loss(&mut self, host: Host) {
-        self.roles.retain(|(_, own), _| *own != host);
+        self.allow_runs_after_loss(host);
+        self.activity.clear(host);
+        self.unstopped.retain(|(_, own)| *own != host);
         self.off.insert(host);
         self.unfenced.remove(&host);
         self.to_fence.remove(&host);
@@ -155,11 +273,23 @@ impl Judge {
     /// Records that a host has booted.
     pub fn record_boot(&mut self, host: Host) {
         self.off.remove(&host);
+        self.allow_all_runs();
     }
 
-    /// Records that a device has unfenced a host.
-    pub fn record_unfencing(&mut self, host: Host) {
+    /// Records that a device has cut a host off from the disks.
+    pub fn record_cut_off(&mut self, host: Host) {
+        self.allow_runs_after_loss(host);
+        self.activity.set_cut_off(host, true);
+    }
+
+    /// Records that a device has unfenced a host. What runs there counts again.
+    ///
+    /// # Errors
+    /// [`Rule::Once`]
+    pub fn check_unfencing(&mut self, host: Host) -> Verdict {
         self.unfenced.insert(host);
+        self.activity.set_cut_off(host, false);
+        self.activity.check_once()
     }
 
     /// Checks that a fence agent may turn an outlet off, and returns its host.
@@ -206,26 +336,34 @@ impl Judge {
     /// # Errors
     /// The first flaw, which may still be repaired.
     pub fn check_calm(&mut self, snapshot: &Snapshot, is_complete: bool) -> Verdict {
-        let Snapshot { online, roles, actions, .. } = snapshot;
+        let Snapshot { online, roles, bans, actions, .. } = snapshot;
         let hosts = self.configuration.hosts().iter().copied();
         // a failed connection to the remote node waits for a cleanup
         let is_optional = |host: Host| host == Host::REMOTE && !is_complete && !online.contains(&host);
         if hosts.clone().any(|host| online.contains(&host) == self.off.contains(&host) && !is_optional(host)) {
             return Err((Rule::Calm, format!("{online:?} are online, and {:?} have no power", self.off)));
         }
-        // the removal of an expired fail count may wait for `cluster-recheck-interval`
-        if actions.iter().any(|action| !action.contains("_clear_failcount_")) {
+        if let Some((resource, host)) = self.unstopped.first() {
+            return Err((Rule::Fencing, format!("{} did not stop on {host:?}, which was not fenced", resource.id())));
+        }
+        if let Some(((resource, host), action)) = self.activity.any_running() {
+            return Err((Rule::Calm, format!("{} of {} still runs on {host:?}", action.name(), resource.id())));
+        }
+        if !actions.is_empty() {
             return Err((Rule::Calm, format!("the scheduler still wants {}", actions.join(", "))));
         }
-        if *roles != self.roles {
-            return Err((Rule::Truth, format!("the CIB has {roles:?}, not {:?}", self.roles)));
+        if roles != self.activity.roles() {
+            return Err((Rule::Truth, format!("the CIB has {roles:?}, not {:?}", self.activity.roles())));
         }
-        if let Some((resource, host)) = self.roles.keys().find(|key| !self.monitored.contains(key)) {
+        self.activity.check_together(&self.configuration, bans)?;
+        let lacks_monitor = |place: &&Place| self.configuration.on_fail.is_some() && !self.monitored.contains(place);
+        if let Some((resource, host)) = roles.keys().find(lacks_monitor) {
             return Err((Rule::Monitors, format!("{} is not monitored on {host:?}", resource.id())));
         }
         if is_complete {
             self.check_all_run()?;
         }
+        self.runs = Some(Runs::default());
         self.causes.reset(hosts.filter(|host| !online.contains(host)));
         Ok(())
     }
@@ -233,9 +371,11 @@ impl Judge {
     /// Checks that each resource runs wherever it may, and that the promotable one is promoted.
     fn check_all_run(&self) -> Verdict {
         for resource in self.configuration.resources() {
+            let hosts = self.configuration.hosts().iter();
+            let allowed = hosts.filter(|host| !self.configuration.bans(*resource, **host)).count();
             let wanted: &[(Role, usize)] = match resource {
-                Resource::Each => &[(Role::Started, self.configuration.hosts().len())],
-                Resource::Store => &[(Role::Started, Host::MEMBERS.len()), (Role::Promoted, 1)],
+                Resource::Each => &[(Role::Started, allowed)],
+                Resource::Store => &[(Role::Started, allowed), (Role::Promoted, 1)],
                 _ => &[(Role::Started, 1)],
             };
             for (role, count) in wanted {

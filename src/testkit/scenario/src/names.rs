@@ -1,5 +1,6 @@
 //! The hosts, resources and daemons that steps name.
 
+use crate::agent::Action;
 use std::fmt;
 
 /// A host. The first three are members of the cluster.
@@ -45,7 +46,7 @@ impl fmt::Debug for Host {
     }
 }
 
-/// A primitive resource with the test's agent.
+/// A primitive resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Resource {
     /// The first member of the group `service`.
@@ -58,19 +59,23 @@ pub enum Resource {
     Spare,
     /// The child of the clone `everywhere`.
     Each,
-    /// The child of the promotable clone `stores`, which runs on members only.
+    /// The child of the promotable clone `stores`.
     Store,
+    /// A virtual machine, which migrates live. It may be the container of a guest node.
+    Machine,
+    /// A unit of systemd. Only the simulation has one.
+    Unit,
 }
 
 impl Resource {
     /// All resources.
-    pub const ALL: [Resource; 6] =
-        [Resource::Address, Resource::Database, Resource::Alone, Resource::Spare, Resource::Each, Resource::Store];
+    pub const ALL: [Resource; 8] =
+        [Resource::Address, Resource::Database, Resource::Alone, Resource::Spare, Resource::Each, Resource::Store, Resource::Machine, Resource::Unit];
 
     /// Returns its id.
     #[must_use]
     pub fn id(self) -> &'static str {
-        ["address", "database", "alone", "spare", "each", "store"][self as usize]
+        ["address", "database", "alone", "spare", "each", "store", "machine", "unit"][self as usize]
     }
 
     /// Returns the resource with an id.
@@ -82,7 +87,24 @@ impl Resource {
     /// Returns the id of its group or clone, or else its own. Commands name this one, except for changes of parameters.
     #[must_use]
     pub fn top_id(self) -> &'static str {
-        ["service", "service", "alone", "spare", "everywhere", "stores"][self as usize]
+        ["service", "service", "alone", "spare", "everywhere", "stores", "machine", "unit"][self as usize]
+    }
+
+    /// Returns the XML attributes that name its agent.
+    #[must_use]
+    pub fn agent(self) -> &'static str {
+        if self == Resource::Unit { "class='systemd' type='unit'" } else { "class='ocf' provider='drill' type='Mark'" }
+    }
+
+    /// Returns whether the cluster ever calls this action for it.
+    #[must_use]
+    pub fn has(self, action: Action) -> bool {
+        match action {
+            Action::Start | Action::Stop | Action::Monitor => true,
+            Action::Promote | Action::Demote => self == Resource::Store,
+            Action::MigrateTo | Action::MigrateFrom => self == Resource::Machine,
+            Action::Reload => self != Resource::Unit,
+        }
     }
 
     /// Returns whether it may run on several hosts.

@@ -10,6 +10,8 @@ use crate::{
 pub enum Command {
     /// `crm_resource --move`, for a resource that is no clone.
     Move(Resource, Host),
+    /// `crm_resource --move --promoted`, for [`Resource::Store`].
+    Promote(Host),
     /// `crm_resource --ban`
     Ban(Resource, Host),
     /// `crm_resource --clear`
@@ -20,8 +22,14 @@ pub enum Command {
     Refresh(Option<Resource>),
     /// `crm_resource --restart`
     Restart(Resource),
-    /// Deletes the `target-role` that an interrupted restart has left.
+    /// Sets the `target-role` to `Stopped`.
+    Disable(Resource),
+    /// Deletes the `target-role`, which an interrupted restart also leaves.
     Enable(Resource),
+    /// Sets the `target-role` of the remote node's connection to `Started` (true) or `Stopped`.
+    Connect(bool),
+    /// `crm_resource --move` for that connection.
+    MoveConnection(Host),
     /// Sets the node attribute `standby` for ever.
     Standby(Host, bool),
     /// Sets the option `maintenance-mode`.
@@ -34,10 +42,34 @@ pub enum Command {
     SaveCib,
     /// Replaces the CIB by the saved one, with this `admin_epoch`. Fails if none was saved.
     RestoreCib(u32),
+    /// Reads a part of the CIB, gives n1 the attribute `rack` with this value, and replaces the part, as `pcs cluster cib-push` does.
+    Push(Section, u32),
     /// `stonith_admin --reboot`
     Fence(Host),
     /// `stonith_admin --confirm`, for a host without power.
     Confirm(Host),
+}
+
+/// A part of the CIB that has the nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Section {
+    /// `nodes`
+    Nodes,
+    /// `configuration`
+    Configuration,
+    /// The whole CIB, with its status.
+    Cib,
+}
+
+impl Section {
+    /// All parts.
+    pub const ALL: [Section; 3] = [Section::Nodes, Section::Configuration, Section::Cib];
+
+    /// Returns the name of its element.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        ["nodes", "configuration", "cib"][self as usize]
+    }
 }
 
 /// A step. The next one does not wait for its end, unless that is stated.
@@ -60,9 +92,9 @@ pub enum Step {
     Thaw(Host),
     /// Moves a host's time of day by this many seconds. The change outlasts a reboot.
     StepClock(Host, i32),
-    /// Asks a member's `pacemakerd` to stop. Corosync goes on.
+    /// Asks a member's `pacemakerd` or `pacemaker-remoted` to stop. Corosync goes on.
     Stop(Host),
-    /// Starts pacemaker on a member, if it has stopped there as requested.
+    /// Starts pacemaker on a host, if it has stopped there as requested.
     Start(Host),
     /// Cuts a host's power. It stays off until [`Step::Boot`] or [`Step::Add`], whatever fence devices do.
     PowerOff(Host),
@@ -87,4 +119,13 @@ pub enum Step {
     /// Waits until all commands have ended and [`crate::Judge::check_calm`] finds nothing. The flag says that all resources
     /// must run, on all hosts.
     Check(bool),
+}
+
+/// Returns what the constraint with this id keeps off a host, if it is that of a [`Command::Ban`].
+pub fn banned_by(id: &str) -> impl Iterator<Item = (Resource, Host)> {
+    let ban = id.strip_prefix("cli-ban-").and_then(|ban| ban.split_once("-on-"));
+    Resource::ALL.into_iter().filter_map(move |resource| {
+        let (_, host) = ban.filter(|(top, _)| *top == resource.top_id())?;
+        Some((resource, Host::named(host)?))
+    })
 }

@@ -4,7 +4,7 @@
 ///
 /// The same rule applies to the executor and to libcrmservice, because the reference's executor runs agents with that library.
 /// There is one difference: libcrmservice's callers can exempt an action from waiting. Later actions wait for it all the same.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct ActionQueues<A> {
     running: Vec<(String, A)>,
     blocked: Vec<(String, A)>,

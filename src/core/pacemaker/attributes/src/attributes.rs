@@ -68,7 +68,7 @@ pub enum Action {
 }
 
 /// A member that has left.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Former {
     pub(crate) id: u32,
     /// Its last values. After a restart, it may not recover all of them.
@@ -111,7 +111,7 @@ pub(crate) struct Former {
 /// }
 /// assert!(attributes.is_writer());
 /// ```
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Attributes {
     pub(crate) own: Host,
     pub(crate) release: Release,

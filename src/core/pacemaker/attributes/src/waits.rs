@@ -19,7 +19,7 @@ pub(crate) const WAITS_MAX: usize = 1000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct CallId(pub(crate) i32);
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 enum Wait {
     /// The message has not come back yet.
     Sent(SyncPoint),
@@ -35,7 +35,7 @@ pub(crate) enum Ending {
 }
 
 /// The waiting requests.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Waits {
     last: i32,
     waits: BTreeMap<CallId, Wait>,

@@ -18,7 +18,7 @@ pub enum Update {
 }
 
 /// A copy of the CIB.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Follower {
     cib: Option<Document>,
     /// Changes that arrived before the CIB.

@@ -44,7 +44,7 @@ impl Dc {
 }
 
 /// What a controller knows about the DC role.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Leadership {
     election: Election,
     /// Whether this controller is the DC. It remains so during an election.

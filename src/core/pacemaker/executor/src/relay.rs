@@ -62,7 +62,7 @@ pub struct RelayedClient {
     pub user: String,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Session {
     controller: ClientId,
     client: RelayedClient,
@@ -86,7 +86,7 @@ enum Shutdown {
 /// 1. One event: [`Relay::handle_connect`] if the relay [`Relay::admits`] the client, [`Relay::handle_request`],
 ///    [`Relay::handle_disconnect`], or [`Relay::handle_termination`].
 /// 2. [`Relay::take_actions`]. Continue with 1.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Relay {
     /// The controllers, the newest last.
     controllers: Vec<ClientId>,

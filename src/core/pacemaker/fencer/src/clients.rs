@@ -28,7 +28,7 @@ pub struct Address {
     pub request: Option<i32>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Client {
     identity: ClientIdentity,
     /// The name from its first request, with the process id.
@@ -39,7 +39,7 @@ struct Client {
 }
 
 /// All connected clients.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Clients(BTreeMap<ClientId, Client>);
 
 impl Clients {

@@ -13,7 +13,7 @@ const REQUESTS_MAX: usize = 1000;
 const TIMEOUT: Duration = Duration::from_secs(50);
 
 /// A waiting request.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct HeldRequest {
     /// Name of the node whose fencer sent it, or `None` for a client of this node.
     pub(crate) peer: Option<String>,
@@ -22,7 +22,7 @@ pub(crate) struct HeldRequest {
 }
 
 /// All waiting requests, in order.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct HeldRequests(Vec<HeldRequest>);
 
 impl HeldRequests {

@@ -20,7 +20,7 @@ const TARGETS_MAX: usize = 10_000;
 pub(crate) type NodeAttributes = BTreeMap<String, BTreeMap<String, String>>;
 
 /// The levels of all targets.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Levels {
     /// For each target, the ids of the devices at each index.
     targets: BTreeMap<Target, BTreeMap<i32, Vec<String>>>,

@@ -66,7 +66,7 @@ pub struct Settings {
 /// let actions = fencer.take_actions();
 /// assert!(actions.iter().any(|action| matches!(action, Action::Run(_, agent) if agent.action() == "metadata")));
 /// ```
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Fencer {
     settings: Settings,
     cib: Follower,

@@ -5,7 +5,7 @@ use core_types::{Level, LogLine};
 use core_xml::Document;
 
 /// Actions that the daemon has not fetched yet, in order.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Output {
     actions: Vec<Action>,
 }

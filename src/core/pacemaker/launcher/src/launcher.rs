@@ -75,7 +75,7 @@ struct Process {
 /// }
 /// assert_eq!(launcher.ping("crmadmin", 7, now).0, State::Running);
 /// ```
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Launcher {
     settings: Settings,
     state: State,

@@ -30,19 +30,26 @@ fn take_snapshot(status: Status) -> Snapshot {
         let hosts = status[rsc].running_on.iter().filter_map(|node| Host::named(&status[*node].name));
         snapshot.roles.extend(hosts.map(|host| ((resource, host), role)));
     }
+    let cib = &status.input.cib;
+    snapshot.bans.extend(cib.walk(cib.root()).nodes().filter_map(|element| cib.id(element)).flat_map(scenario::banned_by));
     let mut schedule = core_scheduler::schedule(status, core_scheduler::Settings::default());
     snapshot.actions = actions_in(&schedule.write_graph(0));
     snapshot
 }
 
 impl Cluster {
+    /// Returns the first node whose controller is the DC.
+    pub(crate) fn find_dc(&self) -> Option<usize> {
+        self.nodes.iter().position(|node| node.controller.as_ref().is_some_and(|own| own.machine.is_leader()))
+    }
+
     /// Starts pacemaker where it has stopped as requested, and reboots members on which it or corosync has ended
     /// otherwise. Returns why the members are not yet online with an idle DC.
-    pub(super) fn restart_ended_daemons(&mut self) -> Option<Flaw> {
-        for node in 0..self.members().len() {
+    pub(crate) fn restart_ended_daemons(&mut self) -> Option<Flaw> {
+        for node in 0..self.nodes.len() {
             self.resume_pacemaker(node);
             let own = &self.nodes[node];
-            if own.has_power && (own.is_stopped || !self.network.is_up(node)) {
+            if own.has_power && (own.is_stopped || !self.has_cluster_layer(node)) {
                 self.judge.check_loss(node, "has ended pacemaker");
                 self.reboot(node);
             }
@@ -57,12 +64,11 @@ impl Cluster {
     }
 
     /// Returns why a cluster that was watched is not calm. `is_complete` demands that everything runs.
-    pub(super) fn find_calm_flaw(&mut self, is_complete: bool) -> Option<Flaw> {
+    pub(crate) fn find_calm_flaw(&mut self, is_complete: bool) -> Option<Flaw> {
         if let flaw @ Some(_) = self.find_dc_flaw().or_else(|| self.find_different_cib()) {
             return flaw;
         }
-        let dc =
-            self.nodes.iter().position(|node| node.controller.as_ref().is_some_and(|own| own.machine.is_leader()))?;
+        let dc = self.find_dc()?;
         let Some(cib) = self.nodes[dc].current_cib() else {
             return Some((Rule::Leader, "the DC has no CIB".to_owned()));
         };

@@ -6,12 +6,11 @@ mod tools;
 use crate::{
     Cluster, Corosync,
     judge::{Flaw, Rule},
-    mutation::Mutation,
     node::{Node, node_id},
     part::Part,
 };
 use core_xml::{Document, Limits};
-use scenario::{Daemon, Host, Role, STEP_TIMEOUT, Scenario, Site, Step, WATCH};
+use scenario::{Configuration, Daemon, Host, Role, STEP_TIMEOUT, Scenario, Site, Step, WATCH};
 use std::time::Duration;
 use testkit::sim::faults::Fault;
 use tools::Tools;
@@ -24,20 +23,16 @@ const RING_TIMEOUT: Duration = Duration::from_secs(15);
 const EMPTY_CIB: &str = "<cib crm_feature_set='3.16.1' validate-with='pacemaker-3.9' epoch='0' num_updates='0' admin_epoch='0'>\
                          <configuration><crm_config/><nodes/><resources/><constraints/></configuration><status/></cib>";
 
-/// Returns the cluster of a scenario, without power.
-pub(crate) fn new_cluster(seed: u64, scenario: &Scenario, mutation: Option<Mutation>, is_traced: bool) -> Cluster {
-    let text = scenario.configuration.cib(Site {
-        remote_address: "192.0.2.1",
-        device_parameters: &[],
-        has_reference_tools: false,
-    });
+/// Returns a cluster without power.
+pub(crate) fn new_cluster(seed: u64, configuration: &Configuration, corosync: Corosync, is_traced: bool) -> Cluster {
+    let text = configuration.cib(Site { remote_address: "192.0.2.1", device_parameters: &[], has_reference_tools: false });
     let cib = Document::parse(&text, Limits::default()).expect("valid XML");
     let node =
         |host: &Host| Node::new(host.name().to_owned(), (*host != Host::REMOTE).then(|| node_id(host.0)), cib.clone());
-    let nodes = scenario.configuration.hosts().iter().map(node).collect();
-    let mut cluster = Cluster::new(seed, nodes, Corosync::Real, mutation, is_traced);
-    cluster.judge.scenario = Some(scenario::Judge::new(&scenario.configuration));
-    cluster.trace(&format!("{:?}", scenario.configuration));
+    let nodes = configuration.hosts().iter().map(node).collect();
+    let mut cluster = Cluster::new(seed, nodes, corosync, None, is_traced);
+    cluster.judge.scenario = Some(scenario::Judge::new(configuration));
+    cluster.trace(&format!("{configuration:?}"));
     cluster
 }
 
@@ -49,28 +44,31 @@ fn part_of(daemon: Daemon) -> Option<Part> {
 
 /// Whoever takes the steps.
 pub(crate) struct Administrator<'a> {
-    cluster: &'a mut Cluster,
+    pub(crate) cluster: &'a mut Cluster,
     tools: Tools,
     /// The longest time that a step has waited.
     longest_wait: Duration,
 }
 
 impl Administrator<'_> {
+    /// Creates the administrator of a cluster.
+    pub(crate) fn new(cluster: &mut Cluster) -> Administrator<'_> {
+        Administrator { cluster, tools: Tools::default(), longest_wait: Duration::ZERO }
+    }
+
     /// Boots the cluster and takes all steps. Returns the longest time that one has waited, or the first violation.
     pub(crate) fn run(cluster: &mut Cluster, scenario: &Scenario) -> Result<Duration, Flaw> {
         cluster.schedule_first_boots();
-        let mut administrator = Administrator { cluster, tools: Tools::default(), longest_wait: Duration::ZERO };
+        let mut administrator = Administrator::new(cluster);
         for (pause, step) in &scenario.steps {
             administrator.wait(*pause)?;
-            administrator.cluster.trace(&format!("STEP {step:?}"));
-            administrator.cluster.judge.record_step(*step, administrator.cluster.queue.now);
             administrator.take_step(*step)?;
         }
         Ok(administrator.longest_wait)
     }
 
     /// Lets time pass, in which commands go on.
-    fn wait(&mut self, duration: Duration) -> Result<(), Flaw> {
+    pub(crate) fn wait(&mut self, duration: Duration) -> Result<(), Flaw> {
         let end = self.cluster.queue.now + duration;
         while self.cluster.queue.now < end {
             self.cluster.run_until(end.min(self.cluster.queue.now + POLL_INTERVAL))?;
@@ -79,24 +77,27 @@ impl Administrator<'_> {
         Ok(())
     }
 
-    /// Waits until all commands have ended and `find_flaw` finds nothing. Fails with the flaw after [`STEP_TIMEOUT`].
+    /// Waits until all commands have ended and `find_flaw` finds nothing. Fails with the flaw after the step's timeout.
     fn wait_until(&mut self, mut find_flaw: impl FnMut(&mut Self) -> Result<Option<Flaw>, Flaw>) -> Result<(), Flaw> {
         let begin = self.cluster.queue.now;
+        let timeout = self.cluster.judge.scenario.as_ref().map_or(STEP_TIMEOUT, scenario::Judge::step_timeout);
         loop {
             self.wait(POLL_INTERVAL)?;
             let waited = self.cluster.queue.now - begin;
             self.longest_wait = self.longest_wait.max(waited);
             match find_flaw(self)? {
                 None if self.tools.are_done() => return Ok(()),
-                Some(flaw) if waited > STEP_TIMEOUT => return Err(flaw),
+                Some(flaw) if waited > timeout => return Err(flaw),
                 _ => {}
             }
         }
     }
 
     /// Carries out a step.
-    fn take_step(&mut self, step: Step) -> Result<(), Flaw> {
+    pub(crate) fn take_step(&mut self, step: Step) -> Result<(), Flaw> {
         let cluster = &mut *self.cluster;
+        cluster.trace(&format!("STEP {step:?}"));
+        cluster.judge.record_step(step, cluster.queue.now);
         match step {
             Step::Run(host, command) => self.tools.run(cluster, host.0, command),
             Step::Misbehave(resource, action, how) => {
@@ -105,7 +106,7 @@ impl Administrator<'_> {
             Step::Crash(resource) => {
                 if let Some(node) = cluster.nodes.iter().position(|node| node.resources.contains_key(&resource)) {
                     cluster.set_role(node, resource, Role::Stopped);
-                    cluster.judge.check_resource_change(&cluster.nodes, node, resource, Role::Stopped);
+                    cluster.judge.check_role(node, resource, Role::Stopped);
                 }
             }
             Step::Kill(Host(node), daemon) => match part_of(daemon) {
@@ -144,7 +145,7 @@ impl Administrator<'_> {
     }
 
     /// Watches a cluster whose DC is idle, and returns why it is not calm.
-    fn watch(&mut self, is_complete: bool) -> Result<Option<Flaw>, Flaw> {
+    pub(crate) fn watch(&mut self, is_complete: bool) -> Result<Option<Flaw>, Flaw> {
         if let flaw @ Some(_) = self.cluster.find_dc_flaw() {
             return Ok(flaw);
         }

@@ -9,7 +9,7 @@ use core_messages::{
 };
 use core_status::{NodeId, Status};
 use core_xml::{Document, Limits};
-use scenario::{Command, Host, Resource};
+use scenario::{Command, Host, Resource, Role, Section};
 use std::{collections::BTreeSet, rc::Rc, time::Duration};
 
 /// Time after which a tool gives up waiting.
@@ -86,7 +86,7 @@ fn write_top(resource: Resource, content: &str) -> String {
     let element = match resource {
         Resource::Address | Resource::Database => "group",
         Resource::Each | Resource::Store => "clone",
-        Resource::Alone | Resource::Spare => "primitive",
+        _ => "primitive",
     };
     format!("<{element} id='{}'>{content}</{element}>", resource.top_id())
 }
@@ -104,11 +104,27 @@ fn enable(cluster: &mut Cluster, node: usize, resource: Resource) {
     delete(cluster, node, &format!("//nvpair[@id='{}-meta_attributes-target-role']", resource.top_id()));
 }
 
-/// Adds the constraint of `crm_resource --move` or `--ban`.
-fn locate(cluster: &mut Cluster, node: usize, id: &str, resource: Resource, host: Host, score: &str) {
-    let (resource, host) = (resource.top_id(), host.name());
-    let constraint = format!("<rsc_location id='{id}' rsc='{resource}' role='Started' node='{host}' score='{score}'/>");
+/// Sets the `target-role` of a resource's group or clone, or its own, to `Stopped`.
+fn disable(cluster: &mut Cluster, node: usize, resource: Resource) {
+    let set = write_set("meta_attributes", &format!("{}-meta_attributes", resource.top_id()), "target-role", "Stopped");
+    modify(cluster, node, "resources", &write_top(resource, &set));
+}
+
+/// Changes the constraints as `crm_resource --move` does.
+fn prefer(cluster: &mut Cluster, node: usize, id: &str, role: Role, host: Host) {
+    delete(cluster, node, &format!("//rsc_location[@id='cli-ban-{id}-on-{host:?}']"));
+    let constraint = format!("<rsc_location id='cli-prefer-{id}' rsc='{id}' role='{role:?}' node='{host:?}' score='INFINITY'/>");
     modify(cluster, node, "constraints", &constraint);
+}
+
+/// Gives n1 the attribute `rack` in a copy of a part of the CIB, and replaces the part.
+fn push(cluster: &mut Cluster, node: usize, mut cib: Document, section: Section, rack: u32) {
+    let find = |cib: &Document, name| cib.walk(cib.root()).nodes().find(|element| cib.name(*element) == Some(name));
+    let Some((part, entry)) = find(&cib, section.name()).zip(find(&cib, "node")) else { return };
+    let set = parse(&write_set("instance_attributes", &format!("rack-{rack}"), "rack", rack));
+    cib.insert_copy(entry, None, &set, set.root());
+    let name = (section != Section::Cib).then(|| section.name());
+    change_cib(cluster, node, Operation::Replace, name, Some(cib.extract(part)));
 }
 
 /// Returns a request for the controller of the node `to`, or for all.
@@ -133,8 +149,7 @@ fn delete_history(cluster: &mut Cluster, node: usize, status: &Status, id: &str,
     let Some(router) = router else { return };
     let agent = match id {
         "remote" => "class='ocf' provider='pacemaker' type='remote'",
-        _ if Resource::named(id).is_some() => "class='ocf' provider='drill' type='Mark'",
-        _ => "class='stonith' type='fence_drill'",
+        _ => Resource::named(id).map_or("class='stonith' type='fence_drill'", Resource::agent),
     };
     let route = if *router == target.name { String::new() } else { format!("router_node='{router}'") };
     let mode = if target.online { "" } else { "mode='cib'" };
@@ -213,38 +228,32 @@ impl Tools {
     pub(super) fn run(&mut self, cluster: &mut Cluster, node: usize, command: Command) {
         let Some(cib) = cluster.nodes[node].current_cib().cloned() else { return };
         match command {
-            Command::Move(resource, host) => {
-                delete(cluster, node, &format!("//rsc_location[@id='cli-ban-{}-on-{host:?}']", resource.top_id()));
-                locate(cluster, node, &format!("cli-prefer-{}", resource.top_id()), resource, host, "INFINITY");
+            Command::Move(resource, host) => prefer(cluster, node, resource.top_id(), Role::Started, host),
+            Command::Promote(host) => prefer(cluster, node, Resource::Store.top_id(), Role::Promoted, host),
+            Command::MoveConnection(host) => prefer(cluster, node, Host::REMOTE.name(), Role::Started, host),
+            Command::Connect(is_on) => {
+                let role = if is_on { Role::Started } else { Role::Stopped };
+                let set = write_set("meta_attributes", "remote-meta_attributes", "target-role", format!("{role:?}"));
+                modify(cluster, node, "resources", &format!("<primitive id='remote'>{set}</primitive>"));
             }
             Command::Ban(resource, host) => {
-                locate(
-                    cluster,
-                    node,
-                    &format!("cli-ban-{}-on-{host:?}", resource.top_id()),
-                    resource,
-                    host,
-                    "-INFINITY",
-                );
+                let id = resource.top_id();
+                let ban = format!("<rsc_location id='cli-ban-{id}-on-{host:?}' rsc='{id}' role='Started' node='{host:?}' score='-INFINITY'/>");
+                modify(cluster, node, "constraints", &ban);
             }
             Command::Clear(resource) => {
-                delete(cluster, node, &format!("//rsc_location[@rsc='{}' and @role]", resource.top_id()));
+                delete(cluster, node, &format!("//rsc_location[@rsc='{}' and starts-with(@id, 'cli-')]", resource.top_id()));
             }
             Command::Cleanup(resource) | Command::Refresh(resource) => {
                 let status = cluster.read_status(node, cib);
                 clean(cluster, node, &status, resource, matches!(command, Command::Refresh(_)));
             }
             Command::Restart(resource) if is_active(cluster, node, resource) => {
-                let set = write_set(
-                    "meta_attributes",
-                    &format!("{}-meta_attributes", resource.top_id()),
-                    "target-role",
-                    "Stopped",
-                );
-                modify(cluster, node, "resources", &write_top(resource, &set));
+                disable(cluster, node, resource);
                 self.wait_for(cluster, node, Awaited::Stop(resource));
             }
             Command::Restart(_) => {}
+            Command::Disable(resource) => disable(cluster, node, resource),
             Command::Enable(resource) => enable(cluster, node, resource),
             Command::Standby(host, is_on) => {
                 let status = cluster.read_status(node, cib);
@@ -265,6 +274,7 @@ impl Tools {
                 saved.set_attribute(saved.root(), "admin_epoch", &admin_epoch.to_string());
                 change_cib(cluster, node, Operation::Replace, None, Some(saved));
             }
+            Command::Push(section, rack) => push(cluster, node, cib, section, rack),
             Command::Fence(host) => self.fence(cluster, node, host, false),
             Command::Confirm(host) => self.fence(cluster, node, host, true),
         }

@@ -46,7 +46,7 @@ pub(crate) enum Delivery {
 pub(crate) type Deliveries = Vec<(usize, Part, Delivery)>;
 
 /// The network and the corosyncs of all nodes. The model needs none of the methods that have a default, except for
-/// [`Network::form_rings`].
+/// [`Network::form_rings`] and [`Network::copy`].
 pub(crate) trait Network {
     /// Starts a node's corosync.
     fn start(&mut self, node: usize);
@@ -72,6 +72,11 @@ pub(crate) trait Network {
         self.is_up(node)
     }
 
+    /// Returns a copy that goes on independently. Only the model has one.
+    fn copy(&self) -> Option<Box<dyn Network>> {
+        None
+    }
+
     /// Forms a ring of all nodes that reach each other, unless corosync does that by itself.
     fn form_rings(&mut self) -> Deliveries {
         Deliveries::new()
@@ -93,5 +98,11 @@ pub(crate) trait Network {
     /// Checks corosync's final state and its whole history after the faults. Describes the first violation, if any.
     fn find_recovery_flaw(&self) -> Option<String> {
         None
+    }
+}
+
+impl Clone for Box<dyn Network> {
+    fn clone(&self) -> Box<dyn Network> {
+        self.copy().expect("only clusters on the model are copied")
     }
 }

@@ -23,6 +23,7 @@ struct Member {
 }
 
 /// The network and all corosyncs.
+#[derive(Clone)]
 pub(crate) struct Model {
     members: Vec<Member>,
     /// Nodes of each ring, also those that it has lost.
@@ -85,6 +86,10 @@ impl Model {
 }
 
 impl Network for Model {
+    fn copy(&self) -> Option<Box<dyn Network>> {
+        Some(Box::new(self.clone()))
+    }
+
     fn start(&mut self, node: usize) {
         self.members[node].is_up = true;
     }

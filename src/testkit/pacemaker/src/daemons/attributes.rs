@@ -12,6 +12,7 @@ use core_xml::Document;
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 
 /// Why the CIB manager was called.
+#[derive(Clone)]
 enum Purpose {
     /// To remove the node's values before the start.
     Wipe,
@@ -24,6 +25,7 @@ enum Purpose {
 }
 
 /// The attribute daemon with its connection to the CIB manager.
+#[derive(Clone)]
 pub(crate) struct Attributes {
     /// `None` until the CIB is prepared.
     machine: Option<Machine>,

@@ -21,6 +21,7 @@ use std::{collections::BTreeMap, rc::Rc, time::Duration};
 use test_doubles::AnySchema;
 
 /// The manager with its clients.
+#[derive(Clone)]
 pub(crate) struct Cib {
     pub(crate) manager: Manager,
     pub(crate) clients: BTreeMap<ClientId, Part>,

@@ -36,6 +36,7 @@ const FAULT_CHANCE_AFTER_STATE_CHANGE: u32 = 60;
 const FAULT_CHANCE_AFTER_FENCING: u32 = 400;
 
 /// The controller with its connections.
+#[derive(Clone)]
 pub(crate) struct Controller {
     pub(crate) machine: Machine,
     started: Duration,
@@ -244,6 +245,10 @@ impl Cluster {
     /// Passes a notification of the CIB manager, or its reply to an open request, to the controller.
     fn handle_controller_cib_message(&mut self, node: usize, message: &Document) {
         if Kind::of(message) != Ok(Kind::Reply) {
+            // the other nodes get the same change
+            if self.nodes[node].controller.as_ref().is_some_and(|own| own.machine.is_leader()) {
+                self.moments.push(self.queue.now);
+            }
             if self.has_mutation(Mutation::RepeatedNotifications) {
                 self.drive_controller(node, |machine, now| machine.handle_cib_event(message, now));
             }
@@ -266,6 +271,7 @@ impl Cluster {
         act(&mut own.machine, now);
         let (actions, deadline) = (own.machine.take_actions(), own.machine.deadline());
         if own.machine.state() != before {
+            self.moments.push(self.queue.now);
             self.maybe_schedule_targeted_fault(FAULT_CHANCE_AFTER_STATE_CHANGE);
         }
         self.carry_out_for_controller(node, actions);
@@ -283,6 +289,9 @@ impl Cluster {
                     if Header::of(&message).is_some_and(|header| header.task == task::VOTE) {
                         let calls = own.cib_calls.len() + own.commands.len();
                         self.judge.check_vote(self.members().len(), calls, self.queue.now);
+                    }
+                    if Header::of(&message).is_some_and(|header| header.task == task::INVOKE) {
+                        self.moments.push(self.queue.now);
                     }
                     self.multicast(node, Part::Controller, to, message);
                 }

@@ -4,9 +4,10 @@ use crate::{
     Cluster,
     events::{AgentAction, Input, Segment},
     part::Part,
+    systemd::job_path,
 };
 use core_executor::{
-    Action, ClientIdentity, Executor as Machine, Now, OperationId, decode_result, decode_sync_reply, no_connection,
+    Action, ClientIdentity, Executor as Machine, Now, OperationId, RelayAction, Work, Worker, decode_result, decode_sync_reply, no_connection,
 };
 use core_messages::{executor, fencer::Call};
 use core_pcmk_ipc::ClientId;
@@ -17,13 +18,14 @@ const ATTEMPTS: u32 = 9;
 const PAUSE: Duration = Duration::from_secs(2);
 
 /// The executor with its connections.
+#[derive(Clone)]
 pub(crate) struct Executor {
     machine: Machine,
     pub(super) controller: Option<ClientId>,
     /// On the remote node, the connections of controllers.
     pub(super) links: Vec<ClientId>,
-    /// Closed connections whose monitors still run.
-    closed: Vec<ClientId>,
+    /// Whether it accepts further connections of controllers.
+    pub(super) is_listening: bool,
     fencer: Option<ClientId>,
     last_call: i32,
     /// Open requests to the fencer.
@@ -33,19 +35,30 @@ pub(crate) struct Executor {
 impl Cluster {
     /// Starts a node's executor, without resources and connections. It inherits the agents of earlier ones.
     pub(super) fn start_executor(&mut self, node: usize) {
-        let mut machine = Machine::new(self.nodes[node].release);
-        let now = self.now(node);
-        for (_, process) in self.processes.iter_mut().filter(|((owner, _), _)| *owner == node) {
-            if let (AgentAction::Resource(operation, ..), Some(record)) = (&mut process.work, &process.record) {
-                *operation = machine.inherit(record.clone(), now);
-                process.life = self.nodes[node].life(Part::Executor);
+        let (own, now) = (&self.nodes[node], self.now(node));
+        let mut machine =
+            if own.is_remote() { Machine::for_remote_node(own.release, None) } else { Machine::new(own.release) };
+        for (&(_, number), process) in self.processes.iter_mut().filter(|((owner, _), _)| *owner == node) {
+            match (&mut process.work, process.record.clone()) {
+                (AgentAction::Resource(operation, _), Some(mut record)) => {
+                    if let Worker::Agent { timeout: Some(timeout), .. } = &mut record.worker {
+                        *timeout = timeout.saturating_sub(self.queue.now - process.since);
+                    }
+                    *operation = machine.inherit(record, now);
+                    process.life = own.life(Part::Executor);
+                }
+                (AgentAction::Job(work), _) => {
+                    let (resource, worker) = (work.resource.id().to_owned(), Worker::Job(job_path(number)));
+                    machine.inherit(Work { resource, worker }, now);
+                }
+                _ => {}
             }
         }
         let executor = Executor {
             machine,
             controller: None,
             links: Vec::new(),
-            closed: Vec::new(),
+            is_listening: true,
             fencer: None,
             last_call: 1,
             fencings: BTreeMap::new(),
@@ -64,24 +77,22 @@ impl Cluster {
 
     /// Connects and registers a controller, which runs on another node if `is_remote`.
     fn register_at_executor(&mut self, node: usize, id: ClientId, is_remote: bool) {
-        let identity = ClientIdentity { uuid: format!("{node}-{}", id.0), pid: 1, privileged: true };
+        let uuid = format!("{node}-{}", id.0);
         let hello = executor::registration(Some("crmd"), is_remote, self.nodes[node].release);
         self.drive_executor(node, |executor, now| {
-            executor.connect(id, identity);
+            if is_remote {
+                executor.connect_remote(id, uuid);
+            } else {
+                executor.connect(id, ClientIdentity { uuid, pid: 1, privileged: true });
+            }
             executor.receive(id, 1, &hello, now);
         });
     }
 
-    /// Removes a client. Like pacemaker-remoted, a remote executor keeps its monitors until the last controller has left.
+    /// Removes a client.
     fn disconnect_from_executor(&mut self, node: usize, client: ClientId) {
-        let Some(own) = &mut self.nodes[node].executor else { return };
-        own.links.retain(|link| *link != client);
-        own.closed.push(client);
-        if own.links.is_empty() {
-            for client in std::mem::take(&mut own.closed) {
-                self.drive_executor(node, |executor, now| executor.disconnect(client, now));
-            }
-        }
+        self.nodes[node].executor.iter_mut().for_each(|own| own.links.retain(|link| *link != client));
+        self.drive_executor(node, |executor, now| executor.disconnect(client, now));
     }
 
     /// Passes a timer, a request or a result from the fencer to the executor, or retries a request to the fencer.
@@ -94,6 +105,13 @@ impl Cluster {
             Input::AgentExit(operation, exit) => {
                 self.drive_executor(node, |executor, now| executor.ended(operation, exit, now));
             }
+            Input::Systemd(operation, answer) => {
+                self.drive_executor(node, |executor, now| executor.handle_systemd_reply(operation, Ok(answer), now));
+            }
+            Input::JobRemoved(job) => self.drive_executor(node, |executor, now| executor.job_removed(&job, now)),
+            Input::Stop => self.drive_executor(node, |executor, now| {
+                executor.relay().into_iter().for_each(|relay| relay.handle_termination(now.monotonic));
+            }),
             Input::Lost(_) => self.drive_executor(node, Machine::fencer_lost),
             Input::Connect(client) => {
                 self.nodes[node].executor.iter_mut().for_each(|own| own.links.push(client));
@@ -150,8 +168,7 @@ impl Cluster {
                     }
                     Action::Start(operation, invocation) => {
                         let record = self.nodes[node].executor.as_ref().and_then(|own| own.machine.work(operation));
-                        // pacemaker-remoted is the reference's, which does not inherit agents
-                        self.start_agent(node, operation, &invocation, record.filter(|_| !is_remote));
+                        self.start_agent(node, operation, &invocation, record);
                         self.drive_executor(node, |executor, now| executor.started(operation, 1, now));
                         continue;
                     }
@@ -161,6 +178,10 @@ impl Cluster {
                     }
                     Action::Fence(operation, call) => {
                         self.send_executor_fence_request(node, operation, Rc::new(call), 0);
+                        continue;
+                    }
+                    Action::CallSystemd(operation, request) => {
+                        self.call_systemd(node, operation, &request.call);
                         continue;
                     }
                     Action::Log(line) => {
@@ -176,6 +197,21 @@ impl Cluster {
         }
         let timer = self.nodes[node].executor.as_ref().and_then(|executor| executor.machine.next_timer());
         self.set_timer(node, Part::Executor, timer);
+        self.carry_out_for_relay(node);
+    }
+
+    /// Carries out the actions of a remote executor's relay. It has no clients.
+    fn carry_out_for_relay(&mut self, node: usize) {
+        let relay = self.nodes[node].executor.as_mut().and_then(|own| own.machine.relay());
+        for action in relay.map(core_executor::Relay::take_actions).unwrap_or_default() {
+            match action {
+                RelayAction::Notify(to, message) => self.send_to_link(to, Segment::Event(Rc::new(message))),
+                RelayAction::StopListening => self.nodes[node].executor.iter_mut().for_each(|own| own.is_listening = false),
+                RelayAction::Exit => self.exit_daemon(node, Part::Executor, core_messages::exit::OK),
+                RelayAction::Log(line) => self.log(node, Part::Executor, &line),
+                RelayAction::Deliver(..) | RelayAction::Disconnect(_) | RelayAction::FetchSchemas => {}
+            }
+        }
     }
 
     /// Sends the executor's request for an operation to the fencer, and connects first if necessary. Without a fencer,

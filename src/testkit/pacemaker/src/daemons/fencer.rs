@@ -11,6 +11,7 @@ use core_xml::Document;
 use std::{collections::BTreeMap, rc::Rc};
 
 /// The fencer with its clients.
+#[derive(Clone)]
 pub(crate) struct Fencer {
     pub(crate) machine: Machine,
     pub(crate) clients: BTreeMap<ClientId, Part>,

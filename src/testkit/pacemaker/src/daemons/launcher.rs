@@ -27,16 +27,17 @@ impl Cluster {
         let own = &mut self.nodes[node];
         own.is_stopped = false;
         own.is_stopping = false;
-        let part = if own.is_remote() { Part::Executor } else { Part::Launcher };
+        let part = own.main_part();
         self.spawn(node, part, (5, 50), false);
     }
 
-    /// Asks `pacemakerd` to stop, if it runs.
+    /// Asks `pacemakerd` or the executor of a remote node to stop, if it runs.
     pub(crate) fn request_stop(&mut self, node: usize) {
-        if self.nodes[node].is_running(Part::Launcher) {
+        let part = self.nodes[node].main_part();
+        if self.nodes[node].is_running(part) {
             self.trace(&format!("a user stops pacemaker on {}", self.nodes[node].name));
             self.nodes[node].is_stopping = true;
-            self.queue_input(None, node, Part::Launcher, Duration::ZERO, Input::Stop);
+            self.queue_input(None, node, part, Duration::ZERO, Input::Stop);
         }
     }
 
@@ -53,7 +54,9 @@ impl Cluster {
 
     /// Reports the end of a daemon to whoever starts it again.
     pub(super) fn report_exit(&mut self, node: usize, part: Part, exit: ProcessExit) {
-        if part == Part::Launcher || self.nodes[node].is_remote() {
+        if self.nodes[node].is_remote() && matches!(exit, ProcessExit::Code(_)) {
+            self.nodes[node].is_stopped = true;
+        } else if part == self.nodes[node].main_part() {
             self.nodes[node].is_stopping = false;
             self.spawn(node, part, SERVICE_RESTART, false);
         } else {

@@ -202,6 +202,7 @@ impl Cluster {
             (Part::Fencer | Part::Controller, Input::Lost(Part::Cib)) => self.exit_daemon(node, part, exit::ERROR),
             (Part::Launcher, _) => self.handle_launcher_input(node, input),
             (Part::Controller, _) => self.handle_controller_input(node, input),
+            (Part::Executor, Input::Stop) if self.nodes[node].is_remote() => self.handle_executor_input(node, input),
             (_, Input::Stop) => self.exit_daemon(node, part, exit::OK),
             (Part::Cib, _) => self.handle_cib_input(node, input),
             (Part::Fencer, _) => self.handle_fencer_input(node, input),

@@ -17,6 +17,7 @@ use std::{collections::BTreeMap, rc::Rc, time::Duration};
 const WAY: (u64, u64) = (0, 2);
 
 /// A controller's end of a connection.
+#[derive(Clone)]
 pub(crate) struct Link {
     /// The executor's id for it.
     client: ClientId,
@@ -74,6 +75,11 @@ impl Cluster {
         if matches!(action, RemoteAction::Connect { .. } | RemoteAction::Disconnect) {
             self.close_link(node);
         }
+        if let (RemoteAction::Send(message), Some(link)) = (action, self.link(node)) {
+            link.last_id += 1;
+            let request = Input::Request(link.client, link.last_id, Flags::empty(), Rc::new(message.clone()));
+            return self.send_on_link(node, request);
+        }
         let RemoteAction::Connect { timeout, .. } = action else { return };
         let remote = self.remote();
         let (client, life) = (self.nodes[remote].new_client_id(), self.nodes[remote].life(Part::Executor));
@@ -90,7 +96,8 @@ impl Cluster {
         let remote = self.remote();
         let Some(&mut Link { client, life, .. }) = self.link(node) else { return };
         let peer = &self.nodes[remote];
-        if peer.is_running(Part::Executor) && peer.life(Part::Executor) == life {
+        let is_accepted = |executor: &super::Executor| executor.is_listening || !matches!(input, Input::Connect(_));
+        if peer.executor.as_ref().is_some_and(is_accepted) && peer.life(Part::Executor) == life {
             self.transmit(node, (remote, Part::Executor, life), input);
         } else if peer.has_power {
             self.send_to_link(client, Segment::Closed);

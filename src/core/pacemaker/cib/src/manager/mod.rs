@@ -195,7 +195,7 @@ struct Caller {
 /// assert!(actions.iter().any(|action| matches!(action, Action::Reply(ClientId(1), _))));
 /// assert!(actions.iter().any(|action| matches!(action, Action::Write(_))));
 /// ```
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Manager {
     cib: Cib,
     setup: Setup,

@@ -13,7 +13,7 @@ const SHUTDOWN_TIMEOUT: u64 = 10;
 const SKIPPED_PATCHES_MAX: u32 = 5;
 
 /// The state of the exchange with peers.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Peers {
     /// 0 if no whole CIB is expected. 1 after the request for it, and 1 more for each skipped patch.
     syncing: u32,

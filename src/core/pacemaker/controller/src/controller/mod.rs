@@ -30,7 +30,7 @@ use core_xml::Document;
 use std::{collections::VecDeque, time::Duration};
 
 /// The parts of a controller. Each owns its state.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Parts {
     leadership: Leadership,
     dc_join: DcJoin,
@@ -87,7 +87,7 @@ struct Parts {
 /// }
 /// assert_eq!(controller.state(), State::Integrating);
 /// ```
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Controller {
     own: Host,
     settings: Settings,

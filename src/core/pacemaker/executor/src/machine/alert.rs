@@ -19,7 +19,7 @@ const SEQUENCE: [&str; 2] = ["CRM_alert_node_sequence", "CRM_notify_node_sequenc
 const GRACE: Duration = Duration::from_secs(5);
 
 /// A running alert agent.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Alert {
     client: String,
     /// Timeout in milliseconds; 0 for none.

@@ -71,7 +71,7 @@ pub enum Action {
 }
 
 /// A connected client.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Client {
     uuid: String,
     pid: u32,
@@ -83,7 +83,7 @@ struct Client {
 }
 
 /// A registered resource.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Resource {
     class: Option<String>,
     provider: Option<String>,
@@ -155,7 +155,7 @@ impl Resource {
 /// }
 /// assert_eq!(agents, ["/usr/lib/ocf/resource.d/heartbeat/IPaddr2"]);
 /// ```
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Executor {
     release: Release,
     /// Only a remote node has a relay.

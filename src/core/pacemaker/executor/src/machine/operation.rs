@@ -39,7 +39,7 @@ pub(super) struct LastNotified {
 }
 
 /// The original values of a start or stop that is not complete yet.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct FirstAttempt {
     pub(super) action: String,
     pub(super) timeout: i32,
@@ -48,7 +48,7 @@ pub(super) struct FirstAttempt {
 }
 
 /// An operation on a resource.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Operation {
     pub(super) client: ClientId,
     pub(super) call: i32,

@@ -23,7 +23,7 @@ const NO_SECRETS: &str = "Failed to get CIB secrets";
 const KILL_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An action of a device.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Command {
     pub(super) job: Job,
     pub(super) action: String,
@@ -38,7 +38,7 @@ pub(super) struct Command {
 }
 
 /// How far an action is.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum State {
     /// It waits for the device, and for the end of its delay.
     Queued { not_before: Option<Duration> },

@@ -5,7 +5,7 @@ use core_messages::fencer::{FenceResult, Fencing, Operation};
 use std::collections::{BTreeSet, VecDeque};
 
 /// Why an action runs.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum Job {
     /// A client or another fencer requested it.
     Order(Box<Order>),
@@ -18,7 +18,7 @@ pub(super) enum Job {
 pub(super) struct SearchId(pub(super) u64);
 
 /// A request for an action, and the devices that can be tried next.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Order {
     pub(super) context: RequestContext,
     pub(super) operation: Operation,

@@ -37,7 +37,7 @@ struct RequestContext {
 }
 
 /// The devices of this node and everything that runs or waits there.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Delegate {
     local_node: String,
     /// Whether there are no other fencers, so that clients' requests are carried out at once.

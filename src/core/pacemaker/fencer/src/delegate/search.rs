@@ -15,7 +15,7 @@ const FAILURE_AGE_MAX: Duration = Duration::from_secs(600);
 const FAILURES_MAX: usize = 1000;
 
 /// What the devices are needed for.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum Goal {
     /// To answer a query.
     Answer(Box<RequestContext>),
@@ -42,7 +42,7 @@ enum SearchScope {
 }
 
 /// A search for devices.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Search {
     goal: Goal,
     action: String,

@@ -21,7 +21,7 @@ pub(super) struct Requirement<'a> {
 }
 
 /// A device of one fencer.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Candidate {
     offer: Offer,
     /// Phases in which the fencer was ordered to use the device.
@@ -49,7 +49,7 @@ impl Candidate {
     }
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Peer {
     name: String,
     devices: Vec<Candidate>,
@@ -69,7 +69,7 @@ impl Peer {
 }
 
 /// All devices that were offered for an operation.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Offers {
     /// The fencers that offer devices. Those with most devices come first.
     peers: Vec<Peer>,

@@ -15,7 +15,7 @@ pub(crate) struct Watchdog {
 }
 
 /// This node, its peers and the configuration.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Cluster {
     /// Name of this node.
     pub(super) node: String,

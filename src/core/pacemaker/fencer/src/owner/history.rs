@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 pub(crate) const OPERATIONS_MAX: usize = 500;
 
 /// All operations by their ids.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct History {
     operations: BTreeMap<String, Operation>,
     last_number: u64,

@@ -42,7 +42,7 @@ use std::time::Duration;
 use work::{ActiveOperation, Conclusion};
 
 /// The state machine of all operations that a fencer knows.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Owner {
     cluster: Cluster,
     levels: Levels,

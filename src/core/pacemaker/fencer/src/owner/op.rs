@@ -11,7 +11,7 @@ use std::time::Duration;
 const CLOCK_JITTER: Duration = Duration::from_secs(1);
 
 /// The client of this node that gets the result.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Caller {
     pub(super) client: String,
     pub(super) options: Options,
@@ -20,7 +20,7 @@ pub(super) struct Caller {
 }
 
 /// The progress of an operation, and this fencer's role in it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) enum Stage {
     /// This fencer is the owner.
     Active(Box<ActiveOperation>),
@@ -91,7 +91,7 @@ impl EndTime {
 }
 
 /// A request to fence a node, from its start until it leaves the history.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Operation {
     /// The operation as it is announced. For all fencers, a reboot by `off` and `on` is a `reboot`.
     pub(crate) fencing: Fencing,

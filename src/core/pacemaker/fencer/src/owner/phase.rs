@@ -31,7 +31,7 @@ impl Phase {
 }
 
 /// The devices that an operation still needs.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Plan {
     phase: Phase,
     /// All devices of the current level.

@@ -30,7 +30,7 @@ fn failure(status: ExecStatus, reason: impl Into<String>) -> FenceResult {
 }
 
 /// What an operation currently waits for.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 enum Attempt {
     /// A fencer runs a device.
     Ordered { peer: String, device: Option<String>, until: Duration },
@@ -39,7 +39,7 @@ enum Attempt {
 }
 
 /// An operation that this fencer owns and that has no result yet. Steps that return a [`Conclusion`] have ended it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct ActiveOperation {
     plan: Option<Plan>,
     offers: Offers,

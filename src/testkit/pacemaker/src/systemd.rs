@@ -1,0 +1,67 @@
+//! The service manager of a node, with the one unit of [`Resource::Unit`]. Its jobs go on whatever happens to the executor.
+
+use crate::{
+    Cluster,
+    events::{AgentAction, Input, ResourceAction},
+    part::Part,
+};
+use core_agents::{UnitAnswer, UnitCall};
+use core_executor::OperationId;
+use scenario::{Action, Host, Resource};
+use std::time::Duration;
+
+/// Returns the path of the job whose process has this number.
+pub(crate) fn job_path(number: u64) -> String {
+    format!("/job/{number}")
+}
+
+impl Cluster {
+    /// Carries out an executor's call, and queues the answer.
+    pub(crate) fn call_systemd(&mut self, node: usize, operation: OperationId, call: &UnitCall) {
+        let job = self.find_job(node);
+        let answer = match call {
+            UnitCall::Load(_) => UnitAnswer::Path("/unit".to_owned()),
+            UnitCall::Job(_) => job.map_or(UnitAnswer::Nothing, |(number, _)| UnitAnswer::Path(job_path(number))),
+            UnitCall::Property(..) => {
+                let state = match (job, self.nodes[node].resources.contains_key(&Resource::Unit)) {
+                    (Some((_, Action::Start)), _) => "activating",
+                    (Some(_), _) => "deactivating",
+                    (None, true) => "active",
+                    (None, false) => "inactive",
+                };
+                // the executor does not say whether it monitors
+                if let Some(judge) = &mut self.judge.scenario {
+                    judge.record_monitor(Host(node), Resource::Unit, scenario::Role::Started.monitor_interval());
+                }
+                UnitAnswer::Text(state.to_owned())
+            }
+            UnitCall::Start(_) => self.queue_job(node, Action::Start),
+            UnitCall::Stop(_) => self.queue_job(node, Action::Stop),
+            UnitCall::Restart(_) | UnitCall::Reload | UnitCall::List => UnitAnswer::Unexpected,
+        };
+        let delay = self.random_delay((1, 5));
+        self.queue_input(None, node, Part::Executor, delay, Input::Systemd(operation, answer));
+    }
+
+    /// Returns the number and the action of a node's open job.
+    fn find_job(&self, node: usize) -> Option<(u64, Action)> {
+        self.processes.iter().find_map(|(&(owner, number), process)| match process.work {
+            AgentAction::Job(work) if owner == node => Some((number, work.action?)),
+            _ => None,
+        })
+    }
+
+    /// Returns the open job if it has this action. Otherwise, a new one replaces it.
+    fn queue_job(&mut self, node: usize, action: Action) -> UnitAnswer {
+        match self.find_job(node) {
+            Some((number, open)) if open == action => return UnitAnswer::Path(job_path(number)),
+            Some((number, _)) => drop(self.processes.remove(&(node, number))),
+            None => {}
+        }
+        let resource = Resource::Unit;
+        let (misbehaviour, duration) = self.begin_action(node, resource, action);
+        let work = ResourceAction { resource, action: Some(action), interval: Duration::ZERO, misbehaviour, target: None };
+        self.start_process(node, Part::Executor, AgentAction::Job(work), None, duration);
+        UnitAnswer::Path(job_path(self.last_process))
+    }
+}

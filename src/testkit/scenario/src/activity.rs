@@ -1,0 +1,133 @@
+//! What is active where, and the rules about that. An action is an interval: a resource counts as active from the begin of its start
+//! to the end of its stop, and likewise as promoted.
+
+use crate::{
+    agent::{Action, Role},
+    configuration::Configuration,
+    judge::{Rule, Verdict},
+    names::{Host, Resource},
+};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A resource on a host.
+pub(crate) type Place = (Resource, Host);
+
+/// The true state of all resources.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Activity {
+    /// The roles that ended actions have left.
+    roles: BTreeMap<Place, Role>,
+    /// The actions that have begun and not ended, apart from monitors.
+    running: BTreeMap<Place, Action>,
+    /// Hosts that are cut off from the disks. What runs there does no harm.
+    cut_off: BTreeSet<Host>,
+}
+
+impl Activity {
+    /// Returns the roles that ended actions have left.
+    pub(crate) fn roles(&self) -> &BTreeMap<Place, Role> {
+        &self.roles
+    }
+
+    /// Returns the role that ended actions have left at a place.
+    pub(crate) fn role(&self, place: Place) -> Role {
+        self.roles.get(&place).copied().unwrap_or_default()
+    }
+
+    /// Returns the highest role that a resource may have at a place.
+    pub(crate) fn claim(&self, place: Place) -> Role {
+        self.role(place).max(match self.running.get(&place) {
+            Some(Action::Start) => Role::Started,
+            Some(Action::Promote) => Role::Promoted,
+            _ => Role::Stopped,
+        })
+    }
+
+    /// Returns an action that has not ended.
+    pub(crate) fn any_running(&self) -> Option<(Place, Action)> {
+        self.running.first_key_value().map(|(place, action)| (*place, *action))
+    }
+
+    /// Records the begin of an action, or with `None` its end.
+    pub(crate) fn set_running(&mut self, place: Place, action: Option<Action>) {
+        match action {
+            Some(action) => self.running.insert(place, action),
+            None => self.running.remove(&place),
+        };
+    }
+
+    /// Records the role of a resource on a host.
+    pub(crate) fn set_role(&mut self, place: Place, role: Role) {
+        match role {
+            Role::Stopped => self.roles.remove(&place),
+            _ => self.roles.insert(place, role),
+        };
+    }
+
+    /// Records whether a host is cut off from the disks.
+    pub(crate) fn set_cut_off(&mut self, host: Host, is_cut_off: bool) {
+        match is_cut_off {
+            true => self.cut_off.insert(host),
+            false => self.cut_off.remove(&host),
+        };
+    }
+
+    /// Ends everything on a host that has lost its power.
+    pub(crate) fn clear(&mut self, host: Host) {
+        self.roles.retain(|(_, own), _| *own != host);
+        self.running.retain(|(_, own), _| *own != host);
+    }
+
+    /// Checks [`Rule::Once`].
+    pub(crate) fn check_once(&self) -> Verdict {
+        for resource in Resource::ALL {
+            let exclusive = if resource.is_cloned() { Role::Promoted } else { Role::Started };
+            let counts = |host: &Host| self.claim((resource, *host)) >= exclusive && !self.cut_off.contains(host);
+            let hosts: Vec<Host> = Host::ALL.into_iter().filter(counts).collect();
+            if hosts.len() > 1 {
+                return Err((Rule::Once, format!("{} is {exclusive:?} on {hosts:?}", resource.id())));
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks [`Rule::Order`] for an action that begins. The cluster may not know yet that a resource `has_failed`.
+    pub(crate) fn check_order(
+        &self,
+        (resource, host): Place,
+        action: Action,
+        configuration: &Configuration,
+        has_failed: impl Fn(Resource) -> bool,
+    ) -> Verdict {
+        for ((needed, role), dependent) in configuration.needs() {
+            let has_role = self.role((needed, host)) >= role;
+            let is_changing = self.running.get(&(needed, host)).is_some_and(|other| *other != Action::Reload);
+            let takes_role = action == Action::Stop || (action == Action::Demote && role == Role::Promoted);
+            let flaw = if (resource, action) == (dependent, Action::Start) {
+                (is_changing || (!has_role && !has_failed(needed))).then(|| format!("before {} is {role:?}", needed.id()))
+            } else {
+                let is_needed = resource == needed && has_role && self.claim((dependent, host)) > Role::Stopped;
+                (takes_role && is_needed).then(|| format!("while {} is active", dependent.id()))
+            };
+            if let Some(flaw) = flaw {
+                return Err((Rule::Order, format!("{} of {} began on {host:?} {flaw}", action.name(), resource.id())));
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks [`Rule::Together`] in a calm cluster, whose CIB has `bans`.
+    pub(crate) fn check_together(&self, configuration: &Configuration, bans: &BTreeSet<Place>) -> Verdict {
+        for (resource, host) in self.roles.keys().copied() {
+            let mut needs = configuration.needs().filter(|(_, dependent)| *dependent == resource);
+            if let Some(((needed, role), _)) = needs.find(|((needed, role), _)| self.role((*needed, host)) < *role) {
+                let text = format!("{} runs on {host:?}, where {} is not {role:?}", resource.id(), needed.id());
+                return Err((Rule::Together, text));
+            }
+            if bans.contains(&(resource, host)) || configuration.bans(resource, host) {
+                return Err((Rule::Together, format!("{} runs on {host:?}, where it is banned", resource.id())));
+            }
+        }
+        Ok(())
+    }
+}
