@@ -6,6 +6,8 @@
 #                        ONLY=clippy: only the parts whose names contain this text
 #   make sim             simulates clusters with faults, and fencers alone; SEEDS=1000: number of seeds; FROM=0: the first seed
 #                        TRACE=1: prints every event of the seed FROM; FIGURES=1: measures the cost of forming rings instead
+#   make moments         tries each disturbance at each moment of each operation, on simulated clusters
+#                        ONLY=switch/*/long: only cases whose names begin so; ONLY=switch/degraded/long/dc-power/3 prints all events
 #   make traps           puts known mistakes into a copy of the sources; the simulation must notice each
 #                        ONLY=quorum: only those whose names contain this text
 #   make compare         runs only the C programs and Debian's tools, on the staged files; ONLY=cpg: the programs of one folder
@@ -91,7 +93,7 @@ soak:
 compare:
 	$(XTASK) compare $(if $(ONLY),--only "$(ONLY)")
 
-fencing lab machines pacemaker traps:
+fencing lab machines moments pacemaker traps:
 	$(XTASK) $@ --only "$(ONLY)"
 
 bench:
@@ -119,4 +121,4 @@ install uninstall:
 clean:
 	$(CARGO) clean
 
-.PHONY: all deb tarball demo check compare clusters soak pacemaker machines fencing lab fuzz browser repeats drill sim traps bench install uninstall clean
+.PHONY: all deb tarball demo check compare clusters soak pacemaker machines fencing lab fuzz browser repeats drill sim moments traps bench install uninstall clean

@@ -93,7 +93,7 @@ impl Controllers {
                 }
                 self.machines[node].handle_executor_reply(
                     number,
-                    Some(if is_operation { self.last_number } else { 0 }),
+                    Some(&core_messages::executor::reply("fuzz", if is_operation { self.last_number } else { 0 }, 0)),
                     now,
                 );
             }

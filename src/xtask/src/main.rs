@@ -167,6 +167,12 @@ enum Task {
     Repeats(repeats::Choice),
     /// Runs simulated clusters with faults, on all processors.
     Sim(sim::Seeds),
+    /// Tries each disturbance at each moment of each operation, on simulated clusters.
+    Moments {
+        /// Try only the cases whose names begin so, such as `switch/*/long`.
+        #[arg(long, default_value = "")]
+        only: String,
+    },
     /// Puts known mistakes into a copy of the sources, and checks that the simulation notices each.
     Traps {
         /// Try only the mistakes whose names contain this text, such as `quorum`.
@@ -197,6 +203,7 @@ fn main() -> ExitCode {
         Task::Lab(choice) => lab::lab(&choice),
         Task::Bench(choice) => bench::bench(&choice),
         Task::Sim(seeds) => sim::sim(&seeds),
+        Task::Moments { only } => sim::moments(&only),
         Task::Traps { only } => traps::traps(&only),
         Task::Browser { members, staged } => browser::browser(&members, staged),
         Task::Repeats(choice) => repeats::repeats(&choice),

@@ -1,5 +1,5 @@
-//! `make sim`: runs the simulations, optimised and with all checks: corosync alone, whole clusters, administered and upgraded ones, pacemaker
-//! on a model of corosync, fencers alone, and aisd.
+//! `make sim`: runs the simulations, optimised and with all checks: corosync alone, whole clusters, administered and upgraded ones,
+//! stories with two disturbances, pacemaker on a model of corosync, fencers alone, and aisd. Also `make moments`.
 
 use crate::{Result, run};
 use clap::Args;
@@ -24,20 +24,27 @@ pub(crate) struct Seeds {
     figures: bool,
 }
 
+/// Builds and runs a program of the simulation.
+fn run(package: &str, program: &str, arguments: &[&str]) -> Result<()> {
+    let mut cargo = run::cargo();
+    cargo.args(["run", "--quiet", "--profile", "fuzz", "--package", package, "--bin", program, "--"]);
+    run::run(cargo.args(arguments))
+}
+
+/// Runs the cases of `make moments` whose names begin with `only`. Returns an error if one fails, or if there is none.
+pub(crate) fn moments(only: &str) -> Result<()> {
+    run("pacemaker-sim", "pacemaker-sim", &["moments", "cases", if only.is_empty() { "*" } else { only }])
+}
+
 /// Runs the simulation. Returns an error if a seed fails.
 pub(crate) fn sim(seeds: &Seeds) -> Result<()> {
     let (from, count) = (seeds.from.to_string(), seeds.seeds.to_string());
-    let run = |package: &str, program: &str, arguments: &[&str]| {
-        let mut cargo = run::cargo();
-        cargo.args(["run", "--quiet", "--profile", "fuzz", "--package", package, "--bin", program, "--"]);
-        run::run(cargo.args(arguments))
-    };
     if seeds.figures {
         return run("testkit", "sim", &["figures"]);
     }
     let arguments: &[&str] = if seeds.trace { &["trace", &from] } else { &["seeds", &from, &count] };
     let corosync = if seeds.pacemaker { Ok(()) } else { run("testkit", "sim", arguments) };
-    let kinds: [&[&str]; 5] = [&[], &["administration"], &["upgrade"], &["model"], &["fencing"]];
+    let kinds: [&[&str]; 6] = [&[], &["administration"], &["moments"], &["upgrade"], &["model"], &["fencing"]];
     let others = kinds.map(|kind| run("pacemaker-sim", "pacemaker-sim", &[kind, arguments].concat()));
     let ais = if seeds.pacemaker { Ok(()) } else { run("ais-sim", "ais-sim", arguments) };
     others.into_iter().chain([ais]).fold(corosync, Result::and)

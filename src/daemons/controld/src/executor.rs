@@ -1,7 +1,7 @@
 //! The connection to the local executor.
 
 use crate::{machine::Machine, queues::Queue};
-use core_messages::executor::{self, Command, Welcome, rc_of};
+use core_messages::executor::{self, Command, Welcome};
 use std::{cell::Cell, time::Duration};
 use sys_pcmk::{CALL_TIMEOUT, Connection, exit};
 
@@ -38,13 +38,13 @@ impl Executor {
         None
     }
 
-    /// Sends a request and waits for its reply, at most for its timeout plus [`CALL_TIMEOUT`]. Returns the reply's
-    /// result: 0, a call id or a negative errno. Returns `None` without a valid reply.
-    async fn call(&self, command: &Command) -> Option<i32> {
+    /// Sends a request and waits for its reply, at most for its timeout plus [`CALL_TIMEOUT`]. Returns `None`
+    /// without one.
+    async fn call(&self, command: &Command) -> Option<Document> {
         let id = self.last_message.get().wrapping_add(1);
         self.last_message.set(id);
         let limit = Duration::from_millis(command.timeout().unsigned_abs().into()) + CALL_TIMEOUT;
-        rc_of(&self.connection.call(id, &command.document(&self.token), limit).await.ok()?)
+        self.connection.call(id, &command.document(&self.token), limit).await.ok()
     }
 
     /// Sends requests in order and receives results, until the connection is lost. Returns the controller's exit code.
@@ -52,8 +52,8 @@ impl Executor {
         let send = async {
             loop {
                 let (number, command) = commands.next().await;
-                let result = self.call(&command).await;
-                machine.handle(|controller, now| controller.handle_executor_reply(number, result, now));
+                let reply = self.call(&command).await;
+                machine.handle(|controller, now| controller.handle_executor_reply(number, reply.as_ref(), now));
             }
         };
         let receive = self

@@ -6,9 +6,7 @@ use crate::{
     sessions::Sessions,
 };
 use core_controller::{ConnectFailure, Greeting, RemoteAction};
-use core_messages::executor::{
-    Command, REMOTE_ID, REMOTE_KIND, Welcome, rc_of, registration, remote_kind, set_remote_id,
-};
+use core_messages::executor::{Command, REMOTE_ID, REMOTE_KIND, Welcome, registration, remote_kind, set_remote_id};
 use core_pcmk_ipc::{StreamDecoder, encode_remote};
 use core_types::{Change, Level};
 use core_xml::{Document, Limits};
@@ -280,8 +278,7 @@ impl Channel {
         }
         let answered = message.integer(root, REMOTE_ID).and_then(|id| self.unanswered.borrow_mut().remove(&id));
         if let Some(number) = answered {
-            let result = rc_of(message);
-            machine.handle(|controller, now| controller.handle_executor_reply(number, result, now));
+            machine.handle(|controller, now| controller.handle_executor_reply(number, Some(message), now));
         }
     }
 }

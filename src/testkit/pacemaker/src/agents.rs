@@ -11,7 +11,7 @@ use core_agents::{Invocation, ProcessExit, ocf};
 use core_executor::{OperationId, Work};
 use core_fencer::{Agent, RunId};
 use core_messages::attributes::{Change, Task, update};
-use scenario::{Action, Host, Main, Misbehaviour, Resource, Pace, Role};
+use scenario::{Action, Host, Main, Misbehaviour, Pace, Resource, Role};
 use std::{collections::BTreeMap, time::Duration};
 
 /// What fence agents print about themselves.
@@ -51,7 +51,14 @@ fn last_value<'a>(pairs: &'a [(String, String)], names: &[&str]) -> &'a str {
 
 impl Cluster {
     /// Records a running agent of the daemon `part`, and schedules its end after `duration`.
-    pub(crate) fn start_process(&mut self, node: usize, part: Part, work: AgentAction, record: Option<Work>, duration: Duration) {
+    pub(crate) fn start_process(
+        &mut self,
+        node: usize,
+        part: Part,
+        work: AgentAction,
+        record: Option<Work>,
+        duration: Duration,
+    ) {
         self.last_process += 1;
         let is_unkillable = duration == FOR_EVER && self.agent_faults.is_unkillable;
         let process = Process { life: self.nodes[node].life(part), since: self.queue.now, work, record, is_unkillable };
@@ -78,12 +85,20 @@ impl Cluster {
 
     /// Reports the begin of an action to the judge. Returns what it will do, and its duration: monitors take up to 50 ms, other
     /// actions up to 1.5 s.
-    pub(crate) fn begin_action(&mut self, node: usize, resource: Resource, action: Action) -> (Option<Misbehaviour>, Duration) {
+    pub(crate) fn begin_action(
+        &mut self,
+        node: usize,
+        resource: Resource,
+        action: Action,
+    ) -> (Option<Misbehaviour>, Duration) {
         let is_here = self.agent_faults.place.is_none_or(|place| place == node);
         let misbehaviour = is_here.then(|| self.agent_faults.misbehaviours.remove(&(resource, action))).flatten();
         let misbehaviour = misbehaviour.or_else(|| self.take_delay(Main::Agent(resource, action, Host(node))));
         if action != Action::Monitor || misbehaviour.is_some() {
-            self.record_moment(&format!("{}: {action:?} of {resource:?} begins, {misbehaviour:?}", self.nodes[node].name));
+            self.record_moment(&format!(
+                "{}: {action:?} of {resource:?} begins, {misbehaviour:?}",
+                self.nodes[node].name
+            ));
         }
         if misbehaviour.is_some_and(|how| how != Misbehaviour::IsSlow) {
             self.judge.record_failed_action(node, resource, action);
@@ -127,7 +142,9 @@ impl Cluster {
     /// Kills an operation's resource agent, and reports signal 9 to the executor.
     pub(crate) fn kill_agent(&mut self, node: usize, operation: OperationId) {
         let is_meant = |work: &AgentAction| matches!(work, AgentAction::Resource(own, _) if *own == operation);
-        if let Some(Process { work: AgentAction::Resource(_, work), .. }) = self.kill_process(node, Part::Executor, is_meant) {
+        if let Some(Process { work: AgentAction::Resource(_, work), .. }) =
+            self.kill_process(node, Part::Executor, is_meant)
+        {
             if work.action.is_some_and(|action| action != Action::Monitor) {
                 self.record_moment(&format!("{}: the agent of {:?} is killed", self.nodes[node].name, work.resource));
                 self.judge.record_kill(node, work.resource);

@@ -3,10 +3,7 @@
 use pacemaker_sim::{Kind, Outcome, Violation, fencing, moments, run, run_twice};
 use std::{
     process::ExitCode,
-    sync::{
-        Mutex,
-        mpsc,
-    },
+    sync::{Mutex, mpsc},
     time::{Duration, Instant},
 };
 
@@ -154,7 +151,12 @@ fn run_cases(only: &str, every: usize) -> ExitCode {
 }
 
 /// Runs jobs on all processors. Prints violations, progress and a summary. Fails if any run does, or if there is none.
-fn run_all<T: Send>(name: &str, counted: [&str; 2], jobs: Vec<T>, run: impl Fn(T) -> Vec<Result<Counts, String>> + Sync) -> ExitCode {
+fn run_all<T: Send>(
+    name: &str,
+    counted: [&str; 2],
+    jobs: Vec<T>,
+    run: impl Fn(T) -> Vec<Result<Counts, String>> + Sync,
+) -> ExitCode {
     let (begin, count) = (Instant::now(), jobs.len());
     let jobs = Mutex::new(jobs.into_iter());
     let next = || jobs.lock().ok()?.next();
@@ -184,7 +186,11 @@ fn run_all<T: Send>(name: &str, counted: [&str; 2], jobs: Vec<T>, run: impl Fn(T
             }
             if last_report.elapsed() > PROGRESS_INTERVAL {
                 last_report = Instant::now();
-                println!("{} %: {done} done, {failed} failed, {} s", 100 * (index + 1) / count, begin.elapsed().as_secs());
+                println!(
+                    "{} %: {done} done, {failed} failed, {} s",
+                    100 * (index + 1) / count,
+                    begin.elapsed().as_secs()
+                );
             }
         }
     });

@@ -98,7 +98,9 @@ pub fn run(seed: u64, kind: Kind, mutation: Option<Mutation>, is_traced: bool) -
     let scenario = (kind == Kind::Administration).then(|| Scenario::new(seed));
     let corosync = if kind == Kind::Model { Corosync::Model } else { Corosync::Real };
     let mut cluster = match &scenario {
-        Some(scenario) => Cluster { mutation, ..administration::new_cluster(seed, &scenario.configuration, corosync, is_traced) },
+        Some(scenario) => {
+            Cluster { mutation, ..administration::new_cluster(seed, &scenario.configuration, corosync, is_traced) }
+        }
         None => Cluster::new(seed, new_nodes(seed), corosync, mutation, is_traced),
     };
     observe(&mut cluster, seed, |cluster| match &scenario {

@@ -60,7 +60,8 @@ impl Cluster {
         }
         let resource = Resource::Unit;
         let (misbehaviour, duration) = self.begin_action(node, resource, action);
-        let work = ResourceAction { resource, action: Some(action), interval: Duration::ZERO, misbehaviour, target: None };
+        let work =
+            ResourceAction { resource, action: Some(action), interval: Duration::ZERO, misbehaviour, target: None };
         self.start_process(node, Part::Executor, AgentAction::Job(work), None, duration);
         UnitAnswer::Path(job_path(self.last_process))
     }

@@ -104,7 +104,8 @@ impl Activity {
             let is_changing = self.running.get(&(needed, host)).is_some_and(|other| *other != Action::Reload);
             let takes_role = action == Action::Stop || (action == Action::Demote && role == Role::Promoted);
             let flaw = if (resource, action) == (dependent, Action::Start) {
-                (is_changing || (!has_role && !has_failed(needed))).then(|| format!("before {} is {role:?}", needed.id()))
+                (is_changing || (!has_role && !has_failed(needed)))
+                    .then(|| format!("before {} is {role:?}", needed.id()))
             } else {
                 let is_needed = resource == needed && has_role && self.claim((dependent, host)) > Role::Stopped;
                 (takes_role && is_needed).then(|| format!("while {} is active", dependent.id()))

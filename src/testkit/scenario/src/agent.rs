@@ -85,7 +85,16 @@ pub enum Action {
 
 impl Action {
     /// All actions.
-    pub const ALL: [Action; 8] = [Action::Start, Action::Stop, Action::Monitor, Action::Promote, Action::Demote, Action::MigrateTo, Action::MigrateFrom, Action::Reload];
+    pub const ALL: [Action; 8] = [
+        Action::Start,
+        Action::Stop,
+        Action::Monitor,
+        Action::Promote,
+        Action::Demote,
+        Action::MigrateTo,
+        Action::MigrateFrom,
+        Action::Reload,
+    ];
 
     /// Returns the agent's argument.
     #[must_use]

@@ -306,7 +306,8 @@ impl Configuration {
     /// Returns the operations of a resource: a monitor for each role, and the timeouts of its other actions.
     fn write_operations(&self, resource: Resource) -> String {
         let id = resource.id();
-        let roles: &[Role] = if resource == Resource::Store { &[Role::Started, Role::Promoted] } else { &[Role::Started] };
+        let roles: &[Role] =
+            if resource == Resource::Store { &[Role::Started, Role::Promoted] } else { &[Role::Started] };
         let monitors = roles.iter().filter_map(|role| {
             let (interval, delay) = (role.monitor_interval().as_secs(), self.start_delay);
             let (on_fail, role) = match (self.on_fail?, role) {
@@ -320,7 +321,8 @@ impl Configuration {
                 "<op id='{id}-monitor-{interval}' name='monitor' interval='{interval}s' start-delay='{delay}' on-fail='{on_fail}' {role}/>"
             ))
         });
-        let others = Action::ALL.into_iter().filter(|action| self.pace(*action) != Pace::QUICK && resource.has(*action));
+        let others =
+            Action::ALL.into_iter().filter(|action| self.pace(*action) != Pace::QUICK && resource.has(*action));
         let others = others.map(|action| {
             let (name, timeout) = (action.name(), self.pace.timeout.as_secs());
             format!("<op id='{id}-{name}' name='{name}' interval='0' timeout='{timeout}s'/>")
@@ -335,7 +337,9 @@ impl Configuration {
         let parameters = write_set("instance_attributes", &format!("{id}-instance_attributes"), &parameters);
         let options = [("allow-migrate", "true"), ("remote-node", Host::REMOTE.name())];
         let options = match resource {
-            Resource::Machine => write_set("meta_attributes", "machine-meta_attributes", &options[..=self.has_guest().into()]),
+            Resource::Machine => {
+                write_set("meta_attributes", "machine-meta_attributes", &options[..=self.has_guest().into()])
+            }
             _ => String::new(),
         };
         let (agent, operations) = (resource.agent(), self.write_operations(resource));

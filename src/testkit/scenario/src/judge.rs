@@ -239,6 +239,11 @@ impl Judge {
     /// # Errors
     /// [`Rule::Once`] or [`Rule::Stops`].
     pub fn check_role(&mut self, host: Host, resource: Resource, role: Role) -> Verdict {
+        // a migration can end on a host that has just lost its power
+        if self.off.contains(&host) {
+            self.allow_runs(resource);
+            return Ok(());
+        }
         let (before, id) = (self.activity.role((resource, host)), resource.id());
         self.activity.set_role((resource, host), role);
         if role < before && !self.causes.may_stop(resource, &self.configuration) {

@@ -69,8 +69,16 @@ pub enum Resource {
 
 impl Resource {
     /// All resources.
-    pub const ALL: [Resource; 8] =
-        [Resource::Address, Resource::Database, Resource::Alone, Resource::Spare, Resource::Each, Resource::Store, Resource::Machine, Resource::Unit];
+    pub const ALL: [Resource; 8] = [
+        Resource::Address,
+        Resource::Database,
+        Resource::Alone,
+        Resource::Spare,
+        Resource::Each,
+        Resource::Store,
+        Resource::Machine,
+        Resource::Unit,
+    ];
 
     /// Returns its id.
     #[must_use]

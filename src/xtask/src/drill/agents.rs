@@ -3,7 +3,7 @@
 //! Scripts and power switch append their events to one file, which therefore has them in their true order.
 
 use crate::Result;
-use scenario::{Action, Host, Resource, Role, SLOW_ACTION};
+use scenario::{Action, Host, Resource, Role};
 use std::{
     fs::File,
     io::{self, BufRead, BufReader},
@@ -32,7 +32,7 @@ pub(super) fn index_of(host: Host) -> usize {
 /// Returns the file `/run/drill/settings` of a host, which each script reads first. All hosts share `folder`.
 pub(super) fn write_settings(host: Host, folder: &Path, switch: SocketAddr) -> String {
     let mut lines = vec![
-        format!("HOST={} SHARED='{}' SLOW_ACTION={}", host.name(), folder.display(), SLOW_ACTION.as_secs()),
+        format!("HOST={} SHARED='{}'", host.name(), folder.display()),
         format!("SWITCH_ADDRESS={} SWITCH_PORT={}", switch.ip(), switch.port()),
         format!("report() {{ echo \"$HOST $*\" >>\"$SHARED/{EVENTS}\"; }}"),
         "host_at() { case $1 in".to_owned(),
@@ -53,7 +53,11 @@ pub(super) fn write_settings(host: Host, folder: &Path, switch: SocketAddr) -> S
 /// Something that happened on a host.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Event {
-    /// An action has left a resource in a role.
+    /// An action other than a monitor has begun.
+    Begin(Resource, Action),
+    /// It has ended, with the role that it leaves and its exit code.
+    End(Resource, Action, (Role, i32)),
+    /// A resource has crashed, or has arrived by a migration.
     Role(Resource, Role),
     /// A recurring monitor with this interval has run.
     Monitor(Resource, Duration),
@@ -82,9 +86,13 @@ impl Event {
                 let host = Host::ALL.into_iter().find(|host| lan::host_name(index_of(*host)) == name)?;
                 return Some((host, Event::Cut));
             }
-            [_, "role", id, role, _] => {
-                Event::Role(Resource::named(id)?, ROLES.into_iter().find(|known| format!("{known:?}") == role)?)
+            [_, "begin", id, action] => Event::Begin(Resource::named(id)?, Action::named(action)?),
+            [_, "end", id, "crash", ..] => Event::Role(Resource::named(id)?, Role::Stopped),
+            [_, "end", id, action, role, code] => {
+                let role = ROLES.into_iter().find(|known| format!("{known:?}") == role)?;
+                Event::End(Resource::named(id)?, Action::named(action)?, (role, code.parse().ok()?))
             }
+            [_, "arrived", id] => Event::Role(Resource::named(id)?, Role::Started),
             [_, "monitor", id, interval] => {
                 Event::Monitor(Resource::named(id)?, Duration::from_millis(interval.parse().ok()?))
             }

@@ -7,7 +7,7 @@ use super::{
     watch::{State, Watch, describe, describe_error},
 };
 use crate::Result;
-use scenario::{Configuration, Daemon, Host, Role, STEP_TIMEOUT, Site, Step, WATCH};
+use scenario::{Configuration, Daemon, Host, Role, Site, Step, WATCH};
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -117,7 +117,8 @@ impl Drill {
             Step::Run(host, command) => self.watch.start_command(host, command)?,
             Step::Misbehave(resource, action, how) => {
                 let (new, order) = (self.folder.join("order"), format!("orders/{}-{}", resource.id(), action.name()));
-                fs::write(&new, format!("{}\n", word_of(how))).map_err(describe_error)?;
+                let seconds = self.watch.judge.configuration().pace(action).slow.as_secs();
+                fs::write(&new, format!("{} {seconds}\n", word_of(how))).map_err(describe_error)?;
                 fs::rename(new, self.folder.join(order)).map_err(describe_error)?;
             }
             Step::Crash(resource) => {
@@ -158,9 +159,9 @@ impl Drill {
         Ok(())
     }
 
-    /// Repeats an attempt until it succeeds. After [`STEP_TIMEOUT`], its flaw is the error.
+    /// Repeats an attempt until it succeeds. After the step's timeout, its flaw is the error.
     fn retry(&mut self, mut attempt: impl FnMut(&mut Drill) -> Result<Attempt>) -> Result<()> {
-        let until = Instant::now() + STEP_TIMEOUT;
+        let until = Instant::now() + self.watch.judge.step_timeout();
         let mut last = String::new();
         while let Err(flaw) = attempt(self)? {
             if Instant::now() > until {

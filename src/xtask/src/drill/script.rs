@@ -3,7 +3,7 @@
 //! The script prints each step as a line, and waits until the drill answers with an empty one.
 
 use crate::Result;
-use scenario::{Action, Command, Daemon, Host, Misbehaviour, Resource, Scenario, Step};
+use scenario::{Action, Command, Daemon, Host, Misbehaviour, Resource, Scenario, Section, Step};
 use std::{
     io::{self, BufRead, BufReader, Write},
     path::Path,
@@ -43,6 +43,7 @@ pub(super) fn word_of(how: Misbehaviour) -> &'static str {
         Misbehaviour::Fails => "fails",
         Misbehaviour::Hangs => "hangs",
         Misbehaviour::IsSlow => "slow",
+        Misbehaviour::IsDegraded => "degraded",
     }
 }
 
@@ -55,8 +56,15 @@ pub(super) fn write_command(command: Command) -> String {
     let set = |resource: Resource, name: &str, value: u32| {
         format!("crm_resource --resource {} --set-parameter {name} --parameter-value {value}", resource.id())
     };
+    let target_role = |role: &str| format!("--meta --set-parameter target-role --parameter-value {role}");
     match command {
         Command::Move(resource, host) => on(resource, &format!("--move --node {host:?}")),
+        Command::Promote(host) => on(Resource::Store, &format!("--move --promoted --node {host:?}")),
+        Command::MoveConnection(host) => format!("crm_resource --resource remote --move --node {host:?}"),
+        Command::Connect(is_on) => {
+            format!("crm_resource --resource remote {}", target_role(if is_on { "Started" } else { "Stopped" }))
+        }
+        Command::Disable(resource) => on(resource, &target_role("Stopped")),
         Command::Ban(resource, host) => on(resource, &format!("--ban --node {host:?}")),
         Command::Clear(resource) => on(resource, "--clear"),
         Command::Cleanup(resource) => on_one_or_all(resource, "--cleanup"),
@@ -75,6 +83,13 @@ pub(super) fn write_command(command: Command) -> String {
         Command::RestoreCib(epoch) => format!(
             r#"sed "1s/admin_epoch=\"[0-9]*/admin_epoch=\"{epoch}/" "$SHARED/saved.xml" | cibadmin --replace --xml-pipe"#
         ),
+        Command::Push(section, rack) => {
+            let scope = if section == Section::Cib { String::new() } else { format!(" --scope {}", section.name()) };
+            format!(
+                "copy=$(mktemp) && cibadmin --query >$copy && CIB_file=$copy crm_attribute --node n1 --name rack --update {rack} && \
+                 CIB_file=$copy cibadmin --query{scope} | cibadmin --replace{scope} --xml-pipe"
+            )
+        }
         Command::Fence(host) => format!("stonith_admin --reboot {host:?}"),
         Command::Confirm(host) => format!("stonith_admin --confirm {host:?}"),
     }
@@ -111,6 +126,7 @@ fn write_step(step: Step) -> String {
 fn list_commands(number: u32) -> Vec<Command> {
     let mut commands = vec![Command::Cleanup(None), Command::Refresh(None), Command::SaveCib];
     commands.extend([Command::Maintenance(true), Command::Maintenance(false), Command::RestoreCib(number)]);
+    commands.extend(Section::ALL.map(|section| Command::Push(section, number)));
     for resource in Resource::ALL {
         commands.extend([Command::Clear, Command::Restart, Command::Enable].map(|command| command(resource)));
         commands.extend([Command::Cleanup, Command::Refresh].map(|command| command(Some(resource))));
@@ -121,7 +137,7 @@ fn list_commands(number: u32) -> Vec<Command> {
     }
     for host in Host::ALL {
         commands.extend([Command::Standby(host, true), Command::Standby(host, false)]);
-        commands.extend([Command::Fence(host), Command::Confirm(host)]);
+        commands.extend([Command::Fence(host), Command::Confirm(host), Command::Promote(host)]);
     }
     commands
 }
@@ -132,7 +148,7 @@ fn list_steps(number: i32) -> Vec<Step> {
     steps.extend([Step::BreakSwitch, Step::Check].into_iter().flat_map(|step| [step(true), step(false)]));
     for resource in Resource::ALL {
         steps.push(Step::Crash(resource));
-        for how in [Misbehaviour::Fails, Misbehaviour::Hangs, Misbehaviour::IsSlow] {
+        for how in [Misbehaviour::Fails, Misbehaviour::Hangs, Misbehaviour::IsSlow, Misbehaviour::IsDegraded] {
             steps.extend(Action::ALL.map(|action| Step::Misbehave(resource, action, how)));
         }
     }

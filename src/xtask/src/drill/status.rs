@@ -42,6 +42,7 @@ pub(super) fn parse_snapshot(output: &str) -> Result<Snapshot> {
                 let place = resource.zip(Host::named(&value("name")));
                 snapshot.roles.extend(place.map(|((resource, role), host)| ((resource, host), role)));
             }
+            ("bans", "ban") => snapshot.bans.extend(scenario::banned_by(&value("id"))),
             ("action_set", "rsc_op" | "crm_event") => {
                 snapshot.actions.push(format!("{} on {}", value("operation_key"), value("on_node")));
             }

@@ -130,6 +130,8 @@ impl Watch {
     fn handle_event(&mut self, host: Host, event: Event) -> std::result::Result<(), (Rule, String)> {
         let is_stopping = self.state(host) == State::Stopping;
         match event {
+            Event::Begin(resource, action) => self.judge.check_begin(host, resource, action)?,
+            Event::End(resource, action, result) => self.judge.check_end(host, resource, action, result)?,
             Event::Role(resource, role) => self.judge.check_role(host, resource, role)?,
             Event::Monitor(resource, interval) => self.judge.record_monitor(host, resource, interval),
             Event::Failed(resource, action) => self.judge.record_failed_action(host, resource, action),
@@ -137,7 +139,7 @@ impl Watch {
             Event::Unfence(outlet) => {
                 let host = Host::at_outlet(&outlet);
                 let host = host.ok_or((Rule::Unfencing, format!("a fence agent got the outlet `{outlet}`")))?;
-                self.judge.record_unfencing(host);
+                self.judge.check_unfencing(host)?;
             }
             Event::Cut => {
                 // the drill may have booted the host since
@@ -190,6 +192,9 @@ impl Watch {
     /// Boots a host and starts its daemons.
     pub(super) fn boot(&mut self, host: Host, disk: Disk) -> Result<()> {
         self.log(&format!("    {host:?} boots"));
+        for state in ["incoming", "arrived"] {
+            let _ignored = fs::remove_file(self.folder.join(format!("{host:?}.{state}"))); // most hosts have none
+        }
         self.judge.record_boot(host);
         self.set_state(host, State::Running);
         let booted = self.hosts.boot(host, disk);

@@ -145,6 +145,11 @@ impl Context<'_> {
         format!("{}/lrm/lrm_resources/lrm_resource[@id='{}']", self.state_path(node), resource.replace('\'', ""))
     }
 
+    /// Returns the XPath of a node's transient attribute.
+    pub(crate) fn attribute_path(&self, node: &str, name: &str) -> String {
+        format!("{}/transient_attributes/*/nvpair[@name='{name}']", self.state_path(node))
+    }
+
     /// Returns the CIB options for changing the status of this node and its remote nodes. During an election, and while
     /// the node waits to join, only the local CIB changes.
     pub(crate) fn history_options(&self) -> CallOptions {

@@ -4,6 +4,7 @@ use crate::{
     Action, State,
     cib::Call,
     executor::Operation,
+    in_flight::Report,
     message::Message,
     remote::RemoteState,
     timers::Timer,
@@ -85,6 +86,8 @@ pub(crate) enum Decision {
     RequestPlan { input: &'static str },
     /// Request a transition after `transition-delay`.
     PlanAfterDelay,
+    /// Request a transition that shows whether the last one has left work.
+    FollowUp,
     /// Wait for the next event, as the DC.
     BecomeIdle,
     /// Make the next plan wait until the CIB has a node's attribute. `None` stands for any value.
@@ -95,6 +98,11 @@ pub(crate) enum Decision {
     FinishAction { number: i64, has_failed: bool },
     /// Fail the running actions on the node with this id in the CIB.
     FailActions { node: String, reason: &'static str },
+
+    /// Replace the operations under way on some nodes with those that this member reports, as the DC.
+    ReplaceInFlight { member: String, reports: Vec<Report> },
+    /// Forget the operations under way on the node with this name.
+    ForgetInFlight(String),
 
     /// Carry out a decision about fencing.
     Fencing(FencingDecision),
@@ -170,6 +178,8 @@ impl From<FencingDecision> for Decision {
 pub(crate) enum RemoteDecision {
     /// Carry out the pending operation with this number, which is one on the connection to a remote node.
     RunOnConnection(u32),
+    /// Complete the connection for the pending operation with this number, with what its executor has said about its resources.
+    FinishConnecting { number: u32, reply: Option<Document> },
     /// End the check of a connection for the pending monitor with this number.
     FinishPoke { number: u32, has_answered: bool },
     /// Fail the connection to the remote node with this name, because the node was fenced.

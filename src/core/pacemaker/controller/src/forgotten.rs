@@ -1,15 +1,19 @@
-//! Resources that a restarted controller has forgotten.
+//! Resources whose state is not known: a restarted controller has forgotten them, or the owner of a remote node's connection was lost
+//! during an operation there.
 //!
-//! Its join deletes its node's history, and only probes keep the scheduler from starting the resources a second time elsewhere. So
+//! A restarted controller's join deletes its node's history, and only probes keep the scheduler from starting the resources a second time elsewhere. So
 //! the DC then overrides `enable-startup-probes=false`. The join also leaves an empty history for each resource that may be active,
 //! which tells later DCs. If a transition does not probe such a resource, as with `resource-discovery=never`, the DC records a
 //! failed probe. The scheduler then stops the resource first.
+//!
+//! A forgotten resource may have migrated away. If resources can migrate, it is therefore probed on the other members first.
 
 use crate::{
     Context,
-    cib::{AS_DC, STATUS, descendants, elements_at, is_online, modify},
+    cib::{AS_DC, STATUS, append, descendants, elements_at, is_online, modify},
     executor::{Agent, REPEATED, status_for},
-    node_entries::read_entry,
+    in_flight::InFlight,
+    node_entries::{is_remote, read_entry},
     peers::Entry,
     transition::is_probe,
 };
@@ -35,32 +39,56 @@ pub(crate) enum Keep {
     Active,
 }
 
+/// A forgotten resource on a node.
+#[derive(Clone, Debug)]
+struct Unknown {
+    node: Entry,
+    is_remote: bool,
+    agent: Agent,
+}
+
 /// The forgotten resources in the scheduler's input, by the id of their node and their own.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Forgotten(BTreeMap<(String, String), (Entry, Agent)>);
+pub(crate) struct Forgotten(BTreeMap<(String, String), Unknown>);
 
-/// Returns whether the scheduler cannot see from a history that its resource may be active: it is empty, or has only an operation
-/// that is about to end the resource's role.
-fn hides_state(cib: &Document, history: NodeId) -> bool {
-    let is_ending = |entry| {
-        cib.integer(entry, "call-id") == Some(-1)
-            && matches!(cib.attribute(entry, "operation"), Some("stop" | "demote"))
+/// Returns whether a history has no result, or if on a remote node the entry of an operation under way has replaced its last
+/// one. On a member, the join has removed such entries.
+fn is_unknown(cib: &Document, state: NodeId, history: NodeId) -> bool {
+    let is_pending = |entry| {
+        cib.integer(entry, "op-status") == Some(ExecStatus::Pending as i32) && cib.integer(entry, "interval") == Some(0)
     };
-    cib.attribute(history, "shutdown-lock").is_none_or(|since| since == "0") && cib.elements(history).all(is_ending)
+    let is_empty =
+        cib.child(history, None).is_none() && cib.attribute(history, "shutdown-lock").is_none_or(|since| since == "0");
+    is_empty || (is_remote(cib, state) && cib.elements(history).any(is_pending))
+}
+
+/// Returns whether the last entry of a history shows its resource as inactive, as [`IS_INACTIVE`] does.
+fn is_inactive(cib: &Document, history: NodeId) -> bool {
+    cib.elements(history).max_by_key(|entry| cib.integer(*entry, "call-id")).is_some_and(|entry| {
+        let result = (cib.attribute(entry, "operation"), cib.integer(entry, "rc-code"));
+        matches!(result, (Some("stop"), Some(ocf::OK)) | (Some("monitor"), Some(ocf::NOT_RUNNING)))
+    })
+}
+
+/// Returns the histories on online nodes, each with its node's state.
+fn histories(cib: &Document) -> impl Iterator<Item = (NodeId, NodeId)> {
+    let states = elements_at(cib, &[STATUS]).filter(|state| is_online(cib, *state));
+    states.flat_map(|state| descendants(cib, state, "lrm_resource").map(move |history| (state, history)))
 }
 
 impl Forgotten {
     /// Finds the forgotten resources on online nodes. Skips those that are no longer configured: without its parameters, a
     /// resource cannot be stopped.
     fn read(cib: &Document) -> Forgotten {
-        let mut all = BTreeMap::new();
-        for state in elements_at(cib, &[STATUS]).filter(|state| is_online(cib, *state)) {
-            let histories = descendants(cib, state, "lrm_resource").filter(|history| hides_state(cib, *history));
-            all.extend(histories.filter_map(|history| {
-                let node = read_entry(cib, state)?;
-                Some(((node.id.clone(), cib.id(history)?.to_owned()), (node, Agent::of(cib, history)?)))
-            }));
-        }
+        let unknown = histories(cib).filter(|(state, history)| is_unknown(cib, *state, *history));
+        let unknown = unknown.filter_map(|(state, history)| {
+            let (node, agent) = (read_entry(cib, state)?, Agent::of(cib, history)?);
+            Some((
+                (node.id.clone(), cib.id(history)?.to_owned()),
+                Unknown { node, is_remote: is_remote(cib, state), agent },
+            ))
+        });
+        let mut all: BTreeMap<_, _> = unknown.collect();
         if !all.is_empty() {
             let tops = || elements_at(cib, &["configuration", "resources"]);
             let primitives = tops().flat_map(|top| descendants(cib, top, "primitive"));
@@ -74,43 +102,72 @@ impl Forgotten {
         Forgotten(all)
     }
 
-    /// Drops the resources that a transition probes.
-    fn drop_probed(&mut self, graph: &Document) {
-        if self.0.is_empty() {
-            return;
-        }
-        for probe in descendants(graph, graph.root(), "rsc_op").filter(|action| is_probe(graph, *action)) {
-            let resource = graph.child(probe, Some("primitive")).and_then(|resource| graph.id(resource));
-            if let (Some(node), Some(resource)) = (graph.attribute(probe, "on_node_uuid"), resource) {
-                self.0.remove(&(node.to_owned(), resource.to_owned()));
-            }
-        }
-    }
-
-    /// Looks for forgotten resources in the scheduler's input, and turns probes on there if there are any. The whole status may
-    /// have been lost, so a restarted controller is reason enough.
-    pub(crate) fn find_forgotten_resources(&mut self, cib: &mut Document, context: &Context) {
-        *self = Forgotten::read(cib);
+    /// Looks for forgotten resources in the scheduler's input. If there are any, removes the histories that would keep it from
+    /// probing them, and turns probes on. The whole status may have been lost, so a restarted controller is reason enough for that.
+    pub(crate) fn find(cib: &mut Document, in_flight: &InFlight, context: &Context) -> Forgotten {
+        let mut forgotten = Forgotten::read(cib);
         let is_any_restarted = context.peers.iter().any(|peer| peer.is_restarted());
-        if !context.options.has_probes && (is_any_restarted || !self.0.is_empty()) {
+        if !context.options.has_probes && (is_any_restarted || !forgotten.0.is_empty()) {
             set_cluster_option(cib, "enable-startup-probes", "true");
         }
+        // their results will tell
+        forgotten.0.retain(|(_, id), unknown| !in_flight.has(&unknown.node.name, id));
+        if forgotten.0.is_empty() {
+            return forgotten;
+        }
+        let can_migrate =
+            descendants(cib, cib.root(), "nvpair").any(|pair| cib.attribute(pair, "name") == Some("allow-migrate"));
+        let moved: BTreeSet<&str> = forgotten.0.keys().filter(|_| can_migrate).map(|(_, id)| id.as_str()).collect();
+        let is_outdated = |(state, history): &(NodeId, NodeId)| {
+            let [node, id] = [*state, *history].map(|element| cib.id(element).unwrap_or_default());
+            forgotten.0.contains_key(&(node.to_owned(), id.to_owned()))
+                || (moved.contains(id) && is_inactive(cib, *history))
+        };
+        let entries = histories(cib).filter(is_outdated).flat_map(|(_, history)| cib.elements(history));
+        entries.collect::<Vec<NodeId>>().into_iter().for_each(|entry| cib.remove(entry));
+        forgotten
     }
 
-    /// Records a failed probe for each forgotten resource that a new transition does not probe. Returns whether there were any;
-    /// the transition must not run then.
-    pub(crate) fn record_unprobed_resources(&mut self, graph: &Document, context: &mut Context) -> bool {
-        self.drop_probed(graph);
-        let Forgotten(unprobed) = std::mem::take(self);
-        for ((_, id), (node, agent)) in &unprobed {
+    /// Returns the ids of the forgotten resources on remote nodes. Their probes may have to wait for a connection.
+    pub(crate) fn on_remote_nodes(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().filter(|(_, unknown)| unknown.is_remote).map(|((_, id), _)| id.as_str())
+    }
+
+    /// Makes the probe of each forgotten resource wait for its probes on the other members: after it, nothing would tell of a
+    /// migration. Records a failed probe for those that the transition does not probe. Returns whether there were any; the
+    /// transition must not run then.
+    pub(crate) fn ensure_probes(mut self, graph: &mut Document, context: &mut Context) -> bool {
+        if self.0.is_empty() {
+            return false;
+        }
+        let (mut last, mut first) = (Vec::new(), BTreeMap::<String, Vec<String>>::new());
+        for probe in descendants(graph, graph.root(), "rsc_op").filter(|action| is_probe(graph, *action)) {
+            let Some(resource) = graph.child(probe, Some("primitive")).and_then(|resource| graph.id(resource)) else {
+                continue;
+            };
+            let node = graph.attribute(probe, "on_node_uuid").unwrap_or_default();
+            if self.0.remove(&(node.to_owned(), resource.to_owned())).is_some() {
+                last.push((probe, resource.to_owned()));
+            } else if graph.attribute(probe, "router_node").is_none() {
+                first.entry(resource.to_owned()).or_default().extend(graph.id(probe).map(str::to_owned));
+            }
+        }
+        for (probe, resource) in last {
+            let Some(synapse) = graph.parent(probe).and_then(|set| graph.parent(set)) else { continue };
+            let inputs = append(graph, synapse, "inputs", &[]);
+            let trigger = append(graph, inputs, "trigger", &[]);
+            for id in first.get(&resource).into_iter().flatten() {
+                append(graph, trigger, "rsc_op", &[("id", id)]);
+            }
+        }
+        for ((_, id), Unknown { node, agent, .. }) in &self.0 {
             record_unknown_state(node, id, agent, context);
         }
-        !unprobed.is_empty()
+        !self.0.is_empty()
     }
 }
 
-/// Deletes a node's resource history and transient attributes in the CIB. [`former_history_path`] says
-/// what stays.
+/// Deletes a node's resource history and transient attributes in the CIB. [`former_history_path`] says what stays.
 pub(crate) fn delete_state(host: &str, keep: Keep, options: CallOptions, context: &mut Context) {
     let path = context.state_path(host);
     let all = format!("{}|{path}/transient_attributes", former_history_path(&path, keep, context));

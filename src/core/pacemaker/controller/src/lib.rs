@@ -11,7 +11,8 @@
 //! again.
 //!
 //! The DC plans from the CIB, and it is faster than the other daemons. It therefore checks the scheduler's input against what it
-//! knows: the nodes (`node_entries`), their attributes (`attributes`) and resources that no probe would find (`forgotten`).
+//! knows: the nodes (`node_entries`), their attributes (`attributes`) and resources that no probe would find (`forgotten`). A history
+//! has only what has happened; what is under way has one owner (`in_flight`).
 //!
 //! Left to others: connections, clocks and agents' meta-data (`daemons/controld`), and the content of a transition
 //! (`core_scheduler`).
@@ -25,6 +26,7 @@ mod decision;
 mod executor;
 mod fencing;
 mod forgotten;
+mod in_flight;
 mod interface;
 mod join;
 mod leadership;

@@ -192,6 +192,7 @@ pub(crate) fn declare_lost(id: u32, run: &Run, context: &mut Context) {
         }
     }
     context.decide(Decision::FailActions { node: id.to_string(), reason: "the node is offline" });
+    context.decide(Decision::ForgetInFlight(name.clone()));
     delete_attributes(&name, context);
     write_states(&[id], fields, FUNCTION, context);
 }

@@ -48,10 +48,10 @@ impl Message {
         self
     }
 
-    /// Returns the message with each `node_state` of a status section as its data.
-    pub(crate) fn with_states(mut self, status: Document) -> Message {
-        let states = status.elements(status.root()).collect();
-        self.data = Some((status, states));
+    /// Returns the message with each child of a document's root as its data, such as the states in a status section.
+    pub(crate) fn with_elements(mut self, data: Document) -> Message {
+        let elements = data.elements(data.root()).collect();
+        self.data = Some((data, elements));
         self
     }
 

@@ -21,7 +21,7 @@ pub(crate) fn read_entry(cib: &Document, element: NodeId) -> Option<Entry> {
 }
 
 /// Returns whether a `node` or `node_state` element is that of a remote node.
-fn is_remote(cib: &Document, element: NodeId) -> bool {
+pub(crate) fn is_remote(cib: &Document, element: NodeId) -> bool {
     cib.attribute(element, "type") == Some("remote")
         || cib.attribute(element, IS_REMOTE).is_some_and(core_values::is_true)
 }

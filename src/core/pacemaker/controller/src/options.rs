@@ -93,6 +93,8 @@ pub(crate) struct Options {
     pub(crate) integration_timeout: Duration,
     pub(crate) finalization_timeout: Duration,
     pub(crate) delay: Duration,
+    /// Time that the DC gives a result beyond its action's timeout (`cluster-delay`).
+    pub(crate) network_delay: Duration,
     /// `node-pending-timeout`, unless it is off.
     pub(crate) pending_timeout: Option<Duration>,
     /// Load of all processors together that counts as high, as a fraction.
@@ -188,6 +190,9 @@ impl Options {
             integration_timeout: timeout("join-integration-timeout"),
             finalization_timeout: timeout("join-finalization-timeout"),
             delay: time(value("transition-delay")),
+            network_delay: time(
+                values.get("cluster-delay").filter(|text| parse_interval(text).is_some()).map_or("60s", |text| text),
+            ),
             load_threshold: f64::from(parse_count(value("load-threshold"))) / 100.0,
             jobs_max: parse_count(value("node-action-limit")),
             fencing_attempts_max: parse_score(value("stonith-max-attempts")).unsigned_abs(),

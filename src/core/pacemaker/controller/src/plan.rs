@@ -5,12 +5,13 @@ use crate::{
     attributes::Awaited,
     cib::{Call, Calls, query},
     forgotten::Forgotten,
+    in_flight::{Holds, InFlight},
     node_entries::{correct_nodes, mark_unaccounted_nodes},
     quorum::Quorum,
     stop,
     timers::Timer,
 };
-use core_messages::{cib::CallOptions, exit};
+use core_messages::{cib::CallOptions, exit, scheduler};
 use core_status::set_cluster_option;
 use core_types::Level;
 use core_xml::Document;
@@ -25,6 +26,9 @@ const SCHEDULER_LOSS_TIMEOUT: Duration = Duration::from_secs(10);
 const CLOCK_INTERVAL: Duration = Duration::from_secs(60);
 /// Maximum number of corrections of the CIB's nodes for one transition. If they do not last, the cluster must still go on.
 const CORRECTIONS_MAX: u8 = 3;
+
+/// Maximum number of transitions that follow each other without an event. Plans may take turns for ever.
+const FOLLOW_UPS_MAX: u8 = 4;
 
 /// The progress of a request for a new transition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -52,8 +56,12 @@ pub(crate) struct Plan {
     corrections: u8,
     /// When the scheduler was first lost since its last answer.
     lost_since: Option<Duration>,
+    /// Number of requests since the last event that only followed a transition.
+    follow_ups: u8,
     awaited: Awaited,
+    /// What was found out about the scheduler's input, for its answer.
     forgotten: Forgotten,
+    holds: Holds,
 }
 
 impl Plan {
@@ -65,6 +73,22 @@ impl Plan {
     /// Starts a request, and drops an earlier one. It first waits for the changes among the open `calls`.
     pub(crate) fn request(&mut self, calls: &Calls) {
         self.step = Step::Waiting(calls.last());
+        self.follow_ups = 0;
+    }
+
+    /// Returns the count for a further request that only follows a transition, or `None` if there were too many.
+    pub(crate) fn next_follow_up(&self) -> Option<u8> {
+        (self.follow_ups < FOLLOW_UPS_MAX).then_some(self.follow_ups + 1)
+    }
+
+    /// Records that the request only follows a transition, with the count from [`Plan::next_follow_up`].
+    pub(crate) fn mark_follow_up(&mut self, count: u8) {
+        self.follow_ups = count;
+    }
+
+    /// Returns whether the last request only followed a transition.
+    pub(crate) fn is_follow_up(&self) -> bool {
+        self.follow_ups > 0
     }
 
     /// Returns whether the CIB must be read again, because its nodes were corrected.
@@ -129,10 +153,18 @@ impl Plan {
     }
 
     /// Sends the scheduler the CIB that the query with this number has read, with the current DC, quorum and watchdog.
-    pub(crate) fn ask_scheduler(&mut self, number: u32, mut cib: Document, quorum: &Quorum, context: &mut Context) {
+    pub(crate) fn ask_scheduler(
+        &mut self,
+        number: u32,
+        mut cib: Document,
+        quorum: &Quorum,
+        in_flight: &InFlight,
+        context: &mut Context,
+    ) {
         self.corrections = 0;
         mark_unaccounted_nodes(&mut cib, context);
-        self.forgotten.find_forgotten_resources(&mut cib, context);
+        self.forgotten = Forgotten::find(&mut cib, in_flight, context);
+        self.holds = Holds::new(&cib, in_flight, self.forgotten.on_remote_nodes());
         let root = cib.root();
         cib.set_attribute(root, "dc-uuid", &context.own.node.to_string());
         cib.set_attribute(root, "have-quorum", if quorum.has_quorum() { "1" } else { "0" });
@@ -140,27 +172,32 @@ impl Plan {
             cib.set_attribute(root, "no-quorum-panic", "1");
         }
         set_cluster_option(&mut cib, "have-watchdog", if context.settings.has_watchdog { "true" } else { "false" });
-        let reference = format!("pe_calc-dc-{}-{number}", context.now.epoch);
+        let reference = scheduler::reference(context.now.epoch, number, self.is_follow_up());
         context.start_timer(Timer::Scheduler, SCHEDULER_TIMEOUT);
         self.step = Step::Asked(reference.clone());
         context.add_action(Action::Plan(reference, cib));
     }
 
-    /// Returns whether the transition in the scheduler's answer may run. It may not if `reference` is that of an outdated
-    /// request, or if it overlooks forgotten resources.
-    pub(crate) fn accept_graph(&mut self, reference: &str, graph: &Document, context: &mut Context) -> bool {
+    /// Returns what the transition in the scheduler's answer must hold back. Returns `None` if it may not run: `reference` is that
+    /// of an outdated request, or it overlooks forgotten resources.
+    pub(crate) fn accept_graph(
+        &mut self,
+        reference: &str,
+        graph: &mut Document,
+        context: &mut Context,
+    ) -> Option<Holds> {
         self.lost_since = None;
         if self.step != Step::Asked(reference.to_owned()) {
             context.log(Level::Info, "handle_reply", format!("pe_calc calculation {reference} is obsolete"));
-            return false;
+            return None;
         }
         self.step = Step::None;
         context.stop_timer(Timer::Scheduler);
-        let has_unprobed = self.forgotten.record_unprobed_resources(graph, context);
+        let has_unprobed = std::mem::take(&mut self.forgotten).ensure_probes(graph, context);
         if has_unprobed {
             context.decide(Decision::RequestPlan { input: "I_PE_CALC" });
         }
-        !has_unprobed
+        Some(std::mem::take(&mut self.holds)).filter(|_| !has_unprobed)
     }
 
     /// Repeats the request for a transition if the lost scheduler had not answered it. If that goes on, another node

@@ -176,5 +176,6 @@ fn report_deletion(
     let key = message.attribute(message.root(), TRANSITION_KEY).or(data_key).map(str::to_owned);
     let host = Some(header.sender).filter(|sender| !sender.is_empty() && header.from != part::TRANSITION);
     let answer = executor.deletion_result(resource, key, context);
-    context.decide(Decision::Route(Message::new(task::INVOKE, header.from, part::EXECUTOR, host).with_states(answer)));
+    context
+        .decide(Decision::Route(Message::new(task::INVOKE, header.from, part::EXECUTOR, host).with_elements(answer)));
 }

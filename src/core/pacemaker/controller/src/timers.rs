@@ -10,8 +10,8 @@ pub(crate) enum Timer {
     Leader,
     /// All nodes are there, and none of them leads.
     NoLeader,
-    /// Nodes have not answered the DC's offers.
-    Integration,
+    /// This node has not answered the DC's offer.
+    Offer(u32),
     /// Nodes have not sent their histories.
     Finalization,
     /// The controller on this node has not returned.
@@ -36,6 +36,10 @@ pub(crate) enum Timer {
     Clock,
     /// The result of this action of the transition has not arrived.
     Action(i64),
+    /// The result of an operation that a member has reported as under way has not arrived.
+    InFlight,
+    /// An executor has not ended the pending operation with this number.
+    Operation(u32),
     /// The operation with this number on a connection to a remote node can go on.
     Connection(u32, ConnectionTimer),
     /// A timer of the fencing has expired.
@@ -66,7 +70,7 @@ pub(crate) enum ConnectionTimer {
     Begin,
     /// The next attempt to connect.
     Retry,
-    /// The answer to a monitor.
+    /// The answer to a monitor, or to the first request on a new connection.
     Timeout,
     /// The next run of a recurring monitor.
     Repeat,
@@ -93,7 +97,7 @@ impl Timers {
     pub(crate) fn stop_those_of_other_states(&mut self, state: State) {
         self.0.retain(|timer, _| match timer {
             Timer::Leader => state == State::Pending,
-            Timer::Integration => state == State::Integrating,
+            Timer::Offer(_) => state == State::Integrating,
             Timer::Finalization => state == State::Finalizing,
             Timer::Scheduler => state == State::Planning,
             Timer::Recheck | Timer::Clock | Timer::Delay => state == State::Idle,
@@ -103,7 +107,9 @@ impl Timers {
 
     /// Stops the timers for answers that only a DC waits for.
     pub(crate) fn stop_those_of_dc(&mut self) {
-        self.0.retain(|timer, _| !matches!(timer, Timer::Action(_) | Timer::Ready(_) | Timer::Scheduler));
+        self.0.retain(|timer, _| {
+            !matches!(timer, Timer::Action(_) | Timer::Ready(_) | Timer::Scheduler | Timer::InFlight)
+        });
     }
 
     /// Stops all timers of the pending operation with this number on a connection.
@@ -114,6 +120,11 @@ impl Timers {
     /// Returns whether a timer was started, and was neither stopped nor handled since.
     pub(crate) fn is_running(&self, timer: Timer) -> bool {
         self.0.contains_key(&timer)
+    }
+
+    /// Returns the time until a timer expires, if it is running.
+    pub(crate) fn time_left(&self, timer: Timer, now: Now) -> Option<Duration> {
+        Some(self.0.get(&timer)?.saturating_sub(now.monotonic))
     }
 
     /// Returns all running timers.

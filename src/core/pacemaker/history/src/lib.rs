@@ -99,7 +99,8 @@ impl Record<'_> {
             }
             // the next transition needs both ends of a migration
             "migrate_to" | "migrate_from" => entry(key.clone()).write(cib, history, ""),
-            _ if self.has_failed() && self.interval == 0 => {
+            // a failed reload leaves the last result, which has the resource's role
+            _ if self.has_failed() && self.interval == 0 && task == self.task => {
                 // what the agent says about its parameters is in one of the two entries
                 let run = self.run.map(|run| Run { agent: None, ..run });
                 let record = Record { run, ..self.clone() };

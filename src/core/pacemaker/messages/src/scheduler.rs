@@ -57,6 +57,21 @@ impl<'a> Request<'a> {
     }
 }
 
+/// The end of the reference of a request that only checks whether a transition has left work.
+const FOLLOW_UP: &str = "-follow-up";
+
+/// Returns the reference for a request, from the time in seconds since 1970 and a number.
+#[must_use]
+pub fn reference(epoch: i64, number: u32, is_follow_up: bool) -> String {
+    format!("{PLAN}-dc-{epoch}-{number}{}", if is_follow_up { FOLLOW_UP } else { "" })
+}
+
+/// Returns whether a request only checks whether the transition before it has left work.
+#[must_use]
+pub fn is_follow_up(request: &Document) -> bool {
+    request.attribute(request.root(), "reference").is_some_and(|reference| reference.ends_with(FOLLOW_UP))
+}
+
 /// Creates a request for a transition. The reply repeats the reference.
 #[must_use]
 pub fn plan(reference: &str, cib: &Document, release: Release) -> Document {

@@ -31,7 +31,9 @@ fn take_snapshot(status: Status) -> Snapshot {
         snapshot.roles.extend(hosts.map(|host| ((resource, host), role)));
     }
     let cib = &status.input.cib;
-    snapshot.bans.extend(cib.walk(cib.root()).nodes().filter_map(|element| cib.id(element)).flat_map(scenario::banned_by));
+    snapshot
+        .bans
+        .extend(cib.walk(cib.root()).nodes().filter_map(|element| cib.id(element)).flat_map(scenario::banned_by));
     let mut schedule = core_scheduler::schedule(status, core_scheduler::Settings::default());
     snapshot.actions = actions_in(&schedule.write_graph(0));
     snapshot

@@ -113,7 +113,8 @@ fn disable(cluster: &mut Cluster, node: usize, resource: Resource) {
 /// Changes the constraints as `crm_resource --move` does.
 fn prefer(cluster: &mut Cluster, node: usize, id: &str, role: Role, host: Host) {
     delete(cluster, node, &format!("//rsc_location[@id='cli-ban-{id}-on-{host:?}']"));
-    let constraint = format!("<rsc_location id='cli-prefer-{id}' rsc='{id}' role='{role:?}' node='{host:?}' score='INFINITY'/>");
+    let constraint =
+        format!("<rsc_location id='cli-prefer-{id}' rsc='{id}' role='{role:?}' node='{host:?}' score='INFINITY'/>");
     modify(cluster, node, "constraints", &constraint);
 }
 
@@ -238,11 +239,17 @@ impl Tools {
             }
             Command::Ban(resource, host) => {
                 let id = resource.top_id();
-                let ban = format!("<rsc_location id='cli-ban-{id}-on-{host:?}' rsc='{id}' role='Started' node='{host:?}' score='-INFINITY'/>");
+                let ban = format!(
+                    "<rsc_location id='cli-ban-{id}-on-{host:?}' rsc='{id}' role='Started' node='{host:?}' score='-INFINITY'/>"
+                );
                 modify(cluster, node, "constraints", &ban);
             }
             Command::Clear(resource) => {
-                delete(cluster, node, &format!("//rsc_location[@rsc='{}' and starts-with(@id, 'cli-')]", resource.top_id()));
+                delete(
+                    cluster,
+                    node,
+                    &format!("//rsc_location[@rsc='{}' and starts-with(@id, 'cli-')]", resource.top_id()),
+                );
             }
             Command::Cleanup(resource) | Command::Refresh(resource) => {
                 let status = cluster.read_status(node, cib);

@@ -15,7 +15,7 @@ use core_messages::{
     attributes::changes_in,
     cib::{Kind, Notification},
     controller::{Header, TransitionKey, task},
-    executor::{Command, Operation, Request as ExecutorRequest, rc_of},
+    executor::{Command, Operation, Request as ExecutorRequest},
     fencer::Request,
 };
 use core_pcmk_ipc::{ClientId, Flags};
@@ -211,8 +211,9 @@ impl Cluster {
             Input::Message(Part::Executor, true, message) => {
                 let answered = self.nodes[node].controller.as_mut().and_then(|own| own.running.take());
                 if let Some(number) = answered {
-                    let result = rc_of(&message);
-                    self.drive_controller(node, |machine, now| machine.handle_executor_reply(number, result, now));
+                    self.drive_controller(node, |machine, now| {
+                        machine.handle_executor_reply(number, Some(&message), now)
+                    });
                     self.send_next_executor_request(node);
                 }
             }

@@ -7,7 +7,8 @@ use crate::{
     systemd::job_path,
 };
 use core_executor::{
-    Action, ClientIdentity, Executor as Machine, Now, OperationId, RelayAction, Work, Worker, decode_result, decode_sync_reply, no_connection,
+    Action, ClientIdentity, Executor as Machine, Now, OperationId, RelayAction, Work, Worker, decode_result,
+    decode_sync_reply, no_connection,
 };
 use core_messages::{executor, fencer::Call};
 use core_pcmk_ipc::ClientId;
@@ -206,7 +207,9 @@ impl Cluster {
         for action in relay.map(core_executor::Relay::take_actions).unwrap_or_default() {
             match action {
                 RelayAction::Notify(to, message) => self.send_to_link(to, Segment::Event(Rc::new(message))),
-                RelayAction::StopListening => self.nodes[node].executor.iter_mut().for_each(|own| own.is_listening = false),
+                RelayAction::StopListening => {
+                    self.nodes[node].executor.iter_mut().for_each(|own| own.is_listening = false)
+                }
                 RelayAction::Exit => self.exit_daemon(node, Part::Executor, core_messages::exit::OK),
                 RelayAction::Log(line) => self.log(node, Part::Executor, &line),
                 RelayAction::Deliver(..) | RelayAction::Disconnect(_) | RelayAction::FetchSchemas => {}

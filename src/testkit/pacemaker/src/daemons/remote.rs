@@ -8,7 +8,7 @@ use crate::{
     part::Part,
 };
 use core_controller::{ConnectFailure, RemoteAction};
-use core_messages::executor::{Command, rc_of};
+use core_messages::executor::Command;
 use core_pcmk_ipc::{ClientId, Flags};
 use core_xml::Document;
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
@@ -133,7 +133,7 @@ impl Cluster {
             }
             Segment::Reply(id, message) => {
                 let Some(number) = link.unanswered.remove(&id) else { return };
-                self.drive_controller(node, |machine, now| machine.handle_executor_reply(number, rc_of(&message), now));
+                self.drive_controller(node, |machine, now| machine.handle_executor_reply(number, Some(&message), now));
             }
             Segment::Event(message) => {
                 self.drive_controller(node, |machine, now| machine.handle_executor_event(Some(name), &message, now));

@@ -51,7 +51,9 @@ impl Plot {
     /// Returns the plot in which n1 is the DC and n2 acts.
     fn new(story: &'static str, history: History, length: Length, release: &'static str, is_third_off: bool) -> Plot {
         let cast = Cast { dc: Host(0), acting: Host(1), target: if is_third_off { Host(0) } else { THIRD } };
-        let seed = format!("{story}{history:?}{length:?}{release}").bytes().fold(0, |seed: u64, byte| seed.wrapping_mul(31) ^ u64::from(byte));
+        let seed = format!("{story}{history:?}{length:?}{release}")
+            .bytes()
+            .fold(0, |seed: u64, byte| seed.wrapping_mul(31) ^ u64::from(byte));
         Plot { seed, story, history, length, release, cast, is_third_off }
     }
 
@@ -74,7 +76,9 @@ impl Plot {
     /// Returns the cluster at the story's begin. All cases of the plot go on from a copy of it.
     fn prepare(&self, story: &Story, is_traced: bool) -> Result<Cluster, Violation> {
         let mut cluster = new_cluster(self.seed, &story.configuration, Corosync::Model, is_traced);
-        observe(&mut cluster, self.seed, |cluster| Play::new(cluster, *self, story).prepare().map(|()| Duration::ZERO))?;
+        observe(&mut cluster, self.seed, |cluster| {
+            Play::new(cluster, *self, story).prepare().map(|()| Duration::ZERO)
+        })?;
         Ok(cluster)
     }
 
@@ -92,7 +96,9 @@ impl Plot {
             }
             moments.push(step);
         }
-        if let Some(begin) = cluster.main_begin.filter(|_| (self.history, self.length) != (History::Clean, Length::Short)) {
+        if let Some(begin) =
+            cluster.main_begin.filter(|_| (self.history, self.length) != (History::Clean, Length::Short))
+        {
             let (pace, delay) = (story.configuration.pace(scenario::Action::Stop), Play::lost_action_timeout(story));
             let length = match self.length {
                 Length::Short => Duration::from_millis(1500),
@@ -140,7 +146,8 @@ pub(crate) fn run_seed(seed: u64, is_traced: bool) -> Result<Outcome, Violation>
     let mut random = Random::new(seed);
     let (plot, story) = loop {
         let (name, history) = (random.choose(&Story::NAMES), random.choose(&HISTORIES));
-        let mut plot = Plot { seed, ..Plot::new(name, history, random.choose(&LENGTHS), random.choose(&RELEASES), false) };
+        let mut plot =
+            Plot { seed, ..Plot::new(name, history, random.choose(&LENGTHS), random.choose(&RELEASES), false) };
         (plot.cast.acting, plot.cast.target) = random.choose(&[[1, 2], [1, 0], [0, 1]]).map(Host).into();
         if let Some(story) = plot.tell() {
             break (plot, story);
@@ -228,7 +235,8 @@ impl Selection {
         disturbances.retain(|one| (*one == Disturbance::Join) == plot.is_third_off && self.has(3, &one.name()));
         disturbances.retain(|one| one.fits(plot.story, &story.configuration));
         let mut cases = Vec::new();
-        for (moment, at) in moments.iter().flatten().enumerate().filter(|(moment, _)| self.has(4, &moment.to_string())) {
+        for (moment, at) in moments.iter().flatten().enumerate().filter(|(moment, _)| self.has(4, &moment.to_string()))
+        {
             cases.extend(disturbances.iter().map(|one| Case { plot, disturbances: vec![(*at, *one)], moment }));
         }
         let mut random = Random::new(plot.seed);

@@ -89,7 +89,11 @@ impl Disturbance {
     }
 
     /// Carries it out. Returns the step that ends it, if there is one, with the time until then.
-    pub(super) fn begin(self, administrator: &mut Administrator<'_>, cast: Cast) -> Result<Option<(Duration, Step)>, Flaw> {
+    pub(super) fn begin(
+        self,
+        administrator: &mut Administrator<'_>,
+        cast: Cast,
+    ) -> Result<Option<(Duration, Step)>, Flaw> {
         let dc = administrator.cluster.find_dc().map_or(cast.dc, Host);
         let host = |victim| match victim {
             Victim::Dc => dc,

@@ -132,7 +132,8 @@ impl<'a> Play<'a> {
         let (now, cluster) = (self.now(), &self.administrator.cluster);
         let is_elsewhere = matches!(self.story.main, Main::Agent(_, _, host) if host != self.plot.cast.dc);
         let is_first = cluster.judge.last_disturbance <= cluster.main_begin.unwrap_or_default();
-        let is_in_flight = cluster.main_begin.is_some_and(|begin| now < begin + self.main_timeout().min(self.recovery_timeout()));
+        let is_in_flight =
+            cluster.main_begin.is_some_and(|begin| now < begin + self.main_timeout().min(self.recovery_timeout()));
         let tests_bystander = disturbance == Disturbance::Power(Victim::Dc) && is_elsewhere && is_in_flight && is_first;
         self.bystander_deadline = tests_bystander.then(|| now + self.recovery_timeout() / 3);
         let ending = disturbance.begin(&mut self.administrator, self.plot.cast)?;
@@ -177,8 +178,11 @@ impl<'a> Play<'a> {
         let cluster = &self.administrator.cluster;
         let has_ended = |node: usize| cluster.nodes[node].is_stopped || !cluster.has_cluster_layer(node);
         let lacks_quorum = cluster.members().iter().filter(|node| node.is_kept_off).count() > 1;
-        let cannot_heal = cluster.nodes.iter().any(|node| node.is_cut_off) && cluster.members().iter().any(|node| node.is_kept_off);
-        lacks_quorum || cannot_heal || (0..cluster.nodes.len()).any(|node| cluster.nodes[node].has_power && has_ended(node))
+        let cannot_heal =
+            cluster.nodes.iter().any(|node| node.is_cut_off) && cluster.members().iter().any(|node| node.is_kept_off);
+        lacks_quorum
+            || cannot_heal
+            || (0..cluster.nodes.len()).any(|node| cluster.nodes[node].has_power && has_ended(node))
     }
 
     /// Starts or reboots the hosts that have needed it for some time. Without that, members that are off stay so.
@@ -206,7 +210,11 @@ impl<'a> Play<'a> {
         if is_booting || is_stopping || self.is_administrator_needed() || !self.endings.is_empty() {
             return Ok(Some((Rule::InTime, "a host is not back".to_owned())));
         }
-        Ok(self.administrator.watch(false)?.or_else(|| self.find_stopped_resource()).or_else(|| self.find_false_failure()))
+        Ok(self
+            .administrator
+            .watch(false)?
+            .or_else(|| self.find_stopped_resource())
+            .or_else(|| self.find_false_failure()))
     }
 
     /// Returns a flaw if a resource does not run, or is not promoted, although nothing prevents that.

@@ -4,6 +4,7 @@ use super::Controller;
 use crate::{
     Action, Decision, FencingDecision, JoinDecision, RemoteDecision, State,
     cib::Call,
+    in_flight::{Holds, InFlight},
     leadership::step_down,
     membership::{declare_lost, delete_attributes_of_lost_nodes, give_up_controller},
     options::{read_options, write_properties},
@@ -58,6 +59,7 @@ impl Controller {
 
             Decision::RequestPlan { input } => self.request_plan(input),
             Decision::PlanAfterDelay => self.step(|_, context| plan_after_delay(context)),
+            Decision::FollowUp => self.follow_up(),
             Decision::BecomeIdle => self.become_idle(),
             Decision::AwaitAttribute { node, name, value } => {
                 self.parts.plan.await_attribute(&node, name, value, self.now);
@@ -71,6 +73,11 @@ impl Controller {
             Decision::FailActions { node, reason } => {
                 self.step(|parts, context| parts.run.fail_actions_on(&node, reason, context));
             }
+
+            Decision::ReplaceInFlight { member, reports } => {
+                self.step(|parts, context| parts.in_flight.handle_reports(&member, reports, context));
+            }
+            Decision::ForgetInFlight(node) => self.step(|parts, context| parts.in_flight.forget_node(&node, context)),
 
             Decision::Fencing(decision) => self.carry_out_fencing(decision),
 
@@ -135,6 +142,9 @@ impl Controller {
             RemoteDecision::RunOnConnection(number) => {
                 self.step(|parts, context| parts.remotes.schedule_on_connection(number, &mut parts.executor, context));
             }
+            RemoteDecision::FinishConnecting { number, reply } => self.step(|parts, context| {
+                parts.remotes.finish_connecting(number, reply.as_ref(), &mut parts.executor, context);
+            }),
             RemoteDecision::FinishPoke { number, has_answered } => self.step(|parts, context| {
                 parts.remotes.handle_poke_reply(number, has_answered, &mut parts.executor, context);
             }),
@@ -201,6 +211,7 @@ impl Controller {
     /// Drops the transition, the requests to the scheduler and the fencer, and their timers.
     fn end_dc_work(&mut self) {
         self.parts.run.drop_all();
+        self.parts.in_flight = InFlight::default();
         self.parts.plan.cancel();
         self.step(|parts, context| parts.fencing.drop_fencing_requests(context));
         self.timers.stop_those_of_dc();
@@ -232,10 +243,21 @@ impl Controller {
         }
     }
 
+    /// Requests a transition after one that has done something, unless too many have followed each other without an event.
+    fn follow_up(&mut self) {
+        match self.parts.plan.next_follow_up() {
+            Some(count) => {
+                self.request_plan("I_PE_CALC");
+                self.parts.plan.mark_follow_up(count);
+            }
+            None => self.become_idle(),
+        }
+    }
+
     /// Replaces the transition with the graph in `document` and enters `S_TRANSITION_ENGINE`. `input` is the
     /// scheduler's input file, for the log.
-    pub(super) fn start_transition(&mut self, document: Document, input: &str) {
-        self.step(|parts, context| parts.run.load_graph(document, input, context));
+    pub(super) fn start_transition(&mut self, document: Document, holds: Holds, input: &str) {
+        self.step(|parts, context| parts.run.load_graph(document, holds, parts.plan.is_follow_up(), input, context));
         self.enter_state(State::Running, "I_PE_SUCCESS");
     }
 

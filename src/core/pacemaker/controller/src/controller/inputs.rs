@@ -5,7 +5,7 @@ use crate::{
     Now, State,
     cib::Call,
     executor::Agent,
-    join::{end_integration, handle_replaced, handle_stored_history, write_start_state},
+    join::{handle_replaced, handle_stored_history, time_out_offer, write_start_state},
     leadership::{join_again, step_down},
     load::Load,
     membership::{
@@ -31,10 +31,11 @@ use core_types::Level;
 use core_xml::Document;
 
 impl Controller {
-    /// Requests the cluster's options; the answer ends the startup. After a restart, also clears the node's `shutdown`
-    /// attribute.
+    /// Asks the executor what is under way, and requests the cluster's options; their answer ends the startup. After a restart,
+    /// also clears the node's `shutdown` attribute.
     pub fn handle_start(&mut self, now: Now) {
-        self.handle_step(now, |_, context| {
+        self.handle_step(now, |parts, context| {
+            parts.executor.ask_for_running(&context.own.name, None, context);
             if context.settings.is_restarted {
                 // the attribute daemon keeps the request if only the controller has stopped
                 withdraw_stop_request(&context.own.name, context);
@@ -117,14 +118,14 @@ impl Controller {
                     parts.member_join.confirm_join(&parts.leadership, &parts.executor, &parts.remotes, context);
                 });
             }
-            Call::RemoteHistory(node) => {
-                if let Ok(Some(history)) = result {
-                    self.parts.executor.adopt_operations(&node, &history);
-                }
-            }
+            Call::RemoteHistory(node) => self.step(|parts, context| {
+                parts.remotes.handle_history(&node, result.ok().flatten().as_ref(), &mut parts.executor, context);
+            }),
             Call::Plan => {
                 if let Some(cib) = self.step(|parts, context| parts.plan.check_input(number, result, context)) {
-                    self.step(|parts, context| parts.plan.ask_scheduler(number, cib, &parts.quorum, context));
+                    self.step(|parts, context| {
+                        parts.plan.ask_scheduler(number, cib, &parts.quorum, &parts.in_flight, context)
+                    });
                 } else if self.parts.plan.is_corrected() && self.state == State::Planning {
                     // after a join, the plan follows its end
                     self.request_plan("I_PE_CALC");
@@ -177,6 +178,7 @@ impl Controller {
                 controller.step(|parts, context| parts.fencing.handle_changed_configuration(&parts.remotes, context));
             }
             if controller.is_leader() {
+                controller.step(|parts, context| parts.in_flight.handle_results(notification, context));
                 controller.step(|parts, context| parts.run.handle_cib_change(notification, context));
                 controller.step(|_, context| handle_replaced(notification, context));
             }
@@ -185,10 +187,12 @@ impl Controller {
 
     /// Starts the transition in the scheduler's answer, unless `reference` is that of an outdated request. `input` is
     /// the file with the CIB that the graph was computed from.
-    pub fn handle_graph(&mut self, reference: &str, graph: Document, input: &str, now: Now) {
+    pub fn handle_graph(&mut self, reference: &str, mut graph: Document, input: &str, now: Now) {
         self.handle_input(now, |controller| {
-            if controller.step(|parts, context| parts.plan.accept_graph(reference, &graph, context)) {
-                controller.start_transition(graph, input);
+            if let Some(holds) =
+                controller.step(|parts, context| parts.plan.accept_graph(reference, &mut graph, context))
+            {
+                controller.start_transition(graph, holds, input);
             }
         });
     }
@@ -220,7 +224,7 @@ impl Controller {
     /// Handles a message of the fencer: a result, a longer timeout or a notification.
     pub fn handle_fencer_message(&mut self, message: &Document, now: Now) {
         self.handle_step(now, |parts, context| {
-            parts.fencing.handle_fencer_message(message, &parts.leadership, &parts.executor, &parts.remotes, context);
+            parts.fencing.handle_fencer_message(message, &parts.leadership, &parts.remotes, context);
         });
     }
 
@@ -229,10 +233,9 @@ impl Controller {
         self.handle_input(now, |controller| controller.settings.has_watchdog = true);
     }
 
-    /// Handles an executor's answer to [`crate::Action::Execute`]: the number of the operation, or a negative error number. `None` if
-    /// there was no answer.
-    pub fn handle_executor_reply(&mut self, number: u32, result: Option<i32>, now: Now) {
-        self.handle_step(now, |parts, context| parts.executor.handle_executor_reply(number, result, context));
+    /// Handles an executor's answer to [`crate::Action::Execute`]. `None` if there was no answer.
+    pub fn handle_executor_reply(&mut self, number: u32, reply: Option<&Document>, now: Now) {
+        self.handle_step(now, |parts, context| parts.executor.handle_executor_reply(number, reply, context));
     }
 
     /// Handles an executor's notification: a result, a relayed message or a new client. `remote` names the remote node
@@ -318,7 +321,7 @@ impl Controller {
             // the DC that has offered to join may no longer lead
             Timer::Leader if self.parts.leadership.dc().is_some() => self.look_for_leader("I_PENDING"),
             Timer::Leader | Timer::NoLeader => self.call_election("I_DC_TIMEOUT"),
-            Timer::Integration => self.step(|_, context| end_integration(context)),
+            Timer::Offer(node) => self.step(|_, context| time_out_offer(node, context)),
             Timer::Finalization => {
                 self.log(Level::Error, "crm_timer_popped", "Nodes did not complete their join in time");
                 self.call_election("I_ELECTION");
@@ -345,6 +348,10 @@ impl Controller {
             }
             Timer::Clock => self.step(|parts, context| check_clock(parts.run.recheck_by(), context)),
             Timer::Action(action) => self.step(|parts, context| parts.run.handle_action_timeout(action, context)),
+            Timer::InFlight => self.step(|parts, context| parts.in_flight.handle_deadline(context)),
+            Timer::Operation(number) => {
+                self.step(|parts, context| parts.executor.give_up(number, "The executor did not end it", context))
+            }
             Timer::Connection(operation, timer) => self.step(|parts, context| {
                 parts.remotes.handle_connection_timer(operation, timer, &mut parts.executor, context);
             }),
@@ -353,6 +360,7 @@ impl Controller {
             }
             Timer::Escalation => {
                 self.log(Level::Error, "crm_timer_popped", "Shutdown Escalation just popped: stopping without the DC");
+                self.step(|parts, context| parts.executor.give_up_all("Pacemaker has stopped before its end", context));
                 self.finish_stop();
             }
         }

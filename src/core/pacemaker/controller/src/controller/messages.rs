@@ -3,6 +3,7 @@
 use super::Controller;
 use crate::{
     Action, Now,
+    in_flight::Report,
     join::{Answer, Confirmation, JoinRequest, Offer, handle_announcement},
     load::Throttle,
     membership::mark_ready,
@@ -77,7 +78,10 @@ impl Controller {
         };
         match self.step(|_, context| destination(&header, &message, source, context)) {
             Destination::Here => self.dispatch(&header, &message),
-            Destination::Transition => self.step(|parts, context| parts.run.handle_direct_results(&message, context)),
+            Destination::Transition => {
+                self.step(|parts, context| parts.in_flight.handle_results(&message, context));
+                self.step(|parts, context| parts.run.handle_direct_results(&message, context));
+            }
             Destination::Executor => self.step(|parts, context| {
                 parts.executor.handle_executor_request(
                     &message,
@@ -132,7 +136,10 @@ impl Controller {
                 self.step(|parts, context| parts.stop.handle_stop_order(sender, &parts.leadership, context));
             }
             task::SHUTDOWN_LOCAL => self.step(|parts, context| parts.stop.begin_stop(context)),
-            task::NOOP => self.step(|_, context| handle_noop(sender, message, context)),
+            task::NOOP => self.step(|parts, context| {
+                handle_noop(sender, message, context);
+                parts.in_flight.handle_reports(sender, Report::read_all(message), context);
+            }),
             task::THROTTLE => self.parts.jobs.handle_throttle(sender, Throttle::read(message)),
             task::CLEAR_FAILURES => self.step(|parts, context| clear_failures(message, &mut parts.executor, context)),
             task::DELETE => self.step(|parts, context| {

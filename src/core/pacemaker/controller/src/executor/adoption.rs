@@ -2,20 +2,50 @@
 
 use super::{
     Executor, Pending,
+    cancel::delete_history_entry,
     history::{History, REPEATED, is_last_failure},
     operation::{Agent, Finished, Operation},
 };
-use crate::cib::{ORIGIN, descendants};
+use crate::{
+    Context,
+    cib::{ORIGIN, descendants},
+};
 use core_agents::ExecStatus;
-use core_messages::controller::TRANSITION_KEY;
-use core_status::split_operation_key;
+use core_messages::{
+    controller::TRANSITION_KEY,
+    executor::{rc_of, recurring_in},
+};
+use core_status::{operation_key, split_operation_key};
 use core_xml::{Document, NodeId};
-use std::rc::Rc;
+use std::{collections::BTreeMap, rc::Rc};
+
+/// The resources that an executor knows, with the keys of their recurring operations.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Known(BTreeMap<String, Vec<String>>);
+
+impl Known {
+    /// Reads an executor's list. Returns `None` if it has refused the request, as very old ones do.
+    pub(crate) fn read(reply: &Document) -> Option<Known> {
+        let resources = recurring_in(reply).filter_map(|(id, operations)| {
+            let id = id?;
+            let keys = operations.filter_map(|row| Some(operation_key(id, row.action?, row.interval?.parse().ok()?)));
+            Some((id.to_owned(), keys.collect()))
+        });
+        (rc_of(reply) == Some(0)).then(|| Known(resources.collect()))
+    }
+}
 
 impl Executor {
-    /// Reads a remote node's history from the CIB, and tracks its recurring operations as pending. The node's executor
-    /// still runs them for the former owner of the connection.
-    pub(crate) fn adopt_operations(&mut self, node: &str, status: &Document) {
+    /// Reads a remote node's history from the CIB, and tracks the recurring operations that its executor still runs for the former
+    /// owner of the connection. Deletes the entries of the others, so that the DC orders them again. Returns false if the executor
+    /// does not know an active resource: it has started since, and the history is void.
+    pub(crate) fn adopt_operations(
+        &mut self,
+        node: &str,
+        status: &Document,
+        known: Option<&Known>,
+        context: &mut Context,
+    ) -> bool {
         for resource in descendants(status, status.root(), "lrm_resource") {
             let (Some(id), Some(agent)) = (status.id(resource), Agent::of(status, resource)) else { continue };
             let mut history = History::new(agent.clone());
@@ -31,16 +61,28 @@ impl Executor {
                     if last_change > Some(finished.call) {
                         continue;
                     }
+                    if known.is_some_and(|known| {
+                        known.0.get(id).is_none_or(|keys| !keys.contains(&finished.operation.key()))
+                    }) {
+                        delete_history_entry(&finished.operation, None, context);
+                        continue;
+                    }
                     let number = self.next_number();
                     let pending = Pending::new(finished.operation.clone(), Some(finished.call), None);
                     self.pending.insert(number, Pending { has_result: true, ..pending });
                 }
                 history.adopt(entry, finished);
             }
-            self.registered.entry((node.to_owned(), id.to_owned())).or_insert(agent);
+            if history.is_active() && known.is_some_and(|known| !known.0.contains_key(id)) {
+                return false;
+            }
+            if known.is_none_or(|known| known.0.contains_key(id)) {
+                self.registered.entry((node.to_owned(), id.to_owned())).or_insert(agent);
+            }
             // a result that arrived before is newer
             self.histories.entry(node.to_owned()).or_default().entry(id.to_owned()).or_insert(history);
         }
+        true
     }
 }
 

@@ -76,7 +76,10 @@ impl Executor {
 
     /// Logs a cancelled operation, sends alerts and removes it from the cached history. Answers its open requests.
     pub(super) fn finish_cancelled(&mut self, finished: &Finished, pending: Pending, context: &mut Context) {
-        announce_result(finished, context);
+        // an earlier executor's agent ends in this way, too
+        if finished.call > 0 || finished.operation.interval > 0 {
+            announce_result(finished, context);
+        }
         if let Some(history) = self.history_mut(&pending.operation.node, &pending.operation.resource) {
             history.add(finished);
         }

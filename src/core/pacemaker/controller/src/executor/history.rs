@@ -1,7 +1,7 @@
 //! The histories of resources: what the CIB should say about them.
 
 use super::{
-    Executor, Pending,
+    Executor,
     metadata::Metadata,
     operation::{Agent, Finished, Operation},
 };
@@ -13,7 +13,7 @@ use crate::{
 use core_agents::{ExecStatus, ocf};
 use core_history::{Record, Run};
 use core_xml::{Document, NodeId};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Origin of entries that repeat former results. A DC does not count their failures again.
 pub(crate) const REPEATED: &str = "build_active_RAs";
@@ -105,8 +105,12 @@ impl History {
 
     /// Returns whether the resource is active, and nothing has failed since its last one-time operation.
     pub(super) fn seems_healthy(&self) -> bool {
-        let call = |result: &Option<Finished>| result.as_ref().map(|result| result.call);
-        self.is_active() && call(&self.failed) < call(&self.last)
+        self.is_active() && !self.ends_with_failure()
+    }
+
+    /// Returns whether an operation has failed since the last one-time operation that did not.
+    fn ends_with_failure(&self) -> bool {
+        self.failed.as_ref().is_some_and(|failed| self.last.as_ref().is_none_or(|last| last.call <= failed.call))
     }
 
     /// Returns whether the resource may still run, according to its last one-time operation that did not fail.
@@ -190,30 +194,37 @@ pub(super) fn write_result(
 }
 
 impl Executor {
-    /// Appends the histories of all resources on this node or a remote one, with their pending operations, for a join.
+    /// Appends the histories of all resources on this node or a remote one, for a join. They have only what has happened.
+    ///
+    /// A history that a start or promotion under way may have made false stays empty, unless it ends with a failure. Whoever misses the
+    /// result then probes the resource, as the reference's DC does. A migration has a pending entry of its own, which makes the
+    /// scheduler stop the resource on the target if this node is lost.
     pub(crate) fn append_histories(&self, node: &str, document: &mut Document, parent: NodeId, context: &Context) {
-        for (id, history) in self.histories.get(node).into_iter().flatten() {
-            let resource = append_resource(document, parent, id, &history.agent);
-            for finished in history.failed.iter().chain(&history.last).chain(&history.recurring) {
+        let running =
+            self.pending.values().map(|pending| &pending.operation).filter(|operation| operation.node == node);
+        let running = running.filter(|operation| matches!(operation.task.as_str(), "start" | "promote" | "migrate_to"));
+        let running: BTreeMap<&String, &Operation> =
+            running.map(|operation| (&operation.resource, operation)).collect();
+        let histories = self.histories.get(node);
+        let ids: BTreeSet<&String> =
+            histories.into_iter().flat_map(BTreeMap::keys).chain(running.keys().copied()).collect();
+        for id in ids {
+            let (history, operation) = (self.history(node, id), running.get(id).copied());
+            let Some(agent) = history.map(|history| &history.agent).or(operation.map(|operation| &operation.agent))
+            else {
+                continue;
+            };
+            let resource = append_resource(document, parent, id, agent);
+            let migration = operation.filter(|operation| operation.task == "migrate_to");
+            let history =
+                history.filter(|history| operation.is_none() || migration.is_some() || history.ends_with_failure());
+            let results = history
+                .into_iter()
+                .flat_map(|history| history.failed.iter().chain(&history.last).chain(&history.recurring));
+            let pending = migration.map(|operation| Finished::pending(operation.clone(), context.now.epoch));
+            for finished in results.chain(&pending) {
                 write_result(document, resource, finished, REPEATED, node, &self.metadata, context);
             }
-        }
-        self.append_running(node, document, parent, context);
-    }
-
-    /// Appends a node's pending one-time operations. A new DC must know what the former one has started.
-    fn append_running(&self, node: &str, document: &mut Document, parent: NodeId, context: &Context) {
-        let is_meant = |pending: &&Pending| {
-            let operation = &pending.operation;
-            operation.interval == 0 && operation.has_pending_entry() && operation.node == node
-        };
-        for Pending { operation, .. } in self.pending.values().filter(is_meant) {
-            let known = document.elements(parent).find(|resource| document.id(*resource) == Some(&operation.resource));
-            let new =
-                |document: &mut Document| append_resource(document, parent, &operation.resource, &operation.agent);
-            let resource = known.unwrap_or_else(|| new(document));
-            let pending = Finished::pending(operation.clone(), context.now.epoch);
-            write_result(document, resource, &pending, REPEATED, node, &self.metadata, context);
         }
     }
 }

@@ -6,8 +6,10 @@ use super::{
 };
 use crate::{Action, Context, Decision, RemoteDecision, State};
 use core_agents::{ExecStatus, ocf};
-use core_messages::executor::{Command, Execution, Registration, options};
+use core_messages::executor::{Command, Execution, Registration, options, rc_of};
 use core_types::Level;
+use core_xml::Document;
+use std::time::Duration;
 
 /// Delay from which on a recurring operation counts as successful before it runs, in milliseconds.
 const LONG_DELAY: i32 = 5 * 60 * 1000;
@@ -151,7 +153,12 @@ impl Executor {
             let early = Finished::without_agent(operation.clone(), 0, expected, "", context.now.epoch);
             self.send_result(&early, None, context);
         }
-        self.pending.insert(number, Pending { has_result, ..Pending::new(operation, None, locked_since) });
+        self.track(
+            number,
+            Pending { has_result, ..Pending::new(operation, None, locked_since) },
+            Duration::ZERO,
+            context,
+        );
         self.call_executor(&node, Call::Run(number), run, context);
     }
 
@@ -170,12 +177,12 @@ impl Executor {
         self.send_result(&refused, None, context);
     }
 
-    /// Handles an executor's answer to [`Action::Execute`]: the number of the operation, or a negative error number. `None` if
-    /// there was no answer.
-    pub(crate) fn handle_executor_reply(&mut self, number: u32, result: Option<i32>, context: &mut Context) {
+    /// Handles an executor's answer to [`Action::Execute`], which has the number of the operation or a negative error number.
+    /// `None` if there was no answer.
+    pub(crate) fn handle_executor_reply(&mut self, number: u32, reply: Option<&Document>, context: &mut Context) {
         const IN_PROGRESS: i32 = -115;
         const NOT_FOUND: i32 = -19;
-        let result = result.unwrap_or(-107);
+        let result = reply.and_then(rc_of).unwrap_or(-107);
         match self.calls.remove(&number) {
             Some(Call::Run(pending)) if result >= 0 => {
                 if let Some(pending) = self.pending.get_mut(&pending) {
@@ -205,7 +212,10 @@ impl Executor {
             Some(Call::Poke(pending)) => {
                 context.decide(RemoteDecision::FinishPoke { number: pending, has_answered: result >= 0 });
             }
-            Some(Call::Prepare | Call::Check | Call::Cancel(_)) | None => {}
+            Some(Call::List(Some(number))) => {
+                context.decide(RemoteDecision::FinishConnecting { number, reply: reply.cloned() })
+            }
+            Some(Call::Prepare | Call::List(None) | Call::Check | Call::Cancel(_)) | None => {}
         }
     }
 

@@ -10,14 +10,16 @@ mod metadata;
 mod operation;
 mod requests;
 mod results;
+mod running;
 
 pub use operation::Agent;
 
+pub(crate) use adoption::Known;
 pub(crate) use deletion::update_last_refresh;
 pub(crate) use history::{REPEATED, status_for};
 pub(crate) use operation::{Finished, Operation};
 
-use crate::Context;
+use crate::{Context, timers::Timer};
 use core_messages::exit;
 use core_types::Level;
 use deletion::Deletions;
@@ -88,6 +90,8 @@ pub(crate) enum Call {
     Delete(u32),
     /// To check the connection to a remote node, for the pending operation with this number.
     Poke(u32),
+    /// To learn what an executor runs. Has the number of the pending operation that connects to it, if it is on a remote node.
+    List(Option<u32>),
     /// To have a remote node check the settings of its watchdog.
     Check,
 }
@@ -147,8 +151,14 @@ impl Executor {
 
     /// Returns a pending operation, its call id (0 if unknown) and the time of its shutdown lock. Removes the operation
     /// only with `is_removed`; otherwise, it has had a result from now on.
-    pub(crate) fn end_pending(&mut self, number: u32, is_removed: bool) -> Option<(Operation, i32, Option<i64>)> {
+    pub(crate) fn end_pending(
+        &mut self,
+        number: u32,
+        is_removed: bool,
+        context: &mut Context,
+    ) -> Option<(Operation, i32, Option<i64>)> {
         self.pending.get_mut(&number)?.has_result = true;
+        context.stop_timer(Timer::Operation(number));
         let pending = if is_removed { self.pending.remove(&number) } else { self.pending.get(&number).cloned() }?;
         Some((pending.operation, pending.call.unwrap_or(0), pending.locked_since))
     }

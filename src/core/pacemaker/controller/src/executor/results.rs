@@ -15,14 +15,14 @@ use core_agents::{ExecStatus, ocf, output_lines};
 use core_messages::{
     cib::CallOptions,
     controller::{part, task},
-    executor::ResultNotice,
+    executor::{Registration, ResultNotice},
 };
 use core_types::Level;
 use core_values::format_millis;
 use core_xml::Document;
 
 impl Executor {
-    /// Matches an executor's result with its pending operation, and records it.
+    /// Matches an executor's result with its pending operation, and records it. Tracks an operation that it announces.
     pub(crate) fn handle_result_notice(&mut self, node: &str, notice: &Document, context: &mut Context) {
         let fields = ResultNotice::of(notice);
         let (Some(resource), Some(action)) = (fields.resource, fields.action) else { return };
@@ -63,6 +63,13 @@ impl Executor {
             adopted: None,
             keeps_promotion: false,
         };
+        let resource_of_announcement = Registration::of(notice, notice.root());
+        if resource_of_announcement.class.is_some() {
+            if number.is_none() {
+                self.adopt_running(finished, &resource_of_announcement, context);
+            }
+            return;
+        }
         if let Some(output) = fields.output.filter(|_| fields.code != ocf::OK) {
             let prefix = format!("{}@{node} output", finished.operation.key());
             let lines: Vec<String> = output_lines(&prefix, output).collect();
@@ -92,7 +99,7 @@ impl Executor {
 
     /// Records the result of a pending operation, and removes the operation unless it is recurring.
     pub(super) fn record_pending_result(&mut self, number: u32, finished: Finished, context: &mut Context) {
-        if let Some((.., locked_since)) = self.end_pending(number, finished.operation.interval == 0) {
+        if let Some((.., locked_since)) = self.end_pending(number, finished.operation.interval == 0, context) {
             self.record_result(finished, locked_since, context);
         }
     }
@@ -128,10 +135,10 @@ impl Executor {
     }
 
     /// Stores an operation as pending in the CIB, unless `record-pending` is off or its result will not be stored. Without
-    /// probes, only this entry tells of the operation if this controller crashes.
+    /// probes, and on a remote node, only this entry tells of the operation if this controller is lost.
     pub(super) fn record_pending(&self, operation: &Operation, context: &mut Context) {
-        let is_wanted =
-            operation.meta("record_pending").is_none_or(core_values::is_true) || !context.options.has_probes;
+        let is_needed = !context.options.has_probes || !context.is_local_node(&operation.node);
+        let is_wanted = is_needed || operation.meta("record_pending").is_none_or(core_values::is_true);
         if operation.has_pending_entry() && is_wanted {
             self.store_result(&Finished::pending(operation.clone(), context.now.epoch), None, context);
         }
@@ -179,7 +186,7 @@ impl Executor {
         write_result(&mut status, resource, finished, origin, node, &self.metadata, context);
         let (to, host) = requester
             .map_or((part::TRANSITION, None), |requester| (requester.part.as_str(), requester.host.as_deref()));
-        context.decide(Decision::Route(Message::new(task::INVOKE, to, part::EXECUTOR, host).with_states(status)));
+        context.decide(Decision::Route(Message::new(task::INVOKE, to, part::EXECUTOR, host).with_elements(status)));
     }
 
     /// Fails the pending one-time operations on a remote node whose connection was lost. Drops the recurring ones.
@@ -188,7 +195,7 @@ impl Executor {
             self.drop_recurring(number, context);
         }
         for number in self.pending_numbers(|operation| operation.node == node) {
-            let Some((operation, call, locked_since)) = self.end_pending(number, true) else { continue };
+            let Some((operation, call, locked_since)) = self.end_pending(number, true, context) else { continue };
             let result = (ocf::UNKNOWN_ERROR, ExecStatus::NotConnected);
             let reason = "Action was pending when executor connection was dropped";
             let finished = Finished::without_agent(operation, call, result, reason, context.now.epoch);

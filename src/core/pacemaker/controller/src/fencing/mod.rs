@@ -5,8 +5,8 @@ mod watchdog;
 
 use crate::{
     Action, Alert, Context, Decision, JoinDecision, RemoteDecision, State,
+    attributes::UNFENCED,
     cib::{AS_DC, Fields, STATUS, append_state, modify},
-    executor::Executor,
     forgotten::{Keep, delete_state},
     leadership::Leadership,
     peers::{Expected, Peer, Progress},
@@ -89,13 +89,7 @@ impl Fencing {
     /// Sends alerts and logs the result of any fencing. If this node was fenced, exits or resets it, unless it can
     /// continue. The DC records fencing that other clients requested. Other nodes count failures and remember a fenced
     /// DC.
-    fn handle_fencing_notification(
-        &mut self,
-        details: &Details,
-        leadership: &Leadership,
-        executor: &Executor,
-        context: &mut Context,
-    ) {
+    fn handle_fencing_notification(&mut self, details: &Details, leadership: &Leadership, context: &mut Context) {
         const FUNCTION: &str = "handle_fence_notification";
         let text = |text: &Option<String>, default: &str| text.clone().unwrap_or_else(|| default.to_owned());
         let (target, action) = (text(&details.target, ""), text(&details.action, ""));
@@ -123,9 +117,9 @@ impl Fencing {
             context.log(if is_done { Level::Notice } else { Level::Error }, FUNCTION, text);
             return;
         }
-        if is_done && context.is_local_node(&target) && can_continue_after_fencing(details, executor, context) {
+        if is_done && context.is_local_node(&target) && can_continue_after_fencing(details, context) {
             context.log(Level::Notice, FUNCTION, "This node was fenced before it started");
-            // the DC now records that this node has not joined
+            // the DC may now record that this node has not joined
             if context.state == State::Member {
                 context.decide(Decision::LookForLeader { input: "I_PENDING" });
             }
@@ -152,7 +146,12 @@ impl Fencing {
         if context.leads {
             let is_own = client == context.settings.fencer_client && context.is_local_node(&origin);
             let is_recorded = is_own && self.requests.covers_notification(&target);
-            if is_done && !is_recorded && record_fenced(&target, context) {
+            let has_returned = details.was_absent
+                && context.peers.find(&target).is_some_and(|peer| peer.progress() == Progress::Confirmed);
+            if is_done && !is_recorded && has_returned {
+                // what runs there has started since, and the node joins again. Its access to the disks may be gone
+                context.set_node_attribute(&target, UNFENCED, None);
+            } else if is_done && !is_recorded && record_fenced(&target, context) {
                 context.log(Level::Info, FUNCTION, format!("External fencing operation from {client} fenced {target}"));
                 context.abort_transition("External Fencing Operation");
             }
@@ -186,19 +185,17 @@ impl Fencing {
 }
 
 /// Returns whether a report that this node was fenced is about its previous boot, so that the controller need not
-/// exit. That holds if the node has not joined yet, or was absent when the fencing began and runs no resources. It
-/// never holds for a controller that was restarted after a crash.
-fn can_continue_after_fencing(fencing: &Details, executor: &Executor, context: &Context) -> bool {
-    let own = &context.own.name;
-    let changes = executor.pending_numbers(|operation| operation.node == *own && operation.task != "monitor");
-    let is_idle = changes.is_empty() && executor.active_resources(context).is_empty();
-    !context.settings.is_restarted && (!context.has_joined || (fencing.was_absent && is_idle))
+/// exit. That holds if the node has not joined yet, or was absent when the fencing began. It never holds for a controller that was
+/// restarted after a crash.
+fn can_continue_after_fencing(fencing: &Details, context: &Context) -> bool {
+    !context.settings.is_restarted && (!context.has_joined || fencing.was_absent)
 }
 
 /// Records in the CIB that a node was fenced, and deletes its history and transient attributes. Repeats the offer
 /// to a node that was joining. Returns false if the node is unknown.
 fn record_fenced(host: &str, context: &mut Context) -> bool {
     const ORIGIN: &str = "send_stonith_update";
+    context.decide(Decision::ForgetInFlight(host.to_owned()));
     if let Some(node) = context.remote_name(host).map(str::to_owned) {
         record_fenced_remote(&node, context);
         return true;

@@ -6,7 +6,6 @@
 use super::{Fencing, Purpose, record_fenced, watchdog::handle_watchdog_nodes};
 use crate::{
     Action, Context, Decision, FencingDecision,
-    executor::Executor,
     leadership::Leadership,
     peers::Progress,
     remote::Remotes,
@@ -117,7 +116,6 @@ impl Fencing {
         &mut self,
         message: &Document,
         leadership: &Leadership,
-        executor: &Executor,
         remotes: &Remotes,
         context: &mut Context,
     ) {
@@ -140,7 +138,7 @@ impl Fencing {
                 }
             }
             Some(Notification::Event(name, details)) => match Event::named(&name) {
-                Some(Event::Fence) => self.handle_fencing_notification(&details, leadership, executor, context),
+                Some(Event::Fence) => self.handle_fencing_notification(&details, leadership, context),
                 Some(Event::HistorySynchronized) => context.stop_timer(Timer::Fencing(FencingTimer::History)),
                 _ => {}
             },

@@ -63,7 +63,6 @@ impl DcJoin {
 
     /// Starts a new join round, as the DC: resets the progress of all nodes and sends offers.
     pub(crate) fn start_round(&mut self, context: &mut Context) {
-        context.start_timer(Timer::Integration, context.options.integration_timeout);
         self.number = self.number.wrapping_add(1).max(1);
         self.newest = None;
         self.unreadable.clear();
@@ -81,7 +80,6 @@ impl DcJoin {
         }
         if context.state != State::Integrating {
             context.decide(Decision::EnterState { state: State::Integrating, input: "I_NODE_JOIN" });
-            context.start_timer(Timer::Integration, context.options.integration_timeout);
             context.abort_transition("Node join");
         }
         // this node's CIB takes part in each comparison
@@ -92,14 +90,16 @@ impl DcJoin {
         }
     }
 
-    /// Sends an offer to a known node and marks it as welcomed. After a crash, it must answer within [`READY_TIMEOUT`].
+    /// Sends an offer to a known node and marks it as welcomed. It must answer within `join-integration-timeout`, and after a
+    /// crash within [`READY_TIMEOUT`].
     fn send_join_offer(&mut self, name: &str, context: &mut Context) {
         let Some(peer) = context.peers.find_mut(name) else { return };
         peer.set_progress(Progress::Welcomed);
-        let timer = Timer::Ready(peer.id());
-        if peer.health() == Health::Crashed && !context.timers.is_running(timer) {
-            context.start_timer(timer, READY_TIMEOUT);
+        let id = peer.id();
+        if peer.health() == Health::Crashed && !context.timers.is_running(Timer::Ready(id)) {
+            context.start_timer(Timer::Ready(id), READY_TIMEOUT);
         }
+        context.start_timer(Timer::Offer(id), context.options.integration_timeout);
         let message = Offer::message(self.round(context), name, context.settings.release);
         context.log(Level::Info, "join_make_offer", format!("Sending join-{} offer to {name}", self.number));
         context.send(message);
@@ -243,7 +243,7 @@ impl DcJoin {
         remotes: &Remotes,
         context: &mut Context,
     ) {
-        let Confirmation { sender, number, is_restarted, history } = confirmation;
+        let Confirmation { sender, number, is_restarted, history, reports } = confirmation;
         let peer = context.peers.find_mut(&sender).filter(|peer| peer.progress() == Progress::Finalized);
         let (Some(peer), Some(Reported { status, is_empty })) = (peer.filter(|_| number == self.number), history)
         else {
@@ -263,14 +263,18 @@ impl DcJoin {
         let may_have_forgotten = is_empty || is_restarted == Some(true) || !context.options.has_probes;
         let keep = if may_have_forgotten { Keep::Active } else { Keep::Locked };
         let mut old = vec![former_history_path(&path, keep, context)];
-        let attribute = |name: &str| format!("{path}/transient_attributes/*/nvpair[@name='{name}']");
+        let attribute = |name: &str| context.attribute_path(&sender, name);
         // the CIB may still have the request of an earlier controller. One that wants to stop asks again after its join
         old.extend((!is_leaving).then(|| attribute(stop::ATTRIBUTE)));
         // a node may reboot so fast that corosync never reports its loss
         old.extend((is_empty && is_restarted == Some(false)).then(|| attribute(UNFENCED)));
         context.delete_from_cib(format!("the former history of {sender}"), old.join("|"), AS_DC);
         // operations may have ended since this node confirmed its join
-        let status = if context.is_local_node(&sender) { own_states(executor, remotes, context) } else { status };
+        let is_own = context.is_local_node(&sender);
+        let (status, reports) = if is_own { own_states(executor, remotes, context) } else { (status, reports) };
+        // the reference's controller reports nothing
+        context.decide(Decision::ForgetInFlight(sender.clone()));
+        context.decide(Decision::ReplaceInFlight { member: sender.clone(), reports });
         for remote in status.elements(status.root()).skip(1).filter_map(|state| status.id(state)) {
             let old = former_history_path(&context.state_path(remote), Keep::Locked, context);
             context.delete_from_cib(format!("the former history of {remote}"), old, AS_DC);
@@ -303,15 +307,11 @@ pub(crate) fn handle_replaced(notification: &Document, context: &mut Context) {
     }
 }
 
-/// Handles a node that looks for a DC, as the DC: fails its running actions and sends it a new offer. Does nothing
+/// Handles a node that looks for a DC, as the DC: sends it a new offer. Its operations go on. Does nothing
 /// during an election, because the winner sends offers to all nodes.
 pub(crate) fn handle_announcement(from: &str, context: &mut Context) {
     if context.is_voting {
         return;
-    }
-    // a controller that looks for a DC has none, so it does not work on orders
-    if let Some(peer) = context.peers.find(from) {
-        context.decide(Decision::FailActions { node: peer.id().to_string(), reason: "its controller was restarted" });
     }
     if let Some(peer) = context.peers.find_mut(from) {
         peer.set_progress(Progress::None);
@@ -319,15 +319,13 @@ pub(crate) fn handle_announcement(from: &str, context: &mut Context) {
     context.decide(JoinDecision::SendOffers);
 }
 
-/// Continues the join without the nodes that have not answered. They count as lost, because the CIB may not have their histories.
-pub(crate) fn end_integration(context: &mut Context) {
-    let others = context.peers.ids(|peer| peer.progress() == Progress::Welcomed && peer.id() != context.own.node);
-    let silent = context.peers.advance(Progress::Welcomed, Progress::None);
-    if !silent.is_empty() {
-        let text = format!("Nodes did not respond to the join offer: {}", silent.join(", "));
-        context.log(Level::Warning, "crm_timer_popped", text);
-    }
-    for id in others {
+/// Continues the join without a node that has not answered its offer. It counts as lost, because the CIB may not have its history.
+pub(crate) fn time_out_offer(id: u32, context: &mut Context) {
+    let Some(peer) = context.peers.get_mut(id).filter(|peer| peer.progress() == Progress::Welcomed) else { return };
+    peer.set_progress(Progress::None);
+    let text = format!("Nodes did not respond to the join offer: {}", peer.name());
+    context.log(Level::Warning, "crm_timer_popped", text);
+    if id != context.own.node {
         context.decide(Decision::GiveUpController(id));
     }
     context.decide(JoinDecision::Continue);

@@ -8,11 +8,12 @@ use super::{
 };
 use crate::{
     Context, Decision, FencingDecision, JoinDecision, State,
-    cib::{Call, NODE_STATE, append, descendants, modify, query},
+    cib::{AS_DC, Call, NODE_STATE, append, descendants, modify, query},
     executor::Executor,
     leadership::{Dc, Leadership},
     remote::Remotes,
     start_state::{STANDBY, standby_for},
+    stop,
     timers::Timer,
 };
 use core_messages::{attributes::FEATURE_SET_ATTRIBUTE, cib::CallOptions, exit};
@@ -149,11 +150,18 @@ impl MemberJoin {
         context: &mut Context,
     ) {
         let (Some(number), Some(dc)) = (self.unconfirmed.take(), leadership.dc()) else { return };
-        self.has_joined = true;
+        if !std::mem::replace(&mut self.has_joined, true) && !context.is_stopping {
+            // The CIB may still have the request of an earlier controller, which the reference's DC would carry out.
+            context.delete_from_cib(
+                "a former request to stop",
+                context.attribute_path(&context.own.name, stop::ATTRIBUTE),
+                AS_DC,
+            );
+        }
         context.set_node_attribute(&context.own.name, FEATURE_SET_ATTRIBUTE, Some(&context.feature_set()));
         context.decide(Decision::RepeatLoadReport);
-        let status = own_states(executor, remotes, context);
-        context.send(Confirmation::message(dc, number, context.settings, status));
+        let (status, reports) = own_states(executor, remotes, context);
+        context.send(Confirmation::message(dc, number, context.settings, status, &reports));
         if !context.leads {
             context.decide(Decision::EnterState { state: State::Member, input: "I_NOT_DC" });
             context.decide(FencingDecision::ForgetFencedLeaders);

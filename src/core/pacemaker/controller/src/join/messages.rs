@@ -3,6 +3,7 @@
 use crate::{
     Settings,
     cib::{NODE_STATE, STATUS, descendants},
+    in_flight::Report,
     leadership::Dc,
     message::Message,
 };
@@ -176,6 +177,8 @@ pub(crate) struct Confirmation {
     pub(super) is_restarted: Option<bool>,
     /// `None` in an incomplete confirmation.
     pub(super) history: Option<Reported>,
+    /// What is under way on the sender and its remote nodes.
+    pub(super) reports: Vec<Report>,
 }
 
 impl Confirmation {
@@ -193,13 +196,21 @@ impl Confirmation {
             number: number_in(message).unwrap_or(NO_JOIN),
             is_restarted: message.attribute(message.root(), IS_RESTARTED).map(core_values::is_true),
             history,
+            reports: Report::read_all(message),
         }
     }
 
     /// Creates the confirmation of the join `number`. `status` has the states of this node and its remote nodes.
-    pub(super) fn message(dc: &Dc, number: i32, settings: &Settings, status: Document) -> Message {
+    pub(super) fn message(
+        dc: &Dc,
+        number: i32,
+        settings: &Settings,
+        mut status: Document,
+        reports: &[Report],
+    ) -> Message {
+        reports.iter().for_each(|report| report.append_to(&mut status));
         let message = Message::new(task::CONFIRM, part::LEADER, part::CONTROLLER, Some(&dc.name));
-        message.with(JOIN_ID, number).with(IS_RESTARTED, settings.is_restarted).with_states(status)
+        message.with(JOIN_ID, number).with(IS_RESTARTED, settings.is_restarted).with_elements(status)
     }
 }
 
@@ -251,7 +262,8 @@ mod tests {
     #[test]
     fn resources_on_remote_nodes_do_not_count_as_the_senders_history() {
         let status = xml("<status><node_state id='1'/><node_state id='r'><lrm_resource/></node_state></status>");
-        let confirmation = receive(Confirmation::message(&dc(), 7, &Settings::default(), status), Confirmation::read);
+        let confirmation =
+            receive(Confirmation::message(&dc(), 7, &Settings::default(), status, &[]), Confirmation::read);
         let Reported { status, is_empty } = confirmation.history.expect("a history");
         assert!(is_empty);
         assert_eq!(status.elements(status.root()).count(), 2);

@@ -2,14 +2,14 @@
 //!
 //! The DC offers all nodes to join. They answer with the versions of their CIBs. The newest CIB becomes that of all nodes. Then the
 //! DC accepts the nodes, and each sends the history of its executor, which replaces the one in the CIB. The states of
-//! its remote nodes follow its own, where the reference ignores them.
+//! its remote nodes follow its own, and then the operations under way; the reference ignores both.
 
 mod leader;
 mod member;
 mod messages;
 mod replaced;
 
-pub(crate) use leader::{DcJoin, end_integration, handle_announcement, handle_replaced, handle_stored_history};
+pub(crate) use leader::{DcJoin, handle_announcement, handle_replaced, handle_stored_history, time_out_offer};
 pub(crate) use member::{MemberJoin, write_start_state};
 pub(crate) use messages::{Answer, Confirmation, JoinRequest, Offer};
 
@@ -17,6 +17,7 @@ use crate::{
     Context,
     cib::{Fields, STATUS, append_history, append_state},
     executor::Executor,
+    in_flight::Report,
     peers::Entry,
     remote::Remotes,
 };
@@ -33,8 +34,9 @@ fn can_join(leader: &str, member: &str) -> bool {
     leader.0 == member.0 && leader.1 <= member.1
 }
 
-/// Creates a status section with the states and histories of this node and its remote nodes.
-fn own_states(executor: &Executor, remotes: &Remotes, context: &Context) -> Document {
+/// Creates a status section with the states and histories of this node and its remote nodes, and the reports of what is
+/// under way there.
+fn own_states(executor: &Executor, remotes: &Remotes, context: &Context) -> (Document, Vec<Report>) {
     const ORIGIN: &str = "controld_query_executor_state";
     let mut status = Document::new(STATUS);
     let own = context.peers.get(context.own.node).expect("the local node is never removed");
@@ -43,7 +45,8 @@ fn own_states(executor: &Executor, remotes: &Remotes, context: &Context) -> Docu
     let resources = append_history(&mut status, state, &entry.id);
     executor.append_histories(&context.own.name, &mut status, resources, context);
     remotes.append_remote_states(&mut status, ORIGIN, executor, context);
-    status
+    let nodes = [context.own.name.clone()].into_iter().chain(remotes.connected_nodes());
+    (status, nodes.map(|node| executor.report_running(node, context)).collect())
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use super::{
 use crate::{
     Action, Context, FencingDecision, RemoteDecision,
     cib::{Call, query},
-    executor::Executor,
+    executor::{Executor, Known},
     timers::{ConnectionTimer, Timer},
 };
 use core_agents::{ExecStatus, ocf};
@@ -17,6 +17,7 @@ use core_messages::{
     executor::{Command, REMOTE_PORT},
 };
 use core_types::Level;
+use core_xml::Document;
 use std::{collections::BTreeSet, time::Duration};
 
 /// Maximum time for one attempt to connect.
@@ -63,8 +64,10 @@ pub(super) struct Connection {
     pub(super) is_in_maintenance: bool,
     /// Recurring monitors that have reported a success. They only report a change.
     reported: BTreeSet<u32>,
-    /// What the node has said, until the connection is open.
+    /// What the node has said about itself.
     greeting: Greeting,
+    /// What its executor knew when this controller connected.
+    known: Option<Known>,
 }
 
 impl Remotes {
@@ -136,7 +139,12 @@ impl Remotes {
         let Some(Phase::Opening { number, until }) = phase else { return };
         let has_time = until.saturating_sub(context.now.monotonic) > LEAST_TIME;
         match result {
-            Ok(()) => self.finish_connecting(node, number, executor, context),
+            Ok(()) => {
+                executor.forget_executor(node, context);
+                executor.ask_for_running(node, Some(number), context);
+                let timeout = until.saturating_sub(context.now.monotonic).max(LEAST_TIME);
+                context.start_timer(Timer::Connection(number, ConnectionTimer::Timeout), timeout);
+            }
             Err(failure) if failure.is_final => {
                 self.set_phase(node, Phase::Closed);
                 let result = (ocf::INVALID_PARAMETER, ExecStatus::Error);
@@ -167,22 +175,52 @@ impl Remotes {
         }
     }
 
-    /// Marks a connection as open and records the success of its operation. After a migration, reads the node's history
-    /// from the CIB. After a start, announces the node as up.
-    fn finish_connecting(&mut self, node: &str, number: u32, executor: &mut Executor, context: &mut Context) {
-        self.set_phase(node, Phase::Open);
-        let greeting = self.connections.get_mut(node).map(|connection| std::mem::take(&mut connection.greeting));
-        executor.forget_executor(node, context);
+    /// Marks a connection as open when its executor has said what it runs, and records the success of the pending operation with this
+    /// number. After a migration, reads the node's history from the CIB. After a start, announces the node as up. Without a `reply`,
+    /// the attempt has failed.
+    pub(crate) fn finish_connecting(
+        &mut self,
+        number: u32,
+        reply: Option<&Document>,
+        executor: &mut Executor,
+        context: &mut Context,
+    ) {
+        let Some(operation) = executor.operation(number) else { return };
+        let (node, is_migration) = (&operation.resource.clone(), operation.task == "migrate_from");
+        context.stop_timer(Timer::Connection(number, ConnectionTimer::Timeout));
+        let Some((reply, connection)) = reply.zip(self.connections.get_mut(node)) else {
+            let failure =
+                ConnectFailure { reason: "The executor has closed the connection".to_owned(), is_final: false };
+            return self.handle_connect_result(node, Err(failure), executor, context);
+        };
+        connection.phase = Phase::Open;
+        connection.known = Known::read(reply);
+        context.send(executor.report_running(node.clone(), context).message());
         context.decide(FencingDecision::ReviewWatchdogs);
-        if executor.operation(number).is_some_and(|operation| operation.task == "migrate_from") {
+        if is_migration {
             // the resources there go on, and the former controller's entries in the CIB say which ones there are
             let path = format!("{}/lrm", context.state_path(node));
-            context.call_cib(Call::RemoteHistory(node.to_owned()), query(Some(&path), CallOptions::XPATH));
+            context.call_cib(Call::RemoteHistory(node.clone()), query(Some(&path), CallOptions::XPATH));
             context.remote_nodes.set_up(node, true);
         } else {
-            record_remote_up(node, &greeting.unwrap_or_default(), context);
+            record_remote_up(node, &connection.greeting, context);
         }
         end_on_connection(number, (ocf::OK, ExecStatus::Done), "", executor, context);
+    }
+
+    /// Takes over the history of a node whose connection has migrated here. If the node has started since, announces it anew.
+    pub(crate) fn handle_history(
+        &mut self,
+        node: &str,
+        history: Option<&Document>,
+        executor: &mut Executor,
+        context: &mut Context,
+    ) {
+        let Some((history, connection)) = history.zip(self.connections.get_mut(node)) else { return };
+        if !executor.adopt_operations(node, history, connection.known.take().as_ref(), context) {
+            executor.forget_executor(node, context);
+            record_remote_up(node, &connection.greeting, context);
+        }
     }
 
     /// Returns the connected remote nodes except for guests, which have no watchdog of their own.
@@ -248,7 +286,7 @@ impl Remotes {
         }
     }
 
-    /// Records a timeout for a connection's monitor that got no answer, and closes the connection.
+    /// Records a timeout for an operation on a connection that got no answer, and closes the connection.
     pub(super) fn handle_monitor_timeout(&mut self, number: u32, executor: &mut Executor, context: &mut Context) {
         let Some(node) = executor.operation(number).map(|operation| operation.resource.clone()) else { return };
         let result = (ocf::UNKNOWN_ERROR, ExecStatus::Timeout);

@@ -106,7 +106,7 @@ pub(super) fn end_on_connection(
     context: &mut Context,
 ) {
     let goes_on = executor.operation(number).is_some_and(|operation| operation.interval > 0) && (code, status) == DONE;
-    let Some((operation, call, locked_since)) = executor.end_pending(number, !goes_on) else { return };
+    let Some((operation, call, locked_since)) = executor.end_pending(number, !goes_on, context) else { return };
     if !goes_on {
         context.stop_connection_timers(number);
     }
@@ -119,7 +119,7 @@ pub(super) fn record_stopped_connection(node: &str, executor: &mut Executor, con
     let is_meant = |operation: &Operation| operation.is_on_connection() && operation.resource == node;
     for number in executor.pending_numbers(is_meant) {
         context.stop_connection_timers(number);
-        executor.end_pending(number, true);
+        executor.end_pending(number, true, context);
     }
     record_unordered(node, "stop", DONE, "", executor, context);
 }

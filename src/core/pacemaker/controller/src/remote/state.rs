@@ -136,6 +136,7 @@ pub(super) fn record_remote_down(node: &str, context: &mut Context) {
 
 /// Records a guest as down that was fenced with its host, and deletes its attributes and its history.
 pub(crate) fn record_fenced_guest(node: &str, context: &mut Context) {
+    context.decide(Decision::ForgetInFlight(node.to_owned()));
     forget_attributes(node, context);
     delete_state(node, Keep::Locked, context.history_options(), context);
     announce_down(node, context);

@@ -6,7 +6,7 @@ mod events;
 
 pub(crate) use actions::{FencingOrder, Maintenance};
 
-use crate::{Context, Decision, JoinDecision, State, load::Jobs, timers::Timer};
+use crate::{Context, Decision, JoinDecision, State, in_flight::Holds, load::Jobs, peers::Progress, timers::Timer};
 use core_graph::{Action, ActionKind, Counts, End, Transition};
 use core_messages::{controller::task, exit};
 use core_types::{Level, leading_integer};
@@ -50,6 +50,7 @@ pub(crate) struct Run {
     started: BTreeSet<i64>,
     /// The last exit code of each action that has had a result. That of a recurring operation can change.
     codes: BTreeMap<i64, i32>,
+    holds: Holds,
     next: Next,
     is_over: bool,
     /// The scheduler's input file, for the log.
@@ -131,6 +132,14 @@ impl Graph {
         }
     }
 
+    /// Returns the keys and nodes of the actions that match `is_meant`, apart from pseudo actions.
+    fn work(&self, is_meant: impl Fn(&Action) -> bool) -> BTreeSet<[&str; 2]> {
+        let actions = self.transition.actions().filter(|action| action.kind != ActionKind::Pseudo && is_meant(action));
+        actions
+            .map(|action| ["operation_key", "on_node"].map(|name| self.attribute(action, name).unwrap_or_default()))
+            .collect()
+    }
+
     /// Returns an XML attribute of an action's element in the graph.
     fn attribute(&self, action: &Action, name: &str) -> Option<&str> {
         self.document.attribute(action.element, name)
@@ -189,12 +198,32 @@ impl Run {
         }
     }
 
-    /// Replaces the transition with the graph in `document` . `input` is the scheduler's input file, for the log.
-    pub(crate) fn load_graph(&mut self, document: Document, input: &str, context: &mut Context) {
+    /// Replaces the transition with the graph in `document`. `input` is the scheduler's input file, for the log. A transition
+    /// that `is_follow_up` and would only repeat the last one does not run.
+    pub(crate) fn load_graph(
+        &mut self,
+        document: Document,
+        holds: Holds,
+        is_follow_up: bool,
+        input: &str,
+        context: &mut Context,
+    ) {
         let graph = Graph::read(document);
         let text = format!("Processing graph {} derived from {input}", graph.number);
         context.log(Level::Info, "do_te_invoke", text);
-        *self = Run { graph: Some(graph), input: input.to_owned(), ..Run::default() };
+        let repeats = is_follow_up && {
+            let (done, wanted) = (self.work_done(), graph.work(|_| true));
+            !wanted.is_empty() && wanted.is_subset(&done)
+        };
+        *self = Run { graph: Some(graph), holds, input: input.to_owned(), ..Run::default() };
+        if repeats {
+            self.abort_transition_with(Next::Wait, core_values::INFINITY, "It repeats the last one", context);
+        }
+    }
+
+    /// Returns the work that the transition has started.
+    fn work_done(&self) -> BTreeSet<[&str; 2]> {
+        self.graph.as_ref().map(|graph| graph.work(|action| self.started.contains(&action.id))).unwrap_or_default()
     }
 
     /// Aborts the running transition with the highest priority, and has a new one computed. Only has an effect on the
@@ -210,9 +239,11 @@ impl Run {
         true
     }
 
-    /// Ends the transition if no action runs. The caller has started all that can.
+    /// Ends the transition if no action runs. The caller has started all that can. While other operations are under way, it lasts
+    /// until their results or another event abort it.
     pub(crate) fn end_if_done(&mut self, context: &mut Context) {
-        if !self.is_over() && self.active.is_empty() {
+        let waits = self.holds.awaits_results() && self.next == Next::Idle;
+        if !self.is_over() && self.active.is_empty() && !waits {
             self.end_transition(context);
         }
     }
@@ -240,7 +271,15 @@ impl Run {
             Some("stop" | "demote" | "promote" | "migrate_to") => is_probing && action.kind == ActionKind::Resource,
             _ => false,
         };
-        let fits_limits = |action: &Action| {
+        let is_held = |action: &Action| match action.kind {
+            ActionKind::Pseudo => false,
+            ActionKind::Fencing => is_early_unfencing(document, action, context),
+            ActionKind::Resource | ActionKind::Cluster => self.holds.holds(document, action.element),
+        };
+        let may_start = |action: &Action| {
+            if is_held(action) {
+                return false;
+            }
             if action.kind != ActionKind::Resource {
                 return true;
             }
@@ -259,10 +298,10 @@ impl Run {
             _ => Urgency::None,
         };
         let next = [Urgency::Outage, Urgency::Interruption, Urgency::None].into_iter().find_map(|wanted| {
-            transition.start_allowed(|action| urgency(action) <= wanted && !must_wait(action) && fits_limits(action))
+            transition.start_allowed(|action| urgency(action) <= wanted && !must_wait(action) && may_start(action))
         });
         // operations that never start keep no node from stopping
-        next.or_else(|| if self.active.is_empty() { transition.start_allowed(fits_limits) } else { None })
+        next.or_else(|| if self.active.is_empty() { transition.start_allowed(may_start) } else { None })
     }
 
     /// Logs the end of the transition and does what follows it: becomes idle, requests another one or exits. Outside of
@@ -270,26 +309,22 @@ impl Run {
     fn end_transition(&mut self, context: &mut Context) {
         let Some(graph) = &self.graph else { return };
         let Counts { started, skipped, left } = graph.transition.counts();
+        let has_held = graph.transition.ready_actions().next().is_some();
         let (level, result) = match graph.transition.end() {
+            _ if has_held => (Level::Notice, "Stopped"),
             End::Terminated => (Level::Warning, "Terminated"),
             End::Complete if skipped > 0 => (Level::Notice, "Stopped"),
             End::Complete => (Level::Notice, "Complete"),
         };
         let counts = format!("Complete={started}, Pending=0, Fired=0, Skipped={skipped}, Incomplete={left}");
         let text = format!("Transition {} ({counts}, Source={}): {result}", graph.number, self.input);
-        // what blocked the other actions may be gone now
-        let has_changed_role = |action: &Action| {
-            let task = graph.attribute(action, "operation").filter(|_| action.kind == ActionKind::Resource);
-            self.started.contains(&action.id) && matches!(task, Some("start" | "stop" | "demote"))
-        };
-        let is_worth_repeating =
-            graph.transition.end() == End::Terminated && graph.transition.actions().any(has_changed_role);
         context.log(level, "run_graph", text);
         self.is_over = true;
         let next = std::mem::take(&mut self.next);
         match context.state {
             State::Running => match next {
-                Next::Idle if is_worth_repeating => context.decide(Decision::PlanAfterDelay),
+                // an action can leave work that only the next plan finds
+                Next::Idle if !self.work_done().is_empty() => context.decide(Decision::FollowUp),
                 Next::Idle | Next::Wait => context.decide(Decision::BecomeIdle),
                 Next::Plan => context.decide(Decision::PlanAfterDelay),
                 Next::Stop if context.is_stopping => context.decide(Decision::FinishStop),
@@ -357,6 +392,15 @@ fn restarts_in(document: &Document, transition: &Transition) -> BTreeSet<i64> {
 
 fn is_migration(document: &Document, action: &Action) -> bool {
     matches!(document.attribute(action.element, "operation"), Some("migrate_to" | "migrate_from"))
+}
+
+/// Returns whether an action would unfence a cluster node that has not joined. A node that was fenced from its disks is still in
+/// corosync's membership for a while, and its resources may run on.
+fn is_early_unfencing(document: &Document, action: &Action, context: &Context) -> bool {
+    let target = document.attribute(action.element, "on_node").and_then(|name| context.peers.find(name));
+    let is_unfencing =
+        core_values::pairs_in(document, action.element).any(|pair| pair == ("CRM_meta_stonith_action", "on"));
+    is_unfencing && target.is_some_and(|peer| peer.is_present() && peer.progress() != Progress::Confirmed)
 }
 
 /// Returns whether an action stops pacemaker on a node.

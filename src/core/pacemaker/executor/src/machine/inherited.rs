@@ -3,11 +3,16 @@
 //! Agents and systemd's jobs run on without their executor. A probe would not see a resource that is still starting, and the
 //! cluster would start it on another node, too. So the daemon keeps a record of each [`Work`], and its successor passes the
 //! records to [`Executor::inherit`].
+//!
+//! Operations also outlive the controller that has requested them. Its successor asks for them, and for inherited agents.
 
 use super::operation::unsigned_millis;
-use super::{Action, Executor, Now, OperationId};
+use super::{Action, Executor, Now, OperationId, notify::millis};
+use core_agents::{ExecStatus, ocf};
+use core_messages::executor::{self as messages, Registration, ResultNotice};
+use core_pcmk_ipc::ClientId;
 use core_types::Level;
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 /// Something that changes a resource and would outlive the executor.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,6 +35,12 @@ pub enum Worker {
     },
     /// The job of systemd with this path.
     Job(String),
+}
+
+/// Returns what is known about an inherited agent of a resource, which is neither its action nor its call.
+fn describe_agent(resource: &str) -> ResultNotice<'_> {
+    let (code, status) = (ocf::UNKNOWN, ExecStatus::Pending as i32);
+    ResultNotice { resource: Some(resource), action: Some("unknown"), code, status, ..ResultNotice::default() }
 }
 
 impl Executor {
@@ -83,8 +94,49 @@ impl Executor {
             "log_finished",
             format!("The agent that an earlier executor started for {resource} has ended"),
         );
+        let followers = self.clients.iter().filter(|(_, client)| client.follows_running).map(|(id, _)| *id).collect();
+        let ended = ResultNotice { status: ExecStatus::Cancelled as i32, ..describe_agent(&resource) };
+        self.notify(followers, messages::result(&ended, &BTreeMap::new()));
         self.release_run_queue(id, now);
         true
+    }
+
+    /// Notifies a client of each inherited agent, and of each operation apart from monitors that has not ended.
+    pub(super) fn announce_running(&mut self, to: ClientId, now: Now) {
+        self.clients.get_mut(&to).into_iter().for_each(|client| client.follows_running = true);
+        let mut notices = Vec::new();
+        for (id, Work { resource, worker }) in &self.inherited {
+            if matches!(worker, Worker::Agent { .. }) {
+                let end = self.timers.iter().find(|(_, timed)| timed == id).map_or(now.monotonic, |(end, _)| *end);
+                let fields =
+                    ResultNotice { timeout: millis(end.saturating_sub(now.monotonic)), ..describe_agent(resource) };
+                let agent = Registration { id: Some(resource), ..Registration::default() };
+                notices.push(messages::under_way(&fields, &BTreeMap::new(), &agent));
+            }
+        }
+        for operation in self.operations.values().filter(|operation| operation.requested_action() != "monitor") {
+            let Some(resource) = self.resources.get(&operation.resource).filter(|_| !operation.is_recurring()) else {
+                continue;
+            };
+            let first = operation.first_attempt.as_ref();
+            let (timeout, run) = first.map_or((operation.timeout, operation.run), |first| (first.timeout, first.run));
+            let fields = ResultNotice {
+                timeout,
+                execution: run.map_or(0, |run| millis(now.monotonic.saturating_sub(run))),
+                call: operation.call,
+                action: Some(operation.requested_action()),
+                user_data: operation.user_data.as_deref(),
+                ..describe_agent(&operation.resource)
+            };
+            let agent = Registration {
+                id: Some(&operation.resource),
+                class: resource.class.as_deref(),
+                provider: resource.provider.as_deref(),
+                kind: resource.kind.as_deref(),
+            };
+            notices.push(messages::under_way(&fields, &operation.parameters, &agent));
+        }
+        notices.into_iter().for_each(|notice| self.notify(vec![to], notice));
     }
 
     /// Removes and returns the inherited job of a resource.

@@ -80,6 +80,8 @@ struct Client {
     is_remote: bool,
     /// Name from its first request. Before it, the client receives no notifications.
     name: Option<String>,
+    /// Whether it has asked for the operations under way. It then learns of the end of inherited agents, too.
+    follows_running: bool,
 }
 
 /// A registered resource.
@@ -225,13 +227,14 @@ impl Executor {
     /// Adds a client, and announces it to the clients that have sent a request.
     pub fn connect(&mut self, id: ClientId, identity: ClientIdentity) {
         let ClientIdentity { uuid, pid, privileged } = identity;
-        self.clients.insert(id, Client { uuid, pid, privileged, is_remote: false, name: None });
+        self.clients.insert(id, Client { uuid, pid, privileged, is_remote: false, name: None, follows_running: false });
         self.notify_all(new_client());
     }
 
     /// Does the same for a client on another host, which has proved that it belongs to the cluster.
     pub fn connect_remote(&mut self, id: ClientId, uuid: String) {
-        self.clients.insert(id, Client { uuid, pid: 0, privileged: true, is_remote: true, name: None });
+        self.clients
+            .insert(id, Client { uuid, pid: 0, privileged: true, is_remote: true, name: None, follows_running: false });
         self.notify_all(new_client());
     }
 

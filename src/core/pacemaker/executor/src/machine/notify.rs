@@ -13,7 +13,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 /// Converts a time to milliseconds, at most the maximum of a C int.
-fn millis(time: Duration) -> i32 {
+pub(super) fn millis(time: Duration) -> i32 {
     i32::try_from(time.as_millis()).unwrap_or(i32::MAX)
 }
 
@@ -26,7 +26,7 @@ impl Executor {
     }
 
     /// Queues an event for these clients. Does nothing if there are none.
-    fn notify(&mut self, clients: Vec<ClientId>, notice: Document) {
+    pub(super) fn notify(&mut self, clients: Vec<ClientId>, notice: Document) {
         if !clients.is_empty() {
             self.actions.push(Action::Notify(clients, Rc::new(notice)));
         }

@@ -74,7 +74,12 @@ impl Executor {
             Some(Requested::Unregister) => self.unregister(&request, now),
             Some(Requested::Execute) => Handled::with_code(self.queue_operation(from, call, &request, now)),
             Some(Requested::Cancel) => Handled::with_code(self.handle_cancel_request(&request, now)),
-            Some(Requested::Recurring) => self.list_recurring(&request, call),
+            Some(Requested::Recurring) => {
+                if request.options() & messages::options::ANNOUNCE_RUNNING != 0 {
+                    self.announce_running(from, now);
+                }
+                self.list_recurring(&request, call)
+            }
             Some(Requested::Relay) => Handled::with_code(self.relay.as_mut().map_or(NO_PROXY, |relay| {
                 if relay.handle_controller_message(from, document) { OK } else { NOT_ALLOWED }
             })),

@@ -59,10 +59,10 @@ impl Executor {
     }
 
     /// Appends the active operation to its resource's pending operations, with a start delay of `pause` milliseconds. It
-    /// stays ahead of probes of other clients, such as a restarted controller. They would not see the resource yet.
+    /// stays ahead of probes, which would not see yet what it leaves.
     fn requeue_operation(&mut self, id: OperationId, pause: i64, now: Now) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
-        let (name, client) = (operation.resource.clone(), operation.client);
+        let name = operation.resource.clone();
         (operation.run, operation.run_epoch, operation.queued) = (None, 0, Some(now.monotonic));
         (operation.state, operation.unit_action, operation.pid) = (State::Pending, None, None);
         operation.start_delay = i32::try_from(pause).unwrap_or(i32::MAX);
@@ -70,9 +70,7 @@ impl Executor {
         self.set_timer(id, due);
         if let Some(resource) = self.resources.get_mut(&name) {
             resource.active = None;
-            let is_probe = |other: &OperationId| {
-                self.operations.get(other).is_some_and(|other| other.is_probe() && other.client != client)
-            };
+            let is_probe = |other: &OperationId| self.operations.get(other).is_some_and(Operation::is_probe);
             let place = resource.pending.iter().position(is_probe).unwrap_or(resource.pending.len());
             resource.pending.insert(place, id);
         }

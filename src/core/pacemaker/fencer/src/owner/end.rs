@@ -75,7 +75,9 @@ impl Owner {
         operation.delegate.clone_from(&end.delegate);
         operation.result = end.result.clone();
         let mut notification = fenced(&operation.final_report(merged));
-        if operation.missed_start && self.cluster.is_local(&operation.fencing.target) {
+        let is_target = self.cluster.is_local(&operation.fencing.target);
+        let has_returned = if is_target { operation.missed_start } else { operation.has_target_returned };
+        if has_returned {
             messages::mark_absent(&mut notification);
         }
         operation.result = for_history(&end.result);

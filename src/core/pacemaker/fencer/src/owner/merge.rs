@@ -144,6 +144,7 @@ impl Owner {
     /// nothing for later requests: the device may have acted before the node returned.
     pub(super) fn target_joined(&mut self, node: &str, now: Now) {
         for operation in self.history.iter_mut().filter(|operation| operation.has_target(node)) {
+            operation.has_target_returned = true;
             operation.is_outdated |= operation.fencing.action != "on";
         }
         let is_waiting = |operation: &Operation| matches!(operation.stage, Stage::AwaitingTarget { .. });

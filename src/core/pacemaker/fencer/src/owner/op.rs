@@ -106,6 +106,8 @@ pub(crate) struct Operation {
     pub(super) caller: Option<Caller>,
     /// Whether this fencer missed the operation's query, and only knows it from its result or from a peer's history.
     pub(super) missed_start: bool,
+    /// Whether the target's fencer has joined the group since the start.
+    pub(super) has_target_returned: bool,
     /// Whether new requests must not wait for the result: the target has returned since the start, or the owner is overdue.
     pub(super) is_outdated: bool,
     /// Whether the operation has been in the stage [`Stage::AwaitingTarget`].
@@ -145,6 +147,7 @@ impl Operation {
             ended: EndTime::default(),
             caller: None,
             missed_start: false,
+            has_target_returned: false,
             is_outdated: false,
             has_awaited_target: false,
         }

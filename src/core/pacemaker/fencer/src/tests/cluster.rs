@@ -425,9 +425,10 @@ fn no_agent_starts_for_an_operation_that_has_failed() {
 }
 
 #[test]
-fn the_target_tells_its_clients_if_it_was_absent_when_its_fencing_began() {
+fn fencers_tell_their_clients_if_the_target_was_absent_when_its_fencing_began() {
+    const ALL: &[&str] = &["n1", "n2", "n3", "n4"];
     // the absent node, whether it gets the history before the result, and the nodes that tell
-    let cases: [(&str, bool, &[&str]); 3] = [("n3", false, &["n3"]), ("n3", true, &["n3"]), ("n4", false, &[])];
+    let cases: [(&str, bool, &[&str]); 3] = [("n3", false, ALL), ("n3", true, ALL), ("n4", false, &[])];
     for (absent, is_synchronized, expected) in cases {
         let mut cluster = Cluster::new(&["n1", "n2", "n3", "n4"]);
         cluster.add("n2", "d");

@@ -6,7 +6,7 @@ mod proxy;
 mod reply;
 mod request;
 
-pub use notice::{Event, ResultNotice, new_client, request_done, result, without_output};
+pub use notice::{Event, ResultNotice, new_client, request_done, result, under_way, without_output};
 pub use proxy::{
     ClientMessage, PROXY_PAYLOAD, PROXY_USER, ProxyMessage, ProxyOperation, ProxyRequest, RELAY, RELAYED_ROLE,
     is_relayed, lacks_node, payload_of,
@@ -94,6 +94,9 @@ pub mod options {
     pub const DROP_RECURRING: i32 = 3;
     /// The bit that distinguishes [`DROP_RECURRING`] from the other options. Clients of pacemaker 3.0 send only this one.
     pub const DROP_RECURRING_BIT: i32 = 1;
+    /// Option of a query for recurring operations, which only Systole's executor knows: it first announces each other operation that
+    /// has not ended ([`super::under_way`]).
+    pub const ANNOUNCE_RUNNING: i32 = 1 << 30;
 }
 
 /// The operation of a request or notification.

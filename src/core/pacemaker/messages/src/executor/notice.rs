@@ -167,6 +167,20 @@ pub fn result(fields: &ResultNotice<'_>, parameters: &BTreeMap<String, String>) 
     notice
 }
 
+/// Creates the notification that an operation has not ended, which [`super::Registration::of`] tells from a result by its class. Its
+/// `execution` is the time that it has had. Without an agent in `resource`, the operation is an earlier executor's, and ends as cancelled.
+#[must_use]
+pub fn under_way(
+    fields: &ResultNotice<'_>,
+    parameters: &BTreeMap<String, String>,
+    resource: &super::Registration<'_>,
+) -> Document {
+    let mut notice = result(fields, parameters);
+    let resource = super::Registration { class: resource.class.or(Some("")), ..*resource };
+    set_root_attributes(&mut notice, &resource.attributes());
+    notice
+}
+
 /// Returns a notification without the agent's output, for use when it is too long to send. Returns `None` if it has no output.
 #[must_use]
 pub fn without_output(notice: &Document) -> Option<Document> {

@@ -87,7 +87,7 @@ pub fn fenced(report: &Report) -> Document {
     notification(Event::Fence, &report.result, data.as_ref())
 }
 
-/// Adds to the notification of [`fenced`] that this node is the target and was not in the cluster when the operation began.
+/// Adds to the notification of [`fenced`] that the target's fencer has joined the cluster since the operation began.
 pub fn mark_absent(notification: &mut Document) {
     crate::set_root_attributes(notification, &[(WAS_ABSENT, Some("true"))]);
 }
@@ -134,7 +134,7 @@ pub struct Details {
     pub device: Option<String>,
     /// Name of the client that wanted it.
     pub client_name: Option<String>,
-    /// Whether the target is this node, and its fencer was not in the cluster when the operation began.
+    /// Whether the target's fencer has joined the cluster since the operation began.
     pub was_absent: bool,
 }
 

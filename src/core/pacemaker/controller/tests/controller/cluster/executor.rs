@@ -62,7 +62,8 @@ impl Cluster {
             Operation::Poke => executors.pokes += 1,
             _ => {}
         }
-        self.with(node, |controller, now| controller.handle_executor_reply(number, Some(result), now));
+        let reply = executor::reply("test", result, 0);
+        self.with(node, |controller, now| controller.handle_executor_reply(number, Some(&reply), now));
     }
 
     /// Reports an exit code for the last operation with this key.

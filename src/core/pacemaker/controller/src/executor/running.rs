@@ -1,0 +1,107 @@
+//! The one-time operations that executors have not ended. Each gets a result in time, and the DC can learn of it.
+//!
+//! Operations outlive the controller that has requested them. Systole's executor announces them to the next one.
+
+use super::{
+    Call, Executor, Pending,
+    operation::{Agent, Finished, Operation},
+};
+use crate::{
+    Context,
+    in_flight::{Report, Running},
+    timers::Timer,
+};
+use core_agents::{ExecStatus, ocf};
+use core_messages::{
+    controller::TransitionKey,
+    executor::{Command, Registration, options},
+};
+use std::time::Duration;
+
+/// Time by which this controller gives an operation up before the DC would. Only its own record outlasts the next join.
+const LEAD: Duration = Duration::from_secs(1);
+
+fn duration(millis: i32) -> Duration {
+    Duration::from_millis(millis.max(0).unsigned_abs().into())
+}
+
+impl Executor {
+    /// Asks a node's executor for its operations. `connecting` is the number of the pending operation that waits for the answer.
+    pub(crate) fn ask_for_running(&mut self, node: &str, connecting: Option<u32>, context: &mut Context) {
+        let command = Command::recurring(None).with_options(options::ANNOUNCE_RUNNING.cast_unsigned());
+        self.call_executor(node, Call::List(connecting), command, context);
+    }
+
+    /// Tracks an operation that an executor has announced, with its agent in `resource`, and reports it to the DC.
+    pub(super) fn adopt_running(&mut self, announced: Finished, resource: &Registration<'_>, context: &mut Context) {
+        let Finished { mut operation, call, execution, .. } = announced;
+        let text = |text: Option<&str>| text.unwrap_or_default().to_owned();
+        // without an agent, its result is not recorded, and a probe follows. That of a reload would not tell the role
+        operation.agent = match operation.is_reload() {
+            true => Agent::default(),
+            false => Agent {
+                class: text(resource.class),
+                provider: resource.provider.map(str::to_owned),
+                kind: text(resource.kind),
+            },
+        };
+        let number = self.next_number();
+        let controller = context.settings.id.clone();
+        let made_up = TransitionKey { action: number.into(), transition: -1, expected_code: ocf::OK, controller };
+        operation.key.get_or_insert_with(|| made_up.to_string());
+        self.request_metadata(&operation, context);
+        let node = operation.node.clone();
+        self.track(number, Pending::new(operation, Some(call), None), duration(execution), context);
+        context.send(self.report_running(node, context).message());
+    }
+
+    /// Adds a pending operation that has run for the time `elapsed`. A one-time operation gets a deadline: it may wait for the others
+    /// on its resource, and then has its timeout and `cluster-delay`.
+    pub(super) fn track(&mut self, number: u32, pending: Pending, elapsed: Duration, context: &mut Context) {
+        let operation = &pending.operation;
+        if operation.interval == 0 {
+            let ahead = self.pending_numbers(|other| other.is_for(&operation.node, &operation.resource));
+            let queue = ahead
+                .into_iter()
+                .filter_map(|other| context.timers.time_left(Timer::Operation(other), context.now))
+                .max();
+            let grace = context.options.network_delay.saturating_sub(LEAD).max(LEAD);
+            let own = duration(operation.start_delay) + duration(operation.timeout) + grace;
+            context.start_timer(Timer::Operation(number), queue.unwrap_or_default() + own.saturating_sub(elapsed));
+        }
+        self.pending.insert(number, pending);
+    }
+
+    /// Returns what is under way on a node. Probes change nothing, and are left out.
+    pub(crate) fn report_running(&self, node: String, context: &Context) -> Report {
+        let is_meant =
+            |operation: &Operation| operation.node == node && operation.interval == 0 && !operation.is_probe();
+        let pending = self.pending.iter().filter(|(_, pending)| is_meant(&pending.operation));
+        let operations = pending.filter_map(|(number, Pending { operation, .. })| {
+            // the timer of an operation from this very step does not run yet, and those on connections have their own
+            let time_left = context.timers.time_left(Timer::Operation(*number), context.now);
+            let time_left = time_left.unwrap_or(duration(operation.timeout) + context.options.network_delay);
+            Some(Running { resource: operation.resource.clone(), key: operation.key.clone()?, time_left })
+        });
+        Report { operations: operations.collect(), node }
+    }
+
+    /// Records a timeout for a pending operation. Its agent may run on, as one that cannot be killed does.
+    pub(crate) fn give_up(&mut self, number: u32, reason: &str, context: &mut Context) {
+        let Some((operation, call, locked_since)) = self.end_pending(number, true, context) else { return };
+        let call = if call > 0 { call } else { self.next_call_id(&operation) };
+        let result = (ocf::UNKNOWN_ERROR, ExecStatus::Timeout);
+        self.record_result(
+            Finished::without_agent(operation, call, result, reason, context.now.epoch),
+            locked_since,
+            context,
+        );
+    }
+
+    /// Does the same for all operations that change a resource.
+    pub(crate) fn give_up_all(&mut self, reason: &str, context: &mut Context) {
+        for number in self.pending_numbers(|operation| operation.interval == 0 && !operation.is_probe()) {
+            self.give_up(number, reason, context);
+        }
+    }
+}
