@@ -49,6 +49,12 @@ impl Causes {
             Step::Kill(host, daemon) if daemon == Daemon::Corosync || host == Host::REMOTE || self.are_kills_causes => {
                 self.record_loss(host);
             }
+            // a remote node that is stopping does not accept a new connection, and a guest without one is restarted
+            Step::Kill(_, Daemon::Cib | Daemon::Controller | Daemon::Executor)
+                if self.stopped.contains(&Host::REMOTE) || configuration.has_guest() =>
+            {
+                self.record_loss(Host::REMOTE);
+            }
             // they also stop with these daemons
             Step::Kill(_, Daemon::Cib | Daemon::Fencer | Daemon::Executor) => self.is_general |= is_loose,
             Step::Freeze(host, daemon) if daemon != Daemon::Corosync => {
@@ -99,6 +105,11 @@ impl Causes {
     /// Returns the resources that have ever failed.
     pub(crate) fn failed(&self) -> &BTreeSet<Resource> {
         &self.failed
+    }
+
+    /// Returns whether a host was asked to stop.
+    pub(crate) fn is_stopped(&self, host: Host) -> bool {
+        self.stopped.contains(&host)
     }
 
     /// Returns the number of members that may be lost or stopped.

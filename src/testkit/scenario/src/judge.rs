@@ -124,12 +124,21 @@ impl Judge {
         match step {
             Step::Run(_, command) => self.allow_runs_for(command),
             Step::Crash(resource) => self.allow_runs(resource),
+            // the request to stop is lost with the controller, at least until pacemakerd repeats it
+            Step::Kill(host, _) if self.causes.is_stopped(host) => self.allow_all_runs(),
+            Step::Kill(_, Daemon::Cib | Daemon::Controller | Daemon::Executor) if self.configuration.has_guest() => {
+                self.allow_all_runs();
+            }
             Step::Kill(host, Daemon::Corosync | Daemon::Executor)
             | Step::Freeze(host, _)
             | Step::PowerOff(host)
             | Step::Split(host) => self.allow_runs_after_loss(host),
             Step::Stop(_) | Step::Start(_) | Step::Heal | Step::Remove(_) | Step::Repair => self.allow_all_runs(),
             _ => {}
+        }
+        // no executor learns how a stop ends that an earlier one has started; a probe takes its place
+        if let Step::Kill(host, Daemon::Executor) = step {
+            self.unstopped.retain(|place| place.1 != host || !self.activity.is_running(*place));
         }
         if let Step::Run(_, Command::Fence(host)) = step {
             self.to_fence.extend((!self.off.contains(&host)).then_some(host));

@@ -3,15 +3,15 @@
 //!
 //! A restarted controller's join deletes its node's history, and only probes keep the scheduler from starting the resources a second time elsewhere. So
 //! the DC then overrides `enable-startup-probes=false`. The join also leaves an empty history for each resource that may be active,
-//! which tells later DCs. If a transition does not probe such a resource, as with `resource-discovery=never`, the DC records a
-//! failed probe. The scheduler then stops the resource first.
+//! which tells later DCs. If a transition does not probe such a resource, as with `resource-discovery=never` or on a node that has
+//! stopped meanwhile, the DC records a failed probe. The scheduler then stops the resource first, or has the node fenced.
 //!
 //! A forgotten resource may have migrated away. If resources can migrate, it is therefore probed on the other members first.
 
 use crate::{
     Context,
     cib::{AS_DC, STATUS, append, descendants, elements_at, is_online, modify},
-    executor::{Agent, REPEATED, status_for},
+    executor::{Agent, REPEATED, is_last_failure, status_for},
     in_flight::InFlight,
     node_entries::{is_remote, read_entry},
     peers::Entry,
@@ -70,14 +70,33 @@ fn is_inactive(cib: &Document, history: NodeId) -> bool {
     })
 }
 
-/// Returns the histories on online nodes, each with its node's state.
+/// Returns whether no operation in a history is later than its last failure.
+fn ends_with_failure(cib: &Document, history: NodeId) -> bool {
+    let is_failure = |entry: NodeId| cib.id(entry).is_some_and(is_last_failure);
+    cib.elements(history).max_by_key(|entry| (cib.integer(*entry, "call-id"), is_failure(*entry))).is_some_and(is_failure)
+}
+
+/// Returns the histories on the nodes that the scheduler trusts, each with its node's state: online ones, and members that have
+/// stopped.
 fn histories(cib: &Document) -> impl Iterator<Item = (NodeId, NodeId)> {
-    let states = elements_at(cib, &[STATUS]).filter(|state| is_online(cib, *state));
+    let is_trusted = |state: &NodeId| is_online(cib, *state) || cib.attribute(*state, "expected") == Some("down");
+    let states = elements_at(cib, &[STATUS]).filter(is_trusted);
     states.flat_map(|state| descendants(cib, state, "lrm_resource").map(move |history| (state, history)))
 }
 
+/// Returns whether a resource migrates to an online node where it has no history. Without a probe there, the scheduler of 3.0 repeats
+/// the migration.
+fn has_unprobed_target(cib: &Document) -> bool {
+    let online = || elements_at(cib, &[STATUS]).filter(|state| is_online(cib, *state));
+    histories(cib).any(|(_, history)| {
+        let mut targets = cib.elements(history).filter_map(|entry| cib.attribute(entry, "migrate_target"));
+        let lacks_it = |state| descendants(cib, state, "lrm_resource").all(|other| cib.id(other) != cib.id(history));
+        targets.any(|target| online().any(|state| cib.attribute(state, "uname") == Some(target) && lacks_it(state)))
+    })
+}
+
 impl Forgotten {
-    /// Finds the forgotten resources on online nodes. Skips those that are no longer configured: without its parameters, a
+    /// Finds the forgotten resources. Skips those that are no longer configured: without its parameters, a
     /// resource cannot be stopped.
     fn read(cib: &Document) -> Forgotten {
         let unknown = histories(cib).filter(|(state, history)| is_unknown(cib, *state, *history));
@@ -107,7 +126,7 @@ impl Forgotten {
     pub(crate) fn find(cib: &mut Document, in_flight: &InFlight, context: &Context) -> Forgotten {
         let mut forgotten = Forgotten::read(cib);
         let is_any_restarted = context.peers.iter().any(|peer| peer.is_restarted());
-        if !context.options.has_probes && (is_any_restarted || !forgotten.0.is_empty()) {
+        if !context.options.has_probes && (is_any_restarted || !forgotten.0.is_empty() || has_unprobed_target(cib)) {
             set_cluster_option(cib, "enable-startup-probes", "true");
         }
         // their results will tell
@@ -128,9 +147,18 @@ impl Forgotten {
         forgotten
     }
 
-    /// Returns the ids of the forgotten resources on remote nodes. Their probes may have to wait for a connection.
-    pub(crate) fn on_remote_nodes(&self) -> impl Iterator<Item = &str> {
-        self.0.iter().filter(|(_, unknown)| unknown.is_remote).map(|((_, id), _)| id.as_str())
+    /// Returns the ids of the resources whose state on a remote node is open until that is connected: the forgotten ones, and
+    /// those that have just failed. The scheduler overlooks a failure on a node that it may yet have to fence.
+    pub(crate) fn on_remote_nodes<'a>(&'a self, cib: &'a Document) -> impl Iterator<Item = &'a str> {
+        let is_connected = |state| {
+            let mut connections = histories(cib).filter(|(_, history)| cib.id(*history) == cib.id(state));
+            connections.any(|(_, history)| cib.child(history, None).is_some() && !is_inactive(cib, history))
+        };
+        let failed = histories(cib).filter(move |(state, history)| {
+            is_remote(cib, *state) && ends_with_failure(cib, *history) && !is_connected(*state)
+        });
+        let forgotten = self.0.iter().filter(|(_, unknown)| unknown.is_remote).map(|((_, id), _)| id.as_str());
+        forgotten.chain(failed.filter_map(|(_, history)| cib.id(history)))
     }
 
     /// Makes the probe of each forgotten resource wait for its probes on the other members: after it, nothing would tell of a

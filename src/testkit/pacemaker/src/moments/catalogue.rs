@@ -73,6 +73,18 @@ impl Plot {
         is_meaningful.then_some(story)
     }
 
+    /// Returns whether a disturbance is tried at a moment. Those that leave histories alone are only tried with a clean one. Apart
+    /// from the plainest plot of a story, the releases take turns.
+    fn tries(&self, disturbance: Disturbance, kind: usize, moment: usize) -> bool {
+        let is_turn = self.is_plain() || self.release == RELEASES[(kind + moment) % RELEASES.len()];
+        is_turn && (self.history == History::Clean || disturbance.rewrites_histories())
+    }
+
+    /// Returns whether its history is clean and its main action is short.
+    fn is_plain(&self) -> bool {
+        (self.history, self.length) == (History::Clean, Length::Short)
+    }
+
     /// Returns the cluster at the story's begin. All cases of the plot go on from a copy of it.
     fn prepare(&self, story: &Story, is_traced: bool) -> Result<Cluster, Violation> {
         let mut cluster = new_cluster(self.seed, &story.configuration, Corosync::Model, is_traced);
@@ -96,15 +108,15 @@ impl Plot {
             }
             moments.push(step);
         }
-        if let Some(begin) =
-            cluster.main_begin.filter(|_| (self.history, self.length) != (History::Clean, Length::Short))
-        {
+        if let Some(begin) = cluster.main_begin.filter(|_| !self.is_plain()) {
             let (pace, delay) = (story.configuration.pace(scenario::Action::Stop), Play::lost_action_timeout(story));
             let length = match self.length {
                 Length::Short => Duration::from_millis(1500),
                 Length::Long => pace.slow,
                 Length::Timeout => pace.timeout,
-                Length::Unkillable => 2 * delay,
+                // the stop behind the agent goes the same way after each history
+                Length::Unkillable if self.history == History::Clean => 2 * delay,
+                Length::Unkillable => delay,
             };
             moments.retain(|moment| (begin - MARGIN..begin + length + MARGIN).contains(moment));
         }
@@ -231,13 +243,14 @@ impl Selection {
         let Some(story) = plot.tell() else { return Vec::new() };
         let prepared = plot.prepare(&story, is_traced);
         let moments = prepared.as_ref().ok().and_then(|cluster| plot.find_moments(&story, cluster).ok());
-        let mut disturbances = Disturbance::all();
-        disturbances.retain(|one| (*one == Disturbance::Join) == plot.is_third_off && self.has(3, &one.name()));
-        disturbances.retain(|one| one.fits(plot.story, &story.configuration));
+        let mut disturbances: Vec<_> = Disturbance::all().into_iter().enumerate().collect();
+        disturbances.retain(|(_, one)| (*one == Disturbance::Join) == plot.is_third_off && self.has(3, &one.name()));
+        disturbances.retain(|(_, one)| one.fits(plot.story, &story.configuration));
         let mut cases = Vec::new();
         for (moment, at) in moments.iter().flatten().enumerate().filter(|(moment, _)| self.has(4, &moment.to_string()))
         {
-            cases.extend(disturbances.iter().map(|one| Case { plot, disturbances: vec![(*at, *one)], moment }));
+            let tried = disturbances.iter().filter(|(kind, one)| self.is_one_moment() || plot.tries(*one, *kind, moment));
+            cases.extend(tried.map(|(_, one)| Case { plot, disturbances: vec![(*at, *one)], moment }));
         }
         let mut random = Random::new(plot.seed);
         cases.retain(|_| random.below(self.every as u64) == 0);

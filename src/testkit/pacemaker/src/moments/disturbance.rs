@@ -88,6 +88,17 @@ impl Disturbance {
         }
     }
 
+    /// Returns whether it makes a controller write histories anew, or forget them. Of those that only lead to a join, one does.
+    pub(super) fn rewrites_histories(self) -> bool {
+        match self {
+            Disturbance::Kill(Victim::Dc, daemon) => matches!(daemon, Daemon::Controller | Daemon::Corosync),
+            Disturbance::Kill(_, daemon) => matches!(daemon, Daemon::Controller | Daemon::Executor | Daemon::Cib),
+            Disturbance::Replace(section) => section == Section::Cib,
+            Disturbance::Power(victim) => victim != Victim::Third,
+            _ => true,
+        }
+    }
+
     /// Carries it out. Returns the step that ends it, if there is one, with the time until then.
     pub(super) fn begin(
         self,

@@ -206,7 +206,10 @@ impl<'a> Play<'a> {
     fn find_flaw(&mut self) -> Result<Option<Flaw>, Flaw> {
         let cluster = &self.administrator.cluster;
         let is_booting = cluster.nodes.iter().any(|node| !node.has_power && !node.is_kept_off);
-        let is_stopping = cluster.nodes.iter().any(|node| node.has_power && node.is_stopping);
+        // a remote node waits for the end of its connection, and does not notice that the other side has lost its power
+        let is_any_off = cluster.members().iter().any(|node| node.is_kept_off);
+        let mut running = cluster.nodes.iter().filter(|node| node.has_power && !(node.is_remote() && is_any_off));
+        let is_stopping = running.any(|node| node.is_stopping);
         if is_booting || is_stopping || self.is_administrator_needed() || !self.endings.is_empty() {
             return Ok(Some((Rule::InTime, "a host is not back".to_owned())));
         }

@@ -31,15 +31,12 @@ use core_types::Level;
 use core_xml::Document;
 
 impl Controller {
-    /// Asks the executor what is under way, and requests the cluster's options; their answer ends the startup. After a restart,
-    /// also clears the node's `shutdown` attribute.
+    /// Asks the executor what is under way, and requests the cluster's options; their answer ends the startup. Also clears
+    /// the node's `shutdown` attribute: an attribute daemon that has outlived the last controller or has crashed may have it.
     pub fn handle_start(&mut self, now: Now) {
         self.handle_step(now, |parts, context| {
             parts.executor.ask_for_running(&context.own.name, None, context);
-            if context.settings.is_restarted {
-                // the attribute daemon keeps the request if only the controller has stopped
-                withdraw_stop_request(&context.own.name, context);
-            }
+            withdraw_stop_request(&context.own.name, context);
             read_options(context);
         });
     }

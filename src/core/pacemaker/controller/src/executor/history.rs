@@ -123,7 +123,7 @@ impl History {
 }
 
 /// Returns whether the entry with this id is that of a resource's last failure.
-pub(super) fn is_last_failure(id: &str) -> bool {
+pub(crate) fn is_last_failure(id: &str) -> bool {
     id.ends_with("_last_failure_0")
 }
 

@@ -16,7 +16,7 @@ pub use operation::Agent;
 
 pub(crate) use adoption::Known;
 pub(crate) use deletion::update_last_refresh;
-pub(crate) use history::{REPEATED, status_for};
+pub(crate) use history::{REPEATED, is_last_failure, status_for};
 pub(crate) use operation::{Finished, Operation};
 
 use crate::{Context, timers::Timer};

@@ -113,13 +113,15 @@ impl Executor {
         {
             finished.status = ExecStatus::Done;
         }
-        if let Some(history) = self.history(&finished.operation.node, &finished.operation.resource) {
+        let history = self.history(&finished.operation.node, &finished.operation.resource);
+        if let Some(history) = history {
             history.order_in_time(&mut finished);
             finished.keeps_promotion =
                 finished.operation.is_reload() && !finished.has_failed() && history.is_promoted();
         }
         let operation = &finished.operation;
-        let is_known = !operation.agent.kind.is_empty();
+        // a reload does not tell the role. Without an earlier result it is not recorded, so that a probe follows
+        let is_known = !operation.agent.kind.is_empty() && (history.is_some() || !operation.is_reload());
         if operation.is_recorded() && is_known {
             self.store_result(&finished, locked_since, context);
         } else {

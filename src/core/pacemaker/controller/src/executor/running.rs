@@ -36,15 +36,8 @@ impl Executor {
     pub(super) fn adopt_running(&mut self, announced: Finished, resource: &Registration<'_>, context: &mut Context) {
         let Finished { mut operation, call, execution, .. } = announced;
         let text = |text: Option<&str>| text.unwrap_or_default().to_owned();
-        // without an agent, its result is not recorded, and a probe follows. That of a reload would not tell the role
-        operation.agent = match operation.is_reload() {
-            true => Agent::default(),
-            false => Agent {
-                class: text(resource.class),
-                provider: resource.provider.map(str::to_owned),
-                kind: text(resource.kind),
-            },
-        };
+        let provider = resource.provider.map(str::to_owned);
+        operation.agent = Agent { class: text(resource.class), provider, kind: text(resource.kind) };
         let number = self.next_number();
         let controller = context.settings.id.clone();
         let made_up = TransitionKey { action: number.into(), transition: -1, expected_code: ocf::OK, controller };

@@ -86,13 +86,13 @@ impl Remotes {
         self.connections.keys().filter(|node| self.is_connected(node)).cloned().collect()
     }
 
-    /// Returns the connected remote nodes whose whole histories this controller knows.
+    /// Returns the connected remote nodes whose whole histories this controller knows. It may not hear of a takeover.
     pub(super) fn nodes_with_history(&self, context: &Context) -> Vec<String> {
         let mut nodes = self.connected_nodes();
         nodes.retain(|node| {
             let Connection { takeover, is_fenced, .. } = self.connections[node];
             let is_reading = context.calls.has(|call| matches!(call, Call::RemoteHistory(of) if of == node));
-            takeover != Takeover::Done && !is_fenced && !is_reading
+            takeover == Takeover::None && !is_fenced && !is_reading
         });
         nodes
     }
