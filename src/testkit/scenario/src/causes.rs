@@ -107,6 +107,11 @@ impl Causes {
         &self.failed
     }
 
+    /// Returns whether the others cannot reach a host.
+    pub(crate) fn is_unreachable(&self, host: Host) -> bool {
+        self.unreachable.contains(&host)
+    }
+
     /// Returns whether a host was asked to stop.
     pub(crate) fn is_stopped(&self, host: Host) -> bool {
         self.stopped.contains(&host)

@@ -211,6 +211,11 @@ impl Judge {
     pub fn check_begin(&mut self, host: Host, resource: Resource, action: Action) -> Verdict {
         self.activity.check_order((resource, host), action, &self.configuration, |other| self.has_failed(other))?;
         self.activity.set_running((resource, host), Some(action));
+        // the loss of a host also concerns what it starts afterwards. The scheduler restarts a guest whose connection has not followed it
+        let is_guest = action == Action::MigrateFrom && self.configuration.has_guest();
+        if is_guest || (action == Action::Start && self.causes.is_unreachable(host)) {
+            self.allow_runs(resource);
+        }
         if action == Action::Start && self.configuration.has_unfencing() && !self.unfenced.contains(&host) {
             return Err((Rule::Unfencing, format!("{} started on {host:?}, which was not unfenced", resource.id())));
         }

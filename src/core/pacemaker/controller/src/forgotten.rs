@@ -43,7 +43,6 @@ pub(crate) enum Keep {
 #[derive(Clone, Debug)]
 struct Unknown {
     node: Entry,
-    is_remote: bool,
     agent: Agent,
 }
 
@@ -89,7 +88,8 @@ fn histories(cib: &Document) -> impl Iterator<Item = (NodeId, NodeId)> {
 fn has_unprobed_target(cib: &Document) -> bool {
     let online = || elements_at(cib, &[STATUS]).filter(|state| is_online(cib, *state));
     histories(cib).any(|(_, history)| {
-        let mut targets = cib.elements(history).filter_map(|entry| cib.attribute(entry, "migrate_target"));
+        let done = cib.elements(history).filter(|entry| cib.integer(*entry, "rc-code") == Some(ocf::OK));
+        let mut targets = done.filter_map(|entry| cib.attribute(entry, "migrate_target"));
         let lacks_it = |state| descendants(cib, state, "lrm_resource").all(|other| cib.id(other) != cib.id(history));
         targets.any(|target| online().any(|state| cib.attribute(state, "uname") == Some(target) && lacks_it(state)))
     })
@@ -102,10 +102,7 @@ impl Forgotten {
         let unknown = histories(cib).filter(|(state, history)| is_unknown(cib, *state, *history));
         let unknown = unknown.filter_map(|(state, history)| {
             let (node, agent) = (read_entry(cib, state)?, Agent::of(cib, history)?);
-            Some((
-                (node.id.clone(), cib.id(history)?.to_owned()),
-                Unknown { node, is_remote: is_remote(cib, state), agent },
-            ))
+            Some(((node.id.clone(), cib.id(history)?.to_owned()), Unknown { node, agent }))
         });
         let mut all: BTreeMap<_, _> = unknown.collect();
         if !all.is_empty() {
@@ -147,9 +144,9 @@ impl Forgotten {
         forgotten
     }
 
-    /// Returns the ids of the resources whose state on a remote node is open until that is connected: the forgotten ones, and
-    /// those that have just failed. The scheduler overlooks a failure on a node that it may yet have to fence.
-    pub(crate) fn on_remote_nodes<'a>(&'a self, cib: &'a Document) -> impl Iterator<Item = &'a str> {
+    /// Returns the ids of the resources whose state the scheduler does not know: the forgotten ones, and those that have just failed
+    /// on a remote node without a connection. It overlooks a failure on a node that it may yet have to fence.
+    pub(crate) fn unsettled<'a>(&'a self, cib: &'a Document) -> impl Iterator<Item = &'a str> {
         let is_connected = |state| {
             let mut connections = histories(cib).filter(|(_, history)| cib.id(*history) == cib.id(state));
             connections.any(|(_, history)| cib.child(history, None).is_some() && !is_inactive(cib, history))
@@ -157,8 +154,7 @@ impl Forgotten {
         let failed = histories(cib).filter(move |(state, history)| {
             is_remote(cib, *state) && ends_with_failure(cib, *history) && !is_connected(*state)
         });
-        let forgotten = self.0.iter().filter(|(_, unknown)| unknown.is_remote).map(|((_, id), _)| id.as_str());
-        forgotten.chain(failed.filter_map(|(_, history)| cib.id(history)))
+        self.0.keys().map(|(_, id)| id.as_str()).chain(failed.filter_map(|(_, history)| cib.id(history)))
     }
 
     /// Makes the probe of each forgotten resource wait for its probes on the other members: after it, nothing would tell of a
@@ -188,7 +184,7 @@ impl Forgotten {
                 append(graph, trigger, "rsc_op", &[("id", id)]);
             }
         }
-        for ((_, id), Unknown { node, agent, .. }) in &self.0 {
+        for ((_, id), Unknown { node, agent }) in &self.0 {
             record_unknown_state(node, id, agent, context);
         }
         !self.0.is_empty()

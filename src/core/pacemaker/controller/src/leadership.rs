@@ -192,6 +192,10 @@ impl Leadership {
             context.log(Level::Warning, "election_count_vote", format!("Ignoring invalid vote from {from}"));
             return;
         };
+        // the others would wait for a winner that is gone
+        if context.state == State::Stopping {
+            return;
+        }
         let step = self.election.receive(from, &vote, context.now);
         if matches!(step, Some(Step::Vote(_))) {
             context.decide(Decision::EnterState { state: State::Electing, input: "I_ELECTION" });
@@ -211,7 +215,7 @@ impl Leadership {
             Some(Step::Concede(host, vote)) => {
                 let message = vote.document(Some(&host.name), context.settings.release);
                 context.add_action(Action::Send(Some(host.name), message));
-                if matches!(context.state, State::Starting | State::Stopping) {
+                if context.state == State::Starting {
                     return;
                 }
                 self.release_leadership(context);

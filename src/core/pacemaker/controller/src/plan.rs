@@ -164,7 +164,7 @@ impl Plan {
         self.corrections = 0;
         mark_unaccounted_nodes(&mut cib, context);
         self.forgotten = Forgotten::find(&mut cib, in_flight, context);
-        self.holds = Holds::new(&cib, in_flight, self.forgotten.on_remote_nodes(&cib));
+        self.holds = Holds::new(&cib, in_flight, self.forgotten.unsettled(&cib));
         let root = cib.root();
         cib.set_attribute(root, "dc-uuid", &context.own.node.to_string());
         cib.set_attribute(root, "have-quorum", if quorum.has_quorum() { "1" } else { "0" });

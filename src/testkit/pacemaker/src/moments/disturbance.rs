@@ -82,8 +82,8 @@ impl Disturbance {
             Disturbance::Join => !matches!(story, "levels" | "join"),
             // without probes, whoever deletes a history starts its resource twice
             Disturbance::Refresh => configuration.has_probes(),
-            // a node that stops in maintenance leaves its resources running
-            Disturbance::Maintenance => !matches!(story, "shutdown" | "escalation" | "remote-restart"),
+            // a node that stops in maintenance leaves its resources running, and one that is cut off stays so
+            Disturbance::Maintenance => !matches!(story, "shutdown" | "escalation" | "remote-restart" | "levels"),
             _ => true,
         }
     }

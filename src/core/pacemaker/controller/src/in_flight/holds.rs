@@ -103,7 +103,7 @@ pub(crate) struct Holds {
     unsettled: Tops,
     /// These and what they need. None of them ends a role.
     needed: Tops,
-    /// These and what needs them. None of them takes a role.
+    /// These and what needs them. None of them changes its role.
     dependent: Tops,
     /// The nodes with operations under way and the members that have reported them, in lower case. They and their connections stay.
     nodes: BTreeSet<String>,
@@ -155,8 +155,7 @@ impl Holds {
         let is_in = |set: &Tops| !set.is_disjoint(&tops);
         is_in(&self.busy)
             || match attribute("operation") {
-                "stop" | "demote" => is_in(&self.needed) || is_node(resource),
-                "migrate_to" => is_in(&self.needed) || is_in(&self.dependent) || is_node(resource),
+                "stop" | "demote" | "migrate_to" => is_in(&self.needed) || is_in(&self.dependent) || is_node(resource),
                 "start" | "promote" => is_in(&self.dependent),
                 "notify" | "cancel" => is_in(&self.unsettled),
                 _ => false,
