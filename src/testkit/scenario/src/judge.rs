@@ -124,8 +124,8 @@ impl Judge {
         match step {
             Step::Run(_, command) => self.allow_runs_for(command),
             Step::Crash(resource) => self.allow_runs(resource),
-            // the request to stop is lost with the controller, at least until pacemakerd repeats it
-            Step::Kill(host, _) if self.causes.is_stopped(host) => self.allow_all_runs(),
+            // the request to stop is lost with the controller, and pacemakerd repeats it: two causes
+            Step::Kill(host, _) if self.causes.is_stopped(host) => (0..2).for_each(|_| self.allow_all_runs()),
             Step::Kill(_, Daemon::Cib | Daemon::Controller | Daemon::Executor) if self.configuration.has_guest() => {
                 self.allow_all_runs();
             }

@@ -120,7 +120,7 @@ impl Forgotten {
 
     /// Looks for forgotten resources in the scheduler's input. If there are any, removes the histories that would keep it from
     /// probing them, and turns probes on. The whole status may have been lost, so a restarted controller is reason enough for that.
-    pub(crate) fn find(cib: &mut Document, in_flight: &InFlight, context: &Context) -> Forgotten {
+    pub(crate) fn find(cib: &mut Document, in_flight: &InFlight, context: &mut Context) -> Forgotten {
         let mut forgotten = Forgotten::read(cib);
         let is_any_restarted = context.peers.iter().any(|peer| peer.is_restarted());
         if !context.options.has_probes && (is_any_restarted || !forgotten.0.is_empty() || has_unprobed_target(cib)) {
@@ -139,8 +139,15 @@ impl Forgotten {
             forgotten.0.contains_key(&(node.to_owned(), id.to_owned()))
                 || (moved.contains(id) && is_inactive(cib, *history))
         };
-        let entries = histories(cib).filter(is_outdated).flat_map(|(_, history)| cib.elements(history));
-        entries.collect::<Vec<NodeId>>().into_iter().for_each(|entry| cib.remove(entry));
+        for (state, history) in histories(cib).filter(is_outdated).collect::<Vec<_>>() {
+            // the probe will replace the stop that has ended a migration, which would then seem to be under way
+            if cib.elements(history).any(|entry| cib.attribute(entry, "operation") == Some("migrate_to")) {
+                let [node, id] = [cib.attribute(state, "uname"), cib.id(history)].map(Option::unwrap_or_default);
+                let path = format!("{}/lrm_rsc_op[@operation='migrate_to']", context.history_path(node, id));
+                context.delete_from_cib(format!("a former migration of {id}"), path, AS_DC);
+            }
+            cib.elements(history).collect::<Vec<_>>().into_iter().for_each(|entry| cib.remove(entry));
+        }
         forgotten
     }
 

@@ -111,6 +111,21 @@ fn a_start_on_the_target_of_a_former_migration_counts_although_its_clock_is_behi
 }
 
 #[test]
+fn an_interrupted_migration_to_a_remote_node_is_continued_there() {
+    let far = "id='far' class='ocf' provider='pacemaker' type='remote'";
+    let nodes = format!("{ONCE} migrate_source='n1' migrate_target='far'");
+    let states = [
+        state_with("id='1' uname='n1'", WEB, &entry("migrate_to_0", "migrate_to", 1, 0, NOW - 9, &nodes)),
+        state_with("id='2' uname='n2'", far, &entry("last_0", "start", 1, 0, NOW - 99, ONCE)),
+        state_with("id='far' uname='far' remote_node='true'", WEB, &entry("last_0", "monitor", 1, 7, NOW - 90, ONCE)),
+    ];
+    let options = "<meta_attributes id='m'><nvpair id='r' name='allow-migrate' value='true'/></meta_attributes>";
+    let resources = format!("<primitive {WEB}>{options}</primitive><primitive {far}/>");
+    let summary = actions_with("symmetric-cluster", &resources, &states);
+    assert!(summary.lines().any(|line| line.contains("web") && line.contains("far")), "{summary}");
+}
+
+#[test]
 fn with_shutdown_lock_a_remote_node_is_online_wherever_the_status_lists_it() {
     let (far, started) =
         ("id='far' class='ocf' provider='pacemaker' type='remote'", entry("last_0", "start", 1, 0, NOW, ONCE));

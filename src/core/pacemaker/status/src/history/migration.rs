@@ -3,7 +3,7 @@
 //! A migration is `migrate_to` on the source, `migrate_from` on the target, and a stop on the source. Where the result of a
 //! step is not known, the resource counts as active.
 
-use super::PENDING;
+use super::{PENDING, node_of, presence::Membership};
 use crate::{HistoryEntry, NodeId, RscId, Status, Task};
 use core_agents::ocf;
 use std::cmp::Ordering;
@@ -45,12 +45,18 @@ fn has_ended_with(entry: &HistoryEntry, code: i32) -> bool {
     entry.code == code && entry.status == 0
 }
 
+/// Returns whether a remote node or guest may yet turn out to be online. That is only known after the histories of the members.
+fn may_be_connected(status: &Status, node: NodeId) -> bool {
+    let is_up = |state| node_of(status, state) == Some(node) && Membership::read(&status.input, state).is_in_cluster();
+    status.is_guest_or_remote(node) && !status[node].is_history_read && status.input.status_elements("node_state").any(is_up)
+}
+
 impl<'a> Migration<'a> {
     /// Returns the migration that an entry in a node's history belongs to. Returns `None` if the entry names other nodes.
     pub(super) fn of(status: &'a Status, rsc: RscId, node: NodeId, entry: &'a HistoryEntry) -> Option<Migration<'a>> {
         let side = |attribute| {
             let name = status.input.cib.attribute(entry.element, attribute)?;
-            let node = status.nodes.find(name).filter(|node| status[*node].online);
+            let node = status.nodes.find(name).filter(|node| status[*node].online || may_be_connected(status, *node));
             Some(Side { name, node, operations: status.input.recorded_operations(name, &status[rsc].id) })
         };
         let (source, target) = (side("migrate_source")?, side("migrate_target")?);
