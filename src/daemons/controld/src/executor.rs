@@ -2,6 +2,7 @@
 
 use crate::{machine::Machine, queues::Queue};
 use core_messages::executor::{self, Command, Welcome};
+use core_xml::Document;
 use std::{cell::Cell, time::Duration};
 use sys_pcmk::{CALL_TIMEOUT, Connection, exit};
 

@@ -43,11 +43,6 @@ impl Activity {
         })
     }
 
-    /// Returns whether an action runs at a place.
-    pub(crate) fn is_running(&self, place: Place) -> bool {
-        self.running.contains_key(&place)
-    }
-
     /// Returns an action that has not ended.
     pub(crate) fn any_running(&self) -> Option<(Place, Action)> {
         self.running.first_key_value().map(|(place, action)| (*place, *action))

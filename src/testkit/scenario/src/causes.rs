@@ -17,6 +17,14 @@ pub(crate) struct Causes {
     unreachable: BTreeSet<Host>,
     /// Members that were asked to stop.
     stopped: BTreeSet<Host>,
+    /// Whether a controller was lost, and with it the connection to the remote node that it may have had.
+    has_lost_controller: bool,
+    /// Whether a member was put into standby.
+    has_standby: bool,
+    /// Hosts whose executor was killed.
+    without_executor: BTreeSet<Host>,
+    /// Whether a user has deleted histories.
+    has_cleanup: bool,
     /// Resources that may stop, with those related to them.
     resources: BTreeSet<Resource>,
     /// Whether any resource may stop.
@@ -41,6 +49,12 @@ impl Causes {
     /// Records what a step allows.
     pub(crate) fn record_step(&mut self, step: Step, configuration: &Configuration) {
         let is_loose = configuration.has_option("resource-stickiness", "0");
+        self.has_lost_controller |= matches!(step, Step::Kill(_, Daemon::Cib | Daemon::Controller | Daemon::Executor));
+        self.has_standby |= matches!(step, Step::Run(_, Command::Standby(_, true)));
+        self.has_cleanup |= matches!(step, Step::Run(_, Command::Cleanup(_) | Command::Refresh(_)));
+        if let Step::Kill(host, Daemon::Executor) = step {
+            self.without_executor.insert(host);
+        }
         match step {
             // fence devices stop when their history is deleted, and without stickiness their new place can change the balance
             Step::Run(_, Command::Cleanup(None) | Command::Refresh(None)) if is_loose => self.is_general = true,
@@ -49,10 +63,8 @@ impl Causes {
             Step::Kill(host, daemon) if daemon == Daemon::Corosync || host == Host::REMOTE || self.are_kills_causes => {
                 self.record_loss(host);
             }
-            // a remote node that is stopping does not accept a new connection, and a guest without one is restarted
-            Step::Kill(_, Daemon::Cib | Daemon::Controller | Daemon::Executor)
-                if self.stopped.contains(&Host::REMOTE) || configuration.has_guest() =>
-            {
+            // a guest without a connection is restarted
+            Step::Kill(_, Daemon::Cib | Daemon::Controller | Daemon::Executor) if configuration.has_guest() => {
                 self.record_loss(Host::REMOTE);
             }
             // they also stop with these daemons
@@ -107,6 +119,18 @@ impl Causes {
         &self.failed
     }
 
+    /// Returns whether a user has deleted histories. The cluster then acts on what it has probed so far.
+    pub(crate) fn has_cleanup(&self) -> bool {
+        self.has_cleanup
+    }
+
+    /// Returns whether a result on a host may never count, so that a probe takes its place: a user has deleted it, or it was lost
+    /// with the executor or with the connection to the remote node.
+    pub(crate) fn may_lose_result(&self, host: Host) -> bool {
+        let has_lost_member = self.has_lost_controller || self.hosts.iter().any(|other| *other != Host::REMOTE);
+        self.has_cleanup || self.without_executor.contains(&host) || (host == Host::REMOTE && has_lost_member)
+    }
+
     /// Returns whether the others cannot reach a host.
     pub(crate) fn is_unreachable(&self, host: Host) -> bool {
         self.unreachable.contains(&host)
@@ -149,8 +173,9 @@ impl Causes {
     /// Returns whether a host may be fenced.
     pub(crate) fn may_fence(&self, host: Host, configuration: &Configuration) -> bool {
         let is_suicide = self.missing_count() >= 2 && configuration.has_option("no-quorum-policy", "suicide");
-        // the remote node is fenced if its connection fails with a member
-        let may_lose_connection = host == Host::REMOTE && !self.hosts.is_empty();
+        // the remote node is fenced if its connection fails with a member, or is lost when either side cannot open it again
+        let cannot_connect = self.has_lost_controller && (self.has_standby || self.is_stopped(Host::REMOTE));
+        let may_lose_connection = host == Host::REMOTE && (!self.hosts.is_empty() || cannot_connect);
         // the other two may find each other first, and then have the quorum
         let is_alone = Host::MEMBERS.iter().all(|other| *other == host || self.unreachable.contains(other));
         self.hosts.contains(&host) || is_suicide || is_alone || may_lose_connection

@@ -82,6 +82,8 @@ pub struct Judge {
     unfenced: BTreeSet<Host>,
     /// Hosts that have had power ever since a user requested their fencing.
     to_fence: BTreeSet<Host>,
+    /// Whether the time of day has jumped on a host.
+    has_stepped_clock: bool,
 }
 
 impl Judge {
@@ -98,6 +100,7 @@ impl Judge {
             off: BTreeSet::new(),
             unfenced: BTreeSet::new(),
             to_fence: BTreeSet::new(),
+            has_stepped_clock: false,
         }
     }
 
@@ -136,10 +139,7 @@ impl Judge {
             Step::Stop(_) | Step::Start(_) | Step::Heal | Step::Remove(_) | Step::Repair => self.allow_all_runs(),
             _ => {}
         }
-        // no executor learns how a stop ends that an earlier one has started; a probe takes its place
-        if let Step::Kill(host, Daemon::Executor) = step {
-            self.unstopped.retain(|place| place.1 != host || !self.activity.is_running(*place));
-        }
+        self.has_stepped_clock |= matches!(step, Step::StepClock(..));
         if let Step::Run(_, Command::Fence(host)) = step {
             self.to_fence.extend((!self.off.contains(&host)).then_some(host));
         }
@@ -209,7 +209,9 @@ impl Judge {
     /// # Errors
     /// [`Rule::Order`], [`Rule::Once`] or [`Rule::Unfencing`].
     pub fn check_begin(&mut self, host: Host, resource: Resource, action: Action) -> Verdict {
-        self.activity.check_order((resource, host), action, &self.configuration, |other| self.has_failed(other))?;
+        if !(action == Action::Stop && self.causes.has_cleanup()) {
+            self.activity.check_order((resource, host), action, &self.configuration, |other| self.has_failed(other))?;
+        }
         self.activity.set_running((resource, host), Some(action));
         // the loss of a host also concerns what it starts afterwards. The scheduler restarts a guest whose connection has not followed it
         let is_guest = action == Action::MigrateFrom && self.configuration.has_guest();
@@ -362,13 +364,15 @@ impl Judge {
         if hosts.clone().any(|host| online.contains(&host) == self.off.contains(&host) && !is_optional(host)) {
             return Err((Rule::Calm, format!("{online:?} are online, and {:?} have no power", self.off)));
         }
+        self.unstopped.retain(|(_, host)| !self.causes.may_lose_result(*host));
         if let Some((resource, host)) = self.unstopped.first() {
             return Err((Rule::Fencing, format!("{} did not stop on {host:?}, which was not fenced", resource.id())));
         }
         if let Some(((resource, host), action)) = self.activity.any_running() {
             return Err((Rule::Calm, format!("{} of {} still runs on {host:?}", action.name(), resource.id())));
         }
-        if !actions.is_empty() {
+        // with a wrong clock, a failure expires at another time than the scheduler has foreseen
+        if actions.iter().any(|action| !(self.has_stepped_clock && action.contains("_clear_failcount_"))) {
             return Err((Rule::Calm, format!("the scheduler still wants {}", actions.join(", "))));
         }
         if roles != self.activity.roles() {

@@ -16,6 +16,12 @@ impl Executor {
     pub(super) fn handle_cancel_request(&mut self, request: Request, call: Option<i32>, context: &mut Context) {
         let wanted = &request.operation;
         let key = wanted.key();
+        // the scheduler would take this entry for the monitor, and never order that again
+        if self.history_mut(&wanted.node, &wanted.resource).is_some_and(|history| history.forget_harmless_failure(wanted)) {
+            let history = context.history_path(&wanted.node, &wanted.resource);
+            let path = format!("{history}/lrm_rsc_op[@id='{}_last_failure_0']", wanted.resource.replace('\'', ""));
+            context.delete_from_cib(format!("the last failure of {key}"), path, CallOptions::empty());
+        }
         let is_meant = |pending: &Pending| {
             let is_call = call.is_none_or(|call| pending.call.is_none_or(|known| known == call));
             pending.operation.is_for(&wanted.node, &wanted.resource) && pending.operation.key() == key && is_call

@@ -85,6 +85,14 @@ impl History {
         failing.map(|result| result.operation).collect()
     }
 
+    /// Removes the last failure if it is that of this monitor and needs no recovery. Returns whether it was.
+    pub(super) fn forget_harmless_failure(&mut self, monitor: &Operation) -> bool {
+        let is_harmless = |failed: &Finished| {
+            matches!(failed.code, ocf::DEGRADED | ocf::DEGRADED_PROMOTED) || failed.operation.meta("on_fail") == Some("ignore")
+        };
+        self.failed.take_if(|failed| failed.operation.key() == monitor.key() && is_harmless(failed)).is_some()
+    }
+
     /// Gives a result a later time than the others with its call id. The scheduler orders those by time, and after a step back
     /// of the clock it would take a new failure for an old one.
     pub(super) fn order_in_time(&self, finished: &mut Finished) {

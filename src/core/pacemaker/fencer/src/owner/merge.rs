@@ -154,8 +154,11 @@ impl Owner {
     }
 
     /// Presumes that the operations of a fencer that left have failed. Restarts the requests that were forwarded to it
-    /// and not announced yet.
+    /// and not announced yet. Its open unfencing proves nothing for later requests: the node may reboot meanwhile.
     pub(super) fn owner_left(&mut self, peer: &str, now: Now) {
+        for operation in self.history.iter_mut().filter(|operation| operation.has_target(peer)) {
+            operation.is_outdated |= operation.fencing.action == "on";
+        }
         let is_its = |operation: &Operation| match &operation.stage {
             Stage::Remote => operation.has_owner(peer),
             _ => false,

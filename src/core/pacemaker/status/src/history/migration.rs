@@ -6,6 +6,7 @@
 use super::{PENDING, node_of, presence::Membership};
 use crate::{HistoryEntry, NodeId, RscId, Status, Task};
 use core_agents::ocf;
+use core_messages::controller::TransitionKey;
 use std::cmp::Ordering;
 
 /// What a migration has left, as seen from the node whose history is being read.
@@ -109,10 +110,11 @@ impl<'a> Migration<'a> {
         source.map_or(Aftermath::ActiveHere, |on| Aftermath::AlsoActive { on, has_failed: true })
     }
 
-    /// Returns the target's `migrate_from`.
+    /// Returns the target's `migrate_from`. That of an earlier migration between these nodes has ended before this one began.
     fn arrival(&self) -> Option<&HistoryEntry> {
-        self.only(&self.target, &Task::MigrateFrom, |entry| {
-            self.attribute(entry, "migrate_source") == Some(self.source.name)
+        let is_ours = |entry: &HistoryEntry| self.attribute(entry, "migrate_source") == Some(self.source.name);
+        self.only(&self.target, &Task::MigrateFrom, is_ours).filter(|arrival| {
+            !self.has_later_action(&self.target, arrival, true) || self.has_later_state(&self.target, None)
         })
     }
 
@@ -156,8 +158,19 @@ impl<'a> Migration<'a> {
         })
     }
 
+    /// Returns whether an entry is later than a step of the migration. The clocks of two nodes only decide that if nothing else can.
     fn is_later(&self, entry: &HistoryEntry, step: &HistoryEntry, is_same_node: bool) -> bool {
-        entry.compare(step, &self.status.input, is_same_node) == Ordering::Greater
+        let key = |entry| TransitionKey::parse(self.attribute(entry, "transition-key")?).filter(|key| key.transition >= 0);
+        let here = if step.task == Task::MigrateTo { &self.source } else { &self.target };
+        match (key(entry), key(step)) {
+            (Some(one), Some(other)) if !is_same_node && one.controller == other.controller => {
+                let is_early = matches!(entry.task, Task::Monitor | Task::MigrateTo);
+                one.transition > other.transition || (one.transition == other.transition && !is_early)
+            }
+            // nothing has been done about the migration on its own node, so it may still be under way
+            (Some(_), Some(_)) if !is_same_node && !self.has_later_action(here, step, true) => false,
+            _ => entry.compare(step, &self.status.input, is_same_node) == Ordering::Greater,
+        }
     }
 
     fn attribute(&self, entry: &HistoryEntry, name: &str) -> Option<&'a str> {
