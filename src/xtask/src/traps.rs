@@ -138,6 +138,28 @@ const ADMINISTRATION_TRAPS: [Trap; 5] = [
     },
 ];
 
+/// Mistakes that only a disturbance at the right moment reveals, each with the cases that try it.
+const MOMENT_TRAPS: [(Trap, [&str; 4]); 2] = [
+    (
+        Trap {
+            name: "the fencer answers before it has read the CIB",
+            file: "fencer/src/machine.rs",
+            place: "«!self.settings.follows_cib» || self.cib",
+            wrong: "true",
+        },
+        ["pacemaker-sim", "moments", "cases", "levels/*/*/dc-fencer"],
+    ),
+    (
+        Trap {
+            name: "the DC plans before the attributes are back",
+            file: "controller/src/plan.rs",
+            place: "if «self.awaited.lacks_attributes(&cib, context)» {",
+            wrong: "false",
+        },
+        ["pacemaker-sim", "moments", "cases", "reload/clean"],
+    ),
+];
+
 /// Mistakes of aisd.
 const AIS_TRAPS: [Trap; 8] = [
     Trap {
@@ -197,6 +219,7 @@ fn all_traps() -> impl Iterator<Item = (&'static Trap, &'static [&'static str])>
     of_faults
         .chain(of_ais)
         .chain(ADMINISTRATION_TRAPS.iter().map(|trap| (trap, &["pacemaker-sim", "administration", "seeds"][..])))
+        .chain(MOMENT_TRAPS.iter().map(|(trap, cases)| (trap, &cases[..])))
 }
 
 impl Trap {
@@ -211,19 +234,20 @@ impl Trap {
         Ok(text.replace(&right, &place.replace('«', &choice).replace('»', " })")))
     }
 
-    /// Runs the simulation with the mistake and returns the first violation. Returns an error if no seed fails, or if
-    /// that seed also fails without the mistake.
+    /// Runs the simulation with the mistake and returns the first violation. Returns an error if no seed or case fails, or if
+    /// that one also fails without the mistake.
     fn find_violation(&self, simulation: &Path, kind: &[&str]) -> Result<String> {
         let mut command = Command::new(simulation);
-        command.args(kind).args(["0", SEEDS]).env(VARIABLE, self.name).stdout(Stdio::piped()).stderr(Stdio::null());
+        let seeds = kind.ends_with(&["seeds"]).then_some(["0", SEEDS]);
+        command.args(kind).args(seeds.into_iter().flatten()).env(VARIABLE, self.name).stdout(Stdio::piped()).stderr(Stdio::null());
         let mut child = command.spawn().map_err(|error| format!("{}: {error}", simulation.display()))?;
         let mut lines = child.stdout.take().into_iter().flat_map(|output| BufReader::new(output).lines());
-        let violation = lines.find_map(|line| line.ok().filter(|line| line.starts_with("seed ")));
+        let violation = lines.find_map(|line| line.ok().filter(|line| line.starts_with("seed ") || line.starts_with("case ")));
         let _ignored = child.kill().and_then(|()| child.wait()); // it may have ended
-        let violation = violation.ok_or_else(|| format!("{SEEDS} seeds violate no guarantee"))?;
-        let seed = violation.split(' ').nth(1).unwrap_or_default();
-        run::output(Command::new(simulation).args(kind).args([seed, "1"]))
-            .map_err(|_| format!("seed {seed} also fails without the mistake"))?;
+        let violation = violation.ok_or("no guarantee is violated")?;
+        let name = violation.split([' ', ':']).nth(1).unwrap_or_default();
+        let again = if seeds.is_some() { [kind, &[name, "1"]].concat() } else { vec!["moments", "cases", name] };
+        run::output(Command::new(simulation).args(again)).map_err(|_| format!("{name} also fails without the mistake"))?;
         Ok(violation)
     }
 }

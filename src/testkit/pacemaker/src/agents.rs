@@ -156,7 +156,10 @@ impl Cluster {
     /// Starts a simulated fence agent, which acts when it ends. Metadata takes up to 50 ms, other actions up to 3 s.
     pub(crate) fn start_fence_agent(&mut self, node: usize, run: RunId, agent: &Agent) {
         let [action, kind] = ["action", "kind"].map(|name| last_value(&agent.parameters, &[name]));
-        let fences = matches!(action, "off" | "reboot") && kind != "broken";
+        let fences = matches!(action, "off" | "reboot") && kind != "weak";
+        if matches!(action, "off" | "reboot") {
+            self.first_device.get_or_insert_with(|| kind.to_owned());
+        }
         let misbehaviour = fences.then(|| self.take_delay(Main::Fencing)).flatten();
         if fences {
             self.record_moment(&format!("{}: fencing begins, {misbehaviour:?}", self.nodes[node].name));
@@ -257,7 +260,7 @@ impl Cluster {
         let [action, kind] = ["action", "kind"].map(|name| last_value(parameters, &[name]));
         let port = last_value(parameters, &["port", "plug"]);
         match (action, kind) {
-            ("off" | "reboot", _) if kind == "broken" || self.agent_faults.is_switch_broken => 1,
+            ("off" | "reboot", _) if kind == "weak" || self.agent_faults.is_switch_broken => 1,
             ("off" | "reboot", _) => {
                 self.record_moment(&format!("{} fences {port} ({kind} {action})", self.nodes[node].name));
                 let Some(target) = self.judge.check_fencing(&self.nodes, node, port, since) else { return 1 };

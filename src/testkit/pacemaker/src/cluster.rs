@@ -40,6 +40,8 @@ pub(crate) struct Cluster {
     pub(crate) moments: Vec<Duration>,
     /// When a story's main action began.
     pub(crate) main_begin: Option<Duration>,
+    /// The kind of the first device that was asked to fence.
+    pub(crate) first_device: Option<String>,
     pub(crate) is_traced: bool,
     pub(crate) mutation: Option<Mutation>,
     /// Hash of all log lines.
@@ -74,6 +76,7 @@ impl Cluster {
             targeted_faults_left: 0,
             moments: Vec::new(),
             main_begin: None,
+            first_device: None,
             is_traced,
             digest: 0,
         }

@@ -91,6 +91,11 @@ impl Activity {
         Ok(())
     }
 
+    /// Returns whether a host is cut off from the disks, and still has resources.
+    pub(crate) fn needs_reboot(&self, host: Host) -> bool {
+        self.cut_off.contains(&host) && self.roles().keys().any(|(_, own)| *own == host)
+    }
+
     /// Checks [`Rule::Order`] for an action that begins. The cluster may not know yet that a resource `has_failed`.
     pub(crate) fn check_order(
         &self,

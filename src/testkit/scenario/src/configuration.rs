@@ -91,7 +91,7 @@ pub(crate) struct Location {
 /// Resources, fence devices and options.
 ///
 /// Resources have the agent `ocf:drill:Mark`. Devices have the agent `fence_drill`. Its parameter `plug`, also called `port`, is an
-/// outlet. Its parameter `kind` is `power`, `broken` (cannot turn anything off) or `storage` (cuts a host off from its disks, until `on` unfences it).
+/// outlet. Its parameter `kind` is `power`, `weak` (cannot turn anything off) or `storage` (cuts a host off from its disks, until `on` unfences it).
 #[derive(Clone, Debug)]
 pub struct Configuration {
     pub(crate) resources: Vec<Resource>,
@@ -284,7 +284,7 @@ impl Configuration {
         match self.devices {
             Devices::Shared => shared("power"),
             Devices::PerHost => hosts.iter().map(own).collect(),
-            Devices::Fallback => shared("broken") + &shared("power"),
+            Devices::Fallback => shared("weak") + &shared("power"),
             Devices::Unfencing => shared("storage") + &shared("power"),
             Devices::Storage => shared("storage"),
         }
@@ -294,7 +294,7 @@ impl Configuration {
     fn write_levels(&self) -> String {
         let levels: &[&str] = match self.devices {
             Devices::Shared | Devices::PerHost | Devices::Storage => return String::new(),
-            Devices::Fallback => &["broken", "power"],
+            Devices::Fallback => &["weak", "power"],
             Devices::Unfencing => &["storage,power"],
         };
         let levels = (1..).zip(levels).map(|(index, devices)| {

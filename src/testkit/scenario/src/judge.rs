@@ -303,6 +303,12 @@ impl Judge {
         self.activity.set_cut_off(host, true);
     }
 
+    /// Returns whether a host is cut off from the disks, and still has resources.
+    #[must_use]
+    pub fn needs_reboot(&self, host: Host) -> bool {
+        self.activity.needs_reboot(host)
+    }
+
     /// Records that a device has unfenced a host. What runs there counts again.
     ///
     /// # Errors

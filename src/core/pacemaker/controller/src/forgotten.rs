@@ -10,12 +10,12 @@
 
 use crate::{
     Context,
-    cib::{AS_DC, STATUS, append, descendants, elements_at, is_online, modify},
+    cib::{AS_DC, STATUS, descendants, elements_at, is_online, modify},
     executor::{Agent, REPEATED, is_last_failure, status_for},
     in_flight::InFlight,
     node_entries::{is_remote, read_entry},
     peers::Entry,
-    transition::is_probe,
+    transition::{add_inputs, is_probe, resource_of},
 };
 use core_agents::{ExecStatus, ocf};
 use core_history::Record;
@@ -83,18 +83,6 @@ fn histories(cib: &Document) -> impl Iterator<Item = (NodeId, NodeId)> {
     states.flat_map(|state| descendants(cib, state, "lrm_resource").map(move |history| (state, history)))
 }
 
-/// Returns whether a resource migrates to an online node where it has no history. Without a probe there, the scheduler of 3.0 repeats
-/// the migration.
-fn has_unprobed_target(cib: &Document) -> bool {
-    let online = || elements_at(cib, &[STATUS]).filter(|state| is_online(cib, *state));
-    histories(cib).any(|(_, history)| {
-        let done = cib.elements(history).filter(|entry| cib.integer(*entry, "rc-code") == Some(ocf::OK));
-        let mut targets = done.filter_map(|entry| cib.attribute(entry, "migrate_target"));
-        let lacks_it = |state| descendants(cib, state, "lrm_resource").all(|other| cib.id(other) != cib.id(history));
-        targets.any(|target| online().any(|state| cib.attribute(state, "uname") == Some(target) && lacks_it(state)))
-    })
-}
-
 impl Forgotten {
     /// Finds the forgotten resources. Skips those that are no longer configured: without its parameters, a
     /// resource cannot be stopped.
@@ -123,7 +111,7 @@ impl Forgotten {
     pub(crate) fn find(cib: &mut Document, in_flight: &InFlight, context: &mut Context) -> Forgotten {
         let mut forgotten = Forgotten::read(cib);
         let is_any_restarted = context.peers.iter().any(|peer| peer.is_restarted());
-        if !context.options.has_probes && (is_any_restarted || !forgotten.0.is_empty() || has_unprobed_target(cib)) {
+        if !context.options.has_probes && (is_any_restarted || !forgotten.0.is_empty()) {
             set_cluster_option(cib, "enable-startup-probes", "true");
         }
         // their results will tell
@@ -173,9 +161,7 @@ impl Forgotten {
         }
         let (mut last, mut first) = (Vec::new(), BTreeMap::<String, Vec<String>>::new());
         for probe in descendants(graph, graph.root(), "rsc_op").filter(|action| is_probe(graph, *action)) {
-            let Some(resource) = graph.child(probe, Some("primitive")).and_then(|resource| graph.id(resource)) else {
-                continue;
-            };
+            let Some(resource) = resource_of(graph, probe) else { continue };
             let node = graph.attribute(probe, "on_node_uuid").unwrap_or_default();
             if self.0.remove(&(node.to_owned(), resource.to_owned())).is_some() {
                 last.push((probe, resource.to_owned()));
@@ -184,12 +170,7 @@ impl Forgotten {
             }
         }
         for (probe, resource) in last {
-            let Some(synapse) = graph.parent(probe).and_then(|set| graph.parent(set)) else { continue };
-            let inputs = append(graph, synapse, "inputs", &[]);
-            let trigger = append(graph, inputs, "trigger", &[]);
-            for id in first.get(&resource).into_iter().flatten() {
-                append(graph, trigger, "rsc_op", &[("id", id)]);
-            }
+            add_inputs(graph, probe, first.get(&resource).map_or(&[], Vec::as_slice));
         }
         for ((_, id), Unknown { node, agent }) in &self.0 {
             record_unknown_state(node, id, agent, context);

@@ -33,6 +33,7 @@ mod leadership;
 mod load;
 mod membership;
 mod message;
+mod migrations;
 mod node_entries;
 mod options;
 mod peers;

@@ -5,6 +5,7 @@ use crate::{
     attributes::Awaited,
     cib::{Call, Calls, query},
     forgotten::Forgotten,
+    migrations::Migrations,
     in_flight::{Holds, InFlight},
     node_entries::{correct_nodes, mark_unaccounted_nodes},
     quorum::Quorum,
@@ -61,6 +62,7 @@ pub(crate) struct Plan {
     awaited: Awaited,
     /// What was found out about the scheduler's input, for its answer.
     forgotten: Forgotten,
+    migrations: Migrations,
     holds: Holds,
 }
 
@@ -163,6 +165,10 @@ impl Plan {
     ) {
         self.corrections = 0;
         mark_unaccounted_nodes(&mut cib, context);
+        self.migrations = Migrations::read(&cib);
+        if !context.options.has_probes && self.migrations.need_probes(&cib) {
+            set_cluster_option(&mut cib, "enable-startup-probes", "true");
+        }
         self.forgotten = Forgotten::find(&mut cib, in_flight, context);
         self.holds = Holds::new(&cib, in_flight, self.forgotten.unsettled(&cib));
         let root = cib.root();
@@ -193,6 +199,7 @@ impl Plan {
         }
         self.step = Step::None;
         context.stop_timer(Timer::Scheduler);
+        self.migrations.order_stops(graph);
         let has_unprobed = std::mem::take(&mut self.forgotten).ensure_probes(graph, context);
         if has_unprobed {
             context.decide(Decision::RequestPlan { input: "I_PE_CALC" });

@@ -24,7 +24,7 @@ pub(super) fn process_id(part: Part, life: u64) -> u32 {
 }
 
 impl Cluster {
-    /// Starts a node's fencer, which requests the CIB.
+    /// Starts a node's fencer, which requests the CIB. In a scenario, that takes as long as with a large one.
     pub(super) fn start_fencer(&mut self, node: usize) {
         let cib = self.connect_to_cib(node, Part::Fencer, &[Notification::Diff]);
         let settings = Settings {
@@ -35,7 +35,11 @@ impl Cluster {
         };
         let clients = BTreeMap::new();
         self.nodes[node].fencer = Some(Fencer { machine: Machine::new(settings), clients, cib });
-        self.read_cib_for_fencer(node);
+        if self.judge.scenario.is_none() {
+            return self.read_cib_for_fencer(node);
+        }
+        let delay = self.random_delay((0, 500));
+        self.queue_input(None, node, Part::Fencer, delay, Input::Retry);
     }
 
     /// Queries the local CIB manager for the whole CIB. The reply replaces the fencer's copy.
@@ -80,6 +84,7 @@ impl Cluster {
         let local = self.local_time(node);
         match input {
             Input::Tick(_) => self.drive_fencer(node, Machine::tick),
+            Input::Retry => self.read_cib_for_fencer(node),
             Input::Corosync(Delivery::Members(members)) => {
                 let hosts = self.hosts(&members);
                 self.drive_fencer(node, |fencer, now| fencer.set_members(&hosts, now));

@@ -78,6 +78,8 @@ impl Disturbance {
             Disturbance::Power(Victim::Remote) | Disturbance::Kill(Victim::Remote, _) => {
                 configuration.hosts().contains(&Host::REMOTE) && !configuration.has_guest()
             }
+            // systemd would start pacemaker again without a reboot, and the node would get its disks back
+            Disturbance::Kill(Victim::Acting, Daemon::Launcher) => story != "disk",
             // without the third node, these stories have no quorum
             Disturbance::Join => !matches!(story, "levels" | "join"),
             // without probes, whoever deletes a history starts its resource twice

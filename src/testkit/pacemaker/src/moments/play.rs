@@ -10,7 +10,7 @@ use crate::{
     events::Event,
     judge::{Flaw, Rule},
 };
-use scenario::{Action, Command, Host, Main, Misbehaviour, Resource, Role, Step, Story, WATCH};
+use scenario::{Action, Command, Daemon, Host, Main, Misbehaviour, Resource, Role, Step, Story, WATCH};
 use std::time::Duration;
 
 /// Time between two looks of the administrator at the cluster.
@@ -88,6 +88,7 @@ impl<'a> Play<'a> {
         let deadline = ended + self.main_timeout() + recoveries * self.recovery_timeout() + REACTION + WATCH;
         loop {
             self.look_at(next_look)?;
+            self.check_levels(disturbances)?;
             match self.find_flaw()? {
                 None => return Ok(self.now() - begin),
                 Some(flaw) if self.now() > deadline => return Err(flaw),
@@ -182,7 +183,14 @@ impl<'a> Play<'a> {
             cluster.nodes.iter().any(|node| node.is_cut_off) && cluster.members().iter().any(|node| node.is_kept_off);
         lacks_quorum
             || cannot_heal
+            || self.find_host_without_disks().is_some()
             || (0..cluster.nodes.len()).any(|node| cluster.nodes[node].has_power && has_ended(node))
+    }
+
+    /// Returns a host whose resources run on without disks. It may not have heard of its fencing.
+    fn find_host_without_disks(&self) -> Option<Host> {
+        let judge = self.administrator.cluster.judge.scenario.as_ref()?;
+        Host::MEMBERS.into_iter().find(|host| judge.needs_reboot(*host))
     }
 
     /// Starts or reboots the hosts that have needed it for some time. Without that, members that are off stay so.
@@ -194,12 +202,26 @@ impl<'a> Play<'a> {
         }
         self.administrator.cluster.judge.record_step(Step::Repair, now);
         self.administrator.cluster.restart_ended_daemons();
+        if let Some(Host(node)) = self.find_host_without_disks() {
+            self.administrator.cluster.reboot(node);
+        }
         for host in Host::MEMBERS {
             if self.administrator.cluster.nodes[host.0].is_kept_off && self.is_administrator_needed() {
                 self.administrator.take_step(Step::Boot(host))?;
             }
         }
         Ok(())
+    }
+
+    /// Checks that fencing has begun with the first level. A fencer may skip a level whose device it has given to a lost peer.
+    fn check_levels(&self, disturbances: &[(Duration, Disturbance)]) -> Result<(), Flaw> {
+        let keeps_peers = matches!(disturbances, [] | [(_, Disturbance::Kill(Victim::Dc, Daemon::Fencer))]);
+        match self.administrator.cluster.first_device.as_deref() {
+            Some("power") if self.plot.story == "levels" && keeps_peers => {
+                Err((Rule::Fencing, "the first level was not tried".to_owned()))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Returns why the story has not ended well yet.

@@ -4,7 +4,7 @@
 //! group, clone or bundle waits as a whole.
 
 use super::InFlight;
-use crate::cib::{descendants, elements_at};
+use crate::{cib::{descendants, elements_at}, transition::resource_of};
 use core_messages::controller::task;
 use core_status::without_instance;
 use core_xml::{Document, NodeId};
@@ -148,7 +148,7 @@ impl Holds {
         }
         let attribute = |name| graph.attribute(action, name).unwrap_or_default();
         let is_node = |name: &str| self.nodes.contains(&name.to_ascii_lowercase());
-        let Some(resource) = graph.child(action, Some("primitive")).and_then(|resource| graph.id(resource)) else {
+        let Some(resource) = resource_of(graph, action) else {
             return attribute("operation") == task::SHUTDOWN && is_node(attribute("on_node"));
         };
         let tops = self.names.tops_of(resource);

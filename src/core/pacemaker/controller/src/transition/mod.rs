@@ -6,7 +6,7 @@ mod events;
 
 pub(crate) use actions::{FencingOrder, Maintenance};
 
-use crate::{Context, Decision, JoinDecision, State, in_flight::Holds, load::Jobs, peers::Progress, timers::Timer};
+use crate::{Context, Decision, JoinDecision, State, cib::append, in_flight::Holds, load::Jobs, peers::Progress, timers::Timer};
 use core_graph::{Action, ActionKind, Counts, End, Transition};
 use core_messages::{controller::task, exit};
 use core_types::{Level, leading_integer};
@@ -369,6 +369,21 @@ impl Run {
 fn downed_nodes<'a>(document: &'a Document, action: &Action) -> impl Iterator<Item = &'a str> + use<'a> {
     let downed = document.child(action.element, Some("downed"));
     downed.into_iter().flat_map(|downed| document.elements(downed)).filter_map(|node| document.id(node))
+}
+
+/// Returns the id of the resource that an action of a graph is for.
+pub(crate) fn resource_of(graph: &Document, action: NodeId) -> Option<&str> {
+    graph.id(graph.child(action, Some("primitive"))?)
+}
+
+/// Makes an action of a graph wait for the actions with these ids.
+pub(crate) fn add_inputs(graph: &mut Document, action: NodeId, ids: &[String]) {
+    let Some(synapse) = graph.parent(action).and_then(|set| graph.parent(set)) else { return };
+    let inputs = append(graph, synapse, "inputs", &[]);
+    let trigger = append(graph, inputs, "trigger", &[]);
+    for id in ids {
+        append(graph, trigger, "rsc_op", &[("id", id)]);
+    }
 }
 
 /// Returns whether the element of an action is that of a probe.
