@@ -156,7 +156,7 @@ const MOMENT_TRAPS: [(Trap, [&str; 4]); 2] = [
             place: "if «self.awaited.lacks_attributes(&cib, context)» {",
             wrong: "false",
         },
-        ["pacemaker-sim", "moments", "cases", "reload/clean"],
+        ["pacemaker-sim", "moments", "cases", "restore/clean/short/none"],
     ),
 ];
 
@@ -239,15 +239,22 @@ impl Trap {
     fn find_violation(&self, simulation: &Path, kind: &[&str]) -> Result<String> {
         let mut command = Command::new(simulation);
         let seeds = kind.ends_with(&["seeds"]).then_some(["0", SEEDS]);
-        command.args(kind).args(seeds.into_iter().flatten()).env(VARIABLE, self.name).stdout(Stdio::piped()).stderr(Stdio::null());
+        command
+            .args(kind)
+            .args(seeds.into_iter().flatten())
+            .env(VARIABLE, self.name)
+            .stdout(Stdio::piped())
+            .stderr(Stdio::null());
         let mut child = command.spawn().map_err(|error| format!("{}: {error}", simulation.display()))?;
         let mut lines = child.stdout.take().into_iter().flat_map(|output| BufReader::new(output).lines());
-        let violation = lines.find_map(|line| line.ok().filter(|line| line.starts_with("seed ") || line.starts_with("case ")));
+        let violation =
+            lines.find_map(|line| line.ok().filter(|line| line.starts_with("seed ") || line.starts_with("case ")));
         let _ignored = child.kill().and_then(|()| child.wait()); // it may have ended
         let violation = violation.ok_or("no guarantee is violated")?;
         let name = violation.split([' ', ':']).nth(1).unwrap_or_default();
         let again = if seeds.is_some() { [kind, &[name, "1"]].concat() } else { vec!["moments", "cases", name] };
-        run::output(Command::new(simulation).args(again)).map_err(|_| format!("{name} also fails without the mistake"))?;
+        run::output(Command::new(simulation).args(again))
+            .map_err(|_| format!("{name} also fails without the mistake"))?;
         Ok(violation)
     }
 }

@@ -42,6 +42,8 @@ pub(crate) struct Cluster {
     pub(crate) main_begin: Option<Duration>,
     /// The kind of the first device that was asked to fence.
     pub(crate) first_device: Option<String>,
+    /// Whether the requests of attribute daemons take longer than a join and a plan.
+    pub(crate) are_attribute_daemons_busy: bool,
     pub(crate) is_traced: bool,
     pub(crate) mutation: Option<Mutation>,
     /// Hash of all log lines.
@@ -77,6 +79,7 @@ impl Cluster {
             moments: Vec::new(),
             main_begin: None,
             first_device: None,
+            are_attribute_daemons_busy: false,
             is_traced,
             digest: 0,
         }

@@ -1,6 +1,10 @@
 //! Runs whole clusters with faults (`make sim` runs many more), and checks that the judge notices bugs.
 
-use pacemaker_sim::{FIRST_WITH_CLIENTS, Kind, Mutation, Rule, UPGRADE_WITH_FAULTS, Violation, run, run_twice};
+use pacemaker_sim::{
+    FIRST_WITH_CLIENTS, Kind, Mutation, Outcome, Rule, UPGRADE_WITH_FAULTS, Violation, moments::Selection, run,
+    run_twice,
+};
+use scenario::Story;
 use std::{
     sync::atomic::{AtomicUsize, Ordering},
     thread,
@@ -12,6 +16,12 @@ const SEEDS: u64 = 20;
 const SCENARIOS: u64 = 6;
 /// Number of seeds with different releases.
 const UPGRADES: u64 = 8;
+/// Number of seeds with a story and two disturbances.
+const STORY_SEEDS: usize = 20;
+/// One in this many cases of each story is played.
+const MOMENT_SAMPLE: usize = 400;
+/// The cases of `make moments` that have failed in the past.
+const FAILED_MOMENTS: &str = include_str!("failed-moments.txt");
 /// Number of seeds within which each bug must be noticed, without users and with them.
 const BUG_SEEDS: u64 = 40;
 
@@ -105,15 +115,39 @@ fn every_guarantee_holds_with_an_administrator() {
     assert_guarantees(&(0..SCENARIOS).collect::<Vec<u64>>(), Kind::Administration);
 }
 
+#[test]
+fn every_guarantee_holds_in_stories_with_two_disturbances() {
+    let results = run_in_parallel(STORY_SEEDS, |seed| run(seed as u64, Kind::Moments, None, false));
+    assert_no_violation(&results);
+}
+
+#[test]
+fn every_guarantee_holds_in_a_sample_of_each_story_and_at_moments_that_have_failed() {
+    let samples = Story::NAMES.map(|story| Selection::new(&format!("{story}/clean"), MOMENT_SAMPLE));
+    let failed = FAILED_MOMENTS.lines().filter_map(|line| line.split_whitespace().next().filter(|name| *name != "#"));
+    let selections: Vec<Selection> = samples.into_iter().chain(failed.map(|name| Selection::new(name, 1))).collect();
+    let results = run_in_parallel(selections.len(), |number| {
+        let selection = &selections[number];
+        let results: Vec<_> = selection.plots().into_iter().flat_map(|plot| selection.run(plot, false)).collect();
+        assert!(!results.is_empty(), "{selection:?} has no case");
+        results
+    });
+    assert_no_violation(&results.concat());
+}
+
+fn assert_no_violation(results: &[Result<Outcome, Violation>]) {
+    let violations: Vec<String> =
+        results.iter().filter_map(|result| result.as_ref().err().map(Violation::to_string)).collect();
+    assert!(violations.is_empty(), "{}", violations.join("\n"));
+}
+
 /// Runs seeds. They must violate nothing, and must start resources and fence nodes often enough to prove something.
 fn assert_guarantees(seeds: &[u64], kind: Kind) {
     let results = run_in_parallel(seeds.len(), |number| match seeds[number] {
         seed if seed.is_multiple_of(20) => run_twice(seed, kind),
         seed => run(seed, kind, None, false),
     });
-    let violations: Vec<String> =
-        results.iter().filter_map(|result| result.as_ref().err().map(Violation::to_string)).collect();
-    assert!(violations.is_empty(), "{}", violations.join("\n"));
+    assert_no_violation(&results);
     let starts: usize = results.iter().flatten().map(|outcome| outcome.starts).sum();
     let fencings: usize = results.iter().flatten().map(|outcome| outcome.fencings).sum();
     assert!(starts > 6 * results.len() && fencings > results.len(), "{starts} starts, {fencings} fencings");

@@ -103,7 +103,7 @@ impl Causes {
             Command::Fence(host) | Command::Confirm(host) => self.record_loss(host),
             // a changed parameter clears the failures
             Command::SetNote(resource, _) => self.resources.extend(self.failed.get(&resource)),
-            Command::SaveCib | Command::Push(..) | Command::MoveConnection(_) => {}
+            Command::SaveCib | Command::ClearStatus | Command::Push(..) | Command::MoveConnection(_) => {}
         }
     }
 

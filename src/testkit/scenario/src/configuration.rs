@@ -335,11 +335,14 @@ impl Configuration {
         let id = resource.id();
         let parameters = [("generation", "0"), ("note", "0")];
         let parameters = write_set("instance_attributes", &format!("{id}-instance_attributes"), &parameters);
-        let options = [("allow-migrate", "true"), ("remote-node", Host::REMOTE.name()), ("remote-allow-migrate", "true")];
+        let options =
+            [("allow-migrate", "true"), ("remote-node", Host::REMOTE.name()), ("remote-allow-migrate", "true")];
         let options = match resource {
-            Resource::Machine => {
-                write_set("meta_attributes", "machine-meta_attributes", &options[..if self.has_guest() { 3 } else { 1 }])
-            }
+            Resource::Machine => write_set(
+                "meta_attributes",
+                "machine-meta_attributes",
+                &options[..if self.has_guest() { 3 } else { 1 }],
+            ),
             _ => String::new(),
         };
         let (agent, operations) = (resource.agent(), self.write_operations(resource));

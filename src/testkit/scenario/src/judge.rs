@@ -172,7 +172,7 @@ impl Judge {
             }
             Command::Standby(..) | Command::RestoreCib(_) | Command::Connect(_) => self.allow_all_runs(),
             Command::Fence(host) | Command::Confirm(host) => self.allow_runs_after_loss(host),
-            Command::SaveCib | Command::Push(..) | Command::MoveConnection(_) => {}
+            Command::SaveCib | Command::ClearStatus | Command::Push(..) | Command::MoveConnection(_) => {}
         }
     }
 

@@ -41,7 +41,8 @@ impl Runs {
         let hosts = self.hosts.entry((resource, counted)).or_default();
         hosts.push(host);
         // a failed probe makes a resource stop on two hosts
-        let is_per_host = action == Action::Stop || (resource.is_cloned() && !matches!(action, Action::Promote | Action::Demote));
+        let is_per_host =
+            action == Action::Stop || (resource.is_cloned() && !matches!(action, Action::Promote | Action::Demote));
         let count = hosts.iter().filter(|other| !is_per_host || **other == host).count();
         let causes = self.causes.get(&resource).copied().unwrap_or_default();
         if count > causes.max(1) {

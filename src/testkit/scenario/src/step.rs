@@ -42,6 +42,8 @@ pub enum Command {
     SaveCib,
     /// Replaces the CIB by the saved one, with this `admin_epoch`. Fails if none was saved.
     RestoreCib(u32),
+    /// Replaces the CIB by one with the same configuration and an empty status, as a backup has it.
+    ClearStatus,
     /// Reads a part of the CIB, gives n1 the attribute `rack` with this value, and replaces the part, as `pcs cluster cib-push` does.
     Push(Section, u32),
     /// `stonith_admin --reboot`

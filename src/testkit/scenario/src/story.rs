@@ -74,7 +74,7 @@ pub struct Story {
 
 impl Story {
     /// The names of all stories.
-    pub const NAMES: [&str; 26] = [
+    pub const NAMES: [&str; 27] = [
         "start",
         "stop",
         "move",
@@ -88,6 +88,7 @@ impl Story {
         "clone",
         "reload",
         "cleanup",
+        "restore",
         "unit",
         "levels",
         "disk",
@@ -125,7 +126,7 @@ impl Story {
             }
             History::Unmonitored => configuration.on_fail = None,
             // without probes, whoever deletes a history starts its resource twice
-            History::Unprobed if name == "cleanup" => return None,
+            History::Unprobed if matches!(name, "cleanup" | "restore") => return None,
             History::Unprobed => configuration.options.push(("enable-startup-probes", "false")),
         }
         Some(story)
@@ -175,6 +176,7 @@ impl Story {
                 vec![run(Command::Cleanup(Some(Spare)))],
                 here(Spare, Start),
             ),
+            "restore" => (vec![], vec![run(Command::ClearStatus)], Main::None),
             "unit" => (vec![], vec![run(Move(Unit, target))], here(Unit, Stop)),
             "levels" => (vec![], vec![Step::Split(acting)], Main::Fencing),
             "join" => (vec![Step::PowerOff(acting)], vec![Step::Boot(acting)], here(Each, Start)),
@@ -207,6 +209,8 @@ fn configure(name: &str, cast: Cast) -> Configuration {
         "promotion" | "switch" | "demote" | "reload" => {
             (vec![Store, Spare], vec![(Spare, Store)], vec![at(Store.top_id(), Role::Promoted, acting)])
         }
+        // only the agent's scores keep the instance promoted
+        "restore" => (vec![Store, Spare], vec![(Spare, Store)], vec![]),
         "clone" | "join" => (vec![Each, Spare], vec![(Spare, Each)], vec![home(Spare, acting)]),
         "migration" => (vec![Machine], vec![], vec![home(Machine, acting)]),
         "guest" => (vec![Machine, Spare], vec![], vec![home(Machine, acting), home(Spare, remote)]),

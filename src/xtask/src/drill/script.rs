@@ -83,6 +83,9 @@ pub(super) fn write_command(command: Command) -> String {
         Command::RestoreCib(epoch) => format!(
             r#"sed "1s/admin_epoch=\"[0-9]*/admin_epoch=\"{epoch}/" "$SHARED/saved.xml" | cibadmin --replace --xml-pipe"#
         ),
+        Command::ClearStatus => {
+            r"cibadmin --query | sed '/<status>/,/<.status>/c <status/>' | cibadmin --replace --xml-pipe".to_owned()
+        }
         Command::Push(section, rack) => {
             let scope = if section == Section::Cib { String::new() } else { format!(" --scope {}", section.name()) };
             format!(
@@ -124,7 +127,7 @@ fn write_step(step: Step) -> String {
 
 /// Returns each command whose number, if it has one, is `number`.
 fn list_commands(number: u32) -> Vec<Command> {
-    let mut commands = vec![Command::Cleanup(None), Command::Refresh(None), Command::SaveCib];
+    let mut commands = vec![Command::Cleanup(None), Command::Refresh(None), Command::SaveCib, Command::ClearStatus];
     commands.extend([Command::Maintenance(true), Command::Maintenance(false), Command::RestoreCib(number)]);
     commands.extend(Section::ALL.map(|section| Command::Push(section, number)));
     for resource in Resource::ALL {

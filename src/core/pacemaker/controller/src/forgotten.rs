@@ -72,7 +72,9 @@ fn is_inactive(cib: &Document, history: NodeId) -> bool {
 /// Returns whether no operation in a history is later than its last failure.
 fn ends_with_failure(cib: &Document, history: NodeId) -> bool {
     let is_failure = |entry: NodeId| cib.id(entry).is_some_and(is_last_failure);
-    cib.elements(history).max_by_key(|entry| (cib.integer(*entry, "call-id"), is_failure(*entry))).is_some_and(is_failure)
+    cib.elements(history)
+        .max_by_key(|entry| (cib.integer(*entry, "call-id"), is_failure(*entry)))
+        .is_some_and(is_failure)
 }
 
 /// Returns the histories on the nodes that the scheduler trusts, each with its node's state: online ones, and members that have

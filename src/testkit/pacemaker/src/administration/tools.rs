@@ -128,6 +128,14 @@ fn push(cluster: &mut Cluster, node: usize, mut cib: Document, section: Section,
     change_cib(cluster, node, Operation::Replace, name, Some(cib.extract(part)));
 }
 
+/// Replaces the CIB by a copy with an empty status.
+fn clear_status(cluster: &mut Cluster, node: usize, mut cib: Document) {
+    let states: Vec<_> =
+        cib.child(cib.root(), Some("status")).into_iter().flat_map(|status| cib.elements(status)).collect();
+    states.into_iter().for_each(|state| cib.remove(state));
+    change_cib(cluster, node, Operation::Replace, None, Some(cib));
+}
+
 /// Returns a request for the controller of the node `to`, or for all.
 fn controller_request(task: &str, to: Option<&str>) -> Document {
     let request = controller::Request { task, to: part::CONTROLLER, from: "crm_resource", host: to, reference: task };
@@ -281,6 +289,7 @@ impl Tools {
                 saved.set_attribute(saved.root(), "admin_epoch", &admin_epoch.to_string());
                 change_cib(cluster, node, Operation::Replace, None, Some(saved));
             }
+            Command::ClearStatus => clear_status(cluster, node, cib),
             Command::Push(section, rack) => push(cluster, node, cib, section, rack),
             Command::Fence(host) => self.fence(cluster, node, host, false),
             Command::Confirm(host) => self.fence(cluster, node, host, true),

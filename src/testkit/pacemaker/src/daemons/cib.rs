@@ -117,7 +117,8 @@ impl Cluster {
         let is_synchronous = command.options.contains(CallOptions::SYNC_CALL);
         let flags = if is_synchronous { Flags::CLIENT_RESPONSE } else { Flags::empty() };
         let message = Rc::new(command.document(call, &format!("{node}-{}", client.0)));
-        let delay = self.random_delay((0, 1));
+        let is_busy = part == Part::Attributes && self.are_attribute_daemons_busy;
+        let delay = self.random_delay(if is_busy { (100, 300) } else { (0, 1) });
         self.queue_input(Some(part), node, Part::Cib, delay, Input::Request(client, call, flags, message));
     }
 

@@ -249,7 +249,8 @@ impl Selection {
         let mut cases = Vec::new();
         for (moment, at) in moments.iter().flatten().enumerate().filter(|(moment, _)| self.has(4, &moment.to_string()))
         {
-            let tried = disturbances.iter().filter(|(kind, one)| self.is_one_moment() || plot.tries(*one, *kind, moment));
+            let tried =
+                disturbances.iter().filter(|(kind, one)| self.is_one_moment() || plot.tries(*one, *kind, moment));
             cases.extend(tried.map(|(_, one)| Case { plot, disturbances: vec![(*at, *one)], moment }));
         }
         let mut random = Random::new(plot.seed);

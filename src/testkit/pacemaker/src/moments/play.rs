@@ -115,6 +115,7 @@ impl<'a> Play<'a> {
             self.administrator.take_step(*step)?;
             self.administrator.take_step(Step::Check(false))?;
         }
+        self.administrator.cluster.are_attribute_daemons_busy = self.plot.story == "restore";
         let faults = &mut self.administrator.cluster.agent_faults;
         faults.is_unkillable = self.plot.length == Length::Unkillable;
         faults.delay = Some((

@@ -3,6 +3,7 @@
 use super::Controller;
 use crate::{
     Action, Now,
+    executor::handle_deletion_notice,
     in_flight::Report,
     join::{Answer, Confirmation, JoinRequest, Offer, handle_announcement},
     load::Throttle,
@@ -138,6 +139,7 @@ impl Controller {
             task::SHUTDOWN_LOCAL => self.step(|parts, context| parts.stop.begin_stop(context)),
             task::NOOP => self.step(|parts, context| {
                 handle_noop(sender, message, context);
+                handle_deletion_notice(sender, message, context);
                 parts.in_flight.handle_reports(sender, Report::read_all(message), context);
             }),
             task::THROTTLE => self.parts.jobs.handle_throttle(sender, Throttle::read(message)),

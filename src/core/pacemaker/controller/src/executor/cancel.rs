@@ -17,7 +17,10 @@ impl Executor {
         let wanted = &request.operation;
         let key = wanted.key();
         // the scheduler would take this entry for the monitor, and never order that again
-        if self.history_mut(&wanted.node, &wanted.resource).is_some_and(|history| history.forget_harmless_failure(wanted)) {
+        if self
+            .history_mut(&wanted.node, &wanted.resource)
+            .is_some_and(|history| history.forget_harmless_failure(wanted))
+        {
             let history = context.history_path(&wanted.node, &wanted.resource);
             let path = format!("{history}/lrm_rsc_op[@id='{}_last_failure_0']", wanted.resource.replace('\'', ""));
             context.delete_from_cib(format!("the last failure of {key}"), path, CallOptions::empty());

@@ -7,18 +7,23 @@ use super::{
     operation::{Finished, Operation},
 };
 use crate::{
-    Context,
+    Context, JoinDecision,
     cib::{self, delete},
+    message::Message,
     options::write_property,
 };
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
     cib::{CallOptions, CibError},
-    controller::part,
+    controller::{part, task},
     executor::Command,
 };
 use core_types::Level;
+use core_xml::Document;
 use std::collections::BTreeMap;
+
+/// Attribute of the message that follows a deletion. The reference ignores it.
+const HAS_DELETED: &str = "has_deleted";
 
 /// How far a deletion has got.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -109,7 +114,7 @@ impl Executor {
             }
             self.forget_resource(&node, &resource);
             let (path, options) = (context.history_path(&node, &resource), context.history_options());
-            context.delete_from_cib(format!("the history of {resource}"), path, options);
+            delete_history(format!("the history of {resource}"), path, options, context);
         }
         if request.requester.part != part::TRANSITION {
             update_last_refresh(&resource, context);
@@ -122,6 +127,21 @@ impl Executor {
     pub(super) fn answer_request(&self, request: Request, result: (i32, ExecStatus), context: &mut Context) {
         let answer = Finished::without_agent(request.operation, 0, result, "", context.now.epoch);
         self.send_result(&answer, Some(&request.requester), context);
+    }
+}
+
+/// Deletes a part of a node's history in the CIB, and tells the DC. There may be nothing to delete yet, and then no change to see.
+pub(super) fn delete_history(what: String, path: String, options: CallOptions, context: &mut Context) {
+    context.delete_from_cib(what, path, options);
+    context.send(Message::to_all(task::NOOP).with(HAS_DELETED, true));
+}
+
+/// Handles a message that may tell of a deletion. If the DC has yet to store the history from that node's join, it would undo it.
+pub(crate) fn handle_deletion_notice(from: &str, message: &Document, context: &mut Context) {
+    if context.leads && message.attribute(message.root(), HAS_DELETED).is_some() {
+        for id in context.peers.ids(|peer| peer.is_named(from)) {
+            context.decide(JoinDecision::RepeatIfOutdated(id));
+        }
     }
 }
 

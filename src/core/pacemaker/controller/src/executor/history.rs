@@ -88,7 +88,8 @@ impl History {
     /// Removes the last failure if it is that of this monitor and needs no recovery. Returns whether it was.
     pub(super) fn forget_harmless_failure(&mut self, monitor: &Operation) -> bool {
         let is_harmless = |failed: &Finished| {
-            matches!(failed.code, ocf::DEGRADED | ocf::DEGRADED_PROMOTED) || failed.operation.meta("on_fail") == Some("ignore")
+            matches!(failed.code, ocf::DEGRADED | ocf::DEGRADED_PROMOTED)
+                || failed.operation.meta("on_fail") == Some("ignore")
         };
         self.failed.take_if(|failed| failed.operation.key() == monitor.key() && is_harmless(failed)).is_some()
     }

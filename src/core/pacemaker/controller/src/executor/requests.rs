@@ -3,6 +3,7 @@
 use super::{
     Executor, Request, Requester,
     cancel::delete_history_entry,
+    deletion::delete_history,
     operation::{Agent, Finished, Operation},
 };
 use crate::{Context, Decision, leadership::Leadership, message::Message};
@@ -147,7 +148,7 @@ impl Executor {
             self.cancel_recurring(|operation| operation.node == node, context);
             self.forget_resources(node);
             let path = format!("{}/lrm", context.state_path(node));
-            context.delete_from_cib(format!("the history of {node}"), path, CallOptions::empty());
+            delete_history(format!("the history of {node}"), path, CallOptions::empty(), context);
             context.set_node_attribute(node, "probe_complete", None);
         }
         if !matches!(requester.part.as_str(), part::TRANSITION | "pengine") {
@@ -163,7 +164,7 @@ impl Executor {
         let entry = core_status::operation_key(resource, "last_failure", 0);
         let only = key.map(|key| format!(" and @operation_key='{key}'")).unwrap_or_default();
         let path = format!("{}/lrm_rsc_op[@id='{entry}'{only}]", context.history_path(node, resource));
-        context.delete_from_cib(format!("the last failure of {resource}"), path, CallOptions::empty());
+        delete_history(format!("the last failure of {resource}"), path, CallOptions::empty(), context);
         let Some(history) = self.history_mut(node, resource) else { return };
         for monitor in history.forget_failure(key) {
             self.cancel_recurring(|other| other.node == node && other.key() == monitor.key(), context);

@@ -4,7 +4,10 @@
 //! group, clone or bundle waits as a whole.
 
 use super::InFlight;
-use crate::{cib::{descendants, elements_at}, transition::resource_of};
+use crate::{
+    cib::{descendants, elements_at},
+    transition::resource_of,
+};
 use core_messages::controller::task;
 use core_status::without_instance;
 use core_xml::{Document, NodeId};

@@ -6,7 +6,9 @@ mod events;
 
 pub(crate) use actions::{FencingOrder, Maintenance};
 
-use crate::{Context, Decision, JoinDecision, State, cib::append, in_flight::Holds, load::Jobs, peers::Progress, timers::Timer};
+use crate::{
+    Context, Decision, JoinDecision, State, cib::append, in_flight::Holds, load::Jobs, peers::Progress, timers::Timer,
+};
 use core_graph::{Action, ActionKind, Counts, End, Transition};
 use core_messages::{controller::task, exit};
 use core_types::{Level, leading_integer};

@@ -49,7 +49,9 @@ fn has_ended_with(entry: &HistoryEntry, code: i32) -> bool {
 /// Returns whether a remote node or guest may yet turn out to be online. That is only known after the histories of the members.
 fn may_be_connected(status: &Status, node: NodeId) -> bool {
     let is_up = |state| node_of(status, state) == Some(node) && Membership::read(&status.input, state).is_in_cluster();
-    status.is_guest_or_remote(node) && !status[node].is_history_read && status.input.status_elements("node_state").any(is_up)
+    status.is_guest_or_remote(node)
+        && !status[node].is_history_read
+        && status.input.status_elements("node_state").any(is_up)
 }
 
 impl<'a> Migration<'a> {
@@ -160,7 +162,8 @@ impl<'a> Migration<'a> {
 
     /// Returns whether an entry is later than a step of the migration. The clocks of two nodes only decide that if nothing else can.
     fn is_later(&self, entry: &HistoryEntry, step: &HistoryEntry, is_same_node: bool) -> bool {
-        let key = |entry| TransitionKey::parse(self.attribute(entry, "transition-key")?).filter(|key| key.transition >= 0);
+        let key =
+            |entry| TransitionKey::parse(self.attribute(entry, "transition-key")?).filter(|key| key.transition >= 0);
         let here = if step.task == Task::MigrateTo { &self.source } else { &self.target };
         match (key(entry), key(step)) {
             (Some(one), Some(other)) if !is_same_node && one.controller == other.controller => {
