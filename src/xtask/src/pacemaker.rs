@@ -13,7 +13,7 @@ use testkit::{
     lan,
     stack::trials::{
         ATTRIBUTES, CIB_MANAGER, DEVICE, EITHER_DC, EXECUTOR, FENCING, LAST_UPGRADE, PACEMAKER, QDEVICE, RELEASES,
-        REMOTES, REPLICATION, SCHEDULER, SESSIONS, SITES, Step, TWO_NODES, WAITS, WHOLE,
+        REMOTES, REPLICATION, SCHEDULER, SESSIONS, SITES, Step, TWO_NODES, WAITS, WATCHDOG, WHOLE,
     },
 };
 
@@ -115,8 +115,13 @@ const FORECASTS: &str = "forecasts";
 const SERVICE: &str = "service";
 
 /// Trials of real services and tools: the name, the members unless others are asked for, and the steps.
-const SERVICES: [(&str, &str, &[Step]); 4] =
-    [("paf", "aaa", &REPLICATION), ("booth", "aaaa", &SITES), ("waits", "aaa", &WAITS), ("sessions", "aaa", &SESSIONS)];
+const SERVICES: [(&str, &str, &[Step]); 5] = [
+    ("paf", "aaa", &REPLICATION),
+    ("booth", "aaaa", &SITES),
+    ("waits", "aaa", &WAITS),
+    ("sessions", "aaa", &SESSIONS),
+    ("sbd", "aaa", &WATCHDOG),
+];
 
 /// The token timeout of clusters with real services, in milliseconds. The services keep the machine busy.
 const SERVICE_TOKEN: u32 = 5000;

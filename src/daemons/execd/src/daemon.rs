@@ -261,16 +261,25 @@ impl Service for Daemon {
     }
 
     // The executor's own socket comes before the relay's.
-    fn refusal(&self, socket: usize) -> Option<Errno> {
+    fn refusal(&self, socket: usize, pid: u32) -> Option<Errno> {
         let socket = socket.checked_sub(1)?;
-        (!self.executor.borrow_mut().relay()?.admits(socket)).then_some(Errno::EREMOTEIO)
+        let mut executor = self.executor.borrow_mut();
+        let relay = executor.relay()?;
+        let is_admitted = relay.admits(socket) || (relay.admits_sbd(socket) && sys_pcmk::is_sbd(pid));
+        (!is_admitted).then_some(Errno::EREMOTEIO)
     }
 
     fn handle_connect(self: &Rc<Daemon>, id: ClientId, peer: &Peer, socket: usize) {
         if let Some(socket) = socket.checked_sub(1) {
             self.relayed.borrow_mut().insert(id);
             let client = RelayedClient { uuid: peer.uuid.clone(), pid: peer.pid, user: peer.user.clone() };
-            return self.with_relay(|relay| relay.handle_connect(id, client, socket));
+            return self.with_relay(|relay| {
+                if relay.admits_sbd(socket) {
+                    relay.handle_sbd_connect(id, client.pid);
+                } else {
+                    relay.handle_connect(id, client, socket);
+                }
+            });
         }
         let identity = ClientIdentity { uuid: peer.uuid.clone(), pid: peer.pid, privileged: peer.is_privileged };
         self.with_executor(|executor, _| executor.connect(id, identity));
@@ -286,6 +295,12 @@ impl Service for Daemon {
 
     fn handle_request(self: &Rc<Daemon>, request: Request) {
         let from = request.client;
+        if self.executor.borrow_mut().relay().is_some_and(|relay| relay.is_sbd(from)) {
+            let (message, now) = (request.message.as_ref().ok(), self.connections.clock().now());
+            return self.with_relay(|relay| {
+                relay.handle_sbd_request(from, request.awaited_id(), message, sys_pcmk::release(), now);
+            });
+        }
         if self.relayed.borrow().contains(&from) {
             let message = request
                 .message

@@ -201,6 +201,18 @@ fn tools_learn_that_there_is_no_cluster() {
     assert_eq!(["cib_ro", "crmd", "pacemakerd"].map(is_refused), [false, false, true]);
 }
 
+/// Debian's `crmadmin` pings as sbd does. `make pacemaker ONLY=sbd` has sbd itself.
+#[test]
+fn sbd_gets_the_state_of_a_pacemakerd_while_there_is_a_controller() {
+    let Some(host) = host() else { return };
+    let _daemon = start(&host, &[]);
+    assert!(shell(&host, "ln -s $(command -v crmadmin) /run/sbd").success());
+    let state = |program: &str| shell(&host, &format!("{program} --pacemakerd --quiet")).stdout;
+    assert_eq!(state("/run/sbd"), "");
+    let _controller = Controller::new();
+    assert_eq!([state("/run/sbd"), state("crmadmin")], ["running\n", ""]);
+}
+
 #[test]
 fn a_containers_first_process_sets_variables_collects_orphans_and_passes_on_signals() {
     let Some(host) = host() else { return };

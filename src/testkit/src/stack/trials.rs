@@ -13,11 +13,13 @@ mod replication;
 mod servers;
 mod sites;
 mod waits;
+mod watchdog;
 
 pub use handover::{EITHER_DC, SESSIONS};
 pub use replication::REPLICATION;
 pub use sites::SITES;
 pub use waits::WAITS;
+pub use watchdog::WATCHDOG;
 
 use super::{Stack, power::AGENT};
 use crate::lan::host_name;

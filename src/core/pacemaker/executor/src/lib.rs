@@ -22,6 +22,7 @@
 mod fencer;
 mod machine;
 mod relay;
+mod sbd;
 mod variables;
 mod watchdog;
 

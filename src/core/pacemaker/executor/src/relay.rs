@@ -4,7 +4,9 @@
 //!
 //! - A client belongs to the controller that had signed on last when the client connected, and ends with that controller.
 //! - A node with a controller ends only after the cluster had the chance to stop its resources. Otherwise it would be fenced.
+//! - sbd alone reaches the socket of pacemakerd. Its other connections always lead through the newest controller.
 
+use crate::sbd::Guard;
 use core_messages::{
     attributes,
     cib::socket,
@@ -13,12 +15,12 @@ use core_messages::{
     fencer, launcher,
 };
 use core_pcmk_ipc::{ClientId, Flags};
-use core_types::{Level, LogLine};
+use core_types::{Level, LogLine, Now, Release};
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
 /// The sockets on which a remote node stands in for daemons, each with the socket that the controller connects to.
-/// That of pacemakerd refuses all clients, which tells them that this is a remote node.
+/// That of pacemakerd refuses all clients but sbd, which tells them that this is a remote node.
 pub const RELAYED_SOCKETS: [(&str, Option<&str>); 7] = [
     (socket::QUERIES, Some(socket::QUERIES)),
     (socket::COMMANDS, Some(socket::COMMANDS)),
@@ -84,7 +86,8 @@ enum Shutdown {
 ///
 /// The calls, in order:
 /// 1. One event: [`Relay::handle_connect`] if the relay [`Relay::admits`] the client, [`Relay::handle_request`],
-///    [`Relay::handle_disconnect`], or [`Relay::handle_termination`].
+///    [`Relay::handle_disconnect`], or [`Relay::handle_termination`]. For sbd, if the relay [`Relay::admits_sbd`]:
+///    [`Relay::handle_sbd_connect`] and [`Relay::handle_sbd_request`].
 /// 2. [`Relay::take_actions`]. Continue with 1.
 #[derive(Clone, Debug, Default)]
 pub struct Relay {
@@ -93,6 +96,9 @@ pub struct Relay {
     sessions: BTreeMap<ClientId, Session>,
     /// The clients by the ids of their sessions.
     clients: BTreeMap<String, ClientId>,
+    /// The process ids of sbd's clients on the socket of pacemakerd.
+    sbd: BTreeMap<ClientId, u32>,
+    pub(crate) guard: Guard,
     shutdown: Shutdown,
     actions: Vec<RelayAction>,
 }
@@ -107,6 +113,44 @@ impl Relay {
     #[must_use]
     pub fn admits(&self, socket: usize) -> bool {
         self.route(socket).is_some()
+    }
+
+    /// Returns whether the relay itself serves sbd on the socket with this index in [`RELAYED_SOCKETS`].
+    #[must_use]
+    pub fn admits_sbd(&self, socket: usize) -> bool {
+        let is_launcher = RELAYED_SOCKETS.get(socket).is_some_and(|(name, _)| *name == launcher::NAME);
+        is_launcher && !self.controllers.is_empty() && !self.guard.is_released()
+    }
+
+    /// Adds sbd as a client of the socket of pacemakerd.
+    pub fn handle_sbd_connect(&mut self, id: ClientId, pid: u32) {
+        self.log(Level::Notice, "pacemakerd_proxy_accept", "sbd watches this node's state in the cluster");
+        self.sbd.insert(id, pid);
+    }
+
+    /// Returns whether a client was added with [`Relay::handle_sbd_connect`].
+    #[must_use]
+    pub fn is_sbd(&self, id: ClientId) -> bool {
+        self.sbd.contains_key(&id)
+    }
+
+    /// Answers a ping of sbd, and acknowledges it if sbd waits for the reply to the id `awaited`. Any other request, and `None` for
+    /// an unreadable one, ends the connection.
+    pub fn handle_sbd_request(
+        &mut self,
+        from: ClientId,
+        awaited: Option<i32>,
+        request: Option<&Document>,
+        release: Release,
+        now: Now,
+    ) {
+        let is_ping = |request: &&Document| matches!(launcher::Request::of(request), launcher::Request::Ping(_));
+        let Some(ping) = request.filter(is_ping) else {
+            return self.actions.push(RelayAction::Disconnect(from));
+        };
+        self.actions.extend(awaited.map(|id| RelayAction::Deliver(from, Some(id), launcher::ACK_PENDING.document())));
+        let answer = self.guard.answer(ping, now.time_of_day().as_secs(), release);
+        self.actions.push(RelayAction::Deliver(from, None, answer));
     }
 
     fn route(&self, socket: usize) -> Option<(ClientId, &'static str)> {
@@ -139,6 +183,7 @@ impl Relay {
 
     /// Closes the session of a client that has gone.
     pub fn handle_disconnect(&mut self, id: ClientId) {
+        self.sbd.remove(&id);
         if let Some(session) = self.remove_session(id) {
             self.notify(session.controller, &session.client.uuid, ClientMessage::Destroy);
         }
@@ -172,15 +217,25 @@ impl Relay {
         }
     }
 
-    /// Makes a controller the one for new clients.
+    /// Makes a controller the one for new clients. sbd has to connect again: it must not wait for a controller that was lost.
     pub(crate) fn add_controller(&mut self, id: ClientId, has_schemas: bool) {
         self.controllers.retain(|other| *other != id);
         self.controllers.push(id);
+        self.guard.handle_arrival();
+        for (client, session) in &self.sessions {
+            if session.controller != id && self.sbd.values().any(|pid| *pid == session.client.pid) {
+                self.actions.push(RelayAction::Disconnect(*client));
+            }
+        }
         self.actions.extend(has_schemas.then_some(RelayAction::FetchSchemas));
     }
 
-    /// Ends the clients of a controller that has gone. After the last controller, a shutdown is complete.
-    pub(crate) fn remove_controller(&mut self, id: ClientId) {
+    /// Ends the clients of a controller that has gone. After the last controller, a shutdown is complete. `is_busy` says that an
+    /// operation is under way that is not a recurring one.
+    pub(crate) fn remove_controller(&mut self, id: ClientId, is_busy: bool) {
+        if self.controllers.last() == Some(&id) {
+            self.guard.handle_departure(is_busy);
+        }
         self.controllers.retain(|other| *other != id);
         let orphans = self.sessions.iter().filter(|(_, session)| session.controller == id);
         for client in orphans.map(|(client, _)| *client).collect::<Vec<_>>() {
@@ -198,6 +253,7 @@ impl Relay {
         if !self.controllers.contains(&from) {
             return false;
         }
+        self.guard.record_contact();
         let payload = payload_of(message);
         match (ProxyMessage::of(message, payload.as_ref()), self.shutdown) {
             (Some(ProxyMessage::ShutdownAccepted), Shutdown::Requested(_)) => {
@@ -319,9 +375,59 @@ mod tests {
         assert!(relay.handle_controller_message(OLD, &reply) && relay.handle_controller_message(NEW, &reply));
         assert!(!relay.handle_controller_message(ClientId(11), &reply));
         assert_eq!(actions(&mut relay), ["10 gets Some(7)", "2 Destroy s10 0x0"]);
-        relay.remove_controller(OLD);
+        relay.remove_controller(OLD, false);
         [10, 11].into_iter().for_each(|id| relay.handle_disconnect(ClientId(id)));
         assert_eq!(actions(&mut relay), ["Disconnect(ClientId(10))", "2 Destroy s11 0x0"]);
+    }
+
+    const SBD: ClientId = ClientId(20);
+    const LAUNCHER: usize = RELAYED_SOCKETS.len() - 1;
+
+    /// Returns the state and the time that sbd gets for a ping at `epoch`.
+    fn ping(relay: &mut Relay, epoch: u64) -> String {
+        let request = launcher::ping("sbd", Release::OLDEST);
+        relay.handle_sbd_request(SBD, None, Some(&request), Release::OLDEST, Now::new(seconds(0), seconds(epoch)));
+        let Some(RelayAction::Deliver(SBD, None, answer)) = relay.take_actions().pop() else { panic!("no answer") };
+        let health = launcher::Health::of(&answer).expect("a state");
+        format!("{} {}", health.state, health.last_success)
+    }
+
+    #[test]
+    fn sbd_guards_from_the_first_controller_until_the_newest_leaves_an_idle_node() {
+        assert!(!Relay::default().admits_sbd(LAUNCHER));
+        let mut relay = with_controller();
+        assert!(relay.admits_sbd(LAUNCHER) && !relay.admits_sbd(0));
+        relay.add_controller(NEW, false);
+        relay.remove_controller(OLD, false);
+        assert_eq!(ping(&mut relay, 5), "running 5");
+        relay.remove_controller(NEW, true);
+        assert_eq!(ping(&mut relay, 6), "running 5");
+        // the connection of a lost controller may stay open for minutes
+        [OLD, NEW].into_iter().for_each(|id| relay.add_controller(id, false));
+        relay.remove_controller(NEW, false);
+        assert_eq!(ping(&mut relay, 7), "shutdown_complete 7");
+        assert!(!relay.admits_sbd(LAUNCHER));
+        relay.add_controller(NEW, false);
+        assert!(relay.admits_sbd(LAUNCHER));
+    }
+
+    #[test]
+    fn sbd_learns_when_a_controller_last_sent_something() {
+        let mut relay = with_controller();
+        assert_eq!([ping(&mut relay, 5), ping(&mut relay, 6)], ["running 5"; 2]);
+        relay.handle_controller_message(OLD, &ProxyMessage::Destroy { session: None }.document());
+        assert_eq!(ping(&mut relay, 7), "running 7");
+    }
+
+    #[test]
+    fn only_sbd_loses_its_session_when_another_controller_signs_on() {
+        let mut relay = with_controller();
+        relay.handle_sbd_connect(SBD, 2);
+        connect(&mut relay, 10);
+        relay.handle_connect(ClientId(11), RelayedClient { uuid: "s11".to_owned(), pid: 2, user: "u".to_owned() }, 0);
+        relay.take_actions();
+        relay.add_controller(NEW, false);
+        assert_eq!(actions(&mut relay), ["Disconnect(ClientId(11))"]);
     }
 
     #[test]
@@ -341,9 +447,9 @@ mod tests {
         relay.handle_controller_message(NEW, &ProxyMessage::ShutdownAccepted.document());
         relay.handle_termination(seconds(1));
         relay.tick(seconds(3600));
-        relay.remove_controller(NEW);
+        relay.remove_controller(NEW, false);
         assert_eq!((actions(&mut relay).len(), relay.deadline()), (0, None));
-        relay.remove_controller(OLD);
+        relay.remove_controller(OLD, false);
         assert_eq!(actions(&mut relay), ["Exit"]);
     }
 

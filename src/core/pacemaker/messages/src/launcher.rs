@@ -117,6 +117,10 @@ pub struct Health {
 impl Health {
     /// The state that tools show on a remote node, which has no pacemakerd.
     pub const REMOTE: &str = "remote";
+    /// The state in which all daemons have started.
+    pub const RUNNING: &str = "running";
+    /// The state that tells sbd that the node needs no guard any more.
+    pub const STOPPED: &str = "shutdown_complete";
 
     /// Reads an answer.
     #[must_use]
@@ -129,7 +133,7 @@ impl Health {
     /// Returns whether the CIB is worth a query. Agents need it while they stop.
     #[must_use]
     pub fn has_cib(&self) -> bool {
-        matches!(self.state.as_str(), "running" | "shutting_down" | Health::REMOTE)
+        matches!(self.state.as_str(), Health::RUNNING | "shutting_down" | Health::REMOTE)
     }
 
     /// Describes the state for users.
@@ -139,9 +143,9 @@ impl Health {
             "init" => "Initializing pacemaker",
             "starting_daemons" => "Pacemaker daemons are starting",
             "wait_for_ping" => "Waiting for startup trigger from SBD",
-            "running" => "Pacemaker is running",
+            Health::RUNNING => "Pacemaker is running",
             "shutting_down" => "Pacemaker daemons are shutting down",
-            "shutdown_complete" => "Pacemaker daemons are shut down (reporting to SBD)",
+            Health::STOPPED => "Pacemaker daemons are shut down (reporting to SBD)",
             Health::REMOTE => "pacemaker-remoted is running (on a Pacemaker Remote node)",
             _ => "Invalid pacemakerd state",
         }

@@ -40,8 +40,8 @@ pub trait Service: Sized + 'static {
     /// Handles a client's request.
     fn handle_request(self: &Rc<Self>, request: Request);
 
-    /// Returns the error with which a new client of a socket is refused, if it is.
-    fn refusal(&self, _socket: usize) -> Option<Errno> {
+    /// Returns the error with which a new client of a socket is refused, if it is. `pid` is its process.
+    fn refusal(&self, _socket: usize, _pid: u32) -> Option<Errno> {
         None
     }
 
@@ -187,7 +187,7 @@ fn admit<S: Service>(
         handshake.refuse(Errno::EPERM as i32);
         return None;
     }
-    if let Some(errno) = service.refusal(index) {
+    if let Some(errno) = service.refusal(index, hello.pid) {
         handshake.refuse(errno as i32);
         return None;
     }

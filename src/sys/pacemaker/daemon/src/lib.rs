@@ -37,7 +37,7 @@ pub use processes::Processes;
 pub use remote::{Ended, RemoteLink};
 pub use remote_clients::{REMOTE_CONNECTIONS_MAX, RemoteClient, Remotes};
 pub use request::{Request, Unreadable};
-pub use reset::{find_process, reset_host, sbd_pid};
+pub use reset::{find_process, is_sbd, reset_host, sbd_pid};
 pub use sys_pcmk_client::settings::option;
 pub use sys_pcmk_client::{RELEASE_VARIABLE, message_text, nearest_release};
 

@@ -23,10 +23,16 @@ const TRIGGER: &str = "/proc/sysrq-trigger";
 /// all processes.
 #[must_use]
 pub fn sbd_pid() -> Option<u32> {
-    let is_sbd =
+    let runs_sbd =
         |pid: &u32| fs::read_link(format!("/proc/{pid}/exe")).is_ok_and(|program| program == Path::new(paths::SBD));
     let written = fs::read_to_string(PID_FILE).ok().and_then(|text| text.trim().parse().ok());
-    written.filter(is_sbd).or_else(|| find_process(SBD))
+    written.filter(runs_sbd).or_else(|| find_process(SBD))
+}
+
+/// Returns whether a process is one of sbd's, by its name.
+#[must_use]
+pub fn is_sbd(pid: u32) -> bool {
+    sys_os::process_name(pid).is_some_and(|name| name == SBD)
 }
 
 /// Returns the id of a process with this name; `None` if there is none. Ignores case, and compares only the first

@@ -7,16 +7,16 @@ use super::{
 use std::{thread, time::Duration};
 
 /// Name of the remote node and of its connection, and that of the guest.
-const REMOTE: &str = "far";
+pub(super) const REMOTE: &str = "far";
 const GUEST: &str = "guest";
 /// A resource on the remote node. Its agent writes this file when it starts.
-const RESOURCE: &str = "there";
-const STATE: &str = "/run/there";
+pub(super) const RESOURCE: &str = "there";
+pub(super) const STATE: &str = "/run/there";
 /// Time in which a recurring monitor has run several times.
 const MONITORED: Duration = Duration::from_secs(8);
 
 /// Gives all hosts the same key.
-const SHARE_KEY: &str = "test -e $0/authkey || head --bytes=4096 /dev/urandom > $0/authkey
+pub(super) const SHARE_KEY: &str = "test -e $0/authkey || head --bytes=4096 /dev/urandom > $0/authkey
 install --group=haclient --mode=640 $0/authkey /etc/pacemaker/authkey";
 
 /// Starts pacemaker_remote on its host.
@@ -27,12 +27,12 @@ fn start_remote(stack: &mut Stack) -> Result<(), String> {
 }
 
 /// Returns the IPv4 address of the host with `pacemaker-remoted`.
-fn remote_address(stack: &Stack) -> String {
+pub(super) fn remote_address(stack: &Stack) -> String {
     format!("10.77.0.{}", stack.remote() + 1)
 }
 
 /// Waits until `crm_mon` on a member shows all of these texts.
-fn await_status(stack: &Stack, expected: &[&str]) -> Result<(), String> {
+pub(super) fn await_status(stack: &Stack, expected: &[&str]) -> Result<(), String> {
     let holds = |stack: &Stack| {
         let shown = |host: usize| stack.run(host, SHORT_TIMEOUT, &["crm_mon", "-1", "-n", "-f"]);
         let online = members(stack).into_iter().find(|host| stack.has_power(*host));
@@ -44,7 +44,7 @@ fn await_status(stack: &Stack, expected: &[&str]) -> Result<(), String> {
 
 /// Returns inode and modification time of the resource's state file on the remote host, which change with each start.
 /// Fails if the resource does not run there.
-fn resource_start_stamp(stack: &Stack) -> Result<String, String> {
+pub(super) fn resource_start_stamp(stack: &Stack) -> Result<String, String> {
     stack.run_checked(stack.remote(), SHORT_TIMEOUT, &["stat", "--format=%i %y", STATE])
 }
 

@@ -242,7 +242,9 @@ impl Executor {
     /// remote clients all end with the last client: a controller that takes a node over relies on its predecessor's monitors.
     pub fn disconnect(&mut self, id: ClientId, now: Now) {
         let Some(client) = self.clients.remove(&id) else { return };
-        self.relay.iter_mut().for_each(|relay| relay.remove_controller(id));
+        if let Some(relay) = &mut self.relay {
+            relay.remove_controller(id, self.operations.values().any(|operation| !operation.is_recurring()));
+        }
         if client.is_remote && !self.clients.is_empty() {
             return;
         }

@@ -44,6 +44,10 @@ impl Executor {
         now: Now,
     ) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
+        if let Some(relay) = self.relay.as_mut().filter(|_| outcome.status != ExecStatus::Cancelled) {
+            let (resource, action) = (&operation.resource, operation.requested_action());
+            relay.guard.handle_result(resource, action, operation.is_recurring(), operation.code);
+        }
         let execution = operation.run.map_or(0, |run| millis(now.monotonic.saturating_sub(run)));
         let queue = operation.run.zip(operation.queued);
         let queue = queue.map_or(0, |(run, queued)| millis(run.saturating_sub(queued)));

@@ -37,3 +37,26 @@ fn monitors_outlive_their_controller_until_the_last_one_has_left() {
         assert_eq!(sim.running(), expected);
     }
 }
+
+#[test]
+fn sbd_is_released_only_if_the_controller_leaves_after_the_last_stop() {
+    let launcher = crate::RELAYED_SOCKETS.len() - 1;
+    for (actions, has_ended, is_guarded) in
+        [(&["start"][..], true, true), (&["start"], false, true), (&["start", "stop"], true, false)]
+    {
+        let mut sim = remote_node();
+        for client in [OTHER, ONE] {
+            sim.executor.connect_remote(client, client.0.to_string());
+            sim.request(client, "register", PROVIDER, "");
+        }
+        sim.register("r");
+        for action in actions {
+            sim.exec("r", action, 0, "");
+            if has_ended {
+                sim.exit(action, 0);
+            }
+        }
+        sim.executor.disconnect(ONE, sim.now());
+        assert_eq!(sim.executor.relay().map(|relay| relay.admits_sbd(launcher)), Some(is_guarded), "{actions:?}");
+    }
+}

@@ -1,0 +1,120 @@
+//! What sbd learns about a remote node. The reference has no counterpart.
+//!
+//! sbd reads the CIB only after `pacemakerd` has accepted it, and the reference's remote daemon accepts nobody there. Such a node
+//! keeps its watchdog alive when it is cut off. Here, sbd gets the answers of a `pacemakerd`, so that it guards the node:
+//!
+//! - From the first controller on. Before that, sbd waits for the socket, and resets nothing.
+//! - Until the newest controller leaves a node on which no resource is active. sbd then waits for the socket again.
+//!
+//! Left to sbd: the reset, when it has not seen the node online in the CIB for its timeout.
+
+use core_agents::ocf;
+use core_messages::launcher::{self, Health};
+use core_types::Release;
+use core_xml::Document;
+use std::collections::BTreeSet;
+
+/// Maximum number of resources that are known as active. A node that reaches it is guarded until its daemon ends.
+const ACTIVE_MAX: usize = 10_000;
+
+/// Whether sbd must guard the node, and when the cluster was last reachable.
+#[derive(Debug, Default)]
+pub(crate) struct Guard {
+    /// The resources whose last result does not show them as stopped. They may have been unregistered since.
+    active: BTreeSet<String>,
+    /// Whether the newest controller has left while no operation was under way.
+    is_left: bool,
+    /// Whether a controller has sent something since the last ping.
+    has_contact: bool,
+    /// The time of the last ping that followed a contact, in seconds since 1970.
+    last_contact: u64,
+}
+
+impl Guard {
+    /// Returns whether the cluster has left the node with nothing that it could start a second time.
+    pub(crate) fn is_released(&self) -> bool {
+        self.is_left && self.active.is_empty()
+    }
+
+    /// Records that a controller has signed on.
+    pub(crate) fn handle_arrival(&mut self) {
+        self.is_left = false;
+        self.record_contact();
+    }
+
+    /// Records that the newest controller has left. `is_busy` says that an operation is under way.
+    pub(crate) fn handle_departure(&mut self, is_busy: bool) {
+        self.is_left = !is_busy;
+    }
+
+    /// Records that a controller has sent something.
+    pub(crate) fn record_contact(&mut self) {
+        self.has_contact = true;
+    }
+
+    /// Records what the OCF exit code of an action says about its resource.
+    pub(crate) fn handle_result(&mut self, resource: &str, action: &str, is_recurring: bool, code: i32) {
+        let is_stopped = match (action, code) {
+            ("notify" | "meta-data" | "validate-all", _) => return,
+            ("stop", ocf::OK) | ("monitor", ocf::NOT_RUNNING) => true,
+            // the cluster does not stop a resource after such a probe
+            ("monitor", ocf::NOT_INSTALLED | ocf::INVALID_PARAMETER) => !is_recurring,
+            _ => false,
+        };
+        if self.active.len() >= ACTIVE_MAX {
+            return;
+        }
+        if is_stopped {
+            self.active.remove(resource);
+        } else if !self.active.contains(resource) {
+            self.active.insert(resource.to_owned());
+        }
+    }
+
+    /// Returns the answer to a ping at `epoch`, in seconds since 1970.
+    pub(crate) fn answer(&mut self, ping: &Document, epoch: u64, release: Release) -> Document {
+        if std::mem::take(&mut self.has_contact) {
+            self.last_contact = epoch;
+        }
+        let state = if self.is_released() { Health::STOPPED } else { Health::RUNNING };
+        launcher::pong(ping, state, self.last_contact, release)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns whether a node is released whose controller leaves after these results of one resource.
+    fn is_released_after(results: &[(&str, bool, i32)]) -> bool {
+        let mut guard = Guard::default();
+        for (action, is_recurring, code) in results {
+            guard.handle_result("r", action, *is_recurring, *code);
+        }
+        guard.handle_departure(false);
+        guard.is_released()
+    }
+
+    #[test]
+    fn a_node_is_released_only_if_its_resources_are_known_to_be_stopped() {
+        let start = ("start", false, ocf::OK);
+        assert!(is_released_after(&[("monitor", false, ocf::NOT_RUNNING)]));
+        assert!(is_released_after(&[("monitor", false, ocf::NOT_INSTALLED)]));
+        assert!(is_released_after(&[start, ("stop", false, ocf::OK), ("notify", false, ocf::OK)]));
+        assert!(!is_released_after(&[start]));
+        assert!(!is_released_after(&[("start", false, ocf::NOT_RUNNING)]));
+        assert!(!is_released_after(&[("monitor", false, ocf::OK)]));
+        assert!(!is_released_after(&[start, ("monitor", true, ocf::NOT_INSTALLED)]));
+        assert!(!is_released_after(&[start, ("stop", false, ocf::NOT_INSTALLED)]));
+    }
+
+    #[test]
+    fn a_node_with_too_many_active_resources_stays_guarded() {
+        let mut guard = Guard::default();
+        for action in ["start", "stop"] {
+            (0..=ACTIVE_MAX).for_each(|number| guard.handle_result(&number.to_string(), action, false, ocf::OK));
+        }
+        guard.handle_departure(false);
+        assert_eq!((guard.active.len(), guard.is_released()), (ACTIVE_MAX, false));
+    }
+}
