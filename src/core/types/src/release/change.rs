@@ -1,8 +1,9 @@
 //! What upstream changed after pacemaker 2.1.5, as far as other nodes or programs can notice it.
 
-/// Declares the changes. Each has the first release with it, or one such release for each series.
+/// Declares the changes. Each has the first release with it, or one such release for each series. A fix that only Systole has
+/// has none.
 macro_rules! changes {
-    ($($(#[$doc:meta])+ $name:ident: $($first:expr),+;)+) => {
+    ($($(#[$doc:meta])+ $name:ident $(: $($first:expr),+)?;)+) => {
         /// A difference between releases of pacemaker. See [`super::Release::has`].
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Change {
@@ -12,7 +13,7 @@ macro_rules! changes {
         impl Change {
             pub(super) const fn first_releases(self) -> &'static [[u16; 3]] {
                 match self {
-                    $(Change::$name => &[$($first),+],)+
+                    $(Change::$name => &[$($($first),+)?],)+
                 }
             }
         }
@@ -142,6 +143,8 @@ changes! {
     NamelessNodesAreSeen: [2, 1, 7];
     /// Each instance of an ordered clone waits for all earlier ones, and not only for its neighbour.
     OrderedInstancesWaitForAll: [2, 1, 7];
+    /// What the stop of a remote node's connection waits for does not wait for its next start.
+    ConnectionsDoNotWaitForThemselves;
 
     // the scheduler: placement
 
@@ -261,7 +264,7 @@ changes! {
 }
 
 impl Change {
-    /// Returns whether Systole has a fix in older releases, too. Such a fix only adds an order or leaves out a harmful action, so
+    /// Returns whether Systole has a fix in older releases, too. Such a fix only changes an order or leaves out a harmful action, so
     /// that no resource moves when another node becomes the DC.
     pub(super) const fn is_for_all(self) -> bool {
         matches!(
@@ -272,6 +275,7 @@ impl Change {
                 | Change::InterleavingFindsContent
                 | Change::NamelessNodesAreSeen
                 | Change::OrderedInstancesWaitForAll
+                | Change::ConnectionsDoNotWaitForThemselves
         )
     }
 }

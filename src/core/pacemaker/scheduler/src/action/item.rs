@@ -26,6 +26,8 @@ bitflags! {
         const DANGLING = 1 << 6;
         /// A recurring operation that must be scheduled again.
         const RESCHEDULE = 1 << 7;
+        /// A probe on a remote node that runs before the node's connection moves.
+        const ON_OLD_CONNECTION = 1 << 8;
     }
 }
 

@@ -184,6 +184,7 @@ pub(crate) fn connection_host(status: &Status, action: &Action) -> Option<NodeId
         Task::Notify => action.meta("notify_operation").map(Task::of)?,
         ref task => task.clone(),
     };
-    let is_early = matches!(task, Task::Cancel | Task::Stop | Task::Demote | Task::MigrateFrom | Task::MigrateTo);
+    let is_early = matches!(task, Task::Cancel | Task::Stop | Task::Demote | Task::MigrateFrom | Task::MigrateTo)
+        || action.is(ActionFlags::ON_OLD_CONNECTION);
     if (is_early && !is_half_moved) || new.is_none() { old.or(new) } else { new }
 }

@@ -7,7 +7,7 @@ use core_status::{RscFlags, Status, Task};
 const SEQUENCE_ONLY: OrderFlags = OrderFlags::OPTIONAL.union(OrderFlags::SHOWS_FIRST).union(OrderFlags::SHOWS_THEN);
 
 /// Returns whether an action is written to the graph. It must be runnable, required or shown, allowed, and possible on its node.
-pub(super) fn belongs_in_graph(status: &Status, action: &Action) -> bool {
+pub(crate) fn belongs_in_graph(status: &Status, action: &Action) -> bool {
     let is_wanted = action.is_required() || action.is(ActionFlags::PRINTED);
     let only_watches = action.task == Task::Monitor || action.key.interval() > 0;
     let is_allowed = only_watches || action.rsc.is_none_or(|rsc| status[rsc].is(RscFlags::MANAGED));
@@ -23,10 +23,24 @@ pub(super) fn belongs_in_graph(status: &Status, action: &Action) -> bool {
 /// Returns whether the second action of a link waits for the first one in the graph. Disables a link that is about one node
 /// and turns out to be irrelevant.
 pub(crate) fn is_input(draft: &mut Draft, id: LinkId) -> bool {
+    let verdict = judge(draft, id);
+    if verdict.is_none() {
+        draft.links[id].disable();
+    }
+    verdict == Some(true)
+}
+
+/// Returns the same as [`is_input`], and changes nothing.
+pub(crate) fn will_be_input(draft: &Draft, id: LinkId) -> bool {
+    judge(draft, id) == Some(true)
+}
+
+/// Returns whether the second action of a link waits for the first one. `None` if the link is about one node and is irrelevant.
+fn judge(draft: &Draft, id: LinkId) -> Option<bool> {
     let (link, status) = (draft.links[id], &draft.status);
     let (first, then, kinds) = (&draft[link.first], &draft[link.then], link.kinds);
     if link.is_in_graph || kinds.is_empty() || is_bypassed(first, kinds) {
-        return link.is_in_graph;
+        return Some(link.is_in_graph);
     }
     let is_on_same_node = match kinds {
         OrderFlags::ANTI_COLOCATION => {
@@ -39,13 +53,10 @@ pub(crate) fn is_input(draft: &mut Draft, id: LinkId) -> bool {
         OrderFlags::LOAD => first.is_required() && first.node.is_some() && first.node == then.node,
         _ => {
             let will_run = first.is_required() || first.flags.intersects(ActionFlags::PRINTED | ActionFlags::IN_GRAPH);
-            return will_run && !is_hopeless_stop(status, first, then);
+            return Some(will_run && !is_hopeless_stop(status, first, then));
         }
     };
-    if !is_on_same_node {
-        draft.links[id].disable();
-    }
-    is_on_same_node
+    is_on_same_node.then_some(true)
 }
 
 /// Returns whether a link lets its second action go on without the first one: because that cannot run and need not, or because a

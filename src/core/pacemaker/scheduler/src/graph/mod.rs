@@ -5,7 +5,7 @@ mod dot;
 mod input;
 
 pub(crate) use dot::write_dot;
-pub(crate) use input::is_input;
+pub(crate) use input::{belongs_in_graph, is_input, will_be_input};
 
 use crate::{ActionFlags, ActionId, Draft, action::Notifications, link::Summaries};
 use action::{nodes_with_changed_maintenance, write_action};
@@ -106,7 +106,7 @@ impl Writer<'_> {
         let (draft, graph) = (&mut *self.draft, &mut self.graph);
         draft.links.merge_inputs(id);
         let (status, action) = (&draft.status, &draft[id]);
-        if action.is(ActionFlags::IN_GRAPH) || !input::belongs_in_graph(status, action) || status.is_too_complex() {
+        if action.is(ActionFlags::IN_GRAPH) || !belongs_in_graph(status, action) || status.is_too_complex() {
             return;
         }
         let synapse = graph.append_element_with(graph.root(), "synapse", [("id", self.synapses.to_string().as_str())]);

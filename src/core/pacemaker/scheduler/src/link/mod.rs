@@ -2,6 +2,7 @@
 
 mod apply;
 mod collective;
+mod connections;
 mod probes;
 mod propagate;
 mod rule;
@@ -21,4 +22,5 @@ pub(crate) fn link_all(draft: &mut Draft, colocations: &Colocations, assignments
     probes::order_probes(draft, assignments, &orders);
     Propagation::new(draft, colocations, assignments).update_all();
     apply::disable_invalid_links(draft);
+    connections::untangle_connections(draft);
 }
