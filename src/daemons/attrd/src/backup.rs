@@ -1,7 +1,6 @@
-//! The file with the backup of the local node's values. It is in memory, so it ends with the node's power.
+//! The file with the backup of the values of the local node and of remote nodes. It is in memory, so it ends with the node's power.
 
-use core_attributes::{Backup, values_in_backup};
-use core_messages::attributes::Change;
+use core_attributes::{Backup, Saved, values_in_backup};
 use core_types::paths;
 use std::{
     fs::{self, File, OpenOptions},
@@ -16,7 +15,7 @@ fn header() -> String {
 }
 
 /// Returns the values of the daemon that has crashed, or `None` if it has left no backup.
-pub(crate) fn read() -> Option<Vec<Change>> {
+pub(crate) fn read() -> Option<Saved> {
     let bytes = fs::read(paths::ATTRIBUTE_BACKUP).ok()?;
     String::from_utf8_lossy(&bytes).strip_prefix(&header()).map(values_in_backup)
 }

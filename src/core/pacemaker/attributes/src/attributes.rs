@@ -1,7 +1,7 @@
 //! The state machine of an attribute daemon.
 
 use crate::{
-    Backup,
+    Backup, Saved,
     nodes::Nodes,
     outbox::{Need, Outbox},
     remotes::Remotes,
@@ -10,7 +10,7 @@ use crate::{
     waits::{CallId, Ending, Waits},
 };
 use core_messages::{
-    attributes::{self, Change, PROTOCOL_ATTRIBUTE, SyncPoint, Task},
+    attributes::{self, Change, PROTOCOL_ATTRIBUTE, SyncPoint, Task, Witnesses},
     cib::Command,
 };
 use core_peers::{
@@ -41,7 +41,7 @@ pub struct ValueChange {
 #[derive(Clone, Debug)]
 pub enum Recovered {
     /// From [`crate::values_in_backup`].
-    Backup(Vec<Change>),
+    Backup(Saved),
     /// From [`crate::values_in`], if there is no backup.
     Cib(Vec<Change>),
 }
@@ -59,7 +59,7 @@ pub enum Action {
     Delete(Command),
     /// Perform [`crate::status_queries`] until they succeed. Then call [`Attributes::handle_status`].
     ReadStatus,
-    /// Change the backup of the local node's values.
+    /// Change the backup.
     Backup(Backup),
     /// Send alerts about a change.
     Alert(ValueChange),
@@ -133,6 +133,8 @@ pub struct Attributes {
     pub(crate) outbox: Outbox,
     pub(crate) strays: Strays,
     pub(crate) waits: Waits,
+    /// The members for the backup. They are those of the former daemon until the group reports its own.
+    pub(crate) witnesses: Option<Witnesses>,
     /// Number of bytes that may be appended to the backup before it is written anew.
     pub(crate) backup_room: usize,
     actions: Vec<Action>,
@@ -159,6 +161,7 @@ impl Attributes {
             outbox: Outbox::default(),
             strays: Strays::default(),
             waits: Waits::default(),
+            witnesses: None,
             backup_room: 0,
             actions: Vec::new(),
         }
@@ -170,12 +173,17 @@ impl Attributes {
         self.outbox.invalidate();
         if let Some(recovered) = recovered {
             let (message, values, source) = match &recovered {
-                Recovered::Backup(values) => (attributes::values_from_backup(values), values, "backup"),
+                Recovered::Backup(saved) => {
+                    self.witnesses.clone_from(&saved.witnesses);
+                    self.remotes.merge(&saved.revisions);
+                    self.use_recovered_values(&saved.remote, true, now);
+                    (attributes::values_from_backup(&saved.own, saved.witnesses.as_ref()), &saved.own, "backup")
+                }
                 Recovered::Cib(values) => (attributes::sync_response(values, true), values, "CIB"),
             };
             let text = format!("Continuing with {} attributes of the local node from the {source}", values.len());
             self.log(Level::Notice, "attrd_cib_init", text);
-            self.use_recovered_values(values, now);
+            self.use_recovered_values(values, true, now);
             self.send(None, message);
         }
         // it comes last: a member that has it has all values of this node
@@ -329,6 +337,11 @@ impl Attributes {
             if self.former.get(&key(&host.name)).is_some_and(|former| former.id != host.node) {
                 self.former.remove(&key(&host.name));
             }
+        }
+        let witnesses = Some(Witnesses(members.iter().map(|member| member.node).collect()));
+        if self.witnesses != witnesses || !new.is_empty() {
+            self.witnesses = witnesses;
+            self.back_up_all();
         }
         let step = self.election.set_members(members, now);
         self.apply_election_step(step, now);

@@ -6,7 +6,7 @@
 //! A node's values are in the CIB exactly while the node is online there. The writer compares the CIB with its table whenever
 //! nodes or values have changed there, and writes the differences. A value is therefore written even if the previous writer, the
 //! DC or the CIB manager lost it. A restarted daemon takes its node's values from the [`Backup`] of its predecessor, or from the
-//! CIB if there is none. If other members know newer ones, they correct them.
+//! CIB if there is none. If other members know newer ones, they correct them. The backup also has the values of remote nodes.
 //!
 //! A request of a user with access rules is tried on the CIB first, so that the table never has a value that the user may not set.
 //!
@@ -29,7 +29,7 @@ mod waits;
 mod writer;
 
 pub use attributes::{Action, Attributes, Recovered, ValueChange};
-pub use backup::{Backup, values_in_backup};
+pub use backup::{Backup, Saved, values_in_backup};
 pub use cib::{delete_own_values, own_values_query, status_queries, values_in};
 pub use requests::Reply;
 pub use waits::CallId;

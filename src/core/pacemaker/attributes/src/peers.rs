@@ -2,11 +2,10 @@
 
 use crate::{
     Attributes, CallId,
-    remotes::Comparison,
     table::{SetResult, Source, Value, is_equal, key, parse_dampening},
 };
 use core_messages::{
-    attributes::{self, Change, FAIL_COUNT, Failures, LAST_FAILURE, PROTOCOL_ATTRIBUTE, Task},
+    attributes::{self, Change, FAIL_COUNT, Failures, LAST_FAILURE, PROTOCOL_ATTRIBUTE, Task, Witnesses},
     election,
 };
 use core_types::{Level, Now};
@@ -78,6 +77,7 @@ impl Attributes {
             Task::SyncResponse => self.handle_sync(from, message, now),
             Task::Confirm | Task::Flush | Task::Query | Task::Refresh => {}
         }
+        self.back_up_remotes();
         self.handle_call(from, task, message, now);
         self.update_awaited(now);
         self.table.drop_removed(self.is_writer());
@@ -111,6 +111,8 @@ impl Attributes {
         self.remotes.count_request(host, false);
         if self.is_local_node(host) {
             self.back_up_all();
+        } else if self.remotes.has(host) {
+            removed.iter().for_each(|old| self.remotes.record_change(Change { value: None, ..old.update.clone() }));
         }
         let has_values = removed.iter().any(|removed| removed.update.value.is_some());
         if let Some(id) = self.nodes.id_of(host, self.remotes.has(host))
@@ -215,6 +217,8 @@ impl Attributes {
         self.log(Level::Notice, "update_attr_on_host", text);
         if self.is_local_node(host) {
             self.back_up(name);
+        } else if let Some(change) = self.remotes.has(host).then(|| self.table.change(name, host)).flatten() {
+            self.remotes.record_change(change);
         }
         self.write_or_elect(name, host, now);
     }
@@ -228,7 +232,7 @@ impl Attributes {
             return;
         }
         let changes = attributes::changes_in(message);
-        let newer = self.merge_remotes(from, message, &changes, now);
+        let newer = self.merge_remotes(from, message, &changes, is_writer, now);
         let mut missing = if is_writer { self.own_values() } else { BTreeMap::new() };
         let mut answer = Vec::new();
         for change in changes {
@@ -256,20 +260,34 @@ impl Attributes {
     }
 
     /// Removes the values of remote nodes that another member's newer table lacks. Returns the [`key`] of the remote nodes
-    /// for which the local table is newer.
-    fn merge_remotes(&mut self, from: &str, message: &Document, changes: &[Change], now: Now) -> BTreeSet<String> {
-        let Some(mut revisions) = attributes::revisions_in(message) else {
+    /// for which the local table is newer. The reference's writer sends no counts; its table is newer than a backup.
+    fn merge_remotes(
+        &mut self,
+        from: &str,
+        message: &Document,
+        changes: &[Change],
+        is_writer: bool,
+        now: Now,
+    ) -> BTreeSet<String> {
+        let (mut outdated, mut ours) = (Vec::new(), BTreeSet::new());
+        if let Some(mut revisions) = attributes::revisions_in(message) {
+            revisions.retain(|host, _| self.nodes.member(host).is_none());
+            let comparison = self.remotes.merge(&revisions);
+            outdated = self.table.changes(|host| comparison.theirs.contains(host));
+            ours = comparison.ours;
+        } else {
             // each value has needed a request. Without a count, a new member's table would seem newer
             let hosts = changes.iter().filter(|change| change.is_remote).filter_map(|change| change.host.as_deref());
             let unknown: Vec<&str> = hosts.filter(|host| !self.remotes.has(host)).collect();
             unknown.into_iter().for_each(|host| self.remotes.count_request(host, true));
-            return BTreeSet::new();
-        };
-        revisions.retain(|host, _| self.nodes.member(host).is_none());
-        let Comparison { theirs, ours } = self.remotes.merge(&revisions);
+            if is_writer {
+                outdated = self.table.changes(|host| self.remotes.has(host));
+                outdated.retain(|change| self.is_unconfirmed(change));
+            }
+        }
         let place = |change: &Change| (change.name.clone(), change.host.as_deref().map(key));
         let sent: BTreeSet<_> = changes.iter().map(place).collect();
-        for outdated in self.table.changes(|host| theirs.contains(host)) {
+        for outdated in outdated {
             if !sent.contains(&place(&outdated)) {
                 self.apply_change(from, &Change { value: None, ..outdated }, now);
             }
@@ -299,11 +317,14 @@ impl Attributes {
 
     /// Returns the local node's values by name, except for those that others have just received after a restart.
     fn own_values(&self) -> BTreeMap<String, Change> {
-        let host = &self.own.name;
-        let is_unconfirmed = |name: &str| self.table.value(name, host).is_some_and(|value| value.is_unconfirmed);
-        let values = self.table.changes_of(host).into_iter();
-        let named = values.filter_map(|change| Some((change.name.clone()?, change)));
-        named.filter(|(name, _)| !is_unconfirmed(name)).collect()
+        let values = self.table.changes_of(&self.own.name).into_iter().filter(|change| !self.is_unconfirmed(change));
+        values.filter_map(|change| Some((change.name.clone()?, change))).collect()
+    }
+
+    /// Returns whether this daemon has recovered a value of the table, and no writer has confirmed it yet.
+    fn is_unconfirmed(&self, change: &Change) -> bool {
+        let place = change.name.as_deref().zip(change.host.as_deref());
+        place.and_then(|(name, host)| self.table.value(name, host)).is_some_and(|value| value.is_unconfirmed)
     }
 
     /// Ends the phase after a restart in which a writer's values for the local node have precedence over the recovered ones.
@@ -311,17 +332,17 @@ impl Attributes {
         self.table.values_mut().for_each(|(_, value)| value.is_unconfirmed = false);
     }
 
-    /// Stores the values that a restarted daemon has read from its backup or from the CIB. Those of the local node count as
-    /// unconfirmed.
-    pub(crate) fn use_recovered_values(&mut self, recovered: &[Change], now: Now) {
+    /// Stores the values that a restarted daemon has read from its backup or from the CIB. They count as unconfirmed if it
+    /// is the local daemon.
+    pub(crate) fn use_recovered_values(&mut self, recovered: &[Change], is_local: bool, now: Now) {
         for change in recovered {
             let (Some(name), Some(host)) = (&change.name, &change.host) else { continue };
-            let is_unconfirmed = self.is_local_node(host);
             self.table.add(name, change);
             self.table.set(name, host, change.value.as_deref(), Source::Table, now.monotonic);
             if let Some(value) = self.table.value_mut(name, host) {
                 value.set_user(change.user.as_deref(), true);
-                value.is_unconfirmed = is_unconfirmed;
+                value.is_unconfirmed = is_local;
+                value.is_remote |= change.is_remote;
                 value.is_foreign = false;
             }
         }
@@ -330,7 +351,7 @@ impl Attributes {
     }
 
     /// Stores the values that another member has read from its backup or from the CIB after a restart. If this daemon
-    /// knows newer ones, sends corrections to all, unless another member is the writer.
+    /// knows newer ones, sends corrections to all, unless another member is the writer and knows them, too.
     fn handle_recovered(&mut self, from: &str, message: &Document, now: Now) {
         if self.is_local_node(from) {
             return;
@@ -339,14 +360,21 @@ impl Attributes {
         recovered.retain(|change| change.name.is_some());
         let text = format!("{from} continues with {} recovered attributes", recovered.len());
         self.log(Level::Notice, "attrd_peer_sync_response", text);
-        let is_from_backup = attributes::is_from_backup(message);
-        let mut known = self.take_known_values(from, is_from_backup);
-        self.use_recovered_values(&recovered, now);
+        let witnesses = Witnesses::of(message);
+        let is_witness = |id: u32| witnesses.as_ref().is_none_or(|witnesses| witnesses.0.contains(&id));
+        if !is_witness(self.own.node) {
+            // the daemon has outlived its last contact with this one
+            self.former.remove(&key(from));
+        }
+        let mut known = self.take_known_values(from, attributes::is_from_backup(message));
+        self.use_recovered_values(&recovered, false, now);
         known.retain(|change| {
             let value = change.name.as_deref().and_then(|name| self.table.current(name, from));
             !is_equal(value, change.value.as_deref())
         });
-        if self.writer.is_none() || self.is_writer() {
+        let writer = self.writer.as_deref().and_then(|writer| self.nodes.member(writer));
+        let knows_more = is_witness(self.own.node) && writer.is_some_and(|writer| !is_witness(writer.node));
+        if self.writer.is_none() || self.is_writer() || knows_more {
             self.broadcast(known, attributes::correction);
         }
     }
@@ -380,7 +408,7 @@ impl Attributes {
     /// Returns a restarted member's values as this daemon knows them: those from before it left, and those that were set since
     /// then.
     ///
-    /// A backup can only have missed changes by other nodes. The rest may be newer there, if this daemon was in another partition.
+    /// A backup can only have missed changes by other nodes.
     fn take_known_values(&mut self, host: &str, has_backup: bool) -> Vec<Change> {
         let former = self.former.remove(&key(host)).into_iter().flat_map(|former| former.values);
         let former = former.filter(|value| value.is_foreign || !has_backup).map(|value| value.update);

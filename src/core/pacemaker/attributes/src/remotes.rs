@@ -4,15 +4,20 @@
 //! therefore counts the requests about it, and the table that has seen more of them wins. The reference's daemons send no counts.
 
 use crate::table::key;
-use core_messages::attributes::Revisions;
+use core_messages::attributes::{Change, Revisions};
 use std::collections::BTreeSet;
 
 /// Maximum number of remote nodes. For further ones, the table that arrives last wins.
 const REMOTES_MAX: usize = 10_000;
 
-/// The number of requests about each remote node, by [`key`].
+/// The remote nodes that a table knows.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Remotes(Revisions);
+pub(crate) struct Remotes {
+    /// The number of requests about each one, by [`key`].
+    counts: Revisions,
+    /// The changes of their values by the message that is being handled.
+    changes: Vec<Change>,
+}
 
 /// The remote nodes about which two tables differ, by [`key`].
 #[derive(Clone, Debug, Default)]
@@ -26,35 +31,48 @@ pub(crate) struct Comparison {
 impl Remotes {
     /// Returns whether a node is known as a remote one.
     pub(crate) fn has(&self, host: &str) -> bool {
-        self.0.contains_key(&key(host))
+        self.counts.contains_key(&key(host))
     }
 
     /// Counts a request about a node if the request or an earlier one says that it is a remote node.
     pub(crate) fn count_request(&mut self, host: &str, is_remote: bool) {
-        if self.has(host) || (is_remote && self.0.len() < REMOTES_MAX) {
-            let count = self.0.entry(key(host)).or_default();
+        if self.has(host) || (is_remote && self.counts.len() < REMOTES_MAX) {
+            let count = self.counts.entry(key(host)).or_default();
             *count = count.saturating_add(1);
         }
     }
 
+    /// Records the new value of a remote node for the backup.
+    pub(crate) fn record_change(&mut self, change: Change) {
+        self.changes.push(change);
+    }
+
+    /// Removes and returns the recorded changes, with the counts of their nodes.
+    pub(crate) fn take_changes(&mut self) -> (Vec<Change>, Revisions) {
+        let changes = std::mem::take(&mut self.changes);
+        let hosts = changes.iter().filter_map(|change| change.host.as_deref().map(key));
+        let counts = hosts.filter_map(|host| self.counts.get(&host).map(|count| (host, *count))).collect();
+        (changes, counts)
+    }
+
     /// Forgets a node that has become a cluster node.
     pub(crate) fn remove(&mut self, host: &str) {
-        self.0.remove(&key(host));
+        self.counts.remove(&key(host));
     }
 
     /// Returns the counts of the chosen nodes.
     pub(crate) fn revisions(&self, is_chosen: impl Fn(&str) -> bool) -> Revisions {
-        self.0.iter().filter(|(host, _)| is_chosen(host)).map(|(host, count)| (host.clone(), *count)).collect()
+        self.counts.iter().filter(|(host, _)| is_chosen(host)).map(|(host, count)| (host.clone(), *count)).collect()
     }
 
     /// Compares the counts with those of another table, and takes over the higher ones.
     pub(crate) fn merge(&mut self, other: &Revisions) -> Comparison {
         let count_in = |revisions: &Revisions, host: &str| revisions.get(host).copied().unwrap_or(0);
-        let ours = self.0.iter().filter(|(host, count)| **count > count_in(other, host));
+        let ours = self.counts.iter().filter(|(host, count)| **count > count_in(other, host));
         let mut comparison = Comparison { ours: ours.map(|(host, _)| host.clone()).collect(), ..Comparison::default() };
         for (host, count) in other {
-            if *count > count_in(&self.0, host) && (self.has(host) || self.0.len() < REMOTES_MAX) {
-                self.0.insert(host.clone(), *count);
+            if *count > count_in(&self.counts, host) && (self.has(host) || self.counts.len() < REMOTES_MAX) {
+                self.counts.insert(host.clone(), *count);
                 comparison.theirs.insert(host.clone());
             }
         }

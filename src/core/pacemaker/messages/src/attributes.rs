@@ -88,6 +88,8 @@ const IS_RECOVERED: &str = "attr_is_recovered";
 const IS_RESTORED: &str = "attr_is_restored";
 /// The [`Revisions`] of a table, as `name=count` with spaces between. Only Systole's daemons use it.
 const REVISIONS: &str = "attr_revisions";
+/// The [`Witnesses`] of a backup. Only Systole's daemons use it.
+const WITNESSES: &str = "attr_witnesses";
 /// Type of the set for capacities, and name of its element in the CIB.
 pub const UTILIZATION: &str = "utilization";
 /// Element for one of several changes.
@@ -291,11 +293,36 @@ pub fn revisions_in(message: &Document) -> Option<Revisions> {
     Some(words.filter_map(|(host, count)| Some((host.to_owned(), count.parse().ok()?))).collect())
 }
 
+/// The ids of the members that a daemon saw last before its crash. Only these can know of changes that it has missed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Witnesses(pub Vec<u32>);
+
+impl Witnesses {
+    /// Reads ids with spaces between.
+    #[must_use]
+    pub fn parse(text: &str) -> Witnesses {
+        Witnesses(text.split(' ').filter_map(|id| id.parse().ok()).collect())
+    }
+
+    /// Reads those of [`values_from_backup`]. `None` if the message names none.
+    #[must_use]
+    pub fn of(message: &Document) -> Option<Witnesses> {
+        message.attribute(message.root(), WITNESSES).map(Witnesses::parse)
+    }
+}
+
+impl std::fmt::Display for Witnesses {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str(&self.0.iter().map(u32::to_string).collect::<Vec<_>>().join(" "))
+    }
+}
+
 /// Creates the message with the values of a restarted daemon that are from its backup, not from the CIB.
 #[must_use]
-pub fn values_from_backup(values: &[Change]) -> Document {
+pub fn values_from_backup(values: &[Change], witnesses: Option<&Witnesses>) -> Document {
     let mut message = sync_response(values, true);
-    set_root_attributes(&mut message, &[(IS_RESTORED, Some("1"))]);
+    let witnesses = witnesses.map(Witnesses::to_string);
+    set_root_attributes(&mut message, &[(IS_RESTORED, Some("1")), (WITNESSES, witnesses.as_deref())]);
     message
 }
 

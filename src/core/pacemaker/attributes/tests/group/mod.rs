@@ -193,6 +193,11 @@ impl Group {
         self.run_until_idle();
     }
 
+    /// Lets one daemon handle a message before all that waits for it.
+    pub(crate) fn deliver_now(&mut self, index: usize, from: &str, message: &Document) {
+        self.with(index, |daemon, now| daemon.handle_peer(from, message, now));
+    }
+
     /// Sends a user's request without waiting for its effects. Returns whether it was accepted.
     pub(crate) fn post_as(&mut self, index: usize, user: &str, message: &Document) -> bool {
         let check = self.members[index].daemon.as_ref().and_then(|daemon| daemon.access_check(user, message));
