@@ -16,7 +16,7 @@ use core_types::{
     Change::{QueriesAreLocal, TransientUtilization},
     Release,
 };
-use regex::Regex;
+use core_values::Pattern;
 
 /// Queries and changes attributes that last until their node leaves the cluster
 #[derive(Args)]
@@ -44,7 +44,7 @@ pub(crate) struct Arguments {
     name: Option<String>,
     /// Change all attributes whose names match this regular expression
     #[arg(short = 'P', long, conflicts_with = "name")]
-    pattern: Option<Regex>,
+    pattern: Option<Pattern>,
     /// The node, if it is not this one
     #[arg(short = 'N', long)]
     node: Option<String>,
@@ -112,7 +112,7 @@ impl Arguments {
         let change = Change {
             task: Some(task),
             name: self.name,
-            pattern: self.pattern.as_ref().map(Regex::to_string),
+            pattern: self.pattern.as_ref().map(Pattern::to_string),
             value: self.update.or(self.update_both),
             host: self.node,
             dampening: self.delay.filter(|_| !self.delete),

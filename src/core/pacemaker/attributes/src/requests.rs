@@ -17,9 +17,8 @@ use core_messages::{
     is_privileged,
 };
 use core_types::Level;
-use core_values::evaluate_increment;
+use core_values::{Pattern, PatternError, evaluate_increment};
 use core_xml::Document;
-use regex::Regex;
 use std::time::Duration;
 
 /// Size of all values in bytes up to which clients can add more. The table must fit into one message of 64 MiB, together with
@@ -42,8 +41,8 @@ enum UpdateError {
     NoName,
     #[error("attribute {0} does not exist")]
     Unknown(String),
-    #[error("the regular expression '{0}' is invalid or not supported")]
-    Pattern(String),
+    #[error("the regular expression '{0}' cannot be used: {1}")]
+    Pattern(String, PatternError),
     #[error("there is no room for {0:.100}: all values together may have {TABLE_MAX} bytes")]
     Full(String),
 }
@@ -108,7 +107,7 @@ impl Attributes {
                 Err(error @ (UpdateError::NoName | UpdateError::Unknown(_))) => {
                     self.log(Level::Warning, FUNCTION, format!("Ignoring update request: {error}"));
                 }
-                Err(error @ (UpdateError::Pattern(_) | UpdateError::Full(_))) => {
+                Err(error @ (UpdateError::Pattern(..) | UpdateError::Full(_))) => {
                     self.log(Level::Error, FUNCTION, format!("Refusing update request: {error}"));
                     return None;
                 }
@@ -151,11 +150,14 @@ impl Attributes {
                     return Err(UpdateError::Unknown(name.clone()));
                 }
                 (Some(_), _) => changes.push(self.complete_change(change)),
-                (None, Some(pattern)) => {
-                    let regex = Regex::new(&pattern).map_err(|_| UpdateError::Pattern(pattern))?;
-                    let names = self.table.names("").filter(|name| regex.is_match(name));
-                    let mut size = 0;
-                    for name in names {
+                (None, Some(text)) => {
+                    let refuse = |error| UpdateError::Pattern(text.clone(), error);
+                    let pattern: Pattern = text.parse().map_err(refuse)?;
+                    let (mut matcher, mut size) = (pattern.matcher(), 0);
+                    for name in self.table.names("") {
+                        if !matcher.is_match(name).map_err(refuse)? {
+                            continue;
+                        }
                         size += change.value.as_ref().map_or(0, String::len);
                         if size > TABLE_MAX {
                             return Err(UpdateError::Full(name.clone()));

@@ -6,7 +6,7 @@
 use crate::{Output, TEXT_MAX};
 use core_messages::fencer::{FenceResult, Level, Target, code};
 use core_types::Level as Priority;
-use regex::Regex;
+use core_values::{Pattern, PatternError};
 use std::collections::BTreeMap;
 
 /// Highest index of a level. The lowest is 1.
@@ -52,7 +52,7 @@ impl Levels {
         self.attributes = attributes;
     }
 
-    /// Appends devices to a target's level. Refuses an invalid index, long names, and too many targets or devices.
+    /// Appends devices to a target's level. Refuses an invalid index or pattern, long names, and too many targets or devices.
     pub(crate) fn add(&mut self, level: &Level, output: &mut Output) -> FenceResult {
         let Level { target, index, devices } = level;
         if !(1..=INDEX_MAX).contains(index) {
@@ -62,6 +62,13 @@ impl Levels {
         }
         if devices.iter().map(String::len).chain([describe(target).len()]).any(|length| length > TEXT_MAX) {
             return FenceResult::refused(code::INVALID_PARAMETER, "A name in the fencing level is too long");
+        }
+        if let Target::Pattern(pattern) = target
+            && let Err(error) = pattern.parse::<Pattern>()
+        {
+            let text = describe_error(pattern, error);
+            output.log(Priority::Error, "fenced_register_level", text.clone());
+            return FenceResult::refused(code::INVALID_PARAMETER, text);
         }
         if !self.targets.contains_key(target) && self.targets.len() >= TARGETS_MAX {
             return FenceResult::refused(code::ERROR, format!("More than {TARGETS_MAX} targets have fencing levels"));
@@ -108,25 +115,31 @@ impl Levels {
         found.into_iter().flat_map(BTreeMap::values).filter(|devices| !devices.is_empty()).cloned().collect()
     }
 
-    /// Returns whether a level's target selects a node by name, pattern or attribute. An invalid pattern is logged and
+    /// Returns whether a level's target selects a node by name, pattern or attribute. A pattern that costs too much is logged and
     /// matches nothing. The node's name in the CIB counts, too, if it differs in case.
     fn matches(&self, target: &Target, node: &str, output: &mut Output) -> bool {
         let configured = || self.attributes.iter().find(|(name, _)| name.eq_ignore_ascii_case(node));
         match target {
             Target::Name(name) => name.eq_ignore_ascii_case(node),
-            Target::Pattern(pattern) => match Regex::new(pattern) {
-                Ok(pattern) => pattern.is_match(node) || configured().is_some_and(|(name, _)| pattern.is_match(name)),
-                Err(_) => {
-                    let text = format!("Bad regex '{pattern}' for fencing level");
-                    output.log(Priority::Info, "topology_matches", text);
+            Target::Pattern(text) => {
+                let search = |pattern: Pattern| {
+                    let mut matcher = pattern.matcher();
+                    Ok(matcher.is_match(node)? || configured().map_or(Ok(false), |(name, _)| matcher.is_match(name))?)
+                };
+                text.parse().and_then(search).unwrap_or_else(|error| {
+                    output.log(Priority::Error, "topology_matches", describe_error(text, error));
                     false
-                }
-            },
+                })
+            }
             Target::Attribute { name, value } => {
                 configured().and_then(|(_, attributes)| attributes.get(name)).is_some_and(|own| own == value)
             }
         }
     }
+}
+
+fn describe_error(pattern: &str, error: PatternError) -> String {
+    format!("Bad regex '{pattern}' for fencing level: {error}")
 }
 
 /// Returns a target as the log shows it.
@@ -169,6 +182,17 @@ mod tests {
         assert_eq!(devices("N3"), [["attribute"]]);
         levels.add(&level(Target::Pattern("^n3".into()), 1, &["pattern"]), &mut output);
         assert_eq!(levels.of("N3", &mut output), [["pattern"]]);
+    }
+
+    #[test]
+    fn patterns_are_those_of_posix_and_invalid_ones_are_refused() {
+        let (mut levels, mut output) = (Levels::default(), Output::default());
+        let mut add = |pattern: &str| levels.add(&level(Target::Pattern(pattern.into()), 1, &["a"]), &mut output);
+        assert_eq!(add(r"^(n)\1\d"), FenceResult::success());
+        let reason = "Bad regex '(' for fencing level: a ( has no )";
+        assert_eq!(add("("), FenceResult::refused(code::INVALID_PARAMETER, reason));
+        assert_eq!(levels.of("nnd", &mut output), [["a"]]);
+        assert!(levels.of("nn1", &mut output).is_empty());
     }
 
     #[test]

@@ -4,9 +4,8 @@ use crate::{Criterion, Target, resolve, sets_of};
 use core_rules::{Context, Location as RuleLocation, expand_captures, referenced};
 use core_status::{Discovery, Entry, HealthStrategy, Kind, NodeId, Role, RscId, Scores, Status};
 use core_types::Change;
-use core_values::{INFINITY, add_scores, is_true};
+use core_values::{INFINITY, Pattern, PatternError, add_scores, is_true};
 use core_xml::NodeId as Element;
-use regex::Regex;
 use std::{cell::Cell, collections::HashMap, rc::Rc};
 
 /// A resource's preferences for nodes (`pe__location_t`).
@@ -61,6 +60,15 @@ pub fn is_in_effect(status: &mut Status, constraint: Element) -> bool {
         status.recheck.add(time.timestamp());
     }
     is_in_effect
+}
+
+/// Parses an `rsc-pattern`. Also returns whether an exclamation mark selects the resources that do not match.
+///
+/// # Errors
+/// The pattern is invalid.
+pub fn parse_resource_pattern(text: &str) -> Result<(Pattern, bool), PatternError> {
+    let inverted = text.strip_prefix('!');
+    Ok((inverted.unwrap_or(text).parse()?, inverted.is_some()))
 }
 
 impl Locations {
@@ -161,31 +169,22 @@ impl Locations {
         }
     }
 
-    /// Adds a constraint for all resources whose ids match a pattern, or do not match it after an exclamation mark. Resources
-    /// inside others are left out.
-    fn unpack_pattern(&mut self, status: &mut Status, element: Element, pattern: &str) {
-        let (pattern, is_inverted) = match pattern.strip_prefix('!') {
-            Some(pattern) => (pattern, true),
-            None => (pattern, false),
-        };
-        let Ok(pattern) = Regex::new(pattern) else { return };
+    /// Adds a constraint for all resources whose ids match a pattern. Resources inside others are left out. The scheduler's audit
+    /// reports an invalid pattern, and one that needs too many steps makes the configuration too complex.
+    fn unpack_pattern(&mut self, status: &mut Status, element: Element, text: &str) {
+        let Ok((pattern, is_inverted)) = parse_resource_pattern(text) else { return };
         for rsc in status.resources.outermost().to_vec() {
-            let id = status[rsc].id.clone();
-            if !status.count_steps(rsc, 50 + id.len()) {
+            let (id, mut matcher) = (status[rsc].id.clone(), pattern.matcher());
+            let found = matcher.captures(&id);
+            if !status.count_steps(rsc, if found.is_ok() { 50 + matcher.steps() } else { usize::MAX }) {
                 return;
             }
-            match pattern.captures(&id) {
-                Some(captures) if !is_inverted => {
-                    let captures: Vec<Option<&str>> =
-                        captures.iter().map(|part| part.map(|part| part.as_str())).collect();
-                    self.unpack_for_resource(
-                        status,
-                        element,
-                        rsc,
-                        ResourceSettings { captures: &captures, ..ResourceSettings::default() },
-                    );
+            match found {
+                Ok(Some(captures)) if !is_inverted => {
+                    let settings = ResourceSettings { captures: &captures, ..ResourceSettings::default() };
+                    self.unpack_for_resource(status, element, rsc, settings);
                 }
-                None if is_inverted => self.unpack_for_resource(status, element, rsc, ResourceSettings::default()),
+                Ok(None) if is_inverted => self.unpack_for_resource(status, element, rsc, ResourceSettings::default()),
                 _ => {}
             }
         }

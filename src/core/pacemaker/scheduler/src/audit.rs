@@ -3,10 +3,10 @@
 //! The reference logs these where it reads a setting, for each instance of a clone again. Here they are found after a transition
 //! was planned, once for each definition, so that reading the configuration stays simple.
 
-use core_placement::{Target, resolve, sets_of};
+use core_placement::{Target, parse_resource_pattern, resolve, sets_of};
 use core_status::{DefinitionId, Operation, Role, RscFlags, RscId, Status};
 use core_types::{Change, Level, LogLine};
-use core_values::{parse_boolean, parse_score};
+use core_values::{Pattern, parse_boolean, parse_score};
 use core_xml::NodeId as Element;
 use std::collections::{HashMap, HashSet};
 
@@ -151,6 +151,7 @@ pub(crate) fn remarks(status: &Status) -> Vec<Remark> {
         }
     }
     audit_constraints(status, &mut audit);
+    audit_fencing_levels(status, &mut audit);
     if status.has(Change::MoreWarnings) {
         audit_old_values(status, &mut audit);
     }
@@ -160,6 +161,20 @@ pub(crate) fn remarks(status: &Status) -> Vec<Remark> {
 /// Returns the problems that planning has reported and that the configuration causes.
 pub(crate) fn config_problems(status: &Status) -> impl Iterator<Item = &LogLine> {
     status.log.problems().iter().filter(|line| !NOT_OF_CONFIGURATION.contains(&line.function))
+}
+
+/// Reports fencing levels with an invalid pattern, which the fencer refuses.
+fn audit_fencing_levels(status: &Status, audit: &mut Audit) {
+    let cib = &status.input.cib;
+    for level in status.input.section("fencing-topology").into_iter().flat_map(|section| cib.elements(section)) {
+        let Some(pattern) = cib.attribute(level, "target-pattern") else { continue };
+        if let Err(error) = pattern.parse::<Pattern>() {
+            let id = cib.id(level).unwrap_or_default();
+            let text =
+                format!("Ignoring fencing level '{id}' because target-pattern has invalid value '{pattern}': {error}");
+            audit.error("pcmk__validate_fencing_topology", text);
+        }
+    }
 }
 
 /// Reports the value `#default`, the old names of roles, and the `ordering` of sets.
@@ -356,6 +371,12 @@ fn audit_constraints(status: &Status, audit: &mut Audit) {
         if sets.is_none_or(|sets| sets.iter().any(|set| set.members.contains(&None))) {
             let text = format!("Ignoring resource sets for constraint '{id}' because a resource or tag is missing");
             audit.error("pcmk__expand_tags_in_sets", text);
+        }
+        if let Some(pattern) =
+            cib.attribute(element, "rsc-pattern").filter(|text| parse_resource_pattern(text).is_err())
+        {
+            let text = format!("Ignoring constraint '{id}' because rsc-pattern has invalid value '{pattern}'");
+            audit.error("unpack_simple_location", text);
         }
         audit_constraint_values(status, element, id, audit);
         audit_deprecated_attributes(status, element, audit);

@@ -1,4 +1,4 @@
-//! Values in configurations and messages as pacemaker reads them: booleans, scores, times, dates and lists of names with values.
+//! Values in configurations and messages as pacemaker reads them: booleans, scores, times, dates, patterns and lists of names with values.
 //!
 //! Replaces the parsers in `lib/common/{strings,scores,options,nvpair,iso8601}.c` (2.1.5). Each format has only this one
 //! definition. Numbers in C's format are parsed by `core_types`.
@@ -15,6 +15,7 @@ mod metadata;
 mod names;
 mod node_state;
 mod pairs;
+mod pattern;
 mod score;
 mod span;
 mod watchdog;
@@ -27,6 +28,7 @@ pub use metadata::{Description, metadata};
 pub use names::{compare_names, hash_name, meta_parameter, promotion_attribute};
 pub use node_state::{is_controller_online, is_member};
 pub use pairs::{append_pairs, pairs_in};
+pub use pattern::{Matcher, Pattern, PatternError};
 pub use score::{
     INFINITY, add_scores, evaluate_increment, format_score, is_infinity, is_minus_infinity, is_positive, parse_score,
     try_parse_score,

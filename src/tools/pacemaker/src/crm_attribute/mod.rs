@@ -11,7 +11,7 @@ use crate::{
 use clap::Args;
 use core_messages::attributes::UTILIZATION;
 use core_types::Release;
-use regex::Regex;
+use core_values::Pattern;
 use request::{Basics, Request, promotion_score};
 
 /// Queries and changes options of the cluster and attributes of nodes
@@ -24,7 +24,7 @@ pub(crate) struct Arguments {
     name: Option<String>,
     /// Select all attributes whose names match this regular expression
     #[arg(short = 'P', long, conflicts_with = "name")]
-    pattern: Option<Regex>,
+    pattern: Option<Pattern>,
     /// Select the promotion score of a resource, by default of the calling agent's
     #[arg(short, long, value_name = "RESOURCE", num_args = 0..=1, default_missing_value = "", overrides_with = "name")]
     promotion: Option<String>,

@@ -21,7 +21,7 @@ use core_types::{
     Change::{AttributeLinesAreEscaped, IncrementsOnRequest, PatternsChangeAllSections, TransientUtilization},
     Release,
 };
-use regex::Regex;
+use core_values::Pattern;
 
 /// The name that the CIB records with each change.
 pub(super) const CLIENT: &str = "crm_attribute";
@@ -74,7 +74,7 @@ pub(super) struct Request {
     /// The name of the node; `None` for the default.
     pub(super) node: Option<String>,
     /// Selects attributes in place of a name.
-    pub(super) pattern: Option<Regex>,
+    pub(super) pattern: Option<Pattern>,
     /// What a query shows if it finds nothing.
     pub(super) default: Option<String>,
     pub(super) wait: Wait,
@@ -185,7 +185,7 @@ impl Request {
         Change {
             task: Some(Task::Update),
             name: self.at.name.clone().filter(|_| self.pattern.is_none()),
-            pattern: self.pattern.as_ref().map(Regex::to_string),
+            pattern: self.pattern.as_ref().map(Pattern::to_string),
             value: value.map(str::to_owned),
             host: self.node.clone(),
             set: self.at.set.clone().filter(|_| value.is_some()),
@@ -227,14 +227,21 @@ impl Request {
 
     /// Returns the selected attributes, if there are any.
     pub(super) fn find(&self, cib: &mut Cib) -> Outcome<Vec<Pair>> {
-        let mut pairs = match self.at.find(cib) {
+        let pairs = match self.at.find(cib) {
             Err(code) if code == CibError::NotFound => Vec::new(),
             found => found.or_fail(REFUSED)?,
         };
-        if let Some(pattern) = &self.pattern {
-            pairs.retain(|pair| pair.field("name").is_some_and(|name| pattern.is_match(name)));
+        let Some(pattern) = &self.pattern else { return Ok(pairs) };
+        let (mut matcher, mut selected) = (pattern.matcher(), Vec::new());
+        for pair in pairs {
+            let is_match = pair.field("name").map_or(Ok(false), |name| matcher.is_match(name));
+            if is_match
+                .map_err(|error| Failure::usage(format_args!("The pattern '{pattern}' cannot be used: {error}")))?
+            {
+                selected.push(pair);
+            }
         }
-        Ok(pairs)
+        Ok(selected)
     }
 
     fn show(&self, cib: &mut Cib, output: &mut Output) -> Outcome {
