@@ -1,6 +1,6 @@
 //! Checks whether a CIB's schema is new enough to work with (`cli_config_update()`).
 
-use crate::{Engine, Message, NONE, Schemas, Severity, UpgradeMode};
+use crate::{Engine, Message, NONE, Schemas, Severity};
 use core_xml::Document;
 
 /// The decision about a CIB that a program wants to use.
@@ -61,7 +61,7 @@ impl<E: Engine> Schemas<E> {
             return Ok(if is_unchecked { Acceptance::Unchecked } else { Acceptance::AsItIs });
         }
         let claimed = named.unwrap_or("(none)").to_owned();
-        let update = self.update(document, None, UpgradeMode::Transform);
+        let update = self.update_fully(document);
         let text = |text: &str| text.to_owned();
         if update.best < minimum {
             let (minimum, latest) = (text(catalogue.name(minimum)), text(catalogue.latest_name()));

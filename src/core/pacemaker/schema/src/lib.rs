@@ -12,6 +12,7 @@ mod grammars;
 mod message;
 mod newer;
 mod parts;
+mod remembered;
 mod schemas;
 mod simplified;
 mod update;

@@ -2,7 +2,7 @@
 
 use crate::{
     Catalogue, Engine, Line, MESSAGES_MAX, Message, NONE, Severity, Subject, UpgradeMode, message::DOCUMENT_LOG,
-    parts::Parts,
+    parts::Parts, remembered::Remembered,
 };
 use core_cib::{CibError, Upgraded};
 use core_types::Release;
@@ -21,13 +21,21 @@ pub struct Schemas<E> {
     lines: RefCell<Vec<Line>>,
     /// Independent parts by schema, if known.
     parts: RefCell<BTreeMap<String, Option<Arc<Parts>>>>,
+    pub(crate) remembered: RefCell<Option<Remembered>>,
 }
 
 impl<E: Engine> Schemas<E> {
     /// Creates schemas from a catalogue and an engine.
     #[must_use]
     pub fn new(catalogue: Catalogue, engine: E) -> Schemas<E> {
-        Schemas { catalogue, engine, release: Release::OLDEST, lines: RefCell::default(), parts: RefCell::default() }
+        Schemas {
+            catalogue,
+            engine,
+            release: Release::OLDEST,
+            lines: RefCell::default(),
+            parts: RefCell::default(),
+            remembered: RefCell::default(),
+        }
     }
 
     /// Sets the release by whose rules a CIB with these schemas changes. The default is the oldest one.

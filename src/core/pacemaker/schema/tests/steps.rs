@@ -2,8 +2,13 @@
 
 use core_cib::{CibError, Schemas as _};
 use core_schema::{Acceptance, Catalogue, Engine, Message, Refusal, Schemas, Severity, Subject, UpgradeMode, Verdict};
-use core_xml::{Document, Limits};
-use std::cell::RefCell;
+use core_xml::{Document, Form, Limits};
+use std::cell::{Cell, RefCell};
+
+thread_local! {
+    /// Number of stylesheets that this test has applied.
+    static TRANSFORMATIONS: Cell<usize> = const { Cell::new(0) };
+}
 
 /// An engine for tests. `fits` lists a document's schemas, `becomes` those after the main stylesheet.
 #[derive(Default)]
@@ -33,6 +38,7 @@ impl Engine for TestEngine {
 
     fn transform(&self, document: &Document, stylesheet: &str) -> (Option<Document>, Vec<Message>) {
         self.calls.borrow_mut().push(stylesheet.to_owned());
+        TRANSFORMATIONS.set(TRANSFORMATIONS.get() + 1);
         let root = document.root();
         let fails = document.attribute(root, "fails").is_some_and(|fails| stylesheet.ends_with(fails));
         if fails {
@@ -227,4 +233,24 @@ fn newer_schemas_come_with_the_files_that_they_need() {
     assert!(all.contains(&"upgrade-2.1.xsl".to_owned()) && all.contains(&"common.xsl".to_owned()), "{all:?}");
     assert_eq!(files("pacemaker-9.9"), [""; 0]);
     assert_eq!(files("none"), [""; 0]);
+}
+
+#[test]
+fn an_upgrade_is_repeated_only_if_more_than_the_histories_has_changed() {
+    let schemas = schemas();
+    let accept = |option: &str, number: u32| {
+        let text = format!(
+            "<cib validate-with='pacemaker-2.1' fits='2.1' becomes='3.0 3.1' num_updates='{number}'><configuration a='{option}'/>\
+             <status><node_state id='1'/><node_state id='2'><lrm><result call='{number}'/></lrm></node_state></status></cib>"
+        );
+        let cib = Document::parse(&text, Limits::default()).unwrap();
+        let before = TRANSFORMATIONS.get();
+        let Ok(Acceptance::Upgraded(found)) = schemas.accept(&cib) else { panic!("an upgrade") };
+        let (has_transformed, messages) = (TRANSFORMATIONS.get() > before, schemas.take_messages());
+        let expected = schemas.update(&cib, None, UpgradeMode::Transform).applied_to(&cib);
+        assert_eq!(found.text(found.root(), Form::Formatted), expected.text(expected.root(), Form::Formatted));
+        assert_eq!(messages[..messages.len() - 1], schemas.take_messages());
+        has_transformed
+    };
+    assert_eq!([accept("old", 1), accept("old", 2), accept("new", 3), accept("new", 4)], [true, false, true, false]);
 }
