@@ -46,7 +46,7 @@ impl Tool for Arguments {
     const NAME: &str = "iso8601";
     const COMMANDS: &[&str] = &["now", "date"];
 
-    fn run(self, output: &mut Output, _: Release) -> Outcome {
+    fn run(self, output: &mut Output, release: Release) -> Outcome {
         let now = sys_cib::now();
         let (label, mut time) = match self.date.as_deref() {
             Some(text) if !text.eq_ignore_ascii_case("now") => {
@@ -60,13 +60,16 @@ impl Tool for Arguments {
         let span = self
             .duration
             .as_ref()
-            .map(|text| Span::parse(text).ok_or_else(|| invalid("duration", text)))
+            .map(|text| {
+                Span::parse(text).filter(|span| span.is_valid_in(release)).ok_or_else(|| invalid("duration", text))
+            })
             .transpose()?;
         if let Some(span) = span {
             show("Duration", "duration", span, output);
         }
         if let Some(text) = &self.period {
-            let period = Period::parse(text, &now).ok_or_else(|| invalid("interval", text))?;
+            let period = Period::parse(text, &now).filter(|period| period.is_valid_in(release));
+            let period = period.ok_or_else(|| invalid("interval", text))?;
             let [start, end] = [period.start, period.end].map(|time| self.text(time, self.local));
             output.line(format_args!("Period: {start} to {end}"));
             output.xml(|markup| {

@@ -1,7 +1,7 @@
 //! Durations and periods of ISO 8601, whose lengths depend on the calendar.
 
 use crate::{DateTime, date::DAY};
-use core_types::leading_integer;
+use core_types::{Change, Release, leading_integer};
 use std::{fmt, ops};
 
 /// A duration, such as `P1MT12H`.
@@ -43,6 +43,12 @@ impl Span {
             rest = &behind[1..];
         }
         Some(span)
+    }
+
+    /// Returns whether a release accepts this duration from a user.
+    #[must_use]
+    pub fn is_valid_in(self, release: Release) -> bool {
+        self != Span::default() || !release.has(Change::EmptyDurationsAreInvalid)
     }
 
     /// Returns the time at which the duration ends.
@@ -144,6 +150,12 @@ pub struct Period {
 }
 
 impl Period {
+    /// Returns whether a release accepts the duration, if there is one.
+    #[must_use]
+    pub fn is_valid_in(&self, release: Release) -> bool {
+        self.span.is_none_or(|span| span.is_valid_in(release))
+    }
+
     /// Parses `START/END`, `START/DURATION`, `DURATION/END`, or a duration from now.
     #[must_use]
     pub fn parse(text: &str, now: &DateTime) -> Option<Period> {

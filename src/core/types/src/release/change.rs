@@ -128,6 +128,8 @@ changes! {
     AttributeIdsAreValid: [3, 0, 0];
     /// The list of options has neither `remove-after-stop` nor the action `poweroff`.
     OldOptionsAreUnlisted: [3, 0, 0];
+    /// A duration without a length, such as `PT` or `PT0S`, is invalid.
+    EmptyDurationsAreInvalid: [3, 0, 0];
 
     // the scheduler: fixes for all releases, see `Change::is_for_all`
 

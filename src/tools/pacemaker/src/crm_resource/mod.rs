@@ -40,7 +40,10 @@ impl Tool for Arguments {
     const NAME: &str = "crm_resource";
     const COMMANDS: &[&str] = arguments::COMMANDS;
 
-    fn prepare(&mut self, line: &mut CommandLine, _: Release) -> Outcome {
+    fn prepare(&mut self, line: &mut CommandLine, release: Release) -> Outcome {
+        if self.options.lifetime.is_some_and(|span| !span.is_valid_in(release)) {
+            return Err(Failure::usage("--lifetime needs a duration that is not zero, such as PT30M"));
+        }
         self.options.timeout.take_if(|time| time.is_zero());
         self.options.element |= self.commands.get_property.is_some() || self.commands.set_property.is_some();
         if !self.commands.digests && self.commands.action().is_none() {

@@ -94,6 +94,7 @@ static void arithmetic(const crm_time_t *time)
 static void durations(void)
 {
     const char *invalid[] = { NULL, "", "P", "P ", "1D", "P1", "P1X", "PD" };
+    const char *empty[] = { "PT", "PT0S", "P0D" };
 
     EACH(index, DURATIONS) {
         crm_time_t *duration = crm_time_parse_duration(DURATIONS[index]);
@@ -109,6 +110,14 @@ static void durations(void)
         crm_time_t *duration = crm_time_parse_duration(invalid[index]);
 
         printf("invalid duration %s %d %d\n", shown(invalid[index]), errno, duration == NULL);
+    }
+    EACH(index, empty) {
+        crm_time_t *duration = crm_time_parse_duration(empty[index]);
+        crm_time_period_t *period = crm_time_parse_period(empty[index]);
+
+        printf("empty duration %s %d %d\n", empty[index], duration == NULL, period == NULL);
+        crm_time_free(duration);
+        crm_time_free_period(period);
     }
 }
 

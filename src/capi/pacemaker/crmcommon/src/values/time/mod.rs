@@ -9,6 +9,7 @@ use capi_ffi::{
     pacemaker::{allocate, text},
     set,
 };
+use core_types::Release;
 use core_values::{DateTime, Period, Span};
 use nix::errno::Errno;
 use std::{
@@ -21,6 +22,9 @@ use value::Time;
 unsafe extern "C" {
     safe fn tzset();
 }
+
+/// The release whose durations this library accepts.
+const RELEASE: Release = if cfg!(pacemaker_3) { Release::KNOWN[Release::KNOWN.len() - 1] } else { Release::OLDEST };
 
 /// `crm_time_period_t`. It owns its times.
 #[repr(C)]
@@ -102,7 +106,9 @@ functions! {
     /// Parses a duration.
     export fn crm_time_parse_duration(input: *const c_char) -> *mut Time, or null_mut() => {
         // SAFETY: null or a string
-        create(parse(&unsafe { text(input) }.unwrap_or_default(), "time duration", Span::parse).map(Time::Duration))
+        let input = unsafe { text(input) }.unwrap_or_default();
+        let span = parse(&input, "time duration", |input| Span::parse(input).filter(|span| span.is_valid_in(RELEASE)));
+        create(span.map(Time::Duration))
     }
 
     /// Copies an object.
@@ -121,7 +127,8 @@ functions! {
     export fn crm_time_parse_period(input: *const c_char) -> *mut CPeriod, or null_mut() => {
         // SAFETY: null or a string
         let input = unsafe { text(input) }.unwrap_or_default();
-        let Some(period) = parse(&input, "time period", |input| Period::parse(input, &now())) else {
+        let read = |input: &str| Period::parse(input, &now()).filter(|period| period.is_valid_in(RELEASE));
+        let Some(period) = parse(&input, "time period", read) else {
             return fail(Errno::EINVAL, null_mut());
         };
         give(CPeriod {
