@@ -1,7 +1,7 @@
 //! What a cluster has yet to do, and where that leads.
 
 use core_scheduler::{Settings, schedule};
-use core_status::{Input, Status, Task};
+use core_status::{Input, NodeId, Operation, RscId, Status, Task};
 use core_xml::Document;
 
 /// Maximum number of transitions in a forecast. Guests and their probes need up to three.
@@ -13,13 +13,35 @@ fn read(cib: Document, like: &Status) -> Status {
     Status::read(Input::new(cib, like.input.now, release))
 }
 
+/// Returns the operation that a resource runs now, with its node. Monitors do not count.
+pub(crate) fn running_task(status: &Status, rsc: RscId) -> Option<(&Task, NodeId)> {
+    let (task, node) = status[rsc].pending.as_ref()?;
+    (*task != Task::Monitor && status[*node].online).then_some((task, *node))
+}
+
+/// Returns whether a monitor waits for its `start-delay` or `interval-origin`. That keeps the DC busy, although nothing is left to
+/// change.
+#[must_use]
+pub fn has_delayed_monitor(status: &Status) -> bool {
+    status.resources.ids().any(|rsc| {
+        let is_delayed = |operation: &Operation| {
+            let settings = status.operations(rsc).settings(&operation.name, operation.interval, &Task::Monitor);
+            operation.interval > 0
+                && ["start-delay", "interval-origin"]
+                    .iter()
+                    .any(|name| settings.meta.get(*name).is_some_and(|text| text != "0"))
+        };
+        status[rsc].pending.as_ref().is_some_and(|(task, node)| *task == Task::Monitor && status[*node].online)
+            && status.resources.definition(rsc).operations.iter().any(is_delayed)
+    })
+}
+
 /// Describes the actions that are planned or running. There are none in a cluster that has settled.
 #[must_use]
 pub fn pending_actions(status: &Status) -> Vec<String> {
     let running = status.resources.ids().filter_map(|rsc| {
-        let (task, node) =
-            status[rsc].pending.as_ref().filter(|(task, node)| *task != Task::Monitor && status[*node].online)?;
-        Some(format!("Running: {}_{task}_0\ton {}", status[rsc].id, status[*node].name))
+        let (task, node) = running_task(status, rsc)?;
+        Some(format!("Running: {}_{task}_0\ton {}", status[rsc].id, status[node].name))
     });
     let plan = schedule(read(status.input.cib.clone(), status), Settings::default());
     plan.pending_actions().into_iter().chain(running).collect()

@@ -1,9 +1,10 @@
 //! Pins: the location constraints with which tools move and ban resources. Their ids begin with `cli-`.
 
 use crate::{element, forecast};
+use core_messages::cib::Operation;
 use core_status::{NodeId, Role, RscFlags, RscId, Status};
 use core_values::{DateTime, Notation};
-use core_xml::{Document, NodeId as Element, sanitize_id};
+use core_xml::{Document, NodeId as Element, cib_digest, sanitize_id};
 
 /// A constraint that keeps a resource on a node, or away from it.
 #[derive(Clone, Copy, Debug)]
@@ -20,30 +21,77 @@ pub struct Pin<'a> {
     pub end: Option<DateTime>,
 }
 
-impl<'a> Pin<'a> {
+/// A pin in the configuration. Shells change its `rsc` and keep its id when they clone, group or rename the resource.
+#[derive(Clone, Copy, Debug)]
+pub struct StoredPin<'a> {
+    /// The pin, with the resource that its id names.
+    pub pin: Pin<'a>,
+    /// The resource that it applies to now.
+    pub target: &'a str,
+}
+
+impl<'a> StoredPin<'a> {
     /// Returns the pins in the configuration. Constraints that only have such an id are not among them.
-    pub fn all(status: &'a Status) -> impl Iterator<Item = Pin<'a>> {
+    pub fn all(status: &'a Status) -> impl Iterator<Item = StoredPin<'a>> {
         let constraints =
             status.input.section("constraints").into_iter().flat_map(|section| status.input.cib.elements(section));
-        constraints.filter_map(|constraint| Pin::read(status, constraint))
+        constraints.filter_map(|constraint| StoredPin::read(status, constraint))
     }
 
-    fn read(status: &'a Status, constraint: Element) -> Option<Pin<'a>> {
+    fn read(status: &'a Status, constraint: Element) -> Option<StoredPin<'a>> {
         let cib = &status.input.cib;
         let (id, field) = (cib.id(constraint)?, |name| cib.attribute(constraint, name));
         let in_rule =
             |element, name| cib.attribute(cib.child(cib.child(constraint, Some("rule"))?, Some(element))?, name);
-        let is_ban = id.starts_with("cli-ban-");
+        let node = field("node").or_else(|| in_rule("expression", "value"))?;
+        let banned =
+            id.strip_prefix("cli-ban-").and_then(|rest| rest.strip_suffix(&sanitize_id(&format!("-on-{node}"))));
         let pin = Pin {
-            resource: id.strip_prefix("cli-prefer-").or(field("rsc"))?,
-            node: field("node").or_else(|| in_rule("expression", "value"))?,
-            is_ban,
+            resource: banned.or(id.strip_prefix("cli-prefer-"))?,
+            node,
+            is_ban: banned.is_some(),
             is_promotion: field("role").and_then(Role::parse) == Some(Role::Promoted),
             end: in_rule("date_expression", "end").and_then(|end| DateTime::parse(end, &status.input.now)),
         };
-        (pin.id() == id).then_some(pin)
+        Some(StoredPin { pin, target: field("rsc").unwrap_or(pin.resource) })
     }
 
+    /// Returns whether commands for a resource remove this pin. That is so if the pin was made for it or applies to it. A clone
+    /// and its content count as one resource. A pin for a clone's promoted role also belongs to the members of its group.
+    #[must_use]
+    pub fn belongs_to(&self, status: &Status, name: &str) -> bool {
+        let find = |name| status.resources.find_or_instance(name);
+        let widen = |rsc: RscId| status[rsc].parent.filter(|parent| status[*parent].is_clone()).unwrap_or(rsc);
+        let is_same = find(self.target).zip(find(name)).is_some_and(|(target, named)| {
+            widen(target) == widen(named) || (self.pin.is_promotion && target == status.resources.top_level(named))
+        });
+        is_same || self.target == name || self.pin.resource == sanitize_id(name)
+    }
+
+    /// Returns whether this pin must go so that a new one works.
+    #[must_use]
+    pub fn gives_way_to(&self, status: &Status, new: &Pin<'_>) -> bool {
+        !new.is_ban && (!self.pin.is_ban || self.pin.node == new.node) && self.belongs_to(status, new.resource)
+    }
+}
+
+/// Returns the requests that make the section `constraints` have these constraints as it had them before.
+#[must_use]
+pub fn restorations(ids: &[String], before: &Document, now: &Document) -> Vec<(Operation, Document)> {
+    let request = |id: &String| {
+        let [old, new] = [before, now].map(|section| Some(section.extract(*section.with_id(id).first()?)));
+        let digest = |constraint: &Document| cib_digest(constraint, constraint.root());
+        match (old, new) {
+            (Some(old), Some(new)) => (digest(&old) != digest(&new)).then_some((Operation::Replace, old)),
+            (Some(old), None) => Some((Operation::Create, old)),
+            (None, Some(_)) => Some((Operation::Delete, element("rsc_location", &[("id", id)]))),
+            (None, None) => None,
+        }
+    };
+    ids.iter().filter_map(request).collect()
+}
+
+impl Pin<'_> {
     /// Returns the constraint's id.
     #[must_use]
     pub fn id(&self) -> String {
@@ -94,12 +142,6 @@ impl<'a> Pin<'a> {
         constraint
     }
 
-    /// Returns whether this pin must go so that a new one works.
-    #[must_use]
-    pub fn gives_way_to(&self, new: &Pin<'_>) -> bool {
-        !new.is_ban && self.resource == new.resource && (!self.is_ban || self.node == new.node)
-    }
-
     fn remove_from(&self, cib: &mut Document) {
         cib.with_id(&self.id()).to_vec().into_iter().for_each(|constraint| cib.remove(constraint));
     }
@@ -143,6 +185,11 @@ impl Places {
     }
 }
 
+/// Returns the pins that must go so that new ones work.
+pub fn replaced_by<'a>(status: &'a Status, pins: &'a [Pin<'a>]) -> impl Iterator<Item = Pin<'a>> {
+    StoredPin::all(status).filter(|old| pins.iter().any(|new| old.gives_way_to(status, new))).map(|old| old.pin)
+}
+
 /// Returns whether a resource is active in its role, and where all of its pins want it.
 #[must_use]
 pub fn are_obeyed(status: &Status, pins: &[Pin<'_>]) -> bool {
@@ -159,13 +206,11 @@ pub fn are_obeyed(status: &Status, pins: &[Pin<'_>]) -> bool {
 /// # Errors
 /// What would happen instead.
 pub fn check_temporary(status: &Status, pins: &[Pin<'_>]) -> Result<(), &'static str> {
-    if Pin::all(status).any(|old| old.is_ban && pins.iter().any(|new| new.id() == old.id())) {
+    if StoredPin::all(status).any(|old| old.pin.is_ban && pins.iter().any(|new| new.id() == old.pin.id())) {
         return Err("it is banned from its node already");
     }
     let moved = forecast::after(status, |cib| {
-        Pin::all(status)
-            .filter(|old| pins.iter().any(|new| old.gives_way_to(new)))
-            .for_each(|old| old.remove_from(cib));
+        replaced_by(status, pins).for_each(|old| old.remove_from(cib));
         for (constraint, section) in
             pins.iter().filter_map(|pin| Some((pin.constraint("Promoted"), status.input.section("constraints")?)))
         {

@@ -1,20 +1,28 @@
 //! A restart: a resource is kept stopped until everything that depends on it has stopped, too.
 
-use core_status::{RscFlags, RscId, Status, Task, without_instance};
+use crate::forecast::running_task;
+use core_status::{NodeId, Role, RscFlags, RscId, Status, Task, without_instance};
 use std::{collections::BTreeMap, time::Duration};
 
 /// Time that the cluster may need around an operation.
 const MARGIN: Duration = Duration::from_secs(5);
 
-/// Returns whether a primitive is active on a node, or on any. A bundle's content is also on its container's host.
+/// Returns whether a node has this name, if there is one. A bundle's node is also its container's host.
+fn is_named(status: &Status, node: NodeId, name: Option<&str>) -> bool {
+    let container = status.guest_container(node).filter(|_| status.is_bundle_node(node));
+    let host = container.and_then(|container| status.current_node(container));
+    name.is_none_or(|name| [Some(node), host].into_iter().flatten().any(|node| status[node].name == name))
+}
+
+/// Returns whether a primitive is active on a node, or on any.
 fn is_on(status: &Status, rsc: RscId, name: Option<&str>) -> bool {
-    status[rsc].running_on.iter().any(|node| {
-        let host = status
-            .guest_container(*node)
-            .filter(|_| status.is_bundle_node(*node))
-            .and_then(|container| status.current_node(container));
-        name.is_none_or(|name| [Some(*node), host].into_iter().flatten().any(|node| status[node].name == name))
-    })
+    status[rsc].running_on.iter().any(|node| is_named(status, *node, name))
+}
+
+/// Returns whether a primitive has yet to stop on a node, or on any. The record of a pending operation replaces that of the
+/// previous one, so a resource without a monitor looks stopped while it is being demoted.
+fn is_not_stopped(status: &Status, rsc: RscId, name: Option<&str>) -> bool {
+    is_on(status, rsc, name) || running_task(status, rsc).is_some_and(|(_, node)| is_named(status, node, name))
 }
 
 /// Returns all primitives of a resource, with those inside containers.
@@ -90,6 +98,8 @@ struct Affected {
 pub struct Restart {
     node: Option<String>,
     affected: Vec<Affected>,
+    /// The primitives that are demoted before the stop, and may be promoted before the start.
+    demoted: Vec<String>,
 }
 
 impl Restart {
@@ -109,14 +119,17 @@ impl Restart {
                 }
             }
         }
-        Restart { node: node.map(str::to_owned), affected }
+        let [promoted, still_promoted] = [before, stopped]
+            .map(|status| count(status, |rsc| status[rsc].role == Role::Promoted && is_on(status, rsc, node)));
+        let demoted = promoted.into_iter().filter(|(id, count)| Some(count) > still_promoted.get(id));
+        Restart { node: node.map(str::to_owned), affected, demoted: demoted.map(|(id, _)| id.to_owned()).collect() }
     }
 
     /// Returns the name for each instance that has yet to complete a task, which is a stop or a start.
     #[must_use]
     pub fn remaining(&self, status: &Status, task: &Task) -> Vec<&str> {
         let counts = count(status, |rsc| match task {
-            Task::Stop => is_on(status, rsc, self.node.as_deref()),
+            Task::Stop => is_not_stopped(status, rsc, self.node.as_deref()),
             _ => is_on(status, rsc, None) && !status[rsc].flags.intersects(RscFlags::FAILED | RscFlags::START_PENDING),
         });
         let names = self.affected.iter().flat_map(|Affected { id, name, least, last }| {
@@ -129,11 +142,18 @@ impl Restart {
         names.collect()
     }
 
-    /// Returns how long the next instance may need to complete a task.
+    /// Returns how long the next instance may need to complete a task. Changes of roles may come first, one after another.
     #[must_use]
     pub fn progress_timeout(&self, status: &Status, task: &Task) -> Duration {
-        let rscs = self.affected.iter().filter_map(|affected| status.resources.find_or_instance(&affected.id));
-        rscs.map(|rsc| timeout(status, rsc, task)).max().unwrap_or_default() + MARGIN
+        let duration = |id: &String, task: &Task| {
+            let rsc = status.resources.find_or_instance(id)?;
+            // one notification before the task, and one after it
+            let notifications = if status[rsc].is(RscFlags::NOTIFY) { 2 } else { 0 };
+            Some(timeout(status, rsc, task) + timeout(status, rsc, &Task::Notify) * notifications + MARGIN)
+        };
+        let change = if *task == Task::Stop { Task::Demote } else { Task::Promote };
+        let longest = self.affected.iter().filter_map(|affected| duration(&affected.id, task)).max();
+        longest.unwrap_or(MARGIN) + self.demoted.iter().filter_map(|id| duration(id, &change)).sum::<Duration>()
     }
 }
 

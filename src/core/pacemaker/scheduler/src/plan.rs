@@ -121,6 +121,7 @@ impl Plan {
     }
 
     /// Describes the actions that nodes will carry out, without notifications. There are none in a cluster that has settled.
+    /// A monitor that only waits for its first run is left out, although each plan has it again.
     #[must_use]
     pub fn pending_actions(&self) -> Vec<String> {
         let Draft { actions, status, .. } = &self.draft;
@@ -129,6 +130,9 @@ impl Plan {
                 && action.is_runnable()
                 && !action.is(ActionFlags::PSEUDO)
                 && action.task != Task::Notify
+                && action.rsc.zip(action.node).is_none_or(|(rsc, node)| {
+                    action.task != Task::Monitor || status[rsc].pending != Some((Task::Monitor, node))
+                })
         });
         let lines = pending.map(|(id, action)| {
             let node = action.node.map(|node| format!("\ton {}", status[node].name)).unwrap_or_default();

@@ -7,21 +7,50 @@ use crate::{
 };
 use core_admin::{
     element,
-    pin::{Pin, Places, are_obeyed, check_temporary},
+    pin::{Pin, Places, StoredPin, are_obeyed, check_temporary, replaced_by, restorations},
 };
 use core_messages::{
     cib::{CibError, Operation},
     exit,
 };
-use core_status::{NodeId, RscFlags};
+use core_status::{NodeId, RscFlags, Status};
 use core_types::Change::ResourceToolHasNewWords;
 use core_values::Notation;
 use core_xml::Document;
 
 const SECTION: &str = "constraints";
 
-pub(super) fn remove(cib: &mut Cib, pin: &Pin<'_>) -> Outcome {
+fn remove(cib: &mut Cib, pin: &Pin<'_>) -> Outcome {
     cib.change(Operation::Delete, SECTION, element("rsc_location", &[("id", &pin.id())])).map_err(refused)
+}
+
+/// The constraints that new pins touch, as they were before.
+pub(super) struct Backup {
+    ids: Vec<String>,
+    section: Document,
+}
+
+/// Returns the constraints as they are stored, which may be in an older schema. Access rules may hide all of them.
+fn query(cib: &mut Cib) -> Outcome<Document> {
+    cib.query(Some(SECTION)).or_else(|code| {
+        let is_hidden = code == CibError::Denied || code == CibError::NotFound;
+        if is_hidden { Ok(Document::new(SECTION)) } else { Err(refused(code)) }
+    })
+}
+
+impl Backup {
+    pub(super) fn take(cib: &mut Cib, status: &Status, pins: &[Pin<'_>]) -> Outcome<Backup> {
+        let mut ids: Vec<String> = replaced_by(status, pins).chain(pins.iter().copied()).map(|pin| pin.id()).collect();
+        ids.sort();
+        ids.dedup();
+        Ok(Backup { ids, section: query(cib)? })
+    }
+
+    /// Restores the constraints that have changed, however far a command has come.
+    pub(super) fn restore(&self, cib: &mut Cib) -> Outcome {
+        let mut requests = restorations(&self.ids, &self.section, &query(cib)?).into_iter();
+        requests.try_for_each(|(operation, data)| cib.change(operation, SECTION, data).map_err(refused))
+    }
 }
 
 impl<'a> Job<'a> {
@@ -42,7 +71,15 @@ impl<'a> Job<'a> {
         if self.options.temporary {
             return self.move_temporarily(cib, &pins);
         }
-        pins.iter().try_for_each(|pin| self.add(cib, pin).map(|()| self.announce(pin)))
+        let backup = Backup::take(cib, self.status, &pins)?;
+        if let Err(failure) = self.add(cib, &pins) {
+            let lost =
+                |_| Failure::new(failure.code, "Earlier bans and moves of the resource may be lost; see --constraints");
+            backup.restore(cib).map_err(lost)?;
+            return Err(failure);
+        }
+        pins.iter().for_each(|pin| self.announce(pin));
+        Ok(())
     }
 
     fn pins_for_move(&mut self, node: NodeId) -> Outcome<Vec<Pin<'a>>> {
@@ -66,10 +103,14 @@ impl<'a> Job<'a> {
         }
     }
 
-    /// Adds a pin in place of those that contradict it.
-    pub(super) fn add(&self, cib: &mut Cib, pin: &Pin<'_>) -> Outcome {
-        Pin::all(self.status).filter(|old| old.gives_way_to(pin)).try_for_each(|old| remove(cib, &old))?;
-        let is_known = pin.is_ban && Pin::all(self.status).any(|old| old.id() == pin.id());
+    /// Adds pins in place of those that contradict them.
+    pub(super) fn add(&self, cib: &mut Cib, pins: &[Pin<'_>]) -> Outcome {
+        replaced_by(self.status, pins).try_for_each(|old| remove(cib, &old))?;
+        pins.iter().try_for_each(|pin| self.add_one(cib, pin))
+    }
+
+    fn add_one(&self, cib: &mut Cib, pin: &Pin<'_>) -> Outcome {
+        let is_known = pin.is_ban && StoredPin::all(self.status).any(|old| old.pin.id() == pin.id());
         let mut send = |promoted| {
             let (mut section, constraint) = (Document::new(SECTION), pin.constraint(promoted));
             section.insert_copy(section.root(), None, &constraint, constraint.root());
@@ -107,39 +148,53 @@ impl<'a> Job<'a> {
         check_temporary(self.status, pins)
             .map_err(|reason| Failure::new(exit::UNSATISFIED, format_args!("Resource '{name}' not moved: {reason}")))?;
         let mut waiter = Waiter::for_change(cib, self.options.timeout, self.status.input.release)?;
+        let (backup, remedy) =
+            (Backup::take(cib, self.status, pins)?, format!("crm_resource --clear --resource {name}"));
         self.output.remark(format_args!("Waiting for {name} to move"));
-        let moved = pins.iter().try_for_each(|pin| self.add(cib, pin)).and_then(|()| waiter.settle(cib, self.output));
-        waiter.undo(cib, &format!("crm_resource --clear --resource {name}"), |cib| {
-            pins.iter().try_for_each(|pin| remove(cib, pin))
-        })?;
-        moved?;
-        if !are_obeyed(&waiter.settle(cib, self.output)?, pins) {
-            return Err(Failure::new(
-                exit::ERROR,
-                format_args!("Resource '{name}' is not where it was moved to; see crm_mon"),
-            ));
+        let moved = self.add(cib, pins).and_then(|()| {
+            self.await_move(cib, pins, &mut waiter)?;
+            waiter.undo(cib, &remedy, |cib| pins.iter().try_for_each(|pin| remove(cib, pin)))?;
+            self.await_move(cib, pins, &mut waiter)
+        });
+        match moved {
+            Ok(()) => self.output.remark(format_args!("Moved {name}, and removed the constraint")),
+            Err(_) => waiter.undo(cib, &remedy, |cib| backup.restore(cib))?,
         }
-        self.output.remark(format_args!("Moved {name}, and removed the constraint"));
-        Ok(())
+        moved
+    }
+
+    /// Waits until the cluster has settled. Fails unless the resource is where the pins want it.
+    fn await_move(&mut self, cib: &mut Cib, pins: &[Pin<'_>], waiter: &mut Waiter) -> Outcome {
+        if are_obeyed(&waiter.settle(cib, self.output)?, pins) {
+            return Ok(());
+        }
+        let name = self.name()?;
+        Err(Failure::new(exit::ERROR, format_args!("Resource '{name}' is not where it was moved to; see crm_mon")))
     }
 
     pub(super) fn clear(&mut self, cib: &mut Cib) -> Outcome {
-        let (options, node) = (self.options, self.node().map(|node| &self.status[node].name));
-        if options.resource.is_some() || !options.expired {
-            self.configured_rsc()?;
-        }
-        let is_meant = |pin: &Pin<'_>| {
+        let (status, options, node) = (self.status, self.options, self.node().map(|node| &self.status[node].name));
+        let named = (options.resource.is_some() || !options.expired).then(|| self.configured_rsc()).transpose()?;
+        let is_meant = |StoredPin { pin, .. }: &StoredPin<'_>| {
             let has_expired =
-                pin.end.is_some_and(|end| end < self.status.input.now) && (pin.is_promotion || !options.promoted);
-            options.resource.as_ref().is_none_or(|name| name == pin.resource)
-                && (node.is_none_or(|node| node == pin.node) || (options.force && !pin.is_ban))
+                pin.end.is_some_and(|end| end < status.input.now) && (pin.is_promotion || !options.promoted);
+            (node.is_none_or(|node| node == pin.node) || (options.force && !pin.is_ban))
                 && (has_expired || !options.expired)
         };
-        let mut pins: Vec<Pin<'_>> = Pin::all(self.status).filter(is_meant).collect();
-        pins.sort_by_cached_key(Pin::id);
-        pins.iter().try_for_each(|pin| {
-            remove(cib, pin).map(|()| self.output.remark(format_args!("Removing constraint: {}", pin.id())))
-        })
+        let mut pins: Vec<StoredPin<'_>> = StoredPin::all(status).filter(is_meant).collect();
+        pins.sort_by_cached_key(|stored| stored.pin.id());
+        let top = |rsc| status.resources.top_level(rsc);
+        for stored in pins {
+            let (id, target) = (stored.pin.id(), stored.target);
+            if options.resource.as_ref().is_none_or(|name| stored.belongs_to(status, name)) {
+                remove(cib, &stored.pin)?;
+                self.output.remark(format_args!("Removing constraint: {id}"));
+            } else if status.resources.find_or_instance(target).map(top) == named.map(top) {
+                // it holds back the named resource, too
+                self.output.remark(format_args!("Keeping constraint {id}; to remove it, use --resource {target}"));
+            }
+        }
+        Ok(())
     }
 }
 

@@ -3,7 +3,8 @@
 use super::{
     Job,
     parameter::SECTION,
-    pin, refused,
+    pin::Backup,
+    refused,
     wait::{QUIET_PERIOD, Waiter},
 };
 use crate::{
@@ -13,7 +14,7 @@ use crate::{
 use core_admin::{
     forecast,
     parameter::{META, Parameter, Slot},
-    pin::Pin,
+    pin::{Pin, StoredPin},
     restart::{Refusal, Restart, Stop},
 };
 use core_messages::exit;
@@ -22,7 +23,7 @@ use std::time::Instant;
 
 /// What keeps a resource stopped.
 enum StopMethod<'a> {
-    Ban(Pin<'a>),
+    Ban(Pin<'a>, Backup),
     /// The places of `target-role`, with their values before.
     Roles(Vec<Slot>),
 }
@@ -33,18 +34,26 @@ impl<'a> Job<'a> {
         let mut waiter = Waiter::for_change(cib, self.options.timeout, release)?;
         let stopped = self.stop(cib, &method, &mut waiter);
         match &method {
-            StopMethod::Ban(ban) => waiter.undo(
+            StopMethod::Ban(ban, backup) => waiter.undo(
                 cib,
                 &format!("crm_resource --clear --resource {} --node {}", ban.resource, ban.node),
-                |cib| pin::remove(cib, ban),
+                |cib| backup.restore(cib),
             ),
             StopMethod::Roles(slots) => waiter.undo(
                 cib,
                 &format!("crm_resource --resource {name} --meta --delete-parameter target-role"),
-                |cib| slots.iter().try_for_each(|slot| self.store(cib, slot, slot.value.as_deref())),
+                |cib| self.restore_roles(cib, slots),
             ),
         }?;
         self.await_task(cib, &stopped?, &Task::Start, &mut waiter)
+    }
+
+    /// Restores the values that have changed. A refused request has changed none.
+    fn restore_roles(&mut self, cib: &mut Cib, slots: &[Slot]) -> Outcome {
+        let stored = cib.query(Some(SECTION)).map_err(refused)?;
+        let value = |slot: &Slot| stored.attribute(*stored.with_id(&slot.id).first()?, "value");
+        let mut changed = slots.iter().filter(|slot| value(slot) != slot.value.as_deref());
+        changed.try_for_each(|slot| self.store(cib, slot, slot.value.as_deref()))
     }
 
     fn choose_stop_method(&mut self, cib: &mut Cib) -> Outcome<StopMethod<'a>> {
@@ -62,15 +71,15 @@ impl<'a> Job<'a> {
             }
             Ok(Stop::Ban(whole)) => {
                 let ban = Pin { is_promotion: false, ..self.ban(&status[whole].id, self.required_node()?) };
-                if Pin::all(status).any(|old| old.id() == ban.id() && old.end.is_none_or(|end| end > status.input.now))
-                {
+                let mut earlier = StoredPin::all(status).map(|old| old.pin);
+                if earlier.any(|old| old.id() == ban.id() && old.end.is_none_or(|end| end > status.input.now)) {
                     return Err(Failure::new(
                         exit::EXISTS,
                         format_args!("A restart would remove the constraint {}; see --clear", ban.id()),
                     ));
                 }
                 self.output.is_quiet = true;
-                Ok(StopMethod::Ban(ban))
+                Ok(StopMethod::Ban(ban, Backup::take(cib, status, &[ban])?))
             }
             Ok(Stop::Disable(rsc)) => {
                 let stored = cib.query(Some(SECTION)).map_err(refused)?;
@@ -87,7 +96,7 @@ impl<'a> Job<'a> {
 
     fn stop(&mut self, cib: &mut Cib, method: &StopMethod<'_>, waiter: &mut Waiter) -> Outcome<Restart> {
         match method {
-            StopMethod::Ban(ban) => self.add(cib, ban),
+            StopMethod::Ban(ban, _) => self.add(cib, &[*ban]),
             StopMethod::Roles(slots) => slots.iter().try_for_each(|slot| self.store(cib, slot, Some("stopped"))),
         }?;
         let [stopped, untouched] = [&waiter.status(cib)?, self.status].map(|status| forecast::after(status, |_| ()));

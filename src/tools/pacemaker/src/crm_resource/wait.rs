@@ -21,6 +21,8 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(3600);
 pub(super) const QUIET_PERIOD: Duration = Duration::from_millis(200);
 /// Time after which the state is checked although the CIB keeps changing. Also the time that the DC has for an answer.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
+/// The state of a DC that waits for the results of actions.
+const IN_TRANSITION: &str = "S_TRANSITION_ENGINE";
 pub(super) const LOST: &str = "Could not obtain the current CIB";
 
 /// Waits for changes of the cluster.
@@ -69,13 +71,15 @@ impl Waiter {
         cib::status_of(self.watch.current(cib).or_fail(LOST)?, self.release)
     }
 
-    /// Returns whether the DC is idle. That of another host's cluster cannot be asked.
-    fn is_idle(&self, cib: &Cib) -> Outcome<bool> {
+    /// Returns whether the DC is idle, or may only wait for a delayed monitor. That of another host's cluster cannot be asked.
+    fn is_idle(&mut self, cib: &mut Cib) -> Outcome<bool> {
         match cib.is_local().then(|| nodes::ping(None, CHECK_INTERVAL, self.release)) {
             None => Ok(true),
             Some(Err(error)) if error == Errno::EACCES.into() => Err(error).or_fail("Could not connect to controller"),
             // during an election, or while the controller restarts, nobody answers
-            Some(answer) => Ok(answer.is_ok_and(|pong| pong.is_idle())),
+            Some(Err(_)) => Ok(false),
+            Some(Ok(pong)) if pong.state == IN_TRANSITION => Ok(forecast::has_delayed_monitor(&self.status(cib)?)),
+            Some(Ok(pong)) => Ok(pong.is_idle()),
         }
     }
 
