@@ -11,7 +11,6 @@ mod ready;
 mod schedule;
 mod state_file;
 mod syslog;
-mod terminal;
 mod time;
 
 pub use crash::{abort_on_panic, on_crash};
@@ -29,5 +28,4 @@ pub use schedule::{
 };
 pub use state_file::store_file;
 pub use syslog::Syslog;
-pub use terminal::Terminal;
 pub use time::{LocalTime, format_time, local_time, local_time_at, text_of_time};

@@ -2,7 +2,12 @@
 
 use crate::{
     base::{Explain, Failure, Outcome, Output, Tool},
-    cluster::{self, attributes::Attributes, cib::Cib, nodes::query},
+    cluster::{
+        self,
+        attributes::{Attributes, explain_loss},
+        cib::Cib,
+        nodes::query,
+    },
 };
 use clap::Args;
 use core_messages::{
@@ -141,7 +146,7 @@ fn remove(name: &str, output: &mut Output, release: Release) -> Outcome {
     let problem = |place| format!("Could not remove {name} from {place}");
     cluster::nodes::send(&nodes::forget(controller::NAME, node, release))?;
     let removed = Attributes::connect().and_then(|mut daemon| daemon.command(&attributes::forget(node)));
-    removed.or_fail(problem("the attribute daemon"))?;
+    removed.map_err(|error| explain_loss(error, Some(name), None, release)).or_fail(problem("the attribute daemon"))?;
     remove_from_fencer(node, release).or_fail(problem("the fencer"))?;
     Cib::with(Arguments::NAME, output, release, |cib, _| {
         // a configured node without a state would be fenced

@@ -1,7 +1,7 @@
 //! `crm_verify`: checks a configuration against its schema, and with the scheduler.
 
 use crate::{
-    base::{Explain, Failure, Outcome, Output, Tool, Xml},
+    base::{Explain, Failure, Origin, Outcome, Output, Tool, Xml},
     cluster::cib,
 };
 use clap::Args;
@@ -44,11 +44,11 @@ impl Tool for Arguments {
         let place = Xml::first(self.xml_file.as_deref(), self.xml_text.as_deref(), self.xml_pipe);
         // the file that stands in for a cluster opens only if it is valid
         let is_validated = place.is_none() && cib::selected_file().is_some();
-        let cib = match place {
+        let (cib, origin) = match place {
             Some(place) => place
-                .read()
+                .read_with_origin()
                 .map_err(|cause| Failure::new(if is_new { exit::CONFIGURATION } else { exit::ERROR }, cause))?,
-            None if self.live_check => cib::read(Self::NAME, "CIB query failed", output, release)?,
+            None if self.live_check => (cib::read(Self::NAME, "CIB query failed", output, release)?, Origin::default()),
             None => {
                 return Err(Failure::new(exit::ERROR, "A CIB is missing: add --live-check or --xml-file; see --help"));
             }
@@ -60,7 +60,7 @@ impl Tool for Arguments {
         if let Some(path) = &self.save_xml {
             sys_cib::write_plain(&to_path(path), &cib).or_fail(format_args!("Could not write {path}"))?;
         }
-        let problems = problems_in(cib, is_validated, output, release);
+        let problems = problems_in(cib, (!is_validated).then_some(origin), output, release);
         if problems.is_empty() {
             return Ok(());
         }
@@ -72,18 +72,17 @@ impl Tool for Arguments {
     }
 }
 
-/// Returns the errors and warnings. What violates the schema goes to the output at once.
-fn problems_in(mut cib: Document, is_validated: bool, output: &mut Output, release: Release) -> Vec<LogLine> {
+/// Returns the errors and warnings. A CIB with an origin is validated first, and what violates the schema goes to the output
+/// at once.
+fn problems_in(mut cib: Document, origin: Option<Origin>, output: &mut Output, release: Release) -> Vec<LogLine> {
     let has_status = cib.child(cib.root(), Some("status")).is_some();
     if !has_status {
         cib.append_element(cib.root(), "status");
     }
-    let schemas = cib::schemas(release);
-    if !is_validated && !schemas.is_valid(&cib) {
-        schemas.take_messages().iter().for_each(|message| output.error(message));
+    if let Some(Err(faults)) = origin.map(|origin| origin.validate(&cib, &cib::schemas(release))) {
+        faults.iter().for_each(|fault| output.error(fault));
         return vec![LogLine::new(Level::Error, "main", INVALID)];
     }
-    drop(schemas);
     match cib::status_of(cib, release) {
         Ok(status) if has_status => errors_and_warnings(schedule(status, Settings::default()).status(), true),
         // crmsh checks a bare configuration, for which a plan would fence all nodes

@@ -208,3 +208,58 @@ END
 -L
 END
 }
+
+first_fault() { "$@" < /run/bad 2>&1 | grep -m 1 -o '^.*: element primitive'; }
+
+# what the same words and files mean, without a cluster
+meanings() {
+  crm_mon --as-xml 2> /dev/null | grep -o '^<crm_mon '
+  crm_mon -1 --output-as=html 2> /dev/null | grep -o '</html>'
+  new_file
+  crm_attribute -n stonith-enabled -v false
+  cibadmin -C -o resources -X "<resources>$(for id in web1 webd webweb; do primitive $id Dummy; done)</resources>"
+  for pattern in 'web\d' '^(web)\1$' 'web[\w]' '!web[[:digit:]]' '(?i)WEB'; do
+    cibadmin -Mc -o constraints -X "<rsc_location id='ban' rsc-pattern='$pattern' node='n1' score='-INFINITY'/>"
+    printf '%s bans %s\n' "$pattern" "$(crm_simulate -Ls | grep 'on n1: -INF' | grep -o 'web[a-z0-9]*' | xargs)"
+    crm_verify -LV 2>&1 | grep -o "Ignoring constraint.*"
+  done
+  cibadmin -D -X '<rsc_location id="ban"/>'
+  for name in a1 ad; do crm_attribute -N n1 -l reboot -n $name -v 1; done
+  run crm_attribute -N n1 -l reboot -P 'a\d'
+  run crm_attribute -N n1 -l reboot -n ad --delete-attr=ad
+  crm_master -r db -N n1 -v 5
+  status crm_master -r db -N n1 -v ''
+  run crm_master -r db -N n1 -G
+  each status <<'END'
+crm_mon -1mr
+crm_mon -1m4
+crm_mon --help-display
+crm_resource --help-queries
+crm_attribute --help-selections
+stonith_admin --help-fence
+iso8601 -D PT
+iso8601 -D PT0S
+iso8601 -p 2027-01-01/PT
+END
+  crm_resource -Qr web1 -B -N n1
+  sed -i 's/rsc="web1"/rsc="webd"/' $CIB_file
+  run crm_resource -r web1 -U
+  sed '/id="webd"/s/provider=/provder=/' $CIB_file > /run/bad
+  first_fault crm_simulate -x /run/bad
+  for mask in 0 077; do (
+    umask $mask; rm -rf /run/made /var/lib/pacemaker/cib/shadow.made; mkdir /run/made; cd /run/made
+    crm_verify -L -S verified
+    crm_simulate -LS -I input -O output -G graph -D drawing
+    crm_resource -r webd -q --output-to resource
+    crm_mon -1 --output-to text
+    crm_mon -1 --output-as=html --output-to page
+    crm_shadow -bc made
+  ) > /dev/null 2>&1; stat -c '%a %n' /run/made/* /var/lib/pacemaker/cib/shadow.made; done
+}
+
+# what 3.0 no longer does
+older_meanings() {
+  crm_mon --output-as=XML | grep -o '^<pacemaker-result'
+  first_fault crm_verify -x /run/bad
+  first_fault crm_verify -p
+}

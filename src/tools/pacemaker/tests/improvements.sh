@@ -81,3 +81,122 @@ large_replies() {
   { echo '<status><tickets>'; seq -f "<ticket_state id='t%g' a='$(seq -s ' ' 300)'/>" 2800; echo '</tickets></status>'; } | cibadmin -M -o status -p
   for tool in cibadmin /usr/sbin/cibadmin '/usr/sbin/cibadmin -s'; do holds "[ \$($tool -Q | grep -c ticket_state) = 2800 ]"; done
 }
+
+pins() { cibadmin -Q -o constraints | grep cli- | sort; }
+
+clearing() (
+  new_file
+  cibadmin -C -o resources -X "<resources><group id='g'>$(primitive mail Dummy)</group>
+    <clone id='c'>$(primitive db Stateful)$(option meta meta promotable true)</clone></resources>"
+  # as a shell does when it groups the resource
+  for command in '-r mail -U' '-r g -U' '-r g -M -N n1'; do
+    crm_resource -Qr mail -B -N n1
+    sed -i 's/rsc="mail"/rsc="g"/' $CIB_file
+    crm_resource -Q $command
+    holds "! pins | grep cli-ban # $command"
+  done
+  exits 0 crm_resource -r mail -U
+  holds 'grep "Keeping constraint cli-prefer-g;" /run/out'
+  for commands in '-r db -M --promoted:db' '-r db -B:c' '-r c -B:db'; do
+    crm_resource -Q ${commands%:*} -N n2
+    holds 'pins | grep n2'
+    crm_resource -QU -r ${commands#*:}
+    holds "! pins | grep n2 # $commands"
+  done
+  holds 'pins | grep cli-prefer-g'
+  cibadmin -Q -o nodes > /run/nodes
+  holds 'cibadmin -Q --sco nodes --t 5 | cmp - /run/nodes'
+  exits 64 crm_standby -N n1 -v ''
+  crm_attribute -n stonith-enabled -v false
+  cibadmin -C -o configuration -X '<fencing-topology><fencing-level id="l" target-pattern="n(" index="1" devices="d"/></fencing-topology>'
+  exits 78 crm_verify -LV
+  holds 'grep "fencing level .l. because target-pattern" /run/out'
+)
+
+restarts() {
+  install_agents
+  # a promotable agent that logs its actions, and whose demotion takes longer than a stop may
+  cat > /run/ocf <<'END'
+#!/bin/sh
+echo $1 >> /run/actions
+[ $1 != demote ] || sleep 9
+exec /usr/lib/ocf/resource.d/pacemaker/Stateful "$@"
+END
+  timeouts='<op id="p-stop" name="stop" interval="0" timeout="3"/><op id="p-demote" name="demote" interval="0" timeout="300"/>'
+  cibadmin -C -o resources -X "<clone id='p'>$(primitive q SysInfo "<operations>$timeouts</operations>")$(option meta p-meta promotable true)</clone>"
+  for options in '-N n1' ''; do
+    await 'crm_resource -W -r p | grep Promoted'
+    crm_resource --wait; : > /run/actions
+    exits 0 crm_resource -r p --restart $options
+    holds "xargs < /run/actions | grep 'demote.* stop.* start' # $options"
+  done
+  install_agents
+}
+
+failed_moves() {
+  await 'crm_resource -W -r p | grep Promoted'
+  cibadmin -C -o resources -X "$(primitive mv SysInfo)"
+  crm_resource -Qr mv -B -N n1 --lifetime P1D
+  cibadmin -C -o constraints -X '<rsc_location id="cli-prefer-mv" rsc="mv" node="n2" score="INFINITY"/>'
+  crm_resource --wait
+  before=$(pins)
+  touch /run/hang-start
+  exits 124 crm_resource -r mv -M -N n1 --temporary -T 2s
+  holds '[ "$before" = "$(pins)" ]'
+  rm /run/hang-start
+  crm_resource --wait
+  exits 0 crm_resource -r mv -M -N n1 --temporary
+  holds '! pins | grep .'
+}
+
+daemons() {
+  printf '#!/bin/sh\necho $CRM_notify_task >> /run/told\n' > /run/tell; chmod +x /run/tell
+  mkdir /run/www
+  exits 0 crm_mon -p /run/mon.pid -d -i 1 -E /run/tell --output-to /run/www/page -A
+  await 'grep "Started n1" /run/www/page'
+  exits 1 crm_mon -p /run/mon.pid -d -E /run/tell
+  holds 'grep "/run/mon.pid: another crm_mon" /run/out'
+  mv /run/www /run/away
+  # the report of the second round follows a write that has failed
+  for round in 1 2; do
+    : > /run/told; crm_resource -Qr r --restart
+    await 'grep start /run/told'
+  done
+  mkdir /run/www
+  await 'grep "Started n1" /run/www/page'
+  kill $(cat /run/mon.pid)
+}
+
+consoles() {
+  attrd_updater -n long -U "$(seq -s - 40)-end"
+  # the cursor keys end with A and D, which are commands
+  { await 'grep "Active Resources" /run/screen' >&2; printf '\033[A\033OD\033[1;5Dr'; await 'grep "Full List" /run/screen' >&2
+    holds '! grep "Node Attributes" /run/screen' >&2
+    printf A; await 'grep -e -40-end /run/screen' >&2; printf '\003'; } |
+    script -qfec 'stty cols 80 rows 60; crm_mon' /run/screen > /dev/null || echo 'the console has failed'
+  holds '! grep "$(seq -s - 40)" /run/screen'
+}
+
+refusals() {
+  role='<acl_role id="reader"><acl_permission id="read" kind="read" xpath="/cib"/></acl_role>'
+  cibadmin -C -o configuration -X "<acls>$role<acl_target id='nobody'><role id='reader'/></acl_target></acls>"
+  crm_attribute -n enable-acl -v true
+  # the user may not be able to reach the folder of the build
+  mkdir -m 755 /run/copies
+  for tool in attrd_updater crm_attribute crm_resource; do cp $(command -v $tool) /run/copies; done
+  reader() { PATH=/run/copies:$PATH setpriv --reuid nobody --regid nogroup --groups haclient "$@"; }
+  exits 4 reader attrd_updater -n a -U 1
+  exits 4 reader crm_attribute -l reboot -n long -D
+  exits 4 reader crm_resource -r r --restart
+  holds '! grep Deleted /run/out'
+}
+
+delays() {
+  # the DC waits for the first result only if that is due within five minutes
+  for seconds in 9000 280; do
+    origin="interval='24h' interval-origin='$(date -d "+$seconds seconds" '+%F %T')'"
+    cibadmin -C -o resources -X "$(primitive late$seconds Dummy "<operations><op id='in$seconds' name='monitor' $origin/></operations>")"
+    exits 0 crm_resource --wait -T 100s
+    holds "crm_resource -W -r late$seconds | grep n1"
+  done
+}

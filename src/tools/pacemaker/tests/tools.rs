@@ -67,6 +67,16 @@ fn compare_without_cluster(debian: u8) {
     assert_same(&format!("files-{debian}"), &expected, &printed, r#"name="master-db" value="7""#);
 }
 
+#[test]
+fn patterns_options_and_modes_of_files_are_those_of_both_releases() {
+    for (debian, script) in [(12, "meanings; older_meanings"), (13, "meanings")] {
+        let Some(host) = boot(debian) else { continue };
+        let [expected, printed] = [REFERENCE, LINKS].map(|folder| printed(&host, folder, script));
+        assert!(expected.contains("640 /run/made/verified") && expected.contains("/run/bad:"), "{expected}");
+        assert_same(&format!("meanings-{debian}"), &expected, &printed, "web\\d bans webd\n");
+    }
+}
+
 /// Runs a script in a new cluster, in which these daemons are Systole's.
 fn printed_in_cluster(debian: u8, daemons: &[&str], folder: &str, script: &str) -> Option<String> {
     let host = boot(debian)?;
@@ -181,6 +191,13 @@ fn bad_input_changes_nothing_and_waiting_tools_follow_the_cluster() {
         return;
     };
     assert_same("improvements", "end\n", &printed, "");
+}
+
+#[test]
+fn commands_do_their_whole_job_or_leave_the_configuration_as_it_was() {
+    let script = "{ clearing; restarts; failed_moves; daemons; consoles; delays; refusals; } 2>&1; echo end";
+    let Some(printed) = printed_in_cluster(12, &DAEMONS, LINKS, script) else { return };
+    assert_same("jobs", "end\n", &printed, "");
 }
 
 #[test]

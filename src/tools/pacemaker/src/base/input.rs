@@ -1,7 +1,11 @@
 //! XML that a user passes to a tool.
 
-use core_types::text::{to_bytes, to_path};
+use core_schema::{Message, Schemas};
+use core_types::text::{from_bytes, to_bytes, to_path};
 use core_xml::{Document, Limits};
+use std::path::Path;
+use sys_cib::FileError;
+use sys_xml::Folder;
 
 /// The place of a document.
 #[derive(Clone, Copy)]
@@ -20,15 +24,53 @@ impl<'a> Xml<'a> {
 
     /// Reads the document without its text, which a CIB does not have. An error names the place and the cause.
     pub(crate) fn read(self) -> Result<Document, String> {
+        self.read_with_origin().map(|(document, _)| document)
+    }
+
+    /// Does the same, and keeps what the user has written.
+    pub(crate) fn read_with_origin(self) -> Result<(Document, Origin), String> {
         let (place, parsed) = match self {
-            Xml::File(path) => (if path == "-" { "STDIN" } else { path }, sys_cib::read_plain(&to_path(path))),
-            Xml::Text(text) => (
-                "input string",
-                Document::parse_file(to_bytes(text).into_owned(), Limits::default()).map_err(Into::into),
-            ),
+            Xml::File(path) => (if path == "-" { "STDIN" } else { path }, Origin::read(&to_path(path))),
+            Xml::Text(text) => ("input string", Origin { file: None, content: to_bytes(text).into_owned() }.parse()),
         };
-        let mut document = parsed.map_err(|cause| format!("Couldn't parse input from {place}: {cause}"))?;
+        let (mut document, origin) = parsed.map_err(|cause| format!("Couldn't parse input from {place}: {cause}"))?;
         document.strip_text(document.root());
-        Ok(document)
+        Ok((document, origin))
+    }
+}
+
+/// What a document was read from. The default stands for a document without a text.
+#[derive(Default)]
+pub(crate) struct Origin {
+    file: Option<String>,
+    content: Vec<u8>,
+}
+
+impl Origin {
+    /// Reads a file; `-` is standard input.
+    pub(crate) fn read(path: &Path) -> Result<(Document, Origin), FileError> {
+        let file = (path != Path::new("-")).then(|| path.display().to_string());
+        Origin { file, content: sys_cib::read_content(path)? }.parse()
+    }
+
+    fn parse(self) -> Result<(Document, Origin), FileError> {
+        Ok((Document::parse_file(self.content.clone(), Limits::default())?, self))
+    }
+
+    /// Validates a CIB from this origin. The reasons of a failure name the file and the line, if the text has the same faults.
+    /// It may not, after an upgrade or in an encoding such as UTF-16.
+    pub(crate) fn validate(&self, cib: &Document, schemas: &Schemas<Folder>) -> Result<(), Vec<Message>> {
+        let is_valid = schemas.is_valid(cib);
+        let plain = schemas.take_messages();
+        if is_valid {
+            return Ok(());
+        }
+        let is_text_valid = schemas.is_text_valid(cib, "", &from_bytes(&self.content));
+        let mut located = schemas.take_messages();
+        if is_text_valid || !located.iter().map(|fault| &fault.text).eq(plain.iter().map(|fault| &fault.text)) {
+            return Err(plain);
+        }
+        located.iter_mut().filter_map(|fault| fault.place.as_mut()).for_each(|place| place.file.clone_from(&self.file));
+        Err(located)
     }
 }

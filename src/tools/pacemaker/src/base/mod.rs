@@ -9,17 +9,21 @@ mod signals;
 
 pub(crate) use command_line::{CommandLine, duration, given, pair};
 pub(crate) use failure::{Explain, Failure, Outcome};
-pub(crate) use input::Xml;
+pub(crate) use input::{Origin, Xml};
 pub(crate) use output::{Output, TIMES, write_list, write_streams};
 pub(crate) use signals::Signals;
 
 use clap::{
-    ArgAction, Args, Command, FromArgMatches,
+    Arg, ArgAction, Args, Command, FromArgMatches,
     error::{ContextKind, ContextValue, ErrorKind},
 };
 use core_messages::exit;
 use core_types::Release;
+use nix::sys::stat::{Mode, umask};
 use output::Settings;
+
+/// Permissions that new files do not have, whatever the caller's umask is. A CIB contains the passwords of fence devices.
+const UMASK: Mode = Mode::from_bits_truncate(0o026);
 
 /// The options of a tool, and what it does with them.
 pub(crate) trait Tool: Args {
@@ -53,7 +57,7 @@ struct Common {
     #[arg(short = '$', long)]
     version: bool,
     /// Describe the options and exit
-    #[arg(short = '?', long, alias = "help-all", action = ArgAction::Help)]
+    #[arg(short = '?', long, action = ArgAction::Help)]
     help: (),
     /// Scripts pass words that belong to no option, and most of the reference's tools ignore them
     #[arg(hide = true)]
@@ -73,9 +77,40 @@ pub(crate) fn options_of<T: Tool>() -> Command {
     all.disable_help_flag(true).args_override_self(true).infer_long_args(true)
 }
 
+/// Replaces a refused word that the reference accepts by its usual spelling. Returns `None` if there is none.
+fn respell<T: Tool>(error: &clap::Error, words: &mut [String]) -> Option<()> {
+    let refused = error.get(ContextKind::InvalidArg)?.to_string();
+    let (spelling, usual) = match error.kind() {
+        // crm_attribute demands a value there, and ignores it
+        ErrorKind::TooManyValues => {
+            *words.iter_mut().find(|word| word.starts_with("--delete-attr="))? = "--delete".to_owned();
+            return Some(());
+        }
+        // each group of options has a help of its own
+        ErrorKind::UnknownArgument if refused.starts_with("--help-") => (refused, "--help".to_owned()),
+        // hidden options and those of all tools must not make an abbreviation ambiguous
+        ErrorKind::UnknownArgument => {
+            let (start, own) = (refused.strip_prefix("--")?, T::augment_args(Command::new(T::NAME)));
+            let names = own.get_arguments().filter(|option| !option.is_hide_set()).filter_map(Arg::get_long);
+            let [name] = names.filter(|name| name.starts_with(start)).collect::<Vec<_>>()[..] else { return None };
+            (refused, format!("--{name}"))
+        }
+        _ => return None,
+    };
+    let word = words.iter_mut().find(|word| spelling != usual && word.split('=').next() == Some(&spelling))?;
+    word.replace_range(..spelling.len(), &usual);
+    Some(())
+}
+
 /// Reads a command line. Also returns whether it asks for the version.
 pub(crate) fn parse<T: Tool>(words: &[String]) -> Result<(T, CommandLine, bool), clap::Error> {
-    let matches = options_of::<T>().try_get_matches_from(words)?;
+    let mut words = words.to_vec();
+    let matches = loop {
+        match options_of::<T>().try_get_matches_from(&words) {
+            Ok(matches) => break matches,
+            Err(error) => respell::<T>(&error, &mut words).ok_or(error)?,
+        }
+    };
     let (tool, Common { output, others, version, .. }) =
         (T::from_arg_matches(&matches)?, Common::from_arg_matches(&matches)?);
     Ok((tool, CommandLine { matches, output, others }, version))
@@ -95,6 +130,7 @@ fn describe(error: &clap::Error, words: &[String]) -> String {
 
 /// Runs a tool with a command line, and returns its exit code.
 pub(crate) fn run<T: Tool>(words: &[String]) -> u8 {
+    umask(UMASK);
     let (mut tool, mut line, wants_version) = match parse::<T>(words) {
         Ok(parsed) => parsed,
         Err(error) if error.use_stderr() => {

@@ -1,9 +1,12 @@
 //! Requests to the attribute daemon, and what the tools for attributes have in common.
 
+use super::{cib::Cib, nodes};
 use crate::base::{Failure, Outcome};
 use clap::ValueEnum;
+use core_cib::attribute::{Location, Node};
 use core_messages::{
     attributes::{self, Change, SyncPoint, Task, Values},
+    cib::{CallOptions, CibError},
     exit,
 };
 use core_types::{
@@ -40,6 +43,7 @@ pub(crate) struct Update {
     point: Option<SyncPoint>,
     /// Whether only a query can tell.
     needs_query: bool,
+    release: Release,
 }
 
 impl Update {
@@ -51,7 +55,7 @@ impl Update {
             Wait::Cluster => Some(SyncPoint::Cluster),
         };
         if point.is_none() || release.has(AttributesAreConfirmed) {
-            return Ok(Update { change, point, needs_query: false });
+            return Ok(Update { change, point, needs_query: false, release });
         }
         let is_increment = |value| core_values::evaluate_increment("value", None, value).is_some();
         let is_plain = change.name.is_some()
@@ -62,7 +66,7 @@ impl Update {
                 "Before pacemaker 2.1.6, only --wait=local works, for one attribute with a fixed value",
             ));
         }
-        Ok(Update { change, point: None, needs_query: true })
+        Ok(Update { change, point: None, needs_query: true, release })
     }
 
     /// Sends the change, and waits as demanded.
@@ -71,7 +75,10 @@ impl Update {
         if let Some(point) = self.point {
             point.add_to(&mut request);
         }
-        daemon.command(&request)?;
+        let Change { name, host, .. } = &self.change;
+        daemon
+            .command(&request)
+            .map_err(|error| explain_loss(error, host.as_deref(), name.as_deref(), self.release))?;
         let deadline = Instant::now() + APPEAR_TIMEOUT;
         while self.needs_query && !self.is_in(daemon)? {
             if Instant::now() > deadline {
@@ -101,6 +108,28 @@ impl Update {
             format_args!("Could not update {name}={value}: {error} ({})", error.code.standard()),
         )
     }
+}
+
+/// Returns the cause of a failed change of a node's attribute, or of several. Systole's daemon refuses a change by ending the
+/// connection, because the reference's tools take every reply for a success. A trial on the CIB shows whether access rules did that.
+pub(crate) fn explain_loss(
+    error: RequestError,
+    node: Option<&str>,
+    name: Option<&str>,
+    release: Release,
+) -> RequestError {
+    let is_denied = || {
+        let node = node.map(str::to_owned).or_else(|| nodes::name(None, release).ok())?;
+        let mut cib = Cib::open(None, attributes::NAME, drop, release).ok()?;
+        let tried = Node::find(&mut cib, &node).and_then(|node| {
+            let name = Some(name.unwrap_or("any").to_owned());
+            let at = Location { section: "status".to_owned(), node: Some(node), name, ..Location::default() };
+            at.update(&mut cib, "trial", CallOptions::SYNC_CALL | CallOptions::DRY_RUN, release)
+                .map_err(|error| error.code())
+        });
+        Some(tried.err()? == CibError::Denied)
+    };
+    if error == Errno::ENOTCONN.into() && is_denied() == Some(true) { Errno::EACCES.into() } else { error }
 }
 
 /// A connection to the attribute daemon.

@@ -1,6 +1,6 @@
 //! The CIB that the environment selects: a shadow CIB, a file, another host's, or by default this host's.
 
-use crate::base::{Explain, Failure, Outcome, Output};
+use crate::base::{Explain, Failure, Origin, Outcome, Output};
 use core_cib::attribute::Store;
 use core_messages::{
     cib::{CallOptions, CibError, Command, Operation},
@@ -170,11 +170,12 @@ fn open_file(path: &Path, release: Release) -> Result<Cib, RequestError> {
     if file.cib().lacks_schema(release) {
         return Err(refuse(CibError::Schema, "the element cib needs the attribute validate-with".to_owned()));
     }
-    let is_valid = schemas.is_valid(file.cib().document());
-    let reasons: Vec<String> = schemas.take_messages().iter().map(ToString::to_string).collect();
-    if is_valid {
-        Ok(Cib::File(Box::new(file), Box::new(schemas)))
-    } else {
-        Err(refuse(CibError::Schema, reasons.join("\n")))
+    if Origin::default().validate(file.cib().document(), &schemas).is_ok() {
+        return Ok(Cib::File(Box::new(file), Box::new(schemas)));
     }
+    // a pipe cannot be read again
+    let origin =
+        path.is_file().then(|| Origin::read(path).ok()).flatten().map(|(_, origin)| origin).unwrap_or_default();
+    let faults = origin.validate(file.cib().document(), &schemas).err().unwrap_or_default();
+    Err(refuse(CibError::Schema, faults.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")))
 }

@@ -2,7 +2,7 @@
 
 use super::request::{Action, Basics, CLIENT, Request, promotion_score};
 use crate::{
-    base::{Failure, Outcome, Output, Tool},
+    base::{CommandLine, Failure, Outcome, Output, Tool},
     cluster::{cib::Cib, nodes},
 };
 use clap::Args;
@@ -10,6 +10,14 @@ use core_messages::exit;
 use core_types::Release;
 
 const COMMANDS: &[&str] = &["query", "update", "delete"];
+
+/// Fails if the new value is empty, as it is when a script's variable is not set.
+fn refuse_empty_value(line: &CommandLine) -> Outcome {
+    match line.in_order(&["update"]).last() {
+        Some((_, "")) => Err(Failure::usage("Missing argument for -v")),
+        _ => Ok(()),
+    }
+}
 
 /// Queries and changes a resource's promotion score on a node; the default lifetime is forever
 #[derive(Args)]
@@ -28,6 +36,10 @@ impl Tool for Master {
 
     fn error_prefix(_: Release) -> &'static str {
         CLIENT
+    }
+
+    fn prepare(&mut self, line: &mut CommandLine, _: Release) -> Outcome {
+        refuse_empty_value(line)
     }
 
     fn run(self, output: &mut Output, release: Release) -> Outcome {
@@ -51,6 +63,10 @@ impl Tool for Standby {
 
     fn error_prefix(_: Release) -> &'static str {
         CLIENT
+    }
+
+    fn prepare(&mut self, line: &mut CommandLine, _: Release) -> Outcome {
+        refuse_empty_value(line)
     }
 
     fn run(self, output: &mut Output, release: Release) -> Outcome {

@@ -1,9 +1,13 @@
 //! The report on a terminal, where keys select what is shown.
 
+use super::terminal::Terminal;
 use core_admin::monitor::{Choice, Sections};
 use core_status::Details;
-use std::ops::ControlFlow;
-use sys_os::Terminal;
+use std::{
+    io,
+    ops::ControlFlow,
+    os::fd::{AsFd, BorrowedFd},
+};
 
 /// Each key with what it shows or hides.
 const KEYS: [(u8, Sections, Details, &str); 13] = [
@@ -39,22 +43,19 @@ impl Console {
 
     /// Reads a key that has been pressed. Breaks if the user quits or the terminal is gone.
     pub(super) fn read_key(&mut self, choice: &mut Choice) -> ControlFlow<()> {
-        let mut pressed = [0];
-        if nix::unistd::read(std::io::stdin(), &mut pressed) != Ok(1) || pressed == *b"q" {
-            return ControlFlow::Break(());
-        }
-        if let Some((_, sections, details, _)) = KEYS.into_iter().find(|(key, ..)| pressed == [*key]) {
+        let Some(pressed) = self.terminal.read_key().filter(|key| *key != b'q') else { return ControlFlow::Break(()) };
+        if let Some((_, sections, details, _)) = KEYS.into_iter().find(|(key, ..)| pressed == *key) {
             let was_on = is_on(choice, sections, details);
             choice.sections.set(sections, !was_on);
             choice.details.set(details, !was_on);
         } else {
-            self.shows_keys = pressed == *b"?";
+            self.shows_keys = pressed == b'?';
         }
         ControlFlow::Continue(())
     }
 
     /// Shows a report, unless the user wants the list of keys.
-    pub(super) fn show(&self, report: &str, choice: &Choice) {
+    pub(super) fn show(&self, report: &str, choice: &Choice) -> io::Result<()> {
         if !self.shows_keys {
             return self.terminal.show(report);
         }
@@ -64,6 +65,13 @@ impl Console {
         self.terminal.show(&format!(
             "These keys show or hide:\n\n{}\nq quits. Any other key returns to the status.",
             lines.concat()
-        ));
+        ))
+    }
+}
+
+/// The descriptor is readable if a key has been pressed.
+impl AsFd for Console {
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        self.terminal.as_fd()
     }
 }

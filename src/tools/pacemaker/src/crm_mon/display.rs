@@ -41,7 +41,7 @@ pub(super) struct Display {
     #[arg(short = 'c', long)]
     tickets: bool,
     /// Show no fencing (0), failed and pending fencing (1), or all (2, 3)
-    #[arg(short = 'm', long, value_name = "LEVEL", num_args = 0..=1, default_missing_value = "2", value_parser = clap::value_parser!(u8).range(0..=3))]
+    #[arg(short = 'm', long, value_name = "LEVEL", num_args = 0..=1, default_missing_value = "2", value_parser = fence_level)]
     fence_history: Option<u8>,
     /// Show bans, or those whose ids begin like this
     #[arg(short = 'L', long, value_name = "PREFIX", num_args = 0..=1, default_missing_value = "")]
@@ -80,6 +80,12 @@ const SELECTORS: [(&str, bool, Option<&str>); 9] = [
     ("show_node_attributes", true, Some("attributes")),
     ("hide_headers", false, Some("summary")),
 ];
+
+/// Parses a level. Text without a number means 0, as the `r` in `-1mr` does for the reference.
+fn fence_level(text: &str) -> Result<u8, &'static str> {
+    let level = core_types::leading_integer(text).map_or(0, |(number, _)| number.max(0));
+    u8::try_from(level).ok().filter(|level| *level <= 3).ok_or("write a level from 0 to 3")
+}
 
 impl Display {
     pub(super) fn choice(&self, line: &CommandLine, format: Format, release: Release) -> Outcome<Choice> {

@@ -3,7 +3,7 @@
 use super::{
     Arguments,
     console::Console,
-    notify::Notifier,
+    notify::{Notifier, warn},
     page::{Format, Snapshot},
     session::{NO_CLUSTER, OPTIONAL_DAEMON_TIMEOUT, Source},
 };
@@ -31,7 +31,7 @@ use std::{
     os::fd::AsFd,
     time::{Duration, Instant},
 };
-use sys_os::LockFile;
+use sys_os::{LockError, LockFile};
 use sys_pcmk_client::RequestError;
 
 /// Milliseconds for which changes are collected into one report.
@@ -51,6 +51,8 @@ struct Follower {
     next_attempt: Instant,
     notifier: Option<Notifier>,
     console: Option<Console>,
+    /// The time at which a daemon tries again to write its file, after that has failed.
+    next_write: Option<Instant>,
 }
 
 /// Runs until a signal or the user ends it.
@@ -66,6 +68,7 @@ pub(super) fn run(arguments: Arguments, source: Source, output: &mut Output) -> 
         next_attempt: Instant::now(),
         notifier,
         console: None,
+        next_write: None,
     };
     let _pid_file = if follower.arguments.daemonize { follower.detach(output)? } else { None };
     // this may ask for a password
@@ -74,23 +77,32 @@ pub(super) fn run(arguments: Arguments, source: Source, output: &mut Output) -> 
     if follower.arguments.page.format == Format::Console && follower.arguments.destination.is_none() {
         follower.console = Console::open();
     }
-    follower.show(output)?;
+    follower.refresh(output)?;
     while let ControlFlow::Continue(is_stale) = follower.await_user(&signals) {
-        if [is_stale, follower.read_changes(), follower.connect(output)].contains(&true) {
-            follower.show(output)?;
+        let is_due = follower.next_write.is_some_and(|time| time <= Instant::now());
+        if [is_stale, is_due, follower.read_changes(), follower.connect(output)].contains(&true) {
+            follower.refresh(output)?;
         }
     }
     Ok(())
+}
+
+/// Locks the file with the process id.
+fn lock(path: &str) -> Outcome<LockFile> {
+    LockFile::acquire(&to_path(path)).map_err(|error| {
+        let reason = match error {
+            LockError::AlreadyRunning => "another crm_mon uses it; end that one, or name another file".to_owned(),
+            LockError::Create(error) | LockError::Write(error) => error.to_string(),
+            LockError::Lock(errno) => errno.desc().to_owned(),
+        };
+        Failure::new(exit::ERROR, format_args!("Could not lock {path}: {reason}"))
+    })
 }
 
 impl Follower {
     /// Moves to the background. Tries the files first, while the user can still see an error.
     fn detach(&mut self, output: &mut Output) -> Outcome<Option<LockFile>> {
         let path = self.arguments.pid_file.clone();
-        let lock = |path: &str| {
-            LockFile::acquire(&to_path(path))
-                .map_err(|error| Failure::new(exit::ERROR, format_args!("{path}: {error}")))
-        };
         drop(path.as_deref().map(lock).transpose()?);
         if self.arguments.destination.is_some() {
             self.show(output)?;
@@ -102,12 +114,20 @@ impl Follower {
     /// Waits one tick for a key or a signal. Continues with whether the report must be shown again.
     fn await_user(&mut self, signals: &Signals) -> ControlFlow<(), bool> {
         let stdin = std::io::stdin();
-        let mut sources = [signals.as_fd(), stdin.as_fd()].map(|source| PollFd::new(source, PollFlags::POLLIN));
-        let is_ready = poll(&mut sources[..=usize::from(self.console.is_some())], TICK).is_ok_and(|count| count > 0);
-        if signals.take().is_some_and(|signal| signal != Signal::SIGWINCH) {
+        let mut sources = vec![PollFd::new(signals.as_fd(), PollFlags::POLLIN)];
+        if let Some(console) = &self.console {
+            // the terminal itself only reports that it is gone
+            sources.extend([
+                PollFd::new(console.as_fd(), PollFlags::POLLIN),
+                PollFd::new(stdin.as_fd(), PollFlags::empty()),
+            ]);
+        }
+        let is_ready = poll(&mut sources, TICK).is_ok_and(|count| count > 0);
+        let [has_key, is_gone] = [1, 2].map(|index| sources.get(index).and_then(PollFd::any) == Some(true));
+        if is_gone || signals.take().is_some_and(|signal| signal != Signal::SIGWINCH) {
             return ControlFlow::Break(());
         }
-        if let Some(console) = self.console.as_mut().filter(|_| sources[1].any() == Some(true)) {
+        if let Some(console) = self.console.as_mut().filter(|_| has_key) {
             console.read_key(&mut self.arguments.choice)?;
         }
         ControlFlow::Continue(is_ready)
@@ -174,6 +194,21 @@ impl Follower {
         Ok(Snapshot { heading: None, cluster: Some((cib::status_of(whole, self.source.release)?, surroundings)) })
     }
 
+    /// Shows the report. Nobody would notice the end of a daemon, so that logs a failure and tries again.
+    fn refresh(&mut self, output: &mut Output) -> Outcome {
+        let has_failed_before = self.next_write.take().is_some();
+        match self.show(output) {
+            Err(failure) if self.arguments.daemonize => {
+                if !has_failed_before {
+                    warn(&format!("{}; trying again", failure.reason));
+                }
+                self.next_write = Some(Instant::now() + self.arguments.interval());
+                Ok(())
+            }
+            outcome => outcome,
+        }
+    }
+
     fn show(&mut self, output: &mut Output) -> Outcome {
         if self.arguments.daemonize && self.arguments.destination.is_none() {
             return Ok(());
@@ -182,7 +217,7 @@ impl Follower {
         let Arguments { page, choice, destination, .. } = &self.arguments;
         let report = page.render(snapshot, choice, self.source.release);
         match (&self.console, destination) {
-            (Some(console), _) => console.show(&report, choice),
+            (Some(console), _) => console.show(&report, choice).or_fail("Could not write to the terminal")?,
             (None, Some(path)) => {
                 std::fs::write(to_path(path), to_bytes(&report)).or_fail(format_args!("Could not write {path}"))?;
             }

@@ -6,6 +6,7 @@ mod follow;
 mod notify;
 mod page;
 mod session;
+mod terminal;
 
 use crate::{
     base::{CommandLine, Explain, Failure, Outcome, Output, Tool, duration, given},
@@ -16,6 +17,7 @@ use core_admin::monitor::{Choice, one_line};
 use core_messages::exit;
 use core_types::{Change::SummaryNamesItsSource, Release, text::to_path};
 use display::Display;
+use nix::sys::stat::{Mode, umask};
 use page::{Format, Page};
 use session::Source;
 use std::{
@@ -25,6 +27,9 @@ use std::{
 
 /// The exit code by which Nagios knows a critical state.
 const CRITICAL: u8 = 2;
+
+/// Permissions that a new web page does not have. A web server must be able to read it.
+const PAGE_UMASK: Mode = Mode::from_bits_truncate(0o022);
 
 /// Shows the state of the cluster. On a terminal it follows the changes, and the key ? lists what can be shown.
 /// --output-as may also be html or console
@@ -83,6 +88,7 @@ impl Tool for Arguments {
     fn prepare(&mut self, line: &mut CommandLine, release: Release) -> Outcome {
         let settings = &mut line.output;
         settings.output_to = self.as_html.clone().or(settings.output_to.take()).filter(|path| path != "-");
+        settings.output_as.iter_mut().for_each(|name| name.make_ascii_lowercase());
         let is_old_html = self.web_cgi || self.as_html.is_some();
         let old = given([
             (self.as_xml, Format::OldXml),
@@ -98,6 +104,9 @@ impl Tool for Arguments {
             (_, Some("text")) => Format::Text,
             (_, Some(_)) => Format::None,
         };
+        if format == Format::Html {
+            umask(PAGE_UMASK);
+        }
         let has_file = settings.output_to.is_some();
         let follows = match format {
             _ if self.one_shot || self.simple_status || self.web_cgi || self.source(release).file.is_some() => false,
@@ -128,7 +137,12 @@ impl Tool for Arguments {
         if !self.one_shot {
             return follow::run(self, source, output);
         }
-        let snapshot = source.snapshot(&self.choice, output)?;
+        let snapshot = source.snapshot(&self.choice, output).inspect_err(|failure| {
+            // the readers of these formats need a document in any case
+            if matches!(self.page.format, Format::OldXml | Format::Html) {
+                output.text(&self.page.render(Err(Failure::new(failure.code, &failure.reason)), &self.choice, release));
+            }
+        })?;
         if output.is_xml() {
             output.xml(|markup| snapshot.write(&self.choice, markup));
         } else {

@@ -8,15 +8,22 @@ use core_messages::{
     fencer::{Details, Event, errno},
 };
 use core_status::split_operation_key;
-use core_types::Release;
+use core_types::{Level, Release};
 use core_xml::{Document, NodeId};
 use std::time::{Duration, Instant};
+use sys_os::Syslog;
 use sys_process::{Child, Input};
 
 /// Maximum number of programs that run at once. Further results wait for the oldest one.
 const RUNNING_MAX: usize = 64;
 /// Time after which a program is killed.
 const TIMEOUT: Duration = Duration::from_secs(120);
+
+/// Reports a failure that does not end the tool. In the background, only the system's log has a reader.
+pub(super) fn warn(text: &str) {
+    sys_os::print_error(format_args!("{text}\n"));
+    Syslog::open(c"crm_mon", nix::libc::LOG_DAEMON).write(Level::Warning as u8, text);
+}
 
 pub(super) struct Notifier {
     program: String,
@@ -78,7 +85,7 @@ impl Notifier {
         let environment = texts.chain(numbers).map(|(name, value)| (format!("CRM_notify_{name}"), value)).collect();
         match agents::start(&Invocation { environment, ..agents::program(&self.program, &[]) }, Input::Nothing) {
             Ok(child) => self.running.push((child, Instant::now() + TIMEOUT)),
-            Err(error) => sys_os::print_error(format_args!("Could not run {}: {}\n", self.program, error.reason())),
+            Err(error) => warn(&format!("Could not run {}: {}", self.program, error.reason())),
         }
     }
 

@@ -2,7 +2,7 @@
 
 use super::{Depth, Request, Sections, Source, failure};
 use crate::base::{CommandLine, Failure, Outcome};
-use clap::{ArgAction, Args};
+use clap::Args;
 use core_messages::exit;
 use core_scheduler::Events;
 use core_types::text::to_path;
@@ -28,9 +28,6 @@ pub(crate) struct Arguments {
     pub(super) files: Files,
     #[arg(short = 'j', long = "pending", hide = true)]
     _pending: bool,
-    #[arg(long = "help-output", action = ArgAction::Help, hide = true)]
-    #[arg(aliases = ["help-operations", "help-synthetic", "help-artifact", "help-source"])]
-    _help: (),
     /// Whether titles and indentation stay although scores or utilization are shown.
     #[arg(skip)]
     pub(super) is_fancy: bool,

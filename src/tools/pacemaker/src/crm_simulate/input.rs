@@ -1,5 +1,6 @@
 //! Reads CIBs, and upgrades them to a schema that the scheduler knows.
 
+use crate::base::Origin;
 use core_messages::{
     cib::{self, CallOptions, CibError, Operation},
     exit,
@@ -11,7 +12,7 @@ use std::{
     io,
     path::{Path, PathBuf},
 };
-use sys_cib::{FileError, read_plain, selected_file};
+use sys_cib::{FileError, selected_file};
 use sys_pcmk_client::{CibManager, RequestError};
 use sys_xml::Folder;
 
@@ -78,7 +79,7 @@ impl Reader {
     /// # Errors
     /// See [`InputError`].
     pub fn read(&self, source: &Source) -> Result<Document, InputError> {
-        let mut cib = match source {
+        let (mut cib, origin) = match source {
             Source::File(path) => read_file(path)?,
             Source::Pipe => read_file(Path::new("-"))?,
             Source::Live => read_live()?,
@@ -92,26 +93,23 @@ impl Reader {
             Acceptance::AsItIs | Acceptance::Unchecked => cib,
         };
         self.schemas.take_messages();
-        if self.schemas.is_valid(&cib) {
-            return Ok(cib);
-        }
-        let reasons = self.schemas.take_messages().into_iter().map(|message| format!("\n{message}"));
-        Err(InputError::Invalid(reasons.collect()))
+        let reasons = |faults: Vec<_>| faults.iter().map(|fault| format!("\n{fault}")).collect::<Vec<_>>().concat();
+        origin.validate(&cib, &self.schemas).map(|()| cib).map_err(|faults| InputError::Invalid(reasons(faults)))
     }
 }
 
 /// Reads an XML file, or standard input for `-`. The error names the source.
-fn read_file(path: &Path) -> Result<Document, InputError> {
+fn read_file(path: &Path) -> Result<(Document, Origin), InputError> {
     let name = if path == Path::new("-") { "standard input".to_owned() } else { path.display().to_string() };
-    read_plain(path).map_err(|error| InputError::File(name, error))
+    Origin::read(path).map_err(|error| InputError::File(name, error))
 }
 
 /// Returns the CIB that the environment selects: a shadow CIB, a file, or by default that of a running cluster.
-fn read_live() -> Result<Document, InputError> {
+fn read_live() -> Result<(Document, Origin), InputError> {
     if let Some(path) = selected_file(&mut Vec::new()) {
         return read_file(&path);
     }
     let query = cib::Command::new(Operation::Query, CallOptions::SYNC_CALL | CallOptions::SCOPE_LOCAL);
     let cib = CibManager::connect("crm_simulate", drop)?.perform(&query)?;
-    cib.ok_or(InputError::Live(Code::from(CibError::NoMessage).into()))
+    cib.map(|cib| (cib, Origin::default())).ok_or(InputError::Live(Code::from(CibError::NoMessage).into()))
 }
