@@ -195,6 +195,10 @@ impl State {
         for _ in 0..BATCH {
             let now = self.now();
             let Some(network) = self.networks.get_mut(port.0) else { return };
+            // A host that lost its power during the wait still closes its connections.
+            if !network.is_plugged(port.1, tap) {
+                return;
+            }
             match tap.receive(&mut buffer) {
                 Ok(Some(frame)) => network.queue_frame(port.1, frame, now, &mut self.random),
                 // There are no more frames, or the device is down.
@@ -224,9 +228,14 @@ impl State {
 }
 
 impl Network {
+    /// Returns whether a port has this device.
+    fn is_plugged(&self, port: usize, tap: &Arc<Tap>) -> bool {
+        self.ports.get(&port).is_some_and(|now| Arc::ptr_eq(now, tap))
+    }
+
     /// Disconnects a device unless another one has replaced it.
     fn unplug(&mut self, port: usize, tap: &Arc<Tap>) {
-        if self.ports.get(&port).is_some_and(|now| Arc::ptr_eq(now, tap)) {
+        if self.is_plugged(port, tap) {
             self.ports.remove(&port);
         }
     }
