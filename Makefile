@@ -23,6 +23,7 @@
 #                        ONLY=guide: only the commands in the guides to the first cluster and to the libraries
 #                        ONLY=forecasts: only the comparison of check, preview and why with real clusters
 #                        ONLY=service: only the unit of cluster-status, under systemd
+#                        ONLY=flight: only faults while an operation is under way; ONLY=flight-demotion: one of these trials
 #   make drill           runs random administration and faults on clusters of real daemons (as root); SEEDS=12; FROM=0
 #                        MEMBERS=rrr: on the reference; SCRIPT=steps.sh: the steps that a failed seed has left
 #   make machines        runs the Debian packages on emulated machines with systemd, a watchdog and DRBD (as root)

@@ -66,7 +66,8 @@ pub struct System {
 /// A running virtual host. Dropping it ends every process in it.
 #[derive(Debug)]
 pub struct Host {
-    init: Child,
+    /// `None` in a [view](Host::view).
+    init: Option<Child>,
     pid: u32,
     user_namespace: bool,
 }
@@ -129,13 +130,18 @@ impl Host {
         }
         let mut init = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
         match await_ready(&mut init) {
-            Ok(pid) => Ok(Host { init, pid, user_namespace }),
+            Ok(pid) => Ok(Host { init: Some(init), pid, user_namespace }),
             Err(error) => {
                 let _ignored = init.kill(); // it may have ended
                 let _ignored = init.wait(); // the first error is reported
                 Err(error)
             }
         }
+    }
+
+    /// Returns another way into this host, which needs no lock on its network. Dropping it does not end the host.
+    pub(crate) fn view(&self) -> Host {
+        Host { init: None, pid: self.pid, user_namespace: self.user_namespace }
     }
 
     /// Returns the id of its first process on this machine.
@@ -199,9 +205,10 @@ impl Host {
 
 impl Drop for Host {
     fn drop(&mut self) {
+        let Some(init) = &mut self.init else { return };
         // The end of process 1 ends all processes in its namespace, and then unshare. It may have ended already.
         let _ignored = nix::sys::signal::kill(Pid::from_raw(self.pid.cast_signed()), Signal::SIGKILL);
-        let _ignored = self.init.wait(); // its status does not matter
+        let _ignored = init.wait(); // its status does not matter
     }
 }
 

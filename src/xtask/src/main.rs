@@ -37,6 +37,7 @@ mod demo;
 mod drill;
 mod families;
 mod fencing;
+mod flight;
 mod forecasts;
 mod former;
 mod fuzz;

@@ -3,7 +3,7 @@
 use crate::{
     Result, builds, check, cts_cli,
     deb::{guide, migration, regression, viewer},
-    forecasts, hosts, layout, packages, run,
+    flight, forecasts, hosts, layout, packages, run,
     stage::{self, Stage},
     tally::Tally,
 };
@@ -127,13 +127,13 @@ const SERVICES: [(&str, &str, &[Step]); 5] = [
 const SERVICE_TOKEN: u32 = 5000;
 
 /// A cluster and its steps.
-struct Trial<'a> {
+pub(crate) struct Trial<'a> {
     /// The name in the output, and of the folder with the logs.
-    name: String,
-    members: &'a str,
-    settings: NetworkSettings,
-    quorum: &'a str,
-    steps: &'a [Step],
+    pub(crate) name: String,
+    pub(crate) members: &'a str,
+    pub(crate) settings: NetworkSettings,
+    pub(crate) quorum: &'a str,
+    pub(crate) steps: &'a [Step],
 }
 
 /// Returns the trials that `only` selects: all if it is empty, those with these members, or a service. `paf-rra` selects
@@ -167,6 +167,13 @@ pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
         return tally.print_summary();
     }
     let stage = if staged { Stage::for_release()? } else { stage::build_and_stage()? };
+    let is_flight = only.split('-').next() == Some(flight::NAME);
+    if only.is_empty() || is_flight {
+        flight::run(only, &stage, &mut tally)?;
+    }
+    if is_flight {
+        return tally.print_summary();
+    }
     if let Some(reason) = packages::for_pacemaker().err().or_else(lan::skip_reason) {
         tally.skip(&format!("all trials: {reason}"));
         return tally.print_summary();
@@ -196,7 +203,7 @@ pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
 }
 
 /// Starts a trial's hosts, and runs and counts its steps. A failed step skips the rest.
-fn run_trial(trial: &Trial, stage: &Stage, tally: &mut Tally) -> Result<()> {
+pub(crate) fn run_trial(trial: &Trial, stage: &Stage, tally: &mut Tally) -> Result<()> {
     if let Some(reason) = builds::skip_reason(trial.members) {
         tally.skipped += trial.steps.len();
         println!("skipped: {}: {reason}", trial.name);

@@ -101,6 +101,20 @@ pub(crate) const CLUSTER_SOFTWARE: [Requirement; 12] = [
     require("/usr/lib/ocf/resource.d/pacemaker/booth-site", "booth-pacemaker"),
 ];
 
+/// What the trials with operations in flight need.
+pub(crate) const FLIGHT: [Requirement; 10] = [
+    require("corosync", "corosync"),
+    require("ip", "iproute2"),
+    require("unshare", "util-linux"),
+    require("pacemakerd", "pacemaker"),
+    require("crm_mon", "pacemaker-cli-utils"),
+    require("/usr/lib/ocf/resource.d/pacemaker/Stateful", "pacemaker-resource-agents"),
+    require("pgrep", "procps"),
+    require("python3", "python3"),
+    require("init", "systemd-sysv"),
+    require("/lib/systemd/system/dbus.service", "dbus"),
+];
+
 /// What pacemaker's tests of its fencer need, beside [`BUILD`].
 pub(crate) const FENCING: [Requirement; 8] = [
     require("corosync", "corosync"),

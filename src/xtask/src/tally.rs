@@ -34,6 +34,12 @@ impl Tally {
         println!("skipped: {text}");
         self.skipped += 1;
     }
+    /// Adds the counts of other tests.
+    pub(crate) fn add(&mut self, other: &Tally) {
+        self.passed += other.passed;
+        self.failed += other.failed;
+        self.skipped += other.skipped;
+    }
     /// Prints the three counts. Returns an error if a test failed.
     pub(crate) fn print_summary(&self) -> Result<()> {
         println!("{} passed, {} failed, {} skipped", self.passed, self.failed, self.skipped);

@@ -4,6 +4,7 @@
 mod attributes;
 mod cib_manager;
 mod fencing;
+mod flight;
 mod handover;
 mod kills;
 mod quorum_device;
@@ -15,6 +16,7 @@ mod sites;
 mod waits;
 mod watchdog;
 
+pub use flight::{FLIGHTS, Flight};
 pub use handover::{EITHER_DC, SESSIONS};
 pub use replication::REPLICATION;
 pub use sites::SITES;

@@ -38,7 +38,7 @@ fn use_shells(stack: &mut Stack) -> Result<(), String> {
 }
 
 /// Waits until the cluster has nothing to do.
-fn await_calm(stack: &Stack, host: usize) -> Result<(), String> {
+pub(super) fn await_calm(stack: &Stack, host: usize) -> Result<(), String> {
     stack.run_checked(host, 2 * LONG_TIMEOUT, &["crm_resource", "--wait", "--timeout", "100s"]).map(drop)
 }
 

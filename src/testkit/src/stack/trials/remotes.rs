@@ -20,7 +20,7 @@ pub(super) const SHARE_KEY: &str = "test -e $0/authkey || head --bytes=4096 /dev
 install --group=haclient --mode=640 $0/authkey /etc/pacemaker/authkey";
 
 /// Starts pacemaker_remote on its host.
-fn start_remote(stack: &mut Stack) -> Result<(), String> {
+pub(super) fn start_remote(stack: &mut Stack) -> Result<(), String> {
     let program = stack.remote_daemon()?;
     run_script(stack, stack.remote(), "mkdir -p /var/log/pacemaker")?;
     stack.spawn_background(stack.remote(), "remoted", &[&program.to_string_lossy()])

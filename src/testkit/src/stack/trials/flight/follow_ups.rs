@@ -1,0 +1,107 @@
+//! A transition leaves work behind. The cluster must do it, although no further event and no recheck makes the DC plan.
+
+use super::{
+    super::{
+        SHORT_TIMEOUT,
+        handover::await_calm,
+        members, move_to,
+        remotes::{SHARE_KEY, start_remote},
+        run_script,
+    },
+    cluster::{ACTOR, DC, POWER, STORE, THIRD, TIMEOUT, configure, outlast_timers, set_promotion_score},
+    journal::{Journal, Order, order, release},
+};
+use crate::stack::Stack;
+
+/// The name of the process of `pacemaker-remoted`, as the kernel shortens it.
+const REMOTE_PROCESS: &str = "pacemaker-remot";
+
+/// Lets a monitor with `on-fail=demote` fail once. The instance must be promoted again, and then be monitored.
+pub(super) fn demote(stack: &mut Stack) -> Result<(), String> {
+    set_promotion_score(stack, ACTOR, 10)?;
+    configure(stack, &[POWER, STORE])?;
+    Journal::whole(stack).await_line(stack, "end monitor store n2 8")?;
+    await_calm(stack, DC)?;
+    let journal = Journal::from_now(stack)?;
+    order(stack, "monitor store n2", Order::FailOnce(1))?;
+    journal.await_line(stack, "end promote store n2 0")?;
+    // The second monitor shows that it recurs.
+    for _ in 0..2 {
+        Journal::from_now(stack)?.await_line(stack, "end monitor store n2 8")?;
+    }
+    journal.check_calls("store", &["demote store n2", "promote store n2"])
+}
+
+/// Adds the remote node n5, whose connection is on n2, and waits until a resource runs there.
+fn add_remote_node(stack: &mut Stack) -> Result<(), String> {
+    members(stack).into_iter().chain([stack.remote()]).try_for_each(|host| run_script(stack, host, SHARE_KEY))?;
+    start_and_await_remote(stack)?;
+    configure(stack, &[POWER, include_str!("files/remote.xml")])?;
+    Journal::whole(stack).await_line(stack, "end monitor service n5 0")?;
+    await_calm(stack, DC)
+}
+
+/// Returns whether a command prints something on the remote host.
+fn prints_on_remote(stack: &Stack, command: &[&str]) -> Option<bool> {
+    stack.run(stack.remote(), SHORT_TIMEOUT, command).ok().map(|output| !output.stdout.is_empty())
+}
+
+/// Starts `pacemaker-remoted`, and waits until it listens.
+fn start_and_await_remote(stack: &mut Stack) -> Result<(), String> {
+    start_remote(stack)?;
+    stack.wait_until(TIMEOUT, "pacemaker-remoted listens", |stack| {
+        prints_on_remote(stack, &["ss", "--no-header", "--listening", "--tcp", "sport = 3121"]) == Some(true)
+    })
+}
+
+/// Waits until the resource has started again on the remote node, and has a monitor.
+fn await_restart(stack: &Stack, journal: &Journal) -> Result<(), String> {
+    journal.await_line(stack, "end start service n5 0")?;
+    Journal::from_now(stack)?.await_line(stack, "end monitor service n5 0")
+}
+
+/// Restarts `pacemaker-remoted` with its connection on n2, and then on the DC. That changes the order in which the node's
+/// attributes and state reach the CIB.
+pub(super) fn restart_remote(stack: &mut Stack) -> Result<(), String> {
+    add_remote_node(stack)?;
+    restart_remote_once(stack)?;
+    move_to(stack, "n5", DC)?;
+    await_calm(stack, DC)?;
+    restart_remote_once(stack)
+}
+
+/// Stops `pacemaker-remoted` in order and starts it again. Its resource must stop and return, without fencing.
+fn restart_remote_once(stack: &mut Stack) -> Result<(), String> {
+    let journal = Journal::from_now(stack)?;
+    order(stack, "stop service n5", Order::Wait)?;
+    run_script(stack, stack.remote(), &format!("pkill -TERM -x {REMOTE_PROCESS}"))?;
+    journal.await_line(stack, "begin stop service n5")?;
+    // A late consequence of the request to stop would make the DC plan again.
+    outlast_timers();
+    release(stack, "stop service n5")?;
+    journal.await_line(stack, "end stop service n5 0")?;
+    stack.wait_until(TIMEOUT, "pacemaker-remoted has ended", |stack| {
+        prints_on_remote(stack, &["pgrep", "--runstates", "D,R,S", "-x", REMOTE_PROCESS]) == Some(false)
+    })?;
+    start_and_await_remote(stack)?;
+    await_restart(stack, &journal)?;
+    journal.check_fenced_at_most(&[])
+}
+
+/// Reboots the remote node unnoticed, and moves its connection to n3. Its resource must run again.
+pub(super) fn reboot_remote(stack: &mut Stack) -> Result<(), String> {
+    add_remote_node(stack)?;
+    stack.restore_power(stack.remote()).map_err(|error| error.to_string())?;
+    let journal = Journal::from_now(stack)?;
+    start_and_await_remote(stack)?;
+    move_to(stack, "n5", THIRD)?;
+    let has_recovered = |_: &Stack| journal.has("cut n5") || journal.has("end start service n5 0");
+    stack.wait_until(TIMEOUT, "the resource starts again, or the remote node is fenced", has_recovered)?;
+    if journal.has("cut n5") {
+        // The power switch can only turn a host off.
+        stack.restore_power(stack.remote()).map_err(|error| error.to_string())?;
+        start_and_await_remote(stack)?;
+    }
+    await_restart(stack, &journal)?;
+    journal.check_fenced_at_most(&["n5"])
+}
