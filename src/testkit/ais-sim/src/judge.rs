@@ -48,18 +48,18 @@ pub(crate) struct Judge {
     killed_receivers: usize,
 }
 
-/// Returns whether a message belongs to the winning side's history: it went to a whole quorate partition, and each later one
-/// had a daemon that knew of it. Nothing is on disk, so a majority of restarted daemons does not.
+/// Returns whether a message belongs to the winning side's history: it went to a whole partition that must win, and each
+/// later one had a daemon that knew of it. Nothing is on disk, so a majority of restarted daemons does not.
 fn must_last(place: Place, views: &[View]) -> bool {
     let mut heirs = views[place.view].members.clone();
     for view in views[place.view..].iter().filter(|view| !view.synchronized.is_empty()) {
         if !view.members.is_disjoint(&heirs) {
             heirs.extend(&view.synchronized);
-        } else if view.is_quorate {
+        } else if view.must_win {
             return false;
         }
     }
-    place.is_for_all && views[place.view].is_quorate
+    place.is_for_all && views[place.view].must_win
 }
 
 impl Judge {
@@ -91,11 +91,12 @@ impl Judge {
         self.facts.iter().filter(move |(fact, _)| *fact == wanted).map(|(_, place)| *place)
     }
 
-    /// Returns whether another lock that conflicts with this one was valid at a place.
-    fn has_rival(&self, lock: u64, mode: Mode, place: Place) -> bool {
+    /// Returns whether another lock that conflicts with this one was valid at a place. A newcomer has its own locks.
+    fn has_rival(&self, lock: u64, mode: Mode, place: Place, views: &[View]) -> bool {
         self.facts.iter().any(|(fact, since)| {
             matches!(*fact, Fact::Granted(other, held) if other != lock
                 && since.number <= place.number
+                && (views[since.view].must_win || self.places_of(Fact::Released(other)).any(|end| views[end.view].must_win))
                 && [mode, held].contains(&Mode::Exclusive)
                 && self.places_of(Fact::Released(other)).any(|end| end.number > place.number))
         })
@@ -123,7 +124,9 @@ impl Judge {
                     let times = self.places_of(fact).filter(|place| must_last(*place, views)).count();
                     ("received messages", Rule::MessagesArriveOnce, times == 1 && !found.contains(&number))
                 }
-                Fact::Granted(lock, mode) => ("granted locks", Rule::NoConflict, !self.has_rival(lock, mode, place)),
+                Fact::Granted(lock, mode) => {
+                    ("granted locks", Rule::NoConflict, !self.has_rival(lock, mode, place, views))
+                }
                 Fact::Released(_) => continue,
             };
             if !holds {

@@ -27,6 +27,8 @@ pub struct Client {
 pub(crate) struct View {
     pub(crate) members: BTreeSet<Incarnation>,
     pub(crate) is_quorate: bool,
+    /// Whether its state must win the next merge. In a pair both sides are quorate, and one that has just booted must lose.
+    pub(crate) must_win: bool,
     /// The members that have completed a round in it.
     pub(crate) synchronized: BTreeSet<Incarnation>,
 }
@@ -55,6 +57,18 @@ struct Daemon {
     unordered: VecDeque<Vec<u8>>,
 }
 
+/// corosync's rule for quorum.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Votes {
+    /// A ring needs more than half of the nodes.
+    #[default]
+    Majority,
+    /// Every ring is quorate, as with `two_node` and `wait_for_all: 0`.
+    TwoNode,
+    /// No provider is configured.
+    NoProvider,
+}
+
 /// A cluster.
 #[derive(Default)]
 pub struct Network {
@@ -67,6 +81,9 @@ pub struct Network {
     /// The source of all numbers: of rings, messages, daemons and calls.
     counter: u64,
     piece_max: usize,
+    votes: Votes,
+    /// The node that has booted, and has not met the others yet.
+    newcomer: Option<usize>,
     is_always_quorate: bool,
     answers: BTreeMap<CallId, (Outcome, Option<Place>)>,
     /// The actions other than answers.
@@ -80,7 +97,12 @@ fn id(node: usize) -> u32 {
 impl Network {
     /// Starts the daemons of one ring. They have not heard of each other yet.
     pub fn new(nodes: usize, piece_max: usize) -> Network {
-        let mut network = Network { rings: vec![1; nodes], counter: 1, piece_max, ..Network::default() };
+        Network::with_votes(nodes, piece_max, Votes::Majority)
+    }
+
+    /// Like [`Network::new`], with another rule for quorum.
+    pub fn with_votes(nodes: usize, piece_max: usize, votes: Votes) -> Network {
+        let mut network = Network { rings: vec![1; nodes], counter: 1, piece_max, votes, ..Network::default() };
         (0..nodes).for_each(|node| network.start(node));
         network
     }
@@ -127,7 +149,7 @@ impl Network {
     }
 
     fn is_quorate(&self, node: usize) -> bool {
-        2 * self.ring_of(node).len() > self.rings.len()
+        self.votes != Votes::Majority || 2 * self.ring_of(node).len() > self.rings.len()
     }
 
     /// Starts a daemon. For it, each process exists and has no children.
@@ -157,6 +179,23 @@ impl Network {
         self.announce_view(node);
     }
 
+    /// Cuts a node's power. Its next daemon finds a ring of its own, until the next [`Network::regroup`] joins it to others.
+    pub fn power_off(&mut self, node: usize) {
+        self.daemons.remove(&node);
+        self.newcomer = Some(node);
+        let sides: Vec<u64> = (0..self.rings.len()).map(|other| u64::from(other == node)).collect();
+        self.regroup(&sides, 0);
+        // the number of a ring says nothing about a ring that has never met it
+        if self.counter.is_multiple_of(2) {
+            self.rings[node] = self.count();
+        }
+    }
+
+    /// Returns whether all nodes are in one ring.
+    pub(crate) fn is_whole(&self) -> bool {
+        self.ring_of(0).len() == self.rings.len()
+    }
+
     fn announce_view(&mut self, node: usize) {
         let group = self.group_of(node);
         let members = group.iter().map(|member| self.daemons[member].incarnation).collect();
@@ -164,13 +203,19 @@ impl Network {
             self.daemon(member).view = self.views.len();
             self.daemon(member).inputs.push_back(Input::Group(group.iter().copied().map(id).collect()));
         }
-        self.views.push(View { members, is_quorate: self.is_quorate(node), synchronized: BTreeSet::new() });
+        let is_quorate = self.is_quorate(node);
+        let is_newcomer = self.newcomer == Some(node) && self.ring_of(node).len() == 1;
+        let must_win = is_quorate && !is_newcomer;
+        self.views.push(View { members, is_quorate, must_win, synchronized: BTreeSet::new() });
     }
 
     fn announce_ring(&mut self, node: usize) {
         let ring = self.rings[node];
-        let quorum =
-            if self.is_quorate(node) || self.is_always_quorate { Quorum::Held(ring) } else { Quorum::Lacking(ring) };
+        let quorum = match self.votes {
+            Votes::NoProvider => Quorum::Always,
+            _ if self.is_quorate(node) || self.is_always_quorate => Quorum::Held(ring),
+            _ => Quorum::Lacking(ring),
+        };
         let nodes = self.ring_of(node).into_iter().map(id).collect();
         self.daemon(node).inputs.push_back(Input::Ring(ring, nodes));
         self.daemon(node).quorum.push_back(quorum);

@@ -1,7 +1,7 @@
 //! One seed: programs and faults at random, then a healed cluster in which all programs must end, then the verdict.
 
 use crate::judge::{Counts, Fact, Judge, Rule, Violation};
-use crate::network::{Client, Network, SECOND};
+use crate::network::{Client, Network, SECOND, Votes};
 use crate::program::{self, Lesson, Purpose, SHARED};
 use crate::requests::{self, EXCLUSIVE, HANDLE};
 use core_ais_messages::{CallId, Mode, Reply, Request, lck};
@@ -39,6 +39,8 @@ struct Program {
 struct Run {
     network: Network,
     nodes: usize,
+    /// The nodes whose present daemon has acknowledged something.
+    served: BTreeSet<usize>,
     programs: Vec<Program>,
     judge: Judge,
     random: Random,
@@ -47,17 +49,24 @@ struct Run {
     counts: Counts,
 }
 
-/// Runs a seed. Prints each fault and answer if `is_traced`.
+/// Runs a seed. Every fifth is a pair whose nodes reboot. Prints each fault and answer if `is_traced`.
 pub fn run(seed: u64, flaw: Option<Flaw>, is_traced: bool) -> Result<Counts, Violation> {
     let mut random = Random::new(seed);
-    let nodes = random.choose(&[3, 3, 4, 5]);
-    let mut network = Network::new(nodes, random.choose(&[60, 200, 2000]));
+    let (nodes, votes) = match seed % 5 {
+        4 => (2, random.choose(&[Votes::TwoNode, Votes::TwoNode, Votes::NoProvider])),
+        _ => (random.choose(&[3, 3, 4, 5]), Votes::Majority),
+    };
+    let mut network = Network::with_votes(nodes, random.choose(&[60, 200, 2000]), votes);
+    if nodes == 2 && random.permille(500) {
+        network.power_off(random.choose(&[0, 1]));
+    }
     if flaw == Some(Flaw::FalseQuorum) {
         network.lie_about_quorum();
     }
     let mut run = Run {
         network,
         nodes,
+        served: BTreeSet::new(),
         programs: Vec::new(),
         judge: Judge::default(),
         random,
@@ -87,6 +96,7 @@ impl Run {
         let is_running = self.network.is_running(node);
         let is_in_round = is_running && !self.network.server(node).is_synchronized();
         match self.random.below(1000) {
+            0..4 if self.nodes == 2 => self.continue_reboot(node)?,
             0 => self.fault(node, is_in_round)?,
             1..4 if is_in_round || !is_running => self.fault(node, is_in_round)?,
             4..8 if program < self.programs.len() => self.kill(program)?,
@@ -107,6 +117,38 @@ impl Run {
         Ok(())
     }
 
+    /// Takes a node of a pair one step further: it loses its power, boots into a ring of its own, and meets its peer.
+    fn continue_reboot(&mut self, node: usize) -> Result<(), Violation> {
+        let kind = if !self.served.contains(&(1 - node)) {
+            return Ok(());
+        } else if !self.network.is_running(node) {
+            self.network.start(node);
+            "boots in a pair"
+        } else if self.network.is_whole() {
+            self.kill_programs(node)?;
+            self.network.power_off(node);
+            "power losses in a pair"
+        } else {
+            self.network.regroup(&[0, 0], self.random.choose(&[0, 1, 9]));
+            "merges in a pair"
+        };
+        self.note(node, kind);
+        Ok(())
+    }
+
+    fn kill_programs(&mut self, node: usize) -> Result<(), Violation> {
+        while let Some(index) = self.programs.iter().position(|program| program.client.node == node) {
+            self.kill(index)?;
+        }
+        self.served.remove(&node);
+        Ok(())
+    }
+
+    fn note(&mut self, node: usize, kind: &'static str) {
+        self.trace(format_args!("node {node}: {kind}; {} views so far", self.network.views().len()));
+        *self.counts.entry(kind).or_default() += 1;
+    }
+
     fn fault(&mut self, node: usize, is_in_round: bool) -> Result<(), Violation> {
         let kind = match self.random.choose(&[0, 1, 1, 2, 2, 3]) {
             _ if !self.network.is_running(node) => {
@@ -114,9 +156,7 @@ impl Run {
                 "joins"
             }
             0 => {
-                while let Some(index) = self.programs.iter().position(|program| program.client.node == node) {
-                    self.kill(index)?;
-                }
+                self.kill_programs(node)?;
                 self.network.kill(node);
                 if is_in_round { "crashes in a round" } else { "other crashes" }
             }
@@ -127,8 +167,7 @@ impl Run {
                 if is_in_round { "new rings in a round" } else { "other new rings" }
             }
         };
-        self.trace(format_args!("node {node}: {kind}; {} views so far", self.network.views().len()));
-        *self.counts.entry(kind).or_default() += 1;
+        self.note(node, kind);
         Ok(())
     }
 
@@ -139,7 +178,10 @@ impl Run {
         self.trace(format_args!("{:?} {purpose:?}: {outcome:?} at {place:?}", self.programs[index].client));
         self.programs[index].call = None;
         match (program::learn(purpose, outcome)?, place) {
-            (Lesson::Fact(fact), Some(place)) => self.judge.record(fact, place),
+            (Lesson::Fact(fact), Some(place)) => {
+                self.served.insert(self.programs[index].client.node);
+                self.judge.record(fact, place);
+            }
             (Lesson::Fact(fact), None) => return Err(Violation(Rule::Answers, format!("{fact:?} outside the order"))),
             (Lesson::GiveUp, _) => self.programs[index].script.clear(),
             (Lesson::Nothing, _) => {}

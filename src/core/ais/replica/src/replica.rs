@@ -6,10 +6,13 @@
 //!
 //! Corosync reports quorum outside the group's order. A node therefore reports only when it knows the quorum of the current
 //! ring. Otherwise a minority could hand out the majority's locks on the strength of the old ring's quorum.
+//!
+//! A node that boots can be quorate alone while its peer runs on, as with `two_node`. The quorum of a ring of one therefore
+//! counts only for a state that has had the quorum of a larger ring.
 
 use crate::outbox::{Outbox, Ticket};
 use crate::round::{Agreement, Round, Step};
-use crate::wire::{History, Packet, Piece, Report, RoundId};
+use crate::wire::{Birth, History, Packet, Piece, Report, RoundId};
 use core_ais_messages::{Error, TIME_END, Time, frame};
 use core_ais_services::{Local, Operation, Output, Stamp, State};
 use std::collections::BTreeSet;
@@ -49,10 +52,13 @@ pub(crate) struct Replica {
     identity: Identity,
     state: State,
     history: Option<History>,
+    /// `None` until the state's first operation.
+    birth: Option<Birth>,
     /// The state's steady clock minus this node's.
     clock_offset: Time,
     members: BTreeSet<u32>,
     ring: Option<u64>,
+    is_alone: bool,
     quorum: Option<Quorum>,
     round: Option<Round>,
     /// The quorum that this node has reported in the round.
@@ -60,6 +66,7 @@ pub(crate) struct Replica {
     pieces_sent: u64,
     rounds_begun: u64,
     must_begin: bool,
+    must_send_birth: bool,
     /// The time at which a node that is not synchronized begins another round.
     retry_at: Time,
     outbox: Outbox,
@@ -73,15 +80,18 @@ impl Replica {
             identity,
             state: State::default(),
             history: None,
+            birth: None,
             clock_offset: 0,
             members: BTreeSet::new(),
             ring: None,
+            is_alone: false,
             quorum: None,
             round: None,
             reported: None,
             pieces_sent: 0,
             rounds_begun: 0,
             must_begin: false,
+            must_send_birth: false,
             retry_at: TIME_END,
             outbox: Outbox::default(),
             is_expiring: false,
@@ -121,7 +131,8 @@ impl Replica {
         self.set_round(None);
     }
 
-    pub(crate) fn handle_ring(&mut self, ring: u64) {
+    pub(crate) fn handle_ring(&mut self, ring: u64, size: usize) {
+        self.is_alone = size == 1;
         if self.ring.replace(ring) != Some(ring) {
             self.set_round(None);
         }
@@ -134,6 +145,7 @@ impl Replica {
 
     fn set_round(&mut self, round: Option<Round>) {
         self.must_begin = round.is_none();
+        self.must_send_birth = round.is_some();
         self.round = round;
         self.reported = None;
         self.pieces_sent = 0;
@@ -150,10 +162,12 @@ impl Replica {
             _ => return,
         };
         if self.reported.is_none() && !self.is_synchronized() {
+            let history = self.history.filter(|_| self.birth.is_some());
+            let is_newcomer = self.is_alone && history.is_none_or(|history| history.term == 0);
             let report = Report {
                 members: self.members.clone(),
-                history: self.history,
-                term,
+                history,
+                term: term.map(|term| if is_newcomer { 0 } else { term }),
                 boot_time: self.identity.boot_time,
             };
             self.outbox.set_preface(frame::encode(&report));
@@ -175,6 +189,11 @@ impl Replica {
                     )));
                     self.round = None;
                     self.retry_at = now.after(FAULT_DELAY);
+                }
+            }
+            Some(Packet::Birth(id, birth)) => {
+                if let Some(round) = self.round.as_mut().filter(|round| round.id() == id) {
+                    round.set_birth(from, birth);
                 }
             }
             // all members ignore it; if a round needs this node, the stall is logged
@@ -215,6 +234,7 @@ impl Replica {
         }
         self.state = State::combine(agreement.sides, agreement.is_quorate, local);
         self.history = Some(agreement.history);
+        self.birth = agreement.birth;
         self.clock_offset = agreement.clock_offset;
         self.boot_times = agreement.boot_times;
         self.outbox.rewind();
@@ -227,6 +247,7 @@ impl Replica {
         }
         if let Some(history) = &mut self.history {
             history.record(from);
+            self.birth.get_or_insert(Birth { round: history.round, at: sent.steady });
         }
         self.state.apply(from, operation, sent, local);
     }
@@ -241,6 +262,9 @@ impl Replica {
         }
         let index = self.pieces_sent;
         let round = self.round.as_ref().filter(|round| index < round.pieces_from(self.identity.node) + WINDOW)?;
+        if std::mem::take(&mut self.must_send_birth) {
+            return Packet::Birth(round.id(), self.birth).encode();
+        }
         let bytes =
             if round.is_synchronized() { self.outbox.take_operations(limit) } else { self.outbox.take_preface(limit) };
         if bytes.is_empty() {

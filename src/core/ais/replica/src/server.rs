@@ -51,7 +51,7 @@ impl Server {
 
     /// Handles a new ring, at its place among the group's messages.
     pub fn handle_ring(&mut self, ring: u64, hosts: Vec<Host>) {
-        self.replica.handle_ring(ring);
+        self.replica.handle_ring(ring, hosts.len());
         self.membership.handle_ring(ring, hosts, &mut self.local);
     }
 

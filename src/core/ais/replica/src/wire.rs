@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 pub const GROUP: &[u8] = b"systole-aisd";
 /// Maximum size of a piece, in bytes. Other users of corosync wait for at most a few of them.
 pub const PIECE_MAX: usize = 64 << 10;
-/// The first byte of a packet. Raise it when an encoding or the effect of an operation changes.
+/// The first byte of a packet. Raise it when an encoding or the effect of an operation changes. Daemons skip unknown packets.
 const VERSION: u8 = 1;
 
 /// A round's id, which no other round has.
@@ -28,6 +28,16 @@ pub(crate) enum Packet {
     /// Ends the current round, and begins another.
     Begin(RoundId),
     Piece(Piece),
+    /// Precedes the sender's [`Report`]. Release 0.1.0+901 neither sends nor reads it.
+    Birth(RoundId, Option<Birth>),
+}
+
+/// The first operation of a state. It stays the same through splits, and a merge keeps the winner's.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Birth {
+    pub(crate) round: RoundId,
+    /// The time on the state's steady clock.
+    pub(crate) at: Time,
 }
 
 /// A part of a node's stream.
@@ -77,9 +87,9 @@ impl History {
 #[derive(BorshSerialize, BorshDeserialize)]
 pub(crate) struct Report {
     pub(crate) members: BTreeSet<u32>,
-    /// `None` for a daemon that has no state yet.
+    /// `None` for a daemon without a state, or with one that no operation has reached.
     pub(crate) history: Option<History>,
-    /// The ring's number if it is quorate; 0 if corosync calls every ring so.
+    /// The ring's number if it is quorate; 0 if that quorum does not show that no other state is in use.
     pub(crate) term: Option<u64>,
     pub(crate) boot_time: Time,
 }

@@ -2,9 +2,10 @@
 
 use crate::setup::{cluster, has_warned, regroup};
 use ais_sim::requests::*;
-use ais_sim::{Client, Network, SECOND};
+use ais_sim::{Client, Network, SECOND, Votes};
 use core_ais_messages::lck::{Status, Wish};
 use core_ais_messages::{Change, Error, Event, Mode, Outcome, Reply, Request, amf, ckpt, lck, msg};
+use core_ais_replica::PIECE_MAX;
 
 const GRANTED: Outcome = Ok(Reply::Lock(Status::Granted));
 
@@ -22,6 +23,80 @@ fn the_side_that_was_quorate_last_wins_against_a_larger_one() {
     regroup(&mut network, &[0, 0, 1, 2, 0]);
     assert_eq!(network.call(stale, read("s")), section("majority"));
     assert!(has_warned(&network, "checkpoint 'c' of the losing side"));
+}
+
+/// Gives a new session a checkpoint and a queue with a text in them, and a lock.
+fn fill(network: &mut Network, node: usize, text: &str) -> Client {
+    let client = network.connect(node);
+    let checkpoint = [open_checkpoint("c", Some(ROOMY)), create_section("s", text)];
+    let queue = [open_queue(HANDLE, "q", 99, SECOND), send("q", text)];
+    for request in checkpoint.into_iter().chain(queue).chain([open_resource(HANDLE, "r"), lock(1, EXCLUSIVE)]) {
+        network.call(client, request).unwrap();
+    }
+    network.advance(SECOND);
+    client
+}
+
+#[track_caller]
+fn assert_filled(network: &mut Network, client: Client, text: &str) {
+    assert_eq!(network.call(client, read("s")), section(text));
+    assert!(matches!(network.call(client, get()), Ok(Reply::Message(got)) if got.message.data == text.as_bytes()));
+    assert_eq!(network.call(client, unlock(1)), Ok(Reply::Done));
+}
+
+#[test]
+fn a_node_that_has_booted_alone_loses_against_its_running_peer() {
+    for votes in [Votes::TwoNode, Votes::NoProvider] {
+        for (booted, have_met, is_used) in (0..8).map(|bits| (bits & 1, bits & 2 != 0, bits & 4 != 0)) {
+            let mut network = Network::with_votes(2, PIECE_MAX, votes);
+            if !have_met {
+                network.power_off(booted);
+            }
+            let running = fill(&mut network, 1 - booted, "old");
+            network.power_off(booted);
+            network.start(booted);
+            network.settle();
+            if is_used {
+                fill(&mut network, booted, "new");
+            }
+            regroup(&mut network, &[0, 0]);
+            assert_filled(&mut network, running, "old");
+        }
+    }
+}
+
+#[test]
+fn age_does_not_count_beside_a_daemon_that_sends_no_births() {
+    const BIRTH: [u8; 2] = [1, 2];
+    let mut network = Network::with_votes(3, PIECE_MAX, Votes::NoProvider);
+    network.regroup(&[0, 1, 2], 0);
+    fill(&mut network, 1, "old");
+    let new = fill(&mut network, 0, "new");
+    network.regroup(&[0, 0, 0], 0);
+    network.deliver_all();
+    while (0..3).any(|node| network.order(node)) {
+        network.deliver_all();
+        network.next_packet(2).into_iter().filter(|packet| packet.starts_with(&BIRTH)).for_each(Vec::clear);
+    }
+    assert_filled(&mut network, new, "new");
+}
+
+#[test]
+fn a_restarted_majority_wins_only_if_it_was_used() {
+    for is_used in [false, true] {
+        let (mut network, [_, _, _]) = cluster(&[]);
+        let old = fill(&mut network, 2, "old");
+        regroup(&mut network, &[0, 0, 1]);
+        [0, 1].into_iter().for_each(|node| network.kill(node));
+        [0, 1].into_iter().for_each(|node| network.start(node));
+        network.settle();
+        let new = is_used.then(|| fill(&mut network, 0, "new"));
+        regroup(&mut network, &[0, 0, 0]);
+        match new {
+            Some(new) => assert_filled(&mut network, new, "new"),
+            None => assert!(matches!(network.call(old, get()), Ok(Reply::Message(_)))),
+        }
+    }
 }
 
 #[test]

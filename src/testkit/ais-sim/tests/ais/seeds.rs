@@ -7,9 +7,16 @@ use std::collections::BTreeSet;
 fn clusters_with_faults_keep_all_guarantees() {
     let kinds =
         |seed| run(seed, None, false).unwrap_or_else(|violation| panic!("seed {seed}: {violation:?}")).into_keys();
-    let seen: BTreeSet<_> = (0..100).flat_map(kinds).collect();
-    for kind in ["writes", "received messages", "granted locks", "joins", "crashes in a round", "new rings in a round"]
-    {
+    let seen: BTreeSet<_> = (0..125).flat_map(kinds).collect();
+    for kind in [
+        "writes",
+        "received messages",
+        "granted locks",
+        "joins",
+        "crashes in a round",
+        "new rings in a round",
+        "merges in a pair",
+    ] {
         assert!(seen.contains(kind), "no {kind}");
     }
 }
