@@ -86,6 +86,22 @@ static void a_withdrawn_request_is_never_reported_as_granted(void)
 	FAILS(NOT_EXIST, saLckResourceUnlockAsync(6, held));
 }
 
+static void a_closed_resource_has_no_callbacks(void)
+{
+	SaLckResourceHandleT brief;
+	SaLckLockIdT granted_id, released, waiting;
+
+	OK(saLckResourceOpen(handle, NAME("brief"), SA_LCK_RESOURCE_CREATE, LONG, &brief));
+	OK(saLckResourceLockAsync(brief, 20, &granted_id, SHARED, 0, 0));
+	OK(saLckResourceLockAsync(brief, 21, &released, SHARED, 0, 0));
+	OK(saLckResourceUnlockAsync(22, released));
+	OK(saLckResourceLockAsync(brief, 23, &waiting, EXCLUSIVE, 0, 0));
+	OK(saLckResourceClose(brief));
+	result.invocation = 0;
+	OK(saLckDispatch(handle, SA_DISPATCH_ALL));
+	EQUAL(result.invocation, 0);
+}
+
 /* Takes the lock or waits for it. */
 static void request_lock(void)
 {
@@ -166,6 +182,7 @@ int main(void)
 	refused_requests_have_a_status();
 	the_holder_dispatches_while_another_thread_waits();
 	a_withdrawn_request_is_never_reported_as_granted();
+	a_closed_resource_has_no_callbacks();
 	the_next_waiter_follows_a_killed_holder_and_a_killed_waiter();
 	threads_that_share_a_handle_get_their_own_answers();
 	an_orphan_lock_stays_until_it_is_purged();

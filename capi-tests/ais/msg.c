@@ -161,6 +161,15 @@ static void a_queue_has_one_receiver_and_keeps_messages_for_the_next(void)
 	COMPLETES(saMsgDispatch, handle, 4, SA_AIS_ERR_NOT_EXIST);
 }
 
+static void without_an_acknowledgement_the_call_reports_a_loss(void)
+{
+	FAILS(NOT_EXIST, saMsgMessageSendAsync(handle, 0, NAME("none"), MESSAGE("lost", 0), 0));
+	OK(saMsgMessageSendAsync(handle, 0, INBOX, MESSAGE("full", 3), 0));
+	FAILS(QUEUE_FULL, saMsgMessageSendAsync(handle, 0, INBOX, MESSAGE("lost", 3), 0));
+	CHECK(takes(inbox, "full"));
+	FAILS(NOT_EXIST, saMsgMessageReplyAsync(handle, 0, MESSAGE("lost", 0), &(SaMsgSenderIdT){ 1 }, 0));
+}
+
 static void a_group_spreads_messages_and_reports_its_members(SaMsgQueueGroupPolicyT policy)
 {
 	SaMsgQueueGroupNotificationBufferT all = { 0 }, small = { 1, &change };
@@ -203,6 +212,7 @@ int main(void)
 	cancelling_ends_the_wait_of_another_thread();
 	a_waiting_sender_gets_one_reply();
 	a_queue_has_one_receiver_and_keeps_messages_for_the_next();
+	without_an_acknowledgement_the_call_reports_a_loss();
 	for (int policy = SA_MSG_QUEUE_GROUP_ROUND_ROBIN; policy <= SA_MSG_QUEUE_GROUP_BROADCAST; policy++)
 		a_group_spreads_messages_and_reports_its_members(policy);
 	OK(saMsgFinalize(handle));

@@ -443,7 +443,7 @@ SaAisErrorT saAmfComponentErrorClear(SaAmfHandleT handle,
  *
  * SA_AIS_ERR_EXIST: the component is registered already.
  * SA_AIS_ERR_INIT: the handle has no callback for setting a CSI.
- * SA_AIS_ERR_NOT_EXIST: the resource agent amf has not started such a component on this node.
+ * SA_AIS_ERR_INVALID_PARAM: the resource agent amf has not started such a component on this node.
  * SA_AIS_ERR_NOT_SUPPORTED: `proxy` names a component.
  */
 SaAisErrorT saAmfComponentRegister(SaAmfHandleT handle,

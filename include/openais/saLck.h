@@ -227,7 +227,7 @@ SaAisErrorT saLckResourceOpenAsync(SaLckHandleT handle,
                                    SaLckResourceOpenFlagsT flags);
 
 /**
- * Closes a resource. Its requests end, and its locks are released unless they have SA_LCK_LOCK_ORPHAN.
+ * Closes a resource. Its requests end without callbacks, and its locks are released unless they have SA_LCK_LOCK_ORPHAN.
  */
 SaAisErrorT saLckResourceClose(SaLckResourceHandleT resource);
 

@@ -329,7 +329,9 @@ SaAisErrorT saMsgMessageSend(SaMsgHandleT handle,
                              SaTimeT timeout);
 
 /**
- * Sends a message without waiting. See saMsgMessageSend().
+ * Sends a message. See saMsgMessageSend().
+ *
+ * With SA_MSG_MESSAGE_DELIVERED_ACK, the result comes in a callback. Otherwise the call waits for it and returns it.
  */
 SaAisErrorT saMsgMessageSendAsync(SaMsgHandleT handle,
                                   SaInvocationT invocation,
@@ -372,7 +374,7 @@ SaAisErrorT saMsgMessageReply(SaMsgHandleT handle,
                               SaTimeT timeout);
 
 /**
- * Answers a message without waiting. See saMsgMessageReply().
+ * Answers a message. See saMsgMessageReply(), and saMsgMessageSendAsync() for the flags.
  */
 SaAisErrorT saMsgMessageReplyAsync(SaMsgHandleT handle,
                                    SaInvocationT invocation,

@@ -32,7 +32,7 @@ capi_ffi::export! {
     ///
     /// SA_AIS_ERR_EXIST: the component is registered already.
     /// SA_AIS_ERR_INIT: the handle has no callback for setting a CSI.
-    /// SA_AIS_ERR_NOT_EXIST: the resource agent amf has not started such a component on this node.
+    /// SA_AIS_ERR_INVALID_PARAM: the resource agent amf has not started such a component on this node.
     /// SA_AIS_ERR_NOT_SUPPORTED: `proxy` names a component.
     fn saAmfComponentRegister(handle: SaAmfHandleT, component: In<SaNameT>, proxy: In<SaNameT>) {
         refuse_proxy(proxy)?;

@@ -9,7 +9,7 @@ use crate::remote::{Remote, wait_for};
 use crate::source::Source;
 use crate::table::Table;
 use crate::types::{SA_HANDLE_INVALID, SaAisErrorT, SaDispatchFlagsT, SaSelectionObjectT, SaTimeT, SaVersionT};
-use core_ais_messages::Request;
+use core_ais_messages::{Reply, Request};
 use core_types::CsError;
 use std::ffi::{c_char, c_int};
 use std::os::fd::RawFd;
@@ -138,6 +138,20 @@ impl<C: Copy + Default + Send + Sync> Library<C> {
             capi_ffi::call(|| callback(invocation, opened.unwrap_or(SA_HANDLE_INVALID), Enum::of(&opened)));
         });
         started.inspect_err(|_| self.objects.forget(object))
+    }
+
+    /// Sends a request about an object. A later dispatch passes its result to `completion`, unless the object is closed by then.
+    pub fn start_on(
+        &'static self,
+        object: u64,
+        request: Request,
+        completion: impl FnOnce(Result<Reply, CsError>) + Send + 'static,
+    ) -> Result<(), CsError> {
+        self.owner(object)?.source.start(request, move |outcome| {
+            if self.objects.get(object).is_ok() {
+                completion(outcome);
+            }
+        })
     }
 
     /// Closes an object with a request. Its handle stays valid only after `TryAgain`.

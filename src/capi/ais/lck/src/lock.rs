@@ -76,7 +76,7 @@ capi_ffi::export! {
         let session = LIBRARY.owner(resource)?;
         let callback = session.callbacks.saLckLockGrantCallback.ok_or(CsError::Init)?;
         let lock = *required(lock)?.write(LOCKS.insert(resource, ()));
-        let started = session.source.start(Lck(Request::Lock { handle: resource, lock, wish }), move |outcome| {
+        let started = LIBRARY.start_on(resource, Lck(Request::Lock { handle: resource, lock, wish }), move |outcome| {
             if outcome != Err(CsError::Interrupt) {
                 // a lock that was released before this dispatch must not be reported as granted
                 let status = resource_of(lock).and_then(|_| finish_lock(lock, outcome));
@@ -101,7 +101,7 @@ capi_ffi::export! {
         let handle = resource_of(lock)?;
         let session = LIBRARY.owner(handle)?;
         let callback = session.callbacks.saLckResourceUnlockCallback.ok_or(CsError::Init)?;
-        session.source.start(Lck(Request::Unlock { handle, lock }), move |outcome| {
+        LIBRARY.start_on(handle, Lck(Request::Unlock { handle, lock }), move |outcome| {
             if outcome.is_ok() {
                 LOCKS.forget(lock);
             }

@@ -49,7 +49,7 @@ capi_ffi::export! {
 
 // openais exports these without a version node.
 capi_ffi::export! {
-    /// Closes a resource. Its requests end, and its locks are released unless they have SA_LCK_LOCK_ORPHAN.
+    /// Closes a resource. Its requests end without callbacks, and its locks are released unless they have SA_LCK_LOCK_ORPHAN.
     fn saLckResourceClose(resource: SaLckResourceHandleT) {
         LIBRARY.close(resource, Lck(Request::Close(resource)))
     }

@@ -7,9 +7,9 @@ use capi_ais::{
     Enum, In, InOut, Out, allocate, check_flags, expect_reply, fill, free, read_bytes, read_name, required, wait_for,
     write_optional,
 };
+use core_ais_messages::Reply;
 use core_ais_messages::Request::Msg;
 use core_ais_messages::msg::{Message, Received, Request};
-use core_ais_messages::{Mode, Reply};
 use core_types::CsError;
 use std::ffi::c_void;
 
@@ -57,7 +57,7 @@ impl SaMsgMessageT {
     }
 }
 
-/// Sends a request without waiting. Its result goes to the callback if the flags say so.
+/// Sends a request. Its result goes to the callback if the flags say so, and else to the caller.
 fn send_async(
     handle: SaMsgHandleT,
     invocation: SaInvocationT,
@@ -67,7 +67,7 @@ fn send_async(
     let session = LIBRARY.session(handle)?;
     let [wants_result] = check_flags(flags, [SA_MSG_MESSAGE_DELIVERED_ACK])?;
     if !wants_result {
-        return session.source.call_in(Mode::Forget, Msg(request)).map(drop);
+        return session.source.run(Msg(request));
     }
     let callback = session.callbacks.saMsgMessageDeliveredCallback.ok_or(CsError::Init)?;
     session.source.start(Msg(request), move |outcome| {
@@ -90,7 +90,9 @@ capi_ffi::export! {
         LIBRARY.session(handle)?.source.call_in(wait_for(timeout), Msg(request)).map(drop)
     }
 
-    /// Sends a message without waiting. See saMsgMessageSend().
+    /// Sends a message. See saMsgMessageSend().
+    ///
+    /// With SA_MSG_MESSAGE_DELIVERED_ACK, the result comes in a callback. Otherwise the call waits for it and returns it.
     fn saMsgMessageSendAsync(
         handle: SaMsgHandleT,
         invocation: SaInvocationT,
@@ -98,7 +100,7 @@ capi_ffi::export! {
         message: In<SaMsgMessageT>,
         flags: SaMsgAckFlagsT,
     ) {
-        // without a callback, the caller would not learn of this mistake
+        // openais returns this mistake at once, also with an acknowledgement
         if required(message)?.priority > SA_MSG_MESSAGE_LOWEST_PRIORITY {
             return Err(CsError::InvalidParam);
         }
@@ -147,7 +149,7 @@ capi_ffi::export! {
         LIBRARY.session(handle)?.source.call_in(wait_for(timeout), Msg(request)).map(drop)
     }
 
-    /// Answers a message without waiting. See saMsgMessageReply().
+    /// Answers a message. See saMsgMessageReply(), and saMsgMessageSendAsync() for the flags.
     fn saMsgMessageReplyAsync(
         handle: SaMsgHandleT,
         invocation: SaInvocationT,

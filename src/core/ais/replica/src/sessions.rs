@@ -94,7 +94,7 @@ impl Sessions {
             return Err(Error::TryAgain);
         }
         session.calls.insert(caller.call, Pending { mode, timeout: None });
-        if matches!(mode, Mode::Callback | Mode::Forget) {
+        if mode == Mode::Callback {
             self.answer(caller, Ok(Reply::Done));
         }
         Ok(())
@@ -134,14 +134,13 @@ impl Sessions {
             self.timeouts.remove(&(time, caller.session, caller.call));
         }
         match pending.mode {
-            Mode::Wait | Mode::WaitFor(_) => self.answer(caller, outcome),
+            Mode::Wait | Mode::WaitFor(_) | Mode::Unacknowledged => self.answer(caller, outcome),
             Mode::Callback => {
                 session.completed += 1;
                 self.post(caller.session, |mailbox| {
                     mailbox.push(Event::Completed(Answer { id: caller.call, outcome }));
                 });
             }
-            Mode::Forget => {}
         }
     }
 

@@ -196,6 +196,7 @@ impl Supervisor {
         match (request, self.components.get_mut(name)) {
             (Asked::Define(_), Some(Component { session: Some(_), .. })) => return Err(Error::Exist),
             (Asked::Define(definition), _) => self.define(name, definition, local)?,
+            (Asked::Register, None) => return Err(Error::InvalidParam),
             (_, None) => return Err(Error::NotExist),
             (Asked::Forget, _) => self.forget(name, local),
             (Asked::Monitor, Some(component)) => return Ok(Some(Reply::Health(component.health(self.processes)))),
