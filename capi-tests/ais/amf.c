@@ -5,6 +5,7 @@
 #include "ais.h"
 
 #include <saAmf.h>
+#include <sys/stat.h>
 
 #define COMPONENT NAME("component")
 #define CSI NAME("work")
@@ -104,15 +105,18 @@ static void restart(void)
 
 static void only_a_started_component_registers(void)
 {
+	struct stat record;
 	SaNameT name;
 
+	umask(0);
 	FAILS(NOT_EXIST, saAmfComponentNameGet(handle, &name));
 	setenv("SA_AMF_COMPONENT_NAME", "component", 1);
 	OK(saAmfComponentNameGet(handle, &name));
-	FAILS(NOT_EXIST, saAmfComponentRegister(handle, &name, NULL));
+	FAILS(INVALID_PARAM, saAmfComponentRegister(handle, &name, NULL));
 	EQUAL(run("start"), OCF_SUCCESS);
 	CHECK(history_was("2"));
 	FAILS(EXIST, saAmfComponentRegister(handle, &name, NULL));
+	CHECK(stat("/run/aisd-amf-amf", &record) == 0 && (record.st_mode & 0777) == 0644);
 	FAILS(NOT_SUPPORTED, saAmfComponentRegister(handle, NAME("proxied"), &name));
 }
 

@@ -25,7 +25,7 @@ const SOCKET: &str = "/run/aisd.sock";
 const TIMEOUT: u32 = 120;
 /// Number of lines of each log that a failed test prints.
 const LOG_TAIL: usize = 25;
-/// The token timeout is corosync's default, which a busy machine does not exceed.
+/// The token timeout is corosync's default.
 const NETWORK: NetworkSettings = NetworkSettings { token: 3000, ..NetworkSettings::KNET };
 
 /// An implementation of corosync.
@@ -64,6 +64,7 @@ pub struct Cluster {
     aisd: PathBuf,
     /// Only for benchmarks. Debian's corosync can spin under load, and two of them then leave other tests no processor.
     is_real_time: bool,
+    network: NetworkSettings,
     /// The started programs and their logs.
     processes: Vec<(Child, PathBuf)>,
     folder: Folder,
@@ -74,6 +75,14 @@ impl Cluster {
     #[must_use]
     pub fn start(hosts: usize, corosync: &Path, aisd: &Path) -> Cluster {
         Cluster::boot(hosts, corosync, aisd).start_all()
+    }
+
+    /// Like [`Cluster::start`], with a token timeout that even an overloaded machine does not exceed. Only faults then break a ring.
+    #[must_use]
+    pub fn start_patient(hosts: usize, corosync: &Path, aisd: &Path) -> Cluster {
+        let mut cluster = Cluster::boot(hosts, corosync, aisd);
+        cluster.network.token = 12_000;
+        cluster.start_all()
     }
 
     /// Like [`Cluster::start`], on the kernel's bridges and in real time: fast, but without network faults.
@@ -106,6 +115,7 @@ impl Cluster {
             corosync: corosync.to_owned(),
             aisd: aisd.to_owned(),
             is_real_time: false,
+            network: NETWORK,
             processes: Vec::new(),
             folder,
         }
@@ -120,8 +130,8 @@ impl Cluster {
     /// Configures and starts corosync on a host, and waits until it serves clients.
     pub fn start_corosync(&mut self, host: usize) {
         let scheduling = if self.is_real_time { "" } else { "system {\n\tsched_rr: no\n}\n" };
-        let configuration = NETWORK.configuration_with(self.lan.hosts(), "") + scheduling;
-        NETWORK.install(self.host(host), &configuration).expect("a configuration");
+        let configuration = self.network.configuration_with(self.lan.hosts(), "") + scheduling;
+        self.network.install(self.host(host), &configuration).expect("a configuration");
         self.spawn(host, &self.corosync.clone(), &["-f"]);
         self.await_daemon(host, |host| host.listening().expect("sockets").iter().any(|name| name == "votequorum"));
     }

@@ -109,14 +109,18 @@ fn health(instance: &Instance, deadline: Instant) -> Result<Health, Failure> {
     Ok(health)
 }
 
-/// Changes the instance's promotion score, if pacemaker runs it in a promotable clone.
+/// Changes the instance's promotion score. Any resource gets one: it can become a promotable clone without a further action.
 fn set_score(change: &str) {
-    if settings::is_promotable() {
-        let mut tool = std::process::Command::new("crm_attribute");
-        if let Err(error) = tool.args(["--promotion", change]).stdout(Stdio::null()).status() {
-            sys_os::print_error(format!("Cannot run crm_attribute to set the promotion score: {error}\n"));
-        }
+    if !settings::is_in_cluster() {
+        return;
     }
+    let mut tool = std::process::Command::new("crm_attribute");
+    let reason = match tool.args(["--promotion", change]).stdout(Stdio::null()).status() {
+        Ok(status) if status.success() => return,
+        Ok(status) => status.to_string(),
+        Err(error) => error.to_string(),
+    };
+    sys_os::print_error(format!("Cannot change the promotion score with crm_attribute: {reason}\n"));
 }
 
 fn start(settings: &Settings, deadline: Instant) -> Result<(), Failure> {
@@ -155,10 +159,8 @@ fn monitor(deadline: Instant) -> Result<Exit, Failure> {
         (Some(HaState::Standby), None) => (Exit::Success, STANDBY_SCORE),
         (_, None) => return Err(Failure::BetweenRoles),
     };
-    // pacemaker forgets the scores when it is restarted
-    if settings::is_probe() {
-        set_score(score);
-    }
+    // the score may be missing: pacemaker was restarted, or an earlier change has failed
+    set_score(score);
     Ok(exit)
 }
 

@@ -10,13 +10,15 @@ use nix::unistd::Pid;
 use std::fs;
 use std::io::{self, ErrorKind, Write};
 use std::os::unix::process::CommandExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 use sys_process::{Orphan, ProcessIdentity};
 
 /// Time for which a component may go on after its response to the terminate callback.
 pub(crate) const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
+/// The folder of the files. Only root may write them, because they choose what a stop kills.
+const RECORDS: &str = "/run";
 const SHELL: &str = "/bin/sh";
 /// Runs the command only after a line from the agent, so that no component runs that a stop would not find.
 const LAUNCHER: &str = r#"read -r _ && exec "$0" -c "$1" </dev/null"#;
@@ -27,8 +29,12 @@ pub(crate) struct Instance {
     component: Name,
 }
 
+fn record_name() -> String {
+    format!("aisd-amf-{}", settings::resource().replace('/', "_"))
+}
+
 fn record() -> PathBuf {
-    format!("/run/aisd-amf-{}", settings::resource().replace('/', "_")).into()
+    Path::new(RECORDS).join(record_name())
 }
 
 fn record_failure(error: io::Error) -> Failure {
@@ -61,7 +67,8 @@ impl Instance {
         shell.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
         let child = shell.spawn().map_err(|error| Failure::File(SHELL.into(), error))?;
         let leader = ProcessIdentity::of(child.id()).ok_or(Failure::Ended)?;
-        fs::write(record(), format!("{} {} {name}", leader.pid, leader.start)).map_err(record_failure)?;
+        let text = format!("{} {} {name}", leader.pid, leader.start);
+        sys_os::store_file(Path::new(RECORDS), &record_name(), 0o644, text.as_bytes()).map_err(record_failure)?;
         child.stdin.and_then(|mut input| input.write_all(b"\n").ok()).ok_or(Failure::Ended)?;
         Ok(Instance { leader, component: component.clone() })
     }

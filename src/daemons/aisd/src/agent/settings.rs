@@ -48,12 +48,9 @@ pub(crate) fn timeout() -> Duration {
     Duration::from_millis(variable("CRM_meta_timeout").and_then(|text| text.parse().ok()).unwrap_or(20_000_u32).into())
 }
 
-pub(crate) fn is_promotable() -> bool {
-    variable("CRM_meta_promoted_max").is_some()
-}
-
-pub(crate) fn is_probe() -> bool {
-    variable("CRM_meta_interval").is_none_or(|interval| interval == "0")
+/// Returns whether a cluster runs the action, and not an administrator.
+pub(crate) fn is_in_cluster() -> bool {
+    variable("CRM_meta_on_node").is_some()
 }
 
 impl Settings {

@@ -12,22 +12,31 @@ use testkit::waiting::wait_until;
 pub(crate) const PACEMAKER: &str = "/usr/sbin/pacemakerd";
 const CALLBACKS: &str = "/run/callbacks";
 
-fn configuration(command: &str) -> String {
+const OPTIONS: &str = r#"<crm_config><cluster_property_set id="options">
+  <nvpair id="fencing" name="stonith-enabled" value="false"/>
+  <nvpair id="deadtime" name="dc-deadtime" value="2s"/>
+</cluster_property_set></crm_config>"#;
+
+fn primitive(command: &str) -> String {
     format!(
-        r#"<configuration>
-  <crm_config><cluster_property_set id="options">
-    <nvpair id="fencing" name="stonith-enabled" value="false"/>
-    <nvpair id="deadtime" name="dc-deadtime" value="2s"/>
-  </cluster_property_set></crm_config>
-  <resources><clone id="apps">
-    <meta_attributes id="meta"><nvpair id="promotable" name="promotable" value="true"/></meta_attributes>
-    <primitive id="app" class="ocf" provider="systole" type="amf">
-      <instance_attributes id="values"><nvpair id="command" name="command" value="{command} >>{CALLBACKS}"/></instance_attributes>
-      <operations><op id="active" name="monitor" interval="1s" timeout="60s" role="Promoted"/></operations>
-    </primitive>
-  </clone></resources>
-</configuration>"#
+        r#"<primitive id="app" class="ocf" provider="systole" type="amf">
+  <instance_attributes id="values"><nvpair id="command" name="command" value="{command} >>{CALLBACKS}"/></instance_attributes>
+  <operations><op id="active" name="monitor" interval="1s" timeout="60s" role="Promoted"/></operations>
+</primitive>"#
     )
+}
+
+fn promotable(primitive: &str) -> String {
+    let meta =
+        r#"<meta_attributes id="meta"><nvpair id="promotable" name="promotable" value="true"/></meta_attributes>"#;
+    format!(r#"<clone id="apps">{meta}{primitive}</clone>"#)
+}
+
+/// Runs cibadmin with these options and this XML.
+fn change(cluster: &Cluster, options: &str, xml: &str) {
+    cluster.host(0).write("/run/cib.xml", xml).unwrap();
+    let command = format!("cibadmin {options} --xml-file /run/cib.xml");
+    wait_until("the CIB is changed", || shell(cluster.host(0), &command).success());
 }
 
 fn callbacks(cluster: &Cluster, host: usize) -> String {
@@ -67,10 +76,17 @@ pub(crate) fn trial(cluster: &mut Cluster, build: &Build) {
         prepare(cluster.host(host), install).unwrap();
         cluster.spawn(host, "env".as_ref(), &["PCMK_stderr=yes", PACEMAKER]);
     }
-    cluster.host(0).write("/run/cib.xml", &configuration(compile(build, "component").to_str().unwrap())).unwrap();
-    wait_until("the CIB is changed", || shell(cluster.host(0), "cibadmin --modify --xml-file /run/cib.xml").success());
+    let app = primitive(compile(build, "component").to_str().unwrap());
+    let start = format!("<configuration>{OPTIONS}<resources>{app}</resources></configuration>");
+    change(cluster, "--modify", &start);
+
+    // The instance that ran before there was a clone must become a candidate, too.
+    wait_until("the component runs", || shell(cluster.host(0), "crm_resource -QW -r app | grep n").success());
+    change(cluster, "--replace -o resources", &format!("<resources>{}</resources>", promotable(&app)));
     let first = take_active(cluster, &mut hosts);
     assert!(callbacks(cluster, first).contains("standby\nactive\n"));
+    let count_scores = "[ $(attrd_updater -QAn master-app | grep -cE 'value=\"(5|10)\"') = 3 ]";
+    wait_until("each instance has a score", || shell(cluster.host(0), count_scores).success());
 
     cluster.lan.power_off(first);
     let second = take_active(cluster, &mut hosts);
