@@ -1,7 +1,7 @@
 //! The target for Heartbeat's three files and their conversion. An input is ha.cf, haresources and authkeys, with `~`
 //! between them.
 
-use core_hb_config::{Config, CorosyncLinks, Resources, parse_authkeys};
+use core_hb_config::{Config, CorosyncLinks, NodeIds, Resources, parse_authkeys};
 use core_hb_convert::{Options, Script, System, convert};
 use core_xml::{Document, Limits};
 use std::{net::IpAddr, path::Path};
@@ -37,7 +37,8 @@ pub fn run(input: &[u8]) {
     let [ha_cf, haresources, authkeys] = std::array::from_fn(|_| parts.next().unwrap_or_default());
     let _ignored = parse_authkeys("authkeys", authkeys); // only panics matter
     let Ok(config) = Config::parse("ha.cf", ha_cf) else { return };
-    let corosync = files(config.corosync_conf(CorosyncLinks::Heartbeat).as_bytes(), b"");
+    let corosync =
+        files(config.corosync_conf(&NodeIds::first(&config.nodes), CorosyncLinks::Heartbeat).as_bytes(), b"");
     core_config::parse(&corosync, &FakeSystemInfo, &mut core_icmap::Map::new()).expect("a valid corosync.conf");
 
     let Ok(resources) = Resources::parse("haresources", haresources, &config) else { return };

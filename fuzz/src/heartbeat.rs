@@ -63,6 +63,8 @@ fn start(mode: &str) -> Engine {
         keys: keys(),
         identity: Identity { name, uuid: [1; 16], generation: 1 },
         hosts: String::new(),
+        ids: Some(core_hb_config::NodeIds::default()),
+        has_crashed: false,
         rules: [("default".to_owned(), Permitted { users: vec![0], groups: Vec::new() })].into(),
         programs: Vec::new(),
     };

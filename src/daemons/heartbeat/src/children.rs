@@ -1,9 +1,10 @@
 //! Starts and signals the programs of `respawn`, `failfast` and `pacemaker`. The engine decides when.
 
-use crate::disk::{self, PRIVATE};
+use crate::disk::{self, Disk, PRIVATE};
 use crate::failure::Failure;
-use core_hb_config::{Config, CorosyncLinks, Manager, OnExit, Problem};
-use core_hb_engine::{ChildExit, Input, Program};
+use crate::leftovers::{Records, find_by_name};
+use core_hb_config::{Config, CorosyncLinks, Manager, NodeIds, OnExit, Problem};
+use core_hb_engine::{ChildExit, Input, Program, Role};
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::{AccessFlags, Pid, access};
 use std::collections::BTreeMap;
@@ -30,23 +31,28 @@ pub(crate) struct Command {
 impl Command {
     /// Returns the programs of a configuration in the order of their start.
     pub(crate) fn all(config: &Config) -> Result<Vec<Command>, Problem> {
-        let built_in = |user: &str, line: &str, is_pacemaker| {
-            let program = Program { name: line.to_owned(), on_exit: OnExit::Respawn, is_pacemaker };
+        let built_in = |user: &str, line: &str, role| {
+            let program = Program { name: line.to_owned(), on_exit: OnExit::Respawn, role, has_leftover: false };
             Command::new(program, user).map_err(|reason| config.problem("pacemaker", reason))
         };
         let mut commands = Vec::new();
         if config.manager != Manager::Haresources {
-            commands.push(built_in("hacluster", "/usr/libexec/heartbeat/ccm", false)?);
+            commands.push(built_in("hacluster", "/usr/libexec/heartbeat/ccm", Role::Client)?);
         }
         if config.manager == Manager::Pacemaker {
-            commands.push(built_in("root", &format!("corosync -f -c {PRIVATE}/corosync.conf"), true)?);
-            commands.push(built_in("root", "pacemakerd", true)?);
+            commands.push(built_in("root", &format!("corosync -f -c {PRIVATE}/corosync.conf"), Role::Corosync)?);
+            commands.push(built_in("root", "pacemakerd", Role::Pacemaker)?);
         }
         for child in &config.children {
             let problem = |reason| config.problem_in(child.line, reason);
             access(child.program(), AccessFlags::X_OK)
                 .map_err(|error| problem(format!("cannot run {}: {}", child.program(), error.desc())))?;
-            let program = Program { name: child.command.clone(), on_exit: child.on_exit, is_pacemaker: false };
+            let program = Program {
+                name: child.command.clone(),
+                on_exit: child.on_exit,
+                role: Role::Client,
+                has_leftover: false,
+            };
             commands.push(Command::new(program, &child.user).map_err(problem)?);
         }
         Ok(commands)
@@ -58,20 +64,34 @@ impl Command {
     }
 }
 
+/// Writes the file with which corosync starts.
+pub(crate) fn configure_corosync(config: &Config, ids: &NodeIds) -> Result<(), Failure> {
+    disk::write_private("corosync.conf", config.corosync_conf(ids, CorosyncLinks::Heartbeat).as_bytes()).map(drop)
+}
+
 /// The programs and their processes.
 pub(crate) struct Children {
     commands: Vec<Command>,
     /// A process is dropped as it is reaped, so its id is never used afterwards.
     running: BTreeMap<usize, Weak<Watched>>,
+    records: Records,
     inputs: Sender<Input>,
 }
 
 impl Children {
-    pub(crate) fn new(config: &Config, commands: Vec<Command>, inputs: Sender<Input>) -> Result<Children, Failure> {
-        if config.manager == Manager::Pacemaker {
-            disk::write_private("corosync.conf", config.corosync_conf(CorosyncLinks::Heartbeat).as_bytes())?;
+    /// Returns the programs, with the processes that an earlier run has left of them.
+    pub(crate) fn new(commands: Vec<Command>, inputs: Sender<Input>, disk: Disk) -> Result<Children, Failure> {
+        let (records, mut leftovers) = Records::open("children", disk);
+        let mut children = Children { commands, running: BTreeMap::new(), records, inputs };
+        for index in 0..children.commands.len() {
+            let Program { name, role, .. } = &children.commands[index].program;
+            // a node has only one pacemakerd, and release 0.1.0+901 has kept no records
+            if let Some(process) = if *role == Role::Pacemaker { find_by_name(name) } else { leftovers.take(name) } {
+                children.commands[index].program.has_leftover = true;
+                children.watch(index, process).map_err(Failure::of("a process of an earlier run"))?;
+            }
         }
-        Ok(Children { commands, running: BTreeMap::new(), inputs })
+        Ok(children)
     }
 
     pub(crate) fn programs(&self) -> Vec<Program> {
@@ -81,9 +101,17 @@ impl Children {
     /// Starts a program, and reports its exit later. Pacemaker would take Heartbeat's `environment` for its own settings.
     pub(crate) fn start(&mut self, index: usize, environment: &[(String, String)]) -> io::Result<()> {
         let Command { program, user, ids } = &self.commands[index];
-        let (preamble, environment) = if program.is_pacemaker { (AS_SERVICE, &[][..]) } else { ("", environment) };
+        let (preamble, environment) =
+            if program.role == Role::Client { ("", environment) } else { (AS_SERVICE, &[][..]) };
         let script = format!("{preamble}\nexec {}", program.name);
-        let process = Rc::new(Watched::start(&["/bin/sh", "-c", &script], environment, Some((user, ids.0, ids.1)))?);
+        let process = Watched::start(&["/bin/sh", "-c", &script], environment, Some((user, ids.0, ids.1)))?;
+        self.watch(index, process)
+    }
+
+    /// Records a program's process, and reports its exit later. That of another parent's process is [`NOT_STARTED`].
+    fn watch(&mut self, index: usize, process: Watched) -> io::Result<()> {
+        self.records.set(index, &self.commands[index].program.name, process.pid());
+        let process = Rc::new(process);
         let end = Readable::of(process.end_fd()).inspect_err(|_| process.signal(Signal::SIGKILL))?;
         self.running.insert(index, Rc::downgrade(&process));
         let inputs = self.inputs.clone();
@@ -101,7 +129,7 @@ impl Children {
     /// Signals a program with its process group. pacemakerd stops its own children, in order.
     pub(crate) fn signal(&self, index: usize, signal: Signal) {
         let Some(process) = self.running.get(&index).and_then(Weak::upgrade) else { return };
-        if self.commands[index].program.is_pacemaker
+        if self.commands[index].program.role != Role::Client
             || killpg(Pid::from_raw(process.pid().cast_signed()), signal).is_err()
         {
             process.signal(signal);

@@ -17,9 +17,13 @@ const PROGRESS_INTERVAL: u16 = 30_000;
 /// Returns the process id of the daemon, if it runs and is not this process.
 pub(crate) fn running_daemon() -> Option<u32> {
     let pid = fs::read_to_string(PID_FILE).ok()?.trim().parse().ok()?;
-    // a process that has ended keeps its name until it is reaped
-    let is_alive = Watched::attach(pid).is_ok_and(|process| ends_within(&process, 0) == Ok(false));
-    (is_alive && pid != std::process::id() && sys_os::process_name(pid)?.starts_with("heartbeat")).then_some(pid)
+    let is_running = Watched::attach(pid).is_ok_and(|process| is_alive(&process));
+    (is_running && pid != std::process::id() && sys_os::process_name(pid)?.starts_with("heartbeat")).then_some(pid)
+}
+
+/// Returns whether a process has not ended. One that has keeps its name until it is reaped.
+pub(crate) fn is_alive(process: &Watched) -> bool {
+    ends_within(process, 0) == Ok(false)
 }
 
 fn ends_within(process: &Watched, milliseconds: u16) -> nix::Result<bool> {

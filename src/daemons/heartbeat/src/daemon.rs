@@ -1,11 +1,11 @@
 //! The event loop: waits for an input, passes it to the engine, and carries out the engine's actions.
 
-use crate::children::{Children, NOT_STARTED};
+use crate::children::{self, Children, NOT_STARTED};
 use crate::disk::{self, Disk};
 use crate::files::{self, Files, path_of};
 use crate::{arguments::Arguments, clients::Connections, failure::Failure, fifo::Fifo, media::Media};
 use crate::{scripts::Scripts, signals::Signals, stonith::Stonith};
-use core_hb_config::{Config, Failback};
+use core_hb_config::{Config, Failback, Manager};
 use core_hb_engine::{Action, Ending, Engine, Input, Setup};
 use core_hb_message::{Keys, NodeName, paths};
 use core_hb_resources::{Holding, Pair};
@@ -58,13 +58,15 @@ impl Daemon {
         disk.log(Level::Info, format!("Heartbeat generation: {}", identity.generation));
         let Files { config, modified, node, keys, resources, rules, commands, media } = files;
         let (sender, inputs) = mpsc::channel(INPUTS_MAX);
-        let children = Children::new(&config, commands, sender.clone())?;
+        let children = Children::new(commands, sender.clone(), disk.clone())?;
         let pair = resources.as_ref().map(|_| Pair::new(&config, &node, files::hooks(), held));
         let setup = Setup {
             config: config.clone(),
             keys,
             identity,
             hosts: disk::load_hosts(),
+            ids: (config.manager == Manager::Pacemaker).then(|| crate::node_ids::load(&node)).transpose()?,
+            has_crashed: held.is_none(),
             rules,
             programs: children.programs(),
             pair,
@@ -183,7 +185,13 @@ impl Daemon {
                 }
             }
             Action::Close(id) => self.connections.close(id),
-            Action::StoreHosts(text) => self.disk.store_hosts(text),
+            Action::StoreHosts(text) => self.disk.store(disk::HOSTS, text),
+            Action::StoreIds(ids) => {
+                self.disk.store(disk::NODE_IDS, format!("{ids}\n"));
+                if let Err(failure) = children::configure_corosync(&self.config, &ids) {
+                    self.disk.log(Level::Error, failure.to_string());
+                }
+            }
             Action::ReadGroups => {
                 let groups = self.scripts.as_mut().map(Scripts::groups).unwrap_or_default();
                 self.handle_input(Input::Groups(groups));

@@ -1,4 +1,4 @@
-//! Writes the log and `hostcache` in a thread, so that a slow disk or syslog delays no heartbeat. Also has the private files.
+//! Writes the log and the state files in a thread, so that a slow disk or syslog delays no heartbeat. Also has the private files.
 
 use crate::failure::Failure;
 use core_hb_config::Logging;
@@ -12,7 +12,8 @@ use sys_hb_daemon::Log;
 
 /// Root's own folder. `/run/heartbeat` belongs to `hacluster`.
 pub(crate) const PRIVATE: &str = "/run/systole-heartbeat";
-const HOSTS: &str = "hostcache";
+pub(crate) const HOSTS: &str = "hostcache";
+pub(crate) const NODE_IDS: &str = "nodeids";
 /// Maximum number of jobs that wait.
 const BACKLOG_MAX: usize = 1000;
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
@@ -38,7 +39,7 @@ fn create_shared(path: &Path) -> std::io::Result<()> {
 
 enum Job {
     Log(Level, String),
-    StoreHosts(String),
+    Store(&'static str, String),
     /// The thread drops the sender when it gets here.
     Flush(mpsc::Sender<()>),
 }
@@ -62,9 +63,9 @@ impl Disk {
             for job in queue {
                 match job {
                     Job::Log(level, text) => drop(log.write(level, &text)),
-                    Job::StoreHosts(text) => {
-                        if let Err(error) = sys_os::store_file(Path::new(paths::STATE), HOSTS, 0o644, text.as_bytes()) {
-                            log.write(Level::Error, &format!("Cannot write {}/{HOSTS}: {error}", paths::STATE));
+                    Job::Store(name, text) => {
+                        if let Err(error) = sys_os::store_file(Path::new(paths::STATE), name, 0o644, text.as_bytes()) {
+                            log.write(Level::Error, &format!("Cannot write {}/{name}: {error}", paths::STATE));
                         }
                     }
                     Job::Flush(done) => drop(done),
@@ -84,9 +85,10 @@ impl Disk {
         }
     }
 
-    pub(crate) fn store_hosts(&self, text: String) {
-        if self.jobs.try_send(Job::StoreHosts(text)).is_err() {
-            self.log(Level::Error, format!("{HOSTS} is not updated: the disk is too slow"));
+    /// Replaces a file in Heartbeat's state folder.
+    pub(crate) fn store(&self, name: &'static str, text: String) {
+        if self.jobs.try_send(Job::Store(name, text)).is_err() {
+            self.log(Level::Error, format!("{name} is not updated: the disk is too slow"));
         }
     }
 

@@ -61,11 +61,17 @@ impl Files {
         let path = path_of("ha.cf");
         let modified = fs::metadata(&path).and_then(|file| file.modified()).ok();
         let config = Config::parse(&path, &read(&path)?)?;
+        let node = config.local_node(node_name().as_str())?.clone();
+        let keys = read_keys()?;
+        let resources = if arguments.unmanaged { None } else { read_resources(&config)? };
+        if resources.is_some() {
+            crate::stonith::check(&config, &node)?;
+        }
         Ok(Files {
             modified,
-            node: config.local_node(node_name().as_str())?.clone(),
-            keys: read_keys()?,
-            resources: if arguments.unmanaged { None } else { read_resources(&config)? },
+            node,
+            keys,
+            resources,
             rules: resolve_rules(&config),
             commands: Command::all(&config)?,
             media: Plan::resolve(&config)?,
@@ -116,7 +122,7 @@ fn resolve_rules(config: &Config) -> BTreeMap<String, Permitted> {
     config.apiauth.iter().map(|(client, rule)| (client.clone(), resolve(&rule.users, &rule.groups))).collect()
 }
 
-fn load_state(name: &str) -> Result<Option<Vec<u8>>, Failure> {
+pub(crate) fn load_state(name: &str) -> Result<Option<Vec<u8>>, Failure> {
     read_optional(&format!("{}/{name}", paths::STATE))
 }
 

@@ -6,8 +6,9 @@ use core_hb_config::{Config, Medium, Problem};
 use core_hb_engine::Input;
 use core_hb_message::NodeName;
 use core_hb_messaging::Packet;
+use core_types::Level;
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::os::fd::AsFd;
 use std::{io, path::Path, rc::Rc, time::Duration};
 use sys_hb_daemon::{Pinger, Port, broadcast_address};
@@ -37,18 +38,29 @@ pub(crate) struct Plan {
     pings: BTreeMap<NodeName, Vec<IpAddr>>,
     /// The speed of each device.
     lines: BTreeMap<String, u32>,
+    /// The media that work only in part.
+    warnings: Vec<Problem>,
 }
 
 impl Plan {
+    /// Fails if a medium cannot be used, or if none between the nodes is free of flaws: the node might not hear its peer.
     pub(crate) fn resolve(config: &Config) -> Result<Plan, Problem> {
         let mut plan = Plan::default();
+        let mut links = Vec::new();
         for (medium, line) in config.media.iter().zip(&config.media_lines) {
-            plan.add(medium).map_err(|reason| config.problem_in(*line, reason))?;
+            let flaw = plan.add(medium).map_err(|reason| config.problem_in(*line, reason))?;
+            let flaw = flaw.map(|reason| config.problem_in(*line, reason));
+            links.extend(medium.ping_node().is_none().then(|| flaw.clone()));
+            plan.warnings.extend(flaw);
         }
-        Ok(plan)
+        match links.first() {
+            Some(Some(flaw)) if links.iter().all(Option::is_some) => Err(flaw.clone()),
+            _ => Ok(plan),
+        }
     }
 
-    fn add(&mut self, medium: &Medium) -> Result<(), String> {
+    /// Adds a medium. Returns its flaw, if it has one with which the reference starts, too.
+    fn add(&mut self, medium: &Medium) -> Result<Option<String>, String> {
         let name = medium.name();
         if medium.is_udp() && nix::net::if_::if_nametoindex(name).is_err() {
             return Err(format!("this machine has no interface {name}; see `ip link`"));
@@ -59,8 +71,11 @@ impl Plan {
             Medium::Mcast(line) => self.add_port(name, line.group.into(), line.port, line.ttl, line.loopback),
             Medium::Mcast6(line) => self.add_port(name, line.group.into(), line.port, line.ttl, line.loopback),
             Medium::Bcast { port, .. } => {
-                let missing = || format!("{name} has no broadcast address; give it one, or use ucast");
-                self.add_port(name, broadcast_address(name).ok_or_else(missing)?.into(), *port, 0, false);
+                let address = broadcast_address(name);
+                self.add_port(name, address.unwrap_or(Ipv4Addr::BROADCAST).into(), *port, 0, false);
+                return Ok(address
+                    .is_none()
+                    .then(|| format!("{name} has no broadcast address; give it one, or use ucast")));
             }
             Medium::Serial { device, .. } if !Path::new(device).exists() => {
                 return Err(format!("{device} does not exist"));
@@ -69,10 +84,12 @@ impl Plan {
             Medium::Ping(node) => self.add_ping(node, name, Family::V4)?,
             Medium::Ping6(node) => self.add_ping(node, name, Family::V6)?,
             Medium::PingGroup { name, hosts } => {
-                hosts.iter().try_for_each(|host| self.add_ping(name, host, Family::V4))?;
+                let unknown: Vec<_> =
+                    hosts.iter().filter_map(|host| self.add_ping(name, host, Family::V4).err()).collect();
+                return Ok((!unknown.is_empty()).then(|| unknown.join("; ")));
             }
         }
-        Ok(())
+        Ok(None)
     }
 
     fn add_port(&mut self, interface: &str, address: IpAddr, number: u16, hops: u8, loopback: bool) {
@@ -86,7 +103,8 @@ impl Plan {
     }
 
     fn add_ping(&mut self, node: &NodeName, host: &str, family: Family) -> Result<(), String> {
-        self.pings.entry(node.clone()).or_default().push(resolve(host, family)?);
+        let address = resolve(host, family)?;
+        self.pings.entry(node.clone()).or_default().push(address);
         Ok(())
     }
 }
@@ -105,6 +123,7 @@ pub(crate) struct Media {
 
 impl Media {
     pub(crate) fn open(plan: Plan, deadtime: Duration, inputs: &Sender<Input>, disk: &Disk) -> Result<Media, Failure> {
+        plan.warnings.iter().for_each(|warning| disk.log(Level::Warning, warning.to_string()));
         let mut media = Media::default();
         for (PortKey { interface, number, .. }, port) in plan.ports {
             let name = Rc::from(interface);

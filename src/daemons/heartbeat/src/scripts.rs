@@ -7,6 +7,7 @@
 use crate::disk::{self, Disk};
 use crate::failure::Failure;
 use crate::files::{path_of, read_optional};
+use crate::leftovers::Records;
 use core_hb_config::{Config, Group, Resources};
 use core_hb_engine::Input;
 use core_hb_message::{Message, Value, paths};
@@ -14,12 +15,16 @@ use core_hb_resources::Script;
 use core_types::{Level, text};
 use std::os::unix::{ffi::OsStrExt, fs::symlink};
 use std::path::{Path, PathBuf};
-use std::{ffi::OsStr, fs, io, process::Stdio, rc::Rc};
+use std::{cell::RefCell, ffi::OsStr, fs, io, process::Stdio, rc::Rc};
+use sys_poll::Readable;
+use sys_process::Watched;
 use tokio::{process::Command, sync::mpsc::Sender};
 
 const MANAGER: &str = "ResourceManager";
 /// How that script names the file.
 const FILE_IN_MANAGER: &str = "$HA_DIR/haresources";
+/// The name of the file with the running script's process, and the command in it.
+const RECORD: &str = "script";
 
 pub(crate) struct Scripts {
     config: Rc<Config>,
@@ -28,6 +33,9 @@ pub(crate) struct Scripts {
     content: Option<Vec<u8>>,
     /// The folder with the scripts to use for it.
     folder: PathBuf,
+    records: Rc<RefCell<Records>>,
+    /// The script of a crashed daemon. It could start a group that this daemon has stopped.
+    leftover: Option<Watched>,
     inputs: Sender<Input>,
     disk: Disk,
 }
@@ -39,7 +47,17 @@ impl Scripts {
         inputs: Sender<Input>,
         disk: Disk,
     ) -> Result<Scripts, Failure> {
-        let mut scripts = Scripts { config, resources, content: None, folder: paths::SCRIPTS.into(), inputs, disk };
+        let (records, mut leftovers) = Records::open(RECORD, disk.clone());
+        let mut scripts = Scripts {
+            config,
+            resources,
+            content: None,
+            folder: paths::SCRIPTS.into(),
+            records: Rc::new(records.into()),
+            leftover: leftovers.take(RECORD),
+            inputs,
+            disk,
+        };
         scripts.refresh()?;
         Ok(scripts)
     }
@@ -89,15 +107,35 @@ impl Scripts {
             Script::Hook(message) => hook(message),
         };
         command.envs(environment).env("HA_NOARCHBIN", &self.folder).env_remove("NOTIFY_SOCKET").process_group(0);
-        let child = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
-        let (mut child, inputs) =
-            (child.map_err(Failure::of(command.as_std().get_program().display()))?, self.inputs.clone());
+        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+        let leftover = self.leftover.take();
+        let (records, inputs, disk) = (self.records.clone(), self.inputs.clone(), self.disk.clone());
         tokio::task::spawn_local(async move {
-            let is_success = child.wait().await.is_ok_and(|status| status.success());
+            let result = run(&mut command, leftover, &records, &disk).await;
+            let failure = Failure::of(command.as_std().get_program().display());
+            let is_success = result.map_err(|error| disk.log(Level::Error, failure(error).to_string())) == Ok(true);
             let _ignored = inputs.send(Input::ScriptExit(is_success)).await; // it only fails as the daemon ends
         });
         Ok(())
     }
+}
+
+/// Runs a script once the `leftover` one has ended. Returns whether it has succeeded.
+async fn run(
+    command: &mut Command,
+    leftover: Option<Watched>,
+    records: &RefCell<Records>,
+    disk: &Disk,
+) -> io::Result<bool> {
+    if let Some(process) = leftover {
+        disk.log(Level::Warning, format!("Waiting for process {}, a script of an earlier run", process.pid()));
+        drop(Readable::of(process.end_fd())?.ready().await?);
+    }
+    let mut child = command.spawn()?;
+    if let Some(pid) = child.id() {
+        records.borrow_mut().set(0, RECORD, pid);
+    }
+    Ok(child.wait().await?.success())
 }
 
 /// Returns the call of `harc` for a message. Fields in capitals are left out: variables such as `HA_BIN` choose what root runs.

@@ -6,10 +6,7 @@ use std::io::Read;
 use std::net::{IpAddr, ToSocketAddrs};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
-/// cluster-glue's program for fence plugins.
-const STONITH: &str = "/usr/sbin/stonith";
 /// Maximum size of a file in bytes.
 const FILE_MAX: u64 = 16 << 20;
 
@@ -54,13 +51,7 @@ impl System for Machine {
     }
 
     fn plugin_parameters(&self, plugin: &str) -> Result<Vec<String>, String> {
-        let output = Command::new(STONITH).args(["-t", plugin, "-n"]).output();
-        let output = output.map_err(|error| format!("cannot run {STONITH}: {error}; install cluster-glue"))?;
-        // For a missing external plugin, the program succeeds without output.
-        if !output.status.success() || (plugin.contains('/') && output.stdout.trim_ascii().is_empty()) {
-            return Err("unknown fence plugin; stonith -L lists the installed ones".into());
-        }
-        Ok(String::from_utf8_lossy(&output.stdout).split_whitespace().map(String::from).collect())
+        sys_hb_daemon::plugin_parameters(plugin)
     }
 
     fn read(&self, file: &Path) -> Result<Vec<u8>, String> {

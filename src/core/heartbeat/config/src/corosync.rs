@@ -1,6 +1,6 @@
 //! Writes the corosync.conf that corresponds to a ha.cf, for `pacemaker on` and for the converter.
 
-use crate::config::Config;
+use crate::{config::Config, node_ids::NodeIds};
 use core_hb_message::NodeName;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -25,22 +25,15 @@ pub enum CorosyncLinks<'a> {
 }
 
 impl Config {
-    /// Returns the nodes with their ids in corosync. Ids follow the names, because the order in ha.cf may differ
-    /// between nodes.
-    fn node_ids(&self) -> impl Iterator<Item = (&NodeName, u32)> {
-        let mut nodes: Vec<_> = self.nodes.iter().collect();
-        nodes.sort();
-        nodes.into_iter().zip(1..)
-    }
-
-    /// Returns the text of corosync.conf.
-    pub fn corosync_conf(&self, links: CorosyncLinks<'_>) -> String {
+    /// Returns the text of corosync.conf. It lists the nodes that have an id.
+    pub fn corosync_conf(&self, ids: &NodeIds, links: CorosyncLinks<'_>) -> String {
         let mut quorum = vec!["provider: corosync_votequorum".to_owned()];
         if self.nodes.len() == 2 {
             // As under Heartbeat, one node may start alone.
             quorum.extend(["two_node: 1".into(), "wait_for_all: 0".into()]);
         }
-        let nodes = self.node_ids().flat_map(|(name, id)| section("node", node(name, id, links)));
+        let nodes: BTreeMap<_, _> = self.nodes.iter().filter_map(|name| Some((ids.of(name)?, name))).collect();
+        let nodes = nodes.into_iter().flat_map(|(id, name)| section("node", node(name, id, links)));
         let sections = [
             section("totem", self.totem(links)),
             section("nodelist", nodes.collect()),

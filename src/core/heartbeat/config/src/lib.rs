@@ -8,10 +8,12 @@
 mod authkeys;
 mod config;
 mod corosync;
+mod device;
 mod hacf;
 mod haresources;
 mod lines;
 mod medium;
+mod node_ids;
 mod problem;
 
 pub use authkeys::parse_authkeys;
@@ -22,4 +24,5 @@ pub use config::{
 pub use corosync::{CorosyncLinks, TOTEM_CLIENT, TOTEM_FRAME};
 pub use haresources::{Group, Resource, Resources};
 pub use medium::{Medium, Multicast, Unicast};
+pub use node_ids::NodeIds;
 pub use problem::Problem;

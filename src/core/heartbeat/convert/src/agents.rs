@@ -35,7 +35,8 @@ const WRAPPERS: [(&str, &[&str]); 17] = [
     ("portblock", &["protocol", "portno", "action"]),
 ];
 
-/// Returns the groups, and adds notes about resources that need a look.
+/// Returns one group for the lines of each node: Heartbeat starts them in order and moves them together. Adds notes about
+/// resources that need a look.
 pub(crate) fn groups(
     resources: &Resources,
     options: &Options,
@@ -45,7 +46,7 @@ pub(crate) fn groups(
     check_options(resources, options)?;
     let mut ids = Ids::default();
     let mut lines = BTreeMap::new();
-    let mut groups = Vec::new();
+    let mut groups = Vec::<Group>::new();
     for group in resources.groups() {
         let mut members = Vec::new();
         for resource in group.resources() {
@@ -61,7 +62,16 @@ pub(crate) fn groups(
             }
             members.push(primitive);
         }
-        groups.push(Group { node: group.node().clone(), members });
+        if let Some(index) = groups.iter().position(|earlier| earlier.node == *group.node()) {
+            groups[index].members.extend(members);
+            let note = format!(
+                "this line continues group-{}, so it now stops before the earlier lines, and with them if one fails",
+                index + 1
+            );
+            notes.push(resources.problem(group, note));
+        } else {
+            groups.push(Group { node: group.node().clone(), members });
+        }
     }
     Ok(groups)
 }

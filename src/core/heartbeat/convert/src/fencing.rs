@@ -2,8 +2,7 @@
 
 use crate::input::System;
 use crate::primitive::{Agent, Device, Parameters, Primitive, check_text};
-use core_hb_config::{Config, Problem, Stonith, StonithParameters};
-use core_types::text::from_vec;
+use core_hb_config::{Config, Problem, Stonith};
 
 /// The longest random delay before fencing, so that the nodes of a split pair do not reset each other at once.
 const DELAY_MAX: &str = "5s";
@@ -40,29 +39,9 @@ pub(crate) fn devices(config: &Config, system: &dyn System, notes: &mut Vec<Prob
     Ok(devices)
 }
 
-/// Names a device's values. The last parameter gets the rest of the line.
+/// Returns a device's parameters, if the CIB can hold them.
 fn parameters(stonith: &Stonith, system: &dyn System) -> Result<Parameters, String> {
-    let line = match &stonith.parameters {
-        StonithParameters::Inline(values) => values.clone(),
-        StonithParameters::File(file) => {
-            let text = from_vec(system.read(file)?);
-            let mut lines = text.trim_start_matches('\u{feff}').lines();
-            lines.find(|line| !line.is_empty() && !line.starts_with('#')).unwrap_or_default().into()
-        }
-    };
-    let line = line.replace('\t', " ");
-    check_text(&line)?;
-    let names = system.plugin_parameters(&stonith.plugin)?;
-    let mut rest = line.trim_ascii();
-    let mut parameters = Parameters::new();
-    for name in &names {
-        let is_last = parameters.len() + 1 == names.len();
-        let (value, after) = rest.split_once(' ').filter(|_| !is_last).unwrap_or((rest, ""));
-        if value.is_empty() {
-            return Err(format!("too few values for {}; it needs: {}", stonith.plugin, names.join(" ")));
-        }
-        parameters.push((name.clone(), value.into()));
-        rest = after.trim_ascii_start();
-    }
+    let parameters = stonith.values(&system.plugin_parameters(&stonith.plugin)?, |file| system.read(file))?;
+    parameters.iter().try_for_each(|(_, value)| check_text(value))?;
     Ok(parameters)
 }

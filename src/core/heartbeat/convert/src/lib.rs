@@ -15,7 +15,7 @@ mod primitive;
 
 pub use input::{Address, Options, Script, System};
 
-use core_hb_config::{Config, CorosyncLinks, Manager, Problem, Resources};
+use core_hb_config::{Config, CorosyncLinks, Manager, NodeIds, Problem, Resources};
 
 /// The new configuration.
 pub struct Conversion {
@@ -49,7 +49,7 @@ pub fn convert(
     }
     notes.sort();
     Ok(Conversion {
-        corosync_conf: config.corosync_conf(CorosyncLinks::Knet(&links)),
+        corosync_conf: config.corosync_conf(&NodeIds::first(&config.nodes), CorosyncLinks::Knet(&links)),
         cib: cib::write(config, &groups, &devices),
         notes,
     })

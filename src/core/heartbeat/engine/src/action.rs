@@ -1,5 +1,6 @@
 //! What the engine asks of its daemon.
 
+use core_hb_config::NodeIds;
 use core_hb_message::{Message, NodeName};
 use core_hb_messaging::{ClientId, Packet};
 use core_hb_resources::{DeviceCommand, Holding, Script};
@@ -36,6 +37,8 @@ pub enum Action {
     Close(ClientId),
     /// Store this text as `hostcache`.
     StoreHosts(String),
+    /// Store corosync's node ids, and write its configuration. The first one precedes the start of all programs.
+    StoreIds(NodeIds),
     /// Read haresources, and report its groups.
     ReadGroups,
     /// Run a script. Report what it has written to the FIFO, and then its exit.

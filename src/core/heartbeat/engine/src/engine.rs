@@ -2,7 +2,7 @@
 
 use crate::action::{Action, Ending};
 use crate::children::{ChildExit, Children, Program};
-use core_hb_config::{Config, Group, Manager};
+use core_hb_config::{Config, Group, Manager, NodeIds, TOTEM_FRAME};
 use core_hb_message::{Keys, Message, NodeStatus, decode, kind};
 use core_hb_messaging::{ClientAction, ClientId, Clients, Cluster, Credentials, Event, Identity, Permitted};
 use core_hb_resources::{Holding, Pair, PairAction};
@@ -31,6 +31,10 @@ pub struct Setup {
     pub identity: Identity,
     /// The text of `hostcache`.
     pub hosts: String,
+    /// The node ids that corosync has had here; `None` without `pacemaker on`.
+    pub ids: Option<NodeIds>,
+    /// Whether the previous run has ended without stopping everything.
+    pub has_crashed: bool,
     /// The rules of `apiauth`.
     pub rules: BTreeMap<String, Permitted>,
     /// The programs to supervise, in the order of their start.
@@ -86,6 +90,8 @@ pub struct Engine {
     pair: Option<Pair>,
     children: Children,
     goal: Goal,
+    /// Whether this node's corosync has the id of another node, and must not meet it.
+    has_foreign_id: bool,
     /// When a shutdown is given up.
     abort_at: Option<Duration>,
     /// When this node stops waiting for acknowledgements.
@@ -98,11 +104,12 @@ impl Engine {
     #[must_use]
     pub fn new(setup: Setup, now: Now) -> Engine {
         let mut engine = Engine {
-            cluster: Cluster::new(&setup.config, setup.identity, setup.keys, &setup.hosts, now),
+            cluster: Cluster::new(&setup.config, setup.identity, setup.keys, &setup.hosts, setup.ids, now),
             clients: Clients::new(setup.config, setup.rules),
             pair: setup.pair,
-            children: Children::new(setup.programs),
+            children: Children::new(setup.programs, setup.has_crashed),
             goal: Goal::Run,
+            has_foreign_id: false,
             abort_at: None,
             linger_until: None,
             actions: Vec::new(),
@@ -226,6 +233,8 @@ impl Engine {
 
     fn handle_event(&mut self, event: Event, now: Now) {
         match event {
+            Event::Transmit(packet) if self.has_foreign_id && packet.kind == TOTEM_FRAME => {}
+            Event::Deliver(message) if self.has_foreign_id && message.kind() == TOTEM_FRAME => {}
             Event::Transmit(packet) => self.actions.push(Action::Transmit(packet)),
             Event::Retransmit(packet) => {
                 self.with_pair(|pair| pair.handle_retransmission(&packet.kind));
@@ -240,12 +249,21 @@ impl Engine {
             Event::Observe(class, message) => self.clients.distribute(class, &message),
             Event::Active => {
                 self.actions.push(Action::Listen);
-                self.children.start(now.monotonic);
+                self.children.start();
                 self.with_pair(Pair::start);
             }
             Event::Peer(_, change) => self.with_pair(|pair| pair.handle_peer_change(change, now)),
             Event::Stalled => self.with_pair(Pair::handle_stall),
             Event::StoreHosts(text) => self.actions.push(Action::StoreHosts(text)),
+            Event::StoreIds(ids) => self.actions.push(Action::StoreIds(ids)),
+            Event::Renumbered(node) => {
+                self.log(
+                    Level::Warning,
+                    format!("A peer has an older id for {node}; restarting corosync and pacemaker"),
+                );
+                self.has_foreign_id |= node == *self.cluster.name();
+                self.goal = self.goal.max(Goal::Reload);
+            }
             Event::Log(level, text) => self.log(level, text),
         }
     }
@@ -292,7 +310,7 @@ impl Engine {
         }
         let ending = self.ending();
         if ending.is_some() {
-            self.children.stop();
+            self.children.stop(&mut self.actions);
         }
         self.children.tick(now, &mut self.actions);
         let Some(ending) = ending.filter(|_| self.children.are_stopped()) else {

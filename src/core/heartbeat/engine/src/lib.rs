@@ -9,5 +9,5 @@ mod children;
 mod engine;
 
 pub use action::{Action, Ending};
-pub use children::{ChildExit, Program};
+pub use children::{ChildExit, Program, Role};
 pub use engine::{Engine, Input, Setup, manages_resources};

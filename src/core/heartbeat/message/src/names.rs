@@ -26,6 +26,7 @@ pub mod field {
     pub const NODE_TYPE: &str = "nodetype";
     pub const NODE_COUNT: &str = "numnodes";
     pub const NODE_LIST: &str = "nodelist";
+    pub const NODE_IDS: &str = "nodeids";
     pub const DELETED_NODES: &str = "delnodelist";
     pub const WEIGHT: &str = "weight";
     pub const SITE: &str = "site";

@@ -4,7 +4,7 @@ use crate::event::{Event, PeerChange};
 use crate::hosts::{Host, Hosts};
 use crate::node::{Node, Output, Role};
 use crate::outbox::{ACK_INTERVAL, Identity, Outbox, is_sequenced};
-use core_hb_config::{Config, Medium, Timers};
+use core_hb_config::{Config, Medium, NodeIds, Timers};
 use core_hb_message::{Keys, Message, NodeName, NodeStatus, api::filter, field, kind};
 use core_types::{Level, Now};
 use std::collections::{BTreeSet, VecDeque};
@@ -33,6 +33,8 @@ pub struct Cluster {
     keys: Keys,
     nodes: Vec<Node>,
     hosts: Hosts,
+    /// corosync's node ids, which each heartbeat announces. `None` without `pacemaker on`.
+    ids: Option<NodeIds>,
     outbox: Outbox,
     /// When the last heartbeat went out.
     beat_at: Duration,
@@ -47,7 +49,14 @@ pub struct Cluster {
 impl Cluster {
     /// Starts a node. `hosts` is the text of `hostcache`.
     #[must_use]
-    pub fn new(config: &Config, identity: Identity, keys: Keys, hosts: &str, now: Now) -> Cluster {
+    pub fn new(
+        config: &Config,
+        identity: Identity,
+        keys: Keys,
+        hosts: &str,
+        ids: Option<NodeIds>,
+        now: Now,
+    ) -> Cluster {
         let mut seen = BTreeSet::new();
         let media = config.media.iter().filter(|medium| medium.ping_node().is_none());
         let links: Vec<&str> = media.map(Medium::name).filter(|name| seen.insert(*name)).collect();
@@ -62,6 +71,7 @@ impl Cluster {
             keys,
             nodes: members.chain(pings).collect(),
             hosts: Hosts::new(&config.nodes, hosts),
+            ids,
             outbox: Outbox::new(config, identity.clone()),
             beat_at: now.monotonic,
             query_at: None,
@@ -196,6 +206,7 @@ impl Cluster {
             ));
         }
         let uuid = message.uuid(field::SOURCE_UUID).filter(|_| node.role() == Role::Peer);
+        let ids = message.text(field::NODE_IDS).filter(|_| message.kind() == kind::STATUS).map(NodeIds::parse);
         let mut out = Vec::new();
         match message.kind() {
             _ if node.role() == Role::Ping => node.handle_echo(link, message, now.monotonic, &mut out),
@@ -211,6 +222,9 @@ impl Cluster {
         }
         if let Some(uuid) = uuid {
             self.update_host(&source, |host| host.uuid = uuid);
+        }
+        if let Some(ids) = ids {
+            self.learn_ids(&ids, now);
         }
         self.carry_out(&source, out, now);
         self.continue_start(now);
@@ -295,6 +309,19 @@ impl Cluster {
         self.events.extend(self.hosts.update(name, change).map(Event::StoreHosts));
     }
 
+    /// Adds a peer's ids. Only an active node gives new ones, because it has heard all peers that run.
+    fn learn_ids(&mut self, theirs: &NodeIds, now: Now) {
+        let Some(old) = self.ids.clone().filter(|old| old != theirs) else { return };
+        let members: Vec<_> = self.members().cloned().collect();
+        let mut new = old.merged(theirs, &members);
+        if self.status_of(&self.name) == NodeStatus::Active {
+            new = new.completed(&members, now.time_of_day().as_secs());
+            self.events.extend((new != old).then(|| Event::StoreIds(new.clone())));
+            self.events.extend(members.into_iter().filter(|name| new.of(name) != old.of(name)).map(Event::Renumbered));
+        }
+        self.ids = Some(new);
+    }
+
     /// Asks a peer for its list of nodes once each node has been heard or is dead. Its reply proves that it knows this run.
     fn continue_start(&mut self, now: Now) {
         if self.status_of(&self.name) == NodeStatus::Active {
@@ -315,6 +342,9 @@ impl Cluster {
 
     fn activate(&mut self, now: Now) {
         self.query_at = None;
+        let members: Vec<_> = self.members().cloned().collect();
+        self.ids = self.ids.take().map(|ids| ids.completed(&members, now.time_of_day().as_secs()));
+        self.events.extend(self.ids.clone().map(Event::StoreIds));
         self.set_status(NodeStatus::Active, now);
         self.events.push_back(Event::Active);
     }
@@ -326,7 +356,10 @@ impl Cluster {
     }
 
     fn send_status(&mut self, now: Now) {
-        let status = Message::new(kind::STATUS).with(field::STATUS, self.status_of(&self.name));
+        let mut status = Message::new(kind::STATUS).with(field::STATUS, self.status_of(&self.name));
+        if let Some(ids) = self.ids.as_ref().filter(|ids| **ids != NodeIds::default()) {
+            status = status.with(field::NODE_IDS, ids);
+        }
         self.send(
             status.with_hex(field::SENDERS_DEADTIME, self.timers.deadtime.as_millis()).with(field::PROTOCOL, 1),
             now,

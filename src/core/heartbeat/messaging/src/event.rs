@@ -1,5 +1,6 @@
 //! What the messaging layer reports and requests.
 
+use core_hb_config::NodeIds;
 use core_hb_message::{Message, NodeName};
 use core_types::Level;
 use std::rc::Rc;
@@ -51,6 +52,10 @@ pub enum Event {
     Stalled,
     /// Store this text as `hostcache`.
     StoreHosts(String),
+    /// Store corosync's node ids. Each node of ha.cf has one.
+    StoreIds(NodeIds),
+    /// The node with this name has got another id while corosync may be using the previous one.
+    Renumbered(NodeName),
     /// Log a line.
     Log(Level, String),
 }

@@ -13,6 +13,7 @@ mod holding;
 mod pair;
 mod peer;
 mod protocol;
+mod restart;
 mod scripts;
 
 pub use fencing::DeviceCommand;

@@ -5,6 +5,7 @@ use crate::handover::{Handover, Move};
 use crate::holding::Holding;
 use crate::peer::{Peer, Presence};
 use crate::protocol::{self, Activity, FenceResult, Report, Signal};
+use crate::restart::Restart;
 use crate::scripts::{Milestone, Need, Outcome, Script, Scripts, Task};
 use core_hb_config::{Config, Failback, Group};
 use core_hb_message::{Message, NodeName, NodeStatus, field, kind};
@@ -69,6 +70,7 @@ pub struct Pair {
     handover: Handover,
     device: Option<Device>,
     scripts: Scripts,
+    restart: Restart,
     /// The last report, or `None` if the peer needs one even if nothing has changed.
     reported: Option<Report>,
     query_at: Option<Duration>,
@@ -92,6 +94,7 @@ impl Pair {
             handover: Handover::new(Some(node) > peer_name.as_ref()),
             device: config.stonith_of(node).map(|_| Device::default()),
             scripts: Scripts::new(node.clone()),
+            restart: Restart::new(config.timers.deadtime),
             reported: None,
             query_at: None,
             repair_at: None,
@@ -129,10 +132,10 @@ impl Pair {
         self.phase >= Phase::Stopping
     }
 
-    /// Returns whether all groups are stopped for good.
+    /// Returns whether all groups are stopped for good, and this run may end.
     #[must_use]
     pub fn is_stopped(&self) -> bool {
-        self.phase == Phase::Stopped
+        self.phase == Phase::Stopped && self.restart.deadline(&self.peer).is_none()
     }
 
     fn is_legacy(&self) -> bool {
@@ -289,6 +292,7 @@ impl Pair {
                     format!("Received shutdown notice from '{}'.", message.text(field::SOURCE).unwrap_or_default()),
                 );
                 self.forget_peer(Presence::Gone);
+                self.restart.handle_peer_shutdown(protocol::announces_restart(message), now.monotonic);
                 self.handover.abandon();
                 self.duties.takeover = true;
             }
@@ -389,10 +393,8 @@ impl Pair {
     #[must_use]
     pub fn deadline(&self) -> Option<Duration> {
         let device = self.device.as_ref().and_then(Device::deadline);
-        [self.query_at, self.repair_at, self.handover.deadline(), self.scripts.deadline(), device]
-            .into_iter()
-            .flatten()
-            .min()
+        let parts = [self.handover.deadline(), self.scripts.deadline(), self.restart.deadline(&self.peer), device];
+        [self.query_at, self.repair_at].into_iter().chain(parts).flatten().min()
     }
 
     /// Does all that is possible and due.
@@ -403,6 +405,7 @@ impl Pair {
             self.reported = None;
         }
         loop {
+            self.restart.tick(&self.peer, self.duties.shutdown, now.monotonic);
             self.repair(now);
             self.use_device(now);
             self.change_holding(now);
@@ -503,7 +506,8 @@ impl Pair {
                 self.held = Holding::NONE;
                 self.phase = Phase::Stopped;
                 self.report();
-                self.send(protocol::shutdown_done());
+                self.restart.begin(now.monotonic);
+                self.send(protocol::shutdown_done(!self.duties.shutdown));
             }
         }
     }

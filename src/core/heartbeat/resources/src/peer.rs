@@ -39,6 +39,10 @@ impl Peer {
         self.presence == Presence::Active && self.report.is_some_and(|report| report.activity == Activity::Stable)
     }
 
+    pub(crate) fn is_shutting_down(&self) -> bool {
+        self.report.is_some_and(|report| report.activity == Activity::ShuttingDown)
+    }
+
     /// Returns whether it runs no more than it claims. A busy peer may still be stopping groups that it has disclaimed.
     pub(crate) fn is_claim_complete(&self) -> bool {
         self.is_stable() || (self.is_starting && self.report.is_some())

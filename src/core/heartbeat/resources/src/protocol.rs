@@ -12,6 +12,7 @@ pub(crate) const GROUP_GRANT: &str = "ip-request-resp";
 /// The field with that group's key.
 pub(crate) const GROUP: &str = "ipaddr";
 
+const RESTART: &str = "restart";
 const UPDATE: &str = "rtype";
 const STABLE: &str = "isstable";
 
@@ -108,8 +109,14 @@ pub(crate) fn with_group(message: Message, key: &str) -> Message {
     message.with_value(GROUP, core_hb_message::Value::Text(core_types::text::to_bytes(key).to_vec()))
 }
 
-pub(crate) fn shutdown_done() -> Message {
-    Message::new(kind::SHUTDOWN_DONE).with(field::STATUS, NodeStatus::Dead)
+/// Returns the message that all groups are stopped. The reference does not say whether it restarts.
+pub(crate) fn shutdown_done(restarts: bool) -> Message {
+    let message = Message::new(kind::SHUTDOWN_DONE).with(field::STATUS, NodeStatus::Dead);
+    if restarts { message.with(field::INFO, RESTART) } else { message }
+}
+
+pub(crate) fn announces_restart(shutdown_done: &Message) -> bool {
+    shutdown_done.text(field::INFO) == Some(RESTART)
 }
 
 /// How a dead peer was dealt with.

@@ -1,6 +1,6 @@
 //! The daemon as administrators handle it: its files, reloads, child programs and crashes.
 
-use crate::pair::{CALLS, HOME, ON_N2, Pair, for_each};
+use crate::pair::{CALLS, HOME, ON_N2, Pair, TIMES, for_each};
 use test_heartbeat::{Cluster, HEARTBEAT, LOG, Origin, ha_cf};
 use testkit::waiting::wait_until;
 
@@ -104,6 +104,70 @@ fn a_mistake_in_the_files_is_named_with_its_line() {
     pair.cluster.output(0, &format!("{HEARTBEAT} -s; [ $? = 3 ]"));
 }
 
+/// Starts a daemon with further lines in ha.cf. Returns whether it runs, or else has refused them.
+fn accepts(cluster: &Cluster, host: usize, origin: Origin, lines: &str) -> bool {
+    let ha_cf = format!("{}{TIMES}{SETTINGS}\n{lines}\n", ha_cf(2));
+    cluster.write(host, "/etc/ha.d/ha.cf", &ha_cf, 0o644);
+    cluster.select_program(host, HEARTBEAT, origin);
+    cluster.output(host, &format!(": > {LOG}; rm -f /run/heartbeat.pid"));
+    cluster.spawn(host, &format!("{HEARTBEAT} -f; echo exit code $?"));
+    wait_until("the daemon starts or ends", || {
+        ["set to: 'up'", "exit code"].iter().any(|text| cluster.log(host).contains(text))
+    });
+    let is_running = !cluster.log(host).contains("exit code");
+    assert!(is_running || cluster.log(host).contains("exit code 6"), "{lines}");
+    cluster.await_success(host, "! pkill -KILL -r D,R,S heartbeat");
+    cluster.await_log(host, "exit code");
+    is_running
+}
+
+#[test]
+fn both_daemons_accept_the_same_devices_and_media() {
+    let cases = [
+        ("stonith_host * null n1 n2", true),
+        ("stonith null /run/hosts", true),
+        ("stonith_host * suicide", true),
+        ("stonith_host n2 nonsense n1", true),
+        ("stonith_host * nonsense n1", false),
+        ("stonith_host * external/nonsense n1", false),
+        ("stonith_host * apcmaster 10.77.0.2", false),
+        ("stonith null /run/missing", false),
+        ("stonith null /run/comment", false),
+        ("stonith suicide /run/comment", false),
+        ("bcast e1", true),
+        ("bcast e9", false),
+        ("ping_group routers unknown.invalid 10.77.0.2", true),
+        ("ping_group routers unknown.invalid", true),
+        ("ping unknown.invalid", false),
+        ("ucast e0 unknown.invalid", false),
+        ("serial /dev/missing", false),
+    ];
+    for_each([Origin::Debian, Origin::Systole], |origin| {
+        let Some(Pair { cluster, .. }) = Pair::boot("rr", SETTINGS) else { return };
+        cluster.output(0, "echo n1 n2 > /run/hosts; echo '# n1 n2' > /run/comment");
+        cluster.output(0, "ip -4 address flush e1 && ip address add 10.77.1.1/24 dev e1");
+        cluster.output(0, "echo 'hosts: files' > /run/names && mount --bind /run/names /etc/nsswitch.conf");
+        let wrong: Vec<_> =
+            cases.iter().filter(|(lines, is_valid)| accepts(&cluster, 0, origin, lines) != *is_valid).collect();
+        assert!(wrong.is_empty(), "{wrong:?}");
+    });
+}
+
+#[test]
+fn no_file_shows_a_secret_or_is_open_to_others_whatever_the_umask() {
+    let Some(pair) = Pair::boot("oo", &format!("{SETTINGS}\nstonith_host * null n1 n2 hush\ndebug 2")) else { return };
+    let cluster = &pair.cluster;
+    cluster.output(0, "echo debugfile /var/lib/heartbeat/debug >> /etc/ha.d/ha.cf; touch /run/before");
+    cluster.select_program(0, HEARTBEAT, Origin::Systole);
+    cluster.spawn(0, &format!("umask 0; exec {HEARTBEAT} -f -v"));
+    pair.start(1);
+    pair.await_placement(HOME);
+    let files = format!("find /run/*heartbeat* /var/lib/heartbeat ! -type s ! -path {LOG} -newer /run/before");
+    assert_eq!(cluster.output(0, &format!("{files} -perm /022")), "");
+    let secrets = format!("{files} -type f | xargs grep -le hush -e key-of-the-tests | xargs stat -c '%n %a'");
+    assert_eq!(cluster.output(0, &secrets), "/run/systole-heartbeat/stonith 600\n");
+}
+
 #[test]
 fn a_child_is_respawned_and_a_crashed_daemon_stops_its_groups_first() {
     let Some(pair) = Pair::boot("oo", &format!("{SETTINGS}\nrespawn hacluster /bin/sleep 1000")) else { return };
@@ -113,14 +177,35 @@ fn a_child_is_respawned_and_a_crashed_daemon_stops_its_groups_first() {
     let first = cluster.output(0, "pgrep -u hacluster -x sleep && pkill -u hacluster -x sleep");
     cluster.await_success(0, &format!("pgrep -u hacluster -x sleep | grep -vx {first}"));
     // this is how ResourceManager ends the daemon after a failed stop
-    cluster.output(0, "pkill -9 heartbeat; pkill -u hacluster -x sleep");
+    cluster.output(0, "pkill -9 heartbeat");
     cluster.await_success(0, &format!("{HEARTBEAT} -s; [ $? = 1 ]"));
     cluster.output(0, HEARTBEAT);
     cluster.await_log(0, "Restarting heartbeat");
     assert!(cluster.read(0, CALLS).contains("a1 stop"));
     pair.await_placement(HOME);
+    cluster.await_success(0, "[ $(pgrep -c -r S -u hacluster -x sleep) = 1 ]");
     cluster.stop(0);
     cluster.output(0, "! pgrep -r S -u hacluster -x sleep");
+}
+
+#[test]
+fn after_a_crash_groups_stop_only_when_the_old_script_has_ended() {
+    let Some(pair) = Pair::boot("oo", SETTINGS) else { return };
+    let cluster = &pair.cluster;
+    let hang = "until [ -e /run/go ]; do sleep 0.1; done";
+    cluster.output(0, &format!("sed -i 's,start) :,start) {hang}; :,' /etc/ha.d/resource.d/Record"));
+    (0..2).for_each(|host| pair.start(host));
+    wait_until("a start hangs", || cluster.read(0, CALLS).contains("a1 start"));
+    cluster.await_success(0, "kill -0 $(cut -d' ' -f1 /run/systole-heartbeat/script)");
+    cluster.output(0, "pkill -9 heartbeat");
+    cluster.await_success(0, &format!("{HEARTBEAT} -s; [ $? = 1 ]"));
+    cluster.output(0, HEARTBEAT);
+    cluster.await_log(0, "a script of an earlier run");
+    cluster.output(0, "touch /run/go");
+    cluster.await_log(0, "Restarting heartbeat");
+    let calls = cluster.read(0, CALLS);
+    assert!(calls.split_once(" stop").is_some_and(|(before, _)| before.contains("a2 start")), "{calls}");
+    pair.await_placement(HOME);
 }
 
 #[test]

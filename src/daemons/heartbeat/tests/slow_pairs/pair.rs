@@ -15,7 +15,7 @@ pub(crate) const ON_N2: Placement = ["", "a1 a2 b1"];
 
 pub(crate) struct Pair {
     pub(crate) cluster: Cluster,
-    origins: Vec<Origin>,
+    pub(crate) origins: Vec<Origin>,
 }
 
 impl Pair {

@@ -3,6 +3,7 @@
 
 use crate::pair::{CALLS, HOME, ON_N1, ON_N2, Pair, Placement, for_each};
 use std::{collections::BTreeSet, fmt::Write, fs};
+use test_heartbeat::Origin;
 use testkit::waiting::wait_until;
 
 /// Returns the modes and pairs to try.
@@ -85,17 +86,20 @@ fn agents_see_the_same_calls_as_under_the_reference() {
     });
 }
 
-/// Runs a script on n1, and again after each logged refusal: a daemon refuses while its peer's last report is on its way.
+/// Runs a script on n1, and again after each refusal of Debian's daemon, which can take an old report for its peer's last.
 #[track_caller]
 fn move_groups(pair: &Pair, script: &str, placement: Placement) {
-    let is_refusal = |line: &&str| line.ends_with("in flux.") || line.contains("Standby request ignored");
+    let count = |host: usize| pair.cluster.log(host).lines().filter(|line| line.ends_with("in flux.")).count();
     let mut known = None;
     wait_until(&format!("`{script}` leads to {placement:?}"), || {
-        let refusals = [0, 1].map(|host| pair.cluster.log(host).lines().filter(is_refusal).count());
-        if known.replace(refusals) != Some(refusals) {
+        let refusals: usize = (0..2).filter(|host| pair.origins[*host] == Origin::Debian).map(count).sum();
+        let running = [0, 1].map(|host| pair.running(host));
+        // Systole's daemon waits for the reply to the refused request, and takes no other meanwhile
+        let is_calm = running != placement && !running.iter().any(|groups| groups.ends_with("transition"));
+        if is_calm && known.replace(refusals) != Some(refusals) {
             pair.run_script(0, script);
         }
-        pair.has_placement(placement)
+        running == placement
     });
 }
 
@@ -134,5 +138,24 @@ fn groups_move_despite_loss_and_run_once_after_a_split() {
         }
         let allowed = if mode == "off" { &[HOME, ON_N1, ON_N2][..] } else { &[HOME] };
         wait_until("each group runs once", || allowed.iter().any(|placement| pair.has_placement(*placement)));
+    });
+}
+
+#[test]
+fn after_a_split_each_group_returns_home_although_one_node_stops_slowly() {
+    for_each(["oo", "or"], |letters| {
+        let Some(pair) = Pair::boot(letters, "bcast e0\nauto_failback off") else { return };
+        pair.start_both();
+        pair.cluster.lan().split(&[0]);
+        pair.await_placement([ON_N1[0]; 2]);
+        pair.cluster.output(1, "sed -i 's/stop) rm/stop) sleep 2; rm/' /etc/ha.d/resource.d/Record");
+        let before = pair.cluster.read(0, CALLS).len();
+        pair.cluster.lan().heal_all();
+        wait_until("each group runs once", || {
+            [HOME, ON_N1, ON_N2].into_iter().any(|placement| pair.has_placement(placement))
+        });
+        let calls = pair.cluster.read(0, CALLS).split_off(before);
+        assert!(calls.contains("b1 stop") && !calls.contains("b1 start"), "{calls}");
+        pair.await_placement(HOME);
     });
 }

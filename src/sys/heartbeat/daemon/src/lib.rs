@@ -5,10 +5,12 @@ mod log;
 mod ping;
 mod process;
 mod serial;
+mod stonith;
 mod udp;
 
 pub use log::Log;
 pub use ping::Pinger;
 pub use process::{run_in_real_time, uuid_from_name};
 pub use serial::SerialLine;
+pub use stonith::{STONITH, plugin_parameters};
 pub use udp::{Port, broadcast_address};

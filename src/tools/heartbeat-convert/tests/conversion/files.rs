@@ -103,6 +103,22 @@ fn groups_follow_pings_and_return_only_with_failback() {
 }
 
 #[test]
+fn lines_of_one_node_start_in_order_and_move_together() {
+    let Some(pair) = Pair::new() else { return };
+    let notes = pair.convert(PAIR, "ash drbddisk\nelm nfs-server\nASH 192.0.2.7\nash database", ADDRESSES);
+    pair.output("crm_attribute -n maintenance-mode -D && sed -i /rsc-options-is-managed/d new/cib.xml");
+    pair.output(r#"for n in ash elm; do cibadmin -C -o nodes -X "<node id='$n' uname='$n'/>"; done"#);
+    let starts = || {
+        let simulate = "crm_simulate -S -x new/cib.xml --quorum true -u ash -u elm";
+        pair.output(&format!("{simulate} | awk '/Resource action.* start / && !/nfs/ {{ print $4, $7 }}'"))
+    };
+    assert_eq!(starts(), "drbddisk ash\nIPaddr_192.0.2.7 ash\ndatabase ash\n");
+    pair.output("crm_resource --ban -r database -N ash");
+    assert_eq!(starts(), "drbddisk elm\nIPaddr_192.0.2.7 elm\ndatabase elm\n");
+    assert!(notes.contains("haresources:3: this line continues group-1"), "{notes}");
+}
+
+#[test]
 fn own_scripts_and_unknown_arguments_keep_their_script() {
     let Some(pair) = Pair::new() else { return };
     let options = format!("{ADDRESSES} --keep-script LVM --no-status killnfsd");

@@ -4,6 +4,8 @@ systemctl() {
 	"restart corosync pacemaker") corosync && setsid --fork pacemakerd ;;
 	"disable --now heartbeat") /usr/libexec/heartbeat/heartbeat -k ;;
 	"enable corosync pacemaker") ;;
+	"disable --now pacemaker corosync") pacemakerd --shutdown && pkill -x corosync ;;
+	"enable --now heartbeat") /usr/libexec/heartbeat/heartbeat ;;
 	*) false ;;
 	esac >>/var/lib/heartbeat/log 2>&1
 }

@@ -20,9 +20,13 @@ struct Step {
     script: String,
 }
 
-/// Returns the manual's commands in order.
-fn steps(cluster: &Cluster) -> Vec<Step> {
-    let page = include_str!("../../../../../man/heartbeat-convert.8");
+/// Returns the manual's text about the handover, and that about going back.
+fn manual() -> (&'static str, &'static str) {
+    include_str!("../../../../../man/heartbeat-convert.8").split_once(".SS Going back").expect("the heading")
+}
+
+/// Returns the commands in a part of the manual, in order.
+fn steps(cluster: &Cluster, page: &str) -> Vec<Step> {
     let page = page.replace("\\e\n", "").replace("\\-", "-").replace("\\(aq", "'").replace("\\(ha", "^");
     let prelude = format!("DISK_OF_N2='{}'\n{}", cluster.lan().disk(1, "/").display(), include_str!("commands.sh"));
     let step = |line: &str| match line.split_once("# ")? {
@@ -71,7 +75,7 @@ fn interfere(cluster: &Cluster) {
 
 /// Runs the steps, and checks on the way that their guards refuse an unsafe pair.
 fn hand_over(cluster: &Cluster) {
-    let steps = steps(cluster);
+    let steps = steps(cluster, manual().0);
     let position = |text| steps.iter().position(|step| step.script.contains(text)).expect(text);
     let [lock, release, stop, plan] =
         ["-U ready", "haresources.old", "disable --now heartbeat;", "plan="].map(position);
@@ -126,4 +130,9 @@ fn running_pair_is_handed_over_without_a_stop_and_fails_over_later() {
     cluster.await_success(1, "/etc/init.d/service status && mountpoint /run/data");
     assert_eq!(cluster.read(1, CALLS), calls[1].clone() + "disk r0 start\nservice start\n");
     cluster.output(1, "stonith_admin --history n1 --output-as xml | grep 'status=\"success\"'");
+
+    let way_back = steps(&cluster, manual().1);
+    way_back.iter().for_each(|step| drop(cluster.output(1, &step.script)));
+    cluster.output(1, "! /etc/init.d/service status && grep service /etc/ha.d/haresources");
+    cluster.await_success(1, &format!("{HEARTBEAT} -s"));
 }

@@ -14,7 +14,7 @@ const NODES_MAX: usize = 100;
 /// Maximum number of media (`MAXMEDIA`).
 const MEDIA_MAX: usize = 64;
 /// Maximum length of a node's name in bytes.
-const NAME_MAX: usize = 99;
+pub(crate) const NAME_MAX: usize = 99;
 /// The default of `udpport`.
 const PORT: u16 = 694;
 /// The default of `baud`.

@@ -6,6 +6,8 @@ mod media;
 mod programs;
 mod values;
 
+pub(crate) use media::NAME_MAX;
+
 use crate::config::{Config, Logging, Timers};
 use crate::lines::{Continuation, statements};
 use crate::problem::Problem;

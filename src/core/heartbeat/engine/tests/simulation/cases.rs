@@ -1,8 +1,9 @@
 //! Single situations, each with the exact result.
 
 use crate::world::{World, seconds, standby};
+use core_hb_config::NodeIds;
 use core_hb_engine::Input;
-use core_hb_message::{Message, api::Request, decode, field};
+use core_hb_message::{Message, NodeName, api::Request, decode, field};
 use core_hb_messaging::{ClientId, Credentials};
 use std::time::Duration;
 
@@ -108,6 +109,35 @@ fn a_reload_does_not_hide_a_split() {
         world.faults.is_cut = [false; 2];
         world.run(seconds(90));
         assert_eq!(world.placement(), ["n1a n1b", "n2a"], "{mode}");
+    }
+}
+
+#[test]
+fn after_a_split_each_node_gets_its_own_groups() {
+    for seed in 0..40 {
+        let mut world = World::running(seed, "auto_failback off");
+        world.faults.is_cut = [true; 2];
+        world.run(seconds(30));
+        assert_eq!(world.placement(), [ALL; 2]);
+        world.faults.is_cut = [false; 2];
+        world.run(seconds(40));
+        assert_eq!(world.placement(), ["n1a n1b", "n2a"], "seed {seed}");
+    }
+}
+
+#[test]
+fn a_new_node_takes_its_id_from_the_cluster_even_if_it_has_started_alone() {
+    for is_alone in [false, true] {
+        let mut world = World::new(1, "pacemaker on");
+        world.hosts[1].ids = NodeIds::inherited([("1", "n2"), ("2", "gone")]);
+        world.start(0);
+        world.run(seconds(if is_alone { 60 } else { 1 }));
+        world.start(1);
+        world.run(seconds(60));
+        for host in &world.hosts {
+            assert_eq!(["n1", "n2"].map(|name| host.ids.of(&NodeName::new(name))), [Some(3), Some(1)]);
+        }
+        assert_eq!(world.hosts.each_ref().map(|host| host.generation), [1 + u64::from(is_alone), 1]);
     }
 }
 

@@ -1,10 +1,12 @@
 //! Simulated pairs of Heartbeat. `SEEDS=0..10000` selects the random runs, and `TRACE=1` prints their events.
 
 mod cases;
+mod processes;
 mod world;
 
 use core_hb_engine::{Engine, Input};
 use core_hb_message::{Message, field};
+use processes::{CLIENT, COROSYNC, PACEMAKERD};
 use world::{Faults, GROUPS, World, seconds, standby};
 
 const MODES: [&str; 3] = ["on", "off", "legacy"];
@@ -23,6 +25,8 @@ enum Step {
     Split,
     CutOneWay,
     Heal,
+    /// SIGKILL for the program with this index.
+    Kill(usize),
 }
 
 /// What the hosts of a seed suffer, and what must hold all the time.
@@ -76,7 +80,14 @@ fn apply(world: &mut World, step: Step, host: usize) {
         Step::Split => world.faults.is_cut = [true; 2],
         Step::CutOneWay => world.faults.is_cut[host] = true,
         Step::Heal => world.faults.is_cut = [false; 2],
+        Step::Kill(index) => world.kill(host, index),
     }
+}
+
+fn pause(world: &mut World) {
+    let longest = world.random.choose(&[20, 2000, 15_000]);
+    let pause = world.up_to(longest);
+    world.run(pause);
 }
 
 /// Runs random steps, ends all faults, and returns the rule that was violated.
@@ -96,9 +107,7 @@ fn run_seed(seed: u64, devices_lie: bool) -> Result<(), String> {
         // a node that starts alone is right to fence, so one of an administered pair stays up
         let stays = kind == Kind::Administered && matches!(step, Step::Stop | Step::Reload);
         apply(&mut world, step, if stays { 0 } else { host });
-        let longest = world.random.choose(&[20, 2000, 15_000]);
-        let pause = world.up_to(longest);
-        world.run(pause);
+        pause(&mut world);
     }
     world.faults = Faults::default();
     for _ in 0..3 {
@@ -116,12 +125,52 @@ fn run_seed(seed: u64, devices_lie: bool) -> Result<(), String> {
     }
 }
 
-#[test]
-fn random_pairs_keep_the_rules() {
-    let failed = testkit::random::seeds(0..150)
-        .filter_map(|seed| Some(format!("seed {seed}: {}", run_seed(seed, false).err()?)));
+/// Runs random steps with `pacemaker on`, stops both nodes, and returns the rule that was violated.
+fn run_pacemaker_seed(seed: u64, daemons_forget: bool) -> Result<(), String> {
+    use Step::{Crash, Kill, PowerLoss, Reload, Start, Stop};
+    let steps = [Reload, Stop, Start, Start, Start, PowerLoss, Crash, Kill(COROSYNC), Kill(PACEMAKERD), Kill(CLIENT)];
+    let mut world = World::new(seed, "pacemaker on");
+    world.faults.daemons_forget = daemons_forget;
+    (0..2).for_each(|host| world.start(host));
+    for _ in 0..20 {
+        let (step, host) = (world.random.choose(&steps), world.random.choose(&[0, 1]));
+        apply(&mut world, step, host);
+        pause(&mut world);
+    }
+    for host in 0..2 {
+        world.start(host);
+        world.input(host, Input::Shutdown);
+    }
+    world.run(seconds(100));
+    let is_running = world.hosts.iter().any(|host| host.engine.is_some());
+    world.stray.or(is_running.then(|| "a daemon does not stop".to_owned())).map_or(Ok(()), Err)
+}
+
+fn assert_seeds_pass(run: fn(u64, bool) -> Result<(), String>) {
+    let failed =
+        testkit::random::seeds(0..150).filter_map(|seed| Some(format!("seed {seed}: {}", run(seed, false).err()?)));
     let failed: Vec<String> = failed.take(12).collect();
     assert!(failed.is_empty(), "{failed:#?}");
+}
+
+#[test]
+fn random_pairs_keep_the_rules() {
+    assert_seeds_pass(run_seed);
+}
+
+#[test]
+fn with_pacemaker_a_clean_stop_leaves_nothing_running() {
+    assert_seeds_pass(run_pacemaker_seed);
+}
+
+#[test]
+fn the_judge_notices_a_daemon_that_forgets_its_programs() {
+    for rule in ["has left the service", "ran twice"] {
+        assert!(
+            (0..50).any(|seed| run_pacemaker_seed(seed, true).is_err_and(|broken| broken.contains(rule))),
+            "{rule}"
+        );
+    }
 }
 
 #[test]

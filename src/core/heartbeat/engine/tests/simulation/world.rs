@@ -1,7 +1,8 @@
 //! Two hosts with their engines, scripts and fence devices, and two bad links between them, on a virtual clock.
 
-use core_hb_config::{Config, Resources, parse_authkeys};
-use core_hb_engine::{Action, Ending, Engine, Input, Setup};
+use crate::processes::{PACEMAKERD, Processes};
+use core_hb_config::{Config, Manager, NodeIds, Resources, parse_authkeys};
+use core_hb_engine::{Action, ChildExit, Ending, Engine, Input, Setup};
 use core_hb_message::{Message, encode, field};
 use core_hb_messaging::{Identity, Packet, Permitted};
 use core_hb_resources::{DeviceCommand, Holding, Pair, Script};
@@ -31,6 +32,8 @@ pub(crate) struct Faults {
     pub(crate) failures: u32,
     /// Whether the devices confirm resets without doing them.
     pub(crate) devices_lie: bool,
+    /// Whether a new daemon knows nothing of a crash, nor of the processes that it has left.
+    pub(crate) daemons_forget: bool,
 }
 
 #[derive(Default)]
@@ -42,7 +45,10 @@ pub(crate) struct Host {
     pub(crate) delivered: Vec<Message>,
     /// The packets that it has sent.
     pub(crate) sent: Vec<Rc<Packet>>,
-    generation: u64,
+    /// The node ids on its disk.
+    pub(crate) ids: NodeIds,
+    processes: Processes,
+    pub(crate) generation: u64,
     has_crashed: bool,
 }
 
@@ -59,6 +65,11 @@ enum Event {
         generation: u64,
         is_success: bool,
     },
+    ProcessEnd {
+        index: usize,
+        id: u64,
+        exit: ChildExit,
+    },
     Reset,
     Start,
 }
@@ -70,6 +81,8 @@ pub(crate) struct World {
     pub(crate) faults: Faults,
     /// When a group first ran on both hosts.
     pub(crate) ran_twice: Option<Duration>,
+    /// The first program that ran twice on a host, or the first thing that a clean stop has left.
+    pub(crate) stray: Option<String>,
     pub(crate) resets: usize,
     config: Rc<Config>,
     events: BTreeMap<(Duration, u64), (usize, Event)>,
@@ -87,6 +100,7 @@ impl World {
             hosts: Default::default(),
             faults: Faults::default(),
             ran_twice: None,
+            stray: None,
             resets: 0,
             config: Rc::new(Config::parse("ha.cf", text.as_bytes()).unwrap()),
             events: BTreeMap::new(),
@@ -136,14 +150,17 @@ impl World {
         let hooks = ["status", "hb_takeover", "ip-request", "ip-request-resp"].map(str::to_owned).into();
         state.generation += 1;
         state.has_crashed = false;
+        let has_pacemaker = self.config.manager == Manager::Pacemaker;
         let setup = Setup {
             config: self.config.clone(),
             keys: parse_authkeys("authkeys", b"auth 1\n1 crc\n").unwrap(),
-            pair: Some(Pair::new(&self.config, &name, hooks, held)),
+            pair: (!has_pacemaker).then(|| Pair::new(&self.config, &name, hooks, held)),
             identity: Identity { name, uuid: [host as u8 + 1; 16], generation: state.generation },
             hosts: String::new(),
             rules: [("test".to_owned(), Permitted { users: vec![7], groups: vec![8] })].into(),
-            programs: Vec::new(),
+            ids: has_pacemaker.then(|| state.ids.clone()),
+            has_crashed: held.is_none() && !self.faults.daemons_forget,
+            programs: if has_pacemaker { state.processes.programs(!self.faults.daemons_forget) } else { Vec::new() },
         };
         state.engine = Some(Engine::new(setup, Now::at(self.now)));
         self.carry_out(host);
@@ -154,10 +171,33 @@ impl World {
         let state = &mut self.hosts[host];
         state.has_crashed |= state.engine.take().is_some();
         state.frozen_until = Duration::ZERO;
+        state.processes.lose_daemon();
+    }
+
+    /// Sends SIGKILL to a program.
+    pub(crate) fn kill(&mut self, host: usize, index: usize) {
+        self.end_process(host, index, Duration::ZERO, ChildExit::Signal(9));
+    }
+
+    fn end_process(&mut self, host: usize, index: usize, delay: Duration, exit: ChildExit) {
+        if let Some(id) = self.hosts[host].processes.id(index) {
+            self.schedule(delay, host, Event::ProcessEnd { index, id, exit });
+        }
+    }
+
+    /// Returns the input that follows. A second pacemakerd ends at once.
+    fn start_process(&mut self, host: usize, index: usize) -> Option<Input> {
+        self.scheduled += 1;
+        let is_second = !self.hosts[host].processes.start(index, self.scheduled, self.now);
+        if is_second && index != PACEMAKERD {
+            self.stray.get_or_insert_with(|| format!("program {index} ran twice"));
+        }
+        is_second.then_some(Input::ChildExit(index, ChildExit::Code(0)))
     }
 
     pub(crate) fn power_off(&mut self, host: usize) {
-        self.hosts[host] = Host { generation: self.hosts[host].generation, ..Host::default() };
+        let Host { generation, ids, .. } = std::mem::take(&mut self.hosts[host]);
+        self.hosts[host] = Host { generation, ids, ..Host::default() };
     }
 
     pub(crate) fn input(&mut self, host: usize, input: Input) {
@@ -205,6 +245,11 @@ impl World {
             }
             _ if state.frozen_until > self.now => self.schedule(state.frozen_until - self.now, host, event),
             Event::Start => self.start(host),
+            Event::ProcessEnd { index, id, exit } => {
+                if self.hosts[host].processes.end(index, id, exit == ChildExit::Code(0)) {
+                    self.input(host, Input::ChildExit(index, exit));
+                }
+            }
             Event::Packet(link, bytes) => self.input(host, Input::Packet(link.into(), bytes)),
             Event::ScriptEnd { generation, .. } | Event::DeviceEnd { generation, .. }
                 if generation != state.generation => {}
@@ -236,7 +281,19 @@ impl World {
                 Action::UseDevice(DeviceCommand::Reset) => self.reset_peer(host),
                 Action::Deliver(_, message, _) => self.hosts[host].delivered.push(message),
                 Action::Log(_, text) => self.trace(host, format_args!("{text}")),
-                Action::End(Ending::Exit) => self.hosts[host].engine = None,
+                Action::StoreIds(ids) => self.hosts[host].ids = ids,
+                Action::StartChild(index) => replies.extend(self.start_process(host, index)),
+                Action::TerminateChild(index) => {
+                    self.hosts[host].processes.terminate(index, self.now);
+                    let delay = self.up_to(3000);
+                    self.end_process(host, index, delay, ChildExit::Code(0));
+                }
+                Action::KillChild(index) => self.kill(host, index),
+                Action::End(Ending::Exit) => {
+                    self.hosts[host].engine = None;
+                    let remains = self.hosts[host].processes.remains();
+                    self.stray = self.stray.take().or(remains.map(|what| format!("a clean stop has left {what}")));
+                }
                 Action::End(Ending::Restart(held)) => self.begin_run(host, Some(held)),
                 Action::End(ending) => panic!("unexpected end: {ending:?}"),
                 _ => {}
