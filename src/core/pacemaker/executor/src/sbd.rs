@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 const ACTIVE_MAX: usize = 10_000;
 
 /// Whether sbd must guard the node, and when the cluster was last reachable.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Guard {
     /// The resources whose last result does not show them as stopped. They may have been unregistered since.
     active: BTreeSet<String>,
