@@ -5,7 +5,7 @@
 use super::{
     SHORT_TIMEOUT, Stack, Step, TIMEOUT, add_power_switch, configure, crm_resource,
     kills::kill_and_await_restart,
-    locate_resource, members, move_to,
+    locate_resource, members,
     remotes::{REMOTE, RESOURCE, SHARE_KEY, STATE, await_status, remote_address, resource_start_stamp},
     run_script,
 };
@@ -72,8 +72,9 @@ fn await_resource_on_remote(stack: &Stack) -> Result<(), String> {
     stack.wait_until(TIMEOUT, "the resource on the remote node", |stack| resource_start_stamp(stack).is_ok())
 }
 
+/// Moves the connection to a member. It may still run on all others.
 fn move_connection(stack: &Stack, host: usize) -> Result<(), String> {
-    move_to(stack, REMOTE, host)?;
+    configure(stack, &format!("location owner {REMOTE} 1000: {}\n", host_name(host)))?;
     stack.wait_until(TIMEOUT, &format!("the connection on {}", host_name(host)), |stack| {
         locate_resource(stack, REMOTE).is_ok_and(|owner| owner == host)
     })
