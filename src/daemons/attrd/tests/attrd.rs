@@ -46,8 +46,10 @@ fn values_survive_the_death_of_daemons() {
         if !has_backup {
             prepare(&node.host, "rm /run/crm/attrd-values").expect("a backup");
         }
+        // Debian's controller ends pacemaker if the attribute daemon is missing during its join
         let survive = format!(
             "until crm_failcount -r r -G | grep -q 'value=[1-9]'; do sleep 0.2; done
+             until crmadmin --status n1 --timeout 2000 2>&1 | grep -q S_IDLE; do sleep 0.2; done
              old=$(pidof pacemaker-{daemon}); kill -9 $old
              for try in $(seq 100); do
                new=$(pidof pacemaker-{daemon}) && [ $new != $old ] && break; sleep 0.1
