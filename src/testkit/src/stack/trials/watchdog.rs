@@ -77,7 +77,9 @@ fn move_connection(stack: &Stack, host: usize) -> Result<(), String> {
     configure(stack, &format!("location owner {REMOTE} 1000: {}\n", host_name(host)))?;
     stack.wait_until(TIMEOUT, &format!("the connection on {}", host_name(host)), |stack| {
         locate_resource(stack, REMOTE).is_ok_and(|owner| owner == host)
-    })
+    })?;
+    // a migration is shown on its target before it has ended
+    crm_resource(stack, &["--wait"])
 }
 
 fn start_members(stack: &mut Stack) -> Result<(), String> {
