@@ -1,4 +1,4 @@
-//! A complete system with systemd on a virtual host. It has the files of the host's system or of another one; its changes are kept in memory and end with it.
+//! A complete system with systemd on a virtual host. It has the files of the host's system or of another one; its changes are kept in the host's memory.
 //!
 //! It has its own processes, mounts and services, and the host's name and network. Only units that a test starts run there.
 
@@ -31,12 +31,17 @@ wait || true
 echo $$ > "$all/cgroup.procs"
 find "$groups" -depth -type d -exec rmdir {} \;"#;
 
-/// Builds the system's root folder over `$0` and starts systemd. The kernel's settings stay read-only, because they are this machine's.
-const BOOT: &str = "
+/// Runs on the host: forgets the changes of an earlier system.
+const PREPARE: &str = "
+! mountpoint -q /run/system || umount /run/system
 mkdir -p /run/system
 mount -t tmpfs tmpfs /run/system
 cd /run/system
-mkdir changes work root
+mkdir changes work root";
+
+/// Builds the system's root folder over `$0` and starts systemd. The kernel's settings stay read-only, because they are this machine's.
+const BOOT: &str = "
+cd /run/system
 mount -t overlay overlay -o lowerdir=\"$0\",upperdir=changes,workdir=work root
 cd root
 mount -t proc proc proc
@@ -51,10 +56,12 @@ mkdir -m 1777 dev/shm
 mkdir dev/pts
 mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
 ln -s pts/ptmx dev/ptmx
-hostname > etc/hostname
-rm -f etc/systemd/system/*.wants/* etc/systemd/system/*.requires/*
-find var/lib/corosync var/lib/pacemaker var/log/pacemaker -type f -delete
-cp -a /etc/corosync/. etc/corosync
+if mkdir ../booted; then
+  hostname > etc/hostname
+  rm -f etc/systemd/system/*.wants/* etc/systemd/system/*.requires/*
+  find var/lib/corosync var/lib/pacemaker var/log/pacemaker -type f -delete
+  cp -a /etc/corosync/. etc/corosync
+fi
 pivot_root . mnt
 umount --lazy /mnt
 exec env -i container=systole /sbin/init";
@@ -74,6 +81,19 @@ impl<'a> Machine<'a> {
 
     /// Does the same as [`Machine::boot`], with the files in the host's folder `root`.
     pub fn boot_from(host: &'a Host, root: &Path) -> io::Result<Machine<'a>> {
+        let prepared = host.command("sh").args(["-ec", PREPARE]).output()?;
+        if !prepared.status.success() {
+            return Err(io::Error::other(String::from_utf8_lossy(&prepared.stderr).into_owned()));
+        }
+        Machine::start(host, root)
+    }
+
+    /// Starts a system of [`Machine::boot`] that has ended. It has its changed files, and starts its enabled units.
+    pub fn boot_again(host: &'a Host) -> io::Result<Machine<'a>> {
+        Machine::start(host, Path::new("/"))
+    }
+
+    fn start(host: &'a Host, root: &Path) -> io::Result<Machine<'a>> {
         let mut command = host.command("sh");
         command.args(["-c", START, BOOT]).arg(root).stdout(Stdio::null()).stderr(Stdio::null());
         let machine = Machine { host, process: command.spawn()? };

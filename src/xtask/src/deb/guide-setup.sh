@@ -1,34 +1,13 @@
-# Makes a virtual host look like a machine at the beginning of the guide. The arguments are Systole's packages.
+# Makes a virtual host look like a machine at the beginning of the guide. $0 is an archive for apt, and $@ are Systole's packages.
 
 mkdir /root/systole
-cp "$0" "$@" /root/systole
+cp "$@" /root/systole
 
-# The host has no network to Debian's archive, so apt must be content with what is installed.
-find /var/lib/apt/lists -type f -delete
-
-# The hosts have no IPMI controllers. This agent confirms that a node is off if it is, and cannot turn one off.
-mkdir -p /tmp/agents/DEBIAN /tmp/agents/usr/sbin
-printf '%s\n' 'Package: fence-agents' 'Version: 99' 'Architecture: all' 'Maintainer: none' 'Description: stand-in' \
-  > /tmp/agents/DEBIAN/control
-cat > /tmp/agents/usr/sbin/fence_ipmilan <<'END'
-#!/bin/bash
-declare -A option=([action]=${2:-metadata})
-[ $# -gt 0 ] || while IFS='=' read -r name value; do [ -z "$name" ] || option[$name]=$value; done
-case ${option[action]} in
-metadata)
-  echo '<?xml version="1.0"?><resource-agent name="fence_ipmilan" shortdesc="stand-in"><longdesc/><parameters>'
-  for name in action ip username password lanplus; do
-    echo "<parameter name='$name'><content type='string'/><shortdesc lang='en'>$name</shortdesc></parameter>"
-  done
-  echo '</parameters><actions><action name="reboot"/><action name="monitor"/></actions></resource-agent>' ;;
-monitor) ;;
-reboot) ! ping -c 1 -W 1 "${option[ip]/.0.1/.0.}" ;;
-*) exit 1 ;;
-esac
-END
-chmod 755 /tmp/agents/usr/sbin/fence_ipmilan
-dpkg-deb --build /tmp/agents /tmp/agents.deb
-dpkg --install --force-overwrite /tmp/agents.deb
+# The host has no network to Debian's archive. What the guide does not install for fencing must be missing.
+find /var/lib/apt/lists /etc/apt/sources.list.d -type f -delete
+echo "deb [trusted=yes] file:$0 ./" > /etc/apt/sources.list
+apt-get update -q -o APT::Sandbox::User=root
+dpkg --purge --force-depends fence-agents ipmitool
 
 # The hosts have no sshd. The test delivers what this `scp -p FILE HOST:PATH` leaves.
 printf '%s\n' '#!/bin/sh' 'cp -p "$2" /run/scp-file && echo "$3" > /run/scp-target' > /usr/local/bin/scp
