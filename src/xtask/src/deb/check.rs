@@ -4,6 +4,7 @@
 use super::{QUICK, pack_overlays, pack_standalone, run_script};
 use crate::{
     Result, families,
+    generation::NEWER,
     layout::{self, LIBRARY_FOLDER, Layout},
     pages::ProgramPage,
     run,
@@ -97,8 +98,37 @@ corosync-cmapctl totem.cluster_name
 cibadmin --query
 ldconfig --print-cache";
 
-/// Removes all of Systole's packages.
-const PURGE: &str = "apt-get purge -qy 'systole-*'";
+/// Removes all of Systole's packages. Fails if one of the programs `$0` and `$@` is missing at any moment.
+const PURGE: &str = "
+(until [ -e /run/purged ]; do
+  for program in \"$0\" \"$@\"; do [ -x $program ] || echo $program is missing; done
+  sleep 0.01
+done) > /run/gaps &
+apt-get purge -qy 'systole-*' || echo the purge has failed > /run/failure
+touch /run/purged
+wait
+! sort -u /run/gaps | grep . >&2 && [ ! -e /run/failure ]";
+
+/// Makes the removal of the tools fail after their script has put back Debian's. Systole's must be in place afterwards.
+const ABORT_REMOVAL: &str = "
+script=/var/lib/dpkg/info/systole-pacemaker-tools.prerm
+echo false >> $script
+dpkg --remove systole-pacemaker-tools && exit 1
+sed -i '$d' $script
+[ /usr/sbin/crm_attribute -ef /usr/sbin/crm_mon ]
+[ -x /usr/sbin/crm_attribute.debian ]";
+
+/// Fails unless the files exist that the guides name.
+const HAS_NAMED_FILES: &str = "
+zgrep -q 'MIGRATION BACK' /usr/share/man/man7/systole-migration.7.gz
+grep -q CLUSTER_STATUS_OPTIONS /etc/default/cluster-status";
+
+/// Fails unless the standalone packages in the folder `$0` have what `corosync-blackbox` needs, and the library that DLM loads.
+const STANDALONE_IS_COMPLETE: &str = "
+dpkg-deb --field $0/systole-standalone-corosync_*.deb Depends | grep -qw libqb-tools
+dpkg-deb --extract $0/systole-standalone-clients_*.deb $0/clients
+nm -D $0/clients/usr/lib/*/libstonithd.so.26 | grep -qw stonith_api_kick
+rm -r $0/clients";
 
 /// Packs the staged files twice. The packages must have the same bytes, pass lintian, and work on a virtual host.
 pub(crate) fn check(tally: &mut Tally, stage: &Stage) {
@@ -117,6 +147,9 @@ pub(crate) fn check(tally: &mut Tally, stage: &Stage) {
         tally.fail(&format!("standalone packages: {reason}"));
         Vec::new()
     });
+    let newer = [folder.join(format!("first/debian-{}", NEWER.debian.0))];
+    let is_complete = run_script(Command::new("sh"), STANDALONE_IS_COMPLETE, &newer).map(drop);
+    tally.record("standalone packages have what their scripts and DLM need", is_complete);
     let mut lintian = Command::new("lintian");
     lintian.args(["--allow-root", "--fail-on", "error,warning", "--tag-display-limit", "0"]).args(&packages);
     // this system's lintian judges the packages for its own release
@@ -175,6 +208,8 @@ fn check_installed(tally: &mut Tally, host: &Host, packages: &[PathBuf]) -> Resu
         }
     }
     tally.pass("each program's package has its manual page");
+    run_on(host, HAS_NAMED_FILES, &[])?;
+    tally.pass("the packages have the files that the guides name");
     run_on(host, "pacemakerd.debian --features | cmp - \"$0\"", &[PACEMAKER_FEATURES.into()])?;
     tally.pass("the packages record the release of Debian's pacemaker");
     let mut daemons = start_daemons(host).map_err(|error| format!("installed daemons: {error}"))?;
@@ -196,10 +231,17 @@ fn check_installed(tally: &mut Tally, host: &Host, packages: &[PathBuf]) -> Resu
     use_tools(host)?;
     tally.pass("packages replace a lower and a higher version while the daemons run");
 
-    run_on(host, PURGE, &[])?;
+    run_on(host, ABORT_REMOVAL, &[])?;
+    verify()?;
+    tally.pass("a removal that fails leaves Systole's programs in place");
+
+    let programs = layout::programs().flat_map(layout::names).map(|name| Layout::default().program(name));
+    // Debian's are the ones that have to stay
+    let replaced: Vec<PathBuf> = programs.map(PathBuf::from).filter(|path| path.exists()).collect();
+    run_on(host, PURGE, &replaced)?;
     verify()?;
     compare_state(host, &state)?;
-    tally.pass("removed packages leave Debian's files as they were");
+    tally.pass("removed packages leave Debian's files as they were, and no program is ever missing");
 
     run_on(host, INSTALL_DAMAGED, packages)?;
     verify()?;

@@ -1,6 +1,6 @@
 //! The packages of Heartbeat and AIS. Each family has a folder of its own, so that a cluster can install `*.deb` without them.
 
-use super::{Recipe, contents, scripts, standalone};
+use super::{Recipe, contents, scripts};
 use crate::{
     Result,
     families::{Component, Family, Files},
@@ -26,20 +26,19 @@ pub(super) fn recipe(family: &Family, component: &Component, stage: &Stage, tree
     };
     let no_restart = |unit| scripts::needrestart(package, unit, tree);
     let (mut items, mut products, mut overrides) = (Vec::new(), Vec::new(), scripts::OVERRIDES.to_owned());
+    let mut maintainer = scripts::Scripts::default();
     for &files in component.files {
         items.extend(install::families::items(&layout, family, files, &stage.built)?);
         products.extend(family.products(files).into_iter().map(str::to_owned));
         match files {
             Files::Replacement(name) => {
-                items.extend(scripts::diverting(package, name, tree)?);
+                maintainer.divert(name)?;
                 items.push(no_restart(family.name));
             }
             Files::Unit(name) => {
-                items.extend([
-                    text("DEBIAN/postinst", standalone::RELOAD, 0o755),
-                    text("DEBIAN/prerm", &scripts::stopping(name), 0o755),
-                    no_restart(name),
-                ]);
+                maintainer.add("postinst", scripts::RELOAD);
+                maintainer.stop(name);
+                items.push(no_restart(name));
                 overrides.push_str(scripts::UNIT_OVERRIDES);
             }
             Files::Libraries => {
@@ -56,6 +55,7 @@ pub(super) fn recipe(family: &Family, component: &Component, stage: &Stage, tree
         }
     }
     items.push(text(&format!("usr/share/lintian/overrides/{package}"), &overrides, 0o644));
+    items.extend(maintainer.into_items(package, tree));
     Ok(Recipe { control: control(family, component), items, products })
 }
 

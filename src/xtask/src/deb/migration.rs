@@ -95,8 +95,11 @@ const INSTALL: &str = "
 dpkg-query --show libcrmcommon34 || rm -f $0/systole-pacemaker-libs_*
 apt-get install -qy $0/*.deb";
 
-/// Removes Systole's packages.
-const PURGE: &str = "apt-get purge -qy 'systole-*'";
+/// Moves the resources away, and removes Systole's packages.
+const PURGE: &str = "
+crm_standby --update on
+crm_resource --wait
+apt-get purge -qy 'systole-*'";
 
 /// Stops a node before its system is upgraded.
 const STOP: &str = "

@@ -34,7 +34,8 @@ use std::{
     process::Command,
 };
 
-/// The manual page about migration. Each package has it under the package's name, because two packages can't have the same file.
+/// The manual page about migration. Each package has it under the package's name, and one of them provides this name as
+/// an alternative.
 const MANUAL: &str = "systole-migration";
 
 /// Writes the package in the folder `tree` to the folder `$0`. The other arguments are its programs and libraries. Each build of

@@ -9,7 +9,7 @@ use crate::{
     pages::ProgramPage,
 };
 use core_types::paths::PACEMAKER_FEATURES;
-use std::path::Path;
+use std::{collections::BTreeMap, path::Path};
 
 /// Keeps needrestart from restarting the cluster's daemons as soon as a package is installed.
 const NEEDRESTART: &str = "# The administrator restarts the cluster's daemons, one node after another.\n\
@@ -42,46 +42,89 @@ pub(super) const UNIT_OVERRIDES: &str = "\
 @PACKAGE@: maintainer-script-calls-systemctl *
 ";
 
+/// Makes systemd read new units. Nothing is enabled or started: the administrator does that, node by node.
+pub(super) const RELOAD: &str = "[ ! -d /run/systemd/system ] || systemctl daemon-reload || true\n";
+
+/// The scripts that dpkg runs for a package. Each consists of the parts that were added, in their order.
+#[derive(Default)]
+pub(super) struct Scripts(BTreeMap<&'static str, String>);
+
+impl Scripts {
+    /// Appends commands to a script, such as `postinst`.
+    pub(super) fn add(&mut self, script: &'static str, commands: &str) {
+        self.0.entry(script).or_insert_with(|| "#!/bin/sh\nset -e\n".to_owned()).push_str(commands);
+    }
+
+    /// Stops and disables a service before the package is removed.
+    pub(super) fn stop(&mut self, service: &str) {
+        self.add("prerm", &include_str!("unit-prerm").replace("@UNIT@", &format!("{service}.service")));
+    }
+
+    /// Diverts Debian's program, and gives it back. Its name exists at every moment.
+    pub(super) fn divert(&mut self, program: &'static str) -> Result<()> {
+        let (diversions, diverting) = (diversions(program)?, include_str!("diverting"));
+        for (script, function, template) in [
+            ("preinst", "divert", diverting.replace("@EVENTS@", "install | upgrade").as_str()),
+            ("postinst", "divert", diverting.replace("@EVENTS@", "abort-remove").as_str()),
+            ("prerm", "leave", include_str!("leaving")),
+            ("postrm", "restore", include_str!("restoring")),
+        ] {
+            let calls: Vec<String> = diversions.iter().map(|pair| format!("\t{function} {pair}")).collect();
+            self.add(script, &template.replace("@EACH@", &calls.join("\n")));
+        }
+        Ok(())
+    }
+
+    /// Returns the files of a package's scripts, to be installed below the folder `tree`.
+    pub(super) fn into_items(self, package: &str, tree: &Path) -> impl Iterator<Item = Item> {
+        self.0.into_iter().map(move |(name, text)| {
+            let text = text.replace("@PACKAGE@", package).replace("@FEATURES@", PACEMAKER_FEATURES);
+            Item::new(tree.join("DEBIAN").join(name), Content::Text(text), 0o755)
+        })
+    }
+}
+
 /// Returns the package's settings and control files, to be installed below the folder `tree`.
 pub(super) fn items(package: &Package, tree: &Path) -> Result<Vec<Item>> {
-    let text = |path: &str, template: &str, mode| {
+    let text = |path: &str, template: &str| {
         let text = template.replace("@PACKAGE@", &package.name);
-        Item::new(tree.join(path), Content::Text(text), mode)
+        Item::new(tree.join(path), Content::Text(text), 0o644)
     };
-    let overrides = |more: &str| {
-        text(&format!("usr/share/lintian/overrides/{}", package.name), &format!("{OVERRIDES}{more}"), 0o644)
-    };
-    if matches!(package.part, Part::Viewer) {
-        let unit = format!("{VIEWER}.service");
-        return Ok(vec![
-            text("DEBIAN/postinst", &include_str!("viewer-postinst").replace("@UNIT@", &unit), 0o755),
-            text("DEBIAN/prerm", &stopping(VIEWER), 0o755),
-            overrides(UNIT_OVERRIDES),
-        ]);
-    }
-    let mut items = vec![needrestart(&package.name, "corosync|pacemaker", tree)];
-    match package.part {
-        Part::Libraries(list) => items.extend([
-            text("DEBIAN/triggers", "activate-noawait ldconfig\n", 0o644),
+    let overrides =
+        |more: &str| text(&format!("usr/share/lintian/overrides/{}", package.name), &format!("{OVERRIDES}{more}"));
+    let no_restart = needrestart(&package.name, "corosync|pacemaker", tree);
+    let mut scripts = Scripts::default();
+    let mut items = match package.part {
+        Part::Viewer => {
+            let settings = format!("/etc/default/{VIEWER}");
+            let postinst = include_str!("viewer-postinst").replace("@UNIT@", &format!("{VIEWER}.service"));
+            scripts.add("postinst", &postinst.replace("@SETTINGS@", &settings));
+            scripts.stop(VIEWER);
+            scripts.add("postrm", &format!("[ \"$1\" != purge ] || rm -f {settings}\n"));
+            let template = include_str!("../../../../conf/cluster-status.default");
+            vec![text(&format!("usr/share/{}/default", package.name), template), overrides(UNIT_OVERRIDES)]
+        }
+        Part::Libraries(list) => vec![
+            no_restart,
+            text("DEBIAN/triggers", "activate-noawait ldconfig\n"),
             text(
                 "DEBIAN/shlibs",
                 &list.iter().map(|library| shlibs(*library, package.family.from)).collect::<String>(),
-                0o644,
             ),
             overrides(&format!("{REPLACING_OVERRIDES}{LIBRARY_OVERRIDES}")),
-        ]),
-        Part::Viewer => {}
+        ],
         Part::Program(name) => {
-            items.extend(diverting(&package.name, name, tree)?);
-            items.push(overrides(REPLACING_OVERRIDES));
-            if package.needs_release() {
-                items.extend([
-                    text("DEBIAN/triggers", "interest-noawait /usr/lib/pacemaker\n", 0o644),
-                    text("DEBIAN/postinst", &include_str!("postinst").replace("@FEATURES@", PACEMAKER_FEATURES), 0o755),
-                ]);
-            }
+            scripts.divert(name)?;
+            vec![no_restart, overrides(REPLACING_OVERRIDES)]
         }
+    };
+    if package.needs_release() {
+        items.push(text("DEBIAN/triggers", "interest-noawait /usr/lib/pacemaker\n"));
+        scripts.add("postinst", include_str!("recording"));
     }
+    scripts.add("postinst", include_str!("linking"));
+    scripts.add("prerm", include_str!("unlinking"));
+    items.extend(scripts.into_items(&package.name, tree));
     Ok(items)
 }
 
@@ -89,25 +132,6 @@ pub(super) fn items(package: &Package, tree: &Path) -> Result<Vec<Item>> {
 pub(super) fn needrestart(package: &str, units: &str, tree: &Path) -> Item {
     let path = tree.join(format!("etc/needrestart/conf.d/{package}.conf"));
     Item::new(path, Content::Text(NEEDRESTART.replace("@UNITS@", units)), 0o644)
-}
-
-/// Returns the script that stops and disables a service before its package is removed.
-pub(super) fn stopping(service: &str) -> String {
-    include_str!("unit-prerm").replace("@UNIT@", &format!("{service}.service"))
-}
-
-/// Returns the scripts with which a package diverts Debian's program, and gives it back.
-pub(super) fn diverting(package: &str, program: &'static str, tree: &Path) -> Result<[Item; 2]> {
-    let diversions = diversions(program)?;
-    let calls = |function: &str| diversions.iter().map(|pair| format!("\t{function} {pair}\n")).collect::<String>();
-    Ok([("preinst", include_str!("preinst")), ("postrm", include_str!("postrm"))].map(|(name, script)| {
-        let text = script
-            .replace("@PACKAGE@", package)
-            .replace("@DIVERT@\n", &calls("divert"))
-            .replace("@RESTORE@\n", &calls("restore"))
-            .replace("@FEATURES@", PACEMAKER_FEATURES);
-        Item::new(tree.join("DEBIAN").join(name), Content::Text(text), 0o755)
-    }))
 }
 
 /// Returns each file of Debian's that a program replaces, followed by the name under which it is kept.

@@ -3,7 +3,7 @@
 use super::{
     Recipe,
     contents::CREDIT,
-    scripts::{library_package, shlibs},
+    scripts::{RELOAD, Scripts, library_package, shlibs},
 };
 use crate::{
     Result,
@@ -23,8 +23,8 @@ const DEVELOPMENT: &str = "systole-dev";
 /// The names of the packages.
 pub(super) const NAMES: [&str; 5] = [COROSYNC, CLIENTS, MEMBER, REMOTE, DEVELOPMENT];
 
-/// Makes systemd read new units. Nothing is enabled or started: the administrator does that, node by node.
-pub(super) const RELOAD: &str = "#!/bin/sh\nset -e\n[ ! -d /run/systemd/system ] || systemctl daemon-reload || true\n";
+/// The name under which programs load libstonithd with dlopen(3), such as `dlm_stonith`. The header of 3.0 still has that of 2.1.
+const LOADED_FENCING_LIBRARY: &str = "libstonithd.so.26";
 
 /// What lintian reports about these packages, with the reasons.
 const OVERRIDES: &str = "\
@@ -56,12 +56,15 @@ fn relations(name: &str, generation: &Generation) -> Relations {
     let list = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
     let development = |(name, _): (&str, &str)| format!("lib{}-dev", name.replace('_', "-"));
     let before = if *generation == OLDER { "2.1.6~" } else { "3.1~" };
+    // it has the file `LOADED_FENCING_LIBRARY`, and may be left from Debian 12
+    let former = if *generation == OLDER { "" } else { ", libstonithd26" };
     match name {
         COROSYNC => Relations {
             summary: "corosync and its libraries",
             replaces: ([list(&["corosync"]), LIBRARIES.map(library_package).into()].concat(), corosync),
             own: list(&["systole-corosync", "systole-corosync-libs", "systole-corosync-tools"]),
-            others: String::new(),
+            // for corosync-blackbox
+            others: "libqb-tools".to_owned(),
             conflicts: String::new(),
         },
         CLIENTS => Relations {
@@ -79,7 +82,7 @@ fn relations(name: &str, generation: &Generation) -> Relations {
             ),
             // Debian's versions have a revision, and the provided ones do not. Its daemons need internal symbols.
             conflicts: format!(
-                "pacemaker (>> {pacemaker}), pacemaker-remote (>> {pacemaker}), libpacemaker1, libpacemaker30"
+                "pacemaker (>> {pacemaker}), pacemaker-remote (>> {pacemaker}), libpacemaker1, libpacemaker30{former}"
             ),
         },
         MEMBER => Relations {
@@ -152,6 +155,10 @@ pub(super) fn recipe(name: &str, generation: &Generation, stage: &Stage, tree: &
             for library in generation.standalone() {
                 let [file, loaded, _] =
                     install::library_items(&folder, *library, &stage.built, &generation.product(*library));
+                if library.0 == "stonithd" && *generation != OLDER {
+                    let [_, target, _] = layout::library_files(*library);
+                    items.push(Item::new(folder.join(LOADED_FENCING_LIBRARY), Content::Link(target), 0o777));
+                }
                 items.extend([file, loaded]);
                 products.push(generation.product(*library));
             }
@@ -165,7 +172,10 @@ pub(super) fn recipe(name: &str, generation: &Generation, stage: &Stage, tree: &
         _ => development_items(&layout, generation)?,
     };
     if [COROSYNC, MEMBER, REMOTE].contains(&name) {
-        items.extend(["postinst", "postrm"].map(|script| text(&format!("DEBIAN/{script}"), RELOAD.to_owned(), 0o755)));
+        let mut scripts = Scripts::default();
+        scripts.add("postinst", RELOAD);
+        scripts.add("postrm", RELOAD);
+        items.extend(scripts.into_items(name, tree));
     }
     let in_etc = items
         .iter()

@@ -119,6 +119,8 @@ fn cluster_items(layout: &Layout, built: &Path) -> Result<Vec<Item>> {
     items.extend(corosync_settings(layout)?);
     let viewer = filled(layout, "conf/cluster-status.service.in")?;
     items.push(Item::new(layout.with_destdir(&layout.unit_of(VIEWER)), Content::Text(viewer), 0o644));
+    let settings = layout.with_destdir(&format!("{}/default/{VIEWER}", layout.sysconfdir()));
+    items.push(Item::configuration(settings, filled(layout, "conf/cluster-status.default")?));
     items.extend(pkgconfig_items(layout, generation, &layout.standalone_libdir())?);
     items.extend(header_items(layout, generation)?);
     items.extend(manual_items(layout)?);

@@ -4,7 +4,7 @@ chmod 755 usr/sbin/policy-rc.d
 DEBIAN_FRONTEND=noninteractive unshare --mount --pid --fork sh -ec 'mount -t proc proc proc; mount --rbind /dev dev; exec chroot . sh -ec "$0"' '
 others="dlm-controld corosync-qdevice corosync-notifyd booth booth-pacemaker"
 apt-get update
-apt-get install -y --no-install-recommends systemd-sysv udev dbus iproute2 procps psmisc kmod bzip2 linux-image-amd64 corosync pacemaker \
+apt-get install -y --no-install-recommends systemd-sysv udev dbus iproute2 procps psmisc kmod bzip2 libqb-tools linux-image-amd64 corosync pacemaker \
   pacemaker-cli-utils resource-agents crmsh pcs sbd drbd-utils corosync-qnetd heartbeat $others
 mkdir root/others root/replaced
 (cd root/others; apt-get download $others)
