@@ -65,6 +65,8 @@ pub(super) fn start(stack: &mut Stack) -> Result<(), String> {
     stack.await_online(&[DC])?;
     [ACTOR, THIRD].into_iter().try_for_each(|host| stack.start_pacemaker(host)).map_err(|error| error.to_string())?;
     stack.await_online(&all)?;
+    // The reference does not read the options of the CIB that it gets at its join until one of them changes.
+    run_script(stack, DC, "crm_attribute --type crm_config --name load-threshold --update 0%")?;
     check_dc(stack)
 }
 

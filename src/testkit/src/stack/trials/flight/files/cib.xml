@@ -6,7 +6,6 @@
         <nvpair id="dc-deadtime" name="dc-deadtime" value="5s"/>
         <nvpair id="cluster-delay" name="cluster-delay" value="5s"/>
         <nvpair id="cluster-recheck-interval" name="cluster-recheck-interval" value="0"/>
-        <nvpair id="load-threshold" name="load-threshold" value="0%"/>
         <nvpair id="node-action-limit" name="node-action-limit" value="8"/>
       </cluster_property_set>
     </crm_config>

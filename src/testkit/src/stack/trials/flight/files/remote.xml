@@ -1,4 +1,5 @@
-<!-- A remote node with the service. No monitor of its connection is due during a trial. -->
+<!-- A remote node with the service. No monitor of its connection is due during a trial. After a migration, the stop of the old
+     connection waits up to half of its timeout for the remote node to report the new one. -->
 <configuration>
   <resources>
     <primitive id="n5" class="ocf" provider="pacemaker" type="remote">
@@ -7,6 +8,7 @@
       </instance_attributes>
       <operations>
         <op id="n5-monitor" name="monitor" interval="1h" timeout="60s"/>
+        <op id="n5-stop" name="stop" interval="0" timeout="20s"/>
       </operations>
     </primitive>
     <primitive id="service" class="ocf" provider="pacemaker" type="Stateful">
