@@ -1,11 +1,10 @@
 //! `make pacemaker ONLY=flight`: selects the trials with operations in flight, and runs several at a time.
 
 use crate::{
-    Result,
-    pacemaker::{Trial, run_trial},
-    packages, pool,
+    Result, packages, pool,
     stage::Stage,
     tally::Tally,
+    trial::{Trial, run_trial},
 };
 use testkit::{cluster::conf::NetworkSettings, lan, stack::trials::FLIGHTS};
 

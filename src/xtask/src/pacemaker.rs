@@ -1,13 +1,13 @@
 //! `make pacemaker`: runs Debian's pacemaker and quorum device on clusters of Systole's corosync and mixed ones, with faults.
 
 use crate::{
-    Result, builds, check, cts_cli,
+    Result, check, cts_cli,
     deb::{guide, migration, regression, viewer},
-    flight, forecasts, hosts, layout, packages, run,
+    flight, forecasts, packages, run,
     stage::{self, Stage},
     tally::Tally,
+    trial::{Trial, run_trial},
 };
-use std::time::Instant;
 use testkit::{
     cluster::conf::NetworkSettings,
     lan,
@@ -19,7 +19,7 @@ use testkit::{
 
 /// The members of each cluster, additional lines of the quorum section, and the steps. Each letter is a host: `o` with Systole's
 /// corosync, `r` with the reference's, `a` with all of Systole's daemons, `t` with Debian 13. The other letters have one of
-/// Systole's daemons on the reference's corosync ([`builds::DAEMONS`]). A capital letter has the same parts of Systole on Debian 13. `rrt` and
+/// Systole's daemons on the reference's corosync ([`crate::builds::DAEMONS`]). A capital letter has the same parts of Systole on Debian 13. `rrt` and
 /// `ttt` are the controls for the other clusters with Debian 13.
 const TRIALS: [(&str, &str, &[Step]); 56] = [
     ("ooo", "", &PACEMAKER),
@@ -126,16 +126,6 @@ const SERVICES: [(&str, &str, &[Step]); 5] = [
 /// The token timeout of clusters with real services, in milliseconds. The services keep the machine busy.
 const SERVICE_TOKEN: u32 = 5000;
 
-/// A cluster and its steps.
-pub(crate) struct Trial<'a> {
-    /// The name in the output, and of the folder with the logs.
-    pub(crate) name: String,
-    pub(crate) members: &'a str,
-    pub(crate) settings: NetworkSettings,
-    pub(crate) quorum: &'a str,
-    pub(crate) steps: &'a [Step],
-}
-
 /// Returns the trials that `only` selects: all if it is empty, those with these members, or a service. `paf-rra` selects
 /// a service with other members, which must be as many as its own.
 fn select_trials(only: &str) -> Vec<Trial<'_>> {
@@ -200,28 +190,4 @@ pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
         return Err(format!("no trial has the members or the name `{only}`"));
     }
     tally.print_summary()
-}
-
-/// Starts a trial's hosts, and runs and counts its steps. A failed step skips the rest.
-pub(crate) fn run_trial(trial: &Trial, stage: &Stage, tally: &mut Tally) -> Result<()> {
-    if let Some(reason) = builds::skip_reason(trial.members) {
-        tally.skipped += trial.steps.len();
-        println!("skipped: {}: {reason}", trial.name);
-        return Ok(());
-    }
-    let folder = layout::target()?.join("pacemaker").join(&trial.name);
-    println!("{}: logs in {}", trial.name, folder.display());
-    let mut stack = hosts::start_hosts_in(&folder, trial.members, trial.settings, trial.quorum, stage)?;
-    let mut steps = trial.steps.iter();
-    for step in steps.by_ref() {
-        let begin = Instant::now();
-        let outcome = (step.act)(&mut stack);
-        let has_failed = outcome.is_err();
-        tally.record(&format!("{}: {} ({} s)", trial.name, step.name, begin.elapsed().as_secs()), outcome);
-        if has_failed {
-            break;
-        }
-    }
-    steps.for_each(|step| tally.skip(&format!("{}: {}: an earlier step failed", trial.name, step.name)));
-    Ok(())
 }

@@ -6,6 +6,7 @@ use crate::{
     causes::Causes,
     configuration::Configuration,
     names::{Daemon, Host, Resource},
+    rule::{Rule, Verdict},
     runs::Runs,
     step::{Command, Step},
 };
@@ -18,36 +19,6 @@ use std::{
 pub const WATCH: Duration = Duration::from_secs(8);
 /// Maximum time for a step that waits, if actions are quick. After it, the last flaw is a violation.
 pub const STEP_TIMEOUT: Duration = Duration::from_secs(240);
-
-/// What users rely on.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Rule {
-    /// No resource runs twice unless it is cloned, and none is promoted twice.
-    Once,
-    /// A resource starts after what it needs has started or was promoted, and stops before that begins to end.
-    Order,
-    /// In a calm cluster, mandatory colocations and bans hold.
-    Together,
-    /// An action runs at most once for each cause, and a migration is not followed by a start.
-    Repeat,
-    /// A stop that fails leads to fencing. No host is fenced without a cause, pacemaker ends on none, and a reported success is true.
-    Fencing,
-    /// No resource starts on a host that needs unfencing.
-    Unfencing,
-    /// No resource is stopped or demoted without a cause.
-    Stops,
-    /// In a calm cluster, whatever runs is monitored.
-    Monitors,
-    /// The cluster becomes calm: all members with power are online, and the scheduler has nothing left to do.
-    Calm,
-    /// In a calm cluster, the CIB says what runs where.
-    Truth,
-    /// Everything runs when nothing prevents it.
-    Running,
-}
-
-/// A rule that does not hold, and what happened instead.
-pub(crate) type Verdict = Result<(), (Rule, String)>;
 
 /// What a cluster says about itself.
 #[derive(Clone, Debug, Default)]

@@ -4,8 +4,8 @@ use crate::{
     activity::Place,
     agent::Action,
     configuration::Configuration,
-    judge::{Rule, Verdict},
     names::{Host, Resource},
+    rule::{Rule, Verdict},
 };
 use std::collections::BTreeMap;
 

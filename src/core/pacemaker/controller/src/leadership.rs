@@ -21,6 +21,8 @@ use core_types::{Level, Release};
 use core_xml::Document;
 use std::{sync::Arc, time::Duration};
 
+/// Attribute of the announcement of a controller that has never joined. The reference ignores it.
+pub(crate) const IS_NEW: &str = "is_new";
 /// Time in which a DC answers a node that announces itself. Without an answer, and if all nodes are there, there is no DC.
 const ANSWER_GRACE: Duration = Duration::from_millis(500);
 
@@ -107,7 +109,8 @@ impl Leadership {
     pub(crate) fn announce(&mut self, context: &mut Context) {
         self.forget_leader(context);
         context.start_timer(Timer::Leader, context.options.leader_timeout);
-        context.send(Message::new(task::ANNOUNCE, part::LEADER, part::CONTROLLER, None));
+        let announcement = Message::new(task::ANNOUNCE, part::LEADER, part::CONTROLLER, None);
+        context.send(if context.has_joined { announcement } else { announcement.with(IS_NEW, true) });
         self.update_no_leader_timer(context);
     }
 

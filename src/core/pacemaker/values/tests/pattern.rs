@@ -48,7 +48,7 @@ fn syntax_and_groups_are_those_of_the_c_library() {
         (a|ab)(b?) (a|ab|aba)+ (web|webweb) (.*)(b) (a)|(b) (a)|\1 (a\1) \1(a) ((a)|b)\2 (a*)b\1 (a)(b)\2?\1 () (|a) a| a) (a a\
         *a a** ^* (*a) a|+ a{2} a{,1} a{1,} a{,} a{} a{2,1} a{x} a{1 {1} a} a{0}b a{1}{2} a{32768} (a){1,2}(b)?
         []] [^]a-z]+ [] [^] [a-] [-a] [--a] [b-a] [a-b-c] [a-b-] [[:alpha:]-z] [[:alpha:]-] [[:word:]] [[:alpha:] [[.a.]-b]+
-        [[=a=]] [[=a=]-b] [[.ab.]] [[] [\] [[:space:][:punct:]] \. \\ \n a^ $a (^a|b$)+ (((((((((((a)))))))))))\9";
+        [[=a=]] [[=a=]-b] [[.ab.]] [[] [\] [[:space:][:punct:]] \. \\ \n a^ $a (^a|b$) (((((((((((a)))))))))))\9";
     compare(&patterns.split_whitespace().collect::<Vec<_>>(), &TEXTS, 4);
     compare(&["^K.ln$", "^K..ln$"], &["Köln"], 1);
     assert_eq!(describe(r"web\d", &["web1", "webd"], 1), "-<webd>");

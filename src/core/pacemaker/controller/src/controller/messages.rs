@@ -112,7 +112,7 @@ impl Controller {
         match header.task {
             // what is for the DC
             task::ANNOUNCE | task::JOIN | task::CONFIRM if !self.is_leader() => {}
-            task::ANNOUNCE => self.step(|_, context| handle_announcement(sender, context)),
+            task::ANNOUNCE => self.step(|_, context| handle_announcement(sender, message, context)),
             task::VOTE | task::NO_VOTE => {
                 self.step(|parts, context| parts.leadership.handle_vote(sender, Vote::of(message), context));
             }

@@ -12,6 +12,7 @@ use crate::{
     cib::{AS_DC, Call, Fields, STATUS, modify},
     executor::Executor,
     forgotten::{Keep, former_history_path},
+    leadership::IS_NEW,
     membership::READY_TIMEOUT,
     node_entries::{write_nodes, write_states},
     peers::{Expected, Health, Progress},
@@ -307,11 +308,14 @@ pub(crate) fn handle_replaced(notification: &Document, context: &mut Context) {
     }
 }
 
-/// Handles a node that looks for a DC, as the DC: sends it a new offer. Its operations go on. Does nothing
-/// during an election, because the winner sends offers to all nodes.
-pub(crate) fn handle_announcement(from: &str, context: &mut Context) {
+/// Handles a node that looks for a DC, as the DC: sends it a new offer. Its actions go on, unless its controller is a
+/// new one: the group may not have shown that. Does nothing during an election, because the winner sends offers to all nodes.
+pub(crate) fn handle_announcement(from: &str, message: &Document, context: &mut Context) {
     if context.is_voting {
         return;
+    }
+    if let Some(peer) = context.peers.find(from).filter(|_| message.attribute(message.root(), IS_NEW).is_some()) {
+        context.decide(Decision::FailActions { node: peer.id().to_string(), reason: "its controller was restarted" });
     }
     if let Some(peer) = context.peers.find_mut(from) {
         peer.set_progress(Progress::None);

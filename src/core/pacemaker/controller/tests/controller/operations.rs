@@ -52,6 +52,7 @@ fn each_of_two_refreshes_in_one_second_starts_a_transition() {
     let mut cluster = with_db();
     cluster.run(&[operation("web_start_0", 2, "")]);
     cluster.finish("web_start_0", 0);
+    cluster.run(&[]);
     for resource in ["db", "web"] {
         assert_eq!(cluster.state(1), State::Idle);
         cluster.request(2, "lrm_delete", resource);
@@ -92,6 +93,7 @@ fn a_monitor_can_be_cancelled_during_its_start_delay() {
         )]);
         cluster.change_configuration();
         cluster.run(&[cancel()]);
+        cluster.run(&[]);
         assert_eq!(cluster.state(1), State::Idle, "record-pending={pending}");
         assert_eq!(cluster.read(&format!("//lrm_rsc_op[@id='{MONITOR}']"), "id"), None);
     }
@@ -187,10 +189,32 @@ fn a_busy_node_ends_outages_first_and_then_interruptions() {
 fn an_action_without_a_result_fails_after_its_timeout_and_the_cluster_delay() {
     let mut cluster = with_db();
     cluster.run(&[operation("db_stop_0", 2, "")]);
+    cluster.pass_seconds(658);
+    assert_eq!(cluster.state(1), State::Running);
+    cluster.pass_seconds(1);
+    assert!(cluster.has_logged("The executor did not end it") && cluster.is_unclean(2));
+}
+
+#[test]
+fn the_dc_gives_an_action_up_whose_node_does_not() {
+    let mut cluster = with_db();
+    cluster.isolated.insert(2);
+    cluster.run(&[operation("db_stop_0", 2, "")]);
     cluster.pass_seconds(659);
     assert_eq!(cluster.state(1), State::Running);
     cluster.pass_seconds(1);
     assert!(cluster.has_logged("aborted: Action lost") && cluster.is_unclean(2));
+}
+
+#[test]
+fn a_plan_follows_each_transition_with_actions_but_does_not_repeat_it() {
+    let mut cluster = with_db();
+    cluster.run(&[operation("db_stop_0", 2, "")]);
+    cluster.finish("db_stop_0", 0);
+    assert_eq!(cluster.state(1), State::Planning);
+    let runs = cluster.executors.runs.len();
+    cluster.run(&[operation("db_stop_0", 2, "")]);
+    assert_eq!((cluster.state(1), cluster.executors.runs.len()), (State::Idle, runs));
 }
 
 #[test]
@@ -291,6 +315,7 @@ fn a_monitor_that_leaves_the_cib_after_the_answer_to_its_cancellation_starts_a_t
     cluster.change_configuration();
     cluster.loses_changes = true;
     cluster.run(&[cancel()]);
+    cluster.run(&[]);
     assert_eq!(cluster.state(1), State::Idle);
     cluster.delete(&format!("//lrm_rsc_op[@id='{MONITOR}']"));
     assert_eq!(cluster.state(1), State::Planning);

@@ -247,8 +247,8 @@ fn a_step_of_the_clock_past_the_time_of_a_rule_is_noticed_within_a_minute() {
 }
 
 #[test]
-fn a_transition_that_gets_stuck_is_planned_again_if_it_has_changed_a_role() {
-    for (key, state) in [("db_stop_0", State::Planning), ("db_notify_0", State::Idle)] {
+fn a_transition_that_gets_stuck_is_planned_again_if_it_has_done_something() {
+    for key in ["db_stop_0", "db_notify_0"] {
         let mut cluster = Cluster::with_agents();
         let (first, stuck) =
             (operation(key, 2, "").replace("ID", "0"), operation("db_start_0", 2, "").replace("ID", "1"));
@@ -261,6 +261,6 @@ fn a_transition_that_gets_stuck_is_planned_again_if_it_has_changed_a_role() {
         cluster.run_until_idle();
         cluster.finish(key, 0);
         assert!(cluster.has_logged("Terminated"));
-        assert_eq!(cluster.state(1), state);
+        assert_eq!(cluster.state(1), State::Planning);
     }
 }

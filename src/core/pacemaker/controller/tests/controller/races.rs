@@ -87,8 +87,9 @@ fn an_idle_node_joins_again_after_a_fencing_that_began_without_it() {
 }
 
 #[test]
-fn a_fenced_node_stops_if_it_saw_the_fencing_begin_or_may_run_resources() {
-    for (was_absent, is_starting, is_restarted) in [(false, false, false), (true, true, false), (true, false, true)] {
+fn a_fenced_node_stops_if_it_saw_the_fencing_begin_or_has_a_restarted_controller() {
+    let cases = [(false, false, false, true), (true, true, false, false), (true, false, true, true)];
+    for (was_absent, is_starting, is_restarted, stops) in cases {
         let mut cluster = Cluster::of(&ALL);
         if is_restarted {
             cluster.start(3, true);
@@ -101,7 +102,11 @@ fn a_fenced_node_stops_if_it_saw_the_fencing_begin_or_may_run_resources() {
             cluster.with(3, |controller, now| controller.handle_metadata(&agent(), None, now));
         }
         report_fencing(&mut cluster, was_absent);
-        assert_eq!(cluster.exits, [3], "absent {was_absent}, starting {is_starting}, restarted {is_restarted}");
+        assert_eq!(
+            cluster.exits == [3],
+            stops,
+            "absent {was_absent}, starting {is_starting}, restarted {is_restarted}"
+        );
     }
 }
 

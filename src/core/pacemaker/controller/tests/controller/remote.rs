@@ -39,6 +39,7 @@ fn a_monitor_repeats_and_fails_without_an_answer() {
     cluster.run(&[on_connection("far_monitor_5000", "")]);
     cluster.pass_seconds(10);
     assert_eq!(cluster.executors.pokes, 3);
+    cluster.run(&[]);
     cluster.executors.is_silent = true;
     // without a timeout of its own, it has its interval
     cluster.pass_seconds(9);

@@ -298,6 +298,7 @@ impl Cluster {
         if let Some(joining) = ALL
             .into_iter()
             .find(|node| path.contains(&format!("'{node}']/transient_attributes/*/nvpair[@name='shutdown']")))
+            .filter(|_| path.contains("/lrm"))
         {
             self.joins.push(joining);
             if let Some((_, content)) = self.overtaking.take_if(|(node, _)| *node == joining) {

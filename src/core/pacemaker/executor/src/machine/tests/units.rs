@@ -168,16 +168,17 @@ fn a_stop_ends_when_the_unit_is_inactive() {
 }
 
 #[test]
-fn pending_operations_run_between_two_checks() {
+fn a_probe_waits_for_the_job_of_its_unit() {
     let mut sim = simulation("systemd");
     sim.exec("u", "start", 0, TIME);
     sim.exec("u", "monitor", 0, TIME);
     answer_begin(&mut sim, start());
-    answer_state(&mut sim, "activating");
-    assert_eq!(sim.notices(ONE).last().unwrap(), "monitor 4 193 -1");
+    assert!(sim.unit_questions.is_empty());
     sim.advance(1000);
     answer_state_after_job(&mut sim, "active");
     assert_eq!(sim.notices(ONE).last().unwrap(), "start 3 0 0");
+    answer_state(&mut sim, "active");
+    assert_eq!(sim.notices(ONE).last().unwrap(), "monitor 4 0 0");
 }
 
 #[test]
