@@ -1,9 +1,9 @@
 //! The options that act on a running daemon, which may be Debian's, or only print something.
 
+use crate::leftovers::{ends_within, is_alive};
 use crate::{arguments::Arguments, failure::Failure, files, files::Files};
 use core_hb_config::Config;
 use core_hb_message::field;
-use nix::poll::{PollFd, PollFlags, poll};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use std::{fs, path::Path, process::ExitCode};
@@ -19,15 +19,6 @@ pub(crate) fn running_daemon() -> Option<u32> {
     let pid = fs::read_to_string(PID_FILE).ok()?.trim().parse().ok()?;
     let is_running = Watched::attach(pid).is_ok_and(|process| is_alive(&process));
     (is_running && pid != std::process::id() && sys_os::process_name(pid)?.starts_with("heartbeat")).then_some(pid)
-}
-
-/// Returns whether a process has not ended. One that has keeps its name until it is reaped.
-pub(crate) fn is_alive(process: &Watched) -> bool {
-    ends_within(process, 0) == Ok(false)
-}
-
-fn ends_within(process: &Watched, milliseconds: u16) -> nix::Result<bool> {
-    Ok(poll(&mut [PollFd::new(process.end_fd(), PollFlags::POLLIN)], milliseconds)? > 0)
 }
 
 fn signal(daemon: u32, signal: Signal) -> Result<(), Failure> {

@@ -1,8 +1,8 @@
 //! Finds the processes that a crashed daemon has left.
 
-use crate::control::is_alive;
 use crate::disk::{self, Disk, PRIVATE};
 use core_types::Level;
+use nix::poll::{PollFd, PollFlags, poll};
 use std::collections::BTreeMap;
 use std::fs;
 use sys_process::{ProcessIdentity, Watched};
@@ -51,6 +51,15 @@ impl Leftovers {
         let index = self.0.iter().position(|(command, _)| command == wanted)?;
         Some(self.0.remove(index).1)
     }
+}
+
+/// Returns whether a process has not ended. One that has keeps its name until it is reaped.
+pub(crate) fn is_alive(process: &Watched) -> bool {
+    ends_within(process, 0) == Ok(false)
+}
+
+pub(crate) fn ends_within(process: &Watched, milliseconds: u16) -> nix::Result<bool> {
+    Ok(poll(&mut [PollFd::new(process.end_fd(), PollFlags::POLLIN)], milliseconds)? > 0)
 }
 
 /// Returns a process of root with this name, unless it is in a container.
