@@ -196,8 +196,8 @@ impl World {
     }
 
     pub(crate) fn power_off(&mut self, host: usize) {
-        let Host { generation, ids, .. } = std::mem::take(&mut self.hosts[host]);
-        self.hosts[host] = Host { generation, ids, ..Host::default() };
+        let Host { ids, generation, .. } = std::mem::take(&mut self.hosts[host]);
+        self.hosts[host] = Host { ids, generation, ..Host::default() };
     }
 
     pub(crate) fn input(&mut self, host: usize, input: Input) {
