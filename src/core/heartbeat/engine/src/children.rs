@@ -154,8 +154,11 @@ impl Children {
         };
         let is_stopping = self.is_stopping();
         let child = &mut self.all[index];
-        let State::Running { since } = std::mem::replace(&mut child.state, State::Stopped) else {
-            child.state = if is_stopping { State::Stopped } else { State::Due { at: now } };
+        let before = std::mem::replace(&mut child.state, State::Stopped);
+        let State::Running { since } = before else {
+            if matches!(before, State::Terminating { .. }) && !is_stopping {
+                child.state = State::Due { at: now };
+            }
             return;
         };
         child.failures = if now < since + SHORT_LIFE { child.failures + 1 } else { 0 };
