@@ -37,7 +37,7 @@ pub(crate) const DEB: [Requirement; 3] =
     [require("dpkg-shlibdeps", "dpkg-dev"), require("strip", "binutils"), require("libplumb.so.2", "libplumb2")];
 
 /// What tests and benchmarks need.
-pub(crate) const CHECK: [Requirement; 31] = [
+pub(crate) const CHECK: [Requirement; 32] = [
     require("init", "systemd-sysv"),
     require("corosync", "corosync"),
     require("ip", "iproute2"),
@@ -67,6 +67,8 @@ pub(crate) const CHECK: [Requirement; 31] = [
     require("/usr/include/uuid/uuid.h", "uuid-dev"),
     require("/usr/libexec/heartbeat/heartbeat", "heartbeat"),
     require("ifconfig", "net-tools"),
+    // heartbeat would bring another ping, which counts differently
+    require("ping4", "iputils-ping"),
     require("/usr/include/heartbeat/hb_api.h", "libheartbeat2-dev"),
     require("/usr/include/heartbeat/ha_msg.h", "cluster-glue-dev"),
 ];
@@ -80,7 +82,7 @@ pub(crate) const STACK: [Requirement; 9] = [
     require("crm_mon", "pacemaker-cli-utils"),
     require("crm", "crmsh"),
     require("/usr/lib/ocf/resource.d/heartbeat/IPaddr2", "resource-agents"),
-    require("ping", "iputils-ping"),
+    require("ping4", "iputils-ping"),
     // for its agent Filesystem
     require("modprobe", "kmod"),
 ];

@@ -2,7 +2,7 @@
 
 use super::{
     disturbance::{Disturbance, THIRD, Victim},
-    play::Play,
+    play::{Length, Play, Staging},
 };
 use crate::{Cluster, Outcome, Violation, administration::new_cluster, corosync::Corosync, run::observe};
 use scenario::{Cast, History, Host, Main, Resource, Step, Story};
@@ -20,29 +20,16 @@ const GAP: Duration = Duration::from_secs(10);
 /// Time around a main action in which its history and its duration make a difference.
 const MARGIN: Duration = Duration::from_millis(15);
 
-/// The duration of a story's main action.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Length {
-    /// As usual.
-    Short,
-    /// Longer than each of the controller's timers, but within its timeout.
-    Long,
-    /// Beyond its timeout.
-    Timeout,
-    /// For ever, because the agent cannot be killed.
-    Unkillable,
-}
-
 /// All that decides how a story goes until it is disturbed.
 #[derive(Clone, Copy, Debug)]
 pub struct Plot {
     /// The seed of the daemons' delays.
     seed: u64,
-    pub(super) story: &'static str,
+    story: &'static str,
     history: History,
-    pub(super) length: Length,
-    pub(super) release: &'static str,
-    pub(super) cast: Cast,
+    length: Length,
+    release: &'static str,
+    cast: Cast,
     /// Whether the third member is off, so that it can join.
     is_third_off: bool,
 }
@@ -58,7 +45,7 @@ impl Plot {
     }
 
     /// Returns the story, or `None` if the plot means nothing.
-    pub(super) fn tell(&self) -> Option<Story> {
+    fn tell(&self) -> Option<Story> {
         let mut story = Story::new(self.story, self.history, self.cast)?;
         let is_meaningful = match (story.main, self.length) {
             (_, Length::Short) => self.story != "escalation",
@@ -80,6 +67,10 @@ impl Plot {
         is_turn && (self.history == History::Clean || disturbance.rewrites_histories())
     }
 
+    fn staging(&self) -> Staging {
+        Staging { story: self.story, length: self.length, release: self.release, cast: self.cast }
+    }
+
     /// Returns whether its history is clean and its main action is short.
     fn is_plain(&self) -> bool {
         (self.history, self.length) == (History::Clean, Length::Short)
@@ -89,7 +80,7 @@ impl Plot {
     fn prepare(&self, story: &Story, is_traced: bool) -> Result<Cluster, Violation> {
         let mut cluster = new_cluster(self.seed, &story.configuration, Corosync::Model, is_traced);
         observe(&mut cluster, self.seed, |cluster| {
-            Play::new(cluster, *self, story).prepare().map(|()| Duration::ZERO)
+            Play::new(cluster, self.staging(), story).prepare().map(|()| Duration::ZERO)
         })?;
         Ok(cluster)
     }
@@ -98,7 +89,7 @@ impl Plot {
     /// are only the moments of the main action: no daemon can tell the plots apart before it, and each has the same recovery after it.
     fn find_moments(&self, story: &Story, prepared: &Cluster) -> Result<Vec<Duration>, Violation> {
         let mut cluster = Cluster { is_traced: false, ..prepared.clone() };
-        observe(&mut cluster, self.seed, |cluster| Play::new(cluster, *self, story).run(&[]))?;
+        observe(&mut cluster, self.seed, |cluster| Play::new(cluster, self.staging(), story).run(&[]))?;
         let mut moments: Vec<Duration> = Vec::new();
         for step in cluster.moments {
             match moments.last().copied() {
@@ -147,7 +138,7 @@ impl fmt::Display for Case {
 impl Case {
     /// Plays the case from its prepared cluster. A violation's text begins with the case's name.
     fn run(&self, story: &Story, prepared: &Result<Cluster, Violation>) -> Result<Outcome, Violation> {
-        let play = |cluster: &mut _| Play::new(cluster, self.plot, story).run(&self.disturbances);
+        let play = |cluster: &mut _| Play::new(cluster, self.plot.staging(), story).run(&self.disturbances);
         let outcome = prepared.clone().and_then(|mut cluster| observe(&mut cluster, self.plot.seed, play));
         outcome.map_err(|violation| Violation { text: format!("{self}: {}", violation.text), ..violation })
     }

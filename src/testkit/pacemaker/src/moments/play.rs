@@ -1,16 +1,13 @@
 //! Plays a story with its disturbances, until the cluster is calm.
 
-use super::{
-    catalogue::{Length, Plot},
-    disturbance::{Disturbance, Victim},
-};
+use super::disturbance::{Disturbance, Victim};
 use crate::{
     Cluster,
     administration::Administrator,
     events::Event,
     judge::{Flaw, Rule},
 };
-use scenario::{Action, Command, Daemon, Host, Main, Misbehaviour, Resource, Role, Step, Story, WATCH};
+use scenario::{Action, Cast, Command, Daemon, Host, Main, Misbehaviour, Resource, Role, Step, Story, WATCH};
 use std::time::Duration;
 
 /// Time between two looks of the administrator at the cluster.
@@ -18,10 +15,33 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Time after which the administrator starts a host again that has stopped or failed, or that the others lack for a quorum.
 const REACTION: Duration = Duration::from_secs(10);
 
+/// The duration of a story's main action.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Length {
+    /// As usual.
+    Short,
+    /// Longer than each of the controller's timers, but within its timeout.
+    Long,
+    /// Beyond its timeout.
+    Timeout,
+    /// For ever, because the agent cannot be killed.
+    Unkillable,
+}
+
+/// How a story is played.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Staging {
+    /// The story's name.
+    pub(super) story: &'static str,
+    pub(super) length: Length,
+    pub(super) release: &'static str,
+    pub(super) cast: Cast,
+}
+
 /// A story that is being played.
 pub(super) struct Play<'a> {
     administrator: Administrator<'a>,
-    plot: Plot,
+    staging: Staging,
     story: &'a Story,
     /// The steps that end disturbances, with their times.
     endings: Vec<(Duration, Step)>,
@@ -33,9 +53,9 @@ pub(super) struct Play<'a> {
 
 impl<'a> Play<'a> {
     /// Creates the play for a cluster.
-    pub(super) fn new(cluster: &'a mut Cluster, plot: Plot, story: &'a Story) -> Play<'a> {
+    pub(super) fn new(cluster: &'a mut Cluster, staging: Staging, story: &'a Story) -> Play<'a> {
         let administrator = Administrator::new(cluster);
-        Play { administrator, plot, story, endings: Vec::new(), needed_since: None, bystander_deadline: None }
+        Play { administrator, staging, story, endings: Vec::new(), needed_since: None, bystander_deadline: None }
     }
 
     /// Returns the time after which the DC gives up waiting for a story's main action.
@@ -53,7 +73,7 @@ impl<'a> Play<'a> {
     /// Returns the time that the main action adds to a story.
     fn main_timeout(&self) -> Duration {
         let pace = self.story.configuration.pace(Action::Stop);
-        match self.plot.length {
+        match self.staging.length {
             Length::Short => Duration::ZERO,
             Length::Long => pace.slow,
             Length::Timeout => Play::lost_action_timeout(self.story),
@@ -101,7 +121,7 @@ impl<'a> Play<'a> {
     pub(super) fn prepare(mut self) -> Result<(), Flaw> {
         let cluster = &mut *self.administrator.cluster;
         for (index, node) in cluster.nodes.iter_mut().enumerate() {
-            node.release = self.plot.release.parse().expect("a known release");
+            node.release = self.staging.release.parse().expect("a known release");
             let is_guest = node.is_remote() && self.story.configuration.has_guest();
             if !is_guest {
                 cluster.queue.add(Duration::from_secs(index.min(1) as u64 * 3), Event::Boot(index));
@@ -109,18 +129,18 @@ impl<'a> Play<'a> {
         }
         self.administrator.take_step(Step::Check(true))?;
         let cluster = &mut *self.administrator.cluster;
-        let main_host = if let Main::Agent(_, _, host) = self.story.main { host } else { self.plot.cast.acting };
+        let main_host = if let Main::Agent(_, _, host) = self.story.main { host } else { self.staging.cast.acting };
         cluster.agent_faults.place = Some(main_host.0);
         for step in &self.story.preparation {
             self.administrator.take_step(*step)?;
             self.administrator.take_step(Step::Check(false))?;
         }
-        self.administrator.cluster.are_attribute_daemons_busy = self.plot.story == "restore";
+        self.administrator.cluster.are_attribute_daemons_busy = self.staging.story == "restore";
         let faults = &mut self.administrator.cluster.agent_faults;
-        faults.is_unkillable = self.plot.length == Length::Unkillable;
+        faults.is_unkillable = self.staging.length == Length::Unkillable;
         faults.delay = Some((
             self.story.main,
-            match self.plot.length {
+            match self.staging.length {
                 Length::Short => None,
                 Length::Long => Some(Misbehaviour::IsSlow),
                 Length::Timeout | Length::Unkillable => Some(Misbehaviour::Hangs),
@@ -132,13 +152,13 @@ impl<'a> Play<'a> {
     /// Begins a disturbance. If the DC is lost during a slow action on another host, the bystander must not wait for that.
     fn disturb(&mut self, disturbance: Disturbance) -> Result<(), Flaw> {
         let (now, cluster) = (self.now(), &self.administrator.cluster);
-        let is_elsewhere = matches!(self.story.main, Main::Agent(_, _, host) if host != self.plot.cast.dc);
+        let is_elsewhere = matches!(self.story.main, Main::Agent(_, _, host) if host != self.staging.cast.dc);
         let is_first = cluster.judge.last_disturbance <= cluster.main_begin.unwrap_or_default();
         let is_in_flight =
             cluster.main_begin.is_some_and(|begin| now < begin + self.main_timeout().min(self.recovery_timeout()));
         let tests_bystander = disturbance == Disturbance::Power(Victim::Dc) && is_elsewhere && is_in_flight && is_first;
         self.bystander_deadline = tests_bystander.then(|| now + self.recovery_timeout() / 3);
-        let ending = disturbance.begin(&mut self.administrator, self.plot.cast)?;
+        let ending = disturbance.begin(&mut self.administrator, self.staging.cast)?;
         self.endings.extend(ending.map(|(delay, step)| (now + delay, step)));
         Ok(())
     }
@@ -218,7 +238,7 @@ impl<'a> Play<'a> {
     fn check_levels(&self, disturbances: &[(Duration, Disturbance)]) -> Result<(), Flaw> {
         let keeps_peers = matches!(disturbances, [] | [(_, Disturbance::Kill(Victim::Dc, Daemon::Fencer))]);
         match self.administrator.cluster.first_device.as_deref() {
-            Some("power") if self.plot.story == "levels" && keeps_peers => {
+            Some("power") if self.staging.story == "levels" && keeps_peers => {
                 Err((Rule::Fencing, "the first level was not tried".to_owned()))
             }
             _ => Ok(()),

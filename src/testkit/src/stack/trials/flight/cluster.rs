@@ -17,9 +17,6 @@ pub(super) const ACTOR: usize = 1;
 /// The third node, n3.
 pub(super) const THIRD: usize = 2;
 
-/// Seconds for the cluster to act on a heavily loaded machine.
-pub(super) const TIMEOUT: u64 = 180;
-
 /// More than `dc-deadtime`, `cluster-delay` and `shutdown-escalation`, and than any two of them together.
 const TIMERS: Duration = Duration::from_secs(12);
 

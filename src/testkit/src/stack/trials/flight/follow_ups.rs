@@ -8,8 +8,8 @@ use super::{
         remotes::{SHARE_KEY, start_remote},
         run_script,
     },
-    cluster::{ACTOR, DC, POWER, STORE, THIRD, TIMEOUT, configure, outlast_timers, set_promotion_score},
-    journal::{Journal, Order, order, release},
+    cluster::{ACTOR, DC, POWER, STORE, THIRD, configure, outlast_timers, set_promotion_score},
+    journal::{Journal, Order, TIMEOUT, order, release},
 };
 use crate::stack::Stack;
 

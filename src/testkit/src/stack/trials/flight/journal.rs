@@ -3,7 +3,6 @@
 //! A call is `ACTION RESOURCE NODE`; a probe has the action `probe`. The journal's lines are `begin CALL`, `end CALL CODE`,
 //! `held CALL`, `cut NODE` from the power switch, and `disk on NODE` or `disk off NODE` from `fence_disk`.
 
-use super::cluster::TIMEOUT;
 use crate::stack::Stack;
 use std::{
     fs::{self, File},
@@ -11,6 +10,8 @@ use std::{
     path::PathBuf,
 };
 
+/// Seconds for the cluster to act on a heavily loaded machine.
+pub(super) const TIMEOUT: u64 = 180;
 const JOURNAL: &str = "journal";
 const ORDERS: &str = "orders";
 

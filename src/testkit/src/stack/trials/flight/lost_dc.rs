@@ -3,10 +3,10 @@
 use super::{
     super::{handover::await_calm, move_to, run_script},
     cluster::{
-        ACTOR, DC, POWER, STORE, THIRD, TIMEOUT, add_stopped_service, check_dc, configure, outlast_timers,
-        set_promotion_score, start_service,
+        ACTOR, DC, POWER, STORE, THIRD, add_stopped_service, check_dc, configure, outlast_timers, set_promotion_score,
+        start_service,
     },
-    journal::{Journal, Order, order, release},
+    journal::{Journal, Order, TIMEOUT, order, release},
 };
 use crate::{
     host::{Host, Outcome},
