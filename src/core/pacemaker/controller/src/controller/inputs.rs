@@ -177,8 +177,8 @@ impl Controller {
             if controller.is_leader() {
                 controller.step(|parts, context| parts.in_flight.handle_results(notification, context));
                 controller.step(|parts, context| parts.run.handle_cib_change(notification, context));
-                controller.step(|_, context| handle_replaced(notification, context));
             }
+            controller.step(|_, context| handle_replaced(notification, context));
         });
     }
 

@@ -4,7 +4,7 @@ use super::{
     can_join,
     messages::{Answer, CibVersion, Confirmation, JoinRequest, Offer, Reported, Round, Verdict},
     own_states,
-    replaced::are_nodes_replaced,
+    replaced::{are_nodes_replaced, is_replaced_by_user},
 };
 use crate::{
     Context, Decision, JoinDecision, State,
@@ -302,9 +302,12 @@ impl DcJoin {
 }
 
 /// Has nodes join again and restore their states, as the DC, if a notification says that the CIB may have lost some.
+/// A node that is joining starts over: its CIB may have taken a replacement that the newer ones of the others have refused.
 pub(crate) fn handle_replaced(notification: &Document, context: &mut Context) {
     if context.leads && context.state != State::Stopping && are_nodes_replaced(notification, context.settings.release) {
         handle_replaced_status(context);
+    } else if context.state == State::Pending && !context.has_joined && is_replaced_by_user(notification) {
+        context.decide(Decision::LookForLeader { input: "I_PENDING" });
     }
 }
 

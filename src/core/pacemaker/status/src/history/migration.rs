@@ -116,7 +116,7 @@ impl<'a> Migration<'a> {
     fn arrival(&self) -> Option<&HistoryEntry> {
         let is_ours = |entry: &HistoryEntry| self.attribute(entry, "migrate_source") == Some(self.source.name);
         self.only(&self.target, &Task::MigrateFrom, is_ours).filter(|arrival| {
-            !self.has_later_action(&self.target, arrival, true) || self.has_later_state(&self.target, None)
+            !self.has_later_action(&self.target, arrival, true) || self.follows(arrival, self.entry) != Some(false)
         })
     }
 
@@ -162,18 +162,28 @@ impl<'a> Migration<'a> {
 
     /// Returns whether an entry is later than a step of the migration. The clocks of two nodes only decide that if nothing else can.
     fn is_later(&self, entry: &HistoryEntry, step: &HistoryEntry, is_same_node: bool) -> bool {
+        let known = if is_same_node { None } else { self.follows(entry, step) };
+        known.unwrap_or_else(|| entry.compare(step, &self.status.input, is_same_node) == Ordering::Greater)
+    }
+
+    /// Returns whether an entry of the other node follows a step, as far as the numbers of transitions tell.
+    fn follows(&self, entry: &HistoryEntry, step: &HistoryEntry) -> Option<bool> {
         let key =
             |entry| TransitionKey::parse(self.attribute(entry, "transition-key")?).filter(|key| key.transition >= 0);
-        let here = if step.task == Task::MigrateTo { &self.source } else { &self.target };
-        match (key(entry), key(step)) {
-            (Some(one), Some(other)) if !is_same_node && one.controller == other.controller => {
-                let is_early = matches!(entry.task, Task::Monitor | Task::MigrateTo);
-                one.transition > other.transition || (one.transition == other.transition && !is_early)
-            }
-            // nothing has been done about the migration on its own node, so it may still be under way
-            (Some(_), Some(_)) if !is_same_node && !self.has_later_action(here, step, true) => false,
-            _ => entry.compare(step, &self.status.input, is_same_node) == Ordering::Greater,
+        let (own, other) = (key(step)?, key(entry)?);
+        let order =
+            |key: TransitionKey| (key.controller == other.controller).then(|| other.transition.cmp(&key.transition));
+        if let Some(order) = order(own) {
+            return Some(order.is_gt() || (order.is_eq() && !matches!(entry.task, Task::Monitor | Task::MigrateTo)));
         }
+        let here = if step.task == Task::MigrateTo { &self.source } else { &self.target };
+        if !self.has_later_action(here, step, true) {
+            // nothing has been done about the migration on its own node, so it may still be under way
+            return Some(false);
+        }
+        let mut since =
+            here.operations.iter().filter(|action| action.interval == 0 && self.is_later(action, step, true));
+        since.any(|action| key(action).and_then(order).is_some_and(Ordering::is_ge)).then_some(true)
     }
 
     fn attribute(&self, entry: &HistoryEntry, name: &str) -> Option<&'a str> {
