@@ -52,7 +52,7 @@ impl Levels {
         self.attributes = attributes;
     }
 
-    /// Appends devices to a target's level. Refuses an invalid index or pattern, long names, and too many targets or devices.
+    /// Appends devices to a target's level. Refuses an invalid index, long names, and too many targets or devices.
     pub(crate) fn add(&mut self, level: &Level, output: &mut Output) -> FenceResult {
         let Level { target, index, devices } = level;
         if !(1..=INDEX_MAX).contains(index) {
@@ -66,9 +66,8 @@ impl Levels {
         if let Target::Pattern(pattern) = target
             && let Err(error) = pattern.parse::<Pattern>()
         {
-            let text = describe_error(pattern, error);
-            output.log(Priority::Error, "fenced_register_level", text.clone());
-            return FenceResult::refused(code::INVALID_PARAMETER, text);
+            // programs expect the reference's success
+            output.log(Priority::Error, "fenced_register_level", describe_error(pattern, error));
         }
         if !self.targets.contains_key(target) && self.targets.len() >= TARGETS_MAX {
             return FenceResult::refused(code::ERROR, format!("More than {TARGETS_MAX} targets have fencing levels"));
@@ -115,7 +114,7 @@ impl Levels {
         found.into_iter().flat_map(BTreeMap::values).filter(|devices| !devices.is_empty()).cloned().collect()
     }
 
-    /// Returns whether a level's target selects a node by name, pattern or attribute. A pattern that costs too much is logged and
+    /// Returns whether a level's target selects a node by name, pattern or attribute. An invalid or costly pattern is logged and
     /// matches nothing. The node's name in the CIB counts, too, if it differs in case.
     fn matches(&self, target: &Target, node: &str, output: &mut Output) -> bool {
         let configured = || self.attributes.iter().find(|(name, _)| name.eq_ignore_ascii_case(node));
@@ -185,12 +184,11 @@ mod tests {
     }
 
     #[test]
-    fn patterns_are_those_of_posix_and_invalid_ones_are_refused() {
+    fn patterns_are_those_of_posix_and_invalid_ones_select_nothing() {
         let (mut levels, mut output) = (Levels::default(), Output::default());
         let mut add = |pattern: &str| levels.add(&level(Target::Pattern(pattern.into()), 1, &["a"]), &mut output);
         assert_eq!(add(r"^(n)\1\d"), FenceResult::success());
-        let reason = "Bad regex '(' for fencing level: a ( has no )";
-        assert_eq!(add("("), FenceResult::refused(code::INVALID_PARAMETER, reason));
+        assert_eq!(add("("), FenceResult::success());
         assert_eq!(levels.of("nnd", &mut output), [["a"]]);
         assert!(levels.of("nn1", &mut output).is_empty());
     }
