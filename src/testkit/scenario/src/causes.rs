@@ -178,7 +178,9 @@ impl Causes {
         let may_lose_connection = host == Host::REMOTE && (!self.hosts.is_empty() || cannot_connect);
         // the other two may find each other first, and then have the quorum
         let is_alone = Host::MEMBERS.iter().all(|other| *other == host || self.unreachable.contains(other));
-        self.hosts.contains(&host) || is_suicide || is_alone || may_lose_connection
+        // the status ends with the last member, and the first one to start again fences those that it does not see
+        let is_unseen = Host::MEMBERS.iter().all(|member| self.is_stopped(*member) || self.hosts.contains(member));
+        self.hosts.contains(&host) || is_unseen || is_suicide || is_alone || may_lose_connection
     }
 
     /// Returns whether a resource may be stopped or demoted.

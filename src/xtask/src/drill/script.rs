@@ -84,7 +84,7 @@ pub(super) fn write_command(command: Command) -> String {
             r#"sed "1s/admin_epoch=\"[0-9]*/admin_epoch=\"{epoch}/" "$SHARED/saved.xml" | cibadmin --replace --xml-pipe"#
         ),
         Command::ClearStatus => {
-            r"cibadmin --query | sed '/<status>/,/<.status>/c <status/>' | cibadmin --replace --xml-pipe".to_owned()
+            "cibadmin --query | sed '/<status>/,/<.status>/c <status/>' | cibadmin --replace --xml-pipe".to_owned()
         }
         Command::Push(section, rack) => {
             let scope = if section == Section::Cib { String::new() } else { format!(" --scope {}", section.name()) };

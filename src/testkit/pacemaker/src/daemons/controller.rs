@@ -212,7 +212,7 @@ impl Cluster {
                 let answered = self.nodes[node].controller.as_mut().and_then(|own| own.running.take());
                 if let Some(number) = answered {
                     self.drive_controller(node, |machine, now| {
-                        machine.handle_executor_reply(number, Some(&message), now)
+                        machine.handle_executor_reply(number, Some(&message), now);
                     });
                     self.send_next_executor_request(node);
                 }

@@ -208,7 +208,7 @@ impl Cluster {
             match action {
                 RelayAction::Notify(to, message) => self.send_to_link(to, Segment::Event(Rc::new(message))),
                 RelayAction::StopListening => {
-                    self.nodes[node].executor.iter_mut().for_each(|own| own.is_listening = false)
+                    self.nodes[node].executor.iter_mut().for_each(|own| own.is_listening = false);
                 }
                 RelayAction::Exit => self.exit_daemon(node, Part::Executor, core_messages::exit::OK),
                 RelayAction::Log(line) => self.log(node, Part::Executor, &line),

@@ -23,7 +23,7 @@ use std::time::Instant;
 
 /// What keeps a resource stopped.
 enum StopMethod<'a> {
-    Ban(Pin<'a>, Backup),
+    Ban(Pin<'a>, Box<Backup>),
     /// The places of `target-role`, with their values before.
     Roles(Vec<Slot>),
 }
@@ -79,7 +79,7 @@ impl<'a> Job<'a> {
                     ));
                 }
                 self.output.is_quiet = true;
-                Ok(StopMethod::Ban(ban, Backup::take(cib, status, &[ban])?))
+                Ok(StopMethod::Ban(ban, Box::new(Backup::take(cib, status, &[ban])?)))
             }
             Ok(Stop::Disable(rsc)) => {
                 let stored = cib.query(Some(SECTION)).map_err(refused)?;

@@ -121,7 +121,7 @@ impl Controller {
             Call::Plan => {
                 if let Some(cib) = self.step(|parts, context| parts.plan.check_input(number, result, context)) {
                     self.step(|parts, context| {
-                        parts.plan.ask_scheduler(number, cib, &parts.quorum, &parts.in_flight, context)
+                        parts.plan.ask_scheduler(number, cib, &parts.quorum, &parts.in_flight, context);
                     });
                 } else if self.parts.plan.is_corrected() && self.state == State::Planning {
                     // after a join, the plan follows its end
@@ -347,7 +347,7 @@ impl Controller {
             Timer::Action(action) => self.step(|parts, context| parts.run.handle_action_timeout(action, context)),
             Timer::InFlight => self.step(|parts, context| parts.in_flight.handle_deadline(context)),
             Timer::Operation(number) => {
-                self.step(|parts, context| parts.executor.give_up(number, "The executor did not end it", context))
+                self.step(|parts, context| parts.executor.give_up(number, "The executor did not end it", context));
             }
             Timer::Connection(operation, timer) => self.step(|parts, context| {
                 parts.remotes.handle_connection_timer(operation, timer, &mut parts.executor, context);

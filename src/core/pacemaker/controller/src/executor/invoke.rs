@@ -213,7 +213,7 @@ impl Executor {
                 context.decide(RemoteDecision::FinishPoke { number: pending, has_answered: result >= 0 });
             }
             Some(Call::List(Some(number))) => {
-                context.decide(RemoteDecision::FinishConnecting { number, reply: reply.cloned() })
+                context.decide(RemoteDecision::FinishConnecting { number, reply: reply.cloned() });
             }
             Some(Call::Prepare | Call::List(None) | Call::Check | Call::Cancel(_)) | None => {}
         }

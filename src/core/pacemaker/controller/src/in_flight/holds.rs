@@ -88,7 +88,7 @@ fn reach<'a>(start: &Tops, links: impl Iterator<Item = (&'a Tops, &'a Tops)>) ->
     for (from, to) in links {
         from.iter().for_each(|top| next.entry(top).or_default().push(to));
     }
-    let (mut reached, mut open) = (start.clone(), Vec::from_iter(start.iter().cloned()));
+    let (mut reached, mut open) = (start.clone(), start.iter().cloned().collect::<Vec<_>>());
     while let Some(top) = open.pop() {
         let others = next.get(top.as_str()).into_iter().flatten().copied().flatten();
         open.extend(others.filter(|other| reached.insert((*other).clone())).cloned());

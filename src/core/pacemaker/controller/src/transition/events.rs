@@ -262,8 +262,8 @@ impl Run {
     }
 }
 
-/// Returns false for a cluster node that has not joined this DC. It may be with another one.
+/// Returns false for a cluster node that has not answered this DC's offer. It may be with another one.
 fn is_in_charge_of(node: &str, context: &Context) -> bool {
     let peer = node.parse().ok().filter(|id| *id != context.own.node).and_then(|id| context.peers.get(id));
-    peer.is_none_or(|peer| peer.progress() == Progress::Confirmed)
+    peer.is_none_or(|peer| matches!(peer.progress(), Progress::Integrated | Progress::Finalized | Progress::Confirmed))
 }
