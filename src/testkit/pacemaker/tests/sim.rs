@@ -74,6 +74,14 @@ const FIXED_ON_MODEL: [u64; 16] = [
     217_589, // a node's messages overtook those that had waited for the network
 ];
 
+/// The same with an administrator.
+const FIXED_ADMINISTERED: [u64; 4] = [
+    101_345, // a join removed the entry of an interrupted migration before the stop on its target
+    200_268, // a machine restarted for ever after a migration between two DCs, with a wrong clock
+    210_065, // a failure during a long join did not count
+    220_053, // a failure without a fail count expired before its recovery
+];
+
 /// Calls `job` for each number below `count`, on all processors. Returns the results in no particular order.
 fn run_in_parallel<T: Send>(count: usize, job: impl Fn(usize) -> T + Sync) -> Vec<T> {
     let next = AtomicUsize::new(0);
@@ -112,7 +120,7 @@ fn every_guarantee_holds_during_and_after_a_rolling_upgrade() {
 
 #[test]
 fn every_guarantee_holds_with_an_administrator() {
-    assert_guarantees(&(0..SCENARIOS).collect::<Vec<u64>>(), Kind::Administration);
+    assert_guarantees(&FIXED_ADMINISTERED.into_iter().chain(0..SCENARIOS).collect::<Vec<u64>>(), Kind::Administration);
 }
 
 #[test]

@@ -53,8 +53,6 @@ pub struct Judge {
     unfenced: BTreeSet<Host>,
     /// Hosts that have had power ever since a user requested their fencing.
     to_fence: BTreeSet<Host>,
-    /// Whether the time of day has jumped on a host.
-    has_stepped_clock: bool,
 }
 
 impl Judge {
@@ -71,7 +69,6 @@ impl Judge {
             off: BTreeSet::new(),
             unfenced: BTreeSet::new(),
             to_fence: BTreeSet::new(),
-            has_stepped_clock: false,
         }
     }
 
@@ -110,7 +107,6 @@ impl Judge {
             Step::Stop(_) | Step::Start(_) | Step::Heal | Step::Remove(_) | Step::Repair => self.allow_all_runs(),
             _ => {}
         }
-        self.has_stepped_clock |= matches!(step, Step::StepClock(..));
         if let Step::Run(_, Command::Fence(host)) = step {
             self.to_fence.extend((!self.off.contains(&host)).then_some(host));
         }
@@ -348,8 +344,9 @@ impl Judge {
         if let Some(((resource, host), action)) = self.activity.any_running() {
             return Err((Rule::Calm, format!("{} of {} still runs on {host:?}", action.name(), resource.id())));
         }
-        // with a wrong clock, a failure expires at another time than the scheduler has foreseen
-        if actions.iter().any(|action| !(self.has_stepped_clock && action.contains("_clear_failcount_"))) {
+        // an expired fail count has no effect. If its entry was lost or a clock has jumped, no timer is set for its removal
+        let expires = self.configuration.has_option("failure-timeout", "20s");
+        if actions.iter().any(|action| !(expires && action.contains("_clear_failcount_"))) {
             return Err((Rule::Calm, format!("the scheduler still wants {}", actions.join(", "))));
         }
         if roles != self.activity.roles() {

@@ -181,6 +181,25 @@ impl Forgotten {
     }
 }
 
+/// Keeps the failures of monitors from expiring in the scheduler's input if they are not recovered and have no fail count. The
+/// scheduler would take their resources for healthy, and the executor reports only changes.
+pub(crate) fn renew_uncounted_failures(cib: &mut Document, context: &Context) {
+    let time_of = |cib: &Document, entry| {
+        cib.attribute(entry, "last-rc-change").and_then(|time| time.parse().ok()).unwrap_or(0_i64)
+    };
+    let find = |(state, history): (NodeId, NodeId)| {
+        let order = |entry: &NodeId| (cib.integer(*entry, "call-id"), time_of(cib, *entry));
+        let last = cib.elements(history).max_by_key(order).filter(|last| cib.id(*last).is_some_and(is_last_failure))?;
+        let interval = cib.integer(last, "interval").filter(|interval| *interval > 0)?;
+        let count = format!("fail-count-{}#monitor_{interval}", without_instance(cib.id(history)?));
+        descendants(cib, state, "nvpair").all(|pair| cib.attribute(pair, "name") != Some(&count)).then_some(last)
+    };
+    for failure in histories(cib).filter_map(find).collect::<Vec<_>>() {
+        let time = time_of(cib, failure).max(context.now.epoch);
+        cib.set_attribute(failure, "last-rc-change", &time.to_string());
+    }
+}
+
 /// Deletes a node's resource history and transient attributes in the CIB. [`former_history_path`] says what stays.
 pub(crate) fn delete_state(host: &str, keep: Keep, options: CallOptions, context: &mut Context) {
     let path = context.state_path(host);

@@ -4,7 +4,7 @@ use crate::{
     Action, Context, Decision, Now, State,
     attributes::Awaited,
     cib::{Call, Calls, query},
-    forgotten::Forgotten,
+    forgotten::{Forgotten, renew_uncounted_failures},
     in_flight::{Holds, InFlight},
     migrations::Migrations,
     node_entries::{correct_nodes, mark_unaccounted_nodes},
@@ -165,6 +165,7 @@ impl Plan {
     ) {
         self.corrections = 0;
         mark_unaccounted_nodes(&mut cib, context);
+        renew_uncounted_failures(&mut cib, context);
         self.migrations = Migrations::read(&cib);
         if !context.options.has_probes && self.migrations.need_probes(&cib) {
             set_cluster_option(&mut cib, "enable-startup-probes", "true");
