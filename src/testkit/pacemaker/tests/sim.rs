@@ -75,11 +75,12 @@ const FIXED_ON_MODEL: [u64; 16] = [
 ];
 
 /// The same with an administrator.
-const FIXED_ADMINISTERED: [u64; 4] = [
+const FIXED_ADMINISTERED: [u64; 5] = [
     101_345, // a join removed the entry of an interrupted migration before the stop on its target
     200_268, // a machine restarted for ever after a migration between two DCs, with a wrong clock
     210_065, // a failure during a long join did not count
     220_053, // a failure without a fail count expired before its recovery
+    220_330, // a machine ran twice because a user had fenced the source of its migration
 ];
 
 /// Calls `job` for each number below `count`, on all processors. Returns the results in no particular order.

@@ -77,6 +77,9 @@ impl Controller {
             Decision::ReplaceInFlight { member, reports } => {
                 self.step(|parts, context| parts.in_flight.handle_reports(&member, reports, context));
             }
+            Decision::ForgetArrivals(node) => {
+                self.step(|parts, context| parts.executor.forget_arrivals(&node, context))
+            }
             Decision::ForgetInFlight(node) => self.step(|parts, context| parts.in_flight.forget_node(&node, context)),
 
             Decision::Fencing(decision) => self.carry_out_fencing(decision),

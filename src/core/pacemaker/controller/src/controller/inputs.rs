@@ -168,6 +168,7 @@ impl Controller {
             if rc_of(notification).is_some_and(|rc| rc < 0) {
                 return;
             }
+            controller.parts.executor.expect_arrivals(notification);
             if are_changed(notification) {
                 controller.step(|_, context| read_options(context));
             }

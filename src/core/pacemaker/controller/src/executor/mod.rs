@@ -2,6 +2,7 @@
 //! node, and those of the remote nodes that it has connections to.
 
 mod adoption;
+mod arrivals;
 mod cancel;
 mod deletion;
 mod history;

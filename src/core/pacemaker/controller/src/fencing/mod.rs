@@ -134,6 +134,9 @@ impl Fencing {
             context.decide(Decision::Exit(FATAL));
             return;
         }
+        if is_done {
+            context.decide(Decision::ForgetArrivals(target.clone()));
+        }
         let negation = if is_done { "" } else { " not" };
         let text = format!(
             "Peer {target} was{negation} terminated ({action}) by {delegate} on behalf of {client}@{origin}: {result}{reason}"
