@@ -70,6 +70,9 @@ impl Cluster {
         if let flaw @ Some(_) = self.find_dc_flaw().or_else(|| self.find_different_cib()) {
             return flaw;
         }
+        if self.has_dead_link() {
+            return Some((Rule::Truth, "a connection leads to a former life of the remote node".to_owned()));
+        }
         let dc = self.find_dc()?;
         let Some(cib) = self.nodes[dc].current_cib() else {
             return Some((Rule::Leader, "the DC has no CIB".to_owned()));

@@ -35,6 +35,12 @@ impl Cluster {
         self.members().len()
     }
 
+    /// Returns whether a controller has yet to notice that the other end of its connection is gone.
+    pub(crate) fn has_dead_link(&self) -> bool {
+        let mut links = self.members().iter().filter_map(|node| node.controller.as_ref()?.link.as_ref());
+        links.any(|link| link.is_open && link.life != self.nodes[self.remote()].life(Part::Executor))
+    }
+
     /// Returns a controller's connection.
     fn link(&mut self, node: usize) -> Option<&mut Link> {
         self.nodes[node].controller.as_mut()?.link.as_mut()
