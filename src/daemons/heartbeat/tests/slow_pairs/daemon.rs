@@ -238,7 +238,7 @@ fn clients_that_flood_or_crowd_in_are_refused() {
     pair.cluster.await_log(0, "Refused a client: 256 are connected");
     for mut stream in silent {
         stream.set_read_timeout(Some(std::time::Duration::from_secs(120))).unwrap();
-        assert_eq!(stream.read(&mut [0]).unwrap(), 0);
+        assert_eq!(stream.read_to_end(&mut Vec::new()).unwrap(), 0);
     }
     pair.cluster.await_status(0, 1, "active");
 }
