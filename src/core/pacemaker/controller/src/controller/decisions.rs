@@ -78,7 +78,7 @@ impl Controller {
                 self.step(|parts, context| parts.in_flight.handle_reports(&member, reports, context));
             }
             Decision::ForgetArrivals(node) => {
-                self.step(|parts, context| parts.executor.forget_arrivals(&node, context))
+                self.step(|parts, context| parts.executor.forget_arrivals(&node, context));
             }
             Decision::ForgetInFlight(node) => self.step(|parts, context| parts.in_flight.forget_node(&node, context)),
 

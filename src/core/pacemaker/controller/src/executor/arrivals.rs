@@ -25,13 +25,15 @@ impl Executor {
     /// Empties the histories of the resources that may have arrived from a fenced node, so that they are probed.
     pub(crate) fn forget_arrivals(&mut self, source: &str, context: &mut Context) {
         for (node, histories) in &mut self.histories {
-            let arrived = histories.extract_if(.., |_, history| {
-                history.expected_from.as_deref().is_some_and(|from| from.eq_ignore_ascii_case(source))
+            histories.retain(|resource, history| {
+                let has_arrived =
+                    history.expected_from.as_deref().is_some_and(|from| from.eq_ignore_ascii_case(source));
+                if has_arrived {
+                    let path = format!("{}/lrm_rsc_op", context.history_path(node, resource));
+                    delete_history(format!("the history of {resource}"), path, CallOptions::empty(), context);
+                }
+                !has_arrived
             });
-            for (resource, _) in arrived {
-                let path = format!("{}/lrm_rsc_op", context.history_path(node, &resource));
-                delete_history(format!("the history of {resource}"), path, CallOptions::empty(), context);
-            }
         }
     }
 }
