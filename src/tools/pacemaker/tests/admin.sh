@@ -16,13 +16,16 @@ primitive() { echo "<primitive id='$1' class='ocf' provider='pacemaker' type='$2
 option() { echo "<$1_attributes id='$2'><nvpair id='$2-1' name='$3' value='$4'/></$1_attributes>"; }
 
 # Replaces two agents that the cluster does not use. The OCF agent shows its variables, and hangs while /run/hang-ACTION exists.
+# It runs /run/agent-RESOURCE first, if that exists. The agents are written once: a file that is being executed can't be written.
 install_agents() {
+  mountpoint -q /usr/sbin/fence_legacy && return
   cat > /run/ocf <<'END'
 #!/bin/sh
 case $1 in
   meta-data) exec /usr/lib/ocf/resource.d/pacemaker/Dummy meta-data;;
   validate-all) env | grep '^OCF_\|^HA_debug' | sort; echo 'ocf-exit-reason:<no>' >&2; exit 6;;
 esac
+[ ! -e /run/agent-$OCF_RESOURCE_INSTANCE ] || . /run/agent-$OCF_RESOURCE_INSTANCE
 while [ -e /run/hang-$1 ]; do sleep 0.1; done
 exec /usr/lib/ocf/resource.d/pacemaker/Dummy "$@"
 END
@@ -38,7 +41,6 @@ case $input in
 esac
 END
   chmod 755 /run/ocf /run/fence
-  mountpoint -q /usr/sbin/fence_legacy && return
   mount --bind /run/ocf /usr/lib/ocf/resource.d/pacemaker/SysInfo
   mount --bind /run/fence /usr/sbin/fence_legacy
 }

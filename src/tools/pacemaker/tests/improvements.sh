@@ -116,8 +116,7 @@ clearing() (
 restarts() {
   install_agents
   # a promotable agent that logs its actions, and whose demotion takes longer than a stop may
-  cat > /run/ocf <<'END'
-#!/bin/sh
+  cat > /run/agent-q <<'END'
 echo $1 >> /run/actions
 [ $1 != demote ] || sleep 9
 exec /usr/lib/ocf/resource.d/pacemaker/Stateful "$@"
@@ -130,7 +129,6 @@ END
     exits 0 crm_resource -r p --restart $options
     holds "xargs < /run/actions | grep 'demote.* stop.* start' # $options"
   done
-  install_agents
 }
 
 failed_moves() {
