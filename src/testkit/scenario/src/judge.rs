@@ -171,7 +171,7 @@ impl Judge {
         self.causes.failed().contains(&resource)
     }
 
-    /// Records the begin of an action other than a monitor.
+    /// Records the beginning of an action other than a monitor.
     ///
     /// # Errors
     /// [`Rule::Order`], [`Rule::Once`] or [`Rule::Unfencing`].
@@ -180,9 +180,8 @@ impl Judge {
             self.activity.check_order((resource, host), action, &self.configuration, |other| self.has_failed(other))?;
         }
         self.activity.set_running((resource, host), Some(action));
-        // the loss of a host also concerns what it starts afterwards. The scheduler restarts a guest whose connection has not followed it
-        let is_guest = action == Action::MigrateFrom && self.configuration.has_guest();
-        if is_guest || (action == Action::Start && self.causes.is_unreachable(host)) {
+        // the loss of a host also concerns what it starts afterwards
+        if action == Action::Start && self.causes.is_unreachable(host) {
             self.allow_runs(resource);
         }
         if action == Action::Start && self.configuration.has_unfencing() && !self.unfenced.contains(&host) {

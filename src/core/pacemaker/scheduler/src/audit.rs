@@ -163,7 +163,7 @@ pub(crate) fn config_problems(status: &Status) -> impl Iterator<Item = &LogLine>
     status.log.problems().iter().filter(|line| !NOT_OF_CONFIGURATION.contains(&line.function))
 }
 
-/// Reports fencing levels with an invalid pattern, which the fencer refuses.
+/// Reports fencing levels with an invalid pattern, which match no node.
 fn audit_fencing_levels(status: &Status, audit: &mut Audit) {
     let cib = &status.input.cib;
     for level in status.input.section("fencing-topology").into_iter().flat_map(|section| cib.elements(section)) {

@@ -1,4 +1,4 @@
-//! A remote node's connection moves while resources there stop. The reference's transitions wait for themselves.
+//! Transitions that wait for themselves in the reference.
 
 use core_scheduler::{Settings, schedule};
 use core_status::{Input, Status};
@@ -50,19 +50,25 @@ fn history(entries: &[(&str, &str, i32, i32)]) -> String {
     format!("<lrm id='lrm'><lrm_resources>{}</lrm_resources></lrm>", resources.collect::<Vec<_>>().concat())
 }
 
+/// Returns the CIB with these further entries in the histories of n1 and of the remote node.
+fn cib(migrates: bool, on_n1: &[(&str, &str, i32, i32)], on_far: &[(&str, &str, i32, i32)]) -> String {
+    CIB.replace("MIGRATES", &migrates.to_string())
+        .replace("ON_N1", &history(&[&[("far", "start", 0, 0)], on_n1].concat()))
+        .replace("ON_FAR", &history(&[&[("base", "monitor", 1, 7)], on_far].concat()))
+}
+
+/// Returns the CIB in which `app` runs on n1 and can migrate.
+fn cib_with_migration() -> String {
+    let defaults = "<rsc_defaults><meta_attributes id='all'><nvpair id='live' name='allow-migrate' value='true'/>\
+                    </meta_attributes></rsc_defaults></configuration>";
+    cib(true, &[("app", "start", 0, 0), ("base", "start", 0, 0)], &[("app", "monitor", 7, 7)])
+        .replace("</configuration>", defaults)
+}
+
 /// Returns the actions of the transition in an order in which they can run, each with its node and the member that passes it on.
 /// Returns `None` if some never can.
-fn run(
-    migrates: bool,
-    on_n1: &[(&str, &str, i32, i32)],
-    on_far: &[(&str, &str, i32, i32)],
-    release: Release,
-) -> Option<Vec<String>> {
-    let cib = CIB
-        .replace("MIGRATES", &migrates.to_string())
-        .replace("ON_N1", &history(&[&[("far", "start", 0, 0)], on_n1].concat()))
-        .replace("ON_FAR", &history(&[&[("base", "monitor", 1, 7)], on_far].concat()));
-    let input = Input::new(Document::parse(&cib, Limits::default()).unwrap(), DateTime::from_timestamp(0), release);
+fn run(cib: &str, release: Release) -> Option<Vec<String>> {
+    let input = Input::new(Document::parse(cib, Limits::default()).unwrap(), DateTime::from_timestamp(0), release);
     let graph = schedule(Status::read(input), Settings::default()).write_graph(0);
     // a synapse's own action comes before its inputs
     let actions = |synapse| graph.walk(synapse).nodes().filter(|node| graph.attribute(*node, "operation").is_some());
@@ -89,8 +95,8 @@ fn assert_in_order(order: &[String], expected: &[&str]) {
 fn a_probe_that_a_stop_waits_for_uses_the_old_connection() {
     for (migrates, end) in [(true, "far_migrate_to_0 n1"), (false, "far_stop_0 n1")] {
         for release in [Release::OLDEST, "3.0.0".parse().unwrap()] {
-            assert_eq!(run(migrates, &[], &[], release.exact()), None);
-            let order = run(migrates, &[], &[], release).expect("the transition ends");
+            assert_eq!(run(&cib(migrates, &[], &[]), release.exact()), None);
+            let order = run(&cib(migrates, &[], &[]), release).expect("the transition ends");
             assert_in_order(&order, &["app_monitor_0 far n1", "base_stop_0 far n1", end, "app_start_0 far n2"]);
         }
     }
@@ -100,8 +106,49 @@ fn a_probe_that_a_stop_waits_for_uses_the_old_connection() {
 fn a_resource_that_moves_to_the_remote_node_stops_early_if_a_stop_there_waits_for_it() {
     let (on_n1, on_far) = ([("app", "start", 0, 0), ("base", "start", 0, 0)], [("app", "monitor", 7, 7)]);
     for (migrates, end) in [(true, "far_migrate_to_0 n1"), (false, "far_stop_0 n1")] {
-        assert_eq!(run(migrates, &on_n1, &on_far, Release::OLDEST.exact()), None);
-        let order = run(migrates, &on_n1, &on_far, Release::OLDEST).expect("the transition ends");
+        assert_eq!(run(&cib(migrates, &on_n1, &on_far), Release::OLDEST.exact()), None);
+        let order = run(&cib(migrates, &on_n1, &on_far), Release::OLDEST).expect("the transition ends");
         assert_in_order(&order, &["app_stop_0 n1", "base_stop_0 far n1", end, "app_start_0 far n2"]);
     }
+}
+
+#[test]
+fn a_connection_does_not_wait_for_a_migration_that_does_not_take_place() {
+    assert_eq!(run(&cib_with_migration(), Release::OLDEST.exact()), None);
+    let order = run(&cib_with_migration(), Release::OLDEST).expect("the transition ends");
+    assert_in_order(&order, &["app_stop_0 n1", "base_stop_0 far n1", "far_stop_0 n1", "app_start_0 far n2"]);
+}
+
+#[test]
+fn a_migration_that_would_wait_for_itself_becomes_a_stop_and_a_start() {
+    // the connection stays, no instance has failed, and the clone's parameters have changed
+    let cib = cib_with_migration()
+        .replace("rsc='far' node='n2'", "rsc='far' node='n1'")
+        .replace("rsc='app' node='far'", "rsc='app' node='n2'")
+        .replace(
+            "rc-code='1' op-status='0' transition-key='1:1:7:u' transition-magic='0:1;",
+            "rc-code='7' op-status='0' transition-key='1:1:7:u' transition-magic='0:7;",
+        )
+        .replace("operation_key='base_start_0'", "operation_key='base_start_0' op-digest='former'");
+    assert_eq!(run(&cib, Release::OLDEST.exact()), None);
+    let order = run(&cib, Release::OLDEST).expect("the transition ends");
+    assert_in_order(&order, &["app_stop_0 n1", "base_stop_0 n1", "base_start_0 n1", "app_start_0 n2"]);
+    assert!(!order.iter().any(|action| action.contains("migrate")), "{order:#?}");
+}
+
+#[test]
+fn a_probe_that_a_stop_before_unfencing_waits_for_comes_first() {
+    let device = "<primitive id='disk' class='stonith' type='fence_scsi'><meta_attributes id='unfences'>\
+                  <nvpair id='provides' name='provides' value='unfencing'/></meta_attributes></primitive>";
+    let group = "<group id='both'><primitive id='base' class='ocf' provider='pacemaker' type='Dummy'/>\
+                 <primitive id='app' class='ocf' provider='pacemaker' type='Dummy'/></group>";
+    let cib = format!(
+        "<cib have-quorum='1'><configuration><nodes><node id='1' uname='n1'/></nodes><resources>{device}{group}</resources>\
+         </configuration><status><node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member' expected='member'>{}\
+         </node_state></status></cib>",
+        history(&[("base", "start", 0, 0)])
+    );
+    assert_eq!(run(&cib, Release::OLDEST.exact()), None);
+    let order = run(&cib, Release::OLDEST).expect("the transition ends");
+    assert_in_order(&order, &["app_monitor_0 n1", "base_stop_0 n1", "app_start_0 n1"]);
 }

@@ -145,8 +145,10 @@ changes! {
     NamelessNodesAreSeen: [2, 1, 7];
     /// Each instance of an ordered clone waits for all earlier ones, and not only for its neighbour.
     OrderedInstancesWaitForAll: [2, 1, 7];
-    /// What the stop of a remote node's connection waits for does not wait for its next start.
-    ConnectionsDoNotWaitForThemselves;
+    /// Live migrations, unfencing and the connections of remote nodes do not wait for themselves.
+    TransitionsDoNotWaitForThemselves;
+    /// A guest's connection follows it although the guest has migrated in an earlier transition.
+    GuestsOutliveAbortedMigrations;
 
     // the scheduler: placement
 
@@ -277,7 +279,8 @@ impl Change {
                 | Change::InterleavingFindsContent
                 | Change::NamelessNodesAreSeen
                 | Change::OrderedInstancesWaitForAll
-                | Change::ConnectionsDoNotWaitForThemselves
+                | Change::TransitionsDoNotWaitForThemselves
+                | Change::GuestsOutliveAbortedMigrations
         )
     }
 }

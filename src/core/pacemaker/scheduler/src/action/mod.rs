@@ -18,7 +18,7 @@ mod store;
 pub(crate) use changed::{DEFINITION_CHANGE, repeat_changed_operations};
 pub(crate) use fence::{fencing_of, prepare_fencing, unfencing_of};
 pub(crate) use item::{Action, ActionFlags, Key, Origin, Reason};
-pub(crate) use notify::Notifications;
+pub(crate) use notify::{Notifications, is_planned_round};
 pub(crate) use primitive::stop_unassigned;
 pub(crate) use remote::connection_host;
 pub(crate) use store::{ActionId, ActionIds, Actions};

@@ -153,6 +153,13 @@ fn planned(draft: &Draft, clone: RscId, task: &Task) -> Vec<Entry> {
     actions.filter(will_happen).filter_map(|action| Some((action.rsc?, action.node))).collect()
 }
 
+/// Returns whether an action begins or ends a round that [`Notifications::create`] will make required.
+pub(crate) fn is_planned_round(draft: &Draft, action: &Action) -> bool {
+    let is_round = matches!(action.task, Task::Notify | Task::Notified) && action.is_runnable();
+    let task = action.rsc.filter(|_| is_round).and_then(|clone| Some((clone, action.meta("notify_operation")?)));
+    task.is_some_and(|(clone, task)| !planned(draft, clone, &Task::of(task)).is_empty())
+}
+
 /// Returns the `notify_*` lists of instances and nodes that agents receive. An empty list is a space.
 fn variables(draft: &Draft, clone: RscId) -> Vec<(String, String)> {
     let status = &draft.status;

@@ -336,7 +336,12 @@ fn write_downed_nodes(draft: &Draft, graph: &mut Document, element: Element, id:
         }
         (Task::Stop, Some(rsc)) if draft.status[rsc].is_connection => {
             let mut inputs = draft.links.before(id).iter().map(|link| &draft[draft.links[*link].first]);
-            let migrates = inputs.any(|input| input.rsc == Some(rsc) && input.task == Task::MigrateFrom);
+            // a loss that the DC does not expect aborts the transition, and the next one restarts a guest without a connection
+            let is_exact =
+                draft.status[rsc].container.is_some() && draft.status.has(Change::GuestsOutliveAbortedMigrations);
+            let migrates = inputs.any(|input| {
+                input.rsc == Some(rsc) && input.task == Task::MigrateFrom && (input.is_runnable() || !is_exact)
+            });
             if !migrates {
                 downed.push(&draft.status[rsc].id);
             }

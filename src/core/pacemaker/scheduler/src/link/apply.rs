@@ -1,6 +1,6 @@
 //! Turns orders into links between the actions that exist now, and drops links that would keep a transition from ending.
 
-use crate::{ActionFlags, ActionIds, Draft, End, LinkId, Order, OrderFlags, graph::is_input};
+use crate::{ActionFlags, ActionId, ActionIds, Draft, End, LinkId, Order, OrderFlags, graph::is_input};
 use core_status::{Role, Task};
 use core_types::{Change, Level};
 use std::collections::HashSet;
@@ -15,9 +15,19 @@ pub(super) fn link_order(draft: &mut Draft, order: &Order) {
             kinds.remove(OrderFlags::IMPLIES_THEN);
         }
         for then in order.then.actions(&draft.actions) {
+            let kinds = if is_left_by_guest(draft, first, then) { OrderFlags::OPTIONAL } else { kinds };
             draft.link_for(order.source, first, then, kinds);
         }
     }
+}
+
+/// Returns whether `then` is the stop that a guest's migration has left on its source, and `first` an action on the guest's
+/// connection. The guest runs on, so that its connection may still follow it.
+fn is_left_by_guest(draft: &Draft, first: ActionId, then: ActionId) -> bool {
+    let connection = draft[first].rsc.map(|rsc| &draft.status[rsc]).filter(|resource| resource.is_connection);
+    draft[then].is(ActionFlags::DANGLING)
+        && connection.is_some_and(|connection| connection.container == draft[then].rsc)
+        && draft.status.has(Change::GuestsOutliveAbortedMigrations)
 }
 
 /// Returns the actions that an order puts first. If there are none, creates an unrunnable one for other resources to depend

@@ -3,6 +3,7 @@
 mod apply;
 mod collective;
 mod connections;
+mod loops;
 mod probes;
 mod propagate;
 mod rule;
@@ -12,6 +13,7 @@ pub(crate) use collective::Summaries;
 pub(crate) use store::{Link, LinkId, Links, OrderFlags};
 
 use crate::{Assignments, Colocations, Draft};
+use core_types::Change;
 use propagate::Propagation;
 
 /// Turns all orders into links, and applies their rules until no action changes any more.
@@ -22,5 +24,7 @@ pub(crate) fn link_all(draft: &mut Draft, colocations: &Colocations, assignments
     probes::order_probes(draft, assignments, &orders);
     Propagation::new(draft, colocations, assignments).update_all();
     apply::disable_invalid_links(draft);
-    connections::untangle_connections(draft);
+    while draft.status.has(Change::TransitionsDoNotWaitForThemselves) && loops::break_loops(draft) {
+        Propagation::new(draft, colocations, assignments).update_all();
+    }
 }

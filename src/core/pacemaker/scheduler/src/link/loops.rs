@@ -1,0 +1,82 @@
+//! Keeps a transition from waiting for itself. The reference has no counterpart, and its transition then never ends.
+//!
+//! Each rule here changes only graphs that could not be carried out. [`super::connections`] has the one for connections that move.
+
+use super::connections::{planned, untangle_connections};
+use crate::{
+    ActionFlags, ActionId, Draft, LinkId, Reason,
+    action::{Origin, is_planned_round},
+    graph::{belongs_in_graph, will_be_input},
+};
+use core_status::{RscFlags, Task};
+use std::collections::BTreeSet;
+
+/// Breaks the loops in a plan. Returns whether that has ended migrations; the rules of links must then apply again.
+pub(super) fn break_loops(draft: &mut Draft) -> bool {
+    for action in draft.actions.newest_first() {
+        match draft[action].task {
+            Task::MigrateTo | Task::MigrateFrom if !draft[action].is_runnable() => drop_unused_step(draft, action),
+            Task::Fence if belongs_in_graph(&draft.status, &draft[action]) => probe_before_unfencing(draft, action),
+            _ => {}
+        }
+    }
+    untangle_connections(draft);
+    end_stuck_migrations(draft)
+}
+
+/// Keeps connections from waiting for a step of a migration that does not take place. The resource's stop has a link of its own.
+fn drop_unused_step(draft: &mut Draft, step: ActionId) {
+    for link in draft.links.after(step).to_vec() {
+        if draft[draft.links[link].then].rsc.is_some_and(|rsc| draft.status[rsc].is_connection) {
+            draft.links[link].disable();
+        }
+    }
+}
+
+/// Resources stop before their node is unfenced again, and probes there follow. A probe that such a stop waits for comes first.
+fn probe_before_unfencing(draft: &mut Draft, unfencing: ActionId) {
+    let earlier = awaited_by(draft, unfencing);
+    for link in draft.links.after(unfencing).to_vec() {
+        let later = draft.links[link].then;
+        if draft[later].key.is_once(&Task::Monitor) && earlier.contains(&later) {
+            draft.links[link].disable();
+        }
+    }
+}
+
+/// A migration takes the place of a stop and of a start, and inherits the orders of both. If something has to happen between these
+/// two, such as the restart of a clone that the resource needs, the resource stops and starts. Returns whether any does.
+fn end_stuck_migrations(draft: &mut Draft) -> bool {
+    let mut has_ended = false;
+    for rsc in draft.status.resources.all_primitives() {
+        if !draft.status[rsc].is(RscFlags::ALLOW_MIGRATE) || draft.status[rsc].is_connection {
+            continue;
+        }
+        let Some(departure) = planned(draft, rsc, Task::MigrateTo).pop() else { continue };
+        let is_loop = |link: &LinkId| awaited_by(draft, draft.links[*link].first).contains(&departure);
+        let Some(link) = inputs(draft, departure).find(is_loop).map(|link| draft.links[link]) else { continue };
+        for stop in draft.actions.with_task(rsc, Task::Stop) {
+            has_ended |= draft[stop].is(ActionFlags::MIGRATABLE);
+            draft[stop].flags.remove(ActionFlags::MIGRATABLE);
+            draft[stop].reason.get_or_insert(Reason::Required(Origin { action: link.first, constraint: link.source }));
+        }
+    }
+    has_ended
+}
+
+/// Returns the links through which an action will wait in the graph.
+pub(super) fn inputs(draft: &Draft, action: ActionId) -> impl Iterator<Item = LinkId> {
+    draft.links.before(action).iter().copied().filter(|id| {
+        let link = draft.links[*id];
+        will_be_input(draft, *id) || (!link.kinds.is_empty() && is_planned_round(draft, &draft[link.first]))
+    })
+}
+
+/// Returns all actions that one waits for, also through others.
+fn awaited_by(draft: &Draft, action: ActionId) -> BTreeSet<ActionId> {
+    let (mut left, mut found) = (vec![action], BTreeSet::new());
+    while let Some(action) = left.pop() {
+        left.extend(inputs(draft, action).map(|link| draft.links[link].first).filter(|first| found.insert(*first)));
+    }
+    found
+}
