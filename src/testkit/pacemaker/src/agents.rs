@@ -83,7 +83,7 @@ impl Cluster {
         }
     }
 
-    /// Reports the begin of an action to the judge. Returns what it will do, and its duration: monitors take up to 50 ms, other
+    /// Reports the beginning of an action to the judge. Returns what it will do, and its duration: monitors take up to 50 ms, other
     /// actions up to 1.5 s.
     pub(crate) fn begin_action(
         &mut self,

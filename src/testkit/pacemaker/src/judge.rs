@@ -147,7 +147,7 @@ impl Judge {
         self.scenario.iter_mut().for_each(|judge| judge.record_failed_action(Host(node), resource, action));
     }
 
-    /// Checks the begin of an action other than a monitor.
+    /// Checks the beginning of an action other than a monitor.
     pub(crate) fn check_begin(&mut self, node: usize, resource: Resource, action: Action) {
         self.check_scenario(|judge| judge.check_begin(Host(node), resource, action));
     }

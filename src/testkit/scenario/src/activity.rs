@@ -1,4 +1,4 @@
-//! What is active where, and the rules about that. An action is an interval: a resource counts as active from the begin of its start
+//! What is active where, and the rules about that. An action is an interval: a resource counts as active from the beginning of its start
 //! to the end of its stop, and likewise as promoted.
 
 use crate::{
@@ -48,7 +48,7 @@ impl Activity {
         self.running.first_key_value().map(|(place, action)| (*place, *action))
     }
 
-    /// Records the begin of an action, or with `None` its end.
+    /// Records the beginning of an action, or with `None` its end.
     pub(crate) fn set_running(&mut self, place: Place, action: Option<Action>) {
         match action {
             Some(action) => self.running.insert(place, action),

@@ -19,6 +19,8 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 enum Awaited {
     /// The stop of a resource, which it then starts again.
     Stop(Resource),
+    /// The CIB manager's replies. Until then, a later command on another node could overtake this one.
+    Cib,
     /// The fencer's reply to the call with this id. Has the target of a reboot.
     Fencer(i32, Option<Host>),
 }
@@ -58,6 +60,7 @@ fn change_cib(cluster: &mut Cluster, node: usize, operation: Operation, section:
     let command = cib::Command { operation, section, data, options, ..cib::Command::default() };
     let client = cluster.connect_to_cib(node, Part::Tools, &[]);
     cluster.call_cib(node, Part::Tools, client, 2, &command);
+    cluster.nodes[node].cib.iter_mut().for_each(|cib| cib.open_calls += 1);
 }
 
 /// Merges elements into a section of the CIB.
@@ -294,6 +297,7 @@ impl Tools {
             Command::Fence(host) => self.fence(cluster, node, host, false),
             Command::Confirm(host) => self.fence(cluster, node, host, true),
         }
+        self.wait_for(cluster, node, Awaited::Cib);
     }
 
     /// Asks a node's fencer to reboot a host, or confirms that the host is off.
@@ -333,6 +337,7 @@ impl Tools {
                     false
                 }
                 Awaited::Stop(_) => true,
+                Awaited::Cib => !is_late && cluster.nodes[node].cib.as_ref().is_some_and(|cib| cib.open_calls > 0),
                 Awaited::Fencer(call, target) => {
                     let result = cluster.nodes[node].fence_results.remove(&call);
                     if let (Some(true), Some(target)) = (result, target) {

@@ -25,6 +25,8 @@ use test_doubles::AnySchema;
 pub(crate) struct Cib {
     pub(crate) manager: Manager,
     pub(crate) clients: BTreeMap<ClientId, Part>,
+    /// Number of requests of tools that have no reply yet.
+    pub(crate) open_calls: usize,
 }
 
 /// The system of a node with a release. It accepts every CIB that is not from a later release.
@@ -77,7 +79,7 @@ impl Cluster {
             release: self.nodes[node].release,
         };
         let manager = Manager::new(cib, None, setup, &self.local_time(node));
-        self.nodes[node].cib = Some(Cib { manager, clients: BTreeMap::new() });
+        self.nodes[node].cib = Some(Cib { manager, clients: BTreeMap::new(), open_calls: 0 });
     }
 
     /// Returns a node's time of day as a date and time.

@@ -209,6 +209,9 @@ impl Cluster {
             (Part::Executor, _) => self.handle_executor_input(node, input),
             (Part::Attributes, _) => self.handle_attributes_input(node, input),
             (Part::Scheduler, _) => self.handle_scheduler_input(node, input),
+            (Part::Tools, Input::Message(Part::Cib, ..)) => {
+                self.nodes[node].cib.iter_mut().for_each(|cib| cib.open_calls = cib.open_calls.saturating_sub(1));
+            }
             (Part::Tools, _) => self.record_fence_result(node, &input),
         }
     }
