@@ -103,7 +103,7 @@ pub(crate) enum Decision {
     ReplaceInFlight { member: String, reports: Vec<Report> },
     /// Forget the operations under way on the node with this name.
     ForgetInFlight(String),
-    /// Have the resources probed that may have migrated here from the fenced node with this name.
+    /// Have the resources probed that may have migrated from the fenced node with this name.
     ForgetArrivals(String),
 
     /// Carry out a decision about fencing.

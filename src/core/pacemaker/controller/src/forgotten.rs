@@ -3,7 +3,7 @@
 //!
 //! A restarted controller's join deletes its node's history, and only probes keep the scheduler from starting the resources a second time elsewhere. So
 //! the DC then overrides `enable-startup-probes=false`. The join also leaves an empty history for each resource that may be active,
-//! which tells later DCs. If a transition does not probe such a resource, as with `resource-discovery=never` or on a node that has
+//! which later DCs see. If a transition does not probe such a resource, as with `resource-discovery=never` or on a node that has
 //! stopped meanwhile, the DC records a failed probe. The scheduler then stops the resource first, or has the node fenced.
 //!
 //! A forgotten resource may have migrated away. If resources can migrate, it is therefore probed on the other members first.
@@ -20,7 +20,7 @@ use crate::{
 use core_agents::{ExecStatus, ocf};
 use core_history::Record;
 use core_messages::cib::CallOptions;
-use core_status::{operation_key, set_cluster_option, without_instance};
+use core_status::{operation_key, without_instance};
 use core_types::Level;
 use core_xml::{Document, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -88,7 +88,7 @@ fn histories(cib: &Document) -> impl Iterator<Item = (NodeId, NodeId)> {
 impl Forgotten {
     /// Finds the forgotten resources. Skips those that are no longer configured: without its parameters, a
     /// resource cannot be stopped.
-    fn read(cib: &Document) -> Forgotten {
+    pub(crate) fn read(cib: &Document) -> Forgotten {
         let unknown = histories(cib).filter(|(state, history)| is_unknown(cib, *state, *history));
         let unknown = unknown.filter_map(|(state, history)| {
             let (node, agent) = (read_entry(cib, state)?, Agent::of(cib, history)?);
@@ -108,26 +108,24 @@ impl Forgotten {
         Forgotten(all)
     }
 
-    /// Looks for forgotten resources in the scheduler's input. If there are any, removes the histories that would keep it from
-    /// probing them, and turns probes on. The whole status may have been lost, so a restarted controller is reason enough for that.
-    pub(crate) fn find(cib: &mut Document, in_flight: &InFlight, context: &mut Context) -> Forgotten {
-        let mut forgotten = Forgotten::read(cib);
-        let is_any_restarted = context.peers.iter().any(|peer| peer.is_restarted());
-        if !context.options.has_probes && (is_any_restarted || !forgotten.0.is_empty()) {
-            set_cluster_option(cib, "enable-startup-probes", "true");
-        }
-        // their results will tell
-        forgotten.0.retain(|(_, id), unknown| !in_flight.has(&unknown.node.name, id));
-        if forgotten.0.is_empty() {
-            return forgotten;
+    /// Returns whether the plan needs probes. The whole status may have been lost, so a restarted controller is reason enough.
+    pub(crate) fn need_probes(&self, context: &Context) -> bool {
+        !self.0.is_empty() || context.peers.iter().any(|peer| peer.is_restarted())
+    }
+
+    /// Removes the histories from the scheduler's input that would keep it from probing the forgotten resources. Those with an
+    /// operation in flight need no probe, because its result shows their state.
+    pub(crate) fn remove_histories(&mut self, cib: &mut Document, in_flight: &InFlight, context: &mut Context) {
+        self.0.retain(|(_, id), unknown| !in_flight.has(&unknown.node.name, id));
+        if self.0.is_empty() {
+            return;
         }
         let can_migrate =
             descendants(cib, cib.root(), "nvpair").any(|pair| cib.attribute(pair, "name") == Some("allow-migrate"));
-        let moved: BTreeSet<&str> = forgotten.0.keys().filter(|_| can_migrate).map(|(_, id)| id.as_str()).collect();
+        let moved: BTreeSet<&str> = self.0.keys().filter(|_| can_migrate).map(|(_, id)| id.as_str()).collect();
         let is_outdated = |(state, history): &(NodeId, NodeId)| {
             let [node, id] = [*state, *history].map(|element| cib.id(element).unwrap_or_default());
-            forgotten.0.contains_key(&(node.to_owned(), id.to_owned()))
-                || (moved.contains(id) && is_inactive(cib, *history))
+            self.0.contains_key(&(node.to_owned(), id.to_owned())) || (moved.contains(id) && is_inactive(cib, *history))
         };
         for (state, history) in histories(cib).filter(is_outdated).collect::<Vec<_>>() {
             // the probe will replace the stop that has ended a migration, which would then seem to be under way
@@ -138,7 +136,6 @@ impl Forgotten {
             }
             cib.elements(history).collect::<Vec<_>>().into_iter().for_each(|entry| cib.remove(entry));
         }
-        forgotten
     }
 
     /// Returns the ids of the resources whose state the scheduler does not know: the forgotten ones, and those that have just failed
@@ -154,7 +151,7 @@ impl Forgotten {
         self.0.keys().map(|(_, id)| id.as_str()).chain(failed.filter_map(|(_, history)| cib.id(history)))
     }
 
-    /// Makes the probe of each forgotten resource wait for its probes on the other members: after it, nothing would tell of a
+    /// Makes the probe of each forgotten resource wait for its probes on the other members: after it, nothing would show a
     /// migration. Records a failed probe for those that the transition does not probe. Returns whether there were any; the
     /// transition must not run then.
     pub(crate) fn ensure_probes(mut self, graph: &mut Document, context: &mut Context) -> bool {

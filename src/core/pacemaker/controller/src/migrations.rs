@@ -48,7 +48,7 @@ impl Migrations {
         })
     }
 
-    /// Where a transition gives a migration up, makes the stop on the source wait for that on the target. After the former, the next
+    /// Where a transition abandons a migration, makes the stop on the source wait for that on the target. After the former, the next
     /// join removes the entry.
     pub(crate) fn order_stops(&self, graph: &mut Document) {
         for Departure { resource, source, target, .. } in &self.0 {

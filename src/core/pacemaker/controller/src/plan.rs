@@ -72,20 +72,16 @@ impl Plan {
         self.step = Step::None;
     }
 
-    /// Starts a request, and drops an earlier one. It first waits for the changes among the open `calls`.
-    pub(crate) fn request(&mut self, calls: &Calls) {
+    /// Starts a request, and drops an earlier one. It first waits for the changes among the open `calls`. `is_follow_up` says that
+    /// it only follows a transition.
+    pub(crate) fn request(&mut self, calls: &Calls, is_follow_up: bool) {
         self.step = Step::Waiting(calls.last());
-        self.follow_ups = 0;
+        self.follow_ups = if is_follow_up { self.follow_ups + 1 } else { 0 };
     }
 
-    /// Returns the count for a further request that only follows a transition, or `None` if there were too many.
-    pub(crate) fn next_follow_up(&self) -> Option<u8> {
-        (self.follow_ups < FOLLOW_UPS_MAX).then_some(self.follow_ups + 1)
-    }
-
-    /// Records that the request only follows a transition, with the count from [`Plan::next_follow_up`].
-    pub(crate) fn mark_follow_up(&mut self, count: u8) {
-        self.follow_ups = count;
+    /// Returns whether a further request may only follow a transition.
+    pub(crate) fn may_follow_up(&self) -> bool {
+        self.follow_ups < FOLLOW_UPS_MAX
     }
 
     /// Returns whether the last request only followed a transition.
@@ -167,10 +163,11 @@ impl Plan {
         mark_unaccounted_nodes(&mut cib, context);
         renew_uncounted_failures(&mut cib, context);
         self.migrations = Migrations::read(&cib);
-        if !context.options.has_probes && self.migrations.need_probes(&cib) {
+        self.forgotten = Forgotten::read(&cib);
+        if !context.options.has_probes && (self.forgotten.need_probes(context) || self.migrations.need_probes(&cib)) {
             set_cluster_option(&mut cib, "enable-startup-probes", "true");
         }
-        self.forgotten = Forgotten::find(&mut cib, in_flight, context);
+        self.forgotten.remove_histories(&mut cib, in_flight, context);
         self.holds = Holds::new(&cib, in_flight, self.forgotten.unsettled(&cib));
         let root = cib.root();
         cib.set_attribute(root, "dc-uuid", &context.own.node.to_string());

@@ -57,10 +57,10 @@ impl Controller {
             Decision::GiveUpController(id) => self.step(|_, context| give_up_controller(id, context)),
             Decision::DeclareLost(id) => self.step(|parts, context| declare_lost(id, &parts.run, context)),
 
-            Decision::RequestPlan { input } => self.request_plan(input),
+            Decision::RequestPlan { input } => self.request_plan(input, false),
             Decision::PlanAfterDelay => self.step(|_, context| plan_after_delay(context)),
-            Decision::FollowUp => self.follow_up(),
-            Decision::BecomeIdle => self.become_idle(),
+            Decision::FollowUp if self.parts.plan.may_follow_up() => self.request_plan("I_PE_CALC", true),
+            Decision::FollowUp | Decision::BecomeIdle => self.become_idle(),
             Decision::AwaitAttribute { node, name, value } => {
                 self.parts.plan.await_attribute(&node, name, value, self.now);
             }
@@ -233,27 +233,16 @@ impl Controller {
         // the former DC may have got the request
         self.parts.stop.forget_request();
         self.step(|parts, context| parts.stop.repeat_stop_request(context));
-        self.request_plan("I_FINALIZED");
+        self.request_plan("I_FINALIZED", false);
     }
 
     /// Starts a request for a new transition, as the DC, and drops an earlier one. It first waits for the open changes
     /// of the CIB. `input` names the reason in the log.
-    pub(super) fn request_plan(&mut self, input: &str) {
+    pub(super) fn request_plan(&mut self, input: &str, is_follow_up: bool) {
         if self.is_leader() {
             self.enter_state(State::Planning, input);
             self.timers.stop(Timer::Scheduler);
-            self.parts.plan.request(&self.calls);
-        }
-    }
-
-    /// Requests a transition after one that has done something, unless too many have followed each other without an event.
-    fn follow_up(&mut self) {
-        match self.parts.plan.next_follow_up() {
-            Some(count) => {
-                self.request_plan("I_PE_CALC");
-                self.parts.plan.mark_follow_up(count);
-            }
-            None => self.become_idle(),
+            self.parts.plan.request(&self.calls, is_follow_up);
         }
     }
 

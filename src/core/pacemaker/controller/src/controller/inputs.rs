@@ -125,7 +125,7 @@ impl Controller {
                     });
                 } else if self.parts.plan.is_corrected() && self.state == State::Planning {
                     // after a join, the plan follows its end
-                    self.request_plan("I_PE_CALC");
+                    self.request_plan("I_PE_CALC", false);
                 }
             }
             Call::Permission(deletion) => {
@@ -334,7 +334,7 @@ impl Controller {
                 }
             }
             Timer::Attributes => self.step(|parts, context| parts.plan.stop_awaiting_attributes(context)),
-            Timer::Delay => self.request_plan("I_PE_CALC"),
+            Timer::Delay => self.request_plan("I_PE_CALC", false),
             Timer::Quorum => self.step(|parts, context| parts.run.abort_transition("Quorum gained", context)),
             Timer::Scheduler => {
                 self.log(Level::Critical, "controld_sched_timeout", "The scheduler did not answer in time");
@@ -342,7 +342,7 @@ impl Controller {
             }
             Timer::Recheck => {
                 self.log(Level::Info, "crm_timer_popped", "Cluster Recheck Timer just popped | input=I_PE_CALC");
-                self.request_plan("I_PE_CALC");
+                self.request_plan("I_PE_CALC", false);
             }
             Timer::Clock => self.step(|parts, context| check_clock(parts.run.recheck_by(), context)),
             Timer::Action(action) => self.step(|parts, context| parts.run.handle_action_timeout(action, context)),

@@ -1,39 +1,54 @@
-//! Live migrations to this controller's nodes. Until `migrate_from`, only the source's history tells of them, and fencing deletes that.
+//! Live migrations that have begun. Until `migrate_from`, only the source's history shows them, and fencing deletes that.
+//!
+//! Each controller keeps track of them: the owner of a remote target's connection may be lost, too, and any member may become the DC.
 
 use super::{Executor, deletion::delete_history};
 use crate::{Context, cib::descendants};
 use core_agents::ExecStatus;
 use core_messages::cib::CallOptions;
-use core_status::split_operation_key;
+use core_status::{operation_key, split_operation_key};
 use core_xml::Document;
+use std::collections::BTreeMap;
+
+/// XPath condition for a result that shows its resource as inactive.
+const IS_STOPPED: &str = "(@operation='stop' and @rc-code='0') or (@operation='monitor' and @rc-code='7')";
+
+/// The nodes of a resource's latest migration.
+#[derive(Clone, Debug)]
+pub(super) struct Route {
+    source: String,
+    target: String,
+}
 
 impl Executor {
-    /// Marks the histories of the resources whose migration begins in a change of the CIB. The next result there removes the mark.
+    /// Records the migrations that begin in a change of the CIB.
     pub(crate) fn expect_arrivals(&mut self, notification: &Document) {
         for entry in descendants(notification, notification.root(), "lrm_rsc_op") {
             let text = |name| notification.attribute(entry, name);
             if let (Some(target), Some(source)) = (text("migrate_target"), text("migrate_source"))
                 && let Some((resource, "migrate_to", _)) = text("operation_key").and_then(split_operation_key)
                 && notification.integer(entry, "op-status") == Some(ExecStatus::Pending as i32)
-                && let Some(history) = self.history_mut(target, resource)
             {
-                history.expected_from = Some(source.to_owned());
+                self.routes.insert(resource.to_owned(), Route { source: source.to_owned(), target: target.to_owned() });
             }
         }
     }
 
-    /// Empties the histories of the resources that may have arrived from a fenced node, so that they are probed.
+    /// Empties the histories that show a resource as inactive although it may have arrived from a fenced node. It is then probed.
     pub(crate) fn forget_arrivals(&mut self, source: &str, context: &mut Context) {
-        for (node, histories) in &mut self.histories {
-            histories.retain(|resource, history| {
-                let has_arrived =
-                    history.expected_from.as_deref().is_some_and(|from| from.eq_ignore_ascii_case(source));
-                if has_arrived {
-                    let path = format!("{}/lrm_rsc_op", context.history_path(node, resource));
-                    delete_history(format!("the history of {resource}"), path, CallOptions::empty(), context);
-                }
-                !has_arrived
-            });
+        let is_from_there = |(_, route): &(String, Route)| route.source.eq_ignore_ascii_case(source);
+        let routes: BTreeMap<_, _>;
+        (routes, self.routes) = std::mem::take(&mut self.routes).into_iter().partition(is_from_there);
+        for (resource, Route { target, .. }) in routes {
+            let is_cached = self.history(&target, &resource).is_some_and(|history| !history.is_active());
+            if is_cached {
+                self.histories.get_mut(&target).and_then(|histories| histories.remove(&resource));
+            }
+            if is_cached || context.leads {
+                let (history, last) = (context.history_path(&target, &resource), operation_key(&resource, "last", 0));
+                let path = format!("{history}[lrm_rsc_op[@id='{}'][{IS_STOPPED}]]/lrm_rsc_op", last.replace('\'', ""));
+                delete_history(format!("the history of {resource}"), path, CallOptions::empty(), context);
+            }
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{
     Call, Executor, Pending, Request,
+    deletion::delete_failure_entry,
     operation::{Finished, Operation},
     results::announce_result,
 };
@@ -21,9 +22,7 @@ impl Executor {
             .history_mut(&wanted.node, &wanted.resource)
             .is_some_and(|history| history.forget_harmless_failure(wanted))
         {
-            let history = context.history_path(&wanted.node, &wanted.resource);
-            let path = format!("{history}/lrm_rsc_op[@id='{}_last_failure_0']", wanted.resource.replace('\'', ""));
-            context.delete_from_cib(format!("the last failure of {key}"), path, CallOptions::empty());
+            delete_failure_entry(&wanted.node, &wanted.resource, None, context);
         }
         let is_meant = |pending: &Pending| {
             let is_call = call.is_none_or(|call| pending.call.is_none_or(|known| known == call));

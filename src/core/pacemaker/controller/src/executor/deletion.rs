@@ -130,13 +130,21 @@ impl Executor {
     }
 }
 
-/// Deletes a part of a node's history in the CIB, and tells the DC. There may be nothing to delete yet, and then no change to see.
+/// Deletes a part of a node's history in the CIB, and notifies the DC. There may be nothing to delete yet, and then no change to see.
 pub(super) fn delete_history(what: String, path: String, options: CallOptions, context: &mut Context) {
     context.delete_from_cib(what, path, options);
     context.send(Message::to_all(task::NOOP).with(HAS_DELETED, true));
 }
 
-/// Handles a message that may tell of a deletion. If the DC has yet to store the history from that node's join, it would undo it.
+/// Deletes the entry of a resource's last failure on a node. With an operation `key`, only a failure of that operation is deleted.
+pub(super) fn delete_failure_entry(node: &str, resource: &str, key: Option<&str>, context: &mut Context) {
+    let entry = core_status::operation_key(resource, "last_failure", 0).replace('\'', "");
+    let only = key.map(|key| format!(" and @operation_key='{key}'")).unwrap_or_default();
+    let path = format!("{}/lrm_rsc_op[@id='{entry}'{only}]", context.history_path(node, resource));
+    delete_history(format!("the last failure of {resource}"), path, CallOptions::empty(), context);
+}
+
+/// Handles a message that may report a deletion. If the DC has yet to store the history from that node's join, it would undo it.
 pub(crate) fn handle_deletion_notice(from: &str, message: &Document, context: &mut Context) {
     if context.leads && message.attribute(message.root(), HAS_DELETED).is_some() {
         for id in context.peers.ids(|peer| peer.is_named(from)) {

@@ -30,8 +30,6 @@ pub(super) struct History {
     recurring: Vec<Finished>,
     /// The agent's parameters when it was started. A stop needs the same ones.
     pub(super) parameters: Option<BTreeMap<String, String>>,
-    /// The node from which the resource has begun to migrate here.
-    pub(super) expected_from: Option<String>,
 }
 
 impl History {
@@ -44,7 +42,6 @@ impl History {
     pub(super) fn add(&mut self, finished: &Finished) {
         let operation = &finished.operation;
         self.last_call = finished.call;
-        self.expected_from = None;
         let is_same = |other: &Finished| other.operation.key() == operation.key();
         if finished.status == ExecStatus::Cancelled {
             return self.recurring.retain(|other| !is_same(other));

@@ -113,6 +113,8 @@ pub(crate) struct Executor {
     registered: BTreeMap<(String, String), Agent>,
     /// Operations that wait for meta-data or for a deletion, in the order of their arrival.
     waiting: Vec<Waiting>,
+    /// The latest migration of each resource.
+    routes: BTreeMap<String, arrivals::Route>,
     deletions: Deletions,
     metadata: Metadata,
 }

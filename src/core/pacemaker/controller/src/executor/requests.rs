@@ -3,7 +3,7 @@
 use super::{
     Executor, Request, Requester,
     cancel::delete_history_entry,
-    deletion::delete_history,
+    deletion::{delete_failure_entry, delete_history},
     operation::{Agent, Finished, Operation},
 };
 use crate::{Context, Decision, leadership::Leadership, message::Message};
@@ -161,10 +161,7 @@ impl Executor {
     /// only a failure of that operation is deleted. A monitor that still fails is removed, too: its executor only reports
     /// changes, so the scheduler has to order it again.
     pub(crate) fn delete_last_failure(&mut self, node: &str, resource: &str, key: Option<&str>, context: &mut Context) {
-        let entry = core_status::operation_key(resource, "last_failure", 0);
-        let only = key.map(|key| format!(" and @operation_key='{key}'")).unwrap_or_default();
-        let path = format!("{}/lrm_rsc_op[@id='{entry}'{only}]", context.history_path(node, resource));
-        delete_history(format!("the last failure of {resource}"), path, CallOptions::empty(), context);
+        delete_failure_entry(node, resource, key, context);
         let Some(history) = self.history_mut(node, resource) else { return };
         for monitor in history.forget_failure(key) {
             self.cancel_recurring(|other| other.node == node && other.key() == monitor.key(), context);

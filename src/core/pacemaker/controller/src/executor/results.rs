@@ -30,7 +30,7 @@ impl Executor {
         let is_meant = |pending: &Pending| {
             let operation = &pending.operation;
             let is_same = operation.is_for(node, resource) && operation.interval == fields.interval;
-            // the executor may report the result before it tells the number of the operation
+            // the executor may report the result before it reports the number of the operation
             let is_call = pending.call.map_or(operation.key.as_deref() == fields.user_data, |call| call == fields.call);
             is_same && is_call && operation.task == action
         };
@@ -120,7 +120,7 @@ impl Executor {
                 finished.operation.is_reload() && !finished.has_failed() && history.is_promoted();
         }
         let operation = &finished.operation;
-        // a reload does not tell the role. Without an earlier result it is not recorded, so that a probe follows
+        // a reload does not show the role. Without an earlier result it is not recorded, so that a probe follows
         let is_known = !operation.agent.kind.is_empty() && (history.is_some() || !operation.is_reload());
         if operation.is_recorded() && is_known {
             self.store_result(&finished, locked_since, context);
@@ -137,9 +137,10 @@ impl Executor {
     }
 
     /// Stores an operation as pending in the CIB, unless `record-pending` is off or its result will not be stored. Without
-    /// probes, and on a remote node, only this entry tells of the operation if this controller is lost.
+    /// probes, on a remote node and for a migration, only this entry shows the operation if this controller is lost.
     pub(super) fn record_pending(&self, operation: &Operation, context: &mut Context) {
-        let is_needed = !context.options.has_probes || !context.is_local_node(&operation.node);
+        let is_needed =
+            !context.options.has_probes || !context.is_local_node(&operation.node) || operation.task == "migrate_to";
         let is_wanted = is_needed || operation.meta("record_pending").is_none_or(core_values::is_true);
         if operation.has_pending_entry() && is_wanted {
             self.store_result(&Finished::pending(operation.clone(), context.now.epoch), None, context);

@@ -18,7 +18,7 @@ use core_messages::{
 };
 use std::time::Duration;
 
-/// Time by which this controller gives an operation up before the DC would. Only its own record outlasts the next join.
+/// Time by which this controller lets an operation time out before the DC would. Only its own record outlasts the next join.
 const LEAD: Duration = Duration::from_secs(1);
 
 fn duration(millis: i32) -> Duration {

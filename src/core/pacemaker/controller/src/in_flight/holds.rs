@@ -102,7 +102,7 @@ pub(crate) struct Holds {
     names: Names,
     /// The resources with an operation under way. Nothing is done with them, on any node.
     busy: Tops,
-    /// Those, and the resources whose state only a probe can tell. Their roles do not change.
+    /// Those, and the resources whose state only a probe can show. Their roles do not change.
     unsettled: Tops,
     /// These and what they need. None of them ends a role.
     needed: Tops,

@@ -166,7 +166,7 @@ impl<'a> Migration<'a> {
         known.unwrap_or_else(|| entry.compare(step, &self.status.input, is_same_node) == Ordering::Greater)
     }
 
-    /// Returns whether an entry of the other node follows a step, as far as the numbers of transitions tell.
+    /// Returns whether an entry of the other node follows a step, as far as the numbers of transitions show that.
     fn follows(&self, entry: &HistoryEntry, step: &HistoryEntry) -> Option<bool> {
         let key =
             |entry| TransitionKey::parse(self.attribute(entry, "transition-key")?).filter(|key| key.transition >= 0);
