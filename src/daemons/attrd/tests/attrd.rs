@@ -1,9 +1,10 @@
 //! Runs Systole's attribute daemon below Debian's pacemakerd, with Debian's other daemons and tools, on a virtual host. Skipped
 //! without root or Debian's packages.
 
+use std::process::Stdio;
 use testkit::{
     node::Node,
-    pacemaker::{prepare, shell},
+    pacemaker::{self, IN_CLUSTER, Running, prepare, shell},
 };
 
 const SYSTOLE: &str = env!("CARGO_BIN_EXE_pacemaker-attrd");
@@ -81,4 +82,23 @@ fn a_second_instance_ends_at_once() {
     let Some(node) = start("attrd: second instance", SYSTOLE) else { return };
     let second = shell(&node.host, &format!("{SYSTOLE}; echo $?; {SYSTOLE} --nonsense; echo $?"));
     assert_eq!(second.stdout, "0\n64\n", "{second:?}");
+}
+
+#[test]
+fn the_daemon_uses_the_cib_manager_although_the_environment_names_another_cib() {
+    let Some(host) = pacemaker::host("attrd: CIB_file", &[REFERENCE, "/usr/sbin/corosync"], &[]) else { return };
+    prepare(&host, "install -d -o hacluster -g haclient /run/shadows").expect("a folder");
+    let _corosync = pacemaker::corosync(&host, "corosync").expect("a cluster");
+    let based = "/usr/lib/pacemaker/pacemaker-based";
+    let _manager = pacemaker::cib_manager(&host, based, Stdio::null()).expect("a CIB manager");
+    pacemaker::await_changes(&host).expect("the CIB can be changed");
+    // these CIBs do not exist, so a daemon that used them would never start
+    let settings = ["CIB_file=/run/missing.xml", "CIB_shadow=missing", "CIB_shadow_dir=/run/shadows", SYSTOLE];
+    let arguments = [&IN_CLUSTER[1..], &settings].concat();
+    let mut daemon = Running::spawn(&host, IN_CLUSTER[0], &arguments, Stdio::null()).expect("nsenter runs");
+    daemon.try_await_socket(&host, "attrd").expect("an attribute daemon");
+    let script = "timeout 20 attrd_updater -n color -U red || exit 1
+        for try in $(seq 50); do timeout 5 attrd_updater -n color -Q | grep -q red && exit 0; sleep 0.1; done; exit 1";
+    let outcome = shell(&host, script);
+    assert!(outcome.success(), "{outcome:?}");
 }

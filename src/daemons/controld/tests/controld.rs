@@ -46,3 +46,25 @@ fn a_controller_that_was_terminated_alone_runs_resources_again() {
     let printed = shell(&node.host, TERMINATE).stdout;
     assert_eq!(printed, "the resource runs\nname=\"shutdown\" host=\"n1\" value=\"\"\n", "{}", node.log());
 }
+
+/// Adds a remote node whose port accepts connections but never answers. Prints the entry of the failed start.
+const SILENT_REMOTE: &str = r#"
+head --bytes=4096 /dev/urandom > /run/key
+install --group=haclient --mode=640 /run/key /etc/pacemaker/authkey
+python3 -c 'import socket, time; server = socket.create_server(("127.0.0.1", 3121)); time.sleep(90)' > /dev/null 2>&1 &
+for try in $(seq 100); do ss --no-header --listening --tcp 'sport = 3121' | grep -q . && break; sleep 0.1; done
+cibadmin --create --scope resources --xml-text '<primitive id="far" class="ocf" provider="pacemaker" type="remote">
+  <instance_attributes id="i"><nvpair id="s" name="server" value="127.0.0.1"/></instance_attributes>
+  <operations><op id="t" name="start" interval="0" timeout="15s"/></operations></primitive>'
+for try in $(seq 200); do cibadmin --query --xpath '//lrm_rsc_op[@id="far_last_failure_0"]' && break; sleep 0.3; done"#;
+
+#[test]
+fn a_remote_node_without_a_handshake_causes_a_timeout_and_not_a_wrong_key() {
+    let needed = [REFERENCE, "/usr/sbin/corosync", "/usr/sbin/crm_mon", "/usr/bin/python3"];
+    let Some(host) = testkit::pacemaker::host("controld: handshake", &needed, &["/etc/pacemaker"]) else { return };
+    testkit::pacemaker::replace(&host, REFERENCE, std::path::Path::new(SYSTOLE)).expect("a bind mount");
+    let node = Node::start_on(host, "pacemaker-controld");
+    let (entry, log) = (shell(&node.host, SILENT_REMOTE).stdout, node.log());
+    assert!(entry.contains("rc-code=\"1\"") && entry.contains("op-status=\"2\""), "{entry}\n{log}");
+    assert!(log.matches(": no answer").count() > 1, "{log}");
+}

@@ -109,3 +109,29 @@ fn both_fencers_use_the_same_devices_of_the_cib() {
     let log = std::fs::read_to_string(one.path("/run/log")).unwrap_or_default();
     assert_eq!(systole.stdout, reference.stdout, "{log}");
 }
+
+/// Adds a device to the CIB. Fails unless the fencer lists it within 20 s.
+const ADD_DEVICE: &str = r#"
+cibadmin --create --scope resources --xml-text "<primitive id='late' class='stonith' type='fence_test'/>" || exit 1
+for try in $(seq 100); do timeout 5 stonith_admin -L | grep -qw late && exit 0; sleep 0.2; done
+exit 1
+"#;
+
+#[test]
+fn the_fencer_waits_for_a_late_cib_manager_and_ignores_other_cibs() {
+    let Some(host) = pacemaker::host("late CIB", &[REFERENCE, "/usr/sbin/stonith_admin"], &[]) else { return };
+    pacemaker::prepare(&host, PREPARE).expect("an agent");
+    pacemaker::prepare(&host, "cibadmin --empty > /run/other.xml").expect("another CIB");
+    let _corosync = corosync(&host, "corosync").expect("a cluster");
+    let settings = ["PCMK_stderr=no", "PCMK_logfile=/run/log", "CIB_file=/run/other.xml", "CIB_shadow=other", SYSTOLE];
+    let arguments = [&IN_CLUSTER[1..], &settings].concat();
+    let mut fencer = Running::spawn(&host, IN_CLUSTER[0], &arguments, Stdio::null()).expect("nsenter runs");
+    fencer.try_await_socket(&host, "stonith-ng").expect("a fencer");
+    // the reference stops trying after 10 s
+    std::thread::sleep(std::time::Duration::from_secs(12));
+    let _manager = cib_manager(&host, "/usr/lib/pacemaker/pacemaker-based", Stdio::null()).expect("a CIB manager");
+    await_changes(&host).expect("the CIB can be changed");
+    let outcome = shell(&host, ADD_DEVICE);
+    let log = std::fs::read_to_string(host.path("/run/log")).unwrap_or_default();
+    assert!(outcome.success(), "{outcome:?}\n{log}");
+}

@@ -431,3 +431,27 @@ fn invalid_requests_are_refused_and_answered() {
     }
     assert!(!group.ask(0, "<m task='query' attr_name='a'/>").contains("attr_name"));
 }
+
+#[test]
+fn changes_that_wait_share_one_request() {
+    let mut group = Group::new(1);
+    (0..20).for_each(|number| group.post(0, &update(&format!("a{number}"), "1")));
+    let requests = std::cell::Cell::new(0);
+    group.run_and_check(|_| requests.set(requests.get() + 1));
+    assert_eq!(group.names_in_cib("n1").len(), 20);
+    // the first change does not wait
+    assert!(requests.get() <= 2, "{requests:?}");
+}
+
+#[test]
+fn a_failed_write_is_repeated_within_a_second_also_with_a_dampening() {
+    let mut group = Group::new(1);
+    group.request(0, &group::dampened("a", "old", "5s"));
+    group.pass_seconds(5);
+    group.fail_writes(1);
+    group.request(0, &update("a", "new"));
+    group.pass_seconds(5);
+    assert_eq!(group.stored("n1", "a"), Some("old"));
+    group.pass_seconds(1);
+    assert_eq!(group.stored("n1", "a"), Some("new"));
+}

@@ -148,3 +148,12 @@ fn a_value_that_the_references_daemon_has_not_checked_is_written_as_its_user() {
     group.inject(0, &by("operator", "blue"));
     assert_eq!(group.stored("n1", "color"), Some("blue"));
 }
+
+#[test]
+fn a_request_with_an_invalid_regular_expression_is_refused() {
+    let mut group = Group::new(1);
+    for (pattern, is_valid) in [("(", false), ("^none$", true)] {
+        let change = Change { name: None, pattern: Some(pattern.to_owned()), ..update("", "1") };
+        assert_eq!(request_as(&mut group, "root", &[change]), is_valid, "{pattern}");
+    }
+}

@@ -222,4 +222,15 @@ mod tests {
         assert!(levels.of("n1", &mut output).is_empty());
         assert!(levels.remove(&level(name("n1"), 3, &[]), &mut output).is_success());
     }
+
+    #[test]
+    fn an_invalid_pattern_is_logged_as_an_error() {
+        for (pattern, is_invalid) in [("n(", true), ("n.", false)] {
+            let (mut levels, mut output) = (Levels::default(), Output::default());
+            levels.add(&level(Target::Pattern(pattern.into()), 1, &["a"]), &mut output);
+            let is_error =
+                |action: &crate::Action| matches!(action, crate::Action::Log(line) if line.level == Priority::Error);
+            assert_eq!(output.take().iter().any(is_error), is_invalid, "{pattern}");
+        }
+    }
 }

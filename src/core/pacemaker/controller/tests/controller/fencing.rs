@@ -270,3 +270,26 @@ fn only_a_listed_remote_node_checks_its_watchdog() {
         assert_eq!(cluster.executors.checks, expected);
     }
 }
+
+#[test]
+fn attempts_without_a_device_do_not_count_for_the_maximum() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.set_option("stonith-max-attempts", "2");
+    cluster.run(&[fencing("on")]);
+    cluster.answer_fencer_call(1, &failure(ExecStatus::NoFenceDevice), &[]);
+    cluster.pass_seconds(1);
+    cluster.run(&[fencing("on")]);
+    cluster.answer_fencer_call(1, &failure(ExecStatus::Error), &[]);
+    assert_eq!(cluster.state(1), State::Planning);
+}
+
+#[test]
+fn the_dc_goes_on_if_the_cib_manager_refuses_the_result_of_a_fencing() {
+    let mut cluster = without_node_3();
+    begin_fencing(&mut cluster, &[]);
+    cluster.refuses_changes = true;
+    cluster.answer_fencer_call(1, &FenceResult::success(), &[]);
+    assert!(cluster.has_logged("Could not change the state of a fenced node in the CIB"));
+    assert!(cluster.exits.is_empty() && cluster.stops.is_empty() && !cluster.has_logged("Sending shutdown request"));
+    assert_eq!(cluster.state(1), State::Planning);
+}

@@ -5,7 +5,7 @@ use crate::{
     races::has_counted_failure,
 };
 use core_agents::ExecStatus;
-use core_controller::State;
+use core_controller::{Load, State};
 
 const MONITOR: &str = "db_monitor_5000";
 
@@ -330,4 +330,83 @@ fn the_late_result_of_a_monitor_that_a_refresh_has_cancelled_is_not_recorded() {
     cluster.run_until_idle();
     assert_eq!(cluster.read(&format!("//lrm_rsc_op[@id='{MONITOR}']"), "id"), None);
     assert_eq!(cluster.state(1), State::Planning);
+}
+
+#[test]
+fn demotions_promotions_and_migrations_wait_for_probes() {
+    for key in ["db_demote_0", "db_promote_0", "db_migrate_to_0"] {
+        let mut cluster = with_db();
+        cluster.run(&[operation(key, 2, ""), operation("store_monitor_0", 2, "CRM_meta_op_target_rc='7'")]);
+        assert!(cluster.executors.runs.iter().all(|run| run.key != key), "{key}");
+        cluster.finish("store_monitor_0", 7);
+        assert_eq!(cluster.executors.runs.last().unwrap().key, key);
+    }
+}
+
+#[test]
+fn at_most_four_plans_follow_each_other_without_an_event() {
+    let mut cluster = with_db();
+    for number in 0..5 {
+        let key = format!("r{number}_start_0");
+        cluster.run(&[operation(&key, 2, "")]);
+        cluster.finish(&key, 0);
+        assert_eq!(cluster.state(1), if number < 4 { State::Planning } else { State::Idle }, "{key}");
+    }
+}
+
+#[test]
+fn a_failure_without_a_fail_count_does_not_age_in_the_scheduler_s_input() {
+    for has_count in [true, false] {
+        let mut cluster = with_db();
+        cluster.run(&[operation(MONITOR, 2, "")]);
+        [0, 7].into_iter().for_each(|code| cluster.finish(MONITOR, code));
+        if !has_count {
+            cluster.delete("//nvpair[@name='fail-count-db#monitor_5000']");
+        }
+        cluster.clock_offset += 3600;
+        cluster.change_configuration();
+        let stored = cluster.read("//lrm_rsc_op[@id='db_last_failure_0']", "last-rc-change").unwrap();
+        let (_, input) = cluster.plan_request.as_ref().unwrap();
+        let failure = input.walk(input.root()).nodes().find(|node| input.id(*node) == Some("db_last_failure_0"));
+        let planned = input.attribute(failure.unwrap(), "last-rc-change").unwrap();
+        assert_eq!(planned == stored, has_count, "{planned} {stored}");
+    }
+}
+
+#[test]
+fn a_degraded_result_is_removed_with_its_monitor_but_a_failure_stays() {
+    const FAILURE: &str = "//lrm_rsc_op[@id='db_last_failure_0']";
+    for (code, is_kept) in [(190, false), (1, true)] {
+        let mut cluster = with_db();
+        cluster.run(&[operation(MONITOR, 2, "")]);
+        cluster.finish(MONITOR, code);
+        assert!(cluster.read(FAILURE, "id").is_some(), "{code}");
+        cluster.change_configuration();
+        cluster.run(&[cancel()]);
+        assert_eq!(cluster.read(FAILURE, "id").is_some(), is_kept, "{code}");
+    }
+}
+
+#[test]
+fn only_an_overloaded_cib_manager_slows_other_nodes_down() {
+    for (load, running) in [(Load { average: 100.0, cib: 0.0 }, 4), (Load { average: 0.0, cib: 2.0 }, 1)] {
+        let mut cluster = Cluster::with_agents();
+        cluster.with(3, |controller, now| controller.handle_load(load, now));
+        cluster.run_until_idle();
+        let starts: Vec<String> = (0..4).map(|number| operation(&format!("r{number}_start_0"), 2, "")).collect();
+        cluster.run(&starts);
+        assert_eq!(cluster.executors.runs.len(), running, "{load:?}");
+    }
+}
+
+#[test]
+fn the_target_of_a_migration_forgets_its_probe_if_a_user_fences_the_source() {
+    const PROBE: &str = "//node_state[@id='3']//lrm_rsc_op[@id='db_last_0']";
+    let mut cluster = with_db();
+    cluster.run(&[operation("db_monitor_0", 3, "CRM_meta_op_target_rc='7'")]);
+    cluster.finish("db_monitor_0", 7);
+    cluster.run(&[operation("db_migrate_to_0", 2, "CRM_meta_migrate_source='n2' CRM_meta_migrate_target='n3'")]);
+    assert!(cluster.read(PROBE, "id").is_some());
+    cluster.report_fencing("n2", "user", true, false);
+    assert_eq!(cluster.read(PROBE, "id"), None);
 }

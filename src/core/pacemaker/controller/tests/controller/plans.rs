@@ -264,3 +264,30 @@ fn a_transition_that_gets_stuck_is_planned_again_if_it_has_done_something() {
         assert_eq!(cluster.state(1), State::Planning);
     }
 }
+
+#[test]
+fn the_time_of_a_rule_counts_also_with_a_recheck_interval_of_0() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.set_option("cluster-recheck-interval", "0");
+    let (reference, _) = cluster.plan_request.take().unwrap();
+    cluster.with(1, |controller, now| {
+        let graph = parse(&format!("<transition_graph transition_id='0' recheck-by='{}'/>", now.epoch + 30));
+        controller.handle_graph(&reference, graph, "a file", now);
+    });
+    cluster.pass_seconds(29);
+    assert_eq!(cluster.state(1), State::Idle);
+    cluster.pass_seconds(1);
+    assert_eq!(cluster.state(1), State::Planning);
+}
+
+#[test]
+fn an_outdated_answer_of_the_scheduler_does_not_abort_the_transition() {
+    let mut cluster = Cluster::with_agents();
+    let (outdated, _) = cluster.plan_request.take().unwrap();
+    cluster.set_option("node-action-limit", "1");
+    cluster.run(&[operation("db_stop_0", 1, ""), operation("web_stop_0", 1, "")]);
+    let graph = parse("<transition_graph transition_id='9'/>");
+    cluster.with(1, |controller, now| controller.handle_graph(&outdated, graph, "a file", now));
+    cluster.finish("db_stop_0", 0);
+    assert_eq!((cluster.state(1), cluster.executors.runs.len()), (State::Running, 2));
+}

@@ -1,7 +1,8 @@
 //! Faults in the middle of elections, joins and transitions, each in one exact order of events.
 
-use crate::cluster::{ALL, Cluster, agent, attribute_of, operation};
+use crate::cluster::{ALL, Cluster, agent, attribute_of, operation, parse};
 use core_controller::{Controller, State};
+use core_messages::controller::{JOIN_ID, Request, add_data, part, task};
 
 /// Notifies all controllers that a user's request has fenced node 3. With `was_absent`, it began without that node.
 fn report_fencing(cluster: &mut Cluster, was_absent: bool) {
@@ -313,5 +314,51 @@ fn a_node_joins_again_if_its_result_overtakes_its_history() {
         cluster.start(2, true);
         assert_eq!(cluster.joins.iter().filter(|node| **node == 2).count(), expected_joins);
         assert_eq!(cluster.state(1), State::Planning);
+    }
+}
+
+#[test]
+fn the_dc_refuses_a_node_whose_newer_cib_it_cannot_read() {
+    let mut cluster = with_open_offer();
+    let version = parse("<generation_tuple admin_epoch='9' epoch='1' num_updates='0' crm_feature_set='3.20.0'/>");
+    let request =
+        Request { task: task::JOIN, to: part::LEADER, from: part::CONTROLLER, host: Some("n1"), reference: "1" };
+    let mut message = request.document("test", "3.0.0".parse().unwrap());
+    message.set_attribute(message.root(), "crm_feature_set", "3.20.0");
+    add_data(&mut message, &version, version.root());
+    // the DC ignores all requests but the one for its current join
+    for number in 1..20 {
+        message.set_attribute(message.root(), JOIN_ID, &number.to_string());
+        cluster.with(1, |controller, now| controller.handle_peer_message("n3", message.clone(), now));
+    }
+    cluster.run_until_idle();
+    assert!(cluster.has_logged("from node n3: it has the newest CIB") && !cluster.has_logged("sync'ing CIB from n3"));
+    assert_eq!([cluster.state(1), cluster.state(2)], [State::Planning, State::Member]);
+}
+
+#[test]
+fn a_node_that_is_lost_before_its_resources_have_stopped_is_fenced() {
+    let mut cluster = Cluster::with_agents();
+    cluster.start_db(3);
+    cluster.with(3, Controller::handle_stop);
+    cluster.run_until_idle();
+    cluster.isolated.insert(3);
+    cluster.report_controllers(&[1, 2]);
+    cluster.report_members(&[1, 2]);
+    assert_eq!(cluster.read("//node_state[@id='3']", "expected").as_deref(), Some("member"));
+    assert!(cluster.is_unclean(3));
+}
+
+#[test]
+fn a_node_stops_only_after_its_probes_and_not_if_they_find_a_resource() {
+    for (code, stops) in [(7, &[(3, 0)][..]), (0, &[])] {
+        let mut cluster = Cluster::with_agents();
+        cluster.with(3, Controller::handle_stop);
+        cluster.run_until_idle();
+        let shutdown = "<crm_event id='ID' operation='do_shutdown' on_node='n3' on_node_uuid='3'/>".to_owned();
+        cluster.run(&[shutdown, operation("db_monitor_0", 3, "CRM_meta_op_target_rc='7'")]);
+        assert_eq!(cluster.stops, []);
+        cluster.finish("db_monitor_0", code);
+        assert_eq!(cluster.stops, stops, "{code}");
     }
 }

@@ -1,7 +1,7 @@
-//! The timers of a connection to a remote node. Node 2 connects to the node `far`.
+//! A connection to a remote node, and the operations there. Node 2 connects to the node `far`.
 
-use crate::cluster::{Cluster, operation};
-use core_controller::{ConnectFailure, State};
+use crate::cluster::{Cluster, operation, parse};
+use core_controller::{Action, ConnectFailure, RemoteAction, State};
 
 /// Returns the action for an operation on the connection. Its timeout is 0, which means 20 s.
 pub(crate) fn on_connection(key: &str, more: &str) -> String {
@@ -105,4 +105,71 @@ fn a_stop_waits_for_a_start_that_has_not_ended() {
     cluster.with(2, |controller, now| controller.handle_remote_connected("far", Ok(()), now));
     cluster.run_until_idle();
     assert!(cluster.has_logged("Result of start") && cluster.has_logged("Result of stop"));
+}
+
+/// Returns the action for an operation on the remote node.
+fn on_remote_node(key: &str) -> String {
+    operation(key, 2, "").replace("'n2' on_node_uuid='2'", "'far' on_node_uuid='far' router_node='n2'")
+}
+
+#[test]
+fn a_join_restores_the_history_of_a_remote_node() {
+    let mut cluster = connected();
+    cluster.run(&[on_remote_node("db_start_0")]);
+    cluster.finish("db_start_0", 0);
+    cluster.replace_without("//node_state[@id='far']");
+    let code = cluster.read("//node_state[@id='far']//lrm_rsc_op[@id='db_last_0']", "rc-code");
+    assert_eq!(code.as_deref(), Some("0"));
+}
+
+#[test]
+fn operations_on_a_remote_node_fail_as_soon_as_its_connection_is_lost() {
+    let mut cluster = connected();
+    cluster.run(&[on_remote_node("db_start_0")]);
+    assert_eq!(cluster.state(1), State::Running);
+    cluster.with(2, |controller, now| controller.handle_remote_lost("far", now));
+    cluster.run_until_idle();
+    assert_eq!(cluster.state(1), State::Planning);
+    let failed = cluster.read("//node_state[@id='far']//lrm_rsc_op[@id='db_last_failure_0']", "operation");
+    assert_eq!(failed.as_deref(), Some("start"));
+}
+
+#[test]
+fn a_refused_key_ends_the_attempts_to_connect() {
+    let mut cluster = Cluster::with_agents();
+    cluster.run(&[on_connection("far_start_0", "")]);
+    let failure = ConnectFailure { reason: "wrong key".to_owned(), is_final: true };
+    cluster.with(2, |controller, now| controller.handle_remote_connected("far", Err(failure), now));
+    cluster.pass_seconds(2);
+    assert_eq!(cluster.ports.len(), 1);
+    assert_eq!(cluster.read("//lrm_rsc_op[@id='far_last_failure_0']", "rc-code").as_deref(), Some("2"));
+}
+
+#[test]
+fn clients_on_a_remote_node_reach_only_the_daemons_that_they_need() {
+    let allowed = ["cib_rw", "cib_ro", "attrd", "stonith-ng"];
+    for socket in allowed.into_iter().chain(["lrmd", "pengine", "pacemakerd", "cpg"]) {
+        let notice = parse(&format!("<m lrmd_ipc_op='new' lrmd_ipc_session='s' lrmd_ipc_server='{socket}'/>"));
+        connected().with(2, |controller, now| {
+            controller.handle_executor_event(Some("far"), &notice, now);
+            let opens = |action: &Action| matches!(action, Action::Remote(_, RemoteAction::OpenSession { .. }));
+            assert_eq!(controller.take_actions().iter().any(opens), allowed.contains(&socket), "{socket}");
+        });
+    }
+}
+
+#[test]
+fn a_remote_target_of_a_migration_is_probed_again_if_the_source_has_its_connection_and_is_fenced() {
+    const PROBE: &str = "//node_state[@id='far']//lrm_rsc_op[@id='db_last_0']";
+    let mut cluster = connected();
+    cluster.run(&[on_remote_node("db_monitor_0").replace("<attributes ", "<attributes CRM_meta_op_target_rc='7' ")]);
+    cluster.finish("db_monitor_0", 7);
+    cluster.change_configuration();
+    cluster.run(&[operation("db_migrate_to_0", 2, "CRM_meta_migrate_source='n2' CRM_meta_migrate_target='far'")]);
+    cluster.isolated.insert(2);
+    cluster.report_controllers(&[1, 3]);
+    cluster.report_members(&[1, 3]);
+    assert!(cluster.read(PROBE, "id").is_some());
+    cluster.report_fencing("n2", "user", true, false);
+    assert_eq!(cluster.read(PROBE, "id"), None);
 }

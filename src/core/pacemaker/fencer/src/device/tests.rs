@@ -104,3 +104,10 @@ fn devices_are_the_same_if_all_that_matters_is_equal() {
     assert!(!one.is_same(&device("fence_x", &[("password", "A")])), "case matters");
     assert!(!one.is_same(&device("fence_y", &[("password", "a")])));
 }
+
+#[test]
+fn another_node_can_unfence_if_only_the_monitor_must_run_on_the_target() {
+    let mut device = device("fence_x", &[("pcmk_host_check", "none")]);
+    device.features = Features { supports: Supports::ON, on_target: vec!["monitor".to_owned()], ..device.features };
+    assert_eq!(can_fence(&device, task("on", "n1")), Some(true));
+}

@@ -123,3 +123,43 @@ fn a_resource_limits_the_watchdog_to_some_nodes() {
         assert_eq!(sim.query("n1")(&sim), Some(vec!["z".to_owned()]));
     }
 }
+
+/// Returns a fencer that has read a CIB with the device `a`, and has then received a patchset with this change.
+fn after_change(change: &str) -> Simulation {
+    let parse = |text: &str| Document::parse(text, core_xml::Limits::default()).unwrap();
+    let cib = parse(
+        "<cib admin_epoch='0' epoch='1' num_updates='0'><configuration><crm_config><cluster_property_set id='s'/>\
+         </crm_config><resources><primitive id='a' class='stonith' type='fence_x'><operations>\
+         <op id='m' name='monitor' interval='60s'/></operations></primitive></resources></configuration></cib>",
+    );
+    let patchset = parse(&format!(
+        "<diff format='2'><version><source admin_epoch='0' epoch='1' num_updates='0'/>\
+         <target admin_epoch='0' epoch='1' num_updates='1'/></version>{change}</diff>"
+    ));
+    let notification = core_messages::cib::change(&cib, &Document::new("request"), 0, None, &patchset);
+    let mut sim = Simulation::new();
+    sim.fencer.replace_cib(cib, DateTime::EPOCH, sim.now());
+    sim.run_actions();
+    assert_eq!(sim.query("n1")(&sim), Some(vec!["a".to_owned()]));
+    sim.fencer.follow_cib(&notification, DateTime::EPOCH, sim.now());
+    sim.run_actions();
+    sim
+}
+
+#[test]
+fn a_device_stays_if_only_its_operation_is_deleted() {
+    for (part, count) in [("/operations/op[@id='m']", 1), ("", 0)] {
+        let path = format!("/cib/configuration/resources/primitive[@id='a']{part}");
+        let mut sim = after_change(&format!("<change operation='delete' path=\"{path}\"/>"));
+        assert_eq!(sim.query("n1")(&sim).unwrap().len(), count, "{path}");
+    }
+}
+
+#[test]
+fn a_change_of_symmetric_cluster_counts_at_once() {
+    let mut sim = after_change(
+        "<change operation='create' path=\"/cib/configuration/crm_config/cluster_property_set[@id='s']\" position='0'>\
+         <nvpair id='o' name='symmetric-cluster' value='false'/></change>",
+    );
+    assert_eq!(sim.query("n1")(&sim), Some(Vec::new()));
+}

@@ -97,3 +97,16 @@ fn requests_of_lost_clients_continue() {
     let last = (0..2000).map(|number| sim.fence(ONE, &format!("n{number}"), "off")).max().unwrap();
     assert!(sim.result(last).is_some_and(|result| !result.is_success()), "too many requests are refused");
 }
+
+#[test]
+fn two_waiting_requests_of_one_client_get_their_own_replies() {
+    let mut sim = Simulation::new();
+    sim.add("a", &[]);
+    sim.received.clear();
+    let request = Request::Fence { target: "n1".into(), action: "off".into(), tolerance: 0, delay: 0 };
+    let slow = sim.send(ONE, request, Options::SYNCHRONOUS, 20);
+    let quick = sim.send(ONE, Request::Query { target: Some("n2".to_owned()) }, Options::SYNCHRONOUS, 20);
+    sim.end("a", 0);
+    let requests: Vec<_> = sim.received.iter().map(|received| received.request).collect();
+    assert_eq!(requests, [Some(quick), Some(slow)]);
+}

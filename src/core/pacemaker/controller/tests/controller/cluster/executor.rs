@@ -12,6 +12,7 @@ const NO_RESOURCE: i32 = -19;
 #[derive(Clone, Debug)]
 pub(crate) struct Run {
     node: u32,
+    remote: Option<String>,
     /// Resource, action and interval, as in `db_monitor_5000`.
     pub(crate) key: String,
     resource: String,
@@ -36,7 +37,7 @@ pub(crate) struct Executors {
 }
 
 impl Cluster {
-    pub(super) fn call_executor(&mut self, node: u32, number: u32, command: &Command) {
+    pub(super) fn call_executor(&mut self, node: u32, remote: Option<String>, number: u32, command: &Command) {
         let document = command.document("");
         let request = Request::new(&document);
         let resource = request.resource_id().unwrap_or_default().to_owned();
@@ -54,7 +55,7 @@ impl Cluster {
             Operation::Execute => {
                 result = i32::try_from(executors.runs.len()).unwrap() + 1;
                 let transition = request.user_data().map(str::to_owned);
-                executors.runs.push(Run { node, key, resource, action, interval, call: result, transition });
+                executors.runs.push(Run { node, remote, key, resource, action, interval, call: result, transition });
             }
             Operation::Cancel => self.notify_result(&key, 0, ExecStatus::Cancelled),
             Operation::Check => executors.checks.push(request.watchdog().map(str::to_owned)),
@@ -89,6 +90,6 @@ impl Cluster {
             ..ResultNotice::default()
         };
         let notice = executor::result(&fields, &BTreeMap::new());
-        self.with(run.node, |controller, now| controller.handle_executor_event(None, &notice, now));
+        self.with(run.node, |controller, now| controller.handle_executor_event(run.remote.as_deref(), &notice, now));
     }
 }

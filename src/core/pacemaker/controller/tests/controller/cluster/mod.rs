@@ -56,6 +56,8 @@ pub(crate) struct Cluster {
     pub(crate) clock_offset: i64,
     /// Whether changes of the CIB get lost without an answer.
     pub(crate) loses_changes: bool,
+    /// Whether the CIB manager refuses all changes.
+    pub(crate) refuses_changes: bool,
     /// What agents print as their meta-data; `None` if they do not end.
     pub(crate) metadata: Option<&'static str>,
     pub(crate) executors: Executors,
@@ -142,6 +144,7 @@ impl Cluster {
             },
             clock_offset: 10_000,
             loses_changes: false,
+            refuses_changes: false,
             metadata: None,
             executors: Executors::default(),
             fencer_calls: Vec::new(),
@@ -243,7 +246,7 @@ impl Cluster {
                 Action::Cib(number, command) => self.call_cib(node, number, &command),
                 Action::Plan(reference, input) => self.plan_request = Some((reference, input)),
                 Action::SetAttributes(message) => self.set_attributes(&message),
-                Action::Execute { number, command, .. } => self.call_executor(node, number, &command),
+                Action::Execute { remote, number, command } => self.call_executor(node, remote, number, &command),
                 Action::ReadMetadata(agent) if self.metadata.is_some() => {
                     let text = self.metadata;
                     self.with(node, |controller, now| controller.handle_metadata(&agent, text, now));
@@ -313,6 +316,7 @@ impl Cluster {
             Some(Operation::SyncToAll | Operation::Primary | Operation::Secondary) => Ok(None),
             Some(Operation::Query) => Ok(cib::query(&self.cib, command)),
             _ if self.loses_changes => return,
+            _ if self.refuses_changes => Err(CibError::Denied.rc()),
             _ if command.options.contains(CallOptions::DRY_RUN) => Ok(None),
             _ => self.change_cib(command).map(|()| None),
         };

@@ -143,3 +143,15 @@ fn long_reasons_are_cut_in_the_history_only() {
     assert_eq!(length(cluster.result("c").unwrap()), Some(2_000));
     assert_eq!(length(&cluster.list("n1")[0].result), Some(1_024));
 }
+
+#[test]
+fn the_history_and_the_tolerance_ignore_the_case_of_the_target() {
+    let mut cluster = Cluster::new([("n1", vec![working("a")])]);
+    cluster.fence("n1", "c", "off", "n3");
+    cluster.advance(2.0);
+    cluster.call("n1", "list", &Call::synchronous(Request::History { target: Some("N3".to_owned()) }));
+    assert_eq!(cluster.listed.len(), 1);
+    let request = Request::Fence { target: "N3".to_owned(), action: "off".to_owned(), tolerance: 10, delay: 0 };
+    cluster.call("n1", "d", &Call { request, options: Options::empty(), timeout: 10 });
+    assert_eq!((cluster.is_success("d"), cluster.used.len()), (Some(true), 1));
+}

@@ -198,3 +198,15 @@ fn a_refused_order_leads_to_the_next_level() {
     cluster.deliver();
     assert_eq!(cluster.used, ["n2: off n3 a", "n2: off n3 b"]);
 }
+
+#[test]
+fn a_later_level_uses_a_device_again_unless_it_has_failed() {
+    let mut cluster = Cluster::new([("n1", vec![working("a"), failing("f")])]);
+    for (index, devices) in [(1, &["a", "f"][..]), (2, &["f"]), (3, &["a"])] {
+        cluster.add_level("n1", "n3", index, devices);
+    }
+    cluster.fence("n1", "c", "off", "n3");
+    cluster.advance(5.0);
+    assert_eq!(cluster.used, ["a", "f", "a"].map(|device| format!("n1: off n3 {device}")));
+    assert_eq!(cluster.is_success("c"), Some(true));
+}
