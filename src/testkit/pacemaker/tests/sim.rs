@@ -75,12 +75,17 @@ const FIXED_ON_MODEL: [u64; 16] = [
 ];
 
 /// The same with an administrator.
-const FIXED_ADMINISTERED: [u64; 5] = [
+const FIXED_ADMINISTERED: [u64; 10] = [
     101_345, // a join removed the entry of an interrupted migration before the stop on its target
     200_268, // a machine restarted for ever after a migration between two DCs, with a wrong clock
     210_065, // a failure during a long join did not count
     220_053, // a failure without a fail count expired before its recovery
     220_330, // a machine ran twice because a user had fenced the source of its migration
+    241_182, // a machine ran twice because the source of its migration was fenced with the connection to the target
+    241_537, // a stop waited for a probe, which waited for the unfencing after that stop
+    245_002, // a failed stop expired before its node was fenced
+    245_253, // a remote node was fenced because a join had removed the arrival of its connection
+    245_273, // a node that had been there under a new id for seconds was fenced again and again
 ];
 
 /// Calls `job` for each number below `count`, on all processors. Returns the results in no particular order.

@@ -21,8 +21,8 @@ pub(crate) struct Causes {
     has_lost_controller: bool,
     /// Whether a member was put into standby.
     has_standby: bool,
-    /// Hosts whose executor was killed.
-    without_executor: BTreeSet<Host>,
+    /// Hosts whose executor was killed, or whose controller was frozen: pacemakerd kills that with the results that it has not read.
+    losing_results: BTreeSet<Host>,
     /// Whether a user has deleted histories.
     has_cleanup: bool,
     /// Resources that may stop, with those related to them.
@@ -52,8 +52,8 @@ impl Causes {
         self.has_lost_controller |= matches!(step, Step::Kill(_, Daemon::Cib | Daemon::Controller | Daemon::Executor));
         self.has_standby |= matches!(step, Step::Run(_, Command::Standby(_, true)));
         self.has_cleanup |= matches!(step, Step::Run(_, Command::Cleanup(_) | Command::Refresh(_)));
-        if let Step::Kill(host, Daemon::Executor) = step {
-            self.without_executor.insert(host);
+        if let Step::Kill(host, Daemon::Executor) | Step::Freeze(host, Daemon::Controller) = step {
+            self.losing_results.insert(host);
         }
         match step {
             // fence devices stop when their history is deleted, and without stickiness their new place can change the balance
@@ -125,10 +125,10 @@ impl Causes {
     }
 
     /// Returns whether a result on a host may never count, so that a probe takes its place: a user has deleted it, or it was lost
-    /// with the executor or with the connection to the remote node.
+    /// with a daemon or with the connection to the remote node.
     pub(crate) fn may_lose_result(&self, host: Host) -> bool {
         let has_lost_member = self.has_lost_controller || self.hosts.iter().any(|other| *other != Host::REMOTE);
-        self.has_cleanup || self.without_executor.contains(&host) || (host == Host::REMOTE && has_lost_member)
+        self.has_cleanup || self.losing_results.contains(&host) || (host == Host::REMOTE && has_lost_member)
     }
 
     /// Returns whether the others cannot reach a host.

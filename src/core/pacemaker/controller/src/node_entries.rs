@@ -122,7 +122,7 @@ fn delete_former_identities(cib: &Document, context: &mut Context) -> bool {
         let Some(entry) = read_entry(cib, element) else { continue };
         let Some(peer) = context.peers.find(&entry.name) else { continue };
         // an absent cluster node may have become a remote one
-        let is_current = peer.is_present() || (peer.is_configured() && !is_remote(cib, element));
+        let is_current = peer.is_present() || ((peer.is_configured() || peer.was_seen()) && !is_remote(cib, element));
         // an entry with the id of a known node only needs its name
         if is_current && context.peers.name_of(&entry.id).is_none() && !former.contains(&entry) {
             former.push(entry);

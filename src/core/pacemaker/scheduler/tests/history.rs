@@ -25,8 +25,13 @@ fn start(digest: &str) -> String {
 
 /// Returns the summary of the actions for a cluster in which the node with the id 1 has this state and history.
 fn actions(nodes: &str, state: &str, history: &str) -> String {
+    summarize(&cib(nodes, state, history))
+}
+
+/// Returns the CIB of that cluster.
+fn cib(nodes: &str, state: &str, history: &str) -> String {
     let agent = "id='web' class='ocf' provider='pacemaker' type='Dummy'";
-    let cib = format!(
+    format!(
         "<cib have-quorum='1'><configuration><crm_config/><nodes>{nodes}</nodes><resources><primitive {agent}>\
          <instance_attributes id='p'><nvpair id='f' name='fake' value=\"it's\"/></instance_attributes>\
          <operations><op id='o' name='monitor' interval='10s'/></operations></primitive>\
@@ -34,8 +39,7 @@ fn actions(nodes: &str, state: &str, history: &str) -> String {
          <nvpair id='r' name='target-role' value='Stopped'/></meta_attributes></primitive></resources><constraints/>\
          </configuration><status><node_state id='1' uname='n1' {state} join='member' expected='member'><lrm id='1'>\
          <lrm_resources><lrm_resource {agent}>{history}</lrm_resource></lrm_resources></lrm></node_state></status></cib>"
-    );
-    summarize(&cib)
+    )
 }
 
 fn summarize(cib: &str) -> String {
@@ -165,4 +169,16 @@ fn times_at_the_end_of_the_range_do_not_expire() {
     let web = &plan.status()[plan.status().resources.find("web").unwrap()];
     assert!(web.is(core_status::RscFlags::FAILED));
     assert_eq!(web.lock.map(|(_, time)| time), Some(end));
+}
+
+#[test]
+fn a_failed_stop_does_not_expire_before_its_node_is_fenced() {
+    let stop = entry("last_0", "stop", 2, 1, NOW - 900, "interval='0'");
+    for (on_fail, is_fenced) in [("fence", true), ("block", false)] {
+        let cib = cib(NODE, ONLINE, &stop)
+            .replace("<operations>", &format!("<operations><op id='s' name='stop' interval='0' on-fail='{on_fail}'/>"))
+            .replace("</operations>", "</operations><meta_attributes id='e'><nvpair id='t' name='failure-timeout' value='60s'/></meta_attributes>");
+        let actions = summarize(&cib);
+        assert!(actions.contains("web") && actions.contains("Fence") == is_fenced, "{actions}");
+    }
 }

@@ -149,6 +149,8 @@ changes! {
     TransitionsDoNotWaitForThemselves;
     /// A guest's connection follows it although the guest has migrated in an earlier transition.
     GuestsOutliveAbortedMigrations;
+    /// A failed stop that calls for fencing does not expire.
+    FailedStopsAwaitFencing;
 
     // the scheduler: placement
 
@@ -281,6 +283,7 @@ impl Change {
                 | Change::OrderedInstancesWaitForAll
                 | Change::TransitionsDoNotWaitForThemselves
                 | Change::GuestsOutliveAbortedMigrations
+                | Change::FailedStopsAwaitFencing
         )
     }
 }

@@ -1,7 +1,10 @@
 //! Failures that are forgotten after a time, or because the configuration changed.
 
-use crate::{DeferredCheck, Difference, Digests, Failures, HistoryEntry, NodeId, RequiredAction, RscId, Status, Task};
+use crate::{
+    DeferredCheck, Difference, Digests, Failures, HistoryEntry, NodeId, OnFail, RequiredAction, RscId, Status, Task,
+};
 use core_agents::{ExecStatus, ocf};
+use core_types::Change;
 
 /// Why a fail count is reset after a change of the configuration.
 pub const PARAMETER_CHANGE: &str = "resource parameters have changed";
@@ -47,7 +50,7 @@ fn age_of(status: &mut Status, rsc: RscId, node: NodeId, entry: &HistoryEntry) -
         status.recheck.add(alive.last.saturating_add(timeout).saturating_add(1));
     }
     let is_young = status.input.now.timestamp() < changed.saturating_add(timeout);
-    if is_young || alive.count != 0 || ignores_timeout(status, rsc, entry) {
+    if is_young || alive.count != 0 || ignores_timeout(status, rsc, entry) || awaits_fencing(status, rsc, entry) {
         Age::Current
     } else if status.recorded_failures(node, rsc).count == 0 {
         Age::Expired
@@ -73,6 +76,14 @@ fn ignores_timeout(status: &Status, rsc: RscId, entry: &HistoryEntry) -> bool {
         && entry.interval > 0
         && entry.task == Task::Monitor
         && status.nodes.find(&status[rsc].id).is_some_and(|remote| !status[remote].was_fenced)
+}
+
+/// Returns whether a result is a failed stop that only fencing can end. The resource may be active, however long ago that was.
+fn awaits_fencing(status: &Status, rsc: RscId, entry: &HistoryEntry) -> bool {
+    entry.task == Task::Stop
+        && entry.code != ocf::OK
+        && status.has(Change::FailedStopsAwaitFencing)
+        && status.operations(rsc).settings(entry.task.name(), 0, &entry.task).on_fail == OnFail::Fence
 }
 
 /// Returns whether the resource's parameters changed since a start or monitor failed. If they depend on a container's node, queues a [`DeferredCheck`] and

@@ -38,6 +38,7 @@ struct Side<'a> {
 pub(super) struct Migration<'a> {
     status: &'a Status,
     entry: &'a HistoryEntry,
+    is_connection: bool,
     source: Side<'a>,
     target: Side<'a>,
 }
@@ -64,7 +65,13 @@ impl<'a> Migration<'a> {
         };
         let (source, target) = (side("migrate_source")?, side("migrate_target")?);
         let here = if entry.task == Task::MigrateTo { source.name } else { target.name };
-        (here == status[node].name).then_some(Migration { status, entry, source, target })
+        (here == status[node].name).then_some(Migration {
+            status,
+            entry,
+            is_connection: status[rsc].is_connection,
+            source,
+            target,
+        })
     }
 
     /// Returns what a successful `migrate_to` has left. Returns `None` if later operations have replaced the migration.
@@ -83,6 +90,8 @@ impl<'a> Migration<'a> {
             (Some(arrival), ..) if has_ended_with(arrival, ocf::OK) => Aftermath::Moved,
             (Some(_), Some(on), _) => Aftermath::AlsoActive { on, has_failed: true },
             (None, None, _) if has_source_changed => Aftermath::ActiveHere,
+            // a join has removed the arrival. A connection that counts as broken would have its node fenced
+            (None, None, _) if self.is_connection && self.target.node.is_some() => Aftermath::Moved,
             (_, None, _) => Aftermath::Broken,
             // the target's history was removed, so that a probe will find out more
             (None, Some(_), _) if !self.has_result(&self.target) => Aftermath::ActiveHere,
