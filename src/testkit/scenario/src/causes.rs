@@ -21,7 +21,8 @@ pub(crate) struct Causes {
     has_lost_controller: bool,
     /// Whether a member was put into standby.
     has_standby: bool,
-    /// Hosts whose executor was killed, or whose controller was frozen: pacemakerd kills that with the results that it has not read.
+    /// Hosts whose executor was killed, or whose controller or CIB manager was frozen: the controller then ends with results that
+    /// it has not stored.
     losing_results: BTreeSet<Host>,
     /// Whether a user has deleted histories.
     has_cleanup: bool,
@@ -52,7 +53,7 @@ impl Causes {
         self.has_lost_controller |= matches!(step, Step::Kill(_, Daemon::Cib | Daemon::Controller | Daemon::Executor));
         self.has_standby |= matches!(step, Step::Run(_, Command::Standby(_, true)));
         self.has_cleanup |= matches!(step, Step::Run(_, Command::Cleanup(_) | Command::Refresh(_)));
-        if let Step::Kill(host, Daemon::Executor) | Step::Freeze(host, Daemon::Controller) = step {
+        if let Step::Kill(host, Daemon::Executor) | Step::Freeze(host, Daemon::Cib | Daemon::Controller) = step {
             self.losing_results.insert(host);
         }
         match step {
