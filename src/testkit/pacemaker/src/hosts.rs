@@ -75,6 +75,7 @@ impl Cluster {
         own.has_power = false;
         own.boots += 1;
         own.resources.clear();
+        own.backup.clear();
         own.expected.record_node_left();
         self.processes.retain(|(owner, _), _| *owner != node);
         self.judge.record_power_loss(node);

@@ -75,7 +75,7 @@ const FIXED_ON_MODEL: [u64; 16] = [
 ];
 
 /// The same with an administrator.
-const FIXED_ADMINISTERED: [u64; 10] = [
+const FIXED_ADMINISTERED: [u64; 13] = [
     101_345, // a join removed the entry of an interrupted migration before the stop on its target
     200_268, // a machine restarted for ever after a migration between two DCs, with a wrong clock
     210_065, // a failure during a long join did not count
@@ -86,6 +86,9 @@ const FIXED_ADMINISTERED: [u64; 10] = [
     245_002, // a failed stop expired before its node was fenced
     245_253, // a remote node was fenced because a join had removed the arrival of its connection
     245_273, // a node that had been there under a new id for seconds was fenced again and again
+    245_541, // a failed reload was cleared before its recovery, and its resource lost its monitor
+    245_663, // the same with a lost connection, whose remote node was then fenced again and again
+    245_732, // a failed start expired before its stop, and the resource started elsewhere
 ];
 
 /// Calls `job` for each number below `count`, on all processors. Returns the results in no particular order.

@@ -175,10 +175,25 @@ fn times_at_the_end_of_the_range_do_not_expire() {
 fn a_failed_stop_does_not_expire_before_its_node_is_fenced() {
     let stop = entry("last_0", "stop", 2, 1, NOW - 900, "interval='0'");
     for (on_fail, is_fenced) in [("fence", true), ("block", false)] {
-        let cib = cib(NODE, ONLINE, &stop)
-            .replace("<operations>", &format!("<operations><op id='s' name='stop' interval='0' on-fail='{on_fail}'/>"))
-            .replace("</operations>", "</operations><meta_attributes id='e'><nvpair id='t' name='failure-timeout' value='60s'/></meta_attributes>");
+        let operation = format!("<operations><op id='s' name='stop' interval='0' on-fail='{on_fail}'/>");
+        let cib = with_failure_timeout(&stop).replace("<operations>", &operation);
         let actions = summarize(&cib);
         assert!(actions.contains("web") && actions.contains("Fence") == is_fenced, "{actions}");
     }
+}
+
+#[test]
+fn a_failed_start_expires_only_after_its_stop() {
+    let start = entry("last_failure_0", "start", 2, 1, NOW - 900, "interval='0'");
+    let stop = entry("last_0", "stop", 3, 0, NOW - 890, "interval='0'");
+    for (history, action) in [(start.clone(), "Recover"), (start + &stop, "Start")] {
+        let actions = summarize(&with_failure_timeout(&history));
+        assert!(actions.starts_with(action), "{actions}");
+    }
+}
+
+/// Returns the CIB in which the failures of `web` expire after a minute.
+fn with_failure_timeout(history: &str) -> String {
+    let timeout = "<meta_attributes id='e'><nvpair id='t' name='failure-timeout' value='60s'/></meta_attributes>";
+    cib(NODE, ONLINE, history).replace("</operations>", &format!("</operations>{timeout}"))
 }

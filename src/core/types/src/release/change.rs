@@ -149,8 +149,8 @@ changes! {
     TransitionsDoNotWaitForThemselves;
     /// A guest's connection follows it although the guest has migrated in an earlier transition.
     GuestsOutliveAbortedMigrations;
-    /// A failed stop that calls for fencing does not expire.
-    FailedStopsAwaitFencing;
+    /// A failed action does not expire before the stop or the fencing that it calls for.
+    FailuresAwaitRecovery;
 
     // the scheduler: placement
 
@@ -283,7 +283,7 @@ impl Change {
                 | Change::OrderedInstancesWaitForAll
                 | Change::TransitionsDoNotWaitForThemselves
                 | Change::GuestsOutliveAbortedMigrations
-                | Change::FailedStopsAwaitFencing
+                | Change::FailuresAwaitRecovery
         )
     }
 }

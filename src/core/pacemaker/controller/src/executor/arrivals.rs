@@ -2,10 +2,9 @@
 //!
 //! Each controller keeps track of them: the owner of a remote target's connection may be lost, too, and any member may become the DC.
 
-use super::{Executor, deletion::delete_history};
+use super::Executor;
 use crate::{Context, cib::descendants};
 use core_agents::ExecStatus;
-use core_messages::cib::CallOptions;
 use core_status::{operation_key, split_operation_key};
 use core_xml::Document;
 use std::collections::BTreeMap;
@@ -40,14 +39,9 @@ impl Executor {
         let routes: BTreeMap<_, _>;
         (routes, self.routes) = std::mem::take(&mut self.routes).into_iter().partition(is_from_there);
         for (resource, Route { target, .. }) in routes {
-            let is_cached = self.history(&target, &resource).is_some_and(|history| !history.is_active());
-            if is_cached {
-                self.histories.get_mut(&target).and_then(|histories| histories.remove(&resource));
-            }
-            if is_cached || context.leads {
-                let (history, last) = (context.history_path(&target, &resource), operation_key(&resource, "last", 0));
-                let path = format!("{history}[lrm_rsc_op[@id='{}'][{IS_STOPPED}]]/lrm_rsc_op", last.replace('\'', ""));
-                delete_history(format!("the history of {resource}"), path, CallOptions::empty(), context);
+            if self.history(&target, &resource).map_or(context.leads, |history| !history.is_active()) {
+                let last = operation_key(&resource, "last", 0).replace('\'', "");
+                self.empty_history(&target, &resource, &format!("[lrm_rsc_op[@id='{last}'][{IS_STOPPED}]]"), context);
             }
         }
     }

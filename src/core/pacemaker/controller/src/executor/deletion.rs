@@ -123,6 +123,13 @@ impl Executor {
         self.answer_request(request, result, context);
     }
 
+    /// Removes a resource's results on a node, so that the DC has it probed. In the CIB, its history must meet the XPath `condition`.
+    pub(super) fn empty_history(&mut self, node: &str, resource: &str, condition: &str, context: &mut Context) {
+        self.histories.get_mut(node).and_then(|histories| histories.remove(resource));
+        let path = format!("{}{condition}/lrm_rsc_op", context.history_path(node, resource));
+        delete_history(format!("the history of {resource}"), path, CallOptions::empty(), context);
+    }
+
     /// Sends the result of a request that ran no agent.
     pub(super) fn answer_request(&self, request: Request, result: (i32, ExecStatus), context: &mut Context) {
         let answer = Finished::without_agent(request.operation, 0, result, "", context.now.epoch);

@@ -76,6 +76,13 @@ impl History {
         }
     }
 
+    /// Returns the operation that has failed last, unless another one has succeeded since.
+    pub(super) fn open_failure(&self) -> Option<&Operation> {
+        let mut successes = self.last.iter().chain(&self.recurring).filter(|other| !other.has_failed());
+        let failed = self.failed.as_ref()?;
+        successes.all(|other| other.call < failed.call).then_some(&failed.operation)
+    }
+
     /// Removes the last failure and the recurring operations that still fail, and returns the latter. With an operation `key`,
     /// others stay.
     pub(super) fn forget_failure(&mut self, key: Option<&str>) -> Vec<Operation> {

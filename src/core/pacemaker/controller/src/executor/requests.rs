@@ -4,6 +4,7 @@ use super::{
     Executor, Request, Requester,
     cancel::delete_history_entry,
     deletion::{delete_failure_entry, delete_history},
+    history::History,
     operation::{Agent, Finished, Operation},
 };
 use crate::{Context, Decision, leadership::Leadership, message::Message};
@@ -159,8 +160,15 @@ impl Executor {
 
     /// Deletes the entry of a resource's last failure on a node, in the CIB and in the cache. With an operation `key`,
     /// only a failure of that operation is deleted. A monitor that still fails is removed, too: its executor only reports
-    /// changes, so the scheduler has to order it again.
+    /// changes, so the scheduler has to order it again. Without any other failure that is not recovered, the history would show the
+    /// state before it. So the history is emptied, and a probe follows.
     pub(crate) fn delete_last_failure(&mut self, node: &str, resource: &str, key: Option<&str>, context: &mut Context) {
+        let open = self.history(node, resource).and_then(History::open_failure);
+        let is_meant = |failed: &Operation| key.is_none_or(|key| failed.key() == key);
+        if open.is_some_and(|failed| is_meant(failed) && (failed.interval == 0 || failed.is_on_connection())) {
+            self.cancel_recurring(|operation| operation.is_for(node, resource), context);
+            return self.empty_history(node, resource, "", context);
+        }
         delete_failure_entry(node, resource, key, context);
         let Some(history) = self.history_mut(node, resource) else { return };
         for monitor in history.forget_failure(key) {

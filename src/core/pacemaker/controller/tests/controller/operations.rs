@@ -410,3 +410,20 @@ fn the_target_of_a_migration_forgets_its_probe_if_a_user_fences_the_source() {
     cluster.report_fencing("n2", "user", true, false);
     assert_eq!(cluster.read(PROBE, "id"), None);
 }
+
+#[test]
+fn a_failure_that_is_cleared_before_its_recovery_takes_the_history_with_it() {
+    for is_recovered in [false, true] {
+        let mut cluster = with_db();
+        cluster.run(&[operation("db_promote_0", 2, "")]);
+        cluster.finish("db_promote_0", 1);
+        if is_recovered {
+            cluster.run(&[operation("db_stop_0", 2, "")]);
+            cluster.finish("db_stop_0", 0);
+        }
+        cluster
+            .run(&[operation("db_clear_failcount_0", 2, "CRM_meta_op_no_wait='true'").replace("rsc_op", "crm_event")]);
+        assert_eq!(cluster.read("//lrm_rsc_op[@id='db_last_failure_0']", "id"), None);
+        assert_eq!(cluster.read("//lrm_rsc_op[@id='db_last_0']", "id").is_some(), is_recovered);
+    }
+}

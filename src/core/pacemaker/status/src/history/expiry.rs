@@ -1,7 +1,8 @@
 //! Failures that are forgotten after a time, or because the configuration changed.
 
 use crate::{
-    DeferredCheck, Difference, Digests, Failures, HistoryEntry, NodeId, OnFail, RequiredAction, RscId, Status, Task,
+    DeferredCheck, Difference, Digests, Failures, HistoryEntry, NodeId, OnFail, RequiredAction, RscFlags, RscId,
+    Status, Task,
 };
 use core_agents::{ExecStatus, ocf};
 use core_types::Change;
@@ -50,7 +51,7 @@ fn age_of(status: &mut Status, rsc: RscId, node: NodeId, entry: &HistoryEntry) -
         status.recheck.add(alive.last.saturating_add(timeout).saturating_add(1));
     }
     let is_young = status.input.now.timestamp() < changed.saturating_add(timeout);
-    if is_young || alive.count != 0 || ignores_timeout(status, rsc, entry) || awaits_fencing(status, rsc, entry) {
+    if is_young || alive.count != 0 || ignores_timeout(status, rsc, entry) || awaits_recovery(status, rsc, entry) {
         Age::Current
     } else if status.recorded_failures(node, rsc).count == 0 {
         Age::Expired
@@ -78,12 +79,19 @@ fn ignores_timeout(status: &Status, rsc: RscId, entry: &HistoryEntry) -> bool {
         && status.nodes.find(&status[rsc].id).is_some_and(|remote| !status[remote].was_fenced)
 }
 
-/// Returns whether a result is a failed stop that only fencing can end. The resource may be active, however long ago that was.
-fn awaits_fencing(status: &Status, rsc: RscId, entry: &HistoryEntry) -> bool {
-    entry.task == Task::Stop
-        && entry.code != ocf::OK
-        && status.has(Change::FailedStopsAwaitFencing)
-        && status.operations(rsc).settings(entry.task.name(), 0, &entry.task).on_fail == OnFail::Fence
+/// Returns whether a result is a failed action whose recovery has yet to begin. The resource may be active, however long ago that was.
+fn awaits_recovery(status: &Status, rsc: RscId, entry: &HistoryEntry) -> bool {
+    let cib = &status.input.cib;
+    let mut others = cib.parent(entry.element).into_iter().flat_map(|history| cib.elements(history));
+    let is_later =
+        |other| cib.integer(other, "interval") == Some(0) && cib.integer(other, "call-id") > Some(entry.call);
+    let on_fail = || status.operations(rsc).settings(entry.task.name(), 0, &entry.task).on_fail;
+    entry.task != Task::Monitor
+        && !matches!(entry.code, ocf::OK | ocf::DEGRADED | ocf::DEGRADED_PROMOTED)
+        && status.has(Change::FailuresAwaitRecovery)
+        && status[rsc].is(RscFlags::MANAGED)
+        && !matches!(on_fail(), OnFail::Ignore | OnFail::Block)
+        && !others.any(is_later)
 }
 
 /// Returns whether the resource's parameters changed since a start or monitor failed. If they depend on a container's node, queues a [`DeferredCheck`] and
