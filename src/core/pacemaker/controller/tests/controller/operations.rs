@@ -9,6 +9,13 @@ use core_controller::{Load, State};
 
 const MONITOR: &str = "db_monitor_5000";
 
+/// Runs the transition that clears the failures of `db` on node 2.
+fn clear_failures(cluster: &mut Cluster) {
+    let action = "<crm_event id='ID' operation='clear_failcount' on_node='n2' on_node_uuid='2'>\
+                  <primitive id='db'/><attributes CRM_meta_op_no_wait='true'/></crm_event>";
+    cluster.run(&[action.to_owned()]);
+}
+
 /// Returns a cluster in which `db` runs on node 2. The DC waits for the scheduler.
 fn with_db() -> Cluster {
     let mut cluster = Cluster::with_agents();
@@ -298,9 +305,7 @@ fn a_monitor_that_still_fails_when_its_failure_expires_is_ordered_again() {
         let mut cluster = with_db();
         cluster.run(&[operation(MONITOR, 2, "")]);
         [0, 7, code].into_iter().for_each(|code| cluster.finish(MONITOR, code));
-        cluster.run(&["<crm_event id='ID' operation='clear_failcount' on_node='n2' on_node_uuid='2'>\
-                       <primitive id='db'/><attributes CRM_meta_op_no_wait='true'/></crm_event>"
-            .to_owned()]);
+        clear_failures(&mut cluster);
         assert!(!cluster.has_db_failed());
         assert_eq!(cluster.read(&format!("//lrm_rsc_op[@id='{MONITOR}']"), "id").is_some(), is_kept);
         assert_eq!(cluster.has_logged("on n2: Cancelled"), !is_kept);
@@ -421,8 +426,7 @@ fn a_failure_that_is_cleared_before_its_recovery_takes_the_history_with_it() {
             cluster.run(&[operation("db_stop_0", 2, "")]);
             cluster.finish("db_stop_0", 0);
         }
-        cluster
-            .run(&[operation("db_clear_failcount_0", 2, "CRM_meta_op_no_wait='true'").replace("rsc_op", "crm_event")]);
+        clear_failures(&mut cluster);
         assert_eq!(cluster.read("//lrm_rsc_op[@id='db_last_failure_0']", "id"), None);
         assert_eq!(cluster.read("//lrm_rsc_op[@id='db_last_0']", "id").is_some(), is_recovered);
     }
