@@ -1,4 +1,5 @@
-//! Writes log lines to the targets that `logging.*` configures.
+//! Writes log lines to the targets that `logging.*` configures. In a running daemon, standard error, the files and syslog each
+//! have a thread, so that a target that blocks delays neither the ring nor the other targets.
 
 use crate::blackbox::{self, NotStored};
 use crate::configuration::error_with_errno;
@@ -10,24 +11,60 @@ use std::fmt;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
-use sys_os::Syslog;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use sys_os::{Spool, Syslog};
+
+/// Maximum number of lines that wait for each thread.
+const WAITING_MAX: usize = 10_000;
+/// Time for which a daemon that ends waits for its last lines.
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Where a line goes.
+enum Sink {
+    Stderr,
+    File(Arc<File>),
+    Syslog { facility: i32, level: Level },
+}
+
+impl Sink {
+    /// Writes a line. Ignores errors: standard error may be closed, and the disk may be full.
+    fn write(self, line: String) {
+        let _ignored = match self {
+            Sink::Stderr => io::stderr().write_all((line + "\n").as_bytes()),
+            Sink::File(file) => (&*file).write_all((line + "\n").as_bytes()),
+            Sink::Syslog { facility, level } => return Syslog::open(c"corosync", facility).write(level as u8, &line),
+        };
+    }
+}
 
 /// The log's configuration and its open targets.
 pub(crate) struct Logger {
     logging: Logging,
-    files: HashMap<String, File>,
-    syslog: Syslog,
+    files: HashMap<String, Arc<File>>,
     host: String,
-    line: String,
+    /// One for each kind of [`Sink`], in that order. Empty until [`Logger::start_threads`].
+    threads: Vec<Spool<(Sink, String)>>,
 }
 
 impl Logger {
     /// Returns a log that accepts only emergencies until it is configured.
     pub(crate) fn new() -> Logger {
-        let logging = Logging::new();
-        let syslog = Syslog::open(c"corosync", logging.facility().0);
         let host = sys_os::node_name().unwrap_or_default();
-        Logger { logging, files: HashMap::new(), syslog, host, line: String::new() }
+        Logger { logging: Logging::new(), files: HashMap::new(), host, threads: Vec::new() }
+    }
+
+    /// Leaves all further writes to threads. The process must not fork afterwards.
+    pub(crate) fn start_threads(&mut self) -> io::Result<()> {
+        let start = |_| Spool::start(WAITING_MAX, |(sink, line): (Sink, String)| sink.write(line));
+        self.threads = (0..3).map(start).collect::<io::Result<_>>()?;
+        Ok(())
+    }
+
+    /// Waits briefly until all lines are written.
+    pub(crate) fn flush(&self) {
+        let deadline = Instant::now() + FLUSH_TIMEOUT;
+        self.threads.iter().for_each(|thread| thread.flush(deadline));
     }
 
     /// Applies `logging.*`, opens its files and logs warnings. After an error, the old configuration stays.
@@ -50,7 +87,6 @@ impl Logger {
         }
         self.files.retain(|known, _| logging.files().any(|name| name == known));
         self.files.extend(opened);
-        self.syslog = Syslog::open(c"corosync", logging.facility().0);
         self.logging = logging;
         blackbox::set_enabled(self.logging.blackbox());
         for warning in warnings {
@@ -94,7 +130,6 @@ impl Logger {
     }
 
     /// Records a line in the flight data and writes it to the targets that are configured for its subsystem and level.
-    /// Ignores write errors.
     pub(crate) fn log(&mut self, subsystem: &str, level: Level, text: fmt::Arguments<'_>) {
         blackbox::record(subsystem, level, text);
         let route = self.logging.route(subsystem, level);
@@ -112,25 +147,25 @@ impl Logger {
         };
         let (pid, host, source) = (std::process::id(), &*self.host, ("", 0, ""));
         let record = Record { subsystem, level, text, at, pid, host, source };
-        let line = &mut self.line;
-        if route.stderr {
-            self.logging.line(Target::Stderr, &record, line);
-            line.push('\n');
-            let _ignored = std::io::stderr().write_all(line.as_bytes()); // standard error may be closed
-        }
-        if let Some(file) = route.file.and_then(|name| self.files.get_mut(name)) {
-            self.logging.line(Target::File, &record, line);
-            line.push('\n');
-            let _ignored = file.write_all(line.as_bytes()); // the disk may be full
-        }
-        if let Some(level) = route.syslog {
-            self.logging.line(Target::Syslog, &record, line);
-            self.syslog.write(level as u8, line);
+        let facility = self.logging.facility().0;
+        let sinks = [
+            (Target::Stderr, route.stderr.then_some(Sink::Stderr)),
+            (Target::File, route.file.and_then(|name| self.files.get(name)).cloned().map(Sink::File)),
+            (Target::Syslog, route.syslog.map(|level| Sink::Syslog { facility, level })),
+        ];
+        for (index, (target, sink)) in sinks.into_iter().enumerate() {
+            let Some(sink) = sink else { continue };
+            let mut line = String::new();
+            self.logging.line(target, &record, &mut line);
+            match self.threads.get(index) {
+                Some(thread) => thread.send_line(line, |line| (sink, line)),
+                None => sink.write(line),
+            }
         }
     }
 }
 
 /// Opens a file for appending. Creates it with mode 0600 if it is missing.
-fn open_log_file(name: &str) -> io::Result<File> {
-    OpenOptions::new().append(true).create(true).mode(0o600).open(name)
+fn open_log_file(name: &str) -> io::Result<Arc<File>> {
+    OpenOptions::new().append(true).create(true).mode(0o600).open(name).map(Arc::new)
 }

@@ -1,6 +1,6 @@
 //! The corosync daemon. Handles flags, signals, exit codes, files and sockets; `core-engine` makes the decisions.
 //!
-//! Counterpart: `exec/main.c` (3.1.7). One thread runs everything. [`daemon`] describes how the parts work together.
+//! Counterpart: `exec/main.c` (3.1.7). One thread runs everything but slow writes. [`daemon`] describes how the parts work together.
 #![forbid(unsafe_code)]
 #![deny(clippy::print_stdout, clippy::print_stderr)]
 
@@ -73,7 +73,7 @@ fn run(arguments: &Arguments) -> i32 {
         configured.logger.log("MAIN", Level::Error, format_args!("{what}: {}", errno.desc()));
         return log_exit(&mut configured.logger, exit::FORK);
     }
-    let (runtime, signals) = match create_event_loop() {
+    let (runtime, signals) = match configured.logger.start_threads().and_then(|()| create_event_loop()) {
         Ok(made) => made,
         Err(error) => {
             configured.logger.log("MAIN", Level::Error, format_args!("Can't start the event loop: {error}"));
@@ -125,5 +125,6 @@ fn log_exit(logger: &mut Logger, code: i32) -> i32 {
     } else {
         logger.log("MAIN", Level::Error, format_args!("Corosync Cluster Engine exiting with status {code}."));
     }
+    logger.flush();
     code
 }

@@ -6,9 +6,10 @@ use core_hb_message::paths;
 use core_types::Level;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::{self, SyncSender};
-use std::{cell::Cell, fs, rc::Rc, thread, time::Duration};
+use std::time::{Duration, Instant};
+use std::{cell::Cell, fs, rc::Rc};
 use sys_hb_daemon::Log;
+use sys_os::Spool;
 
 /// Root's own folder. `/run/heartbeat` belongs to `hacluster`.
 pub(crate) const PRIVATE: &str = "/run/systole-heartbeat";
@@ -40,64 +41,44 @@ fn create_shared(path: &Path) -> std::io::Result<()> {
 enum Job {
     Log(Level, String),
     Store(&'static str, String),
-    /// The thread drops the sender when it gets here.
-    Flush(mpsc::Sender<()>),
 }
 
 /// The way to that thread.
 #[derive(Clone)]
-pub(crate) struct Disk {
-    jobs: SyncSender<Job>,
-    dropped_lines: Rc<Cell<u64>>,
-}
+pub(crate) struct Disk(Rc<Spool<Job>>);
 
 impl Disk {
-    pub(crate) fn start(logging: &Logging) -> Disk {
+    pub(crate) fn start(logging: &Logging) -> Result<Disk, Failure> {
         for path in logging.logfile.iter().chain(&logging.debugfile) {
             let _ignored = create_shared(path); // it usually exists
         }
         let mut log = Log::new(c"heartbeat", logging.logfile.clone(), logging.debugfile.clone());
         log.set_facility(logging.facility.map(|facility| facility.0));
-        let (jobs, queue) = mpsc::sync_channel(BACKLOG_MAX);
-        thread::spawn(move || {
-            for job in queue {
-                match job {
-                    Job::Log(level, text) => drop(log.write(level, &text)),
-                    Job::Store(name, text) => {
-                        if let Err(error) = sys_os::store_file(Path::new(paths::STATE), name, 0o644, text.as_bytes()) {
-                            log.write(Level::Error, &format!("Cannot write {}/{name}: {error}", paths::STATE));
-                        }
-                    }
-                    Job::Flush(done) => drop(done),
+        let spool = Spool::start(BACKLOG_MAX, move |job| match job {
+            Job::Log(level, text) => drop(log.write(level, &text)),
+            Job::Store(name, text) => {
+                if let Err(error) = sys_os::store_file(Path::new(paths::STATE), name, 0o644, text.as_bytes()) {
+                    log.write(Level::Error, &format!("Cannot write {}/{name}: {error}", paths::STATE));
                 }
             }
         });
-        Disk { jobs, dropped_lines: Rc::default() }
+        spool.map(|spool| Disk(Rc::new(spool))).map_err(Failure::of("the thread for the log"))
     }
 
     pub(crate) fn log(&self, level: Level, text: impl Into<String>) {
-        let (mut text, dropped) = (text.into(), self.dropped_lines.take());
-        if dropped > 0 {
-            text = format!("{text} ({dropped} earlier lines were dropped: the log is too slow)");
-        }
-        if self.jobs.try_send(Job::Log(level, text)).is_err() {
-            self.dropped_lines.set(dropped + 1);
-        }
+        self.0.send_line(text.into(), |text| Job::Log(level, text));
     }
 
     /// Replaces a file in Heartbeat's state folder.
     pub(crate) fn store(&self, name: &'static str, text: String) {
-        if self.jobs.try_send(Job::Store(name, text)).is_err() {
+        if !self.0.send(Job::Store(name, text)) {
             self.log(Level::Error, format!("{name} is not updated: the disk is too slow"));
         }
     }
 
     /// Waits briefly until all is written.
     pub(crate) fn flush(&self) {
-        let (done, waiting) = mpsc::channel();
-        if self.jobs.try_send(Job::Flush(done)).is_ok() {
-            let _ignored = waiting.recv_timeout(FLUSH_TIMEOUT); // the daemon ends either way
-        }
+        self.0.flush(Instant::now() + FLUSH_TIMEOUT);
     }
 }
 

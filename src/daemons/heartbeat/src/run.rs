@@ -20,7 +20,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<(), Failure> {
         sys_os::detach().map_err(|(call, error)| Failure::of(call)(error))?;
     }
     umask(Mode::S_IWGRP | Mode::S_IWOTH);
-    let disk = Disk::start(&files.config.logging);
+    let disk = Disk::start(&files.config.logging)?;
     let result = serve(files, arguments, &disk).inspect_err(|failure| disk.log(Level::Critical, failure.to_string()));
     disk.flush();
     result

@@ -1,5 +1,5 @@
 //! Safe wrappers for what daemons need of the operating system besides sockets: memory locking, scheduling, readiness,
-//! processes, users, names, addresses, syslog. Nothing is decided here.
+//! processes, users, names, addresses, syslog, writes that may block. Nothing is decided here.
 
 mod crash;
 mod lock_file;
@@ -9,6 +9,7 @@ mod print;
 mod process;
 mod ready;
 mod schedule;
+mod spool;
 mod state_file;
 mod syslog;
 mod time;
@@ -24,8 +25,9 @@ pub use process::{
 pub use process::{process_users, random, trim_heap, uuid, variable, write_pid_to};
 pub use ready::notify_ready;
 pub use schedule::{
-    MemoryLockError, highest_rr_priority, lock_memory, move_to_root_cgroup, round_robin, set_group_priority,
+    MemoryLockError, highest_rr_priority, lock_code, lock_memory, move_to_root_cgroup, round_robin, set_group_priority,
 };
+pub use spool::Spool;
 pub use state_file::store_file;
 pub use syslog::Syslog;
 pub use time::{LocalTime, format_time, local_time, local_time_at, text_of_time};

@@ -26,6 +26,24 @@ pub fn lock_memory() -> Result<(), MemoryLockError> {
     mlockall(MlockAllFlags::MCL_CURRENT | MlockAllFlags::MCL_FUTURE | on_fault).map_err(MemoryLockError::Lock)
 }
 
+/// Loads the code and the constants of the program and of its libraries, and locks them. Otherwise, code that first runs during a
+/// fault is read from the disk then.
+pub fn lock_code() -> io::Result<()> {
+    for (start, end) in fs::read_to_string("/proc/self/maps")?.lines().filter_map(private_part_of_file) {
+        // SAFETY: mlock(2) changes no content, and fails for a range that is not mapped.
+        Errno::result(unsafe { libc::mlock(std::ptr::without_provenance(start), end - start) })?;
+    }
+    Ok(())
+}
+
+/// Returns the addresses in a line of `/proc/PID/maps` if they are a readable, private mapping of a file.
+fn private_part_of_file(line: &str) -> Option<(usize, usize)> {
+    let [range, access, _, _, _, path, ..] = line.split_ascii_whitespace().collect::<Vec<_>>()[..] else { return None };
+    let (start, end) =
+        range.split_once('-').filter(|_| access.starts_with('r') && access.ends_with('p') && path.starts_with('/'))?;
+    usize::from_str_radix(start, 16).ok().zip(usize::from_str_radix(end, 16).ok())
+}
+
 /// Returns the highest priority of round-robin scheduling.
 pub fn highest_rr_priority() -> Result<i32, Errno> {
     // SAFETY: sched_get_priority_max(2) takes and gives plain integers.
@@ -74,5 +92,19 @@ mod tests {
     fn memory_lock_errors_have_the_texts_of_the_log() {
         let text = MemoryLockError::Limit(Errno::EPERM).to_string();
         assert_eq!(text, "Could not increase RLIMIT_MEMLOCK, not locking memory: Operation not permitted (1)");
+    }
+
+    #[test]
+    fn all_code_is_resident_and_locked_afterwards() {
+        lock_code().expect("this program fits the usual RLIMIT_MEMLOCK of 8 MiB");
+        let text = fs::read_to_string("/proc/self/smaps").unwrap();
+        let code =
+            text.split_inclusive("VmFlags:").filter(|mapping| mapping.contains(" r-xp ") && mapping.contains(" /"));
+        let sizes = code.map(|mapping| {
+            let field = |name| mapping.lines().find_map(|line| line.strip_prefix(name)).map(str::trim);
+            assert_eq!(field("Size:"), field("Rss:"), "{mapping}");
+            assert_ne!(field("Locked:"), Some("0 kB"), "{mapping}");
+        });
+        assert!(sizes.count() >= 2, "the program and the C library");
     }
 }

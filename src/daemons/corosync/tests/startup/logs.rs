@@ -1,9 +1,11 @@
-//! Compares the log with the reference's, and tests log files that are reopened after log rotation.
+//! Compares the log with the reference's, and tests log files that block or are reopened after log rotation.
 
-use crate::daemon::{BINARY, Conf, Daemon, READY};
+use crate::daemon::{BINARY, Conf, Daemon, READY, wait_until};
 use crate::machine::{in_namespaces, report_skipped};
 use nix::sys::signal::Signal;
 use std::fs;
+use std::io::{Read, Write};
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 use std::process::Command;
 
@@ -13,6 +15,7 @@ const CFGTOOL: &str = "/usr/sbin/corosync-cfgtool";
 const REFERENCE: &str = "/usr/sbin/corosync";
 const FOLDER: &str = "/run/logs";
 const LOG: &str = "/run/logs/log";
+const RELOADED: &str = "Config reload requested";
 
 /// Requests to reopen the log files. Returns the tool's error output.
 fn reopen() -> String {
@@ -79,5 +82,41 @@ fn log_files_are_reopened_on_request() {
         let old = fs::read_to_string("/run/gone/old").expect("the old file");
         assert!(old.contains("Unable to reopen log file /run/logs/log: No such file or directory (2)"), "{old}");
         assert!(old.contains("exiting normally"), "the old file goes on: {old}");
+    });
+}
+
+/// Returns a FIFO at this path whose buffer is full, so that the next write blocks until somebody reads.
+fn full_fifo(path: &str) -> fs::File {
+    assert!(Command::new("mkfifo").arg(path).status().expect("mkfifo runs").success());
+    let mut fifo =
+        fs::File::options().read(true).write(true).custom_flags(libc::O_NONBLOCK).open(path).expect("a FIFO");
+    while fifo.write(b"\n").is_ok() {}
+    fifo
+}
+
+#[test]
+fn a_log_file_that_blocks_delays_neither_the_daemon_nor_other_targets() {
+    in_namespaces("logs::a_log_file_that_blocks_delays_neither_the_daemon_nor_other_targets", || {
+        if !Path::new(CFGTOOL).exists() {
+            return report_skipped("logs::a_log_file_that_blocks", &format!("{CFGTOOL} is not installed"));
+        }
+        fs::create_dir(FOLDER).expect("a folder");
+        Conf { logging: "to_logfile: yes\n logfile: /run/logs/log", ..Conf::default() }.write();
+        let mut daemon = Daemon::start_serving();
+        fs::remove_file(LOG).expect("removed");
+        let mut fifo = full_fifo(LOG);
+        assert_eq!(reopen(), "");
+
+        let reload = Command::new("timeout").env_remove("LD_LIBRARY_PATH").args(["10", CFGTOOL, "-R"]).status();
+        assert!(reload.expect("the tool runs").success(), "{}", daemon.output());
+        daemon.wait_for(RELOADED);
+        let mut text = Vec::new();
+        wait_until("the lines that have waited", || {
+            let _ignored = fifo.read_to_end(&mut text); // it ends with `WouldBlock`
+            String::from_utf8_lossy(&text).contains(RELOADED)
+        });
+
+        while fifo.write(b"\n").is_ok() {}
+        daemon.stop(Signal::SIGTERM).assert("an end while the file blocks", 0, "exiting normally");
     });
 }
