@@ -4,7 +4,7 @@ use crate::daemon::{BINARY, Conf, Daemon, READY, wait_until};
 use crate::machine::{in_namespaces, report_skipped};
 use nix::sys::signal::Signal;
 use std::fs;
-use std::io::{Read, Write};
+use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 use std::process::Command;
@@ -112,7 +112,7 @@ fn a_log_file_that_blocks_delays_neither_the_daemon_nor_other_targets() {
         daemon.wait_for(RELOADED);
         let mut text = Vec::new();
         wait_until("the lines that have waited", || {
-            let _ignored = fifo.read_to_end(&mut text); // it ends with `WouldBlock`
+            let _ignored = io::copy(&mut fifo, &mut text); // it ends with `WouldBlock`
             String::from_utf8_lossy(&text).contains(RELOADED)
         });
 

@@ -5,8 +5,8 @@
 //! of the old connection or the start of the new one waits for does not wait for the new one. Without an old connection, a probe cannot
 //! run earlier, and is not waited for.
 
-use super::loops::inputs;
-use crate::{ActionFlags, ActionId, Draft, LinkId, OrderFlags, graph::belongs_in_graph};
+use super::waits::{inputs, planned};
+use crate::{ActionFlags, ActionId, Draft, LinkId, OrderFlags};
 use core_status::{RscId, Task};
 use std::collections::BTreeSet;
 
@@ -20,12 +20,6 @@ pub(super) fn untangle_connections(draft: &mut Draft) {
             untangle(draft, connection);
         }
     }
-}
-
-/// Returns a resource's actions with this task that will be in the graph.
-pub(super) fn planned(draft: &Draft, rsc: RscId, task: Task) -> Vec<ActionId> {
-    let actions = draft.actions.with_task(rsc, task).into_iter();
-    actions.filter(|action| belongs_in_graph(&draft.status, &draft[*action])).collect()
 }
 
 fn untangle(draft: &mut Draft, connection: RscId) {

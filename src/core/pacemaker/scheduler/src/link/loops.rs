@@ -1,15 +1,13 @@
 //! Keeps a transition from waiting for itself. The reference has no counterpart, and its transition then never ends.
 //!
-//! Each rule here changes only graphs that could not be carried out. [`super::connections`] has the one for connections that move.
+//! [`super::connections`] has the rule for connections that move.
 
-use super::connections::{planned, untangle_connections};
-use crate::{
-    ActionFlags, ActionId, Draft, LinkId, Reason,
-    action::{Origin, is_planned_round},
-    graph::{belongs_in_graph, will_be_input},
+use super::{
+    connections::untangle_connections,
+    waits::{awaited_by, inputs, planned},
 };
+use crate::{ActionFlags, ActionId, Draft, LinkId, Reason, action::Origin, graph::belongs_in_graph};
 use core_status::{RscFlags, Task};
-use std::collections::BTreeSet;
 
 /// Breaks the loops in a plan. Returns whether that has ended migrations; the rules of links must then apply again.
 pub(super) fn break_loops(draft: &mut Draft) -> bool {
@@ -62,21 +60,4 @@ fn end_stuck_migrations(draft: &mut Draft) -> bool {
         }
     }
     has_ended
-}
-
-/// Returns the links through which an action will wait in the graph.
-pub(super) fn inputs(draft: &Draft, action: ActionId) -> impl Iterator<Item = LinkId> {
-    draft.links.before(action).iter().copied().filter(|id| {
-        let link = draft.links[*id];
-        will_be_input(draft, *id) || (!link.kinds.is_empty() && is_planned_round(draft, &draft[link.first]))
-    })
-}
-
-/// Returns all actions that one waits for, also through others.
-fn awaited_by(draft: &Draft, action: ActionId) -> BTreeSet<ActionId> {
-    let (mut left, mut found) = (vec![action], BTreeSet::new());
-    while let Some(action) = left.pop() {
-        left.extend(inputs(draft, action).map(|link| draft.links[link].first).filter(|first| found.insert(*first)));
-    }
-    found
 }

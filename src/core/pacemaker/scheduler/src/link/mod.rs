@@ -8,6 +8,7 @@ mod probes;
 mod propagate;
 mod rule;
 mod store;
+mod waits;
 
 pub(crate) use collective::Summaries;
 pub(crate) use store::{Link, LinkId, Links, OrderFlags};
