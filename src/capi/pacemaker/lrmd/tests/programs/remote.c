@@ -4,6 +4,7 @@
  */
 #include "lrmd/common.h"
 
+#include <errno.h>
 #include <signal.h>
 
 static const char CERTIFICATES[] =
@@ -25,6 +26,14 @@ static lrmd_t *client(int port)
 	return lrmd;
 }
 
+/* The reference reports a refused handshake as EPROTO if the refusal arrives during its first step, and else as EKEYREJECTED. */
+static void on_refusal(lrmd_event_data_t *event)
+{
+	if (event->connection_rc == -EPROTO)
+		event->connection_rc = -EKEYREJECTED;
+	on_event(event);
+}
+
 /* Tries both ways to connect, which must fail. */
 static void refused(const char *why, int port)
 {
@@ -34,6 +43,7 @@ static void refused(const char *why, int port)
 	NUM(lrmd->cmds->connect(lrmd, "program", NULL));
 	lrmd_api_delete(lrmd);
 	lrmd = client(port);
+	lrmd->cmds->set_callback(lrmd, on_refusal);
 	if (NUM(lrmd->cmds->connect_async(lrmd, "program", 5000)) == 0)
 		await(2);
 	NUM(lrmd->cmds->is_connected(lrmd));
