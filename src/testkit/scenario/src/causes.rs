@@ -129,7 +129,12 @@ impl Causes {
     /// with a daemon or with the connection to the remote node.
     pub(crate) fn may_lose_result(&self, host: Host) -> bool {
         let has_lost_member = self.has_lost_controller || self.hosts.iter().any(|other| *other != Host::REMOTE);
-        self.has_cleanup || self.losing_results.contains(&host) || (host == Host::REMOTE && has_lost_member)
+        self.has_cleanup || self.has_lost_daemon(host) || (host == Host::REMOTE && has_lost_member)
+    }
+
+    /// Returns whether a host's executor was killed, or a daemon there was frozen that its results need.
+    pub(crate) fn has_lost_daemon(&self, host: Host) -> bool {
+        self.losing_results.contains(&host)
     }
 
     /// Returns whether the others cannot reach a host.
@@ -148,7 +153,7 @@ impl Causes {
     }
 
     /// Records that a resource has failed.
-    fn record_failure(&mut self, resource: Resource) {
+    pub(crate) fn record_failure(&mut self, resource: Resource) {
         self.resources.insert(resource);
         self.failed.insert(resource);
     }
