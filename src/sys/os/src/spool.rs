@@ -30,7 +30,7 @@ impl<Job: Send + 'static> Spool<Job> {
     /// Starts the thread, for which at most `waiting_max` jobs wait. It does not outlive a `fork`.
     ///
     /// # Errors
-    /// The system has no further thread.
+    /// The thread could not be started.
     pub fn start(waiting_max: usize, mut work: impl FnMut(Job) + Send + 'static) -> io::Result<Spool<Job>> {
         let (messages, queue) = mpsc::channel();
         let waiting = Arc::new(AtomicUsize::new(0));

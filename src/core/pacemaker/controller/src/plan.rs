@@ -79,7 +79,7 @@ impl Plan {
         self.follow_ups = if is_follow_up { self.follow_ups + 1 } else { 0 };
     }
 
-    /// Returns whether a further request may only follow a transition.
+    /// Returns whether another transition may follow without an event.
     pub(crate) fn may_follow_up(&self) -> bool {
         self.follow_ups < FOLLOW_UPS_MAX
     }

@@ -147,7 +147,7 @@ changes! {
     OrderedInstancesWaitForAll: [2, 1, 7];
     /// Live migrations, unfencing and the connections of remote nodes do not wait for themselves.
     TransitionsDoNotWaitForThemselves;
-    /// A guest's connection follows it although the guest has migrated in an earlier transition.
+    /// A guest's connection migrates even if the guest itself has migrated in an earlier transition.
     GuestsOutliveAbortedMigrations;
     /// A failed action does not expire before the stop or the fencing that it calls for.
     FailuresAwaitRecovery;

@@ -160,8 +160,8 @@ impl Executor {
 
     /// Deletes the entry of a resource's last failure on a node, in the CIB and in the cache. With an operation `key`,
     /// only a failure of that operation is deleted. A monitor that still fails is removed, too: its executor only reports
-    /// changes, so the scheduler has to order it again. Without any other failure that is not recovered, the history would show the
-    /// state before it. So the history is emptied, and a probe follows.
+    /// changes, so the scheduler has to order it again. If an action or a connection has failed and is not recovered yet, the remaining
+    /// entries would show the state before that. The whole history is then emptied, and a probe follows.
     pub(crate) fn delete_last_failure(&mut self, node: &str, resource: &str, key: Option<&str>, context: &mut Context) {
         let open = self.history(node, resource).and_then(History::open_failure);
         let is_meant = |failed: &Operation| key.is_none_or(|key| failed.key() == key);

@@ -337,10 +337,10 @@ fn write_downed_nodes(draft: &Draft, graph: &mut Document, element: Element, id:
         (Task::Stop, Some(rsc)) if draft.status[rsc].is_connection => {
             let mut inputs = draft.links.before(id).iter().map(|link| &draft[draft.links[*link].first]);
             // a loss that the DC does not expect aborts the transition, and the next one restarts a guest without a connection
-            let is_exact =
+            let protects_guest =
                 draft.status[rsc].container.is_some() && draft.status.has(Change::GuestsOutliveAbortedMigrations);
             let migrates = inputs.any(|input| {
-                input.rsc == Some(rsc) && input.task == Task::MigrateFrom && (input.is_runnable() || !is_exact)
+                input.rsc == Some(rsc) && input.task == Task::MigrateFrom && (input.is_runnable() || !protects_guest)
             });
             if !migrates {
                 downed.push(&draft.status[rsc].id);
