@@ -6,8 +6,8 @@ use crate::{
     Action, Alert, Context, Decision, JoinDecision, State,
     cib::Fields,
     leadership::Leadership,
-    node_entries::{delete_attributes, write_nodes, write_states},
-    peers::{Expected, Health},
+    node_entries::{delete_attributes, write_known_states, write_nodes, write_states},
+    peers::{Expected, Health, Progress},
     stop::withdraw_stop_request,
     timers::Timer,
     transition::{Loss, Run},
@@ -78,7 +78,12 @@ pub(crate) fn give_up_controller(id: u32, context: &mut Context) {
 pub(crate) fn consider_new_nodes(leadership: &Leadership, context: &mut Context) {
     leadership.update_no_leader_timer(context);
     if context.leads && !context.is_voting {
-        write_nodes(context);
+        // A joining node applies writes to its own old configuration, which could overtake the DC's. The join writes the list.
+        if context.peers.active_count() > context.peers.count(Progress::Confirmed) {
+            write_known_states(context);
+        } else {
+            write_nodes(context);
+        }
         context.decide(JoinDecision::SendOffers);
     }
 }

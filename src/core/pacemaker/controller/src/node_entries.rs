@@ -64,6 +64,11 @@ pub(crate) fn write_nodes(context: &mut Context) {
         append(&mut nodes, root, "node", &[("id", &id), ("uname", &name)]);
     }
     context.write_cib("the list of nodes", modify("nodes", nodes, AS_DC | CallOptions::CAN_CREATE));
+    write_known_states(context);
+}
+
+/// Writes the states of all nodes that the DC knows enough about.
+pub(crate) fn write_known_states(context: &mut Context) {
     // nodes that were never there have no state, and a new controller's follows with its join
     let known = context.peers.ids(|peer| {
         let is_joining = peer.is_online() && peer.is_unaccounted();
