@@ -23,7 +23,7 @@ use crate::{
 };
 use core_messages::{
     attributes::FEATURE_SET_ATTRIBUTE,
-    cib::{CallOptions, CibError, Command, Operation},
+    cib::{CallOptions, CibError, Command, Operation, may_have_lost_states},
 };
 use core_types::Level;
 use core_xml::Document;
@@ -229,6 +229,11 @@ impl DcJoin {
             return;
         }
         write_nodes(context);
+        // their connections' owners report the true ones. If an owner is lost, the resources count as forgotten
+        if std::mem::take(&mut context.remote_nodes.are_histories_replaced) {
+            let path = "//node_state[@remote_node='true' and @in_ccm!='false' and @in_ccm!='0']//lrm_rsc_op";
+            context.delete_from_cib("the restored histories of remote nodes", path.to_owned(), AS_DC);
+        }
         for name in context.peers.advance(Progress::Integrated, Progress::Finalized) {
             let message = Answer::message(self.round(context), &name, Verdict::Accepted);
             context.send(message);
@@ -304,6 +309,10 @@ impl DcJoin {
 /// Has nodes join again and restore their states, as the DC, if a notification says that the CIB may have lost some.
 /// A node that is joining starts over: its CIB may have taken a replacement that the newer ones of the others have refused.
 pub(crate) fn handle_replaced(notification: &Document, context: &mut Context) {
+    // any node may be the DC of the next join
+    if is_replaced_by_user(notification) && may_have_lost_states(notification) {
+        context.remote_nodes.are_histories_replaced = true;
+    }
     if context.leads && context.state != State::Stopping && are_nodes_replaced(notification, context.settings.release) {
         handle_replaced_status(context);
     } else if context.state == State::Pending && !context.has_joined && is_replaced_by_user(notification) {

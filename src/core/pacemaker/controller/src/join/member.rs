@@ -150,6 +150,8 @@ impl MemberJoin {
         context: &mut Context,
     ) {
         let (Some(number), Some(dc)) = (self.unconfirmed.take(), leadership.dc()) else { return };
+        // the DC has dealt with them
+        context.remote_nodes.are_histories_replaced = false;
         if !std::mem::replace(&mut self.has_joined, true) && !context.is_stopping {
             // The CIB may still have the request of an earlier controller, which the reference's DC would carry out.
             context.delete_from_cib(
