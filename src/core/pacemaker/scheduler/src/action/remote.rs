@@ -4,6 +4,7 @@
 
 use crate::{Action, ActionFlags, ActionId, Draft, OrderFlags};
 use core_status::{NodeId, Role, RscFlags, RscId, Status, Task};
+use core_types::Change;
 
 /// The state of a connection to a remote node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -131,7 +132,15 @@ fn order_on_remote(draft: &mut Draft, action: ActionId, node: NodeId, connection
     let (purpose, state) = (Purpose::of(&draft[action]), Connection::of(&draft.status, node, connection));
     let will_stop = draft.status[connection].next_role == Role::Stopped;
     let is_active = !draft.status[connection].running_on.is_empty();
+    let cannot_start = |start: &ActionId| !draft[*start].is(ActionFlags::RUNNABLE);
+    let is_blocked = draft.status.has(Change::TransitionsDoNotWaitForThemselves)
+        && draft.actions.with_task(connection, Task::Start).iter().any(cannot_start);
     let timing = match (purpose, state) {
+        // without quorum, what runs there must still be found and stopped
+        (Purpose::Probe, Connection::Alive) if is_blocked => {
+            draft[action].flags |= ActionFlags::ON_OLD_CONNECTION;
+            Timing::BeforeStop(OrderFlags::OPTIONAL)
+        }
         (Purpose::Activate, Connection::Failed) | (Purpose::Recur, _) => Timing::AFTER_EACH,
         (Purpose::Leave, Connection::Failed) => Timing::Any,
         (Purpose::Leave, _) if state == Connection::Alive || will_stop => Timing::BeforeStop(OrderFlags::INVERSE),
