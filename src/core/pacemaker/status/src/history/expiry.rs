@@ -31,7 +31,9 @@ pub(super) fn has_expired(status: &mut Status, rsc: RscId, node: NodeId, entry: 
     let reset = match age {
         Age::ExpiredWithCount => Some("it expired"),
         _ if !entry.is_last_failure() => None,
-        Age::Expired => (status[rsc].reconnect_interval > 0).then_some("reconnect interval is set"),
+        Age::Expired if status[rsc].reconnect_interval > 0 => Some("reconnect interval is set"),
+        // otherwise each transition would start the monitor again
+        Age::Expired => (entry.interval > 0 && status.has(Change::FailuresAwaitRecovery)).then_some("it expired"),
         Age::Current => has_changed_since(status, rsc, node, entry).then_some(PARAMETER_CHANGE),
     };
     if let Some(reason) = reset {
