@@ -32,8 +32,8 @@ pub(crate) struct Cluster {
     pub(crate) processes: BTreeMap<(usize, u64), Process>,
     pub(crate) last_process: u64,
     pub(crate) agent_faults: AgentFaults,
-    /// What waits for the end of a split on the connections to the remote node.
-    pub(crate) held_segments: Vec<Event>,
+    /// What waits for the end of a split on the connections to the remote node, each with the index of its sender.
+    pub(crate) held_segments: Vec<(usize, Event)>,
     /// Number of faults that may still be aimed at a protocol step.
     pub(crate) targeted_faults_left: usize,
     /// The times of the steps that [`crate::moments`] disturbs.

@@ -78,6 +78,7 @@ impl Cluster {
         own.backup.clear();
         own.expected.record_node_left();
         self.processes.retain(|(owner, _), _| *owner != node);
+        self.drop_held_segments(node);
         self.judge.record_power_loss(node);
         if !self.nodes[node].is_remote() {
             self.network.stop(node);

@@ -75,7 +75,7 @@ const FIXED_ON_MODEL: [u64; 16] = [
 ];
 
 /// The same with an administrator.
-const FIXED_ADMINISTERED: [u64; 13] = [
+const FIXED_ADMINISTERED: [u64; 18] = [
     101_345, // a join removed the entry of an interrupted migration before the stop on its target
     200_268, // a machine restarted for ever after a migration between two DCs, with a wrong clock
     210_065, // a failure during a long join did not count
@@ -89,6 +89,11 @@ const FIXED_ADMINISTERED: [u64; 13] = [
     245_541, // a failed reload was cleared before its recovery, and its resource lost its monitor
     245_663, // the same with a lost connection, whose remote node was then fenced again and again
     245_732, // a failed start expired before its stop, and the resource started elsewhere
+    248_116, // without quorum, a remote node was not probed, and its group stopped in the wrong order
+    248_948, // the list of nodes raised the epoch of a joining node's old CIB, which then refused the DC's
+    250_678, // the simulation delivered the requests of a host that had lost its power
+    251_079, // a resource ran twice: a restored CIB had an old history of a remote node, whose connection was lost
+    251_268, // an expired failure without a fail count stayed, and its monitor was started again and again
 ];
 
 /// Calls `job` for each number below `count`, on all processors. Returns the results in no particular order.

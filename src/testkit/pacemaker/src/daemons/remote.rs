@@ -50,7 +50,7 @@ impl Cluster {
     fn transmit(&mut self, from: usize, (to, part, life): (usize, Part, u64), input: Input) {
         let event = Event::Input(to, part, life, input);
         if self.nodes[from].is_cut_off || self.nodes[to].is_cut_off {
-            return self.held_segments.push(event);
+            return self.held_segments.push((from, event));
         }
         let delay = self.random_delay(WAY);
         self.queue.send(Some(Part::Tools), delay, event);
@@ -58,10 +58,17 @@ impl Cluster {
 
     /// Delivers what has waited for the end of a split.
     pub(crate) fn deliver_held_segments(&mut self) {
-        for event in std::mem::take(&mut self.held_segments) {
+        for (_, event) in std::mem::take(&mut self.held_segments) {
             let delay = self.random_delay(WAY);
             self.queue.send(Some(Part::Tools), delay, event);
         }
+    }
+
+    /// Drops what a host has yet to send, because it has lost its power. The other end still notices the end of a connection.
+    pub(crate) fn drop_held_segments(&mut self, node: usize) {
+        let is_end =
+            |event: &Event| matches!(event, Event::Input(.., Input::Disconnect(_) | Input::Remote(_, Segment::Closed)));
+        self.held_segments.retain(|(from, event)| *from != node || is_end(event));
     }
 
     /// Sends a segment from the remote executor to the controller with a connection, if that still runs.
