@@ -2,6 +2,7 @@
 
 use crate::{
     Attributes, CallId,
+    remotes::Comparison,
     table::{SetResult, Source, Value, is_equal, key, parse_dampening},
 };
 use core_messages::{
@@ -109,6 +110,9 @@ impl Attributes {
         }
         self.former.remove(&key(host));
         self.remotes.count_request(host, false);
+        if !self.is_writer() {
+            self.remotes.record_early_removal(host);
+        }
         if self.is_local_node(host) {
             self.back_up_all();
         } else if self.remotes.has(host) {
@@ -232,7 +236,7 @@ impl Attributes {
             return;
         }
         let changes = attributes::changes_in(message);
-        let newer = self.merge_remotes(from, message, &changes, is_writer, now);
+        let Comparison { ours: newer, has_overtaken, .. } = self.merge_remotes(from, message, &changes, is_writer, now);
         let mut missing = if is_writer { self.own_values() } else { BTreeMap::new() };
         let mut answer = Vec::new();
         for change in changes {
@@ -247,7 +251,7 @@ impl Attributes {
         if is_writer {
             self.confirm_own_values();
         }
-        let is_sent = |host: &str| is_writer && newer.contains(host);
+        let is_sent = |host: &str| (is_writer || has_overtaken) && newer.contains(host);
         answer.extend(self.table.changes(is_sent));
         // without this flag, the reference's writer would wait for the dampening
         answer.extend(missing.into_values().map(|change| Change { is_forced: true, ..change }));
@@ -259,8 +263,8 @@ impl Attributes {
         }
     }
 
-    /// Removes the values of remote nodes that another member's newer table lacks. Returns the [`key`] of the remote nodes
-    /// for which the local table is newer. The reference's writer sends no counts; its table is newer than a backup.
+    /// Removes the values of remote nodes that another member's newer table lacks. Returns which table is newer for each
+    /// remote node. The reference's writer sends no counts; its table is newer than a backup.
     fn merge_remotes(
         &mut self,
         from: &str,
@@ -268,13 +272,12 @@ impl Attributes {
         changes: &[Change],
         is_writer: bool,
         now: Now,
-    ) -> BTreeSet<String> {
-        let (mut outdated, mut ours) = (Vec::new(), BTreeSet::new());
+    ) -> Comparison {
+        let (mut outdated, mut comparison) = (Vec::new(), Comparison::default());
         if let Some(mut revisions) = attributes::revisions_in(message) {
             revisions.retain(|host, _| self.nodes.member(host).is_none());
-            let comparison = self.remotes.merge(&revisions);
+            comparison = self.remotes.merge(&revisions);
             outdated = self.table.changes(|host| comparison.theirs.contains(host));
-            ours = comparison.ours;
         } else {
             // each value has needed a request. Without a count, a new member's table would seem newer
             let hosts = changes.iter().filter(|change| change.is_remote).filter_map(|change| change.host.as_deref());
@@ -292,7 +295,7 @@ impl Attributes {
                 self.apply_change(from, &Change { value: None, ..outdated }, now);
             }
         }
-        ours
+        comparison
     }
 
     /// Applies another table's value for the local node if it is equal, or if the local one is unconfirmed. Otherwise,

@@ -2,6 +2,9 @@
 //!
 //! A cluster node decides about its own values when partitions merge. A remote node has no daemon that could do so. Each daemon
 //! therefore counts the requests about it, and the table that has seen more of them wins. The reference's daemons send no counts.
+//!
+//! A new daemon's counts are too low until it has received a table. If it has seen all values of a node removed in that time, it
+//! still has the newest ones.
 
 use crate::table::key;
 use core_messages::attributes::{Change, Revisions};
@@ -17,6 +20,10 @@ pub(crate) struct Remotes {
     counts: Revisions,
     /// The changes of their values by the message that is being handled.
     changes: Vec<Change>,
+    /// Whether the counts have been compared with those of another table.
+    has_merged: bool,
+    /// The nodes whose values were all removed before that.
+    emptied: BTreeSet<String>,
 }
 
 /// The remote nodes about which two tables differ, by [`key`].
@@ -26,6 +33,8 @@ pub(crate) struct Comparison {
     pub(crate) theirs: BTreeSet<String>,
     /// The local table has newer values.
     pub(crate) ours: BTreeSet<String>,
+    /// Whether a local count was raised above the other table's. No other member knows that yet.
+    pub(crate) has_overtaken: bool,
 }
 
 impl Remotes {
@@ -39,6 +48,13 @@ impl Remotes {
         if self.has(host) || (is_remote && self.counts.len() < REMOTES_MAX) {
             let count = self.counts.entry(key(host)).or_default();
             *count = count.saturating_add(1);
+        }
+    }
+
+    /// Records that all values of a node were removed while the writer's table may still be missing.
+    pub(crate) fn record_early_removal(&mut self, host: &str) {
+        if !self.has_merged && self.emptied.len() < REMOTES_MAX {
+            self.emptied.insert(key(host));
         }
     }
 
@@ -68,8 +84,16 @@ impl Remotes {
     /// Compares the counts with those of another table, and takes over the higher ones.
     pub(crate) fn merge(&mut self, other: &Revisions) -> Comparison {
         let count_in = |revisions: &Revisions, host: &str| revisions.get(host).copied().unwrap_or(0);
+        let mut comparison = Comparison::default();
+        self.has_merged = true;
+        for host in std::mem::take(&mut self.emptied) {
+            if let Some(count) = other.get(&host).filter(|count| **count >= count_in(&self.counts, &host)) {
+                self.counts.insert(host, count.saturating_add(1));
+                comparison.has_overtaken = true;
+            }
+        }
         let ours = self.counts.iter().filter(|(host, count)| **count > count_in(other, host));
-        let mut comparison = Comparison { ours: ours.map(|(host, _)| host.clone()).collect(), ..Comparison::default() };
+        comparison.ours = ours.map(|(host, _)| host.clone()).collect();
         for (host, count) in other {
             if *count > count_in(&self.counts, host) && (self.has(host) || self.counts.len() < REMOTES_MAX) {
                 self.counts.insert(host.clone(), *count);
