@@ -75,7 +75,7 @@ const FIXED_ON_MODEL: [u64; 16] = [
 ];
 
 /// The same with an administrator.
-const FIXED_ADMINISTERED: [u64; 18] = [
+const FIXED_ADMINISTERED: [u64; 20] = [
     101_345, // a join removed the entry of an interrupted migration before the stop on its target
     200_268, // a machine restarted for ever after a migration between two DCs, with a wrong clock
     210_065, // a failure during a long join did not count
@@ -94,6 +94,8 @@ const FIXED_ADMINISTERED: [u64; 18] = [
     250_678, // the simulation delivered the requests of a host that had lost its power
     251_079, // a resource ran twice: a restored CIB had an old history of a remote node, whose connection was lost
     251_268, // an expired failure without a fail count stayed, and its monitor was started again and again
+    252_631, // the scenario ended maintenance on a node that had just been fenced
+    254_010, // a backup of the attributes said that a remote node was unfenced, although it had rebooted since
 ];
 
 /// Calls `job` for each number below `count`, on all processors. Returns the results in no particular order.

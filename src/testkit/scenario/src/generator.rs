@@ -197,6 +197,12 @@ impl Generator<'_> {
         if kinds.contains(&Kind::Maintenance) {
             self.add_at_once(Step::AwaitCommands);
             self.add_command(Command::Maintenance(false));
+            // a late fencing can hit the member that runs the command
+            let Some(&(_, Step::Run(first, command))) = self.steps.last() else { unreachable!("a command was added") };
+            if let Some(other) = Host::MEMBERS.into_iter().find(|host| *host != first && !self.off.contains(host)) {
+                self.add_at_once(Step::AwaitCommands);
+                self.add_at_once(Step::Run(other, command));
+            }
         }
         self.add_at_once(Step::Check(false));
         self.undo.extend(self.off.iter().filter(|host| Some(**host) != self.removed).map(|host| Step::Boot(*host)));
