@@ -37,7 +37,8 @@
 #                        ONLY=alone: corosync on one node; ONLY=ring: rings (as root); ONLY=cib: CIB managers;
 #                        ONLY=execd: executors (as root); ONLY=fenced: fencers (as root); ONLY=scheduler: schedulers
 #                        ONLY=tools: pacemaker's tools (as root); ONLY=ais: AIS calls beside CPG messages (as root)
-#                        ONLY=heartbeat: pairs of Heartbeat (as root)
+#                        ONLY=heartbeat: pairs of Heartbeat (as root); ONLY=faults: rings on sick networks (as root)
+#                        ONLY=faults FIGURE=mixed: with one node of the reference; FIGURE=large: a power loss among 32 nodes
 #                        FIGURE=start, death, plain or encrypted: only these figures of rings; the table is printed, not saved
 #                        ONLY=scheduler FIGURE=slow: only the cases for which the reference needs ten minutes;
 #                        FIGURE=3.0.0: against Debian 13's scheduler

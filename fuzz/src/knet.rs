@@ -1,9 +1,9 @@
-//! Targets for kronosnet's packets: a single packet, and two nodes with attackers that know every address and perhaps the keys.
+//! Targets for kronosnet's packets: a single packet, and three nodes with attackers that know every address and perhaps the keys.
 
 use crate::mutate::edges;
 use crate::records::{self, Writer};
 use core_knet::crypto::{Keys, SALT};
-use core_knet::wire::{self, Data, Packet, Ping, Probe};
+use core_knet::wire::{self, Data, Ends, Packet, Ping, Probe, Reach, Report};
 use core_knet::{FRAME_MAX, Policy};
 use core_types::MILLIS;
 use test_doubles::links::{SimulatedNetwork, address};
@@ -21,24 +21,31 @@ pub mod step {
     pub const SEND: u8 = 3;
     /// Node `selector` restarts.
     pub const RESTART: u8 = 4;
+    /// The path from node `selector` to the other one is cut if `arg` is odd, and restored otherwise.
+    pub const CUT: u8 = 5;
     /// Number of kinds.
-    pub const COUNT: u8 = 5;
+    pub const COUNT: u8 = 6;
 }
 
 /// Maximum waiting time of one step, in milliseconds.
 const PASS_MAX: u64 = 300;
+/// Number of nodes. The third one is only a relay.
+const NODES: usize = 3;
 const KEY: [u8; 128] = [7; 128];
 
 fn keys() -> Keys {
     Keys::new("aes128", "sha1", &KEY).expect("valid")
 }
 
-/// Makes a node encrypt its packets and accept no others.
-fn encrypt(world: &mut SimulatedNetwork, node: usize) {
+/// Makes a node take part in the relay. If `encrypted` is set, it encrypts its packets and accepts no others.
+fn configure(world: &mut SimulatedNetwork, node: usize, encrypted: bool) {
     world.with_node(node, |knet, shell| {
-        let used = knet.set_keys(1, Some(keys())).and_then(|()| knet.use_keys(1, shell));
-        used.expect("the node had no keys");
-        knet.allow_clear(false, shell);
+        knet.set_relay(true, shell);
+        if encrypted {
+            let used = knet.set_keys(1, Some(keys())).and_then(|()| knet.use_keys(1, shell));
+            used.expect("the node had no keys");
+            knet.allow_clear(false, shell);
+        }
     });
 }
 
@@ -46,10 +53,8 @@ fn encrypt(world: &mut SimulatedNetwork, node: usize) {
 /// afterwards.
 pub fn run(input: &[u8]) {
     let encrypted = input.get(1).is_some_and(|selector| selector % 2 == 1);
-    let mut world = SimulatedNetwork::new(2, 1, Policy::Passive);
-    if encrypted {
-        (0..2).for_each(|node| encrypt(&mut world, node));
-    }
+    let mut world = SimulatedNetwork::new(NODES, 1, Policy::Passive);
+    (0..NODES).for_each(|node| configure(&mut world, node, encrypted));
     world.await_links();
     let mut steps = 0;
     for record in records::read(input) {
@@ -65,7 +70,7 @@ pub fn run(input: &[u8]) {
                     keys().seal(&[1; SALT], record.bytes, b"", &mut packet);
                 }
                 let attacker = usize::from(record.arg) & 1;
-                world.arrive(node, address(1 - node + 2 * attacker, 0), &packet);
+                world.arrive(node, address(1 - node + NODES * attacker, 0), &packet);
             }
             step::REPLAY => {
                 let at = usize::from(record.arg) % world.seen.len();
@@ -74,14 +79,13 @@ pub fn run(input: &[u8]) {
                 world.arrive(node, address(1 - node, 0), &packet);
             }
             step::SEND => world.send(node, None, &vec![record.selector; record.arg.into()]),
+            step::CUT => world.cut(node, 1 - node, 0, record.arg % 2 == 1),
             _ => {
                 world.restart(node);
-                if encrypted {
-                    encrypt(&mut world, node);
-                }
+                configure(&mut world, node, encrypted);
             }
         }
-        assert!((0..2).all(|node| world.take_received(node).iter().all(|frame| frame.len() <= FRAME_MAX)));
+        assert!((0..NODES).all(|node| world.take_received(node).iter().all(|frame| frame.len() <= FRAME_MAX)));
     }
     check_recovery(&mut world, steps);
 }
@@ -89,6 +93,8 @@ pub fn run(input: &[u8]) {
 /// Checks that the links recover by themselves. An attacker that sends future sequence numbers can make a node drop as many
 /// frames.
 fn check_recovery(world: &mut SimulatedNetwork, steps: usize) {
+    // the relay's reports and the links' pings may have been forged
+    world.run(2000 * MILLIS);
     world.await_links();
     for (from, to) in [(0, 1), (1, 0)] {
         for _ in 0..=steps {
@@ -102,12 +108,14 @@ fn check_recovery(world: &mut SimulatedNetwork, steps: usize) {
 /// Reads a single packet. A valid one must stay the same when it is written again.
 pub fn packet(input: &[u8]) {
     let Some((sender, packet)) = wire::read(input) else { return };
-    let written = match packet {
+    let written = match packet.clone() {
         Packet::Data(data, body) => [&wire::data_header(sender, data)[..], body].concat(),
         Packet::Ping(ping) => wire::ping(sender, ping, false).to_vec(),
         Packet::Pong(ping) => wire::ping(sender, ping, true).to_vec(),
         Packet::Probe(probe) => wire::probe(sender, probe, false).to_vec(),
         Packet::ProbeReply(probe) => wire::probe(sender, probe, true).to_vec(),
+        Packet::Report(report) => wire::report(sender, &report),
+        Packet::Relayed(ends, data, body) => [&wire::relayed_header(sender, ends, data)[..], body].concat(),
     };
     assert_eq!(wire::read(&written), Some((sender, packet)), "a packet stays the same");
 }
@@ -127,6 +135,10 @@ pub(crate) fn packets() -> Vec<Vec<u8>> {
         wire::ping(2, ping, true).to_vec(),
         wire::probe(2, probe, false).to_vec(),
         wire::probe(2, probe, true).to_vec(),
+        wire::ping(2, Ping { time: wire::ping_time(1, true), ..ping }, false).to_vec(),
+        wire::report(2, &Report { run: 5, ids: 0..=u16::MAX, reached: vec![Reach { node: 3, payload: 900 }] }),
+        [&wire::relayed_header(2, Ends { origin: 3, destination: 1, run: 5 }, part(0, 1))[..], b"for it"].concat(),
+        [&wire::relayed_header(2, Ends { origin: 2, destination: 3, run: 5 }, part(1, 2))[..], b"onwards"].concat(),
     ]
 }
 
@@ -136,6 +148,7 @@ pub(crate) fn streams() -> Vec<Vec<u8>> {
             Writer::new().and(step::PASS, selector, 5, b"").and(step::SEND, 1, 9000, b"").and(step::PASS, 0, 3, b"");
         let attacked =
             packets().iter().fold(begin, |stream, packet| stream.and(step::PACKET, 0, u16::from(selector) * 2, packet));
+        let attacked = attacked.and(step::CUT, 0, 1, b"").and(step::PASS, 0, 300, b"").and(step::SEND, 0, 9000, b"");
         attacked.and(step::REPLAY, 0, 20, &[8, 0, 1, 1]).and(step::RESTART, 1, 0, b"").and(step::PASS, 0, 300, b"").0
     };
     vec![stream(0), stream(1)]

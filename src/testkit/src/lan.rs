@@ -8,7 +8,7 @@
 use crate::{
     host::{Host, Outcome, System},
     needs,
-    network_conditions::NetworkConditions,
+    network_conditions::{NetworkConditions, PathConditions},
     switch::Switch,
 };
 use std::{
@@ -318,11 +318,16 @@ impl Lan {
         }
     }
 
-    /// Allows or blocks frames from one host to another on a network. Does nothing on bridges.
-    fn set_open(&self, network: usize, from: usize, to: usize, open: bool) {
+    /// Sets the faults for frames from one host to another on a network. Does nothing on bridges.
+    pub fn set_path(&self, network: usize, from: usize, to: usize, conditions: PathConditions) {
         if let Some(switch) = self.fabric.switch() {
-            switch.set_open(network, from, to, open);
+            switch.set_path(network, from, to, conditions);
         }
+    }
+
+    /// Allows or blocks frames from one host to another on a network.
+    fn set_open(&self, network: usize, from: usize, to: usize, open: bool) {
+        self.set_path(network, from, to, if open { PathConditions::OPEN } else { PathConditions::CUT });
     }
 
     /// Allows or blocks frames between a host and all others on a network, in both directions.

@@ -19,6 +19,8 @@ pub mod random;
 pub mod rogue;
 pub mod scheduler_cases;
 pub mod service;
+pub mod service_meter;
+pub mod sickness;
 #[cfg(feature = "sim")]
 pub mod sim;
 pub mod stack;

@@ -55,3 +55,24 @@ impl NetworkConditions {
             .collect()
     }
 }
+
+/// Faults of the path from one host to another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PathConditions {
+    /// Probability per mille that a packet is lost.
+    pub loss: u32,
+    /// Length of the longest packet that arrives, in bytes.
+    pub mtu: usize,
+}
+
+impl PathConditions {
+    /// A path without faults.
+    pub const OPEN: PathConditions = PathConditions { loss: 0, mtu: usize::MAX };
+    /// A path on which nothing arrives.
+    pub const CUT: PathConditions = PathConditions { loss: 0, mtu: 0 };
+
+    /// Returns whether a packet of this length arrives.
+    pub fn passes(self, length: usize, random: &mut Random) -> bool {
+        self != PathConditions::CUT && length <= self.mtu && (self.loss == 0 || !random.permille(self.loss))
+    }
+}

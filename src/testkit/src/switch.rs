@@ -4,14 +4,17 @@
 //! One thread forwards for all networks. It learns addresses like a real switch, and sends frames for unknown ones to all
 //! ports.
 
-use crate::{network_conditions::NetworkConditions, random::Random};
+use crate::{
+    network_conditions::{NetworkConditions, PathConditions},
+    random::Random,
+};
 use nix::{
     poll::{PollFd, PollFlags, ppoll},
     sys::{eventfd::EventFd, time::TimeSpec},
 };
 use std::{
     cmp::Reverse,
-    collections::{BTreeMap, BTreeSet, BinaryHeap},
+    collections::{BTreeMap, BinaryHeap},
     io,
     os::fd::AsFd,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -65,8 +68,8 @@ struct State {
 struct Network {
     ports: BTreeMap<usize, Arc<Tap>>,
     conditions: NetworkConditions,
-    /// Directions that are cut: from a port, to a port.
-    cut: BTreeSet<(usize, usize)>,
+    /// The faults of single paths: from a port, to a port.
+    paths: BTreeMap<(usize, usize), PathConditions>,
     learned: BTreeMap<[u8; 6], usize>,
     /// The earliest frame first. The number keeps the order of frames that are due at the same time.
     queue: BinaryHeap<Reverse<QueuedFrame>>,
@@ -104,14 +107,10 @@ impl Switch {
         let _ignored = self.shared.changed.write(1);
     }
 
-    /// Opens or cuts one direction between two ports of a network.
-    pub fn set_open(&self, network: usize, from: usize, to: usize, open: bool) {
+    /// Sets the conditions of one direction between two ports of a network.
+    pub fn set_path(&self, network: usize, from: usize, to: usize, conditions: PathConditions) {
         if let Some(network) = self.shared.lock().networks.get_mut(network) {
-            if open {
-                network.cut.remove(&(from, to));
-            } else {
-                network.cut.insert((from, to));
-            }
+            network.paths.insert((from, to), conditions);
         }
     }
 
@@ -241,7 +240,7 @@ impl Network {
     }
 
     /// Learns a frame's source address and queues the frame for its destination's port, or for all if that is unknown.
-    /// Applies cuts and the network's conditions. A full queue drops the frame.
+    /// Applies the conditions of the path and the network. A full queue drops the frame.
     fn queue_frame(&mut self, from: usize, frame: &[u8], now: u64, random: &mut Random) {
         let (Some(to), Some(source)) = (mac_address(frame, 0), mac_address(frame, 6)) else { return };
         if self.learned.len() >= ADDRESSES_MAX {
@@ -254,7 +253,8 @@ impl Network {
             None => self.ports.keys().copied().collect(),
         };
         for port in targets {
-            if port == from || self.cut.contains(&(from, port)) {
+            let is_lost = |path: &PathConditions| !path.passes(frame.len(), random);
+            if port == from || self.paths.get(&(from, port)).is_some_and(is_lost) {
                 continue;
             }
             for due in self.conditions.arrivals(now, random) {

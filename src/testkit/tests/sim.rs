@@ -3,10 +3,12 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc;
-use testkit::sim::{Mutation, Plan, SECOND, Violation, figures, run, run_twice};
+use testkit::sim::{Mutation, Plan, SECOND, Violation, figures, run, run_twice, sick};
 
 /// Number of seeds.
 const SEEDS: u64 = 200;
+/// Number of seeds on sick networks.
+const SICK_SEEDS: u64 = 200;
 /// Every so many seeds one is run twice.
 const TWICE_INTERVAL: u64 = 10;
 /// Number of seeds within which each injected bug must be detected.
@@ -51,6 +53,24 @@ fn every_guarantee_holds() {
     let (groups, rings) = (sum(|one| one.counts.group_delivered), sum(|one| one.counts.rings));
     assert_no_violations(outcomes.into_iter().filter_map(Result::err));
     assert!(sent > 200 && delivered > sent && groups > 200 && rings > 10, "{sent} {delivered} {groups} {rings}");
+}
+
+#[test]
+fn every_rule_holds_on_sick_networks() {
+    let mut outcomes = run_in_parallel(SICK_SEEDS, |seed| sick::run_seed(seed, false));
+    let fixed = [
+        2040, // a node entered commit before it had sent its accusation
+        3326, // an outdated join message made a healthy node wait for five minutes
+        3852, // a node that had failed to receive gathered for ever
+    ];
+    outcomes.extend(fixed.map(|seed| sick::run_seed(seed, false)));
+    assert_no_violations(outcomes.into_iter().filter_map(Result::err));
+}
+
+#[test]
+fn twice_as_many_hosts_form_a_ring_with_at_most_five_times_the_packets() {
+    let [half, all] = [64, 128].map(|hosts| figures::measure_with_knet(hosts).expect("the ring is there").frames);
+    assert!(all <= 5 * half, "{half} packets for 64 hosts, {all} for 128");
 }
 
 /// Seeds that violated a guarantee in the past, with the cause.

@@ -6,6 +6,7 @@ use crate::{
 };
 use clap::Args;
 use std::{
+    path::PathBuf,
     sync::{Mutex, PoisonError},
     time::{Duration, Instant},
 };
@@ -120,6 +121,14 @@ fn run_soak(length: Duration, stage: &Stage) -> Result<()> {
     figures.check_limits()
 }
 
+/// Compiles the program that watches a ring from each host, and returns its path.
+pub(crate) fn compile_witness() -> Result<PathBuf> {
+    let tests = layout::root().join("capi-tests");
+    let program = layout::target()?.join("capi-tests/witness");
+    compile::compile(&tests.join("cluster/witness.c"), &tests, Against::Reference, &program)?;
+    Ok(program)
+}
+
 /// Runs trials with the staged files, `width` at a time. Passes each step's result and its duration in seconds to
 /// `report`. A failed step does not make this function fail.
 pub(crate) fn run_trials(
@@ -129,9 +138,7 @@ pub(crate) fn run_trials(
     stage: &Stage,
     report: &mut (dyn FnMut(Step, u64) + Send),
 ) -> Result<()> {
-    let tests = layout::root().join("capi-tests");
-    let program = layout::target()?.join("capi-tests/witness");
-    compile::compile(&tests.join("cluster/witness.c"), &tests, Against::Reference, &program)?;
+    let program = compile_witness()?;
     let folder = layout::target()?.join("clusters");
     println!("logs: {}", folder.display());
     let report = Mutex::new(report);

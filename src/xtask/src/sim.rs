@@ -1,5 +1,5 @@
-//! `make sim`: runs the simulations, optimised and with all checks: corosync alone, whole clusters, administered and upgraded ones,
-//! stories with two disturbances, pacemaker on a model of corosync, fencers alone, and aisd. Also `make moments`.
+//! `make sim`: runs the simulations, optimised and with all checks: corosync alone, also on sick networks, whole clusters,
+//! administered and upgraded ones, stories with two disturbances, pacemaker on a model of corosync, fencers alone, and aisd. Also `make moments`.
 
 use crate::{Result, run};
 use clap::Args;
@@ -43,7 +43,12 @@ pub(crate) fn sim(seeds: &Seeds) -> Result<()> {
         return run("testkit", "sim", &["figures"]);
     }
     let arguments: &[&str] = if seeds.trace { &["trace", &from] } else { &["seeds", &from, &count] };
-    let corosync = if seeds.pacemaker { Ok(()) } else { run("testkit", "sim", arguments) };
+    let corosync = if seeds.pacemaker {
+        Ok(())
+    } else {
+        let sick = run("testkit", "sim", &[&["sick"], arguments].concat());
+        run("testkit", "sim", arguments).and(sick)
+    };
     let kinds: [&[&str]; 6] = [&[], &["administration"], &["moments"], &["upgrade"], &["model"], &["fencing"]];
     let others = kinds.map(|kind| run("pacemaker-sim", "pacemaker-sim", &[kind, arguments].concat()));
     let ais = if seeds.pacemaker { Ok(()) } else { run("ais-sim", "ais-sim", arguments) };

@@ -212,12 +212,42 @@ const AIS_TRAPS: [Trap; 8] = [
     },
 ];
 
+/// Mistakes of corosync that sick networks reveal.
+const RING_TRAPS: [Trap; 4] = [
+    Trap {
+        name: "a restart of the gather moves the deadlines",
+        file: "../corosync/totem/src/srp/gather.rs",
+        place: "State::Gather => «{}»\n            State::Commit => self.silences",
+        wrong: "self.silences.clear()",
+    },
+    Trap {
+        name: "the backoff also holds in gather",
+        file: "../corosync/totem/src/srp/gather.rs",
+        place: "if «join.from != self.me && self.detect_pause()» {",
+        wrong: "join.from != self.me && (self.detect_pause() || self.backoffs.ignores_joins(join.from, self.now))",
+    },
+    Trap {
+        name: "both sides back off long",
+        file: "../corosync/totem/src/srp/backoff.rs",
+        place: "self.has_majority = «2 * ring.members.len() > config.nodes»;",
+        wrong: "self.is_quorate = true; true",
+    },
+    Trap {
+        name: "the marker of a pong counts",
+        file: "../corosync/knet/src/traffic.rs",
+        place: "«self.due = self.due.min(next.max(now))»;",
+        wrong: "if let Packet::Pong(ping) = control { has_changed |= node.offer.record_marker(ping.has_relay_marker()); } \
+                self.due = self.due.min(next.max(now))",
+    },
+];
+
 /// Returns all mistakes, each with the program and the arguments of its simulation.
 fn all_traps() -> impl Iterator<Item = (&'static Trap, &'static [&'static str])> {
     let of_faults = FAULT_TRAPS.iter().map(|trap| (trap, &["pacemaker-sim", "seeds"][..]));
     let of_ais = AIS_TRAPS.iter().map(|trap| (trap, &["ais-sim", "seeds"][..]));
     of_faults
         .chain(of_ais)
+        .chain(RING_TRAPS.iter().map(|trap| (trap, &["sim", "sick", "seeds"][..])))
         .chain(ADMINISTRATION_TRAPS.iter().map(|trap| (trap, &["pacemaker-sim", "administration", "seeds"][..])))
         .chain(MOMENT_TRAPS.iter().map(|(trap, cases)| (trap, &cases[..])))
 }
@@ -282,6 +312,8 @@ pub(crate) fn traps(only: &str) -> Result<()> {
         "pacemaker-sim",
         "-p",
         "ais-sim",
+        "-p",
+        "testkit",
         "--target-dir",
         "target",
     ]))?;

@@ -68,6 +68,13 @@ pub(crate) fn switch_crypto(shell: &mut DaemonShell, running: &RunningConfig, fo
     log_lines(shell, lines);
 }
 
+/// Records whether the cluster needs a direct path between each two members, on which knet's relay depends.
+pub(crate) fn set_direct_paths(shell: &mut DaemonShell, running: &RunningConfig, are_needed: bool) {
+    let mut lines = Vec::new();
+    shell.io.network.set_direct_paths(&running.totem, are_needed, &mut lines);
+    log_lines(shell, lines);
+}
+
 /// Applies the logging and totem keys that were changed in the map since the last call. Discards the changes while a
 /// reload is in progress. Errors are only logged.
 pub(crate) fn apply_settings(engine: &mut Engine, shell: &mut DaemonShell, running: &mut RunningConfig) {

@@ -10,8 +10,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::thread::JoinHandle;
 
-/// How far ahead numbers are stored. Each ring's number is 4 above the last one's.
-const AHEAD: u64 = 4 * 256;
+/// How far ahead numbers are stored. The next ones are stored when half of that is used.
+const AHEAD: u64 = 2 * core_totem::RESTART_SEQ_GAP;
 
 /// The numbers that rings used and that are stored.
 #[derive(Debug)]

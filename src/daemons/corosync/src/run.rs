@@ -202,6 +202,7 @@ async fn handle_request(daemon: &Daemon, request: Request, running: &mut Running
         Request::Reboot => log_power_request_error(daemon, "restart", sys_os::machine::restart()),
         Request::PowerOff => log_power_request_error(daemon, "power off", sys_os::machine::power_off()),
         Request::ClearStats(which) => daemon.with(|engine, shell| clear_statistics(engine, shell, which)),
+        Request::NeedDirectPaths(need) => daemon.with(|_, shell| reload::set_direct_paths(shell, running, need)),
         Request::CryptoReconfig => daemon.with(|_, shell| reload::switch_crypto(shell, running, false)),
         Request::CryptoCleanup => daemon.with(|_, shell| reload::switch_crypto(shell, running, true)),
     }

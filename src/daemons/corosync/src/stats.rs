@@ -3,7 +3,7 @@
 use crate::clients::{Client, Clients};
 use crate::network::Network;
 use core_engine::statistics::{IpcsConn, IpcsConnStats, IpcsGlobalStats, PROCNAME_MAX, Schedmiss, Statistics};
-use core_knet::{HandleStatistics, LinkStatistics};
+use core_knet::{HandleStatistics, HiddenFault, LinkStatistics};
 use core_types::{ConnId, NodeId};
 
 /// The clients, the network and the scheduling pauses, kept together because their counters make up the statistics map.
@@ -29,6 +29,10 @@ impl Statistics for DaemonIo {
 
     fn knet_link(&self, node: NodeId, link: u8) -> Option<LinkStatistics> {
         self.network.knet_link_stats(node, link)
+    }
+
+    fn hidden_faults(&self) -> Vec<HiddenFault> {
+        self.network.hidden_faults()
     }
 
     fn ipcs_global(&self) -> IpcsGlobalStats {

@@ -30,6 +30,15 @@ pub(crate) fn totem_config(config: &TotemConfig, ring_seq: u64, seed: u64) -> Co
         max_messages: timers.max_messages,
         miss_count_const: timers.miss_count_const,
         cancel_token_hold_on_retransmit: timers.cancel_token_hold_on_retransmit,
+        rejoin_backoff: timers.rejoin_backoff,
+        // without a list of nodes, no ring knows that it has most of them
+        nodes: config
+            .links
+            .iter()
+            .map(|link| link.members.len())
+            .max()
+            .filter(|nodes| *nodes > 0)
+            .unwrap_or(usize::MAX),
     }
 }
 

@@ -7,7 +7,7 @@ mod libknet;
 mod udp;
 
 pub use core_knet::{Endpoints, FRAME_MAX, LinkStatus, Pings, Policy};
-use core_knet::{HandleStatistics, LinkStatistics};
+use core_knet::{HandleStatistics, HiddenFault, LinkStatistics};
 use core_types::{Level, NodeId};
 use std::io;
 use std::os::fd::BorrowedFd;
@@ -95,6 +95,10 @@ pub trait Links {
     fn allow_clear(&mut self, allow: bool) -> io::Result<()>;
     /// Sets the compression of outgoing frames.
     fn set_compression(&mut self, compression: &Compression<'_>) -> io::Result<()>;
+    /// Sets whether frames are sent round broken paths. libknet cannot do that.
+    fn set_relay(&mut self, _is_on: bool) -> io::Result<()> {
+        Ok(())
+    }
 
     /// Returns whether a node was added.
     fn has_node(&self, node: NodeId) -> bool;
@@ -121,6 +125,10 @@ pub trait Links {
     fn link_status(&self, node: NodeId, link: u8) -> Option<LinkStatus>;
     /// Returns whether a node is reachable over any link, or `None` if the node was not added.
     fn is_reachable(&self, node: NodeId) -> Option<bool>;
+    /// Returns the faults of the network that the links work round. libknet reports none.
+    fn hidden_faults(&self) -> Vec<HiddenFault> {
+        Vec::new()
+    }
     /// Returns the counters for compression and encryption.
     fn statistics(&self) -> Option<HandleStatistics>;
     /// Returns a link's traffic counters.

@@ -4,7 +4,7 @@ use crate::{Compression, Crypto, Links, LogLine, Protocol, Received, node_id};
 use core_knet::compression::{Compressor, Model};
 use core_knet::crypto::Keys;
 use core_knet::{Endpoints, Knet, LinkStatus, Pings, Policy, Refused, Shell};
-use core_knet::{HandleStatistics, LinkStatistics};
+use core_knet::{HandleStatistics, HiddenFault, LinkStatistics};
 use core_types::{Level, MILLIS, Nanos, NodeId};
 use nix::errno::Errno;
 use nix::sys::epoll::{Epoll, EpollCreateFlags, EpollEvent, EpollFlags, EpollTimeout};
@@ -265,6 +265,11 @@ impl Links for UdpLinks {
         Ok(())
     }
 
+    fn set_relay(&mut self, is_on: bool) -> io::Result<()> {
+        self.machine.set_relay(is_on, &mut self.network);
+        self.arm_timer()
+    }
+
     fn has_node(&self, node: NodeId) -> bool {
         self.machine.has_node(node)
     }
@@ -318,6 +323,10 @@ impl Links for UdpLinks {
 
     fn is_reachable(&self, node: NodeId) -> Option<bool> {
         self.machine.is_reachable(node)
+    }
+
+    fn hidden_faults(&self) -> Vec<HiddenFault> {
+        self.machine.hidden_faults(now())
     }
 
     fn statistics(&self) -> Option<HandleStatistics> {

@@ -9,7 +9,7 @@ use std::net::SocketAddr;
 /// The MTU of an Ethernet, in bytes.
 pub const ETHERNET: u32 = 1500;
 /// Length of the IP and UDP headers, in bytes.
-const HEADERS: usize = 28;
+pub const HEADERS: usize = 28;
 /// The clock's step. A packet arrives one step after it was sent.
 const STEP: Nanos = MILLIS;
 /// Maximum number of packets that are recorded.
@@ -113,7 +113,7 @@ impl SimulatedNetwork {
     /// Returns the node with index `own` in its initial state, with enabled links to all other `nodes`.
     fn create_node(&self, own: usize, nodes: usize, now: Nanos) -> Node {
         let mut knet = Knet::new(own as u16 + 1);
-        let mut shell = FakeShell { now, interface: ETHERNET, ..FakeShell::default() };
+        let mut shell = FakeShell { now, interface: ETHERNET, salt: (now / MILLIS) as u8, ..FakeShell::default() };
         for node in (0..nodes).filter(|&node| node != own) {
             knet.add_node(node_id(node), self.policy).expect("a new node");
             for link in 0..self.links {

@@ -4,30 +4,38 @@ use std::process::ExitCode;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc;
 use std::time::{Duration, Instant};
-use testkit::sim::{Plan, SECOND, Violation, figures, run, run_twice};
+use testkit::sim::{Outcome, Plan, SECOND, Violation, figures, run, run_twice, sick};
 
 /// Interval between progress messages.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 /// Number of violations that are shown in full.
 const SHOWN: usize = 5;
 
+/// The result of a seed.
+type SeedResult = Result<Outcome, Box<Violation>>;
+
 fn main() -> ExitCode {
-    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let mut arguments: Vec<String> = std::env::args().skip(1).collect();
+    let is_sick = arguments.first().is_some_and(|word| word == "sick");
+    arguments.drain(..usize::from(is_sick));
     let numbers: Vec<u64> = arguments.iter().filter_map(|word| word.parse().ok()).collect();
     match (arguments.first().map(String::as_str), numbers[..].first_chunk()) {
         (Some("figures"), _) => show_figures(),
-        (Some("trace"), Some(&[seed])) => trace_seed(seed),
-        (Some("seeds"), _) if numbers.len() == 2 => run_seeds(numbers[0], numbers[1]),
+        (Some("trace"), Some(&[seed])) if is_sick => show_result(seed, sick::run_seed(seed, true)),
+        (Some("trace"), Some(&[seed])) => show_result(seed, run(Plan::new(seed), None, true)),
+        (Some("seeds"), _) if numbers.len() == 2 => {
+            run_seeds(numbers[0], numbers[1], if is_sick { |seed| sick::run_seed(seed, false) } else { run_twice })
+        }
         _ => {
-            eprintln!("usage: sim seeds FROM COUNT | sim trace SEED | sim figures");
+            eprintln!("usage: sim [sick] {{seeds FROM COUNT | trace SEED}} | sim figures");
             ExitCode::FAILURE
         }
     }
 }
 
-/// Runs one seed, and prints its events and its outcome. Fails if it violates a guarantee.
-fn trace_seed(seed: u64) -> ExitCode {
-    match run(Plan::new(seed), None, true) {
+/// Prints the outcome of a seed. Fails if it has violated a guarantee.
+fn show_result(seed: u64, result: SeedResult) -> ExitCode {
+    match result {
         Ok(outcome) => {
             println!("seed {seed} passed: {outcome:?}");
             ExitCode::SUCCESS
@@ -39,9 +47,9 @@ fn trace_seed(seed: u64) -> ExitCode {
     }
 }
 
-/// Runs `count` seeds, beginning with `from`, on all processors; each runs twice and must give the same result. Prints
-/// violations, progress and a summary. Fails if any seed does.
-fn run_seeds(from: u64, count: u64) -> ExitCode {
+/// Runs `count` seeds, beginning with `from`, on all processors. Prints violations,
+/// progress and a summary. Fails if any seed does.
+fn run_seeds(from: u64, count: u64, run_seed: fn(u64) -> SeedResult) -> ExitCode {
     let begin = Instant::now();
     let next = AtomicU64::new(from);
     let workers = std::thread::available_parallelism().map_or(1, usize::from);
@@ -53,7 +61,7 @@ fn run_seeds(from: u64, count: u64) -> ExitCode {
             scope.spawn(move || {
                 loop {
                     let seed = next.fetch_add(1, Ordering::Relaxed);
-                    if seed >= from + count || sender.send(run_twice(seed)).is_err() {
+                    if seed >= from + count || sender.send(run_seed(seed)).is_err() {
                         return;
                     }
                 }
@@ -88,7 +96,7 @@ struct Total {
 
 impl Total {
     /// Adds a seed's counts to the sums, or prints its violation: the first [`SHOWN`] in full, later ones in one line.
-    fn add(&mut self, result: Result<testkit::sim::Outcome, Box<Violation>>) {
+    fn add(&mut self, result: SeedResult) {
         self.seeds += 1;
         match result {
             Ok(outcome) => {
@@ -149,6 +157,16 @@ fn show_figures() -> ExitCode {
             });
             let timers = if default_timers { "corosync's" } else { "short" };
             println!("| {hosts} | {timers} | {} | {} |", cells[0], cells[1]);
+        }
+    }
+    println!("\n| hosts with knet and `token_coefficient: 0` | form: s | packets |\n|--:|--:|--:|");
+    for hosts in [32, 64, 128] {
+        match figures::measure_with_knet(hosts) {
+            Ok(cost) => println!("| {hosts} | {:.2} | {} |", cost.time as f64 / SECOND as f64, cost.frames),
+            Err(broken) => {
+                eprintln!("{hosts} hosts: {broken:?}");
+                return ExitCode::FAILURE;
+            }
         }
     }
     ExitCode::SUCCESS

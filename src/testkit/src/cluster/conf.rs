@@ -26,12 +26,21 @@ pub struct NetworkSettings {
     pub ipv6: bool,
     /// Time without a token after which a ring of two breaks, in milliseconds. Larger rings have more time.
     pub token: u32,
+    /// `token_coefficient`, unless it has its default.
+    pub token_coefficient: Option<u32>,
 }
 
 impl NetworkSettings {
     /// kronosnet without additional settings.
-    pub const KNET: NetworkSettings =
-        NetworkSettings { transport: "knet", links: 1, crypto: false, compression: None, ipv6: false, token: 1000 };
+    pub const KNET: NetworkSettings = NetworkSettings {
+        transport: "knet",
+        links: 1,
+        crypto: false,
+        compression: None,
+        ipv6: false,
+        token: 1000,
+        token_coefficient: None,
+    };
 
     /// Returns the corosync.conf of a cluster: node ids from 1, one vote each, a short token timeout. Quorum needs a majority.
     /// In larger clusters, a node that was stopped in order no longer counts.
@@ -58,6 +67,9 @@ impl NetworkSettings {
         // The results of `write!` are ignored: writing to a `String` cannot fail.
         if self.transport == "knet" {
             let _ignored = write!(text, "\tcrypto_cipher: {cipher}\n\tcrypto_hash: {hash}\n");
+        }
+        if let Some(coefficient) = self.token_coefficient {
+            let _ignored = writeln!(text, "\ttoken_coefficient: {coefficient}");
         }
         if let Some(model) = self.compression {
             let _ignored = write!(text, "\tknet_compression_model: {model}\n\tknet_compression_threshold: 100\n");

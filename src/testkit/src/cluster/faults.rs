@@ -1,7 +1,10 @@
 //! Faults for a cluster, and the expected results.
 
 use super::ring::{Cluster, View};
-use crate::{lan::Disk, network_conditions::NetworkConditions};
+use crate::{
+    lan::Disk,
+    network_conditions::{NetworkConditions, PathConditions},
+};
 use core_types::MILLIS;
 use nix::sys::signal::Signal;
 use std::{
@@ -20,14 +23,25 @@ pub struct Fault {
     pub hosts: usize,
     /// Minimum number of links.
     pub links: usize,
-    /// Whether the last host must run Systole, because the reference's behaviour is not tested.
-    pub needs_systole: bool,
+    /// Which hosts must run Systole, because the reference's behaviour is not tested.
+    pub needs: Needs,
     /// Causes the fault and checks the results.
     pub act: fn(&mut Cluster) -> Result<(), String>,
 }
 
+/// The hosts that must run Systole for a fault.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Needs {
+    /// None.
+    Any,
+    /// The last one.
+    Last,
+    /// All of them, with knet.
+    AllWithKnet,
+}
+
 /// All faults.
-pub const ALL: [Fault; 13] = [
+pub const ALL: [Fault; 15] = [
     new_fault("traffic, 1 byte to 1 MiB", 1, 1, send_traffic),
     new_fault("processes leave, join and are killed", 1, 1, replace_processes),
     new_fault("kill -9 of a daemon", 2, 1, kill_daemon),
@@ -36,11 +50,13 @@ pub const ALL: [Fault; 13] = [
     new_fault("power loss", 2, 1, lose_power),
     new_fault("cut and healed", 2, 1, split_network),
     new_fault("one-way cut", 2, 1, cut_one_way),
+    Fault { needs: Needs::AllWithKnet, ..new_fault("a broken path without the relay", 3, 1, break_path_without_relay) },
+    Fault { needs: Needs::AllWithKnet, ..new_fault("a lossy link is reported", 2, 1, report_lossy_link) },
     new_fault("one of two links cut and healed, then the other", 2, 2, cut_links),
     new_fault("30 % loss", 2, 1, lose_frames),
     new_fault("delay, jitter, reorder, duplicates", 2, 1, delay_frames),
     new_fault("/dev/shm full", 1, 1, fill_shm),
-    Fault { name: "disk full", hosts: 2, links: 1, needs_systole: true, act: fill_disk },
+    Fault { name: "disk full", hosts: 2, links: 1, needs: Needs::Last, act: fill_disk },
 ];
 
 /// Returns a fault that needs at least `hosts` hosts and `links` links, and applies to any build.
@@ -50,7 +66,7 @@ const fn new_fault(
     links: usize,
     act: fn(&mut Cluster) -> Result<(), String>,
 ) -> Fault {
-    Fault { name, hosts, links, needs_systole: false, act }
+    Fault { name, hosts, links, needs: Needs::Any, act }
 }
 
 /// Messages per second from each member, and their maximum length in bytes.
@@ -61,7 +77,7 @@ const LIGHT_TRAFFIC: (u32, usize) = (30, 5000);
 /// Number of deliveries that show that traffic continues.
 const DELIVERIES_MIN: usize = 100;
 
-fn to_text(error: std::io::Error) -> String {
+pub(super) fn to_text(error: std::io::Error) -> String {
     error.to_string()
 }
 
@@ -198,19 +214,69 @@ fn split_network(cluster: &mut Cluster) -> Result<(), String> {
     await_deliveries(cluster, host)
 }
 
-/// Blocks packets from the last host to the first. If all hosts run Systole, the two must end up in separate, stable
-/// rings; the reference's rings keep changing. After healing, all hosts must form one ring.
+/// Blocks packets from the last host to the first. If all hosts run Systole, a third one must relay, and the ring must
+/// stay. Without a relay, the two must end up in separate, stable rings; the reference's rings keep changing. After healing,
+/// all hosts must form one ring.
 fn cut_one_way(cluster: &mut Cluster) -> Result<(), String> {
     let (host, _) = choose_host(cluster);
     start_traffic(cluster, LIGHT_TRAFFIC)?;
+    let before = count_rings(cluster)?;
     (0..cluster.lan.networks()).for_each(|network| cluster.lan.cut_direction(network, host, 0));
-    if cluster.runs_only_systole() {
+    if cluster.runs_only_systole() && has_knet(cluster) && cluster.size() > 2 {
+        await_fault(cluster, &[host], "relayed.1")?;
+        thread::sleep(STEADY);
+        await_deliveries(cluster, host)?;
+        check_same_rings(cluster, &before)?;
+    } else if cluster.runs_only_systole() {
         await_separate_rings(cluster)?;
     } else {
         thread::sleep(3 * STEADY);
     }
     cluster.lan.heal_all();
     cluster.await_agreement(&all_hosts(cluster))
+}
+
+/// Returns whether the ring runs on knet.
+fn has_knet(cluster: &Cluster) -> bool {
+    cluster.settings().transport == "knet"
+}
+
+/// Waits until one of these hosts has a key that begins with `runtime.faults.KEY`.
+fn await_fault(cluster: &mut Cluster, hosts: &[usize], key: &str) -> Result<(), String> {
+    let line = format!("corosync-cmapctl runtime.faults.{key} | grep . || ! sleep 0.2");
+    cluster.wait_until(&format!("the fault {key} in the map"), |cluster| {
+        let results: Result<Vec<_>, _> = hosts.iter().map(|host| run_shell(cluster, *host, &line)).collect();
+        Ok(results.map_err(std::io::Error::other)?.iter().any(|(has_key, _)| *has_key))
+    })
+}
+
+/// Switches the relay off, and breaks the path between the last host and the first. The others must report a backoff. After
+/// healing, all hosts must form one ring.
+fn break_path_without_relay(cluster: &mut Cluster) -> Result<(), String> {
+    let (host, _) = choose_host(cluster);
+    let set_relay = |cluster: &Cluster, mode| {
+        let line = format!("corosync-cmapctl -s totem.knet_relay str {mode}");
+        all_hosts(cluster).into_iter().try_for_each(|host| require_success(cluster, host, &line))
+    };
+    set_relay(cluster, "no")?;
+    start_traffic(cluster, LIGHT_TRAFFIC)?;
+    (0..cluster.lan.networks()).for_each(|network| cluster.lan.cut_direction(network, host, 0));
+    await_fault(cluster, &all_hosts(cluster), "backoff")?;
+    cluster.lan.heal_all();
+    set_relay(cluster, "auto")?;
+    cluster.await_agreement(&all_hosts(cluster))
+}
+
+/// Loses a fifth of the packets from the first host to the last on the first link. That must be reported, and the ring must stay.
+fn report_lossy_link(cluster: &mut Cluster) -> Result<(), String> {
+    let (host, _) = choose_host(cluster);
+    start_traffic(cluster, LIGHT_TRAFFIC)?;
+    let before = count_rings(cluster)?;
+    cluster.lan.set_path(0, 0, host, PathConditions { loss: 200, ..PathConditions::OPEN });
+    await_fault(cluster, &[host], "lossy.1.0")?;
+    await_deliveries(cluster, host)?;
+    cluster.lan.heal_all();
+    check_same_rings(cluster, &before)
 }
 
 /// Waits until the first and the last host are in different rings, and no new rings form.
@@ -302,7 +368,7 @@ fn run_shell(cluster: &Cluster, host: usize, line: &str) -> Result<(bool, String
 }
 
 /// Runs a shell command on a host. Fails with its output unless it succeeds.
-fn require_success(cluster: &Cluster, host: usize, line: &str) -> Result<(), String> {
+pub(super) fn require_success(cluster: &Cluster, host: usize, line: &str) -> Result<(), String> {
     let (success, output) = run_shell(cluster, host, line)?;
     if success { Ok(()) } else { Err(format!("`{line}` failed: {output}")) }
 }

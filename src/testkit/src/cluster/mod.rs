@@ -6,4 +6,5 @@ pub mod faults;
 pub mod log;
 pub mod measure;
 pub mod ring;
+pub mod sick;
 pub mod trials;

@@ -206,6 +206,12 @@ impl View {
         }
     }
 
+    /// Returns whether the witness waits for its own last message.
+    #[must_use]
+    pub fn is_waiting(&self) -> bool {
+        self.pending || !self.me.is_some_and(|me| self.is_last_received(me, self.accepted))
+    }
+
     /// Returns whether the last message from a process has this number, as far as its length shows. Always true for
     /// number 0, which means that the process has sent nothing.
     fn is_last_received(&self, from: Process, number: u64) -> bool {
@@ -273,6 +279,12 @@ impl Cluster {
     #[must_use]
     pub fn runs_only_systole(&self) -> bool {
         self.builds.iter().all(|build| build.name == SYSTOLE)
+    }
+
+    /// Returns the network below the ring.
+    #[must_use]
+    pub fn settings(&self) -> NetworkSettings {
+        self.settings
     }
 
     /// Writes the cluster's corosync.conf and key to a host. Fails if the host has no power.

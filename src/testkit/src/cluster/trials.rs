@@ -2,7 +2,7 @@
 
 use super::{
     conf::NetworkSettings,
-    faults::{self, Fault},
+    faults::{self, Fault, Needs},
     ring::{Build, Cluster},
 };
 use std::{path::Path, time::Instant};
@@ -53,14 +53,18 @@ const DEBIAN_13_MIXES: [&str; 5] = ["rrt", "ot", "to", "rot", "rto"];
 /// Returns a trial with every fault that these hosts and links allow. Leaves out SIGSTOP for two nodes of the reference
 /// with udpu.
 fn with_all_faults(hosts: &'static str, settings: NetworkSettings) -> Trial {
-    let has_systole = hosts.ends_with('o');
+    let has_systole = |needs| match needs {
+        Needs::Any => true,
+        Needs::Last => hosts.ends_with('o'),
+        Needs::AllWithKnet => hosts.chars().all(|host| host == 'o') && settings.transport == "knet",
+    };
     // Two nodes of the reference with udpu never find each other again after this.
     let never_recovers =
         |fault: &Fault| (hosts, settings.transport) == ("rr", "udpu") && fault.name.starts_with("SIGSTOP");
     let is_applicable = |fault: &Fault| {
         fault.hosts <= hosts.len()
             && fault.links <= settings.links
-            && (has_systole || !fault.needs_systole)
+            && has_systole(fault.needs)
             && !never_recovers(fault)
     };
     Trial { hosts, settings, faults: faults::ALL.into_iter().filter(is_applicable).collect() }
@@ -78,6 +82,7 @@ fn with_faults(hosts: &'static str, settings: NetworkSettings, names: &[&str]) -
 pub fn short_trials() -> Vec<Trial> {
     vec![
         with_all_faults("roo", NetworkSettings { links: 2, ..CRYPTO }),
+        with_faults("ooo", CRYPTO, &["one-way", "a broken path", "a lossy link"]),
         with_faults("oo", UDPU, &["traffic", "kill", "SIGSTOP", "cut"]),
         with_faults(
             "ro",

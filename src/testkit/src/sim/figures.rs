@@ -34,6 +34,16 @@ pub fn measure(hosts: usize, default_timers: bool) -> Result<(Cost, Cost), Broke
     Ok((form, again))
 }
 
+/// Returns the cost of forming a ring of `hosts` with knet and `token_coefficient: 0`.
+/// Its `frames` are packets, without the pings, probes and reports that also flow while no ring forms.
+pub fn measure_with_knet(hosts: usize) -> Result<Cost, BrokenGuarantee> {
+    let plan = Plan::without_faults(1, hosts);
+    let plan = Plan { default_timers: true, token_coefficient: 0, relays: vec![true; hosts], ..plan };
+    let mut cluster = Cluster::new(plan, None, false);
+    cluster.start_all()?;
+    measure_until_stable(&mut cluster, true)
+}
+
 /// Returns the cost until the others have a ring when one of `hosts` is stopped in order. Uses corosync's timers.
 pub fn measure_clean_stop(hosts: usize) -> Result<Cost, BrokenGuarantee> {
     let mut cluster = Cluster::new(Plan { default_timers: true, ..Plan::without_faults(1, hosts) }, None, false);

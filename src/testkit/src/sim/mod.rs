@@ -5,7 +5,7 @@
 //! A run has two phases. Faults happen only in the first. In the second, one configuration must form in limited time, and all
 //! accepted messages must arrive. The checkers ([`check`]) watch both phases from outside: they see the events at the hosts'
 //! borders ([`event_log`]), and nothing of the cores' state. A [`mutation`] adds a protocol bug at one of these borders, to
-//! prove that a checker detects it.
+//! prove that a checker detects it. [`sick`] runs rings with knet on networks whose faults last.
 
 pub mod check;
 pub mod cluster;
@@ -19,6 +19,7 @@ mod network;
 mod plan;
 mod report;
 mod run;
+pub mod sick;
 pub mod voting;
 
 pub use crate::network_conditions::NetworkConditions;

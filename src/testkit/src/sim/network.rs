@@ -1,30 +1,37 @@
 //! The simulated network's connections.
 
+use crate::network_conditions::PathConditions;
+
 /// Which nodes reach which others: a directed graph.
 #[derive(Clone, Debug)]
 pub(super) struct Links {
     nodes: usize,
-    cut: Vec<bool>,
+    paths: Vec<PathConditions>,
 }
 
 impl Links {
     pub(super) fn new(nodes: usize) -> Self {
-        Links { nodes, cut: vec![false; nodes * nodes] }
+        Links { nodes, paths: vec![PathConditions::OPEN; nodes * nodes] }
     }
 
-    /// Returns whether frames pass in this direction. Nodes are given by index.
-    pub(super) fn is_open(&self, from: usize, to: usize) -> bool {
-        !self.cut[from * self.nodes + to]
+    /// Returns the conditions in one direction. Nodes are given by index.
+    pub(super) fn path(&self, from: usize, to: usize) -> PathConditions {
+        self.paths[from * self.nodes + to]
+    }
+
+    /// Sets the conditions in one direction.
+    pub(super) fn set_path(&mut self, from: usize, to: usize, conditions: PathConditions) {
+        self.paths[from * self.nodes + to] = conditions;
     }
 
     /// Restores all paths in both directions.
     pub(super) fn heal(&mut self) {
-        self.cut.fill(false);
+        self.paths.fill(PathConditions::OPEN);
     }
 
     /// Cuts one direction between two nodes.
     pub(super) fn cut(&mut self, from: usize, to: usize) {
-        self.cut[from * self.nodes + to] = true;
+        self.set_path(from, to, PathConditions::CUT);
     }
 
     /// Cuts all paths between the nodes whose bit is set in `side` and the others. Earlier cuts stay.

@@ -13,7 +13,7 @@ pub const SECOND: Nanos = 1000 * MILLIS;
 pub struct Plan {
     /// The seed, which decides everything.
     pub seed: u64,
-    /// The number of hosts, 1 to 32.
+    /// The number of hosts.
     pub hosts: usize,
     /// How long faults are injected.
     pub faults: Nanos,
@@ -31,6 +31,10 @@ pub struct Plan {
     pub voting: Voting,
     /// Whether totem uses corosync's default timers for this number of hosts instead of short ones.
     pub default_timers: bool,
+    /// What each host from the third on adds to the default token timeout, in milliseconds.
+    pub token_coefficient: u32,
+    /// For each host, whether its knet takes part in the relay. Empty if frames travel without knet.
+    pub relays: Vec<bool>,
 }
 
 impl Plan {
@@ -66,6 +70,8 @@ impl Plan {
             mtu: [1472, 65536, 9000][random.below(3) as usize],
             voting: Voting::draw(&mut random, hosts),
             default_timers: false,
+            token_coefficient: 650,
+            relays: Vec::new(),
         }
     }
 
@@ -79,7 +85,8 @@ impl Plan {
     /// sequence number on the host's disk.
     pub fn totem(&self, nodeid: NodeId, ring_seq: u64) -> Config {
         let more = self.hosts.saturating_sub(2) as u32;
-        let token = if self.default_timers { 3000 + 650 * more } else { 300 + 30 * more };
+        let token = if self.default_timers { 3000 + self.token_coefficient * more } else { 300 + 30 * more };
+        let defaults = Config::new(nodeid);
         Config {
             ring_seq,
             mtu: self.mtu,
@@ -88,7 +95,9 @@ impl Plan {
             hold: token * 238 / 1000 * 4 / 5,
             consensus: token * 6 / 5,
             fail_recv_const: if self.default_timers { 2500 } else { 50 },
-            ..Config::new(nodeid)
+            rejoin_backoff: if self.default_timers { defaults.rejoin_backoff } else { 15_000 },
+            nodes: self.hosts,
+            ..defaults
         }
     }
 }

@@ -4,6 +4,7 @@ mod ais;
 mod alone;
 mod cib;
 mod execd;
+mod faults;
 mod fenced;
 mod heartbeat;
 mod rings;
@@ -32,7 +33,7 @@ pub(crate) struct Choice {
     only: Option<Part>,
     /// Measure only figures of rings whose kind contains this text (start, death, plain, encrypted). Prints the table without
     /// saving it. For schedulers, `slow` measures the cases for which the reference needs minutes, and `3.0.0`
-    /// compares with Debian 13.
+    /// compares with Debian 13. For faults, `mixed` measures mixed rings, and `large` a ring of 32 nodes.
     #[arg(long, default_value = "")]
     figure: String,
     /// Use the staged files without building them again.
@@ -47,6 +48,8 @@ enum Part {
     Alone,
     /// Rings of several nodes.
     Ring,
+    /// Rings with faults that last.
+    Faults,
     /// CIB managers.
     Cib,
     /// Executors.
@@ -77,6 +80,9 @@ pub(crate) fn bench(choice: &Choice) -> Result<()> {
     }
     if is_chosen(Part::Ring) {
         rings::measure(choice.seconds, &choice.figure, &stage)?;
+    }
+    if is_chosen(Part::Faults) {
+        faults::measure(if choice.only.is_some() { &choice.figure } else { "" }, &stage)?;
     }
     if is_chosen(Part::Cib) {
         cib::measure(choice.seconds, &stage)?;

@@ -106,6 +106,7 @@ fn totem_key_type(name: &str) -> Type {
         | "miss_count_const"
         | "knet_pmtud_interval"
         | "knet_mtu"
+        | "rejoin_backoff"
         | "knet_compression_threshold"
         | "netmtu" => Type::U32,
         "knet_compression_level" => Type::I32,
@@ -156,6 +157,7 @@ type AllowedValues = (&'static [&'static str], &'static str);
 fn allowed_totem_values(path: &str) -> Option<AllowedValues> {
     Some(match path {
         "totem.ip_version" => (&["ipv4", "ipv6", "ipv6-4", "ipv4-6"], "Invalid ip_version type"),
+        "totem.knet_relay" => (&["yes", "no", "auto"], "Invalid totem.knet_relay. Should be yes, no or auto"),
         "totem.crypto_cipher" => {
             (&["none", "aes256", "aes192", "aes128"], "Invalid cipher type. Should be none, aes256, aes192 or aes128")
         }

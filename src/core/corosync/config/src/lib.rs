@@ -31,5 +31,7 @@ pub use process::{CgroupMove, Priority, ProcessOptions, set_read_only_keys};
 pub use reload::{RELOAD_ERROR, Reload, reload, set_reload_error, without_reloads};
 pub use sources::Sources;
 pub use system_info::{IpVersion, KeyError, SystemInfo};
-pub use totem::{Crypto, KnetProtocol, Link, Member, Timers, TotemConfig, TransportChange, TransportKind, Warning};
+pub use totem::{
+    Crypto, KnetProtocol, Link, Member, RelayMode, Timers, TotemConfig, TransportChange, TransportKind, Warning,
+};
 pub use totem::{KEY_LENGTHS, setting_changes, transport_changes};

@@ -5,11 +5,12 @@ use core_icmap::Map;
 
 /// Marks the keys and prefixes that clients may only read (`set_icmap_ro_keys_flag`).
 pub fn set_read_only_keys(map: &mut Map) {
-    const PREFIXES: [&str; 7] = [
+    const PREFIXES: [&str; 8] = [
         "internal_configuration.",
         "runtime.services.",
         "runtime.config.",
         "runtime.totem.",
+        "runtime.faults.",
         "uidgid.config.",
         "system.",
         "nodelist.",

@@ -152,13 +152,13 @@ fn validate_and_apply(
     config.reread_links(new, system, &mut Vec::new());
     let members = config.read_members(new, system).and_then(|()| check_unchanged(&config, running, lines));
     members.map_err(|error| refuse(lines, "Cannot configure new interface definitions", error))?;
-    config.derive_ping_timers(map);
     lines.push(("TOTEM", Level::Debug, "Configuration reloaded. Dumping actual totem config.".into()));
     lines.extend(config.describe().into_iter().map(|line| ("TOTEM", Level::Debug, line)));
     config.read_timers(new);
     config.crypto = crate::totem::Crypto::read(new, system)
         .map_err(|error| refuse(lines, "Crypto configuration is not valid", error))?;
     config.validate_timers(new).map_err(|error| refuse(lines, "Configuration is not valid", error))?;
+    config.derive_ping_timers(map);
     // Other nodes apply the rest of the file, so this is no reason to refuse it.
     if let Err(error) = config.validate_pings() {
         lines.push(("TOTEM", Level::Error, sources.locate(error).to_string()));

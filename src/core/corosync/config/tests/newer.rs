@@ -1,6 +1,6 @@
 //! Tests what corosync 3.1.8 to 3.1.10 added, and that files which work with 3.1.7 are still accepted.
 
-use core_config::{Reload, TotemConfig, parse, reload, set_read_only_keys};
+use core_config::{Reload, Timers, TotemConfig, parse, reload, set_read_only_keys};
 use core_icmap::Map;
 use core_types::Level;
 use test_doubles::conf::{FakeSystemInfo, GOOD, files};
@@ -129,4 +129,31 @@ fn sctp_causes_a_warning_at_start_and_after_a_reload() {
     let warning = started.advice();
     assert!(warning.starts_with("Link 0 uses SCTP, which is deprecated"), "{warning}");
     assert!(started.reload(&text).lines.contains(&("MAIN", Level::Warning, warning)));
+}
+
+#[test]
+fn a_reload_derives_the_ping_timers_from_the_new_token() {
+    let mut started = start(&conf("", "")).unwrap();
+    let link = &started.reload(&conf("token: 8000", "")).result.unwrap().links[0];
+    assert_eq!((link.ping_interval, link.ping_timeout), (2000, 4000));
+}
+
+#[test]
+fn a_reload_changes_the_backoff_and_the_relay() {
+    let mut started = start(&conf("", "")).unwrap();
+    let relays = |timers: &Timers| [false, true].map(|has_dlm| timers.knet_relay.is_on(has_dlm));
+    assert_eq!((started.config.timers.rejoin_backoff, relays(&started.config.timers)), (300_000, [true, false]));
+    for (mode, is_on) in [("yes", true), ("no", false)] {
+        let timers =
+            started.reload(&conf(&format!("rejoin_backoff: 0\nknet_relay: {mode}"), "")).result.unwrap().timers;
+        assert_eq!((timers.rejoin_backoff, relays(&timers)), (0, [is_on; 2]));
+    }
+    assert!(started.reload(&conf("knet_relay: on", "")).result.is_err());
+    assert!(started.map.text(RELOAD_ERROR).unwrap().contains("Should be yes, no or auto"));
+}
+
+#[test]
+fn timers_that_come_near_a_watchdog_cause_a_warning() {
+    assert_eq!(start(&conf("token: 18000", "")).unwrap().advice(), "");
+    assert!(start(&conf("token: 20000", "")).unwrap().advice().starts_with("The ring stops for 44 s"));
 }

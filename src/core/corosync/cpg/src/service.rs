@@ -8,7 +8,7 @@ use crate::sync::Sync;
 use crate::wire::exec::{ProcJoin, message};
 use crate::wire::ipc::request;
 use crate::wire::{GroupName, reason};
-use core_service::{BufferFiles, FlowControl, Guarantee, Host, Peer, Service, SyncStep, log};
+use core_service::{BufferFiles, FlowControl, Guarantee, Host, Peer, Request, Service, SyncStep, log};
 use core_types::{ConnId, CsError, MILLIS, Nanos, NodeId, RingId, ServiceId};
 use std::collections::VecDeque;
 use zerocopy::IntoBytes;
@@ -16,6 +16,9 @@ use zerocopy::IntoBytes;
 /// The service's only timer, which sends postponed leave messages again.
 const RETRY_LEAVES: u32 = 0;
 const RETRY_DELAY: Nanos = 10 * MILLIS;
+
+/// The group of DLM's daemons. DLM connects all members directly, and relies on corosync to exclude one that it cannot reach.
+const DLM_GROUP: &[u8] = b"dlm:controld";
 
 const REQUESTS: [FlowControl; 13] = {
     use FlowControl::{Deferrable, NotRequired, Required};
@@ -53,7 +56,7 @@ impl Cpg {
         }
     }
 
-    /// Notifies a group's local members of a membership change.
+    /// Notifies a group's local members of a membership change, and the daemon of one in DLM's group.
     pub(crate) fn notify_change(
         &mut self,
         host: &mut dyn Host,
@@ -63,6 +66,9 @@ impl Cpg {
     ) {
         let ring = Ring { id: self.sync.ring(), members: self.sync.last_synced_members() };
         self.clients.notify_membership_change(host, &self.processes, ring, group, joined, left);
+        if group.get().is_some_and(|name| name.strip_suffix(b"\0").unwrap_or(name) == DLM_GROUP) {
+            host.request(Request::NeedDirectPaths(self.processes.members(group).next().is_some()));
+        }
     }
 
     /// Multicasts that a local process joins or leaves a group. `id` is `PROCJOIN` or `PROCLEAVE`. Returns `TryAgain`

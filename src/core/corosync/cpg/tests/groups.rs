@@ -5,7 +5,7 @@ mod fake;
 use core_cpg::wire::exec::{self, PartialMcast};
 use core_cpg::wire::ipc::{self, request};
 use core_cpg::wire::{GroupName, partial};
-use core_service::{FlowControl, Service, SyncStep};
+use core_service::{FlowControl, Request, Service, SyncStep};
 use core_types::mar::{MessageSource, RequestHeader};
 use core_types::{ConnId, CsError, NodeId, RingId};
 use fake::{Net, Node, fragment, fragment_of, header_only, join, leave, mcast};
@@ -438,4 +438,14 @@ proptest! {
         }
         net.regroup(vec![vec![0, 1]]);
     }
+}
+
+#[test]
+fn the_daemon_learns_whether_dlm_runs_on_any_node() {
+    let mut net = Net::new(2);
+    net.join(1, 1, 100, b"other");
+    net.join(1, 2, 200, b"dlm:controld\0");
+    assert_eq!(net.nodes[0].host.requests, [Request::NeedDirectPaths(true)]);
+    net.regroup(vec![vec![0], vec![1]]);
+    assert_eq!(net.nodes[0].host.requests.last(), Some(&Request::NeedDirectPaths(false)));
 }

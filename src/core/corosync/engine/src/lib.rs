@@ -9,6 +9,7 @@
 #![forbid(unsafe_code)]
 
 mod admission;
+mod faults;
 mod members;
 pub mod pace;
 mod ring;
@@ -26,6 +27,7 @@ use core_icmap::Map;
 use core_service::{Peer, Service, log};
 use core_totem::Totem;
 use core_types::{ConnId, CsError, MILLIS, Nanos, NodeId, RingId, ServiceId};
+use faults::Faults;
 use members::set_key;
 use state::{Counters, ServiceHost, State, Timer};
 use timers::Timers;
@@ -68,17 +70,20 @@ const STATISTICS_INTERVAL: Nanos = 1500 * MILLIS;
 pub struct Engine {
     services: [Option<Box<dyn Service>>; ServiceId::ALL.len()],
     state: State,
+    faults: Faults,
 }
 
 impl Engine {
     /// Returns a node with the configuration `map`. Call [`Engine::load`] and [`Engine::start`] next.
-    pub fn new(nodeid: NodeId, map: Map, totem: Totem) -> Engine {
+    pub fn new(nodeid: NodeId, map: Map, mut totem: Totem) -> Engine {
+        let quorate = map.text("quorum.provider").is_none();
+        totem.set_quorate(quorate);
         let state = State {
             now: 0,
             nodeid,
             ring: RingId::default(),
             members: Vec::new(),
-            quorate: map.text("quorum.provider").is_none(),
+            quorate,
             quorum_updates: Default::default(),
             map,
             totem,
@@ -90,7 +95,7 @@ impl Engine {
             counters: Counters::default(),
             connections: Default::default(),
         };
-        Engine { services: Default::default(), state }
+        Engine { services: Default::default(), state, faults: Faults::default() }
     }
 
     /// Loads the services in this order. The error is a log line that names the service and the reason.
@@ -299,9 +304,11 @@ impl Engine {
         }
     }
 
-    /// Publishes the message counters and computes totem's averages. Logs a warning if totem keeps gathering.
+    /// Publishes the message counters and the network's faults, and computes totem's averages. Logs a warning if totem keeps
+    /// gathering.
     fn update_statistics(&mut self, shell: &mut dyn Shell) {
         self.state.counters.publish(&mut self.state.map);
+        self.faults.update(self.state.nodeid, &self.state.totem, &mut self.state.map, shell, self.state.now);
         if self.state.totem.srp_stats().update(self.state.now) {
             log!(
                 shell,

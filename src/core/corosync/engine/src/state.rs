@@ -146,6 +146,7 @@ impl Host for ServiceHost<'_> {
 
     fn set_quorum(&mut self, quorate: bool, members: &[NodeId], ring: RingId) {
         self.state.quorate = quorate;
+        self.state.totem.set_quorate(quorate);
         self.state.quorum_updates.push_back(QuorumUpdate { quorate, members: members.to_vec(), ring });
     }
 

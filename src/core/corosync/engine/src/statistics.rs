@@ -3,7 +3,7 @@
 //! Counterpart: the tables of `exec/stats.c`, `totemstats.h` and `ipcs_stats.h`.
 
 use core_icmap::Value;
-use core_knet::{HandleStatistics, LinkStatistics};
+use core_knet::{HandleStatistics, HiddenFault, LinkStatistics};
 use core_totem::{PgStats, SrpStats, Totem};
 use core_types::NodeId;
 use std::collections::VecDeque;
@@ -101,6 +101,10 @@ pub trait Statistics {
     fn knet_links(&self) -> Vec<(NodeId, u8)>;
     /// Returns the counters of a link, or `None` if there is no such link.
     fn knet_link(&self, node: NodeId, link: u8) -> Option<LinkStatistics>;
+    /// Returns the faults of the network that knet works round. Returns none without knet.
+    fn hidden_faults(&self) -> Vec<HiddenFault> {
+        Vec::new()
+    }
     /// Returns the totals of all connections.
     fn ipcs_global(&self) -> IpcsGlobalStats;
     /// Returns all connections.

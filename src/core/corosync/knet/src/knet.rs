@@ -2,10 +2,12 @@
 
 use crate::compression::Compressor;
 use crate::crypto::Keys;
-use crate::link::{Link, Pings, SendContext};
+use crate::link::{Link, SendContext};
 use crate::node::{Node, Policy};
 use crate::packet_crypto::PacketCrypto;
 use crate::path;
+use crate::pinger::Pings;
+use crate::relay::Relay;
 use crate::shell::{Endpoints, Shell};
 use crate::statistics::{HandleStatistics, LinkStatistics};
 use core_types::{Level, Nanos, NodeId};
@@ -46,6 +48,25 @@ pub struct LinkStatus {
     pub dynamic: bool,
     /// Maximum frame data in a packet, in bytes.
     pub mtu: u32,
+}
+
+/// A fault of the network that [`Knet`] hides from its user. Somebody should repair it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum HiddenFault {
+    /// No link to a node is up, and its frames go through another one.
+    Relayed {
+        /// The node.
+        node: NodeId,
+        /// The relay.
+        via: NodeId,
+    },
+    /// A link is up, but loses packets.
+    Lossy {
+        /// The node at its other end.
+        node: NodeId,
+        /// Its number.
+        link: u8,
+    },
 }
 
 /// All links to all nodes.
@@ -101,6 +122,8 @@ pub struct Knet {
     pub(crate) due: Nanos,
     /// The earliest time of the next log line about an invalid packet.
     pub(crate) next_error_log: Nanos,
+    /// `None` unless this node takes part in the relay.
+    pub(crate) relay: Option<Relay>,
     pub(crate) buffers: Buffers,
 }
 
@@ -128,6 +151,7 @@ impl Knet {
             seq: 0,
             due: 0,
             next_error_log: 0,
+            relay: None,
             buffers: Buffers::default(),
         }
     }
@@ -142,6 +166,23 @@ impl Knet {
         self.fixed_mtu = mtu;
         self.links_mut().for_each(|link| link.set_mtu(mtu));
         self.due = 0;
+        self.apply_link_changes(shell);
+    }
+
+    /// Selects whether this node sends frames round broken paths, and forwards those of other nodes. At first it does not.
+    pub fn set_relay(&mut self, is_on: bool, shell: &mut dyn Shell) {
+        if is_on == self.relay.is_some() {
+            return;
+        }
+        self.relay = is_on.then(|| {
+            let mut run = [0; 4];
+            shell.randomise(&mut run);
+            Relay::new(u32::from_ne_bytes(run))
+        });
+        for node in self.nodes.values_mut() {
+            node.offer.withdraw();
+            node.route = None;
+        }
         self.apply_link_changes(shell);
     }
 
@@ -232,7 +273,7 @@ impl Knet {
         if pings.interval == 0 || pings.timeout == 0 || pings.precision == 0 {
             return Err(Refused::Invalid);
         }
-        self.link_mut(node, link)?.pings = pings;
+        self.link_mut(node, link)?.pinger.settings = pings;
         self.due = 0;
         Ok(())
     }
@@ -277,18 +318,26 @@ impl Knet {
             seq: self.seq,
             fixed_mtu: self.fixed_mtu,
             mtu_interval: self.mtu_interval,
+            is_relaying: self.relay.is_some(),
             packet: &mut self.buffers.out,
         };
         (&mut self.nodes, context)
     }
 
-    /// Selects each node's links anew, and the length of packets that fits all of them.
+    /// Selects each node's links and relay anew, and the length of packets that fits all of them.
     pub(crate) fn apply_link_changes(&mut self, shell: &mut dyn Shell) {
         for (&id, node) in &mut self.nodes {
             node.choose_links(id, &self.crypto, shell);
         }
-        let links = self.nodes.values().flat_map(|node| node.links.values());
-        let payload = links.filter_map(|link| link.payload(&self.crypto)).min();
+        if let Some(relay) = &mut self.relay {
+            relay.update(self.local, &mut self.nodes, &self.crypto, shell.clock());
+            self.due = self.due.min(relay.report_due);
+        }
+        for (&id, node) in &mut self.nodes {
+            node.update_reachability(id, shell);
+        }
+        let payloads = |node: &Node| [node.link_payload(&self.crypto), node.route.map(|route| route.payload)];
+        let payload = self.nodes.values().flat_map(payloads).flatten().min();
         let payload = payload.unwrap_or_else(|| path::min_payload(self.crypto.overhead()));
         if std::mem::replace(&mut self.payload, payload) != payload {
             shell.log(Level::Info, "pmtud", format_args!("Global data MTU changed to: {payload}"));
@@ -305,9 +354,22 @@ impl Knet {
         self.nodes.contains_key(&node)
     }
 
-    /// Returns whether a node is reachable over any link, or `None` if it was not added.
+    /// Returns whether a node is reachable over any link or through a relay, or `None` if it was not added.
     pub fn is_reachable(&self, node: NodeId) -> Option<bool> {
         self.nodes.get(&node).map(Node::is_reachable)
+    }
+
+    /// Returns the faults that last. A relay counts once the node's own links have had the time to come up.
+    pub fn hidden_faults(&self, now: Nanos) -> Vec<HiddenFault> {
+        let mut faults = Vec::new();
+        for (&id, node) in &self.nodes {
+            let time_to_come_up = node.links.values().map(|link| 2 * link.pinger.timeout()).max().unwrap_or(0);
+            let route = node.route.filter(|route| now.saturating_sub(route.since) > time_to_come_up);
+            faults.extend(route.map(|route| HiddenFault::Relayed { node: id, via: route.via }));
+            let lossy = node.links.iter().filter(|(_, link)| link.connected && link.pinger.is_lossy(now));
+            faults.extend(lossy.map(|(&link, _)| HiddenFault::Lossy { node: id, link }));
+        }
+        faults
     }
 
     /// Returns a link's addresses.

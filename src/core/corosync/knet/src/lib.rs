@@ -5,8 +5,8 @@
 //! [`Knet::handle_timeout`] at [`Knet::next_timeout`].
 //!
 //! The packets of a frame have the same length, except for the last one. They are stored in one buffer, so that a shell can
-//! send them with one system call. A node is reachable when a link to it answers and its MTU is known. Frames from an
-//! unreachable node are dropped, so that a path that is cut in one direction counts as cut in both.
+//! send them with one system call. A node is reachable when a link to it answers and its MTU is known, or through a
+//! relay. Frames from an unreachable node are dropped, so that a path that is cut in one direction counts as cut in both.
 #![forbid(unsafe_code)]
 
 pub mod compression;
@@ -16,16 +16,18 @@ mod link;
 mod node;
 mod packet_crypto;
 mod path;
+mod pinger;
 mod reassembly;
+mod relay;
 mod shell;
 mod statistics;
 mod traffic;
 mod window;
 pub mod wire;
 
-pub use knet::{Knet, LinkStatus, Refused};
-pub use link::Pings;
+pub use knet::{HiddenFault, Knet, LinkStatus, Refused};
 pub use node::Policy;
+pub use pinger::Pings;
 pub use shell::{Endpoints, SendError, Shell};
 pub use statistics::{HandleStatistics, LinkStatistics};
 

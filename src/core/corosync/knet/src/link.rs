@@ -2,6 +2,7 @@
 
 use crate::packet_crypto::PacketCrypto;
 use crate::path::{self, Path, SearchParams, SearchStep};
+use crate::pinger::Pinger;
 use crate::shell::{Endpoints, SendError, Shell};
 use crate::statistics::LinkStatistics;
 use crate::wire::{self, Ping, Probe};
@@ -11,21 +12,10 @@ pub(crate) const SECOND: Nanos = 1000 * MILLIS;
 /// Factor for the pong timeout of a link that is new or was down. It falls by 1 each second
 /// (`KNET_LINK_PONG_TIMEOUT_BACKOFF`).
 const BACKOFF: Nanos = 10;
-/// Divisor of the pong timeout. A pong that is later than the result is overdue.
-const OVERDUE_FRACTION: Nanos = 8;
+/// Number of ping timeouts after a link's failure within which its return may still keep its node in the ring.
+const RESCUE_TIMEOUTS: Nanos = 5;
 /// Padding for the longest probe.
 static PADDING: [u8; 65536] = [0; 65536];
-
-/// The parameters for monitoring a link.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Pings {
-    /// Interval between pings, in milliseconds.
-    pub interval: u32,
-    /// Time without a pong after which the link counts as down, in milliseconds.
-    pub timeout: u32,
-    /// Number of samples that the average latency covers.
-    pub precision: u32,
-}
 
 /// The context that a link needs for sending.
 pub(crate) struct SendContext<'a> {
@@ -39,6 +29,8 @@ pub(crate) struct SendContext<'a> {
     pub(crate) fixed_mtu: Option<u32>,
     /// Interval between searches for the MTU, in seconds.
     pub(crate) mtu_interval: u32,
+    /// Whether this node takes part in the relay.
+    pub(crate) is_relaying: bool,
     /// A buffer for the packet.
     pub(crate) packet: &'a mut Vec<u8>,
 }
@@ -54,6 +46,13 @@ impl SendContext<'_> {
     }
 }
 
+/// What the choice of links and relays depends on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Health {
+    payload: Option<usize>,
+    is_overdue: bool,
+}
+
 /// A link's settings and state.
 #[derive(Debug)]
 pub(crate) struct Link {
@@ -61,17 +60,16 @@ pub(crate) struct Link {
     pub(crate) enabled: bool,
     pub(crate) connected: bool,
     pub(crate) priority: u8,
-    pub(crate) pings: Pings,
+    pub(crate) pinger: Pinger,
     /// Number of pongs that a link needs to count as up.
     pub(crate) pong_count: u8,
     /// Number of pongs since the link was down.
     pongs: u8,
-    ping_due: Nanos,
+    /// Number of further quick pings for a link that is down.
+    rescue_pings: u8,
     last_pong: Nanos,
     /// When the link was created or went down.
     since: Nanos,
-    /// Average round-trip time, in microseconds.
-    latency: u64,
     path: Path,
     pub(crate) stats: LinkStatistics,
 }
@@ -84,13 +82,12 @@ impl Link {
             enabled: false,
             connected: false,
             priority: 0,
-            pings: Pings { interval: 1000, timeout: 2000, precision: 2048 },
+            pinger: Pinger::new(now),
             pong_count: 5,
             pongs: 0,
-            ping_due: now,
+            rescue_pings: 0,
             last_pong: now,
             since: now,
-            latency: 0,
             path: Path::default(),
             stats: LinkStatistics { latency_min: u32::MAX, ..Default::default() },
         }
@@ -107,18 +104,23 @@ impl Link {
     /// link was created or went down (see [`BACKOFF`]).
     fn pong_timeout(&self, now: Nanos) -> Nanos {
         let backoff = BACKOFF.saturating_sub(now.saturating_sub(self.since) / SECOND).max(1);
-        Nanos::from(self.pings.timeout) * MILLIS * (backoff - 1) + self.reply_timeout()
+        self.pinger.timeout() * (backoff - 1) + self.reply_timeout()
     }
 
     /// Returns the maximum time for a reply: the ping timeout plus twice the average latency.
     fn reply_timeout(&self) -> Nanos {
-        Nanos::from(self.pings.timeout) * MILLIS + 2 * self.latency * 1000
+        self.pinger.with_latency(self.pinger.timeout())
     }
 
-    /// Returns whether the pong for the last ping is overdue. The link may have failed then.
-    pub(crate) fn is_overdue(&self, now: Nanos) -> bool {
-        let grace = Nanos::from(self.pings.timeout) * MILLIS / OVERDUE_FRACTION + 2 * self.latency * 1000;
-        now > self.last_pong + Nanos::from(self.pings.interval) * MILLIS + grace
+    /// Returns what the choice of links and relays depends on.
+    pub(crate) fn health(&self, crypto: &PacketCrypto) -> Health {
+        Health { payload: self.payload(crypto), is_overdue: self.connected && self.pinger.is_overdue() }
+    }
+
+    /// Returns when the next ping is due. A link that is up is pinged quickly while a pong or a probe's reply is missing.
+    fn ping_due(&self) -> Nanos {
+        let is_in_doubt = self.pinger.is_waiting() || self.path.is_in_doubt();
+        self.pinger.ping_due(if self.connected { is_in_doubt } else { self.rescue_pings > 0 })
     }
 
     /// Returns the packet overhead and the reply timeout that the MTU search uses on this link.
@@ -133,14 +135,16 @@ impl Link {
             return Nanos::MAX;
         }
         if !self.connected {
-            return self.ping_due;
+            return self.ping_due();
         }
-        self.ping_due.min(self.path.next_timeout(self.reply_timeout())).min(self.last_pong + self.pong_timeout(now))
+        let pong_limit = self.pinger.overdue_at().min(self.last_pong + self.pong_timeout(now));
+        self.ping_due().min(self.path.next_timeout(self.reply_timeout())).min(pong_limit)
     }
 
     /// Extends the pong deadline by a pause in which this process did not read packets.
     pub(crate) fn extend_pong_deadline(&mut self, pause: Nanos) {
         self.last_pong += pause;
+        self.pinger.skip_pause(pause);
     }
 
     /// Sends a ping, checks the pong deadline and continues the MTU search, as far as they are due.
@@ -148,7 +152,10 @@ impl Link {
         if !self.enabled {
             return;
         }
-        if now >= self.ping_due {
+        self.pinger.check_pong(now);
+        if now >= self.ping_due() {
+            self.rescue_pings = self.rescue_pings.saturating_sub(1);
+            self.check_mtu(number, context);
             self.send_ping(number, now, true, context);
         }
         if self.connected && self.has_pong_timed_out(now) {
@@ -160,11 +167,23 @@ impl Link {
         }
     }
 
+    /// Sends a probe of the length in use. Its reply must arrive before the pong for the next ping.
+    fn check_mtu(&mut self, link: u8, context: &mut SendContext<'_>) {
+        if !self.connected || context.fixed_mtu.is_some() {
+            return;
+        }
+        let Some(size) = self.path.begin_check() else { return };
+        if let Err(SendError::TooLong(mtu)) = self.send_probe(link, size, self.search_params(context), context) {
+            self.path.handle_smaller_mtu(mtu);
+        }
+    }
+
     /// Sends a regular ping, or one that only announces the last frame's number if `timed` is false.
     pub(crate) fn send_ping(&mut self, link: u8, now: Nanos, timed: bool, context: &mut SendContext<'_>) {
-        self.ping_due = now + Nanos::from(self.pings.interval) * MILLIS;
-        let mut time = [0; 16];
-        time[..8].copy_from_slice(&now.to_ne_bytes());
+        if timed {
+            self.pinger.record_ping(now);
+        }
+        let time = wire::ping_time(now, context.is_relaying);
         let ping = wire::ping(context.local, Ping { link, time, seq: context.seq, timed }, false);
         let (length, result) = context.send_packet(&self.endpoints, &ping, 0);
         self.stats.tx_ping_packets += 1;
@@ -182,6 +201,15 @@ impl Link {
         self.stats.tx_pong_errors += u32::from(result.is_err());
     }
 
+    /// Sends enough quick pings to bring the link up, if it has failed a short time ago. Otherwise there is no hurry: its node
+    /// has left the ring, and a gather must wait until libknet has brought its links up, too.
+    pub(crate) fn rescue(&mut self, now: Nanos) {
+        let is_recent = now.saturating_sub(self.since) < RESCUE_TIMEOUTS * self.pinger.timeout();
+        if !self.connected && self.stats.down_count > 0 && is_recent {
+            self.rescue_pings = self.pong_count.saturating_add(1);
+        }
+    }
+
     /// Extends the pong deadline, and updates the latency unless the pong took longer than the ping timeout. Marks a
     /// link that is down as up at the first such pong after `pong_count` of them.
     pub(crate) fn handle_pong(
@@ -194,17 +222,24 @@ impl Link {
     ) {
         self.stats.rx_pong_packets += 1;
         self.stats.rx_pong_bytes += length as u64;
-        let sent = ping.time.first_chunk().map_or(0, |&time| Nanos::from_ne_bytes(time));
+        let sent = ping.sent();
         let Some(took) = now.checked_sub(sent).filter(|_| self.enabled) else { return };
         if !self.connected && self.has_pong_timed_out(now) {
             self.pongs = 0;
         }
         self.last_pong = now;
-        if took > Nanos::from(self.pings.timeout) * MILLIS {
+        self.pinger.record_pong(sent, self.connected, now);
+        if let Some(size) = self.path.end_check() {
+            let (node, link) = id;
+            let line =
+                format_args!("host: {node} link: {link} loses packets of {size} bytes. Searching for its MTU again");
+            context.shell.log(Level::Warning, "pmtud", line);
+        }
+        if took > self.pinger.timeout() {
             return;
         }
         self.record_latency(took / 1000);
-        if !self.connected && self.latency * 1000 < self.pong_timeout(now) {
+        if !self.connected && self.pinger.latency * 1000 < self.pong_timeout(now) {
             if self.pongs < self.pong_count {
                 self.pongs += 1;
                 return;
@@ -244,10 +279,10 @@ impl Link {
     /// Adds a round-trip time in microseconds to the average latency.
     fn record_latency(&mut self, new: u64) {
         let stats = &mut self.stats;
-        stats.latency_samples = (stats.latency_samples + 1).min(self.pings.precision.max(1));
+        stats.latency_samples = (stats.latency_samples + 1).min(self.pinger.settings.precision.max(1));
         let samples = u64::from(stats.latency_samples);
-        self.latency = (self.latency * (samples - 1) + new) / samples;
-        stats.latency_ave = u32::try_from(self.latency).unwrap_or(u32::MAX);
+        self.pinger.latency = (self.pinger.latency * (samples - 1) + new) / samples;
+        stats.latency_ave = u32::try_from(self.pinger.latency).unwrap_or(u32::MAX);
         stats.latency_min = stats.latency_min.min(stats.latency_ave);
         stats.latency_max = stats.latency_max.max(stats.latency_ave);
     }
@@ -258,7 +293,9 @@ impl Link {
             return;
         }
         shell.log(Level::Info, "link", format_args!("host: {node} link: {link} is down"));
-        (self.pongs, self.since) = (0, now);
+        self.pongs = 0;
+        self.rescue_pings = 0;
+        self.since = now;
         self.stats.down_count += 1;
         self.path.reset();
     }

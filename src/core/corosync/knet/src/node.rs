@@ -3,6 +3,7 @@
 use crate::link::Link;
 use crate::packet_crypto::PacketCrypto;
 use crate::reassembly::Reassembler;
+use crate::relay::{Offer, Route};
 use crate::shell::{SendError, Shell};
 use crate::window::Window;
 use crate::wire::Data;
@@ -38,6 +39,14 @@ pub(crate) struct Node {
     announced: [Option<u16>; 2],
     /// Whether frames have arrived since the last ping that only announces a number.
     has_received: bool,
+    /// What the node offers as a relay.
+    pub(crate) offer: Offer,
+    /// The way through a relay, while no link answers.
+    pub(crate) route: Option<Route>,
+    /// The random number of its daemon's run, if it takes part in the relay.
+    run: Option<u32>,
+    /// Whether the node was reachable at the last change.
+    was_reachable: bool,
 }
 
 impl Node {
@@ -52,16 +61,54 @@ impl Node {
             reassembler: Reassembler::default(),
             announced: [None; 2],
             has_received: false,
+            offer: Offer::default(),
+            route: None,
+            run: None,
+            was_reachable: false,
         }
     }
 
     /// Returns whether a link to the node is up and its MTU is known.
-    pub(crate) fn is_reachable(&self) -> bool {
+    pub(crate) fn has_usable_link(&self) -> bool {
         !self.active.is_empty()
     }
 
-    /// Selects the links for frames by the policy, and logs changes. If none is left, forgets the node's fragments and
-    /// sequence numbers.
+    /// Returns whether frames can be sent to the node, over a link or through a relay.
+    pub(crate) fn is_reachable(&self) -> bool {
+        self.has_usable_link() || self.route.is_some()
+    }
+
+    /// Returns whether a usable link has no overdue pong.
+    pub(crate) fn is_answering(&self) -> bool {
+        self.usable.iter().any(|number| !self.links[number].pinger.is_overdue())
+    }
+
+    /// Returns the maximum frame data in a packet that fits all usable links, or `None` if there are none.
+    pub(crate) fn link_payload(&self, crypto: &PacketCrypto) -> Option<usize> {
+        self.links.values().filter_map(|link| link.payload(crypto)).min()
+    }
+
+    /// Forgets the node's fragments and sequence numbers if it has become unreachable: its daemon may restart meanwhile. Logs
+    /// that a relay alone has made it reachable.
+    pub(crate) fn update_reachability(&mut self, node: NodeId, shell: &mut dyn Shell) {
+        let is_reachable = self.is_reachable();
+        match (std::mem::replace(&mut self.was_reachable, is_reachable), is_reachable, self.route) {
+            (true, false, _) => self.reset(None),
+            (false, true, Some(Route { via, .. })) => {
+                shell.log(Level::Debug, "host", format_args!("host: {node} is reachable through host: {via}"));
+            }
+            _ => {}
+        }
+    }
+
+    /// Records the random number of the node's daemon. Forgets its fragments and sequence numbers if it has restarted.
+    pub(crate) fn record_run(&mut self, run: u32) {
+        if self.run.replace(run).is_some_and(|before| before != run) {
+            self.reset(None);
+        }
+    }
+
+    /// Selects the links for frames by the policy, and logs changes.
     pub(crate) fn choose_links(&mut self, node: NodeId, crypto: &PacketCrypto, shell: &mut dyn Shell) {
         let usable = self.links.iter().filter(|(_, link)| link.payload(crypto).is_some());
         let usable: Vec<u8> = usable.map(|(&number, _)| number).collect();
@@ -79,8 +126,7 @@ impl Node {
         match (self.policy, self.active.first()) {
             (_, None) => {
                 shell.log(Level::Warning, "host", format_args!("host: {node} has no active links"));
-                // the node's daemon may have restarted when the node is reachable again
-                self.reset(None);
+                self.offer.withdraw();
             }
             (Policy::Passive, Some(link)) => {
                 let priority = self.links[link].priority;
@@ -138,8 +184,8 @@ impl Node {
         }
     }
 
-    /// Sends a frame's packets over the selected links. If none of them answers, sends them over another link, too: a failed
-    /// link counts as down only after a while, and the ring must not lose its token until then. Returns true if the
+    /// Sends a frame's packets over the selected links. If each of them is overdue or has lost a ping, sends them over
+    /// another link, too: a failed link counts as down only after a while, and a lossy one never does. Returns true if the
     /// packets were too long for a link.
     pub(crate) fn send(&mut self, packets: &[u8], size: usize, now: Nanos, shell: &mut dyn Shell) -> bool {
         let all = 0..self.active.len();
@@ -156,11 +202,11 @@ impl Node {
             let Some(link) = self.links.get_mut(number) else { continue };
             let result = link.send(packets, size, shell);
             too_long |= matches!(result, Err(SendError::TooLong(_)));
-            answers |= result.is_ok() && !link.is_overdue(now);
+            answers |= result.is_ok() && !link.pinger.is_overdue() && !link.pinger.is_distrusted(now);
         }
         if !answers {
             let others = self.usable.iter().filter(|number| !chosen.contains(number));
-            let spare = others.copied().find(|number| !self.links[number].is_overdue(now));
+            let spare = others.copied().find(|number| !self.links[number].pinger.is_overdue());
             if let Some(link) = spare.and_then(|number| self.links.get_mut(&number)) {
                 too_long |= matches!(link.send(packets, size, shell), Err(SendError::TooLong(_)));
             }

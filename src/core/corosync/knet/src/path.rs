@@ -2,6 +2,9 @@
 //!
 //! Sends probes of different lengths to find the longest one with a reply. If a probe is too long for the local interface,
 //! sending fails at once. If it is lost on the path, the search waits for a timeout.
+//!
+//! libknet notices a path that narrows only in its next search. Here each ping also checks the length in use. If that is lost,
+//! frames use the shortest length until a search has ended, as in RFC 8899.
 
 use crate::crypto::Overhead;
 use crate::shell::SendError;
@@ -17,6 +20,9 @@ const SHORTEST: u32 = 576;
 const WIDEST: usize = 40 + 28;
 /// Number of times that a probe is sent before it counts as too long for the path.
 const TRIES: u32 = 4;
+/// Number of checks in a row that must be lost although their pings are not. A link that loses a fifth of its packets at random
+/// does that about once in 500 checks.
+const CHECKS_LOST_MAX: u32 = 6;
 /// Maximum number of lengths that one search tries: two for each bit of the length.
 const STEPS_MAX: u32 = 34;
 
@@ -54,6 +60,9 @@ pub(crate) struct Path {
     next_search: Nanos,
     /// Whether the loss of packets that fit the interface was already reported.
     has_reported_loss: bool,
+    /// Whether a probe that checks `mtu` has no reply yet, and how many of them were lost in a row.
+    is_checking: bool,
+    lost_checks: u32,
 }
 
 /// The next step of a search.
@@ -116,7 +125,32 @@ impl Path {
 
     /// Drops a running search and makes a new one due at once. The known MTU stays in use.
     pub(crate) fn restart_search(&mut self) {
-        (self.search, self.next_search) = (None, 0);
+        *self = Path { mtu: self.mtu, has_reported_loss: self.has_reported_loss, ..Path::default() };
+    }
+
+    /// Begins a check of the MTU in use. Returns the length of its probe, or `None` if there is no shorter one to fall back to.
+    pub(crate) fn begin_check(&mut self) -> Option<u32> {
+        let size = self.checked_length();
+        self.is_checking = size.is_some();
+        size
+    }
+
+    /// Ends a check because a pong has arrived. If too many probes were lost, falls back to [`SHORTEST`], starts a search, and
+    /// returns the length that is lost.
+    pub(crate) fn end_check(&mut self) -> Option<u32> {
+        self.lost_checks += u32::from(std::mem::take(&mut self.is_checking));
+        let lost = self.checked_length().filter(|_| self.lost_checks >= CHECKS_LOST_MAX)?;
+        self.handle_smaller_mtu(Some(SHORTEST));
+        Some(lost)
+    }
+
+    /// Returns whether the last check has failed.
+    pub(crate) fn is_in_doubt(&self) -> bool {
+        self.lost_checks > 0 && self.checked_length().is_some()
+    }
+
+    fn checked_length(&self) -> Option<u32> {
+        self.mtu.filter(|&mtu| mtu > SHORTEST).map(|mtu| mtu.min(LONGEST))
     }
 
     /// Stores the interface's new MTU, if known, and starts a new search.
@@ -154,6 +188,8 @@ impl Path {
             return SearchStep::Lost(search.size);
         }
         search.bad = search.size;
+        // each further lost length takes a ping timeout
+        self.mtu.get_or_insert(SHORTEST);
         self.try_next_length(now, None, params)
     }
 
@@ -173,6 +209,10 @@ impl Path {
     /// Records that a probe of `size` bytes arrived, and returns the next step. Ignores replies to other probes than
     /// the current one.
     pub(crate) fn handle_reply(&mut self, now: Nanos, size: u16, params: SearchParams) -> SearchStep {
+        if self.checked_length() == Some(size.into()) {
+            self.is_checking = false;
+            self.lost_checks = 0;
+        }
         match &mut self.search {
             Some(search) if search.size == u32::from(size) => {
                 search.good = search.size;

@@ -2,7 +2,7 @@
 
 use core_knet::compression::{Compressor, Model};
 use core_knet::crypto::Keys;
-use core_knet::{Pings, Policy};
+use core_knet::{HiddenFault, Pings, Policy};
 use core_types::{MILLIS, NodeId};
 use test_doubles::links::{ETHERNET, SimulatedNetwork, address};
 
@@ -244,4 +244,63 @@ fn frames_from_a_node_that_does_not_answer_are_dropped() {
     network.send(0, None, b"one way");
     network.run(2 * MILLIS);
     assert!(network.take_received(1).is_empty());
+}
+
+/// Returns two nodes after the timeouts of their links have their usual length.
+fn settled(links: u8) -> SimulatedNetwork {
+    let mut network = SimulatedNetwork::new(2, links, Policy::Passive);
+    network.run(12_000 * MILLIS);
+    network
+}
+
+fn sent_by_first_node(network: &mut SimulatedNetwork, link: u8) -> core_knet::LinkStatistics {
+    network.with_node(0, |knet, _| knet.link_statistics(NodeId(2), link).unwrap())
+}
+
+#[test]
+fn a_link_that_loses_packets_stays_up_and_is_reported_for_a_minute() {
+    let mut network = settled(1);
+    let faults = |network: &mut SimulatedNetwork| network.with_node(0, |knet, shell| knet.hidden_faults(shell.clock()));
+    network.lose(15);
+    network.run(60_000 * MILLIS);
+    assert!(!network.log(0).contains("is down"), "{}", network.log(0));
+    assert_eq!(faults(&mut network), [HiddenFault::Lossy { node: NodeId(2), link: 0 }]);
+    network.lose(0);
+    network.run(61_000 * MILLIS);
+    assert_eq!(faults(&mut network), []);
+}
+
+#[test]
+fn frames_also_use_a_spare_link_for_a_minute_after_a_lost_ping() {
+    let mut network = settled(2);
+    network.cut(0, 1, 0, true);
+    network.run(100 * MILLIS);
+    network.cut(0, 1, 0, false);
+    for (time, copies) in [(55_000, 1), (10_000, 1)] {
+        network.run(time * MILLIS);
+        network.send(0, None, b"frame");
+        assert_eq!(sent_by_first_node(&mut network, 1).tx_data_packets, copies);
+    }
+}
+
+#[test]
+fn quick_pings_stop_when_a_node_is_dead() {
+    let mut network = settled(1);
+    network.cut(0, 1, 0, true);
+    network.run(10_000 * MILLIS);
+    let before = sent_by_first_node(&mut network, 0).tx_ping_packets;
+    network.run(10_000 * MILLIS);
+    assert_eq!(sent_by_first_node(&mut network, 0).tx_ping_packets - before, 40);
+}
+
+#[test]
+fn a_path_that_narrows_is_used_with_short_packets_within_a_ping_timeout() {
+    let mut network = settled(1);
+    network.set_path_mtu(1, 1000);
+    network.run(500 * MILLIS);
+    network.send(0, None, &[1; 10_000]);
+    network.run(10 * MILLIS);
+    assert_eq!(network.take_received(1).len(), 1);
+    network.run(10_000 * MILLIS);
+    assert_eq!(network.status(0, 1).mtu, 946);
 }

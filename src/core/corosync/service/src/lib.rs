@@ -89,6 +89,8 @@ pub enum Request {
     PowerOff,
     /// Reset statistics (`stats.clear.*`).
     ClearStats(&'static str),
+    /// Note whether the cluster runs a program that needs a direct path between each two members.
+    NeedDirectPaths(bool),
 }
 
 /// The functions of the engine that services can use. The engine knows which service calls them.

@@ -22,7 +22,7 @@ pub struct Config {
     pub token: u32,
     /// Percentage of `token` after which a late token is logged, or 0 for no warning (`token_warning`).
     pub token_warning: u32,
-    /// Time after which the token is sent again (`token_retransmit`).
+    /// Maximum time after which the token is sent again (`token_retransmit`).
     pub token_retransmit: u32,
     /// Time for which the representative holds the token of an idle ring (`hold`).
     pub hold: u32,
@@ -54,6 +54,10 @@ pub struct Config {
     pub miss_count_const: u32,
     /// Whether the token is not held while frames are missing (`cancel_token_hold_on_retransmit`).
     pub cancel_token_hold_on_retransmit: bool,
+    /// Maximum time for which a ring with a majority ignores a node that disturbs it (`rejoin_backoff`).
+    pub rejoin_backoff: u32,
+    /// Number of configured nodes, or `usize::MAX` if it is unknown.
+    pub nodes: usize,
 }
 
 impl Config {
@@ -82,6 +86,8 @@ impl Config {
             max_messages: 17,
             miss_count_const: 5,
             cancel_token_hold_on_retransmit: false,
+            rejoin_backoff: 300_000,
+            nodes: usize::MAX,
         }
     }
 

@@ -29,7 +29,7 @@ pub use buffer::Bytes;
 pub use config::Config;
 pub use interface::{Interface, InterfaceMonitor, Rebind};
 pub use pg::Group;
-pub use srp::State;
+pub use srp::{Backoff, RESTART_SEQ_GAP, State};
 pub use stats::{PgStats, SrpStats};
 pub use timers::Timer;
 pub use totem::{QueueLevel, Refused, Totem};

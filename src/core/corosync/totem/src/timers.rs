@@ -12,7 +12,7 @@ pub enum Timer {
     TokenLoss,
     /// Time until a late token is logged (`token_warning`).
     TokenWarning,
-    /// Time until the token is sent again if no token has arrived since (`token_retransmit`).
+    /// Time until the token is sent again if no token has arrived since (at most `token_retransmit`).
     TokenRetransmit,
     /// Time for which the representative holds the token of an idle ring (`hold`).
     TokenHold,
@@ -20,6 +20,8 @@ pub enum Timer {
     MergeDetect,
     /// Interval between join messages (`join`).
     Join,
+    /// Time limit for the next join message of the candidate that has been silent for longest (`consensus`).
+    Silence,
     /// Time limit for consensus on the membership (`consensus`).
     Consensus,
     /// Time limit for the next heartbeat, which is the token (`heartbeat_failures_allowed`).
@@ -28,7 +30,7 @@ pub enum Timer {
     SendJoin,
 }
 
-const ALL: [Timer; 10] = [
+const ALL: [Timer; 11] = [
     Timer::Pause,
     Timer::TokenLoss,
     Timer::TokenWarning,
@@ -36,6 +38,7 @@ const ALL: [Timer; 10] = [
     Timer::TokenHold,
     Timer::MergeDetect,
     Timer::Join,
+    Timer::Silence,
     Timer::Consensus,
     Timer::Heartbeat,
     Timer::SendJoin,
@@ -53,6 +56,13 @@ impl Timers {
     /// Sets a timer to expire at the time `at`. Moves it if it is armed already.
     pub(crate) fn arm(&mut self, timer: Timer, at: Nanos) {
         self.0[timer as usize] = at;
+    }
+
+    /// Moves a timer by `time` if it is armed, but not beyond `latest`.
+    pub(crate) fn postpone(&mut self, timer: Timer, time: Nanos, latest: Nanos) {
+        if self.is_armed(timer) {
+            self.arm(timer, (self.0[timer as usize] + time).min(latest));
+        }
     }
 
     pub(crate) fn disarm(&mut self, timer: Timer) {

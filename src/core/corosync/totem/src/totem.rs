@@ -3,7 +3,7 @@
 use crate::action::{Action, Delivery};
 use crate::config::Config;
 use crate::pg::{Assembler, Group};
-use crate::srp::{Event, Srp, State};
+use crate::srp::{Backoff, Event, Srp, State};
 use crate::stats::{PgStats, SrpStats};
 use core_types::{Guarantee, Level, Nanos, NodeId, RingId};
 use std::collections::VecDeque;
@@ -189,11 +189,22 @@ impl Totem {
 
     /// Ends the sync phase. Messages from before the configuration change may be sent now (`totempg_trans_ack`).
     pub fn finish_sync(&mut self, now: Nanos) {
+        self.srp.finish_sync(now);
         self.srp.sender.set_syncing(false);
         self.assembler.set_syncing(false);
         if !self.srp.sender.is_idle() {
             self.srp.cancel_hold(now);
         }
+    }
+
+    /// Records whether this node's partition is quorate. Only then does its ring ignore nodes for a long time.
+    pub fn set_quorate(&mut self, is_quorate: bool) {
+        self.srp.set_quorate(is_quorate);
+    }
+
+    /// Returns the nodes that this ring ignores for a long time, each with the reason.
+    pub fn backoffs(&self, now: Nanos) -> impl Iterator<Item = (NodeId, Backoff)> {
+        self.srp.backoffs(now)
     }
 
     /// Returns the next action, or `None` to wait for input.

@@ -1,6 +1,6 @@
 //! Tests of how fast nodes form a ring when they discover each other.
 
-use core_totem::wire::{Join, put_join};
+use core_totem::wire::{Frame, Join, Packet, parse, put_join};
 use core_totem::{Action, Config, State, Totem};
 use core_types::{MILLIS, Nanos, NodeId};
 
@@ -74,4 +74,40 @@ fn a_ring_is_announced_to_new_reachable_nodes() {
     assert_eq!(totem.state(), State::Gather);
     totem.nodes_appeared(2 * MILLIS);
     assert_eq!(announcements(drain(&mut totem, 2 * MILLIS)), 0, "join messages already announce a node that gathers");
+}
+
+/// Runs a node's timers until this time, as a process that is not paused does. Returns the failed nodes of its last join message.
+fn run_until(totem: &mut Totem, end: Nanos) -> Vec<NodeId> {
+    let mut failed = Vec::new();
+    while let Some(now) = totem.next_timeout().filter(|due| *due <= end) {
+        totem.handle_timeout(now);
+        for action in drain(totem, now) {
+            if let Action::Multicast { frame } = action
+                && let Ok(Frame { packet: Packet::Join(join), .. }) = parse(&frame)
+            {
+                failed = join.failed;
+            }
+        }
+    }
+    failed
+}
+
+#[test]
+fn a_silent_node_fails_after_consensus_although_the_lists_have_changed() {
+    let mut totem = alone();
+    receive_join(&mut totem, 0, &[1, 2, 3]);
+    run_until(&mut totem, 3000 * MILLIS);
+    receive_join(&mut totem, 3000 * MILLIS, &[1, 2, 3, 4]);
+    assert_eq!(run_until(&mut totem, 3599 * MILLIS), []);
+    assert_eq!(run_until(&mut totem, 3600 * MILLIS), [NodeId(3)]);
+}
+
+#[test]
+fn a_node_that_was_paused_in_gather_accuses_nobody() {
+    let mut totem = alone();
+    receive_join(&mut totem, 0, &[1, 2, 3]);
+    totem.handle_timeout(10_000 * MILLIS);
+    drain(&mut totem, 10_000 * MILLIS);
+    assert_eq!(run_until(&mut totem, 13_000 * MILLIS), []);
+    assert_eq!(totem.state(), State::Gather);
 }

@@ -147,6 +147,11 @@ impl Knet {
         log_if_failed(lines, Level::Warning, "knet_handle_enable_access_lists failed", result);
     }
 
+    /// Switches the relay on or off. Logs a warning if this fails.
+    pub(crate) fn set_relay(&mut self, is_on: bool, lines: &mut Lines) {
+        log_if_failed(lines, Level::Warning, "Cannot apply totem.knet_relay", self.links.set_relay(is_on));
+    }
+
     /// Applies `knet_pmtud_interval` and `knet_mtu`. Logs a warning for each that fails.
     fn set_path_mtu(&mut self, config: &TotemConfig, lines: &mut Lines) {
         let timers = &config.timers;

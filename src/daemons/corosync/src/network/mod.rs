@@ -52,6 +52,8 @@ pub(crate) struct Network {
     fallback: bool,
     /// Whether knet reached every node at the last check.
     are_all_reachable: bool,
+    /// Whether the cluster runs a program that needs a direct path between each two members.
+    needs_direct_paths: bool,
 }
 
 /// Lines to log under TOTEM, in order.
@@ -79,6 +81,7 @@ impl Network {
             mtu,
             fallback,
             are_all_reachable: false,
+            needs_direct_paths: false,
         };
         network.apply_changes(config, &transport_changes(None, config), lines)?;
         Ok(network)
@@ -103,7 +106,16 @@ impl Network {
         } else {
             self.change_transport(config, changes, lines);
         }
+        self.set_direct_paths(config, self.needs_direct_paths, lines);
         Ok(())
+    }
+
+    /// Records whether the cluster needs direct paths, and switches knet's relay as `knet_relay` then demands.
+    pub(crate) fn set_direct_paths(&mut self, config: &TotemConfig, are_needed: bool, lines: &mut Lines) {
+        self.needs_direct_paths = are_needed;
+        if let Transport::Knet(knet) = &mut self.transport {
+            knet.set_relay(config.timers.knet_relay.is_on(are_needed), lines);
+        }
     }
 
     /// Logs changes of links and members, and applies all changes to the transport. Only knet and udpu need them.

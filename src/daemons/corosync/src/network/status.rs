@@ -1,7 +1,7 @@
 //! Reports the state of nodes and links to services (`totemknet_ifaces_get`, `totemknet_nodestatus_get`).
 
 use super::{Network, Transport};
-use core_knet::{HandleStatistics, LinkStatistics};
+use core_knet::{HandleStatistics, HiddenFault, LinkStatistics};
 use core_service::{Link, NodeStatus};
 use core_types::{CsError, NodeId};
 use std::net::IpAddr;
@@ -106,6 +106,14 @@ impl Network {
             Transport::Alone => Some(initial_stats()),
             Transport::Knet(knet) => knet.links.statistics(),
             _ => None,
+        }
+    }
+
+    /// Returns the faults of the network that knet works round.
+    pub(crate) fn hidden_faults(&self) -> Vec<HiddenFault> {
+        match &self.transport {
+            Transport::Knet(knet) => knet.links.hidden_faults(),
+            _ => Vec::new(),
         }
     }
 

@@ -57,7 +57,8 @@ impl Engines {
     pub(crate) fn new(seed: u64, nodes: usize) -> Engines {
         let voting = if nodes == 2 { Voting::TwoNode } else { Voting::Plain };
         let default_timers = (seed / 4).is_multiple_of(2);
-        let cluster = Cluster::for_programs(Plan { voting, default_timers, ..Plan::without_faults(seed, nodes) });
+        let cluster =
+            Cluster::for_programs(Plan { voting, default_timers, ..Plan::without_faults(seed, nodes) }, false);
         Engines {
             begin: cluster.moment.now,
             cluster,

@@ -2,7 +2,7 @@
 
 mod programs;
 
-use super::check::{BrokenGuarantee, Judge};
+use super::check::{BrokenGuarantee, Judge, broken};
 use super::event_log::HostEvent;
 use super::faults::{Act, Fault};
 use super::host::{Arbiter, ClientAction, Host, Owner, Running};
@@ -12,7 +12,9 @@ use super::plan::{Plan, SECOND};
 use super::report::{History, Moment};
 use super::voting::DEVICE_LEASE;
 use super::{NetworkConditions, Random};
+use crate::network_conditions::PathConditions;
 use core_engine::Destination;
+use core_knet::wire::{self, Packet};
 use core_types::{ConnId, MILLIS, Nanos};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -27,12 +29,13 @@ const DISKLESS_DOWNTIME: Nanos = 3 * SECOND;
 /// Maximum number of events in a run. A run with more would be a livelock.
 const STEPS_MAX: u64 = 20_000_000;
 
-/// A frame in transit. Frames are ordered by their time of arrival.
+/// A frame in transit, or with knet a packet. Frames are ordered by their time of arrival.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct FrameInTransit {
     at: Nanos,
     number: u64,
-    to: usize,
+    /// The indexes of its sender and its receiver.
+    path: (usize, usize),
     frame: Rc<[u8]>,
 }
 
@@ -50,7 +53,7 @@ pub struct Cluster {
     pub faulty: bool,
     /// The time of the clients' next actions.
     pub next_act: Nanos,
-    /// Number of frames that have arrived.
+    /// Number of frames that have arrived. With knet, these are the packets that carry frames.
     pub frames: u64,
     random: Random,
     hosts: Vec<Host>,
@@ -61,8 +64,8 @@ pub struct Cluster {
     conditions: NetworkConditions,
     in_transit: BinaryHeap<Reverse<FrameInTransit>>,
     frames_scheduled: u64,
-    /// Past frames that a fault may send again, each with the index of its receiver.
-    replayable: Vec<(usize, Rc<[u8]>)>,
+    /// Past frames that a fault may send again, each with its path.
+    replayable: Vec<((usize, usize), Rc<[u8]>)>,
     next_fault: Nanos,
     last_pid: u32,
     arbiter: Arbiter,
@@ -154,6 +157,11 @@ impl Cluster {
         self.links.split(side);
     }
 
+    /// Sets the faults of the path from one host to another.
+    pub fn set_path(&mut self, from: usize, to: usize, conditions: PathConditions) {
+        self.links.set_path(from, to, conditions);
+    }
+
     /// Fails (T13) if a running host exceeds the memory limit for idle engines. Call it after some time without
     /// messages.
     pub fn check_idle_memory(&self) -> Result<(), BrokenGuarantee> {
@@ -236,14 +244,16 @@ impl Cluster {
     /// does not run loses it.
     fn deliver_next_frame(&mut self) -> Result<(), BrokenGuarantee> {
         let Some(Reverse(flight)) = self.in_transit.pop() else { return Ok(()) };
-        self.frames += 1;
-        let (index, now) = (flight.to, self.moment.now);
+        let has_knet = !self.plan.relays.is_empty();
+        let is_data = |packet| matches!(wire::read(packet), Some((_, Packet::Data(..) | Packet::Relayed(..))));
+        self.frames += u64::from(!has_knet || is_data(&flight.frame));
+        let ((from, index), now) = (flight.path, self.moment.now);
         self.digest = extend_digest(self.digest, &[now, flight.number, index as u64, flight.frame.len() as u64]);
         let host = &mut self.hosts[index];
         let asleep = !host.is_awake(now);
         let Some(running) = &mut host.running else { return Ok(()) };
         running.shell.now = now;
-        running.receive_frame(flight.frame, asleep);
+        running.receive(from, flight.frame, asleep);
         if asleep { Ok(()) } else { self.run_host(index) }
     }
 
@@ -265,7 +275,12 @@ impl Cluster {
         let Some(running) = &mut host.running else { return Ok(()) };
         running.shell.now = now;
         running.run_until_idle();
-        let (memory, sent) = (running.memory, std::mem::take(&mut running.shell.sent));
+        let (memory, mut sent) = (running.memory, std::mem::take(&mut running.shell.sent));
+        let mut packets = Vec::new();
+        if let Some(transport) = &mut running.transport {
+            packets = transport.send(&std::mem::take(&mut sent), now);
+            running.shell.lines.extend(transport.take_lines());
+        }
         let (seen, dead) = {
             let mut event_log = running.event_log.borrow_mut();
             (event_log.take(), event_log.is_dead())
@@ -288,6 +303,14 @@ impl Cluster {
         for (destination, frame) in sent {
             self.send(index, destination, &frame);
         }
+        for (to, packet) in packets {
+            if !self.plan.relays[to]
+                && matches!(wire::read(&packet), Some((_, Packet::Report(_) | Packet::Relayed(..))))
+            {
+                return Err(broken!("R10", "{instance:?} sends a packet of the relay to host {}", to + 1));
+            }
+            self.transmit(index, to, &packet);
+        }
         if dead {
             let keep_disk = self.down_until[index] != Nanos::MAX;
             return self.crash_host(index, keep_disk);
@@ -303,10 +326,10 @@ impl Cluster {
         }
     }
 
-    /// Schedules the arrival of a frame at one host, with the current loss, delay and copies. Drops it if the path is
-    /// cut, the receiver is the sender or unknown, or the mutation loses it. May keep it for replays.
+    /// Schedules the arrival of a frame at one host, with the current loss, delay and copies. Drops it if the path
+    /// loses it, the receiver is the sender or unknown, or the mutation loses it. May keep it for replays.
     fn transmit(&mut self, from: usize, to: usize, frame: &Rc<[u8]>) {
-        if from == to || to >= self.hosts.len() || !self.links.is_open(from, to) {
+        if from == to || to >= self.hosts.len() || !self.links.path(from, to).passes(frame.len(), &mut self.random) {
             return;
         }
         let Some(frame) = self.mutation.map_or(Some(frame.clone()), |mutation| mutation.filter_frame(from, to, frame))
@@ -314,27 +337,27 @@ impl Cluster {
             return;
         };
         if self.faulty && self.plan.replays && self.random.below(20) == 0 {
-            self.keep_for_replay(to, &frame);
+            self.keep_for_replay((from, to), &frame);
         }
         for at in self.conditions.arrivals(self.moment.now, &mut self.random) {
-            self.schedule_arrival(at, to, frame.clone());
+            self.schedule_arrival(at, (from, to), frame.clone());
         }
     }
 
-    /// Puts a frame in transit to the host with index `to`. Frames with the same time arrive in the order of these
+    /// Puts a frame in transit between two hosts. Frames with the same time arrive in the order of these
     /// calls.
-    fn schedule_arrival(&mut self, at: Nanos, to: usize, frame: Rc<[u8]>) {
+    fn schedule_arrival(&mut self, at: Nanos, path: (usize, usize), frame: Rc<[u8]>) {
         self.frames_scheduled += 1;
-        self.in_transit.push(Reverse(FrameInTransit { at, number: self.frames_scheduled, to, frame }));
+        self.in_transit.push(Reverse(FrameInTransit { at, number: self.frames_scheduled, path, frame }));
     }
 
-    /// Stores a frame with its receiver. Replaces a random one if [`REPLAY_FRAMES_MAX`] are stored.
-    fn keep_for_replay(&mut self, to: usize, frame: &Rc<[u8]>) {
+    /// Stores a frame with its path. Replaces a random one if [`REPLAY_FRAMES_MAX`] are stored.
+    fn keep_for_replay(&mut self, path: (usize, usize), frame: &Rc<[u8]>) {
         if self.replayable.len() < REPLAY_FRAMES_MAX {
-            self.replayable.push((to, frame.clone()));
+            self.replayable.push((path, frame.clone()));
         } else {
             let place = self.random.below(REPLAY_FRAMES_MAX as u64) as usize;
-            self.replayable[place] = (to, frame.clone());
+            self.replayable[place] = (path, frame.clone());
         }
     }
 
@@ -405,9 +428,9 @@ impl Cluster {
             if count == 0 {
                 return;
             }
-            let (to, frame) = self.replayable[self.random.below(count) as usize].clone();
+            let (path, frame) = self.replayable[self.random.below(count) as usize].clone();
             let at = self.moment.now + self.random.below(100) * MILLIS;
-            self.schedule_arrival(at, to, frame);
+            self.schedule_arrival(at, path, frame);
         }
     }
 

@@ -8,9 +8,10 @@ use crate::sim::message::Id;
 use crate::sim::plan::Plan;
 
 impl Cluster {
-    /// Creates a cluster in which no host runs yet, and that keeps events for [`Cluster::take_events`].
-    pub fn for_programs(plan: Plan) -> Cluster {
-        Cluster { events: Some(Vec::new()), ..Cluster::new(plan, None, false) }
+    /// Creates a cluster in which no host runs yet, and that keeps events for [`Cluster::take_events`]. With `trace`, prints
+    /// every event.
+    pub fn for_programs(plan: Plan, trace: bool) -> Cluster {
+        Cluster { events: Some(Vec::new()), ..Cluster::new(plan, None, trace) }
     }
 
     /// Removes and returns the events so far, each with the index of its host.
@@ -24,6 +25,16 @@ impl Cluster {
         let process = self.hosts[index].start_process(self.last_pid, group);
         self.run_host_if_awake(index)?;
         Ok(process)
+    }
+
+    /// Makes a host's probe send a message with `length` bytes after its identity, unless the host is down or paused.
+    pub fn send_probe_message(&mut self, index: usize, length: usize) -> Result<(), BrokenGuarantee> {
+        let (now, host) = (self.moment.now, &mut self.hosts[index]);
+        let is_awake = host.is_awake(now);
+        let Some(running) = host.running.as_mut().filter(|_| is_awake) else { return Ok(()) };
+        running.shell.now = now;
+        host.send_probe_message(length);
+        self.run_host(index)
     }
 
     /// Returns the identity that a process's next message will have, or `None` if the process has ended.

@@ -4,6 +4,7 @@ mod client;
 mod device;
 mod probe;
 mod shell;
+mod transport;
 
 pub use client::{Client, ClientAction};
 pub use device::{Arbiter, Device};
@@ -24,6 +25,7 @@ use shell::{Connection, SimulatedStateDirectory};
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 use test_doubles::{FakeBufferFiles, Shared};
+use transport::Transport;
 use zerocopy::FromBytes;
 
 /// Number of frames that the sockets of a paused process hold.
@@ -66,7 +68,10 @@ pub struct Running {
     pub device: Option<Device>,
     /// The last ring that services received.
     pub ring: RingId,
-    socket: VecDeque<Rc<[u8]>>,
+    /// Its knet, if the run has one.
+    pub transport: Option<Transport>,
+    /// What has arrived during a pause, each with the index of its sender.
+    socket: VecDeque<(usize, Rc<[u8]>)>,
     retry_at: Option<Nanos>,
     /// Number of the probe's messages that were accepted in this life.
     sent: u64,
@@ -99,8 +104,10 @@ impl Host {
         let (id, mut engine, mut shell) = (self.id, None, SimulatedShell::new(now, event_log.clone(), disk, watched));
         let services = create_services(plan, id, &event_log, &shell.disk, mutation);
         let map = plan.voting.map(plan.hosts, index);
+        let config = plan.totem(id, shell.disk.ring_seq);
+        let transport = Transport::new(plan, index, config.token, now, watched);
         let info = allocation_counter::measure(|| {
-            let totem = Totem::new(plan.totem(id, shell.disk.ring_seq), now);
+            let totem = Totem::new(config, now);
             let mut fresh = Engine::new(id, map, totem);
             fresh.load(&mut shell, services).expect("the services start");
             fresh.start(&mut shell);
@@ -116,6 +123,7 @@ impl Host {
             memory: info.bytes_current,
             device: None,
             ring: RingId::default(),
+            transport,
             socket: VecDeque::new(),
             retry_at: None,
             sent: 0,
@@ -143,13 +151,14 @@ impl Host {
         self.running.is_some() && self.asleep_until <= now
     }
 
-    /// Returns the next time at which the engine, a client's retry, the quorum device or a queued frame needs a call,
+    /// Returns the next time at which the engine, knet, a client's retry, the quorum device or a queued frame needs a call,
     /// but not before the end of a pause. `None` if the host does not run or nothing is due.
     pub fn deadline(&self) -> Option<Nanos> {
         let running = self.running.as_ref()?;
         let device = running.device.as_ref().map(|device| device.next);
         let waits = (!running.socket.is_empty()).then_some(self.asleep_until);
-        let next = [running.deadline, running.retry_at, device, waits].into_iter().flatten().min();
+        let links = running.transport.as_ref().map(Transport::deadline);
+        let next = [running.deadline, running.retry_at, device, waits, links].into_iter().flatten().min();
         next.map(|at| at.max(self.asleep_until))
     }
 
@@ -231,24 +240,30 @@ impl Running {
         self.call_engine(|engine, shell| engine.client_disconnected(shell, conn));
     }
 
-    /// Passes a frame to the engine. If the host is paused (`asleep`), queues the frame in its socket, or drops it if
-    /// that is full.
-    pub fn receive_frame(&mut self, frame: Rc<[u8]>, asleep: bool) {
+    /// Handles a frame or a packet of knet from the host with index `from`. If this host is paused (`asleep`), queues it in its
+    /// socket, or drops it if that is full.
+    pub fn receive(&mut self, from: usize, bytes: Rc<[u8]>, asleep: bool) {
         if !asleep {
-            self.call_engine(|engine, shell| engine.handle_frame(shell, &frame));
+            self.handle_received(from, &bytes);
         } else if self.socket.len() < SOCKET_FRAMES_MAX {
-            self.socket.push_back(frame);
+            self.socket.push_back((from, bytes));
+        }
+    }
+
+    /// Passes a frame to the engine, unless that has requested to discard frames. With knet, `bytes` are a packet.
+    fn handle_received(&mut self, from: usize, bytes: &[u8]) {
+        let whole = self.transport.as_mut().map(|transport| transport.receive(from, bytes, self.shell.now));
+        let frame = whole.as_ref().map_or(Some(bytes), Option::as_deref);
+        if let Some(frame) = frame.filter(|_| !self.shell.discard) {
+            self.call_engine(|engine, shell| engine.handle_frame(shell, frame));
         }
     }
 
     /// Passes the frames that arrived during a pause to the engine, ends a retry delay that has passed, and sends the
     /// quorum device's request if it is due. [`Running::run_until_idle`] fires the timers.
     pub fn wake(&mut self, id: NodeId, arbiter: &mut Arbiter) {
-        while let Some(frame) = self.socket.pop_front() {
-            self.call_engine(|engine, shell| engine.handle_frame(shell, &frame));
-            if std::mem::take(&mut self.shell.discard) {
-                self.socket.clear();
-            }
+        while let Some((from, bytes)) = self.socket.pop_front() {
+            self.handle_received(from, &bytes);
         }
         let now = self.shell.now;
         if self.retry_at.is_some_and(|at| at <= now) {

@@ -4,12 +4,23 @@ use super::{KnetProtocol, TotemConfig, TransportKind};
 use crate::dscp;
 use core_icmap::Map;
 
+/// The longest sum of `token` and `consensus` that leaves room below a watchdog of 60 s, in milliseconds.
+const DETECTION_MAX: u64 = 40_000;
+
 impl TotemConfig {
     /// Returns warnings for the log, at start and after a reload.
     pub fn advice(&self, map: &Map) -> Vec<String> {
         let mut lines = Vec::new();
         if let Some(text) = map.text(dscp::KEY) {
             lines.push(format!("Ignoring {} \"{text}\": use 0 to 63, cs0 to cs7, af11 to af43, or ef", dscp::KEY));
+        }
+        let detection = u64::from(self.timers.token) + u64::from(self.timers.consensus);
+        if detection > DETECTION_MAX {
+            lines.push(format!(
+                "The ring stops for {} s when a node is lost (token and consensus), which can trigger watchdogs. Lower \
+                 totem.token_coefficient or totem.token",
+                detection / 1000
+            ));
         }
         let is_knet = self.transport == TransportKind::Knet;
         for (number, link) in self.links.iter().enumerate().filter(|(_, link)| is_knet && link.configured) {

@@ -18,7 +18,7 @@ use std::net::IpAddr;
 
 pub use crypto::{Crypto, KEY_LENGTHS};
 pub use plan::{TransportChange, setting_changes, transport_changes};
-pub use timers::Timers;
+pub use timers::{RelayMode, Timers};
 
 /// Maximum size of `totem.link_mode` in bytes, with its NUL (`TOTEM_LINK_MODE_BYTES`).
 const LINK_MODE_SIZE: usize = 64;

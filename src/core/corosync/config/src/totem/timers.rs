@@ -6,6 +6,8 @@ use core_icmap::Map;
 
 /// The default of `token_coefficient`: milliseconds that each node beyond the second adds to `token`.
 const TOKEN_COEFFICIENT: u32 = 650;
+/// The default of `rejoin_backoff`, in milliseconds.
+const REJOIN_BACKOFF: u32 = 300_000;
 /// The resolution of the reference's timers in milliseconds (1000 / HZ).
 const TICK: u32 = 10;
 /// Maximum size of a text in bytes, with its NUL (`CONFIG_STRING_LEN_MAX`).
@@ -40,11 +42,32 @@ pub struct Timers {
     pub knet_compression_model: String,
     pub block_unlisted_ips: bool,
     pub cancel_token_hold_on_retransmit: bool,
+    pub rejoin_backoff: u32,
+    pub knet_relay: RelayMode,
+}
+
+/// Whether knet sends frames round broken paths (`knet_relay`).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum RelayMode {
+    /// Unless a program needs direct paths.
+    #[default]
+    Auto,
+    /// Always.
+    Yes,
+    /// Never.
+    No,
+}
+
+impl RelayMode {
+    /// Returns whether this node takes part in the relay.
+    pub fn is_on(self, needs_direct_paths: bool) -> bool {
+        self == RelayMode::Yes || (self == RelayMode::Auto && !needs_direct_paths)
+    }
 }
 
 /// Returns whether a key of `totem` affects [`Timers`], which also has windows, compression and other settings.
 pub(super) fn is_timer_key(key: &str) -> bool {
-    const KEYS: [&str; 25] = [
+    const KEYS: [&str; 27] = [
         "token",
         "token_coefficient",
         "token_warning",
@@ -70,6 +93,8 @@ pub(super) fn is_timer_key(key: &str) -> bool {
         "knet_compression_model",
         "block_unlisted_ips",
         "cancel_token_hold_on_retransmit",
+        "rejoin_backoff",
+        "knet_relay",
     ];
     key.strip_prefix("totem.").is_some_and(|name| KEYS.contains(&name))
 }
@@ -172,6 +197,13 @@ impl TotemConfig {
             knet_compression_model: read.compression_model(),
             block_unlisted_ips: read.flag("block_unlisted_ips", true),
             cancel_token_hold_on_retransmit: read.flag("cancel_token_hold_on_retransmit", false),
+            // the reference lacks these two, so they are not published
+            rejoin_backoff: read.0.u32("totem.rejoin_backoff").unwrap_or(REJOIN_BACKOFF),
+            knet_relay: match read.0.text("totem.knet_relay") {
+                Some("yes") => RelayMode::Yes,
+                Some("no") => RelayMode::No,
+                _ => RelayMode::Auto,
+            },
         };
     }
 

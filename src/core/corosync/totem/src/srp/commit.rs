@@ -1,7 +1,7 @@
 //! Commit: the representative's token circulates twice. In the first rotation, it collects each member's state of its old
 //! ring.
 
-use super::{OldRing, RING_SEQ_JUMP, Srp, State};
+use super::{OldRing, RING_SEQ_JUMP, RING_SEQ_STEP, Srp, State};
 use crate::action::Action;
 use crate::nodes::is_same_set;
 use crate::sort_queue::is_before;
@@ -11,13 +11,12 @@ use core_types::{Level, RingId};
 
 impl Srp {
     /// Returns the commit token for a ring of the candidates in ascending order, with this node as the representative.
-    /// The ring's sequence number is 4 above the highest known one.
     pub(super) fn create_commit_token(&mut self) -> CommitToken {
         self.log(Level::Debug, "Creating commit token because I am the rep.".to_owned());
         let mut members = self.candidates();
         members.sort_unstable();
         CommitToken {
-            ring: RingId { representative: self.me, seq: self.ring_seq.saturating_add(4) },
+            ring: RingId { representative: self.me, seq: self.ring_seq.saturating_add(RING_SEQ_STEP) },
             entries: vec![CommitEntry::default(); members.len()],
             members,
             ..CommitToken::default()
@@ -27,6 +26,7 @@ impl Srp {
     /// Enters the commit state: saves the old ring's progress, fills in this node's entry, and adopts the token's ring.
     /// Has the ring id stored on disk before it passes the token on.
     pub(super) fn enter_commit(&mut self, mut token: CommitToken) {
+        self.send_waiting_join();
         if self.old.is_none() {
             self.old = Some(OldRing { aru: self.aru, high_received: self.high_received });
             self.old_ring = self.ring;
@@ -36,7 +36,7 @@ impl Srp {
         self.fill_commit_entry(&mut token);
         self.new_members.clone_from(&token.members);
         self.token_target = token.members[token.memb_index % token.members.len()];
-        for timer in [Timer::Join, Timer::Consensus, Timer::SendJoin] {
+        for timer in [Timer::Join, Timer::Silence, Timer::Consensus, Timer::SendJoin] {
             self.timers.disarm(timer);
         }
         self.ring = token.ring;
@@ -83,15 +83,7 @@ impl Srp {
         let (me, target) = (self.me, self.token_target);
         let frame = self.pool.filled(|out| wire::put_commit(out, me, target, &token));
         self.pass_token(frame);
-        self.arm_retransmit();
-    }
-
-    /// Arms the timer that sends the last token again. In the commit state, the delay is at most the interval of join
-    /// messages.
-    pub(super) fn arm_retransmit(&mut self) {
-        let usual = self.config.token_retransmit;
-        let after = if self.state == State::Commit { usual.min(self.config.join.max(1)) } else { usual };
-        self.arm(Timer::TokenRetransmit, after);
+        self.await_token();
     }
 
     /// Handles a commit token. In gather, a token that this node agrees with starts the commit state. In commit, the

@@ -1,10 +1,17 @@
 //! Gather: nodes exchange lists of the known and the failed nodes until all have the same lists.
 
+use super::pace::JoinPace;
 use super::{RING_SEQ_JUMP, Srp, State};
+use crate::config::millis_to_nanos;
 use crate::nodes::{is_same_set, is_subset, merge, subtract};
 use crate::timers::Timer;
 use crate::wire::{self, Join};
 use core_types::{Level, MILLIS, Nanos, NodeId, PROCESSOR_COUNT_MAX};
+
+/// Minimum number of join messages within `consensus`.
+const JOINS_PER_CONSENSUS: Nanos = 20;
+/// Divisor of `consensus`. After a failed commit, in which nobody sends join messages, each candidate has at least that time.
+const TIME_AFTER_COMMIT: Nanos = 6;
 
 /// Why a node starts to gather (`enum gather_state_from`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,8 +63,17 @@ impl Srp {
         self.discard_tokens = true;
         self.originated = false;
         merge(&mut self.procs, &[self.me]);
-        self.send_join();
-        self.arm(Timer::Join, self.config.join);
+        self.watch_candidates();
+        if self.state == State::Operational {
+            self.interrupted_at = self.now;
+        }
+        if self.state != State::Gather {
+            self.join_pace = JoinPace::default();
+        }
+        match self.join_pace.record_change(self.now) {
+            due if due > self.now => self.timers.arm(Timer::Join, due),
+            _ => self.send_paced_join(),
+        }
         self.arm(Timer::Consensus, self.config.consensus);
         self.disarm_token_loss();
         for timer in [Timer::TokenRetransmit, Timer::TokenHold, Timer::MergeDetect, Timer::Heartbeat] {
@@ -72,6 +88,46 @@ impl Srp {
         self.stats.gather_entered += 1;
         if from == GatherFrom::ConsensusExpired {
             self.stats.continuous_gather += 1;
+        }
+    }
+
+    /// Measures the silence of all candidates. It continues from the last gather unless a ring has begun to run since.
+    fn watch_candidates(&mut self) {
+        let consensus = millis_to_nanos(self.config.consensus);
+        match self.state {
+            State::Gather => {}
+            State::Commit => self.silences.limit((self.now + consensus / TIME_AFTER_COMMIT).saturating_sub(consensus)),
+            State::Operational | State::Recovery => self.silences.clear(),
+        }
+        self.silences.watch(&self.candidates(), self.now);
+        self.arm_silence();
+    }
+
+    /// Returns each other candidate with the time at which it fails unless it sends a join message.
+    fn deadlines(&self) -> impl Iterator<Item = (NodeId, Nanos)> {
+        let consensus = millis_to_nanos(self.config.consensus);
+        let others = self.candidates().into_iter().filter(|node| *node != self.me);
+        others.filter_map(move |node| Some((node, self.silences.since(node)? + consensus)))
+    }
+
+    /// Arms the timer for the earliest deadline of a candidate.
+    fn arm_silence(&mut self) {
+        match self.deadlines().map(|(_, deadline)| deadline).min() {
+            Some(deadline) => self.timers.arm(Timer::Silence, deadline),
+            None => self.timers.disarm(Timer::Silence),
+        }
+    }
+
+    /// Marks the candidates as failed that have been silent for `consensus`, and gathers again if there are any.
+    pub(super) fn fail_silent_nodes(&mut self) {
+        let silent: Vec<NodeId> =
+            self.deadlines().filter(|(_, deadline)| *deadline <= self.now).map(|(node, _)| node).collect();
+        if silent.is_empty() {
+            self.arm_silence();
+        } else {
+            self.stats.consensus_timeouts += 1;
+            merge(&mut self.failed, &silent);
+            self.enter_gather(GatherFrom::ConsensusTimeout);
         }
     }
 
@@ -122,8 +178,22 @@ impl Srp {
     /// Sends the periodic join message and arms its timer again, if the node is still in gather or commit.
     pub(super) fn repeat_join(&mut self) {
         if matches!(self.state, State::Gather | State::Commit) {
-            self.send_join();
-            self.arm(Timer::Join, self.config.join);
+            self.send_paced_join();
+        }
+    }
+
+    /// Sends a join message, and arms the timer for the next one.
+    fn send_paced_join(&mut self) {
+        self.send_join();
+        let longest = millis_to_nanos(self.config.consensus) / JOINS_PER_CONSENSUS;
+        let interval = self.join_pace.record_sent(self.now, millis_to_nanos(self.config.join), longest);
+        self.timers.arm(Timer::Join, self.now + interval);
+    }
+
+    /// Sends changed lists that still wait for their turn. A node that they accuse would otherwise claim quorum for longer.
+    pub(super) fn send_waiting_join(&mut self) {
+        if self.join_pace.is_change_waiting() {
+            self.transmit_join();
         }
     }
 
@@ -173,8 +243,9 @@ impl Srp {
     /// Handles a join or leave message, unless it is invalid, outdated or to be ignored. In commit and recovery, only a
     /// member of the forming ring can make this node gather again.
     pub(super) fn receive_join(&mut self, join: &Join) {
-        // A node that marks itself as failed because of its own leave message would gather for ever.
-        let own_leave = join.from == self.me && join.failed.contains(&self.me);
+        // A node that marks itself as failed because of its own leave message would gather for ever. After a failure to
+        // receive, its own join message looks alike, and may be the only one that ends the gather.
+        let own_leave = join.from == self.me && join.failed.contains(&self.me) && !self.failed_to_recv;
         if join.from == NodeId(0) || own_leave || join.ring_seq.saturating_sub(self.ring_seq) > RING_SEQ_JUMP {
             self.stats.rx_msg_dropped += 1;
             return;
@@ -183,16 +254,16 @@ impl Srp {
             return;
         }
         self.ring_seq = self.ring_seq.max(join.ring_seq);
+        self.silences.record_join(join.from, self.now);
+        if join.nodeid == NodeId(0) {
+            self.backoffs.record_leave(join.from);
+        }
+        self.backoffs.record_frame(join.from, join.ring_seq, self.now, &self.config);
         let of_new_ring = self.new_members.contains(&join.from) && join.ring_seq >= self.ring.seq;
         let moved_on = self.state == State::Commit && self.knows_more_nodes(join);
         match self.state {
             State::Operational if self.should_ignore_join(join) => {}
-            State::Operational | State::Gather => {
-                if !self.members.contains(&join.from) {
-                    self.record_gather_cause(join.from);
-                }
-                self.process_join(join);
-            }
+            State::Operational | State::Gather => self.process_join(join),
             State::Commit if of_new_ring || moved_on => {
                 self.enter_gather(GatherFrom::JoinInCommit);
                 self.process_join(join);
@@ -215,7 +286,7 @@ impl Srp {
 
     /// Returns whether an operational ring should ignore a join message: an outdated one, or one from a node that
     /// marked members of this ring as failed. Such a node joins again after it has formed a ring without them. Also
-    /// ignores a node in backoff that does not know this node.
+    /// ignores a node in backoff.
     fn should_ignore_join(&self, join: &Join) -> bool {
         if join.failed.contains(&self.me) {
             return true;
@@ -223,8 +294,7 @@ impl Srp {
         if self.members.contains(&join.from) {
             return join.ring_seq < self.ring.seq;
         }
-        let knows_me = join.procs.contains(&self.me);
-        join.failed.iter().any(|node| self.members.contains(node)) || (!knows_me && self.is_in_backoff(join.from))
+        join.failed.iter().any(|node| self.members.contains(node)) || self.backoffs.ignores_joins(join.from, self.now)
     }
 
     /// Compares a join message's lists with this node's. Equal lists count towards consensus and may form the ring. New
@@ -241,10 +311,13 @@ impl Srp {
             if self.has_consensus() && self.try_form_ring() {
                 return;
             }
-        } else if is_subset(&join.procs, &self.procs) && is_subset(&join.failed, &self.failed)
-            || self.failed.contains(&join.from)
-        {
-            // The sender knows less than this node or is marked as failed. Its next message may contain more.
+        } else if self.failed.contains(&join.from) {
+            // The sender's lists do not count.
+        } else if is_subset(&join.procs, &self.procs) && is_subset(&join.failed, &self.failed) {
+            // The sender knows less than this node, and needs its next message soon.
+            if self.state == State::Gather && self.join_pace.record_difference() {
+                self.arm(Timer::Join, self.config.join);
+            }
         } else if self.merge_join(join) {
             self.enter_gather(GatherFrom::MergeInJoin);
             if leaves {

@@ -5,7 +5,7 @@ use super::{Event, Srp, State};
 use crate::nodes::merge;
 use crate::sort_queue::{Item, is_before};
 use crate::wire::{FRAME_SIZE_MAX, Mcast};
-use core_types::NodeId;
+use core_types::{NodeId, RingId};
 
 impl Srp {
     /// Stores a multicast in the regular or the recovery queue. In the operational state, delivers all that are now in
@@ -16,7 +16,11 @@ impl Srp {
             return;
         }
         if mcast.ring != self.ring {
-            self.handle_foreign_sender(mcast.from, GatherFrom::ForeignInOperational, GatherFrom::ForeignInGather);
+            self.handle_foreign_sender(
+                (mcast.from, mcast.ring),
+                GatherFrom::ForeignInOperational,
+                GatherFrom::ForeignInGather,
+            );
             return;
         }
         // Other members may be operational before this node and send the new ring's messages. Until it is, too, `regular`
@@ -44,11 +48,16 @@ impl Srp {
 
     /// Handles a frame from another ring: gathers to form a ring with its sender, unless that node is in backoff.
     /// `operational` and `gather` are the reasons to log in these states. In commit and recovery, drops the frame.
-    pub(super) fn handle_foreign_sender(&mut self, node: NodeId, operational: GatherFrom, gather: GatherFrom) {
+    pub(super) fn handle_foreign_sender(
+        &mut self,
+        (node, ring): (NodeId, RingId),
+        operational: GatherFrom,
+        gather: GatherFrom,
+    ) {
+        self.backoffs.record_frame(node, ring.seq, self.now, &self.config);
         match self.state {
-            State::Operational if self.is_in_backoff(node) => self.stats.rx_msg_dropped += 1,
+            State::Operational if self.backoffs.ignores_frames(node, self.now) => self.stats.rx_msg_dropped += 1,
             State::Operational => {
-                self.record_gather_cause(node);
                 merge(&mut self.procs, &[node]);
                 self.enter_gather(operational);
             }

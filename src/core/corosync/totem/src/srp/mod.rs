@@ -3,14 +3,18 @@
 //! Frames, timers, conditions and flow control are the reference's. Some rules are stricter. Counts and sequence numbers
 //! from the wire are checked where the reference asserts. Multicasts of the old and the new ring never share a queue. A
 //! ring id is stored before the first frame that contains it. Each recovery starts with new counters.
+//!
+//! `backoff`, `pace` and `silence` keep a ring working on a sick network. They only change when a frame is sent or ignored.
 
+mod backoff;
 mod commit;
 mod gather;
 mod mcast;
 mod merge;
 mod operational;
-mod peer_backoff;
+mod pace;
 mod recovery;
+mod silence;
 mod token;
 
 use crate::action::{Action, Configuration};
@@ -21,9 +25,14 @@ use crate::sort_queue::{Item, SortQueue};
 use crate::stats::SrpStats;
 use crate::timers::{Timer, Timers};
 use crate::wire::{self, BadFrame, Packet};
+use backoff::Backoffs;
 use core_types::{Level, Nanos, NodeId, RingId};
 use gather::GatherFrom;
+use pace::{JoinPace, TokenPace};
+use silence::Silences;
 use std::collections::VecDeque;
+
+pub use backoff::Backoff;
 
 /// A node's state in the protocol (`enum memb_state`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,6 +75,12 @@ struct OldRing {
 
 /// Maximum distance of a ring's sequence number from the highest known one. Larger jumps would use up all numbers.
 const RING_SEQ_JUMP: u64 = 1 << 40;
+/// Distance of a new ring's sequence number from the highest known one. Each start of a daemon adds 1.
+const RING_SEQ_STEP: u64 = 4;
+/// Minimum distance by which a host that stores ring numbers ahead must do so. Other nodes notice a restart by this gap.
+pub const RESTART_SEQ_GAP: u64 = 128 * RING_SEQ_STEP;
+/// A timer that fires this late shows that the process was not running in between.
+const PAUSE_THRESHOLD: Nanos = 100 * core_types::MILLIS;
 /// Minimum time between log lines about invalid frames.
 const INVALID_FRAME_LOG_INTERVAL: Nanos = 1000 * core_types::MILLIS;
 
@@ -98,6 +113,8 @@ pub(crate) struct Srp {
     transitional: Vec<NodeId>,
     /// Nodes that sent a leave message.
     leaving: Vec<NodeId>,
+    silences: Silences,
+    join_pace: JoinPace,
 
     pub(crate) ring: RingId,
     /// The ring that `regular` belongs to.
@@ -122,11 +139,16 @@ pub(crate) struct Srp {
     /// Whether this node, as the representative, has sent the new ring's first regular token.
     originated: bool,
     token_held: bool,
+    token_pace: TokenPace,
+    /// Number of further requests to release the token before its next visit. 0 in a busy ring, which holds no token.
+    releases_left: u32,
     token_seq: u32,
     last_seq: u32,
     last_aru: u32,
     seq_unchanged: u32,
     aru_count: u32,
+    /// Since when the token's `aru` has been held back.
+    aru_stuck_since: Nanos,
     failed_to_recv: bool,
     /// The earliest time at which this node may form a ring of one.
     alone_from: Nanos,
@@ -143,7 +165,9 @@ pub(crate) struct Srp {
     rotation_counter: u32,
     install_seq: u32,
 
-    backoff: peer_backoff::PeerBackoff,
+    backoffs: Backoffs,
+    /// When this node last left the operational state.
+    interrupted_at: Nanos,
     /// The last time at which the process was known to run.
     pause_stamp: Nanos,
     /// The earliest time of the next log line about an invalid frame.
@@ -175,6 +199,8 @@ impl Srp {
             new_members: Vec::new(),
             transitional: Vec::new(),
             leaving: Vec::new(),
+            silences: Silences::default(),
+            join_pace: JoinPace::default(),
             // One above the stored number, so that the first join after a restart differs from earlier ones.
             ring: RingId { representative: me, seq },
             old_ring: RingId { representative: me, seq },
@@ -192,11 +218,14 @@ impl Srp {
             discard_tokens: true,
             originated: false,
             token_held: false,
+            token_pace: TokenPace::new(millis_to_nanos(config.token_retransmit)),
+            releases_left: 0,
             token_seq: u32::MAX,
             last_seq: 0,
             last_aru: 0,
             seq_unchanged: 0,
             aru_count: 0,
+            aru_stuck_since: now,
             failed_to_recv: false,
             alone_from: 0,
             this_seqno: 0,
@@ -208,7 +237,8 @@ impl Srp {
             retrans_flg_count: 0,
             rotation_counter: 0,
             install_seq: 0,
-            backoff: peer_backoff::PeerBackoff::default(),
+            backoffs: Backoffs::default(),
+            interrupted_at: now,
             pause_stamp: now,
             next_invalid_frame_log: now,
             random: config.seed,
@@ -237,6 +267,21 @@ impl Srp {
         let Config { nodeid, ring_seq, seed, mtu, .. } = self.config;
         self.config = Config { nodeid, ring_seq, seed, mtu, ..config.clone() };
         self.log_config();
+    }
+
+    /// Records whether this node's partition is quorate.
+    pub(crate) fn set_quorate(&mut self, is_quorate: bool) {
+        self.backoffs.is_quorate = is_quorate;
+    }
+
+    /// Records that the services have synced in this ring.
+    pub(crate) fn finish_sync(&mut self, now: Nanos) {
+        self.backoffs.record_end_of_sync(now);
+    }
+
+    /// Returns the nodes that this ring ignores for a long time.
+    pub(crate) fn backoffs(&self, now: Nanos) -> impl Iterator<Item = (NodeId, Backoff)> {
+        self.backoffs.long_backoffs(now)
     }
 
     /// Logs the timeouts and limits at level debug.
@@ -341,6 +386,12 @@ impl Srp {
     /// Handles all timers that have expired by `now`, the earliest first.
     pub(crate) fn handle_timeout(&mut self, now: Nanos) {
         self.now = now;
+        let late = now.saturating_sub(self.timers.next().unwrap_or(now));
+        if late > PAUSE_THRESHOLD {
+            // the join messages of that time have not been read
+            self.silences.skip_pause(late, now);
+            self.timers.postpone(Timer::Consensus, late, now + millis_to_nanos(self.config.consensus));
+        }
         while let Some(timer) = self.timers.pop_expired(now) {
             self.handle_timer(timer);
         }
@@ -360,15 +411,13 @@ impl Srp {
                 self.log(Level::Notice, format!("Token has not been received in {late} ms "));
                 self.arm_token_warning();
             }
-            Timer::TokenRetransmit if self.state != State::Gather => {
-                self.send_stored_token();
-                self.arm_retransmit();
-            }
+            Timer::TokenRetransmit if self.state != State::Gather => self.repeat_token(),
             Timer::TokenHold if matches!(self.state, State::Operational | State::Recovery) => self.send_stored_token(),
             Timer::TokenRetransmit | Timer::TokenHold => {}
             Timer::MergeDetect => self.send_merge_detect(),
             Timer::Join => self.repeat_join(),
             Timer::SendJoin => self.send_delayed_join(),
+            Timer::Silence => self.fail_silent_nodes(),
             Timer::Consensus => self.handle_consensus_timeout(),
         }
     }

@@ -1,5 +1,6 @@
 //! Entry into the operational state with a new ring.
 
+use super::backoff::Exclusion;
 use super::{Event, Srp, State};
 use crate::action::Configuration;
 use crate::nodes::{format_nodes, subtract};
@@ -19,6 +20,7 @@ impl Srp {
 
         let left = subtract(&self.members, &self.transitional);
         let joined = subtract(&self.new_members, &self.transitional);
+        self.start_backoffs();
         self.members.clone_from(&self.new_members);
         self.set_retrans_flg = false;
         self.events.push_back(Event::Configuration(Configuration {
@@ -46,13 +48,25 @@ impl Srp {
         self.retrans_flg_count = 0;
         self.log_membership(&left, &joined);
         self.leaving.clear();
-        self.update_backoff();
         self.state = State::Operational;
         self.stats.operational_entered += 1;
         self.stats.continuous_gather = 0;
         self.received_flg = true;
         self.restart_pause_detection();
         self.old_ring = self.ring;
+    }
+
+    /// Starts the backoffs of the nodes that the new ring leaves out. The old ring must still be the current one.
+    fn start_backoffs(&mut self) {
+        let with_silence = |node| (node, self.silences.since(node).unwrap_or(self.now));
+        let ring = Exclusion {
+            members: &self.new_members,
+            old_members: &self.members,
+            old_seq: self.old_ring.seq,
+            interrupted_at: self.interrupted_at,
+            failed: subtract(&self.failed, &self.leaving).into_iter().map(with_silence).collect(),
+        };
+        self.backoffs.record_ring(&ring, self.now, &self.config);
     }
 
     /// Replaces the old ring's queue with the new one's, and drops the recovery frames in it.

@@ -3,7 +3,6 @@
 use super::{Srp, State};
 use crate::nodes::is_subset;
 use crate::sort_queue::{Item, SPAN, is_before};
-use crate::timers::Timer;
 use crate::wire::{self, CommitToken, MCAST_HEADER, Mcast, Packet, Token};
 use core_types::{Level, NodeId};
 
@@ -21,6 +20,7 @@ impl Srp {
         self.aru = 0;
         self.aru_count = 0;
         self.seq_unchanged = 0;
+        self.releases_left = 0;
         self.high_received = 0;
         self.last_released = 0;
         self.install_seq = 0;
@@ -115,7 +115,7 @@ impl Srp {
         let frame = self.pool.filled(|out| wire::put_token(out, me, target, &token));
         self.pass_token(frame);
         self.arm_token_loss();
-        self.arm(Timer::TokenRetransmit, self.config.token_retransmit);
+        self.await_token();
     }
 
     /// Updates the token's recovery fields. Enters the operational state once all members know that no message is missing.

@@ -9,12 +9,14 @@ use crate::nodes::merge;
 use crate::sort_queue::{Item, SPAN, is_before};
 use crate::timers::Timer;
 use crate::wire::{self, Mcast, RETRANSMIT_ENTRIES_MAX, Retransmit, Token};
-use core_types::{Guarantee, Level, NodeId};
+use core_types::{Guarantee, Level, Nanos, NodeId, RingId};
 
 /// Idle rotations before a ring of one holds its token. Delivered messages are released after two.
 const SINGLE_NODE_IDLE_ROTATIONS: u32 = 2;
 /// Requests for the same multicast that a node always answers. Then it leaves every other one to other nodes.
 const ALWAYS_ANSWERED: u32 = 3;
+/// Maximum number of requests to release the token between two of its visits.
+const RELEASES_MAX: u32 = 6;
 
 impl Srp {
     /// Handles a visit of the regular token: retransmits requested multicasts, sends new ones as flow control allows,
@@ -29,6 +31,7 @@ impl Srp {
             self.stats.rx_msg_dropped += 1;
             return;
         }
+        self.token_pace.record_arrival(self.now);
         self.update_idle_state(token.seq);
         if self.state == State::Operational {
             self.free_messages(token.aru);
@@ -75,7 +78,8 @@ impl Srp {
             self.deliver(self.high_received, false);
         }
         self.arm_token_loss();
-        self.arm(Timer::TokenRetransmit, self.config.token_retransmit);
+        self.token_pace.restart((!self.token_held).then_some(self.now));
+        self.arm_retransmit(if self.token_held { self.config.hold } else { 0 });
         if self.is_representative() && self.token_held {
             self.arm(Timer::TokenHold, self.config.hold);
         }
@@ -84,6 +88,75 @@ impl Srp {
         match self.config.heartbeat_timeout() {
             Some(timeout) if forward => self.timers.arm(Timer::Heartbeat, self.now + millis_to_nanos(timeout)),
             _ => self.timers.disarm(Timer::Heartbeat),
+        }
+    }
+
+    /// Starts to wait for a token whose rotation is not measured.
+    pub(super) fn await_token(&mut self) {
+        self.token_pace.restart(None);
+        self.arm_retransmit(0);
+    }
+
+    /// Arms the timer that sends the last token again when the next one is late. The representative may hold that one for
+    /// `hold` milliseconds. A commit token is repeated as often as a join message.
+    fn arm_retransmit(&mut self, hold: u32) {
+        let retransmit = millis_to_nanos(self.config.token_retransmit);
+        let delay = match self.state {
+            State::Commit => millis_to_nanos(self.config.join.max(1)),
+            _ => millis_to_nanos(hold) + self.token_pace.delay(retransmit),
+        };
+        self.timers.arm(Timer::TokenRetransmit, self.now + delay.min(retransmit));
+    }
+
+    /// Sends the last token again, because it may be lost. Also requests its release again if this node needs it.
+    pub(super) fn repeat_token(&mut self) {
+        self.send_stored_token();
+        self.token_pace.record_repeat();
+        self.arm_retransmit(0);
+        if self.state == State::Operational && (self.notify_token || !self.sender.is_idle()) {
+            self.request_release();
+        }
+    }
+
+    /// Requests the release of the token, because there is a message to send. Does nothing unless the token may be held. It
+    /// may be if it is late: the reference counts copies of a token as idle rotations, and so holds it sooner.
+    pub(crate) fn cancel_hold(&mut self, now: Nanos) {
+        if self.token_held || (self.token_pace.is_late() && self.releases_left == RELEASES_MAX) {
+            self.now = now;
+            self.request_release();
+        }
+    }
+
+    /// Sends the request to release the token to all members, unless that has been done too often.
+    fn request_release(&mut self) {
+        let Some(left) = self.releases_left.checked_sub(1) else { return };
+        self.releases_left = left;
+        self.stats.token_hold_cancel_tx += 1;
+        if self.members.len() > 1 {
+            let (me, ring) = (self.me, self.ring);
+            let frame = self.pool.filled(|out| wire::put_hold_cancel(out, me, ring));
+            self.send_to_all(frame);
+        }
+        self.stats.token_hold_cancel_rx += 1;
+        self.receive_hold_cancel(self.ring);
+    }
+
+    /// Ends the idle phase of this ring: the representative passes the held token on, and all members expect it soon. Ignores
+    /// requests of other rings.
+    pub(super) fn receive_hold_cancel(&mut self, ring: RingId) {
+        if ring != self.ring {
+            return;
+        }
+        self.seq_unchanged = 0;
+        let was_held = std::mem::take(&mut self.token_held);
+        if self.state == State::Gather {
+            return;
+        }
+        if self.is_representative() {
+            self.send_stored_token();
+        }
+        if was_held {
+            self.await_token();
         }
     }
 
@@ -109,6 +182,7 @@ impl Srp {
         } else {
             self.seq_unchanged >= limit
         };
+        self.releases_left = if self.seq_unchanged > 0 || self.token_held { RELEASES_MAX } else { 0 };
     }
 
     /// Drops messages that all members have received and that this node has delivered.
@@ -253,15 +327,21 @@ impl Srp {
     }
 
     /// Lowers the token's `aru` to this node's, or raises it unless another node had lowered it. Returns true if this
-    /// node has held it back for more than `fail_recv_const` rotations, and so probably cannot receive.
+    /// node has held it back for more than `fail_recv_const` rotations, and so probably cannot receive. These must also
+    /// have taken `token`: a fast ring needs less time for them than the transport needs to adapt to a narrower path.
     fn update_token_aru(&mut self, token: &mut Token, last_aru: u32) -> bool {
         if is_before(self.aru, token.aru) || token.aru_addr == self.me || token.aru_addr == NodeId(0) {
             token.aru = self.aru;
             token.aru_addr = if token.aru == token.seq { NodeId(0) } else { self.me };
         }
         let stuck = token.aru == last_aru && token.aru_addr != NodeId(0);
-        self.aru_count = if stuck { self.aru_count + 1 } else { 0 };
-        self.aru_count > self.config.fail_recv_const && token.aru_addr == self.me
+        self.aru_count = if stuck { self.aru_count.saturating_add(1) } else { 0 };
+        if self.aru_count <= 1 {
+            self.aru_stuck_since = self.now;
+        }
+        self.aru_count > self.config.fail_recv_const
+            && self.now - self.aru_stuck_since >= millis_to_nanos(self.config.token)
+            && token.aru_addr == self.me
     }
 
     /// Marks this node itself as failed and starts a gather, after which it forms a ring of one.

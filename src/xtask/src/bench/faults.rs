@@ -1,0 +1,135 @@
+//! The service of five nodes during faults that last, and the time that a large ring needs after a power loss.
+
+use super::table;
+use crate::{Result, builds, clusters, layout, pool, stage::Stage};
+use core_types::{MILLIS, Nanos};
+use std::{fmt::Write, path::Path};
+use testkit::{
+    cluster::{
+        conf::NetworkSettings,
+        measure::{BenchmarkHosts, Programs},
+        ring::Cluster,
+        sick::{self, Ailment, Course},
+    },
+    lan,
+    service_meter::HostMeter,
+};
+
+/// corosync's default timers.
+const SETTINGS: NetworkSettings = NetworkSettings { token: 3000, ..NetworkSettings::KNET };
+/// The rings of one kind: `r` is a node with the reference, `o` a node with Systole.
+const PURE: [&str; 2] = ["rrrrr", "ooooo"];
+/// The rings with one node of the reference in each position.
+const MIXED: [&str; 5] = ["roooo", "orooo", "ooroo", "oooro", "oooor"];
+/// Number of rings that run at the same time for each processor. They are idle for most of the time.
+const RINGS_PER_PROCESSOR: usize = 4;
+/// Number of nodes in the large ring.
+const LARGE: usize = 32;
+
+/// The figures of one ring with one fault.
+struct Figures {
+    /// The outage of the worst healthy node, in seconds per minute.
+    outage: f64,
+    /// Number of healthy nodes that were excluded.
+    excluded: usize,
+    /// The longest stale quorum of any node, in seconds.
+    stale_quorum: f64,
+    rings: usize,
+}
+
+impl Figures {
+    fn of(ailment: Ailment, Course { meter, rings }: &Course) -> Figures {
+        let hosts = meter.hosts.iter().enumerate();
+        let healthy = hosts.filter(|(host, _)| ailment.is_healthy(*host, meter.hosts.len())).map(|(_, meter)| meter);
+        let measured = seconds(ailment.measured().end - ailment.measured().start);
+        Figures {
+            outage: 60.0 * seconds(healthy.clone().map(HostMeter::outage).max().unwrap_or(0)) / measured,
+            excluded: healthy.filter(|meter| meter.was_excluded()).count(),
+            stale_quorum: seconds(meter.worst(HostMeter::stale_quorum)),
+            rings: *rings,
+        }
+    }
+}
+
+#[allow(clippy::cast_precision_loss)]
+fn seconds(time: Nanos) -> f64 {
+    (time / MILLIS) as f64 / 1000.0
+}
+
+/// Measures the faults on rings of one kind, and prints and saves the table. With the figure `mixed`, measures the rings with one
+/// node of the reference; with `large`, only the large ring.
+pub(super) fn measure(figure: &str, stage: &Stage) -> Result<()> {
+    if let Some(reason) = lan::skip_reason() {
+        return Err(format!("no rings with faults: {reason}"));
+    }
+    let (part, text) = match figure {
+        "" => ("faults", measure_rings(&PURE, stage)?),
+        "mixed" => ("faults-mixed", measure_rings(&MIXED, stage)?),
+        "large" => ("faults-large", measure_large_ring(stage)?),
+        _ => return Err(format!("the faults have no figure `{figure}`: use mixed or large")),
+    };
+    println!("\n{text}");
+    table::save(part, &format!("`make bench` ({}):\n\n{text}", table::describe_machine()))
+}
+
+/// Runs each fault on each ring, and returns the table. Each cell has a figure for each ring.
+fn measure_rings(rings: &[&'static str], stage: &Stage) -> Result<String> {
+    let (witness, folder) = (clusters::compile_witness()?, layout::target()?.join("bench/faults"));
+    // the longest runs come first
+    let faults = Ailment::ALL.into_iter().enumerate().rev();
+    let runs: Vec<_> = faults.flat_map(|fault| rings.iter().map(move |hosts| (fault, *hosts))).collect();
+    let (count, mut results) = (runs.len(), Vec::new());
+    let run = |((number, ailment), hosts): ((usize, Ailment), &'static str)| {
+        (ailment, hosts, measure_ring(hosts, ailment, stage, &witness, &folder.join(format!("{number}-{hosts}"))))
+    };
+    pool::run(runs, RINGS_PER_PROCESSOR * pool::processors(), run, |result| {
+        println!("{} of {count}: {}, {}", results.len() + 1, result.1, result.0.name());
+        results.push(result);
+    });
+    let mut text = format!(
+        "Each cell has the rings {}.\n\n| fault | healthy nodes without service, s per minute | healthy nodes excluded | \
+         stale quorum, s | new rings |\n|---|--:|--:|--:|--:|\n",
+        rings.join(" / ")
+    );
+    for ailment in Ailment::ALL {
+        let mut row = Vec::new();
+        for ring in rings {
+            let result =
+                results.iter().find(|(own, hosts, _)| *own == ailment && hosts == ring).map(|result| &result.2);
+            let course = result.ok_or("a run is missing")?.as_ref();
+            row.push(Figures::of(ailment, course.map_err(|reason| format!("{ring}, {}: {reason}", ailment.name()))?));
+        }
+        let cell = |of: fn(&Figures) -> String| row.iter().map(of).collect::<Vec<_>>().join(" / ");
+        let cells = [
+            cell(|figures| format!("{:.1}", figures.outage)),
+            cell(|figures| figures.excluded.to_string()),
+            cell(|figures| format!("{:.1}", figures.stale_quorum)),
+            cell(|figures| figures.rings.to_string()),
+        ];
+        let _ignored = writeln!(text, "| {} | {} |", ailment.name(), cells.join(" | ")); // writing to a string can't fail
+    }
+    Ok(text)
+}
+
+/// Starts a ring with its logs in `folder`, and measures it during a fault.
+fn measure_ring(hosts: &str, ailment: Ailment, stage: &Stage, witness: &Path, folder: &Path) -> Result<Course> {
+    let builds = builds::for_hosts(hosts, stage)?;
+    let mut cluster = Cluster::start(&builds, SETTINGS, 1, witness, folder).map_err(|error| error.to_string())?;
+    sick::measure(&mut cluster, ailment)
+}
+
+/// Returns the table with the times of a large ring of Systole, with `token_coefficient: 0`.
+fn measure_large_ring(stage: &Stage) -> Result<String> {
+    let programs = Programs { ring: super::compile_program("ring")?, watch: super::compile_program("watch")? };
+    let folder = layout::target()?.join("bench/faults/large");
+    let mut hosts = BenchmarkHosts::start(LARGE, programs, &folder).map_err(|error| error.to_string())?;
+    let settings = NetworkSettings { token_coefficient: Some(0), ..SETTINGS };
+    let mut ring = hosts.run(&vec![builds::systole(stage)?; LARGE], settings)?;
+    let mut text =
+        format!("| {LARGE} nodes | s |\n|---|--:|\n| all are quorate | {:.1} |\n", ring.formed.as_secs_f64());
+    for host in [0, LARGE / 2, LARGE - 1] {
+        let time = ring.measure_power_loss(host)?.as_secs_f64();
+        let _ignored = writeln!(text, "| the ring after node {} has lost its power | {time:.1} |", host + 1); // can't fail
+    }
+    Ok(text)
+}
