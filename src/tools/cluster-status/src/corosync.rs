@@ -1,6 +1,6 @@
 //! Reads the state of this node's corosync: membership, votes, and links.
 
-use core_diagnosis::Votes;
+use core_diagnosis::{NetworkFault, Votes};
 use core_types::{INTERFACE_MAX, mar::track};
 use std::time::{Duration, Instant};
 use sys_client::{
@@ -49,6 +49,7 @@ pub(crate) struct Corosync {
     pub(crate) votes: [(&'static str, u32); 4],
     pub(crate) members: Vec<Member>,
     pub(crate) links: Vec<Link>,
+    pub(crate) faults: Vec<NetworkFault>,
     /// Average time of an answer in microseconds, by the id of the other node and the link.
     pub(crate) latencies: Vec<(u32, usize, u64)>,
     /// What a check needs.
@@ -138,6 +139,8 @@ fn read() -> Option<Corosync> {
         tie_breaker: read_tie_breaker(&map, &members).map(|id| id.to_string()),
     };
     let facts = read_facts(&map, tally);
+    let keys = map.keys(NetworkFault::PREFIX).unwrap_or_default();
+    let faults = keys.iter().filter_map(|key| NetworkFault::read(key, &map.text(key)?)).collect();
     let (links, latencies) = read_links(&map, own.nodeid, &members);
     Some(Corosync {
         is_quorate,
@@ -151,6 +154,7 @@ fn read() -> Option<Corosync> {
         ],
         members: members.iter().map(member).collect(),
         links,
+        faults,
         latencies,
         facts,
         took: begin.elapsed(),

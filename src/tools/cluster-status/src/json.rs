@@ -59,7 +59,10 @@ pub(crate) fn state(report: &Report) -> Value {
         );
         let votes: Map<String, Value> =
             corosync.votes.iter().map(|(name, votes)| ((*name).to_owned(), (*votes).into())).collect();
-        json!({ "quorate": corosync.is_quorate, "ring": corosync.ring, "votes": votes, "links": links })
+        let faults = list(&corosync.faults, |fault| {
+            json!({ "kind": fault.kind, "node": fault.node, "link": optional(&fault.link), "text": fault.text, "advice": fault.advice })
+        });
+        json!({ "quorate": corosync.is_quorate, "ring": corosync.ring, "votes": votes, "links": links, "faults": faults })
     });
     let verdict = json!({
         "verdict": report.verdict.severity().name(),

@@ -170,7 +170,7 @@ fn add_resources(collector: &Collector, report: &Report) {
     collector.add("pacemaker_migration_threshold", help, labels, of(|count| f64::from(count.threshold)));
 }
 
-/// Adds the metrics for quorum, votes, links and latencies. Adds none if corosync could not be read.
+/// Adds the metrics for quorum, votes, links, their faults and latencies. Adds none if corosync could not be read.
 fn add_corosync(collector: &Collector, report: &Report) {
     let Some(corosync) = &report.corosync else { return };
     collector.add_one("corosync_quorate", "Whether or not the cluster is quorate", flag_value(corosync.is_quorate));
@@ -191,6 +191,9 @@ fn add_corosync(collector: &Collector, report: &Report) {
     let faulty = corosync.links.iter().filter(|link| link.is_faulty).count();
     let faulty = number_value(i64::try_from(faulty).unwrap_or(i64::MAX));
     collector.add_one("corosync_ring_errors", "The total number of faulty corosync rings", faulty);
+    let faults = corosync.faults.iter().map(|fault| ([&fault.kind, &fault.node, &fault.link].map(Clone::clone), 1.0));
+    let help = "Faults of the network that corosync works round; the kinds are relayed, backoff and lossy";
+    collector.add("corosync_network_faults", help, ["kind", "node_id", "number"], faults);
     let latencies = corosync.latencies.iter().map(|(node, link, latency)| {
         ([node.to_string(), link.to_string()], number_value(i64::try_from(*latency).unwrap_or(i64::MAX)) / 1e6)
     });

@@ -170,8 +170,9 @@ impl Report {
         let running: Vec<_> = running.collect();
         let links = corosync.iter().flat_map(|corosync| &corosync.links).filter(|link| link.is_faulty);
         let faulty_links: Vec<(usize, &str)> = links.map(|link| (link.number, link.address.as_str())).collect();
+        let network_faults = corosync.as_ref().map_or(&[][..], |corosync| &corosync.faults);
         Report {
-            verdict: Verdict::of(&status, Reach { fencing: &fencing, faulty_links: &faulty_links }),
+            verdict: Verdict::of(&status, Reach { fencing: &fencing, faulty_links: &faulty_links, network_faults }),
             problem: None,
             name: status.options.text("cluster-name").unwrap_or("cluster").to_owned(),
             dc: status.dc.map(|dc| status[dc].name.clone()),

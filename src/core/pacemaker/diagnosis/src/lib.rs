@@ -21,7 +21,7 @@ pub use finding::{Finding, Severity};
 pub use forecast::{Call, Instance, Services};
 pub use inquiry::{Answer, Elsewhere, Inquiry, Tale};
 pub use preview::{Disruption, Edit, EditKind, Preview, with_configuration};
-pub use verdict::{Reach, Verdict};
+pub use verdict::{NetworkFault, Reach, Verdict};
 
 use core_scheduler::{Plan, Settings, schedule};
 use core_status::Status;

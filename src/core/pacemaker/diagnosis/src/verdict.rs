@@ -15,6 +15,42 @@ pub struct Reach<'a> {
     pub fencing: &'a [HistoryEntry],
     /// The numbers and addresses of corosync's links on which a member does not answer.
     pub faulty_links: &'a [(usize, &'a str)],
+    /// The faults of the network that corosync works round.
+    pub network_faults: &'a [NetworkFault],
+}
+
+/// A fault of the network that Systole's corosync works round, and publishes in its map.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NetworkFault {
+    /// `relayed`, `backoff` or `lossy`.
+    pub kind: String,
+    /// The id of the other node.
+    pub node: String,
+    /// The link's number. Empty unless the fault is one of a link.
+    pub link: String,
+    /// What is wrong.
+    pub text: String,
+    /// What to do.
+    pub advice: String,
+}
+
+impl NetworkFault {
+    /// The beginning of the faults' keys.
+    pub const PREFIX: &str = "runtime.faults.";
+
+    /// Reads a key `runtime.faults.KIND.NODE[.LINK]`, whose value is two sentences. Returns `None` for other keys.
+    #[must_use]
+    pub fn read(key: &str, value: &str) -> Option<NetworkFault> {
+        let mut parts = key.strip_prefix(NetworkFault::PREFIX)?.split('.').map(str::to_owned);
+        let (text, advice) = value.split_once(". ").unwrap_or((value, ""));
+        Some(NetworkFault {
+            kind: parts.next()?,
+            node: parts.next()?,
+            link: parts.next().unwrap_or_default(),
+            text: text.to_owned(),
+            advice: advice.to_owned(),
+        })
+    }
 }
 
 /// What is wrong with a cluster, and its special states.
@@ -64,6 +100,9 @@ impl Verdict {
                 &number.to_string(),
                 format!("Corosync's link {number} ({address}) is down"),
             )
+        }));
+        findings.extend(reach.network_faults.iter().map(|fault| {
+            Finding::new(Severity::Warning, "network", &fault.node, fault.text.as_str()).advise(fault.advice.as_str())
         }));
         // the instances of a clone have the same findings
         let mut seen = HashSet::new();

@@ -42,6 +42,7 @@ pub(super) fn find(bench: &Bench, surroundings: &Surroundings, plan: &Plan) -> V
             .advise("Give each node a ring1_addr on another network in corosync.conf, unless the link is a bond")
         }),
     });
+    findings.extend(surroundings.corosync.as_ref().and_then(timeouts::of_detection));
     findings
 }
 

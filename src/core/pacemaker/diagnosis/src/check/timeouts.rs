@@ -1,10 +1,13 @@
 //! Finds timeouts that do not fit together, or that are below an agent's advice. All times are in milliseconds.
 
-use super::{Bench, Surroundings};
+use super::{Bench, Corosync, Surroundings};
 use crate::{Finding, Severity};
 use core_scheduler::enumerate;
 use core_status::{RscFlags, RscId, Status, Task};
 use core_values::{parse_millis, watchdog_timeout};
+
+/// The longest time for `token` and `consensus` that leaves room below a watchdog of 60 s, in seconds.
+const DETECTION_MAX: i64 = 40;
 
 /// A timeout that must be at least as long as something else.
 struct Rule {
@@ -30,6 +33,15 @@ impl Rule {
             Finding::new(self.severity, "timeouts", name, text).advise(format!("Raise it to {least} s or more"))
         })
     }
+}
+
+/// Finds that a lost node stops the ring for nearly as long as a watchdog of 60 s allows.
+pub(super) fn of_detection(corosync: &Corosync) -> Option<Finding> {
+    let time = seconds(corosync.detection);
+    let text =
+        format!("Corosync stops for {time} s when a node is lost (token and consensus), which can trigger watchdogs");
+    let finding = Finding::new(Severity::Warning, "timeouts", "token", text);
+    (time > DETECTION_MAX).then(|| finding.advise("Lower token_coefficient or token in corosync.conf"))
 }
 
 /// Compares the timeouts of sbd, corosync and pacemaker's fencing.

@@ -189,3 +189,9 @@ fn well_known_mistakes_are_found() {
         ["Timeouts of blind are below its agent's advice: stop (20 s instead of 120 s)"]
     );
 }
+
+#[test]
+fn a_ring_that_stops_for_nearly_a_minute_is_a_warning() {
+    let check = check_with(&Setup::shop(), &with(Corosync { detection: 49_500, ..corosync(3, 2) }));
+    assert!(found(&check, "timeouts")[0].starts_with("Corosync stops for 50 s"));
+}

@@ -1,12 +1,12 @@
 use crate::{Setup, after, edited, input, location, meta, primitive, transit, with_result};
-use core_diagnosis::{Reach, Severity, Verdict};
+use core_diagnosis::{NetworkFault, Reach, Severity, Verdict};
 use core_messages::fencer::{FenceResult, HistoryEntry, State};
 use core_scheduler::Events;
 use core_status::Status;
 use core_xml::Document;
 
 fn judge(cib: &Document, fencing: &[HistoryEntry]) -> (Severity, Vec<String>) {
-    let verdict = Verdict::of(&Status::read(input(cib)), Reach { fencing, faulty_links: &[] });
+    let verdict = Verdict::of(&Status::read(input(cib)), Reach { fencing, ..Reach::default() });
     (verdict.severity(), verdict.findings.into_iter().map(|finding| finding.text).collect())
 }
 
@@ -89,4 +89,15 @@ fn a_revoked_ticket_blocks_what_it_freezes() {
     assert_eq!(judge(&cib, &[]).0, Severity::Ok);
     let (severity, texts) = judge(&after(&cib, &Events { revoked: vec!["site".to_owned()], ..Events::default() }), &[]);
     assert_eq!((severity, &texts[0][..16]), (Severity::Critical, "db is blocked on"));
+}
+
+#[test]
+fn a_fault_that_corosync_works_round_is_a_warning_with_advice() {
+    let fault =
+        NetworkFault::read("runtime.faults.lossy.3.1", "Link 1 loses packets. Check its cables").expect("a fault");
+    assert_eq!([&fault.kind, &fault.node, &fault.link], ["lossy", "3", "1"]);
+    let status = Status::read(input(&Setup::shop().running()));
+    let findings = Verdict::of(&status, Reach { network_faults: &[fault], ..Reach::default() }).findings;
+    let shown: Vec<_> = findings.iter().map(|found| (found.severity, &*found.text, &*found.advice)).collect();
+    assert_eq!(shown, [(Severity::Warning, "Link 1 loses packets", "Check its cables")]);
 }
