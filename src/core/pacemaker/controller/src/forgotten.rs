@@ -7,6 +7,7 @@
 //! stopped meanwhile, the DC records a failed probe. The scheduler then stops the resource first, or has the node fenced.
 //!
 //! A forgotten resource may have migrated away. If resources can migrate, it is therefore probed on the other members first.
+//! A remote node may have no connection at that time, so the join also empties the history of a migration's remote target.
 
 use crate::{
     Context,
@@ -213,6 +214,17 @@ pub(crate) fn former_history_path(state: &str, keep: Keep, context: &Context) ->
         return format!("{state}/lrm");
     }
     format!("{state}//lrm_rsc_op|{state}//lrm_resource[{}]", conditions.join(" and "))
+}
+
+/// Returns the XPath of the results that show a resource as inactive on a remote node, although its last operation on the member
+/// `source` is a migration to there.
+pub(crate) fn arrivals_path(source: &Entry) -> String {
+    const HISTORY: &str = "lrm/lrm_resources/lrm_resource";
+    const DEPARTURE: &str =
+        "lrm_rsc_op[@operation='migrate_to'][@call-id='-1' or not(../lrm_rsc_op/@call-id > @call-id)]";
+    let left = format!("/cib/status/node_state[@id='{}']/{HISTORY}[{DEPARTURE}]", source.id.replace('\'', ""));
+    let targets = format!("node_state[@remote_node='true'][@uname={left}/{DEPARTURE}/@migrate_target]");
+    format!("/cib/status[{left}]/{targets}/{HISTORY}[@id={left}/@id][{IS_INACTIVE}]/lrm_rsc_op")
 }
 
 /// Writes a failed probe into a node's history. It precedes all of the executor's results, and does not count as a failure.

@@ -11,7 +11,7 @@ use crate::{
     attributes::UNFENCED,
     cib::{AS_DC, Call, Fields, STATUS, modify},
     executor::Executor,
-    forgotten::{Keep, former_history_path},
+    forgotten::{Keep, arrivals_path, former_history_path},
     leadership::IS_NEW,
     membership::READY_TIMEOUT,
     node_entries::{write_nodes, write_states},
@@ -269,6 +269,9 @@ impl DcJoin {
         let may_have_forgotten = is_empty || is_restarted == Some(true) || !context.options.has_probes;
         let keep = if may_have_forgotten { Keep::Active } else { Keep::Locked };
         let mut old = vec![former_history_path(&path, keep, context)];
+        if is_empty || is_restarted == Some(true) {
+            old.extend(context.peers.entry_of(&sender).as_ref().map(arrivals_path));
+        }
         let attribute = |name: &str| context.attribute_path(&sender, name);
         // the CIB may still have the request of an earlier controller. One that wants to stop asks again after its join
         old.extend((!is_leaving).then(|| attribute(stop::ATTRIBUTE)));

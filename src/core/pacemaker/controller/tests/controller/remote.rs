@@ -173,3 +173,26 @@ fn a_remote_target_of_a_migration_is_probed_again_if_the_source_has_its_connecti
     cluster.report_fencing("n2", "user", true, false);
     assert_eq!(cluster.read(PROBE, "id"), None);
 }
+
+#[test]
+fn a_remote_target_of_a_migration_is_probed_again_if_the_source_reboots_unfenced() {
+    const PROBE: &str = "//node_state[@id='far']//lrm_rsc_op[@id='db_last_0']";
+    for has_migrated in [false, true] {
+        let mut cluster = connected();
+        cluster
+            .run(&[on_remote_node("db_monitor_0").replace("<attributes ", "<attributes CRM_meta_op_target_rc='7' ")]);
+        cluster.finish("db_monitor_0", 7);
+        cluster.change_configuration();
+        let (key, route) = if has_migrated {
+            ("db_migrate_to_0", "CRM_meta_migrate_source='n2' CRM_meta_migrate_target='far'")
+        } else {
+            ("db_start_0", "")
+        };
+        cluster.run(&[operation(key, 2, route)]);
+        cluster.finish(key, 0);
+        cluster.report_controllers(&[1, 3]);
+        cluster.start(2, false);
+        cluster.report_controllers(&[1, 2, 3]);
+        assert_eq!(cluster.read(PROBE, "id").is_none(), has_migrated);
+    }
+}
