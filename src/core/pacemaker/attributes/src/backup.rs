@@ -45,6 +45,8 @@ pub fn values_in_backup(text: &str) -> Saved {
     let parse = |line| Document::parse(line, Limits::any_width()).ok();
     let place = |change: Change| Some((Slot::new(change.name.as_deref()?, change.host.as_deref()?), change));
     let (mut saved, mut own, mut remote) = (Saved::default(), BTreeMap::new(), BTreeMap::new());
+    // the daemon has died before it joined the group. What its peers remember may be from before a reboot
+    saved.witnesses = text.is_empty().then(|| Witnesses(Vec::new()));
     for line in text.lines() {
         if let Some(ids) = line.strip_prefix(MEMBERS) {
             saved.witnesses = Some(Witnesses::parse(ids));
