@@ -103,7 +103,10 @@ impl<'a> Migration<'a> {
     /// Returns what a failed `migrate_to` has left.
     pub(super) fn after_failure_on_source(&self) -> Aftermath {
         let arrival = self.arrival().filter(|arrival| has_ended_with(arrival, ocf::OK));
-        if self.may_be_active(&self.target, arrival) {
+        // the DC stops the target before the source. With the clocks, it could repeat that until the target's has caught up
+        let stop = self.only(&self.target, &Task::Stop, |stop| has_ended_with(stop, ocf::OK));
+        let is_cleared = stop.is_some_and(|stop| self.follows(stop, self.entry).is_none());
+        if !is_cleared && self.may_be_active(&self.target, arrival) {
             self.target.node.map_or(Aftermath::ActiveHere, |on| Aftermath::AlsoActive { on, has_failed: false })
         } else if self.has_later_action(&self.source, self.entry, true) {
             Aftermath::ActiveHere
