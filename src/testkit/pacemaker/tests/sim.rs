@@ -75,7 +75,7 @@ const FIXED_ON_MODEL: [u64; 16] = [
 ];
 
 /// The same with an administrator.
-const FIXED_ADMINISTERED: [u64; 21] = [
+const FIXED_ADMINISTERED: [u64; 24] = [
     101_345, // a join removed the entry of an interrupted migration before the stop on its target
     200_268, // a machine restarted for ever after a migration between two DCs, with a wrong clock
     210_065, // a failure during a long join did not count
@@ -97,6 +97,9 @@ const FIXED_ADMINISTERED: [u64; 21] = [
     252_631, // the scenario ended maintenance on a node that had just been fenced
     254_010, // a backup of the attributes said that a remote node was unfenced, although it had rebooted since
     256_115, // a machine ran twice because the source of its migration rebooted with the connection to the target
+    257_021, // a failure on a remote node expired after its connection had moved, and the resource stayed down
+    257_094, // an attribute daemon that died before its first membership got the values from before its node's reboot
+    257_267, // a machine restarted for ever after a failed migration, with a new DC and a wrong clock
 ];
 
 /// Calls `job` for each number below `count`, on all processors. Returns the results in no particular order.

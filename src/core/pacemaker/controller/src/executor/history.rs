@@ -74,6 +74,13 @@ impl History {
         } else if self.last.as_ref().is_none_or(|last| last.call < finished.call) {
             self.last = Some(finished);
         }
+        // the entry of a monitor that fails keeps its last success
+        if let Some(failed) = &self.failed {
+            let is_outdated = |result: &&mut Finished| result.call == failed.call && result.time() <= failed.time();
+            for result in self.recurring.iter_mut().filter(is_outdated) {
+                (result.code, result.status) = (failed.code, failed.status);
+            }
+        }
     }
 
     /// Returns the operation that has failed last, unless another one has succeeded since.
