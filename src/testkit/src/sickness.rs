@@ -71,7 +71,8 @@ impl Sickness {
     #[must_use]
     pub fn is_healthy(self, place: usize, hosts: usize) -> bool {
         match self {
-            Sickness::BrokenPath => place >= 2,
+            // without pongs, a link is down at both ends
+            Sickness::BrokenPath | Sickness::OneWayPath => place >= 2,
             Sickness::TwoFromTwo => place >= 2 && place + 2 < hosts,
             _ => place != 0,
         }
