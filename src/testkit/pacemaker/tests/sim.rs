@@ -75,7 +75,7 @@ const FIXED_ON_MODEL: [u64; 16] = [
 ];
 
 /// The same with an administrator.
-const FIXED_ADMINISTERED: [u64; 24] = [
+const FIXED_ADMINISTERED: [u64; 27] = [
     101_345, // a join removed the entry of an interrupted migration before the stop on its target
     200_268, // a machine restarted for ever after a migration between two DCs, with a wrong clock
     210_065, // a failure during a long join did not count
@@ -100,6 +100,9 @@ const FIXED_ADMINISTERED: [u64; 24] = [
     257_021, // a failure on a remote node expired after its connection had moved, and the resource stayed down
     257_094, // an attribute daemon that died before its first membership got the values from before its node's reboot
     257_267, // a machine restarted for ever after a failed migration, with a new DC and a wrong clock
+    259_021, // a machine that had half migrated had no stickiness, and restarted on a third node
+    259_059, // a node joined before the result of its fencing, which its fencer missed, and stayed down
+    259_065, // as 259,021, with a remote node
 ];
 
 /// Calls `job` for each number below `count`, on all processors. Returns the results in no particular order.

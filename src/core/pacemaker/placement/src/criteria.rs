@@ -2,7 +2,7 @@
 
 use crate::{Location, Locations};
 use core_status::{Discovery, Failures, NodeId, RscFlags, RscId, Status, Task};
-use core_types::{Level, leading_integer};
+use core_types::{Change, Level, leading_integer};
 use core_values::INFINITY;
 
 /// What changed the scores of a resource.
@@ -69,10 +69,14 @@ pub fn apply_criteria_with_observer(
 }
 
 /// Adds a positive stickiness to the score of a managed resource that is active on exactly one node. In an asymmetric
-/// cluster, the resource must already be allowed there.
+/// cluster, the resource must already be allowed there. A resource that has half migrated sticks to its target.
 fn add_stickiness(status: &mut Status, rsc: RscId) {
     let resource = &status[rsc];
-    let [node] = resource.running_on[..] else { return };
+    let node = match (&resource.running_on[..], resource.partial_migration) {
+        ([node], _) => *node,
+        (_, Some((_, target))) if status.has(Change::GuestsOutliveAbortedMigrations) => target,
+        _ => return,
+    };
     if resource.is(RscFlags::MANAGED)
         && resource.stickiness > 0
         && (status.options.is_symmetric || resource.allowed.get(node).is_some())
