@@ -89,6 +89,8 @@ pub(crate) enum Call {
     WriteStartState,
     /// To read the history of a remote node whose connection was another controller's.
     RemoteHistory(String),
+    /// To find out whether the DC has recorded this node as fenced.
+    OwnFencing,
     /// To read the CIB for the scheduler.
     Plan,
     /// To check whether a user may delete a resource's history. Has the number of the request that waits for it.

@@ -5,6 +5,7 @@ use crate::{
     Now, State,
     cib::Call,
     executor::Agent,
+    fencing::join_after_fencing,
     join::{handle_replaced, handle_stored_history, time_out_offer, write_start_state},
     leadership::{join_again, step_down},
     load::Load,
@@ -118,6 +119,8 @@ impl Controller {
             Call::RemoteHistory(node) => self.step(|parts, context| {
                 parts.remotes.handle_history(&node, result.ok().flatten().as_ref(), &mut parts.executor, context);
             }),
+            Call::OwnFencing if matches!(result, Ok(Some(_))) => self.step(|_, context| join_after_fencing(context)),
+            Call::OwnFencing => {}
             Call::Plan => {
                 if let Some(cib) = self.step(|parts, context| parts.plan.check_input(number, result, context)) {
                     self.step(|parts, context| {

@@ -6,7 +6,7 @@ mod watchdog;
 use crate::{
     Action, Alert, Context, Decision, JoinDecision, RemoteDecision, State,
     attributes::UNFENCED,
-    cib::{AS_DC, Fields, STATUS, append_state, modify},
+    cib::{AS_DC, Call, Fields, STATUS, append_state, modify, query},
     forgotten::{Keep, delete_state},
     leadership::Leadership,
     peers::{Expected, Peer, Progress},
@@ -53,6 +53,8 @@ pub(crate) struct Fencing {
     former_leaders: Vec<String>,
     /// Time until the fencer is asked again which nodes fence themselves.
     watchdog_interval: Duration,
+    /// Whether there has ever been a connection to the fencer.
+    has_connected: bool,
 }
 
 impl Fencing {
@@ -118,12 +120,7 @@ impl Fencing {
             return;
         }
         if is_done && context.is_local_node(&target) && can_continue_after_fencing(details, context) {
-            context.log(Level::Notice, FUNCTION, "This node was fenced before it started");
-            // the DC may now record that this node has not joined
-            if context.state == State::Member {
-                context.decide(Decision::LookForLeader { input: "I_PENDING" });
-            }
-            return;
+            return join_after_fencing(context);
         }
         if is_done && context.is_local_node(&target) {
             let text = format!("We were allegedly just fenced by {delegate} for {origin}!");
@@ -192,6 +189,22 @@ impl Fencing {
 /// restarted after a crash.
 fn can_continue_after_fencing(fencing: &Details, context: &Context) -> bool {
     !context.settings.is_restarted && (!context.has_joined || fencing.was_absent)
+}
+
+/// Handles the end of a fencing that was about this node's previous boot. The DC may have recorded that the node has not joined.
+pub(crate) fn join_after_fencing(context: &mut Context) {
+    context.log(Level::Notice, "handle_fence_notification", "This node was fenced before it started");
+    if context.state == State::Member {
+        context.decide(Decision::LookForLeader { input: "I_PENDING" });
+    }
+}
+
+/// Has a new controller that has joined before its fencer was ready look for a fencing that it could not be notified of.
+fn look_for_own_fencing(context: &mut Context) {
+    if context.state == State::Member && !context.settings.is_restarted {
+        let path = format!("{}[@join='down' and @expected='down']", context.state_path(&context.own.name));
+        context.call_cib(Call::OwnFencing, query(Some(&path), CallOptions::XPATH | CallOptions::NO_CHILDREN));
+    }
 }
 
 /// Records in the CIB that a node was fenced, and deletes its history and transient attributes. Repeats the offer

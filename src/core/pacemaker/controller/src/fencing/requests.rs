@@ -89,6 +89,9 @@ impl Fencing {
     /// Handles a new connection to the fencer: sends the requests that have waited for it.
     pub(crate) fn handle_fencer_connected(&mut self, remotes: &Remotes, context: &mut Context) {
         self.requests.is_connected = true;
+        if !std::mem::replace(&mut self.has_connected, true) {
+            super::look_for_own_fencing(context);
+        }
         context.start_timer(Timer::Fencing(FencingTimer::History), FIRST_HISTORY_DELAY);
         self.review_watchdogs(remotes, context);
         let numbers: Vec<u32> = self.requests.open.keys().copied().collect();
