@@ -47,12 +47,15 @@ const FIXED: &[&str] = &[
     "group-fail",
     "guest-host-not-fenceable",
     "inc4",
+    "migrate-partial-2",
     "order-clone",
     "unfence-definition",
     "unfence-parameters",
     "unmanaged-block-restart",
     "utilization-complex",
 ];
+/// Those among them whose fault later releases have, too.
+const FIXED_IN_ALL: &[&str] = &["migrate-partial-2"];
 /// The time of the simulations. It is later than all results in the cases.
 const NOW: i64 = 1_790_000_000;
 const PARTS: [&str; 5] = ["scores", "dot", "graph", "summary", "explanations"];
@@ -188,7 +191,8 @@ impl<'a> Case<'a> {
             return differences(release.exact());
         }
         let mut faults = differences(release);
-        if release == Release::OLDEST && FIXED.contains(&self.name.as_str()) {
+        let fixed = if release == Release::OLDEST { FIXED } else { FIXED_IN_ALL };
+        if fixed.contains(&self.name.as_str()) {
             let is_fixed = !faults.is_empty();
             faults = differences(release.exact());
             faults.extend((!is_fixed).then(|| ("is not fixed", String::new())));
