@@ -67,9 +67,31 @@ impl Upgrader {
         if let Ok(Acceptance::Upgraded(upgraded)) = accepted { upgraded } else { cib }
     }
 
-    /// Validates a CIB that a user has written, and upgrades it. `path` names it in the error.
+    /// Returns a CIB with a configuration and no status. Its schema is the newest one that fits, or else the newest of all.
+    fn complete(&self, configuration: &Document) -> Document {
+        let with_schema = |name: &str| {
+            let mut cib = Document::new("cib");
+            let root = cib.root();
+            for (attribute, value) in
+                [("admin_epoch", "0"), ("epoch", "0"), ("num_updates", "0"), ("validate-with", name)]
+            {
+                cib.set_attribute(root, attribute, value);
+            }
+            cib.insert_copy(root, None, configuration, configuration.root());
+            cib.append_element(root, "status");
+            cib
+        };
+        let catalogue = self.0.catalogue();
+        let places = catalogue.latest().into_iter().flat_map(|latest| (0..=latest).rev());
+        let fitting = places.map(|place| with_schema(catalogue.name(Some(place)))).find(|cib| self.0.is_valid(cib));
+        self.0.take_messages();
+        fitting.unwrap_or_else(|| with_schema(catalogue.latest_name()))
+    }
+
+    /// Validates a CIB that a user has written, and upgrades it. It may be a bare `configuration`. `path` names it in the error.
     pub(crate) fn accept(&self, cib: Document, path: &Path) -> Result<Document, String> {
-        let path = path.display();
+        let (cib, path) =
+            (if cib.is_named(cib.root(), "configuration") { self.complete(&cib) } else { cib }, path.display());
         if !cib.is_named(cib.root(), "cib") {
             return Err(format!("{path} is no CIB. Save one with: cibadmin --query > FILE"));
         }

@@ -3,7 +3,7 @@
 use crate::{
     arguments::Question,
     cibs::{self, Upgrader, input_of, recorded_input},
-    corosync, json,
+    corosync, fencer, json,
     questions::{self, Why},
     surroundings,
     terminal::Terminal,
@@ -17,7 +17,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Shows the progress of work that takes longer than a second, on standard error.
+/// Shows the progress of work that takes longer than a second, if standard error is a terminal.
 struct Meter {
     next: Instant,
     is_terminal: bool,
@@ -34,20 +34,18 @@ impl Meter {
     }
 
     fn show(&mut self, what: &str, done: usize, all: usize) {
-        if Instant::now() < self.next {
+        if !self.is_terminal || Instant::now() < self.next {
             return;
         }
-        // a terminal's line is replaced, and a log gets few lines
-        let (before, after, pause) = if self.is_terminal { ("\r\u{1b}[K", "", 200) } else { ("", "\n", 10_000) };
-        sys_os::print_error(format_args!("{before}{what}: {done} of {all}{after}"));
-        self.next = Instant::now() + Duration::from_millis(pause);
+        sys_os::print_error(format_args!("\r\u{1b}[K{what}: {done} of {all}"));
+        self.next = Instant::now() + Duration::from_millis(200);
         self.is_shown = true;
     }
 }
 
 impl Drop for Meter {
     fn drop(&mut self) {
-        if self.is_shown && self.is_terminal {
+        if self.is_shown {
             sys_os::print_error("\r\u{1b}[K");
         }
     }
@@ -64,6 +62,7 @@ async fn read_cluster(upgrader: &Upgrader, file: Option<&Path>) -> Result<(Input
             (input, surroundings::of_host(corosync.as_ref(), &Default::default()).await)
         }
     };
+    found.accepted = surroundings::read_accepted()?;
     surroundings::add_agents(&mut found, &input.cib).await;
     Ok((input, found))
 }
@@ -96,19 +95,19 @@ pub(crate) async fn answer(
         }
         Question::Why { resource, at, inputs } => {
             let folder = inputs.clone().unwrap_or_else(|| paths::SCHEDULER_INPUTS.into());
-            let why = Why { resource: resource.clone(), until: *at, folder };
             let mut reader = corosync::Reader::default();
-            let (cib, corosync) = if inputs.is_none() {
-                tokio::join!(async { cibs::query().await.ok() }, reader.read())
+            let (cib, corosync, fencing) = if inputs.is_none() {
+                tokio::join!(async { cibs::query().await.ok() }, reader.read(), fencer::read_history())
             } else {
-                (None, None)
+                (None, None, Vec::new())
             };
+            let why = Why { resource: resource.clone(), until: *at, folder, fencing };
             let name = corosync::local_name(corosync.as_ref());
             let live = cib.map(|cib| (input_of(upgrader.upgrade(cib), sys_cib::now()), name.as_str()));
             let answer = why.answer(live, progress)?;
             let text =
                 if is_json { json::line(&json::why(&why, &answer)) } else { terminal.paragraphs(&why.tell(&answer)) };
-            Ok((text, (answer.tale.is_none() || answer.elsewhere.is_some()).into()))
+            Ok((text, ((answer.tale.is_none() && answer.awaited.is_none()) || answer.elsewhere.is_some()).into()))
         }
     }
 }

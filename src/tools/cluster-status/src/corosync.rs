@@ -131,7 +131,9 @@ fn read() -> Option<Corosync> {
         let votes = votes.info(*id).map_or(0, |info| info.votes);
         Member { id: *id, name: name(*id), votes }
     };
+    let of_members: u64 = members.iter().map(|id| u64::from(member(id).votes)).sum();
     let tally = Votes {
+        is_device_silent: map.text("quorum.device.model").is_some() && u64::from(own.total_votes) <= of_members,
         members: members.iter().map(|id| (id.to_string(), member(id).votes)).collect(),
         total: own.total_votes,
         expected: own.highest_expected,

@@ -2,11 +2,21 @@
 
 use crate::cibs::{BUFFER, NAME};
 use core_messages::fencer::{self, Call, Details, Event, HistoryEntry, Notification, Options, Request};
+use std::time::Duration;
 use sys_pcmk::{CALL_TIMEOUT, Connection};
-use tokio::sync::Notify;
+use tokio::{sync::Notify, time::timeout};
 
 /// The number of the message that asks for the history. Lower ones are for the registration and the subscriptions.
 const HISTORY_CALL: i32 = 10;
+
+/// Time limit of [`read_history`].
+const HISTORY_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Returns the history, the newest first. It is empty if the fencer does not answer soon.
+pub(crate) async fn read_history() -> Vec<HistoryEntry> {
+    let history = async { Fencer::connect().await?.history().await };
+    timeout(HISTORY_TIMEOUT, history).await.ok().flatten().unwrap_or_default()
+}
 
 /// A connection to the fencer.
 pub(crate) struct Fencer {

@@ -32,6 +32,7 @@ fn optional(text: &str) -> Option<&str> {
 
 fn finding(finding: &Finding) -> Value {
     json!({
+        "id": finding.id(),
         "severity": finding.severity.name(),
         "kind": finding.kind,
         "subject": optional(&finding.subject),
@@ -86,6 +87,7 @@ pub(crate) fn state(report: &Report) -> Value {
             "agent": resource.agent,
             "role": resource.role,
             "node": optional(&resource.node),
+            "unclean": resource.is_unclean,
             "managed": resource.is_managed,
             "disabled": resource.is_disabled,
             "group": optional(&resource.group),
@@ -133,6 +135,8 @@ fn outlook(outlook: &Outlook) -> Value {
     let changed = outlook.changed.iter().map(|(name, instances)| {
         (name.clone(), list(instances, |instance| json!({ "node": instance.node, "promoted": instance.is_promoted })))
     });
+    let down = outlook.down.iter().filter(|down| !down.resources.is_empty());
+    let down = down.map(|down| json!({ "resources": down.resources, "reason": down.reason }));
     json!({
         "kind": outlook.fault.kind(),
         "subject": outlook.fault.subject(),
@@ -141,7 +145,7 @@ fn outlook(outlook: &Outlook) -> Value {
         "quorate": outlook.has_quorum,
         "fenced": outlook.fenced,
         "unfenced": outlook.unfenced,
-        "down": list(&outlook.down, |down| json!({ "resources": down.resources, "reason": down.reason })),
+        "down": down.collect::<Value>(),
         "restarted": outlook.restarted,
         "changed": changed.collect::<Map<_, _>>(),
     })
@@ -213,6 +217,7 @@ pub(crate) fn why(why: &Why, answer: &Answer) -> Value {
         "time": tale.map(|tale| tale.at),
         "input": tale.map(|tale| &tale.source),
         "story": chapters,
+        "awaits_fencing_of": answer.awaited.as_ref().map(|awaited| &awaited.node),
         "ask": answer.elsewhere.as_ref().map(|elsewhere| &elsewhere.nodes),
     })
 }

@@ -5,8 +5,9 @@ use crate::{
     text::{at_time, count},
 };
 use core_diagnosis::{
-    Answer, Check, Finding, Inquiry, Outlook, Preview, Severity, Surroundings, Trial, with_configuration,
+    Answer, Awaited, Check, Finding, Inquiry, Outlook, Preview, Severity, Surroundings, Trial, with_configuration,
 };
+use core_messages::fencer::{HistoryEntry, State};
 use core_scheduler::{Tense, enumerate};
 use core_status::Input;
 use core_types::paths;
@@ -172,6 +173,8 @@ pub(crate) struct Why {
     pub(crate) until: Option<i64>,
     /// The folder with the inputs.
     pub(crate) folder: PathBuf,
+    /// The fencer's history, the newest first.
+    pub(crate) fencing: Vec<HistoryEntry>,
 }
 
 impl Why {
@@ -191,7 +194,7 @@ impl Why {
             }
         }
         match (inquiry.finish(), error) {
-            (answer, Some(reason)) if answer.inputs == 0 => Err(reason),
+            (answer, Some(reason)) if answer.inputs == 0 && answer.awaited.is_none() => Err(reason),
             (answer, _) if !answer.is_known => {
                 Err(format!("Neither the cluster nor a saved input has a resource {}", self.resource))
             }
@@ -202,6 +205,21 @@ impl Why {
     /// Returns an answer as paragraphs.
     pub(crate) fn tell(&self, answer: &Answer) -> Vec<String> {
         let resource = &self.resource;
+        if let Some(Awaited { node, plan }) = &answer.awaited {
+            let attempts =
+                self.fencing.iter().filter(|entry| entry.target.eq_ignore_ascii_case(node) && entry.action != "on");
+            let since = attempts.take_while(|entry| entry.state != State::Done);
+            let state = match since.filter(|entry| entry.state == State::Failed).count() {
+                0 => String::new(),
+                failures => format!(", which has failed {}", count(failures, "time")),
+            };
+            return vec![
+                format!(
+                    "{resource} was on {node}, and is not recovered yet: it waits for the fencing of {node}{state}."
+                ),
+                format!("The cluster's plan: {}", plan.tell(Tense::Present, None)),
+            ];
+        }
         let mut paragraphs = Vec::new();
         if let Some(elsewhere) = &answer.elsewhere {
             let nodes = elsewhere.nodes.join(" or ");

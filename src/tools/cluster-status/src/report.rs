@@ -37,6 +37,8 @@ pub(crate) struct Resource {
     pub(crate) role: String,
     /// The node on which the resource is active; empty for none.
     pub(crate) node: String,
+    /// Whether that node is lost, and has not been fenced. The role is then only the last one that was known.
+    pub(crate) is_unclean: bool,
     pub(crate) is_managed: bool,
     /// Whether its `target-role` keeps it from running or from being promoted.
     pub(crate) is_disabled: bool,
@@ -171,8 +173,10 @@ impl Report {
         let links = corosync.iter().flat_map(|corosync| &corosync.links).filter(|link| link.is_faulty);
         let faulty_links: Vec<(usize, &str)> = links.map(|link| (link.number, link.address.as_str())).collect();
         let network_faults = corosync.as_ref().map_or(&[][..], |corosync| &corosync.faults);
+        let is_quorum_device_silent = corosync.as_ref().is_some_and(|corosync| corosync.facts.votes.is_device_silent);
+        let reach = Reach { fencing: &fencing, faulty_links: &faulty_links, network_faults, is_quorum_device_silent };
         Report {
-            verdict: Verdict::of(&status, Reach { fencing: &fencing, faulty_links: &faulty_links, network_faults }),
+            verdict: Verdict::of(&status, reach),
             problem: None,
             name: status.options.text("cluster-name").unwrap_or("cluster").to_owned(),
             dc: status.dc.map(|dc| status[dc].name.clone()),
@@ -210,6 +214,7 @@ impl Report {
                 rows.push(Row { first: resource, states: Vec::new(), has_failed: false });
             }
             let marks = [
+                (resource.is_unclean, " UNCLEAN"),
                 (resource.flags["failed"], " FAILED"),
                 (resource.flags["blocked"], " BLOCKED"),
                 (resource.flags["orphaned"], " ORPHANED"),
@@ -219,7 +224,7 @@ impl Report {
             let marks = marks.into_iter().filter(|(is_set, _)| *is_set).map(|(_, mark)| mark);
             let state: String = [resource.role.as_str()].into_iter().chain(marks).collect();
             let row = &mut rows[place];
-            row.has_failed |= resource.has_failed();
+            row.has_failed |= resource.has_failed() || resource.is_unclean;
             match row.states.iter_mut().find(|(known, _)| *known == state) {
                 Some((_, nodes)) => nodes.push(&resource.node),
                 None => row.states.push((state, vec![&resource.node])),
@@ -309,6 +314,7 @@ fn read_resources(status: &Status, shown: &Document) -> Vec<Resource> {
                     flags: read_flags(shown, element, names),
                     description: described.unwrap_or_default().to_owned(),
                     node: String::new(),
+                    is_unclean: false,
                     id,
                     group,
                     clone,
@@ -316,7 +322,8 @@ fn read_resources(status: &Status, shown: &Document) -> Vec<Resource> {
                 let nodes: Vec<String> =
                     shown.elements(element).map(|node| attribute_text(shown, node, "name")).collect();
                 for node in if nodes.is_empty() { vec![String::new()] } else { nodes } {
-                    let resource = Resource { node, ..resource.clone() };
+                    let is_unclean = status.nodes.find(&node).is_some_and(|node| status[node].unclean);
+                    let resource = Resource { node, is_unclean, ..resource.clone() };
                     if seen.insert(resource.clone()) {
                         found.push(resource);
                     }

@@ -1,19 +1,32 @@
-//! Collects what a check needs from this host: sbd's settings and the metadata of agents.
+//! Collects what a check needs from this host: sbd's settings, the metadata of agents, and the accepted findings.
 
 use crate::{
     corosync::Corosync,
     disks::{Disks, sbd_configuration, sbd_variable},
 };
 use core_agents::{AgentDescription, Class, ocf_variables};
-use core_diagnosis::{Sbd, Surroundings};
+use core_diagnosis::{Accepted, Sbd, Surroundings};
 use core_xml::Document;
-use std::{collections::BTreeSet, process::Stdio, time::Duration};
+use std::{collections::BTreeSet, fs, io::ErrorKind, process::Stdio, time::Duration};
 use tokio::{process::Command, task::JoinSet, time::timeout};
 
 /// Time limit for an agent's metadata.
 const METADATA_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum number of agents that run at the same time.
 const AGENTS_MAX: usize = 8;
+
+/// The file with the accepted findings.
+const ACCEPTED: &str = "/etc/cluster-status.accepted";
+
+/// Returns the accepted findings. The error is a text for users.
+pub(crate) fn read_accepted() -> Result<Accepted, String> {
+    let accepted = match fs::read(ACCEPTED) {
+        Ok(content) => Accepted::parse(&content),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Accepted::default()),
+        Err(error) => Err(error.to_string()),
+    };
+    accepted.map_err(|reason| format!("{ACCEPTED}: {reason}"))
+}
 
 /// Returns the surroundings of the running cluster, without any agent.
 pub(crate) async fn of_host(corosync: Option<&Corosync>, disks: &Disks) -> Surroundings {
@@ -43,7 +56,10 @@ pub(crate) async fn add_agents(surroundings: &mut Surroundings, cib: &Document) 
             && let Some((provider, name)) = missing.pop_first()
         {
             running.spawn(async move {
-                let description = describe(&provider, &name).await.unwrap_or_default();
+                let is_installed =
+                    core_agents::path(Class::Ocf, &provider, &name).is_some_and(|path| fs::metadata(path).is_ok());
+                let description =
+                    if is_installed { Some(describe(&provider, &name).await.unwrap_or_default()) } else { None };
                 ((provider, name), description)
             });
         }

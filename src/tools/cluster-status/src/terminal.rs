@@ -88,6 +88,16 @@ impl Terminal {
         Lines { terminal: self, text: String::new(), heading: None }
     }
 
+    /// Returns the line that a monitoring system shows: the verdict, and the worst finding.
+    pub(crate) fn plugin_line(report: &Report) -> String {
+        let mut problems = report.verdict.findings.iter().filter(|finding| finding.severity > Severity::Ok);
+        let cause = problems.next().map_or("Everything is well", |finding| &finding.text);
+        let more = Some(problems.count()).filter(|more| *more > 0).map(|more| format!(" (and {more} more)"));
+        // after a bar, Nagios expects figures
+        let cause = printable(cause).replace('|', "/");
+        format!("{}: {cause}{}\n", report.verdict.severity().name().to_uppercase(), more.unwrap_or_default())
+    }
+
     /// Returns the verdict, nodes, resources, pending actions and failures.
     pub(crate) fn overview(self, report: &Report) -> String {
         let mut lines = self.lines();
@@ -137,14 +147,18 @@ impl Terminal {
     pub(crate) fn check(self, checked: &Checked) -> String {
         let mut lines = self.lines();
         lines.add_pieces(&[(if checked.survives_any_loss == Some(true) { GREEN } else { RED }, checked.headline())]);
-        lines.add_findings(&checked.findings);
+        let with_id = |finding: &Finding| match finding.severity {
+            Severity::Ok => finding.clone(),
+            _ => Finding { text: format!("{} [{}]", finding.text, finding.id()), ..finding.clone() },
+        };
+        lines.add_findings(&checked.findings.iter().map(with_id).collect::<Vec<_>>());
         lines.section("Losses of nodes");
         for outlook in checked.outlooks.iter().filter(|outlook| matches!(outlook.fault, Fault::Loss { .. })) {
             lines.add(&format!("  {}: {}", outlook.fault.node(), describe_outlook(outlook)));
         }
         lines.section("Failures that affect other resources");
         for outlook in checked.outlooks.iter().filter(|outlook| matches!(outlook.fault, Fault::Failure { .. })) {
-            if outlook.changed.len() > 1 || !outlook.restarted.is_empty() || !outlook.fenced.is_empty() {
+            if outlook.changed.len() + outlook.restarted.len() > 1 || !outlook.fenced.is_empty() {
                 lines.add(&format!("  {}: {}", outlook.fault, describe_outlook(outlook)));
             }
         }
@@ -193,5 +207,11 @@ mod tests {
         assert!(text.contains("\n! n2 is UNCLEAN (offline)\n") && text.contains("no \u{fffd}[31mdisk"), "{text}");
         assert!(text.contains("  dlm (dlms)                       Started n1; Stopped\n"), "{text}");
         assert!(!text.contains('\u{1b}') && !text.contains("secret"), "{text}");
+    }
+
+    #[test]
+    fn the_line_of_the_plugin_has_the_verdict_and_its_cause() {
+        let (report, line) = (report(), Terminal::plugin_line(&report()));
+        assert!(line.starts_with(&format!("CRITICAL: {} (and ", report.verdict.findings[0].text)), "{line}");
     }
 }

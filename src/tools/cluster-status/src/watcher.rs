@@ -8,13 +8,13 @@ use crate::{
     corosync::{self, Corosync},
     disks::Disks,
     events::{self, Event, Finder, Incidents},
-    fencer::Fencer,
+    fencer::{self, Fencer},
     questions::Checked,
     report::Report,
     surroundings,
 };
 use core_cib::{Follower, Update};
-use core_diagnosis::{Check, Surroundings};
+use core_diagnosis::{Accepted, Check, Surroundings};
 use core_messages::{
     cib::{CallOptions, Command, Notification, Operation, patchset_in},
     fencer::HistoryEntry,
@@ -119,13 +119,9 @@ pub(crate) struct Watcher {
 
 /// Returns a report of the cluster as it is now.
 pub(crate) async fn report_once(upgrader: &Upgrader) -> Report {
-    let history =
-        async { timeout(RETRY_DELAY, async { Fencer::connect().await?.history().await }).await.ok().flatten() };
     let mut reader = corosync::Reader::default();
-    match tokio::join!(cibs::query(), history, reader.read()) {
-        (Ok(cib), fencing, corosync) => {
-            Report::of(upgrader.upgrade(cib), sys_cib::now(), fencing.unwrap_or_default(), corosync)
-        }
+    match tokio::join!(cibs::query(), fencer::read_history(), reader.read()) {
+        (Ok(cib), fencing, corosync) => Report::of(upgrader.upgrade(cib), sys_cib::now(), fencing, corosync),
         (Err(problem), _, corosync) => Report::of_problem(&problem, corosync),
     }
 }
@@ -357,8 +353,14 @@ impl Watcher {
             changes.mark_unchanged();
             let Some(cib) = self.upgraded_cib() else { continue };
             let corosync = self.known.borrow().corosync.clone();
-            found =
-                Surroundings { agents: found.agents, ..surroundings::of_host(corosync.as_ref(), &self.disks).await };
+            // an agent may have been installed since
+            found.agents.retain(|_, description| description.is_some());
+            let accepted = surroundings::read_accepted().unwrap_or_else(|error| {
+                sys_os::print_error(format_args!("cluster-status: {}\n", core_status::printable(&error)));
+                Accepted::default()
+            });
+            let host = surroundings::of_host(corosync.as_ref(), &self.disks).await;
+            found = Surroundings { agents: found.agents, accepted, ..host };
             surroundings::add_agents(&mut found, &cib).await;
             let mut used = thread_time();
             let mut check = Check::new(input_of(cib, sys_cib::now()), &found);

@@ -1,7 +1,5 @@
 //! Something that an administrator should know, and what to do about it.
 
-use core_scheduler::{Chapter, Ground, Motive, NodeState};
-
 /// How bad something is, from the least to the worst.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
@@ -69,6 +67,13 @@ impl Finding {
         Finding { advice: advice.into(), ..self }
     }
 
+    /// Returns the name by which an administrator can accept it, such as `no-monitor:web`. It stays while the matter is the same.
+    #[must_use]
+    pub fn id(&self) -> String {
+        let subject = self.subject.split_whitespace().collect::<Vec<_>>().join("-");
+        if subject.is_empty() { self.kind.to_owned() } else { format!("{}:{subject}", self.kind) }
+    }
+
     /// Returns whether `earlier` has no finding about the same matter that is as bad.
     #[must_use]
     pub fn is_worse_than(&self, earlier: &[Finding]) -> bool {
@@ -79,42 +84,4 @@ impl Finding {
         let is_known = |resource: &String| same.iter().any(|other| other.resources.contains(resource));
         self.severity > Severity::Ok && (same.is_empty() || !self.resources.iter().all(is_known))
     }
-}
-
-/// Returns what lets a resource run that stays stopped. `is_given` selects the motives that cannot be helped.
-pub(crate) fn remedy(chapter: &Chapter, is_given: impl Fn(&Motive) -> bool) -> String {
-    let resource = &chapter.resource;
-    let remedy_for = |motive: &Motive| {
-        let nodes = core_scheduler::enumerate(&motive.nodes);
-        Some(match &motive.ground {
-            Ground::Ban(id) => format!("Change or remove the constraint {id}"),
-            Ground::Tie { via: Some(via), .. } => {
-                format!("Loosen the {via}, or allow both resources on the same nodes")
-            }
-            Ground::NotAllowed => format!("Add a location constraint that allows {resource} on another node"),
-            Ground::Capacity => format!("Give {nodes} more capacity, or lower the utilization of resources"),
-            Ground::Failure(_) => {
-                format!("Repair {resource} on {nodes}, then run: crm_resource --cleanup --resource {resource}")
-            }
-            Ground::Node(NodeState::Standby | NodeState::Maintenance) => format!("Put {nodes} back into service"),
-            Ground::Node(_) => format!("Bring {nodes} back"),
-            Ground::NoQuorum => "Start the missing nodes, or add a node or a quorum device".to_owned(),
-            Ground::NoFenceDevice => "Configure a fence device".to_owned(),
-            Ground::Unmanaged => format!("Let the cluster manage {resource} again"),
-            Ground::Disabled => format!("Set the target-role of {resource} to Started"),
-            Ground::Locked => {
-                format!("Start the node, or run: crm_resource --refresh --resource {resource} --node NODE")
-            }
-            _ => return None,
-        })
-    };
-    let mut remedies: Vec<String> =
-        chapter.motives.iter().filter(|motive| !is_given(motive)).filter_map(remedy_for).collect();
-    remedies.dedup();
-    if remedies.is_empty() {
-        return format!(
-            "Give {resource} another node to run on. For its scores, run: crm_simulate -LQ --explain {resource}"
-        );
-    }
-    remedies.join(". Or: ")
 }

@@ -1,7 +1,7 @@
 //! Simulates transitions until the cluster has nothing more to do.
 
 use crate::plan;
-use core_scheduler::{Plan, Step};
+use core_scheduler::{Plan, Simulation, Step};
 use core_status::{Input, Role, RscFlags, RscId, Status};
 use core_xml::Document;
 use std::{collections::BTreeMap, fmt};
@@ -98,34 +98,56 @@ pub(crate) struct Forecast {
 }
 
 impl Forecast {
-    /// Simulates transitions until one does nothing. `can_fence` says whether the fencing of a node succeeds.
+    /// Simulates transitions until one does nothing new. `can_fence` says whether the fencing of a node succeeds.
+    ///
+    /// The simulation does not record that a remote node was fenced, or that a node was unfenced. The scheduler then repeats that.
     pub(crate) fn of(mut status: Status, can_fence: &dyn Fn(&str) -> bool) -> Forecast {
-        let (mut plans, mut calls, mut fenced) = (Vec::new(), Vec::new(), Vec::new());
+        let mut transitions: Vec<(Plan, Vec<Step>)> = Vec::new();
         loop {
             let services = services(&status);
             let (last, graph) = plan(status);
-            let has_work = graph.child(graph.root(), None).is_some() && plans.len() < TRANSITIONS_MAX;
-            let simulation = has_work.then(|| last.simulate_fencing(&graph, can_fence));
-            let is_effective = |step: &Step| matches!(step, Step::Resource { .. } | Step::Fencing { .. });
-            let Some(simulation) = simulation.filter(|simulation| simulation.steps.iter().any(is_effective)) else {
-                return Forecast { plans, calls, fenced, services, last };
+            let has_work = graph.child(graph.root(), None).is_some() && transitions.len() < TRANSITIONS_MAX;
+            let Some(Simulation { mut steps, cib, .. }) = has_work.then(|| last.simulate_fencing(&graph, can_fence))
+            else {
+                return Forecast::after(transitions, services, last);
             };
-            for step in simulation.steps {
+            steps.retain(|step| matches!(step, Step::Resource { .. } | Step::Fencing { .. }));
+            let is_repeated = transitions.last().is_some_and(|(_, earlier)| *earlier == steps);
+            if is_repeated
+                && matches!(&transitions[..], [.., (_, first), _] if steps.iter().all(|step| first.contains(step)))
+            {
+                transitions.pop();
+            }
+            if steps.is_empty() || is_repeated {
+                return Forecast::after(transitions, services, last);
+            }
+            status = Status::read(input_like(&last.status().input, cib));
+            transitions.push((last, steps));
+        }
+    }
+
+    /// Collects the calls and the fencings of transitions.
+    fn after(transitions: Vec<(Plan, Vec<Step>)>, services: Services, last: Plan) -> Forecast {
+        let mut forecast = Forecast { plans: Vec::new(), calls: Vec::new(), fenced: Vec::new(), services, last };
+        for (plan, steps) in transitions {
+            for step in steps {
                 match step {
                     // the executor does these itself
                     Step::Resource { task, .. } if task == "cancel" || task == "delete" => {}
                     Step::Resource { rsc, task, interval, node } => {
-                        let resources = &last.status().resources;
+                        let resources = &plan.status().resources;
                         let resource =
                             resources.find(&rsc).map_or(rsc, |found| resources.printable_id(found).to_owned());
-                        calls.push(Call { resource, task, interval, node });
+                        forecast.calls.push(Call { resource, task, interval, node });
                     }
-                    Step::Fencing { node, action } if action != "on" => fenced.push(node),
+                    Step::Fencing { node, action } if action != "on" && !forecast.fenced.contains(&node) => {
+                        forecast.fenced.push(node);
+                    }
                     _ => {}
                 }
             }
-            status = Status::read(input_like(&last.status().input, simulation.cib));
-            plans.push(last);
+            forecast.plans.push(plan);
         }
+        forecast
     }
 }

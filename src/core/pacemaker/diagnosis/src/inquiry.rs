@@ -33,6 +33,15 @@ pub struct Elsewhere {
     pub nodes: Vec<String>,
 }
 
+/// A recovery that has not ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Awaited {
+    /// The lost node that had the resource. Nothing happens before it is fenced.
+    pub node: String,
+    /// What the cluster then intends to do.
+    pub plan: Story,
+}
+
 /// The result of an inquiry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Answer {
@@ -40,6 +49,8 @@ pub struct Answer {
     pub tale: Option<Tale>,
     /// See [`Elsewhere`].
     pub elsewhere: Option<Elsewhere>,
+    /// See [`Awaited`]. There is no tale then, because the saved plans have not been carried out.
+    pub awaited: Option<Awaited>,
     /// Whether the cluster or any input has the resource.
     pub is_known: bool,
     /// The number of inputs that were read.
@@ -107,13 +118,21 @@ impl Inquiry {
         if let Some(rsc) = status.resources.find_for_user(name) {
             inquiry.answer.is_known = true;
             inquiry.trail = find_trail(&status, rsc, local_node).filter(|trail| trail.elsewhere.at <= until);
-            inquiry.next = Some(plan(status).0.story(rsc).end().happening.clone());
+            let lost =
+                status.resources.active_nodes(rsc).into_iter().map(|node| &status[node]).find(|node| node.unclean);
+            let lost = lost.filter(|_| until >= status.input.now.timestamp()).map(|node| node.name.clone());
+            let story = plan(status).0.story(rsc);
+            inquiry.next = Some(story.end().happening.clone());
+            inquiry.answer.awaited = lost.map(|node| Awaited { node, plan: story });
         }
         inquiry
     }
 
     /// Reads the next older input, whose time is that of its transition. Breaks when older inputs can add nothing.
     pub fn read(&mut self, input: Input, source: &str) -> ControlFlow<()> {
+        if self.answer.awaited.is_some() {
+            return ControlFlow::Break(());
+        }
         self.answer.inputs += 1;
         let at = input.now.timestamp();
         let (plan, _) = plan(Status::read(input));
@@ -181,6 +200,7 @@ impl Inquiry {
     /// Returns the result.
     #[must_use]
     pub fn finish(self) -> Answer {
-        Answer { elsewhere: self.trail.map(|trail| trail.elsewhere), ..self.answer }
+        let elsewhere = self.trail.filter(|_| self.answer.awaited.is_none()).map(|trail| trail.elsewhere);
+        Answer { elsewhere, ..self.answer }
     }
 }

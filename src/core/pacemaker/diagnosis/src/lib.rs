@@ -9,6 +9,7 @@
 //! agents will set, such as promotion scores. No result contains the value of a resource's parameter.
 #![forbid(unsafe_code)]
 
+mod advice;
 mod check;
 mod finding;
 mod forecast;
@@ -16,10 +17,10 @@ mod inquiry;
 mod preview;
 mod verdict;
 
-pub use check::{Check, Corosync, Down, Fault, Outlook, Sbd, Surroundings, Trial, Votes};
+pub use check::{Accepted, Check, Corosync, Down, Fault, Outlook, Sbd, Surroundings, Trial, Votes};
 pub use finding::{Finding, Severity};
 pub use forecast::{Call, Instance, Services};
-pub use inquiry::{Answer, Elsewhere, Inquiry, Tale};
+pub use inquiry::{Answer, Awaited, Elsewhere, Inquiry, Tale};
 pub use preview::{Disruption, Edit, EditKind, Preview, with_configuration};
 pub use verdict::{NetworkFault, Reach, Verdict};
 

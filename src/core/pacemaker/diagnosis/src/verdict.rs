@@ -1,12 +1,15 @@
 //! Decides what is wrong with a cluster now. The terminal, the page, the metrics and the exit status all show this verdict.
 
-use crate::{Finding, Severity, finding::remedy, plan};
+use crate::{Finding, Severity, advice, plan};
 use core_agents::ocf;
 use core_messages::fencer::{HistoryEntry, State};
 use core_scheduler::{Ground, Happening, Plan, Tense, enumerate, with_ticket_losses};
 use core_status::{NodeId, Role, RscFlags, RscId, Status};
 use core_values::format_score;
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
+
+/// Maximum number of further resources that a finding names in its text.
+const NAMES_MAX: usize = 10;
 
 /// What is known about a cluster beside its CIB.
 #[derive(Clone, Copy, Debug, Default)]
@@ -17,6 +20,8 @@ pub struct Reach<'a> {
     pub faulty_links: &'a [(usize, &'a str)],
     /// The faults of the network that corosync works round.
     pub network_faults: &'a [NetworkFault],
+    /// Whether a quorum device is configured, but gives no vote.
+    pub is_quorum_device_silent: bool,
 }
 
 /// A fault of the network that Systole's corosync works round, and publishes in its map.
@@ -83,9 +88,11 @@ impl Verdict {
                 .enumerate()
                 .filter_map(|(index, entry)| of_fencing(status, entry, &reach.fencing[..index])),
         );
-        for top in status.resources.outermost() {
-            findings.extend(of_resource(status, &plan, *top));
-        }
+        findings.extend(merge(status.resources.outermost().iter().flat_map(|top| of_resource(status, &plan, *top))));
+        findings.extend(reach.is_quorum_device_silent.then(|| {
+            Finding::new(Severity::Warning, "quorum-device", "", "The quorum device does not vote")
+                .advise(advice::QUORUM_DEVICE)
+        }));
         findings.extend(of_failures(status));
         findings.extend(of_bans(&plan));
         findings.extend(status.tickets.iter().map(|(name, ticket)| {
@@ -118,6 +125,41 @@ impl Verdict {
     pub fn severity(&self) -> Severity {
         Severity::of(&self.findings)
     }
+}
+
+/// What is wrong with one resource.
+struct Symptom {
+    finding: Finding,
+    /// A text that is the same for all resources that suffer from the same cause.
+    cause: String,
+    /// Whether the resource only suffers because another one does.
+    is_secondary: bool,
+}
+
+/// Returns one finding for each cause. It is about a resource that suffers directly, and names the others.
+fn merge(symptoms: impl Iterator<Item = Symptom>) -> impl Iterator<Item = Finding> {
+    let (mut groups, mut places) = (Vec::<Vec<Symptom>>::new(), HashMap::new());
+    for symptom in symptoms {
+        let key = (symptom.finding.kind, symptom.finding.severity.code(), symptom.cause.clone());
+        let place = *places.entry(key).or_insert(groups.len());
+        match groups.get_mut(place) {
+            Some(group) => group.push(symptom),
+            None => groups.push(vec![symptom]),
+        }
+    }
+    groups.into_iter().map(|mut group| {
+        group.sort_by_key(|symptom| symptom.is_secondary);
+        let mut seen = HashSet::new();
+        let names = group.iter().map(|symptom| symptom.finding.subject.clone());
+        let resources: Vec<String> = names.filter(|name| seen.insert(name.clone())).collect();
+        let mut others: Vec<String> = resources.iter().skip(1).take(NAMES_MAX).cloned().collect();
+        others.extend(resources.get(NAMES_MAX + 1).map(|_| format!("{} more", resources.len() - NAMES_MAX - 1)));
+        let mut finding = Finding { resources, ..group.swap_remove(0).finding };
+        if !others.is_empty() {
+            finding.text += &format!(". This also affects {}", enumerate(&others));
+        }
+        finding
+    })
 }
 
 fn of_cluster(status: &Status) -> Vec<Finding> {
@@ -187,11 +229,11 @@ fn of_fencing(status: &Status, entry: &HistoryEntry, later: &[HistoryEntry]) -> 
 }
 
 /// Judges an outermost resource and everything inside it.
-fn of_resource(status: &Status, plan: &Plan, top: RscId) -> Vec<Finding> {
+fn of_resource(status: &Status, plan: &Plan, top: RscId) -> Vec<Symptom> {
     let resources = &status.resources;
     let mut parts = resources.shown_parts(top);
     parts.retain(|rsc| !status[*rsc].is(RscFlags::ORPHAN) || !status[*rsc].running_on.is_empty());
-    let mut findings: Vec<Finding> = parts.iter().filter_map(|rsc| of_state(status, *rsc)).collect();
+    let mut findings: Vec<Symptom> = parts.iter().filter_map(|rsc| of_state(status, *rsc)).collect();
     // a clone or a bundle provides its service as long as one instance runs
     let kin = |rsc: RscId| {
         let is_bundled = resources.is_bundled(rsc);
@@ -217,14 +259,15 @@ fn of_resource(status: &Status, plan: &Plan, top: RscId) -> Vec<Finding> {
             let severity = if is_coming { Severity::Warning } else { Severity::Critical };
             let text = format!("No instance of {name} is promoted{}", if is_coming { " yet" } else { "" });
             let advice = format!("For the promotion scores, run: crm_simulate -LQ --explain {name}");
-            findings.push(Finding::new(severity, "not-promoted", name, text).advise(advice));
+            let finding = Finding::new(severity, "not-promoted", name, text).advise(advice);
+            findings.push(Symptom { finding, cause: name.to_owned(), is_secondary: false });
         }
     }
     findings
 }
 
 /// Judges the flags of a primitive.
-fn of_state(status: &Status, rsc: RscId) -> Option<Finding> {
+fn of_state(status: &Status, rsc: RscId) -> Option<Symptom> {
     let (resource, name) = (&status[rsc], status.resources.printable_id(rsc));
     let nodes: Vec<&str> = resource.running_on.iter().map(|node| status[*node].name.as_str()).collect();
     let place = if nodes.is_empty() { String::new() } else { format!(" on {}", enumerate(&nodes)) };
@@ -248,15 +291,21 @@ fn of_state(status: &Status, rsc: RscId) -> Option<Finding> {
     ]
     .into_iter()
     .find(|(holds, ..)| *holds)
-    .map(|(_, severity, kind, text)| Finding::new(severity, kind, name, format!("{name} {text}")))
+    .map(|(_, severity, kind, text)| {
+        let finding = Finding::new(severity, kind, name, format!("{name} {text}"));
+        // only a lost node is a common cause
+        Symptom { cause: if kind == "unclean" { text } else { finding.text.clone() }, finding, is_secondary: false }
+    })
 }
 
 /// Judges a primitive that does not run, and is not disabled.
-fn of_stopped(plan: &Plan, rsc: RscId) -> Finding {
+fn of_stopped(plan: &Plan, rsc: RscId) -> Symptom {
     let story = plan.story(rsc);
     let (first, name) = (story.beginning(), &story.end().resource);
     if let Happening::Starts(node) = &story.end().happening {
-        return Finding::new(Severity::Warning, "down", name, format!("{name} does not run yet, and starts on {node}"));
+        let finding =
+            Finding::new(Severity::Warning, "down", name, format!("{name} does not run yet, and starts on {node}"));
+        return Symptom { finding, cause: node.clone(), is_secondary: false };
     }
     let has = |is_meant: fn(&Ground) -> bool| first.motives.iter().any(|motive| is_meant(&motive.ground));
     let severity = if has(|ground| matches!(ground, Ground::Ticket(_))) {
@@ -271,8 +320,12 @@ fn of_stopped(plan: &Plan, rsc: RscId) -> Finding {
         [only] => format!("{name} does not run, because {}", only.reasons(Tense::Present)),
         _ => format!("{name} does not run: {}, because {}", first.event(Tense::Present), first.reasons(Tense::Present)),
     };
-    let finding = Finding::new(severity, "down", name, text);
-    if severity == Severity::Ok { finding } else { finding.advise(remedy(first, |_| false)) }
+    let advice = if severity == Severity::Ok { String::new() } else { advice::for_stopped(first, |_| false) };
+    Symptom {
+        cause: format!("{}. {advice}", first.reasons(Tense::Present)),
+        finding: Finding::new(severity, "down", name, text).advise(advice),
+        is_secondary: story.chapters().len() > 1,
+    }
 }
 
 /// Returns a finding for each resource and node with a fail count or a failed operation.

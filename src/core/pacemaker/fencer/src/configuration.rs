@@ -130,13 +130,19 @@ fn add_devices(status: &Status, rsc: RscId, node: NodeId, devices: &mut Vec<Devi
             Some(_) => {}
         }
     }
-    devices.push(Device {
-        id: id.clone(),
+    devices.push(device_of(status, rsc, Some(node)));
+}
+
+/// Returns the device that a primitive defines on a node.
+pub(crate) fn device_of(status: &Status, rsc: RscId, node: Option<NodeId>) -> Device {
+    let definition = status.resources.definition(rsc);
+    Device {
+        id: definition.id.clone(),
         agent: definition.agent.clone().unwrap_or_default(),
         namespace: None,
         provides: status.resources.meta(rsc, "provides").map(str::to_owned),
-        parameters: status.parameters(rsc, Some(node)).into_owned(),
-    });
+        parameters: status.parameters(rsc, node).into_owned(),
+    }
 }
 
 #[cfg(test)]

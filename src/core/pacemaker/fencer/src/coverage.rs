@@ -2,7 +2,7 @@
 
 use crate::{
     Output, Settings, WATCHDOG_DEVICE,
-    configuration::{Configuration, placed_status},
+    configuration::{Configuration, device_of, placed_status},
     device::{Answer, Device, Task},
     levels::Levels,
 };
@@ -16,6 +16,8 @@ use std::{collections::BTreeMap, time::Duration};
 pub struct Coverage {
     /// The devices that each node may use, by the node's name.
     devices: BTreeMap<String, Vec<Device>>,
+    /// All devices, also those that no node may use.
+    configured: Vec<Device>,
     levels: Levels,
     /// The nodes that fence themselves by their watchdog. An empty list means all nodes, and `None` means no node.
     watchdog_nodes: Option<Vec<String>>,
@@ -43,7 +45,13 @@ impl Coverage {
     #[must_use]
     pub fn read(input: &Input, sbd_timeout: Option<&str>) -> Coverage {
         let status = placed_status(&input.cib, None, input.now, input.release);
-        let mut coverage = Coverage { devices: BTreeMap::new(), levels: Levels::default(), watchdog_nodes: None };
+        let mut configured = status.resources.all_primitives();
+        configured.retain(|rsc| status.resources.definition(*rsc).is_of_class("stonith"));
+        configured.dedup_by_key(|rsc| status[*rsc].definition);
+        let read = |rsc| Device::new(device_of(&status, rsc, None), input.release, &mut Vec::new());
+        let configured = configured.into_iter().map(read).collect();
+        let mut coverage =
+            Coverage { devices: BTreeMap::new(), configured, levels: Levels::default(), watchdog_nodes: None };
         for node in status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node)) {
             let (node, sbd_timeout) = (status[node].name.clone(), sbd_timeout.map(str::to_owned));
             let settings = Settings { node, sbd_timeout, release: input.release, ..Settings::default() };
@@ -59,6 +67,26 @@ impl Coverage {
             coverage.devices.insert(settings.node, devices.collect());
         }
         coverage
+    }
+
+    /// Records that a device does not work on a node.
+    pub fn remove(&mut self, device: &str, node: &str) {
+        if let Some(devices) = self.devices.get_mut(node) {
+            devices.retain(|own| own.definition.id != device);
+        }
+    }
+
+    /// Returns the ids of the devices that are configured for a target, but that none of the nodes `delegates` can use.
+    #[must_use]
+    pub fn unusable(&self, target: &str, delegates: &[&str]) -> Vec<&str> {
+        let (levels, usable) = (self.levels.of(target, &mut Output::default()), self.means(target, delegates));
+        let task = Task { action: "off", target, local_node: "", allows_self: false };
+        let fitting =
+            self.configured.iter().filter(|device| !matches!(device.can_fence(task, Duration::ZERO), Answer::No(_)));
+        let ids = fitting.map(|device| device.definition.id.as_str()).filter(|id| *id != WATCHDOG_DEVICE);
+        ids.filter(|id| levels.is_empty() || levels.iter().flatten().any(|used| used == id))
+            .filter(|id| usable.iter().all(|means| means.device != *id))
+            .collect()
     }
 
     /// Returns whether a node fences itself by its watchdog.

@@ -135,6 +135,7 @@ async fn serve_preview(State(shared): State<Shared>, Path(name): Path<String>, q
     };
     let new = Upgrader::open().and_then(|upgrader| questions::read_change(&upgrader, &cib, &path)).map_err(refusal)?;
     let mut found = surroundings::of_host(shared.viewer.view().report.corosync.as_ref(), &shared.viewer.disks).await;
+    found.accepted = surroundings::read_accepted().map_err(|reason| unavailable(&reason))?;
     for document in [&cib, &new] {
         surroundings::add_agents(&mut found, document).await;
     }
@@ -150,8 +151,9 @@ async fn serve_preview(State(shared): State<Shared>, Path(name): Path<String>, q
 
 async fn serve_why(State(shared): State<Shared>, Path(id): Path<String>, query: RawQuery) -> Reply {
     let (turn, cib) = shared.take_turn().await?;
-    let node = corosync::local_name(shared.viewer.view().report.corosync.as_ref());
-    let why = Why { resource: id.clone(), until: None, folder: paths::SCHEDULER_INPUTS.into() };
+    let report = shared.viewer.view().report.clone();
+    let (node, fencing) = (corosync::local_name(report.corosync.as_ref()), report.fencing.clone());
+    let why = Why { resource: id.clone(), until: None, folder: paths::SCHEDULER_INPUTS.into(), fencing };
     let asked = why.clone();
     let answer = work(turn, move || {
         asked.answer(cib.map(|cib| (input_of(cib, sys_cib::now()), node.as_str())), &mut |_, _, _| ())

@@ -2,12 +2,12 @@
 
 use super::{Bench, after};
 use crate::{
-    Finding, Instance, Services, Severity,
-    finding::remedy,
+    Finding, Services, Severity,
     forecast::{Forecast, delegates, service_of},
 };
-use core_scheduler::{Events, Ground, Motive, Plan, Tense, enumerate};
+use core_scheduler::{Events, enumerate};
 use core_status::{NodeId, Operation, Role, RscFlags, RscId, Status, operation_key};
+use core_values::INFINITY;
 use std::{collections::HashSet, fmt};
 
 /// Something that can go wrong.
@@ -25,7 +25,7 @@ pub enum Fault {
         /// The device.
         device: String,
     },
-    /// A resource fails, and does not start on its node again.
+    /// A resource fails until it reaches its `migration-threshold`, or once if it has none.
     Failure {
         /// The resource.
         resource: String,
@@ -75,7 +75,7 @@ impl fmt::Display for Fault {
 /// Services that stay down for the same reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Down {
-    /// The services. They have no instance afterwards, or have lost their last promoted one.
+    /// The services. They have no instance afterwards, or have lost their last promoted one. None if only a fencing is missing.
     pub resources: Vec<String>,
     /// The reason.
     pub reason: String,
@@ -117,7 +117,9 @@ impl Outlook {
         let severity = match fault {
             Fault::Loss { .. } => Severity::Critical,
             Fault::LossWithoutDevice { .. } if !self.is_due_to_device => return Vec::new(),
-            _ => Severity::Warning,
+            // two faults at once
+            Fault::LossWithoutDevice { .. } => Severity::Ok,
+            Fault::Failure { .. } => Severity::Warning,
         };
         let describe = |down: &Down| {
             let names = enumerate(&down.resources);
@@ -129,28 +131,7 @@ impl Outlook {
             let finding = Finding::new(severity, fault.kind(), fault.subject(), text).advise(&down.advice);
             Finding { resources: down.resources.clone(), ..finding }
         };
-        let bare = (self.down.is_empty() && !self.unfenced.is_empty()).then(|| self.lack_of_fencing());
-        self.down.iter().chain(&bare).map(describe).collect()
-    }
-
-    /// Returns why nodes are never fenced, without any service.
-    fn lack_of_fencing(&self) -> Down {
-        let nodes = enumerate(&self.unfenced);
-        let (reason, advice) = match &self.fault {
-            _ if !self.has_quorum => (
-                format!("the other nodes have no quorum, and {nodes} is never fenced"),
-                "Start the missing nodes, or add a node or a quorum device".to_owned(),
-            ),
-            Fault::LossWithoutDevice { .. } => (
-                format!("nothing else can fence {nodes}"),
-                format!("Add a second device or sbd for {nodes} as another fencing level"),
-            ),
-            _ => (
-                format!("no remaining node has a device that can fence {nodes}"),
-                format!("Add {nodes} to the pcmk_host_list of a device that may run on other nodes"),
-            ),
-        };
-        Down { resources: Vec::new(), reason, advice }
+        self.down.iter().map(describe).collect()
     }
 }
 
@@ -208,9 +189,10 @@ impl Bench {
         Some(match (fault, status[node].connection) {
             (Fault::Failure { resource, .. }, _) => {
                 let rsc = status.resources.find(resource)?;
+                let has_threshold = (1..INFINITY).contains(&status[rsc].migration_threshold);
                 Events {
                     results: vec![failed_monitor(status, rsc, node)],
-                    exhausted: vec![exhaust(rsc, fault.node())],
+                    exhausted: has_threshold.then(|| exhaust(rsc, fault.node())).into_iter().collect(),
                     ..Events::default()
                 }
             }
@@ -259,7 +241,7 @@ impl Bench {
                 .ids()
                 .filter(is_unfenced)
                 .map(|node| status[node].name.clone())
-                .filter(was_clean)
+                .filter(|name| was_clean(name) && !forecast.fenced.contains(name))
                 .collect(),
             changed: names
                 .filter(|name| self.services.get(*name) != forecast.services.get(*name))
@@ -271,65 +253,7 @@ impl Bench {
             is_due_to_device: broken.is_some(),
             fault,
         };
-        outlook.down = self.explain_down(&outlook, &forecast.last, survivors.is_empty());
+        outlook.down = self.explain_down(&outlook, &forecast.last, &survivors);
         outlook
     }
-
-    /// Returns the services that do not come back, by their reasons. `plan` is that of the final state.
-    fn explain_down(&self, outlook: &Outlook, plan: &Plan, is_last_node: bool) -> Vec<Down> {
-        let has_promoted = |instances: &[Instance]| instances.iter().any(|instance| instance.is_promoted);
-        let mut all: Vec<Down> = Vec::new();
-        for (name, instances) in &outlook.changed {
-            let was_promoted = self.services.get(name).is_some_and(|before| has_promoted(before));
-            if !instances.is_empty() && (!was_promoted || has_promoted(instances)) {
-                continue;
-            }
-            let Some(rsc) = plan.status().resources.find_for_user(name) else { continue };
-            let down = if is_last_node {
-                Down {
-                    resources: Vec::new(),
-                    reason: "no other node is left".to_owned(),
-                    advice: "Add a node".to_owned(),
-                }
-            } else if !outlook.unfenced.is_empty() {
-                outlook.lack_of_fencing()
-            } else if instances.is_empty() {
-                why_stopped(plan, rsc, &outlook.fault)
-            } else {
-                why_unpromoted(plan, rsc, name)
-            };
-            match all.iter_mut().find(|known| known.reason == down.reason) {
-                Some(known) => known.resources.push(name.clone()),
-                None => all.push(Down { resources: vec![name.clone()], ..down }),
-            }
-        }
-        all
-    }
-}
-
-/// Returns why a resource stays stopped. The fault itself is left out of the reason if there are other motives.
-fn why_stopped(plan: &Plan, rsc: RscId, fault: &Fault) -> Down {
-    let mut first = plan.story(rsc).beginning().clone();
-    let is_given = |motive: &Motive| {
-        matches!(motive.ground, Ground::Node(_) | Ground::Failure(_)) && motive.nodes == [fault.node()]
-    };
-    if !first.motives.iter().all(is_given) {
-        first.motives.retain(|motive| !is_given(motive));
-    }
-    let reason = format!("{} cannot start, because {}", first.resource, first.reasons(Tense::Present));
-    Down { resources: Vec::new(), reason, advice: remedy(&first, is_given) }
-}
-
-/// Returns why no instance of a clone is promoted: the causes that lower the promotion scores below 0.
-fn why_unpromoted(plan: &Plan, rsc: RscId, name: &str) -> Down {
-    let scores = plan.explain(rsc).into_iter().filter_map(|explained| explained.promotion);
-    let causes = scores.filter_map(|score| {
-        let worst = score.contributions.into_iter().min_by_key(|part| part.score)?;
-        Some(format!("on {}: {}", score.name, worst.cause?))
-    });
-    let reason = format!("no instance of {name} can be promoted ({})", causes.collect::<Vec<_>>().join("; "));
-    let advice = format!(
-        "Allow the promotion of {name} on another node, and see that its agent gives that node a promotion score"
-    );
-    Down { resources: Vec::new(), reason, advice }
 }

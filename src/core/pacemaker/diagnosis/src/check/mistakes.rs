@@ -1,11 +1,14 @@
 //! Finds well-known mistakes in the configuration.
 
-use super::{Bench, Surroundings, fault::monitor_of, timeouts};
+use super::{Bench, Surroundings, disks, fault::monitor_of, timeouts};
 use crate::{Finding, Severity, forecast::service_of};
 use core_fencer::Means;
 use core_scheduler::{Plan, enumerate};
-use core_status::{Role, RscFlags, RscId, Status};
+use core_status::{NoQuorumPolicy, Role, RscFlags, RscId, Status};
 use std::collections::HashSet;
+
+/// The parameters that agents handle without listing them.
+const COMMON_PARAMETERS: [&str; 4] = ["OCF_CHECK_LEVEL", "trace_ra", "trace_dir", "trace_file"];
 
 /// Returns the mistakes, and remarks about what could not be checked. `plan` is that of the cluster at rest.
 pub(super) fn find(bench: &Bench, surroundings: &Surroundings, plan: &Plan) -> Vec<Finding> {
@@ -15,12 +18,15 @@ pub(super) fn find(bench: &Bench, surroundings: &Surroundings, plan: &Plan) -> V
     let mut findings = of_fencing(bench, &members);
     findings.extend(of_fence_race(bench, &members));
     findings.extend(timeouts::of_fencing(bench, &members, surroundings));
+    findings.extend(of_options(status, members.len()));
     findings.extend(of_leftovers(status));
+    findings.extend(disks::find(status));
     let mut seen = HashSet::new();
     for rsc in status.resources.all_primitives() {
         let is_configured = !status[rsc].is(RscFlags::ORPHAN)
             && (!status.resources.is_bundled(rsc) || status.resources.is_content(rsc));
         if is_configured && seen.insert(status[rsc].definition) {
+            findings.extend(of_agent(status, rsc, surroundings));
             findings.extend(of_monitor(status, rsc));
             findings.extend(timeouts::of_operations(status, rsc, surroundings));
         }
@@ -34,7 +40,8 @@ pub(super) fn find(bench: &Bench, surroundings: &Surroundings, plan: &Plan) -> V
         }
         Some(corosync) => (corosync.links == 1 && members.len() > 1).then(|| {
             Finding::new(
-                Severity::Warning,
+                // the link may be a bond
+                Severity::Ok,
                 "single-link",
                 "",
                 "Corosync has a single link: one broken network gets nodes fenced",
@@ -59,13 +66,9 @@ fn of_fencing(bench: &Bench, members: &[&str]) -> Vec<Finding> {
         status.nodes.ids().filter(|node| !status.is_guest(*node) && (members.len() > 1 || status.is_remote(*node)));
     for node in targets.map(|node| &status[node].name) {
         if !bench.coverage.can_fence(node, members, None) {
-            let advice = format!(
-                "Add {node} to the pcmk_host_list of a device that may run on other nodes, and check its fencing levels"
-            );
-            findings.push(
-                Finding::new(Severity::Critical, "unfenceable", node, format!("No device can fence {node}"))
-                    .advise(advice),
-            );
+            let (obstacles, advice) = bench.why_unfenceable(node, members);
+            let text = format!("No device can fence {node}{obstacles}");
+            findings.push(Finding::new(Severity::Critical, "unfenceable", node, text).advise(advice));
         }
         for Means { device, .. } in bench.coverage.means(node, members).iter().filter(|means| means.is_assumed) {
             let text = format!("Only its agent knows which nodes {device} can fence. The check assumes all");
@@ -88,8 +91,7 @@ fn of_fence_race(bench: &Bench, members: &[&str]) -> Option<Finding> {
     let is_random = first.iter().chain(&second).any(|means| means.delay_max > means.delay_base);
     let has_priorities =
         options.priority_fencing_delay > 0 && bench.status.nodes.ids().any(|node| bench.status[node].priority > 0);
-    let can_both_go_on =
-        bench.votes.can_both_go_on() || options.no_quorum_policy == core_status::NoQuorumPolicy::Ignore;
+    let can_both_go_on = bench.votes.can_both_go_on() || options.no_quorum_policy == NoQuorumPolicy::Ignore;
     let is_race = delay(&first).is_some() && delay(&first) == delay(&second) && !is_random && !has_priorities;
     (options.fencing_enabled && can_both_go_on && is_race).then(|| {
         let text = format!("After a network split, {one} and {other} fence each other at the same moment");
@@ -97,6 +99,44 @@ fn of_fence_race(bench: &Bench, members: &[&str]) -> Option<Finding> {
             format!("Set pcmk_delay_base=\"{one}:10s\" or pcmk_delay_max on the device, or add a quorum device");
         Finding::new(Severity::Warning, "fence-race", "", text).advise(advice)
     })
+}
+
+/// Finds invalid values of options, and that the quorum is ignored among several `members`.
+fn of_options(status: &Status, members: usize) -> impl Iterator<Item = Finding> {
+    let is_ignored = status.options.no_quorum_policy == NoQuorumPolicy::Ignore && members > 1;
+    let text = "With no-quorum-policy=ignore, a node that is cut off goes on, and can fence the others";
+    let ignored = Finding::new(Severity::Warning, "no-quorum-policy", "", text)
+        .advise("Remove the option. For two nodes, set two_node in corosync.conf, or add a quorum device");
+    let invalid = status.options.invalid.iter().map(|(name, value)| {
+        let text = format!("The option {name} has the invalid value '{value}', so its default counts");
+        Finding::new(Severity::Warning, "invalid-option", name, text)
+            .advise(format!("Run: crm_attribute --name {name} --update VALUE"))
+    });
+    is_ignored.then_some(ignored).into_iter().chain(invalid)
+}
+
+/// Finds that a primitive's OCF agent is missing, or does not know some of its parameters.
+fn of_agent(status: &Status, rsc: RscId, surroundings: &Surroundings) -> Option<Finding> {
+    let definition = status.resources.definition(rsc);
+    let (id, key) = (&definition.id, Surroundings::agent_of(definition)?);
+    let name = format!("ocf:{}:{}", key.0, key.1);
+    let Some(agent) = surroundings.agents.get(&key)? else {
+        let text = format!("The agent {name} of {id} is not installed on this host");
+        return Some(
+            Finding::new(Severity::Warning, "unknown-agent", id, text).advise("Correct its name, or install it"),
+        );
+    };
+    let is_known = |name: &str| {
+        COMMON_PARAMETERS.contains(&name)
+            || agent.parameters.iter().any(|known| known.name == name || known.obsoletes.as_deref() == Some(name))
+    };
+    let parameters = status.parameters(rsc, None);
+    let unknown: Vec<&String> = parameters.keys().filter(|name| !is_known(name)).collect();
+    let text = format!("The agent {name} of {id} has no parameter {}", enumerate(&unknown));
+    let advice = format!("Correct the spelling. For its parameters, run: crm_resource --show-metadata {name}");
+    // an agent that lists no parameter may have given no metadata
+    (!unknown.is_empty() && !agent.parameters.is_empty())
+        .then(|| Finding::new(Severity::Warning, "unknown-parameter", id, text).advise(advice))
 }
 
 /// Finds the constraints that `crm_resource --move` and `--ban` leave behind.

@@ -1,10 +1,14 @@
 //! Finds out what a cluster would not survive: it simulates each single fault, and looks for well-known mistakes.
 
+mod accepted;
+mod causes;
+mod disks;
 mod fault;
 mod mistakes;
 mod surroundings;
 mod timeouts;
 
+pub use accepted::Accepted;
 pub use fault::{Down, Fault, Outlook};
 pub use surroundings::{Corosync, Sbd, Surroundings, Votes};
 
@@ -14,7 +18,7 @@ use crate::{
 };
 use core_fencer::Coverage;
 use core_scheduler::{Events, inject};
-use core_status::{Input, Status};
+use core_status::{Input, RscFlags, Status};
 use std::{collections::VecDeque, sync::Arc};
 
 /// A cluster at rest, on which faults are tried.
@@ -34,6 +38,7 @@ struct Bench {
 pub struct Check {
     bench: Bench,
     mistakes: Vec<Finding>,
+    accepted: Accepted,
     faults: VecDeque<Fault>,
     outlooks: Vec<Outlook>,
 }
@@ -91,16 +96,24 @@ impl Check {
     #[must_use]
     pub fn new(input: Input, surroundings: &Surroundings) -> Check {
         let status = started(input);
-        let coverage = Arc::new(Coverage::read(&status.input, surroundings.sbd_timeout()));
+        let mut coverage = Coverage::read(&status.input, surroundings.sbd_timeout());
+        for device in
+            status.resources.all_primitives().into_iter().filter(|rsc| status[*rsc].is(RscFlags::FENCE_DEVICE))
+        {
+            for node in causes::nodes_of_failed_device(&status, device) {
+                coverage.remove(&status.resources.definition(device).id, node);
+            }
+        }
         let members = delegates(&status);
         let forecast = Forecast::of(status.clone(), &|node| coverage.can_fence(node, &members, None));
         let input = &forecast.last.status().input;
         let status =
             if forecast.plans.is_empty() { status } else { Status::read(input_like(input, input.cib.clone())) };
         let votes = surroundings.corosync.as_ref().map_or_else(|| Votes::assume(&status), |own| own.votes.clone());
-        let bench = Bench { status, services: forecast.services, coverage, votes };
+        let bench = Bench { status, services: forecast.services, coverage: Arc::new(coverage), votes };
         let mistakes = mistakes::find(&bench, surroundings, &forecast.last);
-        Check { faults: bench.faults().into(), mistakes, bench, outlooks: Vec::new() }
+        let accepted = surroundings.accepted.clone();
+        Check { faults: bench.faults().into(), mistakes, accepted, bench, outlooks: Vec::new() }
     }
 
     /// Simulates the next fault. Returns false if none was left.
@@ -145,8 +158,8 @@ impl Check {
     /// Returns the mistakes and the faults that the cluster does not survive, the worst ones first.
     #[must_use]
     pub fn findings(&self) -> Vec<Finding> {
-        let mut findings: Vec<Finding> = self.outlooks.iter().flat_map(Outlook::findings).collect();
-        findings.extend(self.mistakes.iter().cloned());
+        let all = self.outlooks.iter().flat_map(Outlook::findings).chain(self.mistakes.iter().cloned());
+        let mut findings: Vec<Finding> = all.map(|finding| self.accepted.apply(finding)).collect();
         findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
         findings
     }

@@ -1,5 +1,6 @@
 //! What a check needs to know beside the CIB.
 
+use super::Accepted;
 use core_agents::AgentDescription;
 use core_status::{Definition, Status};
 use std::collections::BTreeMap;
@@ -17,6 +18,8 @@ pub struct Votes {
     pub needed: u32,
     /// The id of the member whose half keeps the quorum, with `auto_tie_breaker`.
     pub tie_breaker: Option<String>,
+    /// Whether a quorum device is configured, but gives no vote.
+    pub is_device_silent: bool,
 }
 
 impl Votes {
@@ -28,7 +31,7 @@ impl Votes {
             nodes().filter(|node| node.online).map(|node| (node.id.clone(), 1)).collect();
         let expected = count(nodes().count());
         let needed = if expected == 2 { 1 } else { expected / 2 + 1 };
-        Votes { total: count(members.len()), members, expected, needed, tie_breaker: None }
+        Votes { total: count(members.len()), members, expected, needed, ..Votes::default() }
     }
 
     /// Returns whether the others have quorum without the node with this id.
@@ -73,8 +76,10 @@ pub struct Surroundings {
     pub corosync: Option<Corosync>,
     /// `None` if sbd is not configured on this host.
     pub sbd: Option<Sbd>,
-    /// The metadata of OCF agents, by provider and name.
-    pub agents: BTreeMap<(String, String), AgentDescription>,
+    /// The metadata of OCF agents, by provider and name. `None` for an agent that is not installed.
+    pub agents: BTreeMap<(String, String), Option<AgentDescription>>,
+    /// See [`Accepted`].
+    pub accepted: Accepted,
 }
 
 impl Surroundings {

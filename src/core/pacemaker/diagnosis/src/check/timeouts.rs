@@ -122,10 +122,15 @@ pub(super) fn of_fencing(bench: &Bench, members: &[&str], surroundings: &Surroun
     findings
 }
 
+/// Returns the timeout of a primitive's operation.
+pub(super) fn timeout_of(status: &Status, rsc: RscId, task: &Task, interval: u32) -> Option<i64> {
+    status.operations(rsc).settings(task.name(), interval, task).meta.get("timeout")?.parse().ok()
+}
+
 /// Compares the timeouts of a primitive's operations with the advice in its agent's metadata.
 pub(super) fn of_operations(status: &Status, rsc: RscId, surroundings: &Surroundings) -> Option<Finding> {
     let definition = status.resources.definition(rsc);
-    let agent = surroundings.agents.get(&Surroundings::agent_of(definition)?)?;
+    let agent = surroundings.agents.get(&Surroundings::agent_of(definition)?)?.as_ref()?;
     let monitors = definition.operations.iter().filter(|operation| operation.is_enabled && operation.name == "monitor");
     let mut operations: Vec<(Task, u32)> = vec![(Task::Start, 0), (Task::Stop, 0)];
     operations.extend(monitors.map(|operation| (Task::Monitor, operation.interval)));
@@ -136,8 +141,7 @@ pub(super) fn of_operations(status: &Status, rsc: RscId, surroundings: &Surround
     for (task, interval) in operations {
         let advised =
             agent.actions.iter().filter(|action| action.name == task.name()).filter_map(|action| action.timeout).min();
-        let settings = status.operations(rsc).settings(task.name(), interval, &task);
-        let actual = settings.meta.get("timeout").and_then(|timeout| timeout.parse::<i64>().ok());
+        let actual = timeout_of(status, rsc, &task, interval);
         if let Some((actual, advised)) = actual.zip(advised).filter(|(actual, advised)| actual < advised) {
             short.push(format!("{task} ({} s instead of {} s)", seconds(actual), seconds(advised)));
         }

@@ -1,9 +1,15 @@
-use crate::{Setup, device, input, location, meta, pairs, primitive};
+use crate::{Setup, after, device, input, location, meta, pairs, primitive, transit};
 use core_agents::AgentDescription;
-use core_diagnosis::{Check, Corosync, Sbd, Surroundings, Votes};
+use core_diagnosis::{Accepted, Check, Corosync, Sbd, Severity, Surroundings, Votes};
+use core_scheduler::Events;
+use core_xml::Document;
 
 fn check_with(setup: &Setup, surroundings: &Surroundings) -> Check {
-    let mut check = Check::new(input(&setup.cib()), surroundings);
+    check_cib(&setup.cib(), surroundings)
+}
+
+fn check_cib(cib: &Document, surroundings: &Surroundings) -> Check {
+    let mut check = Check::new(input(cib), surroundings);
     assert_eq!(check.survives_any_loss(), None);
     while check.step() {}
     check
@@ -22,7 +28,7 @@ fn found(check: &Check, kind: &str) -> Vec<String> {
 /// Returns corosync with one vote for each of some nodes.
 fn corosync(nodes: u32, needed: u32) -> Corosync {
     let members = (1..=nodes).map(|id| (id.to_string(), 1)).collect();
-    let votes = Votes { members, total: nodes, expected: nodes, needed, tie_breaker: None };
+    let votes = Votes { members, total: nodes, expected: nodes, needed, ..Votes::default() };
     Corosync { votes, links: 2, detection: 6600, device_sync: None }
 }
 
@@ -33,7 +39,7 @@ fn with(corosync: Corosync) -> Surroundings {
 #[test]
 fn a_sound_cluster_only_depends_on_its_fence_device() {
     let check = check(&Setup::shop());
-    assert_eq!(check.survives_any_loss(), Some(true));
+    assert_eq!((check.survives_any_loss(), check.severity()), (Some(true), Severity::Ok));
     let kinds: Vec<&str> = check.findings().iter().map(|finding| finding.kind).collect();
     assert_eq!(kinds, ["device-failure", "device-failure", "device-failure", "assumption"]);
     assert_eq!(
@@ -97,10 +103,12 @@ fn a_device_that_only_its_target_may_use_fences_nothing() {
     let setup =
         Setup { devices, ..Setup::shop() }.and(&(location("a", "own", "n2", "-1") + &location("b", "own", "n3", "-1")));
     let check = check(&setup);
-    assert_eq!(found(&check, "unfenceable"), ["No device can fence n1"]);
+    assert_eq!(found(&check, "unfenceable"), ["No device can fence n1 (own is banned from the other nodes)"]);
     assert_eq!(
         found(&check, "node-loss"),
-        ["If n1 is lost, db and web stay down: no remaining node has a device that can fence n1"]
+        [
+            "If n1 is lost, db and web stay down: no remaining node has a device that can fence n1 (own is banned from the other nodes)"
+        ]
     );
 }
 
@@ -130,6 +138,8 @@ fn what_runs_only_on_a_remote_node_is_lost_with_it() {
         ..Setup::shop()
     };
     assert_eq!(check(&setup("0")).survives_any_loss(), Some(true));
+    let endless = check(&Setup { options: vec![("start-failure-is-fatal", "false")], ..setup("0") });
+    assert!(found(&endless, "node-loss")[0].contains("app stays down: the cluster tries to connect to far for ever"));
     let check = check(&setup("-INFINITY"));
     let texts = found(&check, "node-loss");
     assert!(texts.len() == 1 && texts[0].starts_with("If far is lost, app stays down"), "{texts:?}");
@@ -180,7 +190,7 @@ fn well_known_mistakes_are_found() {
     let metadata = AgentDescription::parse(
         "<resource-agent><actions><action name='stop' timeout='2m'/><action name='start' timeout='20'/></actions></resource-agent>",
     );
-    let agents = [(("test".to_owned(), "Other".to_owned()), metadata.expect("valid metadata"))].into();
+    let agents = [(("test".to_owned(), "Other".to_owned()), metadata.ok())].into();
     let check = check_with(&setup, &Surroundings { agents, ..with(Corosync { links: 1, ..corosync(3, 2) }) });
     let kinds: Vec<&str> = check.findings().iter().map(|finding| finding.kind).collect();
     assert_eq!(kinds, ["no-fencing", "leftover", "no-monitor", "short-timeout", "single-link"]);
@@ -194,4 +204,140 @@ fn well_known_mistakes_are_found() {
 fn a_ring_that_stops_for_nearly_a_minute_is_a_warning() {
     let check = check_with(&Setup::shop(), &with(Corosync { detection: 49_500, ..corosync(3, 2) }));
     assert!(found(&check, "timeouts")[0].starts_with("Corosync stops for 50 s"));
+}
+
+/// Returns the advice of the findings about losses.
+fn advice_on_losses(check: &Check) -> Vec<String> {
+    check.findings().into_iter().filter(|finding| finding.kind == "node-loss").map(|finding| finding.advice).collect()
+}
+
+#[test]
+fn a_device_that_has_failed_or_is_disabled_fences_nothing() {
+    let failed = |nodes: &[&str]| {
+        let exhausted = nodes.iter().map(|node| ("power".to_owned(), (*node).to_owned())).collect();
+        let cib = transit(&after(&Setup::shop().running(), &Events { exhausted, ..Events::default() }));
+        check_cib(&cib, &Surroundings::default())
+    };
+    assert_eq!(failed(&["n2"]).survives_any_loss(), Some(true));
+    let worst = failed(&["n2", "n3"]);
+    assert!(found(&worst, "node-loss")[0].ends_with("can fence n1 (power has failed on n2 and n3)"));
+    assert_eq!(
+        advice_on_losses(&worst),
+        ["Repair power on n2 and n3, then run: crm_resource --cleanup --resource power"]
+    );
+    let devices =
+        Setup::shop().devices.replace("<operations>", &(meta("power", &[("target-role", "Stopped")]) + "<operations>"));
+    assert_eq!(
+        found(&check(&Setup { devices, ..Setup::shop() }), "unfenceable")[0],
+        "No device can fence n1 (power is disabled)"
+    );
+}
+
+#[test]
+fn maintenance_and_a_silent_quorum_device_are_named() {
+    let running = crate::edited(
+        &Setup { options: vec![("maintenance-mode", "no")], ..Setup::shop() }.running(),
+        "\"no\"",
+        "\"yes\"",
+    );
+    let texts = found(&check_cib(&running, &Surroundings::default()), "node-loss");
+    assert_eq!(texts[0], "If n1 is lost, db and web stay down: n1 is not fenced during maintenance");
+    let mut silent = corosync(2, 2);
+    silent.votes.is_device_silent = true;
+    let advice = advice_on_losses(&check_with(&Setup { nodes: 2, ..Setup::shop() }, &with(silent)));
+    assert!(advice.len() == 2 && advice[0].starts_with("Repair the quorum device"), "{advice:?}");
+}
+
+#[test]
+fn the_constraint_of_a_fence_handler_is_named_and_never_weakened() {
+    let mut setup = Setup::replicated()
+        .and("<rsc_colocation id='with-db' rsc='share' with-rsc='dbs' with-rsc-role='Promoted' score='INFINITY'/>")
+        .and(
+            "<rsc_location id='drbd-fence-by-handler-r0' rsc='dbs'><rule id='r' role='Promoted' score='-INFINITY'>\
+              <expression id='e' attribute='#uname' operation='ne' value='n1'/></rule></rsc_location>",
+        );
+    setup.resources += &format!("<group id='share'>{}{}</group>", primitive("fs", ""), primitive("nfs", ""));
+    let check = check(&setup);
+    let reason = "no instance of db can be promoted (on n2 and n3: location drbd-fence-by-handler-r0)";
+    assert_eq!(found(&check, "node-loss"), [format!("If n1 is lost, db, fs and nfs stay down: {reason}")]);
+    assert!(advice_on_losses(&check)[0].starts_with("Repair the replication to n2 and n3."));
+}
+
+#[test]
+fn a_remote_node_that_is_tried_again_is_fenced_once() {
+    let interval = pairs("instance_attributes", "far", &[("reconnect_interval", "60s")]);
+    let far = primitive("far", &interval).replace("provider='test' type='Agent'", "provider='pacemaker' type='remote'");
+    let setup = Setup {
+        devices: device("power", &[("pcmk_host_list", "n1 n2 n3 far")]),
+        resources: far + &primitive("app", ""),
+        constraints: location("there", "app", "far", "10"),
+        ..Setup::shop()
+    };
+    let check = check(&setup);
+    assert_eq!(check.survives_any_loss(), Some(true));
+    assert!(check.outlooks().iter().any(|outlook| outlook.fault.node() == "far" && outlook.fenced == ["far"]));
+}
+
+#[test]
+fn only_a_resource_with_a_threshold_moves_when_it_fails() {
+    let check = check(&Setup::shop());
+    let moves = |name: &str| {
+        let outlook = check.outlooks().iter().find(|outlook| outlook.fault.subject() == name);
+        outlook.expect("a simulated failure").changed.contains_key(name)
+    };
+    assert!(moves("db") && !moves("web"));
+}
+
+#[test]
+fn wrong_options_agents_and_parameters_are_found() {
+    let options = vec![("no-quorum-policy", "ignore"), ("stonith-timeout", "soon")];
+    let resources = Setup::shop().resources + &primitive("typo", "").replace("Agent", "Agnet");
+    let metadata =
+        AgentDescription::parse("<resource-agent><parameters><parameter name='keys'/></parameters></resource-agent>");
+    let agents =
+        [("Agent", metadata.ok()), ("Agnet", None)].map(|(name, found)| (("test".to_owned(), name.to_owned()), found));
+    let surroundings = Surroundings { agents: agents.into(), ..Surroundings::default() };
+    let findings = check_with(&Setup { options, resources, ..Setup::shop() }, &surroundings).findings();
+    let problems = findings.iter().filter(|finding| finding.severity > Severity::Ok);
+    assert_eq!(
+        problems.map(core_diagnosis::Finding::id).collect::<Vec<_>>(),
+        ["no-quorum-policy", "invalid-option:stonith-timeout", "unknown-parameter:web", "unknown-agent:typo"]
+    );
+}
+
+#[test]
+fn a_file_system_on_drbd_needs_its_colocation_and_its_order() {
+    const WITH: &str = "<rsc_colocation id='w' rsc='fs' with-rsc='dbs' with-rsc-role='Promoted' score='INFINITY'/>";
+    const AFTER: &str = "<rsc_order id='a' first='dbs' first-action='promote' then='fs' then-action='start'/>";
+    const INDIRECT: &str = "<rsc_order id='s'><resource_set id='1' action='promote'><resource_ref id='dbs'/></resource_set>\
+        <resource_set id='2' action='start'><resource_ref id='x'/></resource_set></rsc_order><rsc_order id='o' first='x' then='fs'/>";
+    let texts = |constraints: &[&str]| {
+        let mut setup = Setup::replicated().and(&constraints.concat());
+        let fs = primitive("fs", &pairs("instance_attributes", "fs", &[("device", "/dev/drbd0")]));
+        setup.resources =
+            setup.resources.replace("Agent", "drbd") + &fs.replace("Agent", "Filesystem") + &primitive("x", "");
+        found(&check(&setup), "untied-file-system")
+    };
+    assert!(texts(&[WITH, AFTER]).is_empty() && texts(&[WITH, INDIRECT]).is_empty());
+    assert_eq!(texts(&[WITH]), ["fs is on DRBD, but has no order after its promoted instance"]);
+    let without_role = WITH.replace("with-rsc-role='Promoted'", "");
+    assert_eq!(texts(&[&without_role, AFTER]), ["fs is on DRBD, but has no colocation with its promoted instance"]);
+}
+
+#[test]
+fn an_accepted_finding_is_a_remark_with_its_reason() {
+    let setup = Setup::shop().and(&location("cli-prefer-web", "web", "n1", "10"));
+    assert_eq!(check(&setup).severity(), Severity::Warning);
+    for end in ["\n", "\r\n", "\r"] {
+        let file = format!("\u{feff}# ours{end}{end} leftover:cli-prefer-web\u{a0} until Monday {end}");
+        let accepted = Accepted::parse(file.as_bytes()).expect("a valid file");
+        let check = check_with(&setup, &Surroundings { accepted, ..Surroundings::default() });
+        assert_eq!(check.severity(), Severity::Ok);
+        assert!(check.findings().iter().any(|finding| finding.text.ends_with("moving web (accepted: until Monday)")));
+    }
+    assert_eq!(
+        Accepted::parse(b"\r\nsingle-link"),
+        Err("line 2: write after single-link why you accept it".to_owned())
+    );
+    assert!(Accepted::parse(b"\xff\xfes\0").is_err_and(|error| error.contains("UTF-16")));
 }

@@ -109,3 +109,11 @@ fn promotions_are_explained_by_their_scores() {
     let lost = after(&cib, &Events { failed: vec!["n1".to_owned()], ..Events::default() });
     assert_eq!(story(&lost, "db"), "db stops on n1, because n1 is lost.");
 }
+
+#[test]
+fn a_move_that_waits_for_fencing_has_not_happened() {
+    let lost = after(&Setup::shop().running(), &Events { failed: vec!["n1".to_owned()], ..Events::default() });
+    let answer = ask("web", None, &[&lost], Some(&lost));
+    assert_eq!((answer.tale, answer.awaited.map(|awaited| awaited.node)), (None, Some("n1".to_owned())));
+    assert_eq!(ask("web", None, &[&lost], Some(&transit(&lost))).awaited, None);
+}

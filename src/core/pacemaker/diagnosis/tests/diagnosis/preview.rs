@@ -1,4 +1,4 @@
-use crate::{Setup, edited, input, location, primitive};
+use crate::{Setup, edited, input, location, meta, primitive};
 use core_diagnosis::Preview;
 use core_xml::Document;
 
@@ -66,4 +66,17 @@ fn what_happens_anyway_is_no_disruption() {
     let cib = crate::with_result(&Setup::shop().running(), "web_monitor_10000@n1=1");
     let preview = preview(&cib, &Setup::shop().and(&location("harmless", "db", "n3", "1")).cib());
     assert_eq!((preview.disruptions.len(), preview.pending.len()), (0, 1));
+}
+
+#[test]
+fn a_changed_device_that_unfences_restarts_a_resource_once() {
+    let mut setup = Setup::shop();
+    setup.devices =
+        setup.devices.replace("<operations>", &(meta("power", &[("provides", "unfencing")]) + "<operations>"));
+    let pair = |name: &str, value| format!("<nvpair id='NODE-{}' name='{name}' value='{value}'/>", &name[1..]);
+    let unfenced = pair("#node-unfenced", "1") + &pair("#digests-all", "power:fence_sbd:old,");
+    setup.node_content = format!("<instance_attributes id='NODE-a'>{unfenced}</instance_attributes>");
+    let cib = setup.running();
+    let calls = preview(&cib, &edited(&cib, "n1 n2 n3", "n3 n2 n1")).calls;
+    assert_eq!(calls.iter().filter(|call| call.to_string() == "stop db on n1").count(), 1, "{calls:?}");
 }

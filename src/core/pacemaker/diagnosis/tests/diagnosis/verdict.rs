@@ -18,10 +18,9 @@ fn a_resource_that_can_start_nowhere_is_critical() {
     let (severity, texts) = judge(&transit(&after(&cib, &Events { exhausted, ..Events::default() })), &[]);
     assert_eq!(severity, Severity::Critical);
     assert_eq!(
-        texts[..3],
+        texts[..2],
         [
-            "db does not run, because it failed on n1, n2 and n3",
-            "web does not run: db stays stopped, because it failed on n1, n2 and n3",
+            "db does not run, because it failed on n1, n2 and n3. This also affects web",
             "db has a fail count of INFINITY on n1",
         ]
     );
@@ -100,4 +99,24 @@ fn a_fault_that_corosync_works_round_is_a_warning_with_advice() {
     let findings = Verdict::of(&status, Reach { network_faults: &[fault], ..Reach::default() }).findings;
     let shown: Vec<_> = findings.iter().map(|found| (found.severity, &*found.text, &*found.advice)).collect();
     assert_eq!(shown, [(Severity::Warning, "Link 1 loses packets", "Check its cables")]);
+}
+
+#[test]
+fn the_resources_of_a_lost_node_share_one_finding() {
+    let cib = after(&Setup::shop().running(), &Events { failed: vec!["n1".to_owned()], ..Events::default() });
+    let mut texts = judge(&cib, &[]).1;
+    texts.retain(|text| text.contains("unknown state"));
+    assert!(
+        texts.len() == 1 && texts[0].contains(" on n1. This also affects ") && texts[0].ends_with("web"),
+        "{texts:?}"
+    );
+}
+
+#[test]
+fn a_silent_quorum_device_is_a_warning() {
+    let status = Status::read(input(&Setup::shop().running()));
+    assert_eq!(
+        Verdict::of(&status, Reach { is_quorum_device_silent: true, ..Reach::default() }).severity(),
+        Severity::Warning
+    );
 }

@@ -1,0 +1,178 @@
+//! Finds out why services stay down after a fault, and why a node is not fenced.
+
+use super::{Bench, Down, Fault, Outlook, timeouts::timeout_of};
+use crate::{Instance, advice, forecast::service_of};
+use core_scheduler::{Bond, Ground, Motive, Plan, Tense, enumerate};
+use core_status::{Role, RscId, Status, Task};
+use core_values::INFINITY;
+use std::collections::BTreeSet;
+
+/// Returns a reason without services.
+fn cause(reason: String, advice: impl Into<String>) -> Down {
+    Down { resources: Vec::new(), reason, advice: advice.into() }
+}
+
+/// Returns the nodes on which a fence device has failed, and has not been started since.
+pub(super) fn nodes_of_failed_device(status: &Status, device: RscId) -> Vec<&str> {
+    let has_recovered = |node| status[device].running_on.contains(&node);
+    let failed = status.nodes.ids().filter(|node| status.recorded_failures(*node, device).count > 0);
+    // a device that runs elsewhere has worked since, unless the cluster has given up on it here
+    let is_exhausted = |node| status.recorded_failures(node, device).count >= status[device].migration_threshold.max(1);
+    let failed =
+        failed.filter(|node| !has_recovered(*node) && (status[device].running_on.is_empty() || is_exhausted(*node)));
+    failed.map(|node| status[node].name.as_str()).collect()
+}
+
+impl Bench {
+    /// Returns the services that do not come back, by their reasons. `plan` is that of the final state. Has an entry without
+    /// services if a node is not fenced although none suffers from that.
+    pub(super) fn explain_down(&self, outlook: &Outlook, plan: &Plan, survivors: &[&str]) -> Vec<Down> {
+        let general = match outlook.unfenced.first() {
+            _ if survivors.is_empty() => Some(cause("no other node is left".to_owned(), "Add a node")),
+            Some(node) => Some(self.why_unfenced(outlook, node, survivors)),
+            None => None,
+        };
+        let mut all: Vec<Down> = general.iter().filter(|_| !outlook.unfenced.is_empty()).cloned().collect();
+        for name in outlook.changed.keys().filter(|name| self.is_down(outlook, name)) {
+            let Some(down) = general.clone().or_else(|| self.why_down(outlook, plan, name)) else { continue };
+            match all.iter_mut().find(|known| known.reason == down.reason) {
+                Some(known) => known.resources.push(name.clone()),
+                None => all.push(Down { resources: vec![name.clone()], ..down }),
+            }
+        }
+        if all.is_empty() && !matches!(outlook.fault, Fault::Failure { .. }) {
+            all.extend(self.find_endless_wait(outlook.fault.node(), survivors.len()));
+        }
+        all
+    }
+
+    /// Returns the services that only a remote node has, if `delegates` nodes would try to connect to it for ever. Their starts
+    /// elsewhere can wait for that, which no simulation shows.
+    fn find_endless_wait(&self, node: &str, delegates: usize) -> Option<Down> {
+        let status = &self.status;
+        let id = status[status.nodes.find(node)?].connection.filter(|id| status[*id].reconnect_interval == 0)?;
+        let (threshold, expiry) = (status[id].migration_threshold, status[id].failure_timeout.saturating_mul(1000));
+        let attempt = timeout_of(status, id, &Task::Start, 0).unwrap_or(0);
+        let is_endless = threshold == 0
+            || (threshold >= INFINITY && !status.options.start_failure_is_fatal)
+            || (1..attempt.saturating_mul(i64::try_from(delegates).unwrap_or(i64::MAX))).contains(&expiry);
+        let only_there = self.services.iter().filter(|(_, instances)| {
+            instances.iter().all(|own| own.node == node)
+                || instances.iter().any(|own| own.node == node && own.is_promoted)
+        });
+        let resources: Vec<String> = only_there.map(|(name, _)| name.clone()).collect();
+        let reason = format!("the cluster tries to connect to {node} for ever, and starts elsewhere can wait for that");
+        (is_endless && !resources.is_empty())
+            .then(|| Down { resources, ..cause(reason, format!("Set a reconnect_interval for {node}")) })
+    }
+
+    /// Returns whether a service has lost all its instances, or its last promoted one.
+    fn is_down(&self, outlook: &Outlook, name: &str) -> bool {
+        let has_promoted = |instances: &[Instance]| instances.iter().any(|instance| instance.is_promoted);
+        let was_promoted = self.services.get(name).is_some_and(|before| has_promoted(before));
+        outlook.changed.get(name).is_some_and(|now| now.is_empty() || (was_promoted && !has_promoted(now)))
+    }
+
+    /// Returns the first cause for which a service is down.
+    fn why_down(&self, outlook: &Outlook, plan: &Plan, name: &str) -> Option<Down> {
+        let status = plan.status();
+        let rsc = status.resources.find_for_user(name)?;
+        if outlook.changed.get(name).is_some_and(|instances| !instances.is_empty()) {
+            return Some(why_unpromoted(plan, rsc, name, outlook.fault.node()));
+        }
+        let mut first = plan.story(rsc).beginning().clone();
+        // a story ends at a clone that runs, although it is no longer promoted
+        let lacks_promotion = |motive: &Motive| {
+            let Ground::Tie { other, bond: Bond::With | Bond::After, .. } = &motive.ground else { return None };
+            let parts = status.resources.primitives(status.resources.find_for_user(other)?);
+            let runs = |name: &&str| outlook.changed.get(*name).is_some_and(|instances| !instances.is_empty());
+            parts
+                .into_iter()
+                .filter_map(|part| service_of(status, part))
+                .filter(runs)
+                .find(|name| self.is_down(outlook, name))
+        };
+        if let Some(clone) = first.motives.iter().find_map(lacks_promotion) {
+            return self.why_down(outlook, plan, clone);
+        }
+        let is_given = |motive: &Motive| {
+            matches!(motive.ground, Ground::Node(_) | Ground::Failure(_)) && motive.nodes == [outlook.fault.node()]
+        };
+        // the fault itself is left out of the reason if there are other motives
+        if !first.motives.iter().all(is_given) {
+            first.motives.retain(|motive| !is_given(motive));
+        }
+        let reason = format!("{} cannot start, because {}", first.resource, first.reasons(Tense::Present));
+        Some(cause(reason, advice::for_stopped(&first, is_given)))
+    }
+
+    /// Returns why a node is never fenced.
+    fn why_unfenced(&self, outlook: &Outlook, node: &str, survivors: &[&str]) -> Down {
+        if !outlook.has_quorum && self.votes.is_device_silent {
+            let reason = format!("the quorum device does not vote, so that there is no quorum to fence {node}");
+            cause(reason, advice::QUORUM_DEVICE)
+        } else if !outlook.has_quorum {
+            cause(format!("the other nodes have no quorum, and {node} is never fenced"), advice::QUORUM)
+        } else if matches!(outlook.fault, Fault::LossWithoutDevice { .. }) {
+            let advice = format!("Add a second device or sbd for {node} as another fencing level");
+            cause(format!("nothing else can fence {node}"), advice)
+        } else if self.coverage.can_fence(node, survivors, None) {
+            cause(format!("{node} is not fenced during maintenance"), "End the maintenance")
+        } else {
+            let (obstacles, advice) = self.why_unfenceable(node, survivors);
+            cause(format!("no remaining node has a device that can fence {node}{obstacles}"), advice)
+        }
+    }
+
+    /// Returns what keeps the nodes `delegates` from using the devices of a node, as an addition to a sentence, and what to do.
+    pub(super) fn why_unfenceable(&self, node: &str, delegates: &[&str]) -> (String, String) {
+        let status = &self.status;
+        let explain = |id: &str| {
+            let device = status.resources.find_for_user(id)?;
+            let mut failed = nodes_of_failed_device(status, device);
+            failed.retain(|host| *host != node && delegates.contains(host));
+            Some(if status.resources.is_disabled(device) {
+                (format!("{id} is disabled"), format!("Set the target-role of {id} to Started"))
+            } else if failed.is_empty() {
+                (format!("{id} is banned from the other nodes"), format!("Allow {id} on another node than {node}"))
+            } else {
+                let failed = enumerate(&failed);
+                (format!("{id} has failed on {failed}"), advice::for_failure(id, &failed))
+            })
+        };
+        let (obstacles, advice): (Vec<_>, Vec<_>) =
+            self.coverage.unusable(node, delegates).into_iter().filter_map(explain).unzip();
+        if obstacles.is_empty() {
+            let advice = format!("Add {node} to the pcmk_host_list of a device, and check its fencing levels");
+            return (String::new(), advice);
+        }
+        (format!(" ({})", obstacles.join("; ")), advice.join(". Or: "))
+    }
+}
+
+/// Returns why no instance of a clone is promoted: the constraints against that, or else what lowers the promotion scores below 0.
+/// The node `faulty` is left out.
+fn why_unpromoted(plan: &Plan, rsc: RscId, name: &str, faulty: &str) -> Down {
+    let status = plan.status();
+    let top = status.resources.top_level(rsc);
+    let (mut causes, mut remedies) = (Vec::new(), Vec::new());
+    for ban in plan.bans() {
+        let nodes = ban.nodes.iter().map(|node| &status[*node]).filter(|node| node.online && node.name != faulty);
+        let nodes: BTreeSet<&String> = nodes.map(|node| &node.name).collect();
+        let nodes = enumerate(&Vec::from_iter(nodes));
+        if ban.role == Role::Promoted && status.resources.top_level(ban.rsc) == top && !nodes.is_empty() {
+            causes.push(format!("on {nodes}: location {}", ban.constraint));
+            remedies.push(advice::for_ban(&ban.constraint, status.resources.printable_id(top), &nodes));
+        }
+    }
+    if causes.is_empty() {
+        let scores = plan.explain(rsc).into_iter().filter_map(|explained| explained.promotion);
+        causes.extend(scores.filter_map(|score| {
+            let worst = score.contributions.into_iter().min_by_key(|part| part.score)?;
+            Some(format!("on {}: {}", score.name, worst.cause?))
+        }));
+        remedies
+            .push(format!("Bring another instance of {name} up to date, so that its agent gives it a promotion score"));
+    }
+    cause(format!("no instance of {name} can be promoted ({})", causes.join("; ")), remedies.join(". Or: "))
+}
