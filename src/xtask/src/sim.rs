@@ -49,7 +49,8 @@ pub(crate) fn sim(seeds: &Seeds) -> Result<()> {
         let sick = run("testkit", "sim", &[&["sick"], arguments].concat());
         run("testkit", "sim", arguments).and(sick)
     };
-    let kinds: [&[&str]; 6] = [&[], &["administration"], &["moments"], &["upgrade"], &["model"], &["fencing"]];
+    let kinds: [&[&str]; 7] =
+        [&[], &["administration"], &["forecasts"], &["moments"], &["upgrade"], &["model"], &["fencing"]];
     let others = kinds.map(|kind| run("pacemaker-sim", "pacemaker-sim", &[kind, arguments].concat()));
     let ais = if seeds.pacemaker { Ok(()) } else { run("ais-sim", "ais-sim", arguments) };
     others.into_iter().chain([ais]).fold(corosync, Result::and)

@@ -37,6 +37,8 @@ pub enum Rule {
     FeatureSet,
     /// A story ends within a time that its timeouts bound, and what it does not concern is recovered without waiting for it.
     InTime,
+    /// After the loss of a node, exactly those services stay down that `cluster-status check` has named.
+    Forecast,
     /// Corosync keeps its own guarantees.
     Corosync,
     /// No daemon panics.

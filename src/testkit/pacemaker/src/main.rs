@@ -45,6 +45,13 @@ const ADMINISTERED: Simulation = Simulation {
     ..CLUSTERS
 };
 
+const FORECASTS: Simulation = Simulation {
+    name: "predicted losses of nodes",
+    run: |seed| run_cluster(seed, Kind::Forecast),
+    trace: |seed| trace_cluster(seed, Kind::Forecast),
+    ..CLUSTERS
+};
+
 const UPGRADED: Simulation = Simulation {
     name: "clusters whose nodes have different releases",
     run: |seed| run_cluster(seed, Kind::Upgrade),
@@ -102,6 +109,7 @@ fn main() -> ExitCode {
         ["model", ref rest @ ..] => (&MODELS, rest),
         ["moments", "cases", only] => return run_cases(only, 1),
         ["moments", "cases", only, every] if let Ok(every @ 1..) = every.parse() => return run_cases(only, every),
+        ["forecasts", ref rest @ ..] => (&FORECASTS, rest),
         ["moments", ref rest @ ..] => (&MOMENTS, rest),
         ref all => (&CLUSTERS, all),
     };
@@ -122,7 +130,7 @@ fn main() -> ExitCode {
         }
         _ => {
             eprintln!(
-                "usage: pacemaker-sim [administration | upgrade | model | moments | fencing] {{seeds FROM COUNT | trace SEED}}\n\
+                "usage: pacemaker-sim [administration | forecasts | upgrade | model | moments | fencing] {{seeds FROM COUNT | trace SEED}}\n\
                  \x20      pacemaker-sim moments cases NAME [EVERY]"
             );
             ExitCode::FAILURE

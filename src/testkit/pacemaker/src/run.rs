@@ -85,6 +85,8 @@ pub enum Kind {
     Upgrade,
     /// A story of [`moments`] has two disturbances.
     Moments,
+    /// An administered cluster loses a node in a calm state, for which `cluster-status check` has made a prediction.
+    Forecast,
 }
 
 /// Simulates a cluster for a seed. `mutation` injects a bug. `is_traced` prints all events.
@@ -95,7 +97,7 @@ pub fn run(seed: u64, kind: Kind, mutation: Option<Mutation>, is_traced: bool) -
     if kind == Kind::Moments {
         return moments::run_seed(seed, is_traced);
     }
-    let scenario = (kind == Kind::Administration).then(|| Scenario::new(seed));
+    let scenario = matches!(kind, Kind::Administration | Kind::Forecast).then(|| Scenario::new(seed));
     let corosync = if kind == Kind::Model { Corosync::Model } else { Corosync::Real };
     let mut cluster = match &scenario {
         Some(scenario) => {
@@ -104,7 +106,8 @@ pub fn run(seed: u64, kind: Kind, mutation: Option<Mutation>, is_traced: bool) -
         None => Cluster::new(seed, new_nodes(seed), corosync, mutation, is_traced),
     };
     observe(&mut cluster, seed, |cluster| match &scenario {
-        Some(scenario) => Administrator::run(cluster, scenario),
+        Some(scenario) if kind == Kind::Forecast => administration::forecast::run(cluster, scenario),
+        Some(scenario) => Administrator::run(cluster, &scenario.steps),
         None if kind == Kind::Upgrade => upgrade::run(cluster).and_then(|()| {
             if seed.is_multiple_of(UPGRADE_WITH_FAULTS) { run_phases(cluster, seed) } else { Ok(Duration::ZERO) }
         }),

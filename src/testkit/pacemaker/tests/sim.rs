@@ -147,6 +147,11 @@ fn every_guarantee_holds_with_an_administrator() {
 }
 
 #[test]
+fn the_check_predicts_what_the_loss_of_a_node_leaves_down() {
+    assert_guarantees(&(0..SCENARIOS).collect::<Vec<u64>>(), Kind::Forecast);
+}
+
+#[test]
 fn every_guarantee_holds_in_stories_with_two_disturbances() {
     let results = run_in_parallel(STORY_SEEDS, |seed| run(seed as u64, Kind::Moments, None, false));
     assert_no_violation(&results);

@@ -226,6 +226,13 @@ impl Configuration {
         self.options.iter().chain(&self.resource_defaults).any(|pair| *pair == (name, value))
     }
 
+    /// Returns whether the cluster may try to connect to a lost remote node for ever.
+    #[must_use]
+    pub fn connects_for_ever(&self) -> bool {
+        let endless = [("start-failure-is-fatal", "false"), ("migration-threshold", "0"), ("failure-timeout", "20s")];
+        endless.iter().any(|(name, value)| self.has_option(name, value))
+    }
+
     /// Returns whether a group or constraints connect two resources, or they are the same.
     pub(crate) fn are_related(&self, one: Resource, other: Resource) -> bool {
         let root = |resource: Resource| {

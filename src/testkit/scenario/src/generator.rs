@@ -184,10 +184,7 @@ impl Generator<'_> {
         }
         // recovery must not depend on the return of a host
         let stays_off = self.off.first().copied().filter(|_| self.removed.is_none() && self.random.permille(500));
-        // with these options, the cluster tries to connect for ever
-        let endless = [("start-failure-is-fatal", "false"), ("migration-threshold", "0"), ("failure-timeout", "20s")];
-        let is_retried = endless.iter().any(|(name, value)| self.configuration.has_option(name, value));
-        let stays_off = stays_off.filter(|host| *host != Host::REMOTE || !is_retried);
+        let stays_off = stays_off.filter(|host| *host != Host::REMOTE || !self.configuration.connects_for_ever());
         for step in std::mem::take(&mut self.undo) {
             if Some(step) != stays_off.map(Step::Boot) {
                 self.add(step);

@@ -1,6 +1,7 @@
-//! Carries out a [`Scenario`]: the same configurations, commands and faults as `make drill`.
+//! Carries out a [`scenario::Scenario`]: the same configurations, commands and faults as `make drill`.
 
 mod calm;
+pub(crate) mod forecast;
 mod tools;
 
 use crate::{
@@ -10,7 +11,7 @@ use crate::{
     part::Part,
 };
 use core_xml::{Document, Limits};
-use scenario::{Configuration, Daemon, Host, Role, STEP_TIMEOUT, Scenario, Site, Step, WATCH};
+use scenario::{Configuration, Daemon, Host, Role, STEP_TIMEOUT, Site, Step, WATCH};
 use std::time::Duration;
 use testkit::sim::faults::Fault;
 use tools::Tools;
@@ -58,10 +59,10 @@ impl Administrator<'_> {
     }
 
     /// Boots the cluster and takes all steps. Returns the longest time that one has waited, or the first violation.
-    pub(crate) fn run(cluster: &mut Cluster, scenario: &Scenario) -> Result<Duration, Flaw> {
+    pub(crate) fn run(cluster: &mut Cluster, steps: &[(Duration, Step)]) -> Result<Duration, Flaw> {
         cluster.schedule_first_boots();
         let mut administrator = Administrator::new(cluster);
-        for (pause, step) in &scenario.steps {
+        for (pause, step) in steps {
             administrator.wait(*pause)?;
             administrator.take_step(*step)?;
         }

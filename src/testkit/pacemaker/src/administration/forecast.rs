@@ -1,0 +1,66 @@
+//! Compares what `cluster-status check` predicts for the loss of a node with what then happens.
+
+use super::Administrator;
+use crate::{
+    Cluster,
+    judge::{Flaw, Rule},
+};
+use core_diagnosis::{Check, Corosync, Fault, Outlook, Surroundings, Votes};
+use core_status::Input;
+use scenario::{Host, Resource, Role, Scenario, Step};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+/// Time in which the cluster has done what it will do about a loss.
+const RECOVERY: Duration = Duration::from_secs(200);
+
+/// Takes the steps of a scenario up to a random calm state, cuts the power of a random node for good, and compares.
+pub(crate) fn run(cluster: &mut Cluster, scenario: &Scenario) -> Result<Duration, Flaw> {
+    let calm = scenario.steps.iter().enumerate().filter(|(_, (_, step))| *step == Step::Check(false));
+    let ends: Vec<usize> = calm.map(|(index, _)| index + 1).collect();
+    let steps = &scenario.steps[..cluster.random.choose(&ends)];
+    let waited = Administrator::run(cluster, steps)?;
+    let mut outlooks = predict(cluster)?;
+    let outlook = outlooks.swap_remove(cluster.random.below(outlooks.len() as u64) as usize);
+    let host = Host::named(outlook.fault.node()).expect("a host of the scenario");
+    cluster.trace(&format!("PREDICTED {outlook:?}"));
+    let before = services(cluster);
+    let mut administrator = Administrator::new(cluster);
+    administrator.take_step(Step::PowerOff(host))?;
+    administrator.wait(RECOVERY)?;
+    let lost: BTreeSet<&str> = before.difference(&services(cluster)).map(|(resource, _)| resource.id()).collect();
+    let predicted: BTreeSet<&str> = outlook.down.iter().flat_map(|down| &down.resources).map(String::as_str).collect();
+    // the check cannot know which starts will wait for the connection
+    let is_uncertain = host == Host::REMOTE && scenario.configuration.connects_for_ever() && !outlook.is_survived();
+    if lost != predicted && !is_uncertain {
+        return Err((Rule::Forecast, format!("without {host:?}, {lost:?} are down, but the check says {predicted:?}")));
+    }
+    Ok(waited)
+}
+
+/// Returns what the check predicts for the loss of each node.
+fn predict(cluster: &Cluster) -> Result<Vec<Outlook>, Flaw> {
+    let status =
+        cluster.find_dc().and_then(|dc| Some(cluster.read_status(dc, cluster.nodes[dc].current_cib()?.clone())));
+    let status = status.ok_or_else(|| (Rule::Leader, "no DC has a CIB".to_owned()))?;
+    // the simulated corosync always expects three votes
+    let online = status.nodes.ids().filter(|node| status[*node].online && !status.is_guest_or_remote(*node));
+    let members: BTreeMap<String, u32> = online.map(|node| (status[node].id.clone(), 1)).collect();
+    let votes = Votes { total: members.values().sum(), members, expected: 3, needed: 2, ..Votes::default() };
+    let surroundings =
+        Surroundings { corosync: Some(Corosync { votes, ..Corosync::default() }), ..Surroundings::default() };
+    let input = status.input;
+    let mut check = Check::new(Input::new(input.cib.clone(), input.now, input.release), &surroundings);
+    while check.survives_any_loss().is_none() {
+        check.step();
+    }
+    Ok(check.outlooks().iter().filter(|outlook| matches!(outlook.fault, Fault::Loss { .. })).cloned().collect())
+}
+
+/// Returns the roles in which each resource works on any node. A promoted instance also counts as started.
+fn services(cluster: &Cluster) -> BTreeSet<(Resource, Role)> {
+    let instances = cluster.nodes.iter().flat_map(|node| &node.resources);
+    instances.flat_map(|(resource, role)| [(*resource, *role), (*resource, Role::Started)]).collect()
+}
