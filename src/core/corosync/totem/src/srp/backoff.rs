@@ -61,7 +61,7 @@ struct Record {
     has_ended_early: bool,
     /// When the node was excluded as a member, within [`EXCLUSION_MEMORY`].
     exclusions: Vec<Nanos>,
-    /// Sequence number of the last ring that had the node.
+    /// Sequence number of the last ring that had the node; 0 if it is a member again.
     shared_seq: u64,
     /// The time of its last frame, and of the first one after a gap.
     last_heard: Nanos,
@@ -95,6 +95,10 @@ impl Record {
         self.last_heard = now;
         if is_after_gap {
             self.heard_since = now;
+        }
+        // what was wrong before its restart says nothing about it
+        if (1..seq).contains(&self.shared_seq) && !self.is_later_ring_of_same_run(seq) {
+            self.exclusions.clear();
         }
         match self.backoff {
             Some((Backoff::FailedToJoin, until)) if now >= until => {
