@@ -62,6 +62,8 @@ fn every_rule_holds_on_sick_networks() {
         2040, // a node entered commit before it had sent its accusation
         3326, // an outdated join message made a healthy node wait for five minutes
         3852, // a node that had failed to receive gathered for ever
+        6415, // after a pause, a node committed a ring that the others had given up
+        6752, // the frames of a node that had restarted unnoticed counted as duplicates
     ];
     outcomes.extend(fixed.map(|seed| sick::run_seed(seed, false)));
     assert_no_violations(outcomes.into_iter().filter_map(Result::err));

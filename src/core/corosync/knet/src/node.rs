@@ -5,7 +5,7 @@ use crate::packet_crypto::PacketCrypto;
 use crate::reassembly::Reassembler;
 use crate::relay::{Offer, Route};
 use crate::shell::{SendError, Shell};
-use crate::window::Window;
+use crate::window::{WIDTH, Window};
 use crate::wire::Data;
 use core_types::{Level, Nanos, NodeId};
 use std::cmp::Reverse;
@@ -37,6 +37,8 @@ pub(crate) struct Node {
     reassembler: Reassembler,
     /// The last sequence number in a regular ping, and in one that only announces a number.
     announced: [Option<u16>; 2],
+    /// The number in the last ping over each link.
+    pinged: BTreeMap<u8, u16>,
     /// Whether frames have arrived since the last ping that only announces a number.
     has_received: bool,
     /// What the node offers as a relay.
@@ -60,6 +62,7 @@ impl Node {
             window: Window::new(),
             reassembler: Reassembler::default(),
             announced: [None; 2],
+            pinged: BTreeMap::new(),
             has_received: false,
             offer: Offer::default(),
             route: None,
@@ -164,6 +167,14 @@ impl Node {
         }
         self.window.record(data.seq);
         true
+    }
+
+    /// Handles a ping over a link. If its number is below that of the last one, the node has restarted, and its first ping was lost.
+    pub(crate) fn handle_ping(&mut self, link: u8, seq: u16, timed: bool) {
+        if self.pinged.insert(link, seq).is_some_and(|last| (1..WIDTH).contains(&last.wrapping_sub(seq))) {
+            self.reset(None);
+        }
+        self.handle_announced_seq(seq, timed);
     }
 
     /// Handles the sequence number in a ping. Frames to other nodes count, too, so that numbers may wrap around unnoticed. A

@@ -330,7 +330,7 @@ impl Knet {
         });
         let next = link.next_timeout(now);
         if let Packet::Ping(ping) = control {
-            node.handle_announced_seq(ping.seq, ping.timed);
+            node.handle_ping(number, ping.seq, ping.timed);
             has_changed |= node.offer.record_marker(ping.has_relay_marker());
         }
         self.due = self.due.min(next.max(now));

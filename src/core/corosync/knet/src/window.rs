@@ -3,7 +3,7 @@
 //! Sequence numbers have 16 bits and wrap around. The last [`WIDTH`] of them are recorded. All other numbers count as new.
 
 /// Number of recorded sequence numbers (`KNET_CBUFFER_SIZE`).
-const WIDTH: u16 = 4096;
+pub(crate) const WIDTH: u16 = 4096;
 
 /// The last sequence numbers of one node.
 #[derive(Clone, Debug)]

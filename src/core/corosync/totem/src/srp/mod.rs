@@ -400,6 +400,10 @@ impl Srp {
     /// Carries out the action of an expired timer. Ignores token timers in states in which they do not apply.
     fn handle_timer(&mut self, timer: Timer) {
         match timer {
+            // the ring has broken, and the join messages that wait may be from a gather that has ended
+            Timer::Pause if self.now.saturating_sub(self.pause_stamp) >= millis_to_nanos(self.config.token) => {
+                self.detect_pause();
+            }
             Timer::Pause => self.restart_pause_detection(),
             Timer::TokenLoss => self.handle_token_loss(),
             Timer::Heartbeat => {
