@@ -26,6 +26,8 @@ const EXCLUSION_MEMORY: Nanos = 600_000 * MILLIS;
 const EXCLUSIONS_MAX: usize = 3;
 /// Maximum number of times that the backoff of a ring without a majority doubles.
 const MINORITY_DOUBLINGS_MAX: u32 = 4;
+/// Minimum silence that counts as a gap, also with a shorter `token`. A ring with little traffic sends no frames more often.
+const GAP_MIN: Nanos = 1000 * MILLIS;
 /// Time for which a node in quarantine must be heard without a gap.
 const PROBATION: Nanos = 60_000 * MILLIS;
 
@@ -91,7 +93,7 @@ impl Record {
 
     /// Handles a frame of the node, whose ring has the number `seq`. Ends a backoff whose reason seems to be gone.
     fn record_frame(&mut self, seq: u64, now: Nanos, config: &Config) {
-        let is_after_gap = now.saturating_sub(self.last_heard) > millis_to_nanos(config.token);
+        let is_after_gap = now.saturating_sub(self.last_heard) > millis_to_nanos(config.token).max(GAP_MIN);
         self.last_heard = now;
         if is_after_gap {
             self.heard_since = now;
