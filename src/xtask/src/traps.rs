@@ -217,7 +217,7 @@ const RING_TRAPS: [Trap; 4] = [
     Trap {
         name: "a restart of the gather moves the deadlines",
         file: "../corosync/totem/src/srp/gather.rs",
-        place: "State::Gather => «{}»\n            State::Commit => self.silences",
+        place: "State::Gather => {«»}\n            State::Commit => self.silences",
         wrong: "self.silences.clear()",
     },
     Trap {
