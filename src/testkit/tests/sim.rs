@@ -60,6 +60,7 @@ fn every_rule_holds_on_sick_networks() {
     let mut outcomes = run_in_parallel(SICK_SEEDS, |seed| sick::run_seed(seed, false));
     let fixed = [
         91,   // with short timers, the usual pauses between frames ended each backoff
+        523,  // after a pause, a node went on with an old token
         2040, // a node entered commit before it had sent its accusation
         3326, // an outdated join message made a healthy node wait for five minutes
         3852, // a node that had failed to receive gathered for ever

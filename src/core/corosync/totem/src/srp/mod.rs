@@ -401,7 +401,7 @@ impl Srp {
     fn handle_timer(&mut self, timer: Timer) {
         match timer {
             // the ring has broken, and the join messages that wait may be from a gather that has ended
-            Timer::Pause if self.now.saturating_sub(self.pause_stamp) >= millis_to_nanos(self.config.token) => {
+            Timer::Pause if self.has_missed_ring() => {
                 self.detect_pause();
             }
             Timer::Pause => self.restart_pause_detection(),
@@ -477,6 +477,11 @@ impl Srp {
         self.timers.arm(Timer::Pause, self.now + millis_to_nanos(self.config.token) / 5);
     }
 
+    /// Returns whether this process was certainly paused for the whole token timeout. Its last sign of life can be a fifth older.
+    fn has_missed_ring(&self) -> bool {
+        self.now.saturating_sub(self.pause_stamp) >= millis_to_nanos(self.config.token) * 6 / 5
+    }
+
     /// Returns whether this process was paused for more than half of the token timeout. If so, requests that all unread
     /// frames are discarded, since their join messages are outdated.
     fn detect_pause(&mut self) -> bool {
@@ -486,6 +491,10 @@ impl Srp {
         }
         let ms = pause / core_types::MILLIS;
         self.log(Level::Notice, format!("Process pause detected for {ms} ms, flushing membership messages."));
+        // a token that this node held or finds now is one that the others have given up
+        if self.state == State::Operational && self.has_missed_ring() {
+            self.arm(Timer::TokenLoss, 0);
+        }
         self.restart_pause_detection();
         self.out.push_back(Action::DiscardReceived);
         true
