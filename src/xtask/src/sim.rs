@@ -1,5 +1,6 @@
 //! `make sim`: runs the simulations, optimised and with all checks: corosync alone, also on sick networks, whole clusters,
-//! administered and upgraded ones, stories with two disturbances, pacemaker on a model of corosync, fencers alone, and aisd. Also `make moments`.
+//! administered and upgraded ones, predicted losses, stories with two disturbances, pacemaker on a model of corosync, fencers alone,
+//! and aisd. Also `make moments`.
 
 use crate::{Result, run};
 use clap::Args;

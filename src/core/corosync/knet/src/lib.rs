@@ -19,6 +19,7 @@ mod path;
 mod pinger;
 mod reassembly;
 mod relay;
+mod route;
 mod shell;
 mod statistics;
 mod traffic;

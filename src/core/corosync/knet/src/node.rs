@@ -3,7 +3,7 @@
 use crate::link::Link;
 use crate::packet_crypto::PacketCrypto;
 use crate::reassembly::Reassembler;
-use crate::relay::{Offer, Route};
+use crate::route::{Offer, Route};
 use crate::shell::{SendError, Shell};
 use crate::window::{WIDTH, Window};
 use crate::wire::Data;

@@ -7,69 +7,13 @@
 use crate::node::Node;
 use crate::packet_crypto::PacketCrypto;
 use crate::path;
+use crate::route::{Offer, Route};
 use crate::wire::{REACH_SIZE, Reach, Report};
 use core_types::{MILLIS, Nanos, NodeId};
 use std::collections::BTreeMap;
 
 /// Minimum interval between reports.
 const REPORT_INTERVAL_MIN: Nanos = 100 * MILLIS;
-
-/// The way to a node through a relay.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Route {
-    pub(crate) via: NodeId,
-    /// Maximum frame data in a packet on the relay's own path, in bytes.
-    pub(crate) payload: usize,
-    /// Since when the node has needed a relay.
-    pub(crate) since: Nanos,
-}
-
-/// What another node offers as a relay.
-#[derive(Debug, Default)]
-pub(crate) struct Offer {
-    /// Whether its last ping had the marker.
-    is_marked: bool,
-    /// The nodes in its reports, by ascending id. They count for as long as it answers: a lost report is repeated.
-    reached: Vec<Reach>,
-}
-
-impl Offer {
-    /// Returns whether the node takes part in the relay.
-    pub(crate) fn is_marked(&self) -> bool {
-        self.is_marked
-    }
-
-    /// Records whether a ping of the node had the marker. Returns whether that has changed.
-    pub(crate) fn record_marker(&mut self, is_marked: bool) -> bool {
-        let has_changed = self.is_marked != is_marked;
-        if has_changed {
-            *self = Offer { is_marked, reached: Vec::new() };
-        }
-        has_changed
-    }
-
-    /// Forgets the node's reports.
-    pub(crate) fn withdraw(&mut self) {
-        self.reached.clear();
-    }
-
-    /// Stores a report. Returns whether it differs from the last one.
-    pub(crate) fn record_report(&mut self, report: Report) -> bool {
-        let start = self.reached.partition_point(|reach| reach.node < *report.ids.start());
-        let end = self.reached.partition_point(|reach| reach.node <= *report.ids.end());
-        let has_changed = self.reached[start..end] != report.reached;
-        if has_changed {
-            self.reached.splice(start..end, report.reached);
-        }
-        has_changed
-    }
-
-    /// Returns the payload of the relay's path to a node, or `None` if it does not reach that node.
-    fn payload_to(&self, node: NodeId) -> Option<usize> {
-        let index = self.reached.binary_search_by_key(&node.0, |reach| reach.node.into()).ok()?;
-        Some(self.reached[index].payload.into())
-    }
-}
 
 /// This node's part in the relay.
 #[derive(Debug)]
@@ -90,7 +34,7 @@ impl Relay {
     /// Gives each node without an answering link a route, if there is a relay for it. Makes a report due if this node's own
     /// reach has changed.
     pub(crate) fn update(&mut self, local: u16, nodes: &mut BTreeMap<NodeId, Node>, crypto: &PacketCrypto, now: Nanos) {
-        let answering = nodes.iter().filter(|(_, node)| node.offer.is_marked && node.is_answering());
+        let answering = nodes.iter().filter(|(_, node)| node.offer.is_marked() && node.is_answering());
         let reach = |(id, node): (&NodeId, &Node)| {
             Some(Reach { node: u16::try_from(id.0).ok()?, payload: u16::try_from(node.link_payload(crypto)?).ok()? })
         };
@@ -100,7 +44,7 @@ impl Relay {
             self.reached = reached;
             self.report_due = self.report_due.min(self.last_report + REPORT_INTERVAL_MIN).max(now);
         }
-        let relays = answering.filter(|(_, node)| !node.offer.reached.is_empty());
+        let relays = answering.filter(|(_, node)| node.offer.reaches_any());
         let relays: Vec<(NodeId, &Offer)> = relays.map(|(id, node)| (*id, &node.offer)).collect();
         let payload_min = path::min_payload(crypto.overhead());
         let route_of = |(&id, node): (&NodeId, &Node)| {
@@ -147,12 +91,14 @@ mod tests {
     fn long_reports_are_split_and_fit_the_narrowest_path() {
         let reached: Vec<Reach> = (1..=383).map(|node| Reach { node: 3 * node, payload: 1446 }).collect();
         let mut relay = Relay { reached: reached.clone(), ..Relay::new(7) };
-        let mut offer = Offer { is_marked: true, reached: vec![Reach { node: 271, payload: 900 }] };
+        let mut offer = Offer::default();
+        offer.record_report(Report { run: 7, ids: 0..=u16::MAX, reached: vec![Reach { node: 271, payload: 900 }] });
         let payload = path::min_payload(Overhead { block: 16, hash: 64, salt: 16 });
         for report in relay.take_reports(payload, MILLIS, 0).into_iter().rev() {
             assert!(wire::report(1, &report).len() <= payload + wire::HEADER_MAX);
             assert!(offer.record_report(report));
         }
-        assert_eq!(offer.reached, reached);
+        let known = (0..2000_u16).filter(|node| offer.payload_to(NodeId((*node).into())).is_some());
+        assert!(known.eq(reached.iter().map(|reach| reach.node)));
     }
 }

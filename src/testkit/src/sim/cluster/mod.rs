@@ -20,6 +20,9 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::rc::Rc;
 
+/// The indexes of a sender and a receiver.
+type Path = (usize, usize);
+
 /// Number of past frames that are kept for replays.
 const REPLAY_FRAMES_MAX: usize = 300;
 /// Maximum number of processes in groups on one host.
@@ -35,7 +38,7 @@ struct FrameInTransit {
     at: Nanos,
     number: u64,
     /// The indexes of its sender and its receiver.
-    path: (usize, usize),
+    path: Path,
     frame: Rc<[u8]>,
 }
 
@@ -65,7 +68,7 @@ pub struct Cluster {
     in_transit: BinaryHeap<Reverse<FrameInTransit>>,
     frames_scheduled: u64,
     /// Past frames that a fault may send again, each with its path.
-    replayable: Vec<((usize, usize), Rc<[u8]>)>,
+    replayable: Vec<(Path, Rc<[u8]>)>,
     next_fault: Nanos,
     last_pid: u32,
     arbiter: Arbiter,
@@ -346,13 +349,13 @@ impl Cluster {
 
     /// Puts a frame in transit between two hosts. Frames with the same time arrive in the order of these
     /// calls.
-    fn schedule_arrival(&mut self, at: Nanos, path: (usize, usize), frame: Rc<[u8]>) {
+    fn schedule_arrival(&mut self, at: Nanos, path: Path, frame: Rc<[u8]>) {
         self.frames_scheduled += 1;
         self.in_transit.push(Reverse(FrameInTransit { at, number: self.frames_scheduled, path, frame }));
     }
 
     /// Stores a frame with its path. Replaces a random one if [`REPLAY_FRAMES_MAX`] are stored.
-    fn keep_for_replay(&mut self, path: (usize, usize), frame: &Rc<[u8]>) {
+    fn keep_for_replay(&mut self, path: Path, frame: &Rc<[u8]>) {
         if self.replayable.len() < REPLAY_FRAMES_MAX {
             self.replayable.push((path, frame.clone()));
         } else {
