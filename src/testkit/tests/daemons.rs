@@ -47,8 +47,9 @@ fn a_panic_ends_each_daemon_by_sigabrt() {
         let mut daemon = Running::start(&host, "env", &command);
         daemon.await_socket(&host, socket);
         host.write("/run/clock-fails", "").expect("a file of the host");
-        // The daemon reads the time whenever it wakes up.
-        let end = daemon.terminate(&host, package);
+        // The daemon reads the time whenever it wakes up. One of its timers may have done that before the signal.
+        let _ignored = pacemaker::shell(&host, &format!("kill $(pidof {package})"));
+        let end = daemon.end();
         assert_eq!(end.status, "signal 6", "{package}: {end:?}");
         assert!(end.stderr.contains("panicked"), "{package}: {end:?}");
         std::fs::remove_file(host.path("/run/clock-fails")).expect("removed");
