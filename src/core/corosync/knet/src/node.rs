@@ -170,6 +170,7 @@ impl Node {
     }
 
     /// Handles a ping over a link. If its number is below that of the last one, the node has restarted, and its first ping was lost.
+    /// A ping that was overtaken looks the same. That can let a duplicate frame through, which totem drops.
     pub(crate) fn handle_ping(&mut self, link: u8, seq: u16, timed: bool) {
         if self.pinged.insert(link, seq).is_some_and(|last| (1..WIDTH).contains(&last.wrapping_sub(seq))) {
             self.reset(None);

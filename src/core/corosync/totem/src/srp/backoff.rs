@@ -26,7 +26,7 @@ const EXCLUSION_MEMORY: Nanos = 600_000 * MILLIS;
 const EXCLUSIONS_MAX: usize = 3;
 /// Maximum number of times that the backoff of a ring without a majority doubles.
 const MINORITY_DOUBLINGS_MAX: u32 = 4;
-/// Minimum silence that counts as a gap, also with a shorter `token`. A ring with little traffic sends no frames more often.
+/// Minimum silence that counts as a gap, also with a shorter `token`. An idle ring can be silent for nearly as long.
 const GAP_MIN: Nanos = 1000 * MILLIS;
 /// Time for which a node in quarantine must be heard without a gap.
 const PROBATION: Nanos = 60_000 * MILLIS;

@@ -199,7 +199,7 @@ pub(crate) fn join_after_fencing(context: &mut Context) {
     }
 }
 
-/// Has a new controller that has joined before its fencer was ready look for a fencing that it could not be notified of.
+/// Asks the CIB whether this node was recorded as fenced. A new controller that joined before its fencer was ready got no notification.
 fn look_for_own_fencing(context: &mut Context) {
     if context.state == State::Member && !context.settings.is_restarted {
         let path = format!("{}[@join='down' and @expected='down']", context.state_path(&context.own.name));
