@@ -1,9 +1,9 @@
 //! Statuses that newer releases write, or that a step of the clock, a join or a rebuilt node leaves behind.
 
-use core_scheduler::{Settings, schedule};
+use core_scheduler::{Plan, Settings, schedule};
 use core_status::{Input, Status};
 use core_values::DateTime;
-use core_xml::{Document, Limits};
+use core_xml::{Document, Form, Limits};
 
 const NOW: i64 = 1_800_000_000;
 /// The digest of `fake="it's"` from `cibadmin` of Debian 12 and of Debian 13.
@@ -42,12 +42,14 @@ fn cib(nodes: &str, state: &str, history: &str) -> String {
     )
 }
 
-fn summarize(cib: &str) -> String {
+fn plan(cib: &str) -> Plan {
     let cib = Document::parse(cib, Limits::default()).unwrap();
-    let mut plan = schedule(
-        Status::read(Input::new(cib, DateTime::from_timestamp(NOW), core_types::Release::OLDEST)),
-        Settings::default(),
-    );
+    let input = Input::new(cib, DateTime::from_timestamp(NOW), core_types::Release::OLDEST);
+    schedule(Status::read(input), Settings::default())
+}
+
+fn summarize(cib: &str) -> String {
+    let mut plan = plan(cib);
     let _graph = plan.write_graph(0);
     plan.summary().join("\n")
 }
@@ -83,14 +85,19 @@ fn a_monitor_that_fails_after_the_clock_was_set_back_is_recovered() {
 
 /// Returns the summary for two nodes and `resources`, with these states and without fencing.
 fn actions_with(option: &str, resources: &str, states: &[String]) -> String {
-    summarize(&format!(
+    summarize(&cib_with(option, resources, states))
+}
+
+/// Returns the CIB of that cluster.
+fn cib_with(option: &str, resources: &str, states: &[String]) -> String {
+    format!(
         "<cib have-quorum='1'><configuration><crm_config><cluster_property_set id='c'>\
          <nvpair id='s' name='stonith-enabled' value='false'/><nvpair id='t' name='{option}' value='true'/>\
          </cluster_property_set></crm_config><nodes>{NODE}<node id='2' uname='n2'/></nodes><resources>{resources}</resources>\
          <constraints/><rsc_defaults><meta_attributes id='d'><nvpair id='k' name='resource-stickiness' value='9'/>\
          </meta_attributes></rsc_defaults></configuration><status>{}</status></cib>",
         states.concat()
-    ))
+    )
 }
 
 /// Returns the state of an online node with the history of one resource. `node` and `agent` have their XML attributes.
@@ -112,6 +119,28 @@ fn a_start_on_the_target_of_a_former_migration_counts_although_its_clock_is_behi
     let source = state_with("id='1' uname='n1'", WEB, &(migration + &entry("last_0", "stop", 2, 0, NOW - 8, ONCE)));
     let target = state_with("id='2' uname='n2'", WEB, &entry("last_0", "start", 1, 0, NOW - 3600, ONCE));
     assert_eq!(actions_with("symmetric-cluster", &format!("<primitive {WEB}/>"), &[source, target]), "");
+}
+
+/// The reference's DC can stop the source first, and be lost before it has stopped the target.
+#[test]
+fn a_stop_on_the_target_of_a_failed_migration_is_repeated_with_the_source_unless_it_is_known_to_be_newer() {
+    let of_another_dc = |entry: String| entry.replace("-000000000000", "-000000000001");
+    let stop = |time| entry("last_0", "stop", 9, 0, time, ONCE);
+    let after = |source_stop: String| {
+        let nodes = format!("{ONCE} migrate_source='n1' migrate_target='n2'");
+        let source = entry("last_failure_0", "migrate_to", 5, 1, NOW - 60, &nodes) + &source_stop;
+        let states = [
+            state_with("id='1' uname='n1'", WEB, &source),
+            state_with("id='2' uname='n2'", WEB, &of_another_dc(stop(NOW - 900))),
+        ];
+        let cib = cib_with("symmetric-cluster", &format!("<primitive {WEB}/>"), &states);
+        let graph = plan(&cib).write_graph(0);
+        let graph = graph.text(graph.root(), Form::Compact);
+        assert!(graph.contains("web_start_0"), "{graph}");
+        ["n1", "n2"].map(|node| graph.contains(&format!(r#"operation_key="web_stop_0" on_node="{node}""#)))
+    };
+    assert_eq!(after(stop(NOW - 50)), [true, true]);
+    assert_eq!(after(of_another_dc(stop(NOW - 50))), [false, false], "one transition has stopped both");
 }
 
 #[test]

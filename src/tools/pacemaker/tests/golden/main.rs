@@ -47,6 +47,7 @@ const FIXED: &[&str] = &[
     "group-fail",
     "guest-host-not-fenceable",
     "inc4",
+    "migrate-fail-7",
     "migrate-partial-2",
     "order-clone",
     "unfence-definition",
@@ -55,7 +56,7 @@ const FIXED: &[&str] = &[
     "utilization-complex",
 ];
 /// Those among them whose fault later releases have, too.
-const FIXED_IN_ALL: &[&str] = &["migrate-partial-2"];
+const FIXED_IN_ALL: &[&str] = &["migrate-fail-7", "migrate-partial-2"];
 /// The time of the simulations. It is later than all results in the cases.
 const NOW: i64 = 1_790_000_000;
 const PARTS: [&str; 5] = ["scores", "dot", "graph", "summary", "explanations"];

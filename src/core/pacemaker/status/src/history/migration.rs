@@ -7,6 +7,7 @@ use super::{PENDING, node_of, presence::Membership};
 use crate::{HistoryEntry, NodeId, RscId, Status, Task};
 use core_agents::ocf;
 use core_messages::controller::TransitionKey;
+use core_types::Change;
 use std::cmp::Ordering;
 
 /// What a migration has left, as seen from the node whose history is being read.
@@ -20,6 +21,9 @@ pub(super) enum Aftermath {
     Stranded,
     /// The resource may be active on the other node, too.
     AlsoActive { on: NodeId, has_failed: bool },
+    /// The resource has been recovered here, but may still be active on the other node. It `is_doubtful` if only the clocks say that
+    /// the stop there is older than the migration. Stops on both nodes in one transition end that doubt, also if a clock is behind.
+    LeftBehind { on: NodeId, is_doubtful: bool },
     /// The migration can continue.
     UnderWay { source: NodeId, target: NodeId },
     /// The target is gone, so the resource must restart.
@@ -79,9 +83,12 @@ impl<'a> Migration<'a> {
         let arrival = self.arrival();
         let has_source_changed = self.has_later_action(&self.source, self.entry, true);
         let has_target_changed = self.has_later_state(&self.target, arrival);
-        // nothing migrates to where it runs, so that a start there is newer, whatever the two clocks have said
-        let is_started =
-            self.only(&self.target, &Task::Start, |_| true).is_some_and(|start| has_ended_with(start, ocf::OK));
+        // nothing migrates to where it runs. A start or a probe that shows it there is newer, whatever the two clocks have said
+        let is_started = self.target.operations.iter().any(|entry| {
+            let is_probe = entry.task == Task::Monitor && entry.interval == 0;
+            has_ended_with(entry, ocf::OK)
+                && (entry.task == Task::Start || (is_probe && !self.has_later_action(&self.target, entry, true)))
+        });
         if has_source_changed && (arrival.is_some() || has_target_changed || is_started) {
             return None;
         }
@@ -103,11 +110,17 @@ impl<'a> Migration<'a> {
     /// Returns what a failed `migrate_to` has left.
     pub(super) fn after_failure_on_source(&self) -> Aftermath {
         let arrival = self.arrival().filter(|arrival| has_ended_with(arrival, ocf::OK));
-        // the DC stops the target before the source. With the clocks, it could repeat that until the target's has caught up
-        let stop = self.only(&self.target, &Task::Stop, |stop| has_ended_with(stop, ocf::OK));
-        let is_cleared = stop.is_some_and(|stop| self.follows(stop, self.entry).is_none());
-        if !is_cleared && self.may_be_active(&self.target, arrival) {
-            self.target.node.map_or(Aftermath::ActiveHere, |on| Aftermath::AlsoActive { on, has_failed: false })
+        if self.may_be_active(&self.target, arrival) {
+            let stop = self.only(&self.target, &Task::Stop, |stop| has_ended_with(stop, ocf::OK));
+            let is_recovered =
+                self.has_later_action(&self.source, self.entry, true) && self.status.has(Change::FailuresAwaitRecovery);
+            let is_doubtful = stop.is_some_and(|stop| self.follows(stop, self.entry).is_none());
+            match self.target.node {
+                Some(on) if !is_recovered => Aftermath::AlsoActive { on, has_failed: false },
+                Some(on) if !is_doubtful || self.source.node.is_some() => Aftermath::LeftBehind { on, is_doubtful },
+                // the source only shuts down after the recovery
+                _ => Aftermath::ActiveHere,
+            }
         } else if self.has_later_action(&self.source, self.entry, true) {
             Aftermath::ActiveHere
         } else {

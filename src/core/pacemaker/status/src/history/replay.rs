@@ -252,6 +252,13 @@ impl<'a> Replay<'a> {
             Aftermath::ActiveHere => {}
             Aftermath::Moved | Aftermath::Stranded => self.resource().dangling_migrations.insert(0, node),
             Aftermath::AlsoActive { on, has_failed } => add_running(self.status, rsc, on, has_failed),
+            Aftermath::LeftBehind { on, is_doubtful } => {
+                add_running(self.status, rsc, on, false);
+                self.status.require(rsc, Task::Stop, on);
+                if is_doubtful {
+                    self.resource().dangling_migrations.insert(0, node);
+                }
+            }
             Aftermath::UnderWay { source, target } => {
                 add_running(self.status, rsc, target, false);
                 self.resource().partial_migration = Some((source, target));
