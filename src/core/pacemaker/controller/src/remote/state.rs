@@ -100,20 +100,19 @@ impl Remotes {
     }
 }
 
-/// Records a newly connected remote node as up, in the CIB and at the DC. Deletes its former history. Its attributes
-/// stay only if nothing but the host of its last connection has failed.
+/// Records a newly connected remote node as up, in the CIB and at the DC. What was active there counts as forgotten until it
+/// is probed. Its attributes stay only if nothing but the host of its last connection has failed.
 pub(super) fn record_remote_up(node: &str, greeting: &Greeting, context: &mut Context) {
     context.log(Level::Info, "remote_node_up", format!("Announcing Pacemaker Remote node {node}"));
     let release = context.settings.release;
     let uptime = greeting.uptime.filter(|_| release.has(Change::RemoteAttributesOutliveHost));
     let options = context.history_options();
-    let keep = if context.options.has_probes { Keep::Locked } else { Keep::Active };
     if uptime.is_some_and(|uptime| context.remote_nodes.has_outlived_host(node, uptime, context.now.monotonic)) {
-        let history = former_history_path(&context.state_path(node), keep, context);
+        let history = former_history_path(&context.state_path(node), Keep::Active, context);
         context.delete_from_cib(format!("the former history of {node}"), history, options);
     } else {
         forget_attributes(node, context);
-        delete_state(node, keep, options, context);
+        delete_state(node, Keep::Active, options, context);
     }
     if let Some(state) = greeting.start_state.as_deref().filter(|_| release.has(Change::RemoteStartState)) {
         write_remote_start_state(node, state, context);

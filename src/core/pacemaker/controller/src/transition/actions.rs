@@ -128,8 +128,9 @@ impl Run {
                 "execute_rsc_action",
                 format!("Action {} is scheduled for {host} (offline)", action.id),
             );
+            // the plan knows of the loss, or is aborted by it. Another abort would keep the other actions from ever running
             self.finish_action(action.id, true, context);
-            return self.abort_transition("Node failure", context);
+            return;
         }
         let (task, to) = if is_operation { (task::INVOKE, part::EXECUTOR) } else { (name.as_str(), part::CONTROLLER) };
         let mut message = Message::new(task, to, part::TRANSITION, Some(&router));

@@ -68,8 +68,8 @@ fn a_join_restores_the_state_of_a_remote_node() {
 }
 
 #[test]
-fn without_probes_a_new_connection_keeps_the_active_resources_of_its_node_in_the_cib() {
-    for (has_probes, expected) in [("true", None), ("false", Some("db"))] {
+fn a_new_connection_keeps_the_active_resources_of_its_node_in_the_cib() {
+    for has_probes in ["true", "false"] {
         let mut cluster = Cluster::with_agents();
         let history = "<lrm id='far'><lrm_resources><lrm_resource id='db'/></lrm_resources></lrm>";
         cluster.configure(
@@ -80,7 +80,7 @@ fn without_probes_a_new_connection_keeps_the_active_resources_of_its_node_in_the
         cluster.run(&[on_connection("far_start_0", "")]);
         cluster.with(2, |controller, now| controller.handle_remote_connected("far", Ok(()), now));
         cluster.run_until_idle();
-        assert_eq!(cluster.read("//lrm_resource[@id='db']", "id").as_deref(), expected);
+        assert_eq!(cluster.read("//lrm_resource[@id='db']", "id").as_deref(), Some("db"));
     }
 }
 
