@@ -99,13 +99,17 @@ impl Coverage {
     /// Returns the devices with which one of the nodes `delegates` can fence a target. With levels, only theirs count.
     #[must_use]
     pub fn means(&self, target: &str, delegates: &[&str]) -> Vec<Means> {
+        self.find_means(target, delegates, false)
+    }
+
+    fn find_means(&self, target: &str, delegates: &[&str], allows_self: bool) -> Vec<Means> {
         let levels = self.levels.of(target, &mut Output::default());
         let is_used =
             |device: &&Device| levels.is_empty() || levels.iter().flatten().any(|id| *id == device.definition.id);
         let mut found = Vec::new();
         for local_node in delegates {
             for device in self.devices.get(*local_node).into_iter().flatten().filter(is_used) {
-                let task = Task { action: "off", target, local_node, allows_self: false };
+                let task = Task { action: "off", target, local_node, allows_self };
                 let is_assumed = match device.can_fence(task, Duration::ZERO) {
                     Answer::No(_) => continue,
                     answer => matches!(answer, Answer::Ask(_)),
@@ -125,7 +129,9 @@ impl Coverage {
     /// Returns whether the nodes `delegates` can fence a target without the device `broken`.
     #[must_use]
     pub fn can_fence(&self, target: &str, delegates: &[&str], broken: Option<&str>) -> bool {
-        let mut usable: Vec<String> = self.means(target, delegates).into_iter().map(|means| means.device).collect();
+        // a DC that is alone lets its node fence itself
+        let means = self.find_means(target, delegates, delegates == [target]);
+        let mut usable: Vec<String> = means.into_iter().map(|means| means.device).collect();
         usable.retain(|device| Some(device.as_str()) != broken);
         usable.extend(self.has_watchdog(target).then(|| WATCHDOG_DEVICE.to_owned()));
         let levels = self.levels.of(target, &mut Output::default());

@@ -80,7 +80,13 @@ pub(crate) fn started(input: Input) -> Status {
 fn after(status: &Status, events: &Events) -> Status {
     let input = &status.input;
     match inject(status, input.cib.clone(), events, input.now.timestamp()) {
-        Ok((cib, _)) => Status::read(input_like(input, cib)),
+        Ok((mut cib, _)) => {
+            // as the controller does: `no-quorum-policy=suicide` only holds for a partition that has had quorum
+            if status.options.has_quorum {
+                cib.set_attribute(cib.root(), "no-quorum-panic", "1");
+            }
+            Status::read(input_like(input, cib))
+        }
         Err(_) => status.clone(),
     }
 }
