@@ -63,9 +63,9 @@ fn delete(path: String) -> Command {
     Command { operation: Operation::Delete.name().to_owned(), section: Some(path), options, ..Command::default() }
 }
 
-/// Returns the command that removes one of a cluster node's values.
-pub(crate) fn delete_value(id: u32, name: &str) -> Command {
-    delete(path_of_value(&id.to_string(), name))
+/// Returns the command that removes one of a node's values.
+pub(crate) fn delete_value(id: &str, name: &str) -> Command {
+    delete(path_of_value(id, name))
 }
 
 /// Returns the command that removes all values of a node. `None` if the id contains a single quote.

@@ -16,6 +16,9 @@ use core_types::{Change, Level, Now};
 use core_xml::Document;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// Attribute with the time at which a node was unfenced.
+const UNFENCED_ATTRIBUTE: &str = "#node-unfenced";
+
 /// Size of a change of the CIB from which on no further attribute is added, in bytes.
 const BATCH_SIZE: usize = 64 << 10;
 /// Maximum size of a change with several values, in bytes. It fits the smallest buffer of the CIB manager's clients.
@@ -107,6 +110,13 @@ impl Attributes {
             let offline: Vec<&str> = stored.keys().copied().filter(|id| self.nodes.is_offline(id)).collect();
             for command in offline.into_iter().filter_map(cib::delete_offline) {
                 self.add_action(Action::Delete(command));
+            }
+            // a remote node has no daemon that removes its strays. From a restored CIB, this one would skip its unfencing
+            for (id, _) in stored.iter().filter(|(_, pairs)| pairs.contains_key(UNFENCED_ATTRIBUTE)) {
+                if self.remotes.has(id) && self.awaited.is_empty() && self.table.value(UNFENCED_ATTRIBUTE, id).is_none()
+                {
+                    self.add_action(Action::Delete(cib::delete_value(id, UNFENCED_ATTRIBUTE)));
+                }
             }
             self.queue_all(Need::IfChanged);
         }
@@ -292,7 +302,7 @@ impl Attributes {
         for name in &names {
             let text = format!("Removing {name} of the local node from the CIB: its value is from before the start");
             self.log(Level::Notice, "attrd_erase_attrs", text);
-            self.add_action(Action::Delete(cib::delete_value(self.own.node, name)));
+            self.add_action(Action::Delete(cib::delete_value(&self.own.node.to_string(), name)));
         }
     }
 }
