@@ -75,7 +75,7 @@ const FIXED_ON_MODEL: [u64; 16] = [
 ];
 
 /// The same with an administrator.
-const FIXED_ADMINISTERED: [u64; 27] = [
+const FIXED_ADMINISTERED: [u64; 32] = [
     101_345, // a join removed the entry of an interrupted migration before the stop on its target
     200_268, // a machine restarted for ever after a migration between two DCs, with a wrong clock
     210_065, // a failure during a long join did not count
@@ -103,6 +103,17 @@ const FIXED_ADMINISTERED: [u64; 27] = [
     259_021, // a machine that had half migrated had no stickiness, and restarted on a third node
     259_059, // a node joined before the result of its fencing, which its fencer missed, and stayed down
     259_065, // as 259,021, with a remote node
+    265_949, // a new connection deleted what ran on a remote node from the history, and was lost before the probes
+    268_273, // the judge did not expect a locked resource to start on its node before it moves
+    268_354, // a machine restarted after a refresh, because the source of its last migration was offline
+    268_891, // the scenario ended maintenance without the node that had begun it
+    275_157, // a restored CIB said that a remote node was unfenced, although it had rebooted since
+];
+
+/// The same with a prediction of `cluster-status check`.
+const FIXED_FORECASTS: [u64; 2] = [
+    998,  // the check overlooked that a node without quorum fences itself
+    1148, // without quorum, an instance stayed promoted: a notification for an unreachable node aborted each transition
 ];
 
 /// Calls `job` for each number below `count`, on all processors. Returns the results in no particular order.
@@ -148,7 +159,7 @@ fn every_guarantee_holds_with_an_administrator() {
 
 #[test]
 fn the_check_predicts_what_the_loss_of_a_node_leaves_down() {
-    assert_guarantees(&(0..SCENARIOS).collect::<Vec<u64>>(), Kind::Forecast);
+    assert_guarantees(&FIXED_FORECASTS.into_iter().chain(0..SCENARIOS).collect::<Vec<u64>>(), Kind::Forecast);
 }
 
 #[test]

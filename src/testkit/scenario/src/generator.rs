@@ -185,6 +185,11 @@ impl Generator<'_> {
         // recovery must not depend on the return of a host
         let stays_off = self.off.first().copied().filter(|_| self.removed.is_none() && self.random.permille(500));
         let stays_off = stays_off.filter(|host| *host != Host::REMOTE || !self.configuration.connects_for_ever());
+        // a host that has begun maintenance while it was cut off may have the newest configuration, and brings it back
+        let has_taken = |step| self.steps.iter().any(|(_, taken)| *taken == step);
+        let has_own_maintenance =
+            |host| has_taken(Step::Split(host)) && has_taken(Step::Run(host, Command::Maintenance(true)));
+        let stays_off = stays_off.filter(|host| !has_own_maintenance(*host));
         for step in std::mem::take(&mut self.undo) {
             if Some(step) != stays_off.map(Step::Boot) {
                 self.add(step);

@@ -53,6 +53,8 @@ pub struct Judge {
     unfenced: BTreeSet<Host>,
     /// Hosts that have had power ever since a user requested their fencing.
     to_fence: BTreeSet<Host>,
+    /// Whether the last step has pushed a configuration.
+    is_pushing: bool,
 }
 
 impl Judge {
@@ -69,6 +71,7 @@ impl Judge {
             off: BTreeSet::new(),
             unfenced: BTreeSet::new(),
             to_fence: BTreeSet::new(),
+            is_pushing: false,
         }
     }
 
@@ -92,7 +95,12 @@ impl Judge {
     /// Records a step before it is carried out.
     pub fn record_step(&mut self, step: Step) {
         self.causes.record_step(step, &self.configuration);
+        let was_pushing = std::mem::replace(&mut self.is_pushing, matches!(step, Step::Run(_, Command::Push(..))));
         match step {
+            // the push may still be under way, and take the new value back: two causes
+            Step::Run(_, Command::SetNote(resource, _) | Command::SetGeneration(resource, _)) if was_pushing => {
+                (0..2).for_each(|_| self.allow_runs(resource));
+            }
             Step::Run(_, command) => self.allow_runs_for(command),
             Step::Crash(resource) => self.allow_runs(resource),
             // the request to stop is lost with the controller, and pacemakerd repeats it: two causes
@@ -136,6 +144,10 @@ impl Judge {
             Command::Restart(resource) => [resource; 2].into_iter().for_each(|resource| self.allow_runs(resource)),
             Command::Cleanup(_) | Command::Refresh(_) | Command::Maintenance(_) => {
                 self.causes.failed().clone().into_iter().for_each(|resource| self.allow_runs(resource));
+            }
+            // a resource that is locked to the host starts there first, and then goes where it belongs
+            Command::Standby(_, false) if self.configuration.has_option("shutdown-lock", "true") => {
+                (0..2).for_each(|_| self.allow_all_runs());
             }
             Command::Standby(..) | Command::RestoreCib(_) | Command::Connect(_) => self.allow_all_runs(),
             Command::Fence(host) | Command::Confirm(host) => self.allow_runs_after_loss(host),
