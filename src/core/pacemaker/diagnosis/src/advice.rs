@@ -33,7 +33,7 @@ pub(crate) fn for_stopped(chapter: &Chapter, is_given: impl Fn(&Motive) -> bool)
     let remedy_for = |motive: &Motive| {
         let nodes = enumerate(&motive.nodes);
         Some(match &motive.ground {
-            Ground::Ban(id) => for_ban(id, resource, &nodes),
+            Ground::Ban(id, _) => for_ban(id, resource, &nodes),
             Ground::Tie { other, bond: Bond::Apart, .. } => {
                 format!("Add a node on which {resource} can run apart from {other}")
             }

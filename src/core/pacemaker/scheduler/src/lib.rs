@@ -36,7 +36,7 @@ pub use audit::{Remark, errors_and_warnings, option_errors};
 pub use constraint::{Colocation, Constraints, Side, with_ticket_losses};
 pub use explain::{
     Advice, Ban, Bond, Breakdown, ChangeKind, Chapter, Contribution, ExplainedAction, ExplainedResource,
-    ExplainedScore, Ground, Happening, Motive, NodeState, Obstacle, ProposedChange, Story, Tense, enumerate,
+    ExplainedScore, Ground, Happening, Motive, NodeState, Obstacle, ProposedChange, Readings, Story, Tense, enumerate,
 };
 pub use plan::{Plan, Settings, first_transition, schedule};
 pub use simulate::{Events, NodeEvent, Simulation, Step, TicketEvent, UnknownNode, inject};

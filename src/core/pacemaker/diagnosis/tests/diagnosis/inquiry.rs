@@ -98,6 +98,18 @@ fn groups_are_explained_by_their_members() {
 }
 
 #[test]
+fn a_rule_names_its_attributes() {
+    let rule = "<rsc_location id='online' rsc='db'><rule id='r' score='-INFINITY'>\
+                <expression id='a' attribute='#uname' operation='eq' value='n1'/>\
+                <expression id='b' attribute='pingd' operation='not_defined'/></rule></rsc_location>";
+    let changed = reconfigured(&Setup::shop().running(), &Setup::shop().and(rule));
+    assert_eq!(
+        story(&changed, "db"),
+        "db moves from n1 to n2, because location online keeps it from n1, where pingd is not set."
+    );
+}
+
+#[test]
 fn promotions_are_explained_by_their_scores() {
     let cib = Setup::replicated().running();
     assert_eq!(story(&cib, "dbs"), "db stays promoted on n1, because location lead-n1 prefers n1.");

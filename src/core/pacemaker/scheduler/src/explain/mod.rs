@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 
 pub(crate) use advice::advise;
 pub use advice::{Advice, ChangeKind, Obstacle, ProposedChange};
-pub use story::{Bond, Breakdown, Chapter, Ground, Happening, Motive, NodeState, Story, Tense, enumerate};
+pub use story::{Bond, Breakdown, Chapter, Ground, Happening, Motive, NodeState, Readings, Story, Tense, enumerate};
 pub(crate) use text::Explainer;
 pub use text::{Ban, Contribution, ExplainedAction, ExplainedResource, ExplainedScore};
 

@@ -1,13 +1,16 @@
 //! Finds the reasons for what happens to one primitive.
 
-use super::{Bond, Breakdown, Course, Explainer, Ground, Happening, Motive, NodeState};
+use super::{Bond, Breakdown, Course, Explainer, Ground, Happening, Motive, NodeState, Readings};
 use crate::{
     Cause, ColocationId, Reason, action::DEFINITION_CHANGE, constraint::Side, explain::Part, summary::reason_of,
 };
 use core_agents::{ExecStatus, ocf};
 use core_status::{NoQuorumPolicy, NodeId, Role, RscFlags, RscId, Status, Task};
 use core_values::INFINITY;
-use std::{collections::HashSet, iter::successors};
+use std::{
+    collections::{BTreeSet, HashSet},
+    iter::successors,
+};
 
 /// The resource with which a story goes on.
 pub(super) struct Lead {
@@ -170,7 +173,7 @@ impl<'a> Inquest<'a> {
         let carrier = container.or(node.connection.filter(|_| !node.unclean));
         if let Some(carrier) = carrier.filter(|carrier| !self.explainer.happening(*carrier).is_steady()) {
             let is_down = !node.is_usable() || container.is_some();
-            if is_down && !node.standby {
+            if is_down && !node.standby && !node.requests_shutdown() {
                 return Some(self.tie(carrier, Bond::Inside, None));
             }
         }
@@ -240,9 +243,9 @@ impl<'a> Inquest<'a> {
     /// Returns the motive behind a part of a resource's score that does not come from other resources.
     fn own_motive(&self, rsc: RscId, part: &Part) -> Option<Motive> {
         let ground = match &part.cause {
-            Cause::Location(id) => match self.explainer.location_id(id) {
-                Some(id) if part.score < 0 => Ground::Ban(id),
-                Some(id) => Ground::Preference(id),
+            Cause::Location(rule) => match self.explainer.location_id(rule) {
+                Some(id) if part.score < 0 => Ground::Ban(id, self.readings(rule, part.node)),
+                Some(id) => Ground::Preference(id, self.readings(rule, part.node)),
                 None => Ground::Node(NodeState::Unhealthy),
             },
             Cause::Failures | Cause::State => return Inquest::new(self.explainer, rsc).failure(part.node),
@@ -258,6 +261,17 @@ impl<'a> Inquest<'a> {
             _ => return None,
         };
         Some(self.on(part.node, ground))
+    }
+
+    /// Returns the attributes that a rule tests or takes its score from, apart from the node's name.
+    fn readings(&self, rule: &str, node: NodeId) -> Readings {
+        let cib = &self.status.input.cib;
+        let elements = cib.with_id(rule).iter().take(1).flat_map(|element| cib.walk(*element).nodes());
+        let names = elements.filter_map(|element| {
+            cib.attribute(element, if cib.is_named(element, "rule") { "score-attribute" } else { "attribute" })
+        });
+        let names: BTreeSet<&str> = names.filter(|name| *name != "#uname").collect();
+        names.into_iter().map(|name| (name.to_owned(), self.status[node].attribute(name).map(str::to_owned))).collect()
     }
 
     /// Returns the tie to the dependent of a colocation. The story goes on with the resource whose own preferences weigh

@@ -129,6 +129,9 @@ pub enum Bond {
     Successor,
 }
 
+/// The node attributes that a constraint's rule tests, each with its value on the node if it has one.
+pub type Readings = Vec<(String, Option<String>)>;
+
 /// A reason for what happens to a resource. Texts are ids of constraints unless stated otherwise.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ground {
@@ -137,9 +140,9 @@ pub enum Ground {
     /// It has failed on the nodes.
     Failure(Breakdown),
     /// A location constraint is against the nodes.
-    Ban(String),
+    Ban(String, Readings),
     /// A location constraint prefers the nodes.
-    Preference(String),
+    Preference(String, Readings),
     /// No constraint allows the nodes in an asymmetric cluster, or they are not among its exclusive ones.
     NotAllowed,
     /// The nodes have too little capacity.

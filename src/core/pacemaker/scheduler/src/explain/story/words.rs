@@ -1,6 +1,6 @@
 //! Turns a story into sentences.
 
-use super::{Bond, Breakdown, Chapter, Ground, Happening, Motive, NodeState, Story};
+use super::{Bond, Breakdown, Chapter, Ground, Happening, Motive, NodeState, Readings, Story};
 use core_values::INFINITY;
 
 /// Whether a story is about a planned transition or a past one.
@@ -102,8 +102,20 @@ impl Motive {
         match &self.ground {
             Ground::Node(state) => format!("{nodes_are} {}", state.describe()),
             Ground::Failure(breakdown) => breakdown.describe(&nodes),
-            Ground::Ban(id) => format!("location {id} {} it from {nodes}", tense.pick("keeps", "kept")),
-            Ground::Preference(id) => format!("location {id} {} {nodes}", tense.pick("prefers", "preferred")),
+            Ground::Ban(id, readings) => {
+                format!(
+                    "location {id} {} it from {nodes}{}",
+                    tense.pick("keeps", "kept"),
+                    describe_readings(readings, is)
+                )
+            }
+            Ground::Preference(id, readings) => {
+                format!(
+                    "location {id} {} {nodes}{}",
+                    tense.pick("prefers", "preferred"),
+                    describe_readings(readings, is)
+                )
+            }
             Ground::NotAllowed if self.nodes.is_empty() => format!("no node {} run it", tense.pick("may", "could")),
             Ground::NotAllowed => format!("no location {} it on {nodes}", tense.pick("allows", "allowed")),
             Ground::Capacity => format!("{nodes_are} short of capacity"),
@@ -129,6 +141,14 @@ impl Motive {
             Ground::Other(reason) => format!("the scheduler {} \"{reason}\"", tense.pick("finds", "found")),
         }
     }
+}
+
+/// Returns a clause such as `, where pingd is 0`. `is` is that verb in the story's tense.
+fn describe_readings(readings: &Readings, is: &str) -> String {
+    let describe =
+        |(name, value): &(String, Option<String>)| format!("{name} {is} {}", value.as_deref().unwrap_or("not set"));
+    let clauses: Vec<String> = readings.iter().map(describe).collect();
+    if clauses.is_empty() { String::new() } else { format!(", where {}", enumerate(&clauses)) }
 }
 
 impl NodeState {
