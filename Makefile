@@ -22,6 +22,7 @@
 #                        ONLY=upgrade: only that from Debian 12 to 13; ONLY=regression: only Debian 13's cts-exec and cts-fencing
 #                        ONLY=guide: only the commands in the guides to the first cluster and to the libraries
 #                        ONLY=forecasts: only the comparison of check, preview and why with real clusters
+#                        ONLY=incidents: only that of the journal of cluster-status with ten incidents
 #                        ONLY=service: only the unit of cluster-status, under systemd; ONLY=sbd: only sbd on a remote node
 #                        ONLY=flight: only faults while an operation is under way; ONLY=flight-demotion: one of these trials
 #   make drill           runs random administration and faults on clusters of real daemons (as root); SEEDS=12; FROM=0

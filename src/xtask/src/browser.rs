@@ -56,7 +56,7 @@ pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
     let program = stage.program(VIEWER).to_string_lossy().into_owned();
     for host in &others {
         stack.spawn_background(*host, EVENTS, &[&program, "--follow", "--json"])?;
-        stack.spawn_background(*host, VIEWER, &[&program, "--serve"])?;
+        stack.spawn_background(*host, VIEWER, &[&program, "--serve", "--journal=/run/journal"])?;
     }
     stack.wait_until(TIMEOUT, "the page", |stack| {
         stack.run(own, 5, &["curl", "-s", PAGE]).is_ok_and(|output| output.stdout.contains("/resource/vip"))
@@ -85,6 +85,7 @@ pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
     for host in &others {
         save_screenshots(&stack, *host, &format!("why-{}", lan::host_name(*host)), "why/vip")?;
     }
+    show_timeline(&stack, own, lost)?;
     let ids: Vec<BTreeSet<String>> = others.iter().map(|host| incident_ids(&stack.output(*host, EVENTS))).collect();
     if ids[0].is_empty() || ids.iter().any(|other| *other != ids[0]) {
         return Err(format!("the nodes name the incidents {ids:?}"));
@@ -92,6 +93,24 @@ pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
     println!("{} nodes name the incident {:?}", others.len(), ids[0]);
     println!("pictures are in {}", folder.display());
     others.get(1).map_or(Ok(()), |other| stop_cleanly(&stack, *other, own))
+}
+
+/// Checks the timeline of the last incident as a browser has built it, and saves screenshots.
+fn show_timeline(stack: &Stack, host: usize, lost: usize) -> Result<()> {
+    let list = stack.run_checked(host, 5, &["curl", "-s", &format!("{PAGE}incidents?json")])?;
+    let id = events(&list).find_map(|list| list["incidents"].as_array()?.last()?["id"].as_i64());
+    let route = format!("incidents/{}", id.ok_or(format!("no incident in {list}"))?);
+    let own = ["--user-data-dir=/run/home/pictures", "--dump-dom", &format!("{PAGE}{route}")];
+    let page = stack.run_checked(host, 30, &[&[CHROMIUM], &OPTIONS[..4], &own[..]].concat())?;
+    let timeline =
+        page.split("class=\"timeline\"").nth(1).and_then(|rest| rest.split("</div>").next()).unwrap_or_default();
+    let lanes = [format!("<strong>{}</strong>", lan::host_name(lost)), ">vip</a>".to_owned()];
+    let phases = ["detection", "fencing", "start", "down"].map(|phase| format!("<rect class=\"{phase}\""));
+    if let Some(missing) = lanes.iter().chain(&phases).find(|part| !timeline.contains(*part)) {
+        return Err(format!("the timeline lacks {missing}: {page}"));
+    }
+    save_screenshots(stack, host, "incidents", "incidents")?;
+    save_screenshots(stack, host, "timeline", &route)
 }
 
 /// Stops the cluster on a host. The events of the `witness` must say once that it is stopped, and never that it is lost.
@@ -123,14 +142,17 @@ fn incident_ids(log: &str) -> BTreeSet<String> {
 const OPTIONS: [&str; 5] =
     ["--headless", "--no-sandbox", "--disable-gpu", "--hide-scrollbars", "--user-data-dir=/run/home/chromium"];
 
-/// Loads a route of the page in new browsers on a host, and saves screenshots at desktop and at phone width beside the
-/// cluster's logs.
+/// Loads a route of the page in new browsers on a host, and saves screenshots beside the cluster's logs: at desktop and at phone
+/// width, in light and dark.
 fn save_screenshots(stack: &Stack, host: usize, name: &str, route: &str) -> Result<()> {
-    for (device, size) in [("desktop", "1200,1250"), ("phone", "500,1600")] {
-        let path = layout::target()?.join("browser").join(format!("{name}-{device}.png"));
+    let devices = [("desktop", "1200,1250"), ("phone", "500,1600")].into_iter();
+    for ((device, size), (suffix, scheme)) in devices.flat_map(|device| [(device, ("", 1)), (device, ("-dark", 0))]) {
+        let path = layout::target()?.join("browser").join(format!("{name}-{device}{suffix}.png"));
+        let scheme = format!("--blink-settings=preferredColorScheme={scheme}");
         let (file, size) = (format!("--screenshot={}", path.display()), format!("--window-size={size}"));
         // the stream of updates never ends
-        let own = ["--timeout=3000", "--user-data-dir=/run/home/pictures", &file, &size, &format!("{PAGE}{route}")];
+        let own =
+            ["--timeout=3000", "--user-data-dir=/run/home/pictures", &file, &size, &scheme, &format!("{PAGE}{route}")];
         stack.run_checked(host, 30, &[&[CHROMIUM], &OPTIONS[..4], &own[..]].concat())?;
     }
     Ok(())

@@ -111,6 +111,9 @@ const GUIDE: &str = "guide";
 /// The name of the part that compares the answers of `cluster-status` with real clusters.
 const FORECASTS: &str = "forecasts";
 
+/// The name of the part that compares the journal of `cluster-status` with real incidents.
+const INCIDENTS: &str = "incidents";
+
 /// The name of the part that runs the unit of `cluster-status`.
 const SERVICE: &str = "service";
 
@@ -182,6 +185,9 @@ pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
     }
     if only.is_empty() || only == FORECASTS {
         forecasts::run(&stage, &mut tally);
+    }
+    if only.is_empty() || only == INCIDENTS {
+        forecasts::run_incidents(&stage, &mut tally);
     }
     for trial in select_trials(only) {
         run_trial(&trial, &stage, &mut tally)?;

@@ -45,6 +45,9 @@ pub const SECRETS: &str = "/var/lib/pacemaker/lrm/secrets";
 /// The output of the distribution's `pacemakerd --features`, which names the release that Systole behaves as.
 pub const PACEMAKER_FEATURES: &str = "/var/lib/systole/pacemaker-features";
 
+/// Folder of the journal of `cluster-status`.
+pub const JOURNAL: &str = "/var/lib/cluster-status";
+
 /// Pacemaker's log.
 pub const LOG: &str = "/var/log/pacemaker/pacemaker.log";
 /// Folder on the host for the logs of bundles.

@@ -103,6 +103,9 @@ impl Cluster {
         if misbehaviour.is_some_and(|how| how != Misbehaviour::IsSlow) {
             self.judge.record_failed_action(node, resource, action);
         }
+        if matches!(misbehaviour, Some(Misbehaviour::Fails | Misbehaviour::Hangs)) || action == Action::Stop {
+            self.note_truth(|truth, _| truth.record_doubt(resource, node, true));
+        }
         if misbehaviour == Some(Misbehaviour::Hangs) && self.agent_faults.is_unkillable {
             // no stop gets past it
             self.judge.record_failed_action(node, resource, Action::Stop);
@@ -224,6 +227,9 @@ impl Cluster {
             self.set_role(node, resource, role);
             self.judge.check_resource_change(&self.nodes, node, resource, role);
         }
+        if code == ocf::OK && matches!(action, Action::Start | Action::Stop | Action::Promote) {
+            self.note_truth(|truth, _| truth.record_doubt(resource, node, false));
+        }
         if action != Action::Monitor {
             self.record_moment(&format!("{}: {action:?} of {resource:?} ends with {code}", self.nodes[node].name));
             self.judge.check_end(node, resource, action, (role, code));
@@ -264,6 +270,7 @@ impl Cluster {
             ("off" | "reboot", _) => {
                 self.record_moment(&format!("{} fences {port} ({kind} {action})", self.nodes[node].name));
                 let Some(target) = self.judge.check_fencing(&self.nodes, node, port, since) else { return 1 };
+                self.note_truth(|truth, now| truth.record_fencing(target, now));
                 if kind == "storage" {
                     self.judge.record_cut_off(target);
                 } else if !self.has_mutation(Mutation::LyingDevice) {

@@ -5,6 +5,7 @@ use crate::{
     corosync::{Corosync, Deliveries, Delivery, Engines, Message, Model, Network},
     events::{Event, Events, Input, Process},
     judge::{Flaw, Judge, Rule},
+    moments::Witnesses,
     mutation::Mutation,
     node::Node,
     part::Part,
@@ -44,6 +45,8 @@ pub(crate) struct Cluster {
     pub(crate) first_device: Option<String>,
     /// Whether the requests of attribute daemons take longer than a join and a plan.
     pub(crate) are_attribute_daemons_busy: bool,
+    /// The journals of `cluster-status`, if they are judged.
+    pub(crate) witnesses: Option<Witnesses>,
     pub(crate) is_traced: bool,
     pub(crate) mutation: Option<Mutation>,
     /// Hash of all log lines.
@@ -80,6 +83,7 @@ impl Cluster {
             main_begin: None,
             first_device: None,
             are_attribute_daemons_busy: false,
+            witnesses: None,
             is_traced,
             digest: 0,
         }
@@ -146,6 +150,7 @@ impl Cluster {
 
     /// Runs corosync and all events up to the virtual time `until`. Fails at the first violation of a rule.
     pub(crate) fn run_until(&mut self, until: Duration) -> Result<(), Flaw> {
+        self.record_truth();
         while self.judge.violation().is_none() {
             if let Some((now, deliveries)) = self.network.advance(self.queue.next_time(until)) {
                 self.queue.now = now;
@@ -157,6 +162,7 @@ impl Cluster {
                 self.judge.record_violation(Rule::Corosync, text);
             } else if let Some(event) = self.queue.next(until) {
                 self.handle_event(event);
+                self.record_truth();
             } else {
                 break;
             }

@@ -39,6 +39,8 @@ pub enum Rule {
     InTime,
     /// After the loss of a node, exactly those services stay down that `cluster-status check` has named.
     Forecast,
+    /// The journal of `cluster-status` has the true causes and downtimes, on each member that has stayed up.
+    Journal,
     /// Corosync keeps its own guarantees.
     Corosync,
     /// No daemon panics.

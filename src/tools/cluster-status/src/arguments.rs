@@ -1,6 +1,7 @@
 //! The command line.
 
 use clap::{Parser, Subcommand};
+use core_types::paths;
 use core_values::DateTime;
 use std::{net::SocketAddr, path::PathBuf};
 
@@ -19,7 +20,7 @@ pub(crate) struct Arguments {
     /// Exit as a monitoring plugin does: 0 if all is well, 1 for a warning, 2 if critical, 3 if unknown.
     #[arg(long, conflicts_with_all = ["serve", "follow"])]
     pub(crate) plugin: bool,
-    /// Serve a web page on this host, and metrics for Prometheus.
+    /// Serve a web page on this host and metrics for Prometheus, and keep the journal.
     #[arg(long, conflicts_with = "json")]
     pub(crate) serve: bool,
     /// Address of the web page. It must be a loopback address.
@@ -31,6 +32,9 @@ pub(crate) struct Arguments {
     /// Address of the metrics. The port is that of ha_cluster_exporter.
     #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:9664")]
     pub(crate) metrics: SocketAddr,
+    /// The folder of the journal.
+    #[arg(long, global = true, value_name = "FOLDER", default_value = paths::JOURNAL)]
+    pub(crate) journal: PathBuf,
 }
 
 /// A question about the cluster.
@@ -59,9 +63,14 @@ pub(crate) enum Question {
         /// Leave out what happened after this time, such as 03:15 or "2026-12-24 03:15:00".
         #[arg(long, value_name = "TIME", value_parser = parse_time)]
         at: Option<i64>,
-        /// A folder with the scheduler's inputs to read instead of this node's.
+        /// A folder with the scheduler's inputs to read instead of this node's journal and inputs.
         #[arg(long, value_name = "FOLDER")]
         inputs: Option<PathBuf>,
+    },
+    /// What has happened? Lists the incidents in the journal, with their causes and downtimes.
+    Incidents {
+        /// The id of an incident whose facts are shown instead.
+        id: Option<i64>,
     },
 }
 

@@ -1,12 +1,14 @@
-//! Runs `check`, `preview` and `why` in a terminal.
+//! Runs `check`, `preview`, `why` and `incidents` in a terminal.
 
 use crate::{
-    arguments::Question,
+    arguments::{Arguments, Question},
     cibs::{self, Upgrader, input_of, recorded_input},
-    corosync, fencer, json,
-    questions::{self, Why},
-    surroundings,
+    corosync, fencer,
+    incidents::Listing,
+    journal::Kept,
+    json, questions, surroundings,
     terminal::Terminal,
+    why::Why,
 };
 use core_diagnosis::Surroundings;
 use core_status::Input;
@@ -70,11 +72,11 @@ async fn read_cluster(upgrader: &Upgrader, file: Option<&Path>) -> Result<(Input
 /// Answers a question. Returns the text and the exit status.
 pub(crate) async fn answer(
     question: &Question,
+    arguments: &Arguments,
     upgrader: &Upgrader,
-    is_json: bool,
     terminal: Terminal,
 ) -> Result<(String, u8), String> {
-    let mut meter = Meter::new();
+    let (mut meter, is_json) = (Meter::new(), arguments.json);
     let progress = &mut |what: &str, done, all| meter.show(what, done, all);
     match question {
         Question::Check { file } => {
@@ -104,10 +106,22 @@ pub(crate) async fn answer(
             let why = Why { resource: resource.clone(), until: *at, folder, fencing };
             let name = corosync::local_name(corosync.as_ref());
             let live = cib.map(|cib| (input_of(upgrader.upgrade(cib), sys_cib::now()), name.as_str()));
-            let answer = why.answer(live, progress)?;
+            let open = || inputs.is_none().then(|| Box::new(Kept::read(&arguments.journal)));
+            let told = why.answer(open, live, progress)?;
             let text =
-                if is_json { json::line(&json::why(&why, &answer)) } else { terminal.paragraphs(&why.tell(&answer)) };
-            Ok((text, ((answer.tale.is_none() && answer.awaited.is_none()) || answer.elsewhere.is_some()).into()))
+                if is_json { json::line(&json::why(resource, &told)) } else { terminal.paragraphs(&told.paragraphs) };
+            Ok((text, (!told.is_complete).into()))
+        }
+        Question::Incidents { id } => {
+            let kept = Kept::read(&arguments.journal);
+            let listing = Listing::of(&kept);
+            let text = match (id.map(|id| listing.find(id)).transpose()?, is_json) {
+                (None, true) => json::line(&json::incidents(&listing)),
+                (None, false) => terminal.paragraphs(&listing.lines()),
+                (Some(incident), true) => json::line(&json::timeline(incident, listing.now)),
+                (Some(incident), false) => terminal.paragraphs(&listing.lines_of(incident)),
+            };
+            Ok((text, (id.is_none() && !listing.remarks.is_empty()).into()))
         }
     }
 }

@@ -121,7 +121,7 @@ fn read() -> Option<Corosync> {
     let begin = Instant::now();
     let (quorum, _) = Quorum::connect(Model::V1).ok()?;
     quorum.track_start(track::CURRENT).ok()?;
-    let Membership { is_quorate, ring, members } = quorum.next_membership().ok()?;
+    let Membership { is_quorate, ring, members: ids } = quorum.next_membership().ok()?;
     let votes = Votequorum::connect().ok()?;
     let own = votes.info(0).ok()?;
     let map: Cmap<()> = Cmap::connect().ok()?;
@@ -131,19 +131,20 @@ fn read() -> Option<Corosync> {
         let votes = votes.info(*id).map_or(0, |info| info.votes);
         Member { id: *id, name: name(*id), votes }
     };
-    let of_members: u64 = members.iter().map(|id| u64::from(member(id).votes)).sum();
+    let members: Vec<Member> = ids.iter().map(member).collect();
+    let of_members: u64 = members.iter().map(|member| u64::from(member.votes)).sum();
     let tally = Votes {
         is_device_silent: map.text("quorum.device.model").is_some() && u64::from(own.total_votes) <= of_members,
-        members: members.iter().map(|id| (id.to_string(), member(id).votes)).collect(),
+        members: members.iter().map(|member| (member.id.to_string(), member.votes)).collect(),
         total: own.total_votes,
         expected: own.highest_expected,
         needed: own.quorum,
-        tie_breaker: read_tie_breaker(&map, &members).map(|id| id.to_string()),
+        tie_breaker: read_tie_breaker(&map, &ids).map(|id| id.to_string()),
     };
     let facts = read_facts(&map, tally);
     let keys = map.keys(NetworkFault::PREFIX).unwrap_or_default();
     let faults = keys.iter().filter_map(|key| NetworkFault::read(key, &map.text(key)?)).collect();
-    let (links, latencies) = read_links(&map, own.nodeid, &members);
+    let (links, latencies) = read_links(&map, own.nodeid, &ids);
     Some(Corosync {
         is_quorate,
         ring: ring.to_string(),
@@ -154,7 +155,7 @@ fn read() -> Option<Corosync> {
             ("total_votes", own.total_votes),
             ("quorum", own.quorum),
         ],
-        members: members.iter().map(member).collect(),
+        members,
         links,
         faults,
         latencies,

@@ -1,12 +1,18 @@
 //! The state and the answers as JSON. Scripts read it: fields may be added, but never renamed or removed.
 
 use crate::{
-    questions::{Checked, Previewed, Why},
+    incidents::Listing,
+    questions::{Checked, Previewed},
     report::Report,
+    text::seconds,
+    why::Told,
 };
-use core_diagnosis::{Answer, Disruption, Edit, Finding, Outlook};
+use core_diagnosis::{
+    Disruption, Edit, Finding, Outlook,
+    journal::{Incident, Lane, Millis, Span},
+};
 use core_messages::fencer::{HistoryEntry, State};
-use core_scheduler::{Happening, Tense};
+use core_scheduler::Happening;
 use serde_json::{Map, Value, json};
 
 /// Returns a value as a line. Control characters that JSON allows are escaped, too, because terminals obey them.
@@ -203,23 +209,59 @@ pub(crate) fn preview(Previewed { preview, worse, better }: &Previewed) -> Value
     })
 }
 
-pub(crate) fn why(why: &Why, answer: &Answer) -> Value {
-    let tale = answer.tale.as_ref();
-    let chapters = list(tale.map_or(&[], |tale| tale.story.chapters()), |chapter| {
+pub(crate) fn why(resource: &str, told: &Told) -> Value {
+    let chapters = list(&told.story, |(resource, what, reason)| {
         merged(
-            happening(&chapter.happening),
-            json!({ "resource": chapter.resource, "reason": chapter.reasons(Tense::Past) }),
+            happening(what.as_ref().unwrap_or(&Happening::StaysStopped)),
+            json!({ "resource": resource, "reason": reason }),
         )
     });
     json!({
-        "resource": why.resource,
-        "text": why.tell(answer).join("\n"),
-        "time": tale.map(|tale| tale.at),
-        "input": tale.map(|tale| &tale.source),
+        "resource": resource,
+        "text": told.paragraphs.join("\n"),
+        "time": told.at,
+        "input": told.input,
         "story": chapters,
-        "awaits_fencing_of": answer.awaited.as_ref().map(|awaited| &awaited.node),
-        "ask": answer.elsewhere.as_ref().map(|elsewhere| &elsewhere.nodes),
+        "awaits_fencing_of": told.awaits_fencing_of,
+        "ask": told.ask,
+        "origin": told.recorded.map(|(origin, _)| origin),
+        "downtime": told.recorded.map(|(_, downtime)| downtime),
+        "unnoticed": told.unnoticed.map(seconds),
     })
+}
+
+fn incident(incident: &Incident<'_>, now: Millis) -> Value {
+    let downtime =
+        incident.downtime(now).into_iter().map(|(resource, time)| (resource.to_owned(), seconds(time).into()));
+    json!({
+        "id": incident.id(),
+        "begin": seconds(incident.time.start),
+        "end": seconds(incident.time.end),
+        "cause": incident.cause,
+        "downtime": downtime.collect::<Map<_, _>>(),
+        "unnoticed": seconds(incident.unnoticed()),
+        "open": incident.is_open(),
+    })
+}
+
+/// Returns a list of incidents, and the journal's gaps.
+pub(crate) fn incidents(listing: &Listing<'_>) -> Value {
+    json!({
+        "incidents": list(&listing.incidents, |own| incident(own, listing.now)),
+        "gaps": list(&listing.gaps, |(begin, end)| json!({ "begin": begin.map(seconds), "end": seconds(*end) })),
+        "remarks": listing.remarks,
+    })
+}
+
+/// Returns an incident with its facts and its timeline.
+pub(crate) fn timeline(own: &Incident<'_>, now: Millis) -> Value {
+    let span = |span: &Span<'_>| json!({ "phase": span.phase.name(), "begin": seconds(span.time.start), "end": seconds(span.time.end), "text": span.text });
+    let lanes = list(&own.timeline(), |(lane, spans)| match lane {
+        Lane::Node(node) => json!({ "node": node, "spans": list(spans, span) }),
+        Lane::Resource(resource) => json!({ "resource": resource, "spans": list(spans, span) }),
+    });
+    let facts = list(own.entries, |entry| json!({ "time": seconds(entry.at), "text": entry.fact.to_string() }));
+    merged(incident(own, now), json!({ "facts": facts, "lanes": lanes }))
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! The program `cluster-status`: shows the state of a cluster in a terminal, as a web page, as metrics and as events, and
 //! answers questions about it. core/pacemaker/diagnosis judges.
 //!
-//! It only reads, and works with the reference's daemons as well as with Systole's.
+//! It changes nothing in the cluster, and works with the reference's daemons as well as with Systole's.
 #![forbid(unsafe_code)]
 
 mod arguments;
@@ -12,6 +12,8 @@ mod disks;
 mod drbd;
 mod events;
 mod fencer;
+mod incidents;
+mod journal;
 mod json;
 mod metrics;
 mod page;
@@ -22,6 +24,7 @@ mod surroundings;
 mod terminal;
 mod text;
 mod watcher;
+mod why;
 
 use arguments::Arguments;
 use cibs::Upgrader;
@@ -66,7 +69,7 @@ async fn run(arguments: &Arguments) -> Result<u8, String> {
     let terminal = Terminal { has_colours: io::stdout().is_terminal() && std::env::var_os("NO_COLOR").is_none() };
     let upgrader = Upgrader::open()?;
     if let Some(question) = &arguments.question {
-        let (text, code) = commands::answer(question, &upgrader, arguments.json, terminal).await?;
+        let (text, code) = commands::answer(question, arguments, &upgrader, terminal).await?;
         sys_os::print(text);
         return Ok(code);
     }
@@ -78,9 +81,11 @@ async fn run(arguments: &Arguments) -> Result<u8, String> {
         sys_os::print(if arguments.json { json::line(&json::state(&report)) } else { terminal.overview(&report) });
         return Ok(if arguments.plugin { report.verdict.severity().code() } else { report.problem.is_some().into() });
     }
-    let (watcher, viewer) = Watcher::new(upgrader);
+    let journal = if arguments.serve { journal::Shared::open(&arguments.journal) } else { journal::Shared::default() };
+    let (watcher, viewer) = Watcher::new(upgrader, journal);
     if arguments.serve {
         serve(arguments, &watcher, viewer).await.map_err(|error| error.to_string())?;
+        journal::Shared::await_disk();
     } else {
         tokio::select! {
             biased;

@@ -2,12 +2,15 @@
 
 use crate::{
     disks::{self, Device, Drbd},
+    journal::Kept,
     report::{Node, Report, Resource},
+    text::seconds,
 };
+use core_diagnosis::journal::{Millis, downtime};
 use core_values::INFINITY;
 use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
 use serde_json::Value;
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 /// Collects metrics for one answer.
 #[derive(Default)]
@@ -58,7 +61,7 @@ fn number_value(value: i64) -> f64 {
 
 /// Returns all metrics in Prometheus' text format. A cluster that is down has metrics that say so. `survives` is the
 /// result of the last check, if there is one.
-pub(crate) fn metrics(report: &Report, survives: Option<bool>, disks: &disks::State, now: i64) -> String {
+pub(crate) fn metrics(report: &Report, survives: Option<bool>, disks: &disks::State, kept: &Kept, now: i64) -> String {
     let collector = Collector::default();
     let is_up = report.problem.is_none();
     add_scrape_metrics(&collector, report, disks);
@@ -74,6 +77,7 @@ pub(crate) fn metrics(report: &Report, survives: Option<bool>, disks: &disks::St
         add_resources(&collector, report);
     }
     add_corosync(&collector, report);
+    add_journal(&collector, kept, now * 1000 + 999);
     if let Some(devices) = disks.sbd.as_ref().and_then(|sbd| sbd.found.as_ref()) {
         add_sbd(&collector, devices);
     }
@@ -99,6 +103,34 @@ fn add_scrape_metrics(collector: &Collector, report: &Report, disks: &disks::Sta
     collector.add("scrape_duration_seconds", "Duration of a collector scrape.", ["collector"], durations);
     let successes = sources.iter().map(|(name, is_success, _)| ([(*name).to_owned()], flag_value(*is_success)));
     collector.add("scrape_success", "Whether a collector succeeded.", ["collector"], successes);
+}
+
+/// Adds the downtimes in the journal, and whether it is stored.
+fn add_journal(collector: &Collector, kept: &Kept, now: Millis) {
+    collector.add_one(
+        "journal_stored",
+        "Whether the journal is written to its file",
+        flag_value(kept.write_error.is_none()),
+    );
+    let (interruptions, mut samples) = (kept.journal.interruptions(), Vec::new());
+    for (period, days) in [("1d", 1), ("30d", 30)] {
+        let begin = now - days * 86_400_000;
+        let mut unnoticed: BTreeMap<&str, Millis> = BTreeMap::new();
+        for own in interruptions.iter().filter(|own| own.at >= begin && own.fall.is_outage()) {
+            *unnoticed.entry(&own.fall.place.resource).or_default() += own.unnoticed().unwrap_or(0);
+        }
+        let of_kind = |is_planned| {
+            let own = interruptions.iter().filter(|own| own.fall.cause.origin.is_planned() == is_planned);
+            downtime(own.copied(), &(begin..now))
+        };
+        for (kind, sums) in [("planned", of_kind(true)), ("unplanned", of_kind(false)), ("unnoticed", unnoticed)] {
+            samples.extend(
+                sums.into_iter().map(|(resource, time)| ([resource, period, kind].map(str::to_owned), seconds(time))),
+            );
+        }
+    }
+    let help = "Time within the last period for which a resource was down, or can have been before that was noticed";
+    collector.add("pacemaker_resource_downtime_seconds", help, ["resource", "period", "kind"], samples);
 }
 
 /// Adds the metrics for cluster options, the CIB and location constraints. `now` is in seconds since 1970.
@@ -291,7 +323,7 @@ mod tests {
 
     #[test]
     fn metrics_have_the_names_and_labels_of_the_exporter() {
-        let text = metrics(&report(), None, &disks::State::default(), 1_700_000_100);
+        let text = metrics(&report(), None, &disks::State::default(), &Kept::default(), 1_700_000_100);
         for line in [
             "ha_cluster_pacemaker_nodes{node=\"n1\",status=\"dc\",type=\"member\"} 1",
             "ha_cluster_pacemaker_nodes{node=\"n2\",status=\"unclean\",type=\"member\"} 1",
@@ -311,7 +343,7 @@ mod tests {
 
     #[test]
     fn a_cluster_that_is_down_says_so() {
-        let text = metrics(&Report::of_problem("down", None), None, &disks::State::default(), 0);
+        let text = metrics(&Report::of_problem("down", None), None, &disks::State::default(), &Kept::default(), 0);
         assert!(text.contains("ha_cluster_scrape_success{collector=\"pacemaker\"} 0"), "{text}");
         assert!(!text.contains("ha_cluster_pacemaker_nodes"), "{text}");
     }
@@ -332,7 +364,7 @@ mod tests {
             sbd: Some(Answer { found: Some(devices), took: Duration::from_millis(250) }),
             drbd: Some(Answer { found: Some(drbd), took: Duration::ZERO }),
         };
-        let text = metrics(&report(), None, &state, 0);
+        let text = metrics(&report(), None, &state, &Kept::default(), 0);
         for line in [
             "ha_cluster_scrape_duration_seconds{collector=\"sbd\"} 0.25",
             "ha_cluster_scrape_success{collector=\"drbd\"} 1",

@@ -1,24 +1,14 @@
-//! Answers `check`, `preview` and `why`, for the terminal and for the page. Errors are texts for users.
+//! Answers `check` and `preview`, for the terminal and for the page. Errors are texts for users.
 
 use crate::{
-    cibs::{self, Upgrader, recorded_input},
-    text::{at_time, count},
+    cibs::{self, Upgrader},
+    text::count,
 };
-use core_diagnosis::{
-    Answer, Awaited, Check, Finding, Inquiry, Outlook, Preview, Severity, Surroundings, Trial, with_configuration,
-};
-use core_messages::fencer::{HistoryEntry, State};
-use core_scheduler::{Tense, enumerate};
+use core_diagnosis::{Check, Finding, Outlook, Preview, Severity, Surroundings, Trial, with_configuration};
+use core_scheduler::enumerate;
 use core_status::Input;
-use core_types::paths;
 use core_xml::Document;
-use std::{
-    cmp::Reverse,
-    fs,
-    panic::resume_unwind,
-    path::{Path, PathBuf},
-    thread,
-};
+use std::{panic::resume_unwind, path::Path, thread};
 
 /// Maximum number of faults that are simulated at the same time. The node has other work, too.
 const THREADS_MAX: usize = 4;
@@ -150,99 +140,4 @@ pub(crate) fn preview(current: Input, new: Document, surroundings: &Surroundings
     let only =
         |these: &[Finding], those: &[Finding]| these.iter().filter(|own| own.is_worse_than(those)).cloned().collect();
     Previewed { preview, worse: only(&after, &before), better: only(&before, &after) }
-}
-
-/// Returns the scheduler's inputs in a folder, the newest first.
-fn saved_inputs(folder: &Path) -> Result<Vec<PathBuf>, String> {
-    let entries = fs::read_dir(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
-    let inputs = entries.flatten().filter_map(|entry| {
-        let name = entry.file_name().into_string().ok()?;
-        let number: u64 = name.strip_prefix("pe-")?.strip_suffix(".bz2")?.rsplit_once('-')?.1.parse().ok()?;
-        Some((entry.metadata().ok()?.modified().ok()?, number, entry.path()))
-    });
-    let mut inputs: Vec<_> = inputs.collect();
-    inputs.sort_by_key(|(time, number, _)| Reverse((*time, *number)));
-    Ok(inputs.into_iter().map(|(.., path)| path).collect())
-}
-
-/// The question why a resource has stopped or moved.
-#[derive(Clone, Debug)]
-pub(crate) struct Why {
-    pub(crate) resource: String,
-    /// The latest time of interest, in seconds since 1970.
-    pub(crate) until: Option<i64>,
-    /// The folder with the inputs.
-    pub(crate) folder: PathBuf,
-    /// The fencer's history, the newest first.
-    pub(crate) fencing: Vec<HistoryEntry>,
-}
-
-impl Why {
-    /// Searches the inputs. `live` is the running cluster with the name of this node. Inputs that cannot be read are left
-    /// out, unless none can.
-    pub(crate) fn answer(&self, live: Option<(Input, &str)>, progress: Progress<'_>) -> Result<Answer, String> {
-        let (upgrader, paths) = (Upgrader::open()?, saved_inputs(&self.folder)?);
-        let mut inquiry = Inquiry::new(&self.resource, self.until, live);
-        let mut error = None;
-        for (index, path) in paths.iter().enumerate() {
-            progress("Reading the scheduler's inputs", index, paths.len());
-            let read = |cib| inquiry.read(recorded_input(upgrader.upgrade(cib)), &path.to_string_lossy());
-            match cibs::read(path).map(read) {
-                Ok(flow) if flow.is_break() => break,
-                Ok(_) => {}
-                Err(reason) => error = Some(reason),
-            }
-        }
-        match (inquiry.finish(), error) {
-            (answer, Some(reason)) if answer.inputs == 0 && answer.awaited.is_none() => Err(reason),
-            (answer, _) if !answer.is_known => {
-                Err(format!("Neither the cluster nor a saved input has a resource {}", self.resource))
-            }
-            (answer, _) => Ok(answer),
-        }
-    }
-
-    /// Returns an answer as paragraphs.
-    pub(crate) fn tell(&self, answer: &Answer) -> Vec<String> {
-        let resource = &self.resource;
-        if let Some(Awaited { node, plan }) = &answer.awaited {
-            let attempts =
-                self.fencing.iter().filter(|entry| entry.target.eq_ignore_ascii_case(node) && entry.action != "on");
-            let since = attempts.take_while(|entry| entry.state != State::Done);
-            let state = match since.filter(|entry| entry.state == State::Failed).count() {
-                0 => String::new(),
-                failures => format!(", which has failed {}", count(failures, "time")),
-            };
-            return vec![
-                format!(
-                    "{resource} was on {node}, and is not recovered yet: it waits for the fencing of {node}{state}."
-                ),
-                format!("The cluster's plan: {}", plan.tell(Tense::Present, None)),
-            ];
-        }
-        let mut paragraphs = Vec::new();
-        if let Some(elsewhere) = &answer.elsewhere {
-            let nodes = elsewhere.nodes.join(" or ");
-            paragraphs.push(format!(
-                "Another node was the DC when {resource} last started or stopped, {}. The files are in {} on {nodes}: ask there.",
-                at_time(elsewhere.at),
-                paths::SCHEDULER_INPUTS
-            ));
-        }
-        match &answer.tale {
-            Some(tale) => {
-                let earlier = if answer.elsewhere.is_some() { "Before that: " } else { "" };
-                let end =
-                    tale.return_to.as_ref().map(|(at, node)| format!(" It started again on {node} {}.", at_time(*at)));
-                let story = tale.story.tell(Tense::Past, Some(&at_time(tale.at)));
-                paragraphs.push(format!("{earlier}{story}{}", end.unwrap_or_default()));
-                paragraphs
-                    .push(format!("For the scores, run: crm_simulate -Q -x {} --explain {resource}", tale.source));
-            }
-            None if answer.elsewhere.is_some() => {}
-            None => paragraphs
-                .push(format!("{resource} neither stops nor moves in {}.", count(answer.inputs, "saved input"))),
-        }
-        paragraphs
-    }
 }

@@ -8,12 +8,20 @@ pub(crate) fn time(seconds: i64) -> String {
 
 /// Returns `at 06:01:02`, with the date before it unless that is today's.
 pub(crate) fn at_time(seconds: i64) -> String {
-    let (text, now) = (time(seconds), time(sys_cib::now().timestamp()));
-    match text.split_once(' ') {
-        Some((date, clock)) if now.starts_with(date) => format!("at {clock}"),
-        Some((date, clock)) => format!("on {date} at {clock}"),
-        None => text,
-    }
+    let text = clock(seconds.saturating_mul(1000));
+    text.split_once(' ').map_or_else(|| format!("at {text}"), |(date, clock)| format!("on {date} at {clock}"))
+}
+
+/// Formats milliseconds since 1970 as `06:01:02`, with the date before it unless that is today's.
+pub(crate) fn clock(millis: i64) -> String {
+    let (text, now) = (time(millis / 1000), time(sys_cib::now().timestamp()));
+    text.split_once(' ').filter(|(date, _)| now.starts_with(date)).map_or(text.as_str(), |(_, clock)| clock).to_owned()
+}
+
+/// Converts milliseconds to seconds.
+#[expect(clippy::cast_precision_loss, reason = "times are far below 2^52")]
+pub(crate) fn seconds(millis: i64) -> f64 {
+    millis as f64 / 1000.0
 }
 
 /// Returns a number with its noun, such as `1 node` or `2 nodes`.

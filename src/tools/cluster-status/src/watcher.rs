@@ -1,4 +1,4 @@
-//! Follows the cluster: keeps a copy of the CIB and of the fencing history, and publishes views and events.
+//! Follows the cluster: keeps a copy of the CIB and of the fencing history, writes the journal, and publishes views and events.
 //!
 //! Reports and checks are made after changes, but no more often than their cost allows. Viewers get the newest view when they
 //! are ready for it.
@@ -7,16 +7,20 @@ use crate::{
     cibs::{self, ANSWER_TIMEOUT, BUFFER, HANGING, NAME, NOT_RUNNING, Upgrader, input_of},
     corosync::{self, Corosync},
     disks::Disks,
-    events::{self, Event, Finder, Incidents},
+    events::{self, Event, Incidents},
     fencer::{self, Fencer},
+    journal,
     questions::Checked,
     report::Report,
     surroundings,
 };
-use core_cib::{Follower, Update};
-use core_diagnosis::{Accepted, Check, Surroundings};
+use core_cib::Update;
+use core_diagnosis::{
+    Accepted, Check, Surroundings,
+    journal::{Moment, Recorder},
+};
 use core_messages::{
-    cib::{CallOptions, Command, Notification, Operation, patchset_in},
+    cib::{CallOptions, Command, Notification, Operation},
     fencer::HistoryEntry,
 };
 use core_xml::Document;
@@ -56,6 +60,8 @@ pub(crate) struct View {
     pub(crate) checked: Option<Arc<Checked>>,
     /// The last events as sentences, the newest first, each with its time in seconds since 1970.
     pub(crate) recent: VecDeque<(i64, String)>,
+    /// What is wrong with the journal's files.
+    pub(crate) journal_problems: Vec<String>,
     /// The content of the page, once a viewer has needed it.
     pub(crate) html: OnceLock<String>,
 }
@@ -65,6 +71,7 @@ pub(crate) struct View {
 pub(crate) struct Viewer {
     pub(crate) views: watch::Receiver<Arc<View>>,
     pub(crate) disks: Arc<Disks>,
+    pub(crate) journal: journal::Shared,
     events: broadcast::Sender<Arc<str>>,
     cib_requests: mpsc::Sender<oneshot::Sender<Document>>,
 }
@@ -91,14 +98,12 @@ impl Viewer {
 /// The cluster as far as it is known.
 #[derive(Debug, Default)]
 struct Known {
-    cib: Follower,
     /// Why the copy of the CIB is not current, if it is not. `None` also before the first attempt to connect.
     problem: Option<&'static str>,
     /// The version of the last CIB.
     version: String,
     fencing: Vec<HistoryEntry>,
     corosync: Option<Corosync>,
-    finder: Finder,
     incidents: Incidents,
     recent: VecDeque<(i64, String)>,
 }
@@ -111,6 +116,9 @@ pub(crate) struct Watcher {
     disks: Arc<Disks>,
     cib_requests: RefCell<mpsc::Receiver<oneshot::Sender<Document>>>,
     known: RefCell<Known>,
+    /// It has the copy of the CIB.
+    recorder: RefCell<Recorder>,
+    journal: journal::Shared,
     /// Marks each change of what is known.
     changes: watch::Sender<()>,
     /// Notified when the copy of the CIB is missing a change.
@@ -127,13 +135,23 @@ pub(crate) async fn report_once(upgrader: &Upgrader) -> Report {
 }
 
 impl Watcher {
-    /// Creates a watcher and what its viewers use.
-    pub(crate) fn new(upgrader: Upgrader) -> (Watcher, Viewer) {
+    /// Creates a watcher that continues a journal, and what its viewers use.
+    pub(crate) fn new(upgrader: Upgrader, journal: journal::Shared) -> (Watcher, Viewer) {
         let report = Arc::new(Report::of_problem("Connecting to the cluster", None));
         let (views, receiver) = watch::channel(Arc::new(View { report, ..View::default() }));
         let (cib_requests, request_receiver) = mpsc::channel(1);
         let (events, disks) = (broadcast::channel(EVENTS_MAX).0, Arc::<Disks>::default());
-        let viewer = Viewer { views: receiver, disks: disks.clone(), events: events.clone(), cib_requests };
+        let viewer = Viewer {
+            views: receiver,
+            disks: disks.clone(),
+            journal: journal.clone(),
+            events: events.clone(),
+            cib_requests,
+        };
+        let recorder = {
+            let kept = journal.lock();
+            Recorder::new(&kept.journal, kept.last_seen)
+        };
         let watcher = Watcher {
             upgrader,
             views,
@@ -141,6 +159,8 @@ impl Watcher {
             disks,
             cib_requests: RefCell::new(request_receiver),
             known: RefCell::default(),
+            recorder: RefCell::new(recorder),
+            journal,
             changes: watch::Sender::new(()),
             lost: Notify::new(),
         };
@@ -167,6 +187,20 @@ impl Watcher {
     fn update<T>(&self, change: impl FnOnce(&mut Known) -> T) -> T {
         self.changes.send_replace(());
         change(&mut self.known.borrow_mut())
+    }
+
+    /// Passes something that the cluster has just sent to the recorder, and adds its entries to the journal.
+    fn record<T>(&self, pass: impl FnOnce(&mut Recorder, Moment<'_>) -> T) -> T {
+        let detection = self.known.borrow().corosync.as_ref().map(|corosync| corosync.facts.detection);
+        let read = |cib: &Document| input_of(self.upgrader.upgrade(cib.clone()), sys_cib::now());
+        let (mut recorder, now) = (self.recorder.borrow_mut(), journal::now());
+        let result = pass(&mut recorder, Moment { now, detection, read: &read });
+        let mut kept = self.journal.lock();
+        kept.add(recorder.take_entries());
+        if recorder.sees_cluster() {
+            kept.last_seen = Some(now);
+        }
+        result
     }
 
     /// Keeps the copy of the CIB current for ever.
@@ -200,7 +234,8 @@ impl Watcher {
     fn note_problem(&self, problem: &'static str) {
         let earlier = self.known.borrow().problem;
         if earlier != Some(problem) {
-            self.update(|known| (known.problem, known.cib) = (Some(problem), Follower::default()));
+            self.update(|known| known.problem = Some(problem));
+            self.recorder.borrow_mut().handle_disconnection(self.journal.lock().last_seen.unwrap_or_default());
             // a state that is no longer true must not outlast the pause between reports
             self.publish_view(Some(Report::of_problem(problem, self.known.borrow().corosync.clone())), None);
         }
@@ -227,6 +262,8 @@ impl Watcher {
                     {
                         break;
                     }
+                    // the answer shows that nothing was missed
+                    self.record(Recorder::tick);
                 }
             }
         };
@@ -239,12 +276,11 @@ impl Watcher {
     fn replace_cib(&self, whole: Document) {
         let earlier = self.update(|known| {
             known.version = events::version(&whole);
-            if known.cib.replace(whole) == Update::Lost {
-                self.lost.notify_one();
-            }
-            known.finder = known.cib.cib().map(Finder::knowing).unwrap_or_default();
             known.problem.take()
         });
+        if self.record(|recorder, moment| recorder.handle_cib(whole, moment)) == Update::Lost {
+            self.lost.notify_one();
+        }
         if earlier.is_some() {
             self.send_events(vec![events::connection_event(true)]);
         }
@@ -252,16 +288,14 @@ impl Watcher {
 
     /// Applies a notification of the CIB manager, and sends its events.
     fn handle_change(&self, notification: &Document) {
-        let Some(patchset) = patchset_in(notification) else { return };
-        let found = self.update(|Known { cib, finder, version, .. }| {
-            if cib.follow(notification) == Update::Lost {
-                self.lost.notify_one();
-            }
-            let cib = cib.cib()?;
-            *version = events::version(cib);
-            Some(finder.events_in(&patchset, cib))
-        });
-        self.send_events(found.unwrap_or_default());
+        let (update, found) = self.record(|recorder, moment| recorder.handle_change(notification, moment));
+        if update == Update::Lost {
+            self.lost.notify_one();
+        }
+        if let Some(cib) = self.recorder.borrow().cib() {
+            self.update(|known| known.version = events::version(cib));
+        }
+        self.send_events(found.iter().map(events::cib_event).collect());
     }
 
     /// Sends events to viewers, with the time and the id of their incident.
@@ -284,7 +318,10 @@ impl Watcher {
     async fn follow_fencing(&self) {
         loop {
             if let Some(fencer) = Fencer::connect().await {
-                let report = |details: &_| self.send_events(vec![events::fencing_event(details)]);
+                let report = |details: &_| {
+                    self.record(|recorder, moment| recorder.handle_fencing(details, moment));
+                    self.send_events(vec![events::fencing_event(details)]);
+                };
                 fencer.follow(report, |history| self.update(|known| known.fencing = history)).await;
             }
             sleep(RETRY_DELAY).await;
@@ -301,7 +338,8 @@ impl Watcher {
                 (Some(old), Some(new)) => new.differs_from(old),
                 (old, new) => old.is_some() != new.is_some(),
             };
-            if has_changed {
+            let is_shown = self.journal.lock().problems().eq(&self.views.borrow().journal_problems);
+            if has_changed || !is_shown {
                 self.changes.send_replace(());
             }
             sleep(POLL_INTERVAL).await;
@@ -310,7 +348,7 @@ impl Watcher {
 
     /// Returns a copy of the CIB in the newest schema. Returns `None` while there is no CIB.
     fn upgraded_cib(&self) -> Option<Document> {
-        self.known.borrow().cib.cib().map(|cib| self.upgrader.upgrade(cib.clone()))
+        self.recorder.borrow().cib().map(|cib| self.upgrader.upgrade(cib.clone()))
     }
 
     /// Publishes a view with a new report or a new check. The other one stays.
@@ -322,6 +360,7 @@ impl Watcher {
             report,
             checked,
             recent: self.known.borrow().recent.clone(),
+            journal_problems: self.journal.lock().problems().cloned().collect(),
             html: OnceLock::new(),
         }));
     }

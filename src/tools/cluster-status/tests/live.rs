@@ -15,6 +15,8 @@ use testkit::{
 const PROGRAM: &str = env!("CARGO_BIN_EXE_cluster-status");
 const MANAGER: &str = "/usr/lib/pacemaker/pacemaker-based";
 const COROSYNC: &str = "/usr/sbin/corosync";
+/// The option for a folder that only the host has.
+const JOURNAL: &str = "--journal=/run/journal";
 const CIB: &str = include_str!("cib.xml");
 
 /// Runs a script until its output contains a text. Returns the output.
@@ -43,7 +45,7 @@ fn the_state_is_shown_in_all_ways() {
     let overview = shell(&host, PROGRAM);
     assert!(overview.success() && overview.stdout.contains("n1"), "{overview:?}");
 
-    let mut server = Running::start(&host, PROGRAM, &["--serve"]);
+    let mut server = Running::start(&host, PROGRAM, &["--serve", JOURNAL]);
     let page = until(&host, "curl -s http://127.0.0.1:9665/", "href=\"/resource/web\"");
     assert!(page.contains("&lt;b&gt;web&lt;/b&gt;") && !page.contains("secret"), "{page}");
     let metrics = until(&host, "curl -s http://127.0.0.1:9664/metrics", "ha_cluster_pacemaker_nodes{node=\"n1\"");
@@ -83,6 +85,73 @@ fn the_state_is_shown_in_all_ways() {
     until(&host, "cat /run/events", "\"event\":\"connection\"");
 }
 
+/// Returns the command that records a result of a resource's monitor, or of another action. The number makes it a new one.
+fn record(node: usize, resource: &str, (task, code): (&str, i32), number: &str) -> String {
+    let (id, interval) = if task == "monitor" { ("monitor_10000", 10_000) } else { ("last_0", 0) };
+    format!(
+        "cibadmin -M -c -o status -X \"<node_state id='{node}'><lrm id='{node}'><lrm_resources>\
+         <lrm_resource id='{resource}' class='ocf' provider='pacemaker' type='Dummy'><lrm_rsc_op id='{resource}_{id}' \
+         operation_key='{resource}_{task}_{interval}' operation='{task}' interval='{interval}' transition-key='1:{number}:0:u' \
+         transition-magic='0:{code};1:{number}:0:u' call-id='{number}' rc-code='{code}' op-status='0' last-rc-change='$(date +%s)' \
+         exit-reason='&lt;script&gt;&#x9b;31m'/></lrm_resource></lrm_resources></lrm></node_state>\""
+    )
+}
+
+/// Starts a CIB manager with a CIB, and gives it a status and a DC. Returns corosync and the manager.
+fn start_manager(host: &Host, cib: &str, status: &str) -> impl Sized + use<> {
+    host.write("/var/lib/pacemaker/cib/cib.xml", cib).expect("a file of the host");
+    host.write("/run/status.xml", status).expect("a file of the host");
+    assert!(shell(host, "chown hacluster:haclient /var/lib/pacemaker/cib/cib.xml").success());
+    let corosync = pacemaker::corosync(host, COROSYNC).expect("corosync starts");
+    let manager = pacemaker::cib_manager(host, MANAGER, Stdio::null()).expect("the CIB manager starts");
+    pacemaker::await_changes(host).expect("the CIB can be changed");
+    let replaced = shell(
+        host,
+        "cibadmin -R -o status -x /run/status.xml && cibadmin -M -X '<cib dc-uuid=\"1\" have-quorum=\"1\"/>'",
+    );
+    assert!(replaced.success(), "{replaced:?}");
+    (corosync, manager)
+}
+
+#[test]
+fn the_journal_outlasts_a_full_disk_and_its_service() {
+    let Some(host) = pacemaker::host("journal", &[COROSYNC, MANAGER, "/usr/sbin/cibadmin", "/usr/bin/curl"], &[])
+    else {
+        return;
+    };
+    let (cib, status) = cluster(1, 1);
+    let _daemons = start_manager(&host, &cib, &status);
+    let fill =
+        "mkdir /run/journal && mount -t tmpfs -o size=64k none /run/journal && ! cp /dev/zero /run/journal/ballast";
+    assert!(shell(&host, fill).success());
+    let server = Running::start(&host, PROGRAM, &["--serve", JOURNAL]);
+    until(&host, "curl -s http://127.0.0.1:9665/incidents", "the journal begins");
+    assert!(shell(&host, &record(1, "r0", ("monitor", 1), "10")).success());
+    let page = until(&host, "curl -s http://127.0.0.1:9665/why/r0", "r0 has been down since");
+    assert!(page.contains("&lt;script&gt;") && !page.contains('\u{9b}'), "{page}");
+    until(&host, "curl -s http://127.0.0.1:9665/", "No space left on device");
+    let metrics = until(&host, "curl -s http://127.0.0.1:9664/metrics", "ha_cluster_journal_stored 0");
+    assert!(metrics.contains("downtime_seconds{kind=\"unplanned\",period=\"1d\",resource=\"r0\"}"), "{metrics}");
+
+    assert!(shell(&host, "rm /run/journal/ballast").success());
+    let list = format!("{PROGRAM} incidents {JOURNAL}");
+    let text = until(&host, &list, "r0: its monitor failed on n1");
+    assert!(text.contains("not ended") && !text.contains('\u{9b}'), "{text}");
+    let timeline = format!("curl -s http://127.0.0.1:9665/incidents/$({list} | awk '/r0:/ {{ print $3 }}')");
+    assert!(!until(&host, &timeline, "<rect class=\"failure\"").contains("<script>"));
+    assert!(server.terminate(&host, "cluster-status").stderr.contains("No space left on device"));
+
+    let restart = [
+        record(1, "r0", ("stop", 0), "11"),
+        record(1, "r0", ("start", 0), "12"),
+        "printf '{\"at' >> /run/journal/journal".to_owned(),
+    ];
+    assert!(shell(&host, &restart.join(" && ")).success());
+    let _server = Running::start(&host, PROGRAM, &["--serve", JOURNAL]);
+    let text = until(&host, &format!("{PROGRAM} why r0 {JOURNAL}"), "r0 was down for at most");
+    assert!(text.contains("This node saw nothing from") && text.contains("has 1 damaged line"), "{text}");
+}
+
 /// Lets sbd make a device in a file, and looks for it in the metrics.
 fn devices_of_sbd_are_reported(host: &Host) {
     let make = "truncate -s 4M /run/disk && losetup --find --show /run/disk > /run/device \
@@ -103,9 +172,8 @@ fn devices_of_sbd_are_reported(host: &Host) {
 /// Nodes, resources and open pages of the measurement below.
 const LARGE: (usize, usize, usize) = (16, 500, 50);
 
-/// Returns the CIB of a large cluster whose resources run everywhere.
-fn large_cib() -> (String, String) {
-    let (nodes, resources, _) = LARGE;
+/// Returns the CIB and the status of a cluster whose resources are spread over its nodes.
+fn cluster(nodes: usize, resources: usize) -> (String, String) {
     let node = |node: usize| format!("<node id='{node}' uname='n{node}'/>");
     let resource = |rsc: usize| format!("<primitive id='r{rsc}' class='ocf' provider='pacemaker' type='Dummy'/>");
     let operation = |node: usize, rsc: usize| {
@@ -144,16 +212,9 @@ fn latency_program() -> PathBuf {
 #[ignore = "a measurement, which needs an idle machine"]
 fn many_pages_of_a_large_cluster_cost_little() {
     let Some(host) = pacemaker::host("cluster-status", &[COROSYNC, MANAGER, "/usr/bin/curl"], &[]) else { return };
-    let (cib, status) = large_cib();
-    host.write("/var/lib/pacemaker/cib/cib.xml", &cib).expect("a file of the host");
-    host.write("/run/status.xml", &status).expect("a file of the host");
-    assert!(shell(&host, "chown hacluster:haclient /var/lib/pacemaker/cib/cib.xml").success());
-    let _corosync = pacemaker::corosync(&host, COROSYNC).expect("corosync starts");
-    let _manager = pacemaker::cib_manager(&host, MANAGER, Stdio::null()).expect("the CIB manager starts");
-    pacemaker::await_changes(&host).expect("the CIB can be changed");
-    let replaced = shell(&host, "cibadmin -R -o status -x /run/status.xml");
-    assert!(replaced.success(), "{replaced:?}");
-    let _server = Running::spawn(&host, PROGRAM, &["--serve"], Stdio::null()).expect("the program starts");
+    let (cib, status) = cluster(LARGE.0, LARGE.1);
+    let _daemons = start_manager(&host, &cib, &status);
+    let _server = Running::spawn(&host, PROGRAM, &["--serve", JOURNAL], Stdio::null()).expect("the program starts");
     until(&host, "curl -s http://127.0.0.1:9665/", "/resource/r499");
     let open = "for page in $(seq 50); do curl -sN http://127.0.0.1:9665/updates > /dev/null 2>&1 & done";
     let change =
@@ -177,4 +238,40 @@ fn many_pages_of_a_large_cluster_cost_little() {
         let memory = shell(&host, &format!("grep VmRSS {process}/status")).stdout;
         print!("{name}: {:.1} % of a processor, {memory}", ticks / begin.elapsed().as_secs_f64());
     }
+}
+
+#[test]
+#[ignore = "a measurement, which needs an idle machine"]
+fn the_journal_of_a_large_cluster_costs_little() {
+    let Some(host) = pacemaker::host("journal-cost", &[COROSYNC, MANAGER, "/usr/bin/curl"], &[]) else { return };
+    let (nodes, resources, _) = LARGE;
+    let (cib, status) = cluster(nodes, resources);
+    let _daemons = start_manager(&host, &cib, &status);
+    // it follows the CIB and keeps a journal in memory, but makes no reports and no checks
+    let _follower = Running::spawn(&host, PROGRAM, &["--follow"], Stdio::null()).expect("the program starts");
+    let moves = |round: usize| {
+        let number = (1000 + round).to_string();
+        let own = (round..resources).step_by(nodes).map(|rsc| format!("r{rsc}"));
+        let steps = own.flat_map(|rsc| {
+            [record(round + 1, &rsc, ("stop", 0), &number), record(nodes, &rsc, ("start", 0), &number)]
+        });
+        steps.collect::<Vec<_>>().join(" && ")
+    };
+    let ticks = "awk '{ print $14 + $15 }' /proc/$(pgrep -o -x cluster-status)/stat";
+    for (name, script) in [("a calm minute", "sleep 60".to_owned()), ("the move of a node's resources", moves(0))] {
+        let work = format!("sleep 2; before=$({ticks}); {script}; sleep 1; echo $(($({ticks}) - before))");
+        let ticks: f64 = shell(&host, &work).stdout.trim().parse().expect("ticks of 10 ms");
+        println!("{name}: {:.2} s of a processor", ticks / 100.0);
+    }
+    let _server = Running::spawn(&host, PROGRAM, &["--serve", JOURNAL], Stdio::null()).expect("the program starts");
+    until(&host, &format!("{PROGRAM} incidents {JOURNAL}"), "the journal begins");
+    assert!(shell(&host, &moves(1)).success());
+    let why = format!("{PROGRAM} why r1 {JOURNAL}");
+    until(&host, &why, "r1 started on");
+    let fill = "pkill -x cluster-status; sleep 1; cd /run/journal; cp journal one; \
+                while [ $(stat -c %s journal) -lt 4194304 ]; do cat one >> journal; done; cp journal journal.old";
+    assert!(shell(&host, fill).success());
+    let begin = Instant::now();
+    assert!(shell(&host, &why).stdout.contains("r1 started on"));
+    println!("why with a full journal: {:.2} s", begin.elapsed().as_secs_f64());
 }

@@ -8,7 +8,7 @@ use crate::{
     layout::{self, Layout, VIEWER},
     pages::ProgramPage,
 };
-use core_types::paths::PACEMAKER_FEATURES;
+use core_types::paths::{JOURNAL, PACEMAKER_FEATURES};
 use std::{collections::BTreeMap, path::Path};
 
 /// Keeps needrestart from restarting the cluster's daemons as soon as a package is installed.
@@ -100,7 +100,7 @@ pub(super) fn items(package: &Package, tree: &Path) -> Result<Vec<Item>> {
             let postinst = include_str!("viewer-postinst").replace("@UNIT@", &format!("{VIEWER}.service"));
             scripts.add("postinst", &postinst.replace("@SETTINGS@", &settings));
             scripts.stop(VIEWER);
-            scripts.add("postrm", &format!("[ \"$1\" != purge ] || rm -f {settings}\n"));
+            scripts.add("postrm", &format!("[ \"$1\" != purge ] || rm -rf {settings} {JOURNAL}\n"));
             let template = include_str!("../../../../conf/cluster-status.default");
             vec![text(&format!("usr/share/{}/default", package.name), template), overrides(UNIT_OVERRIDES)]
         }

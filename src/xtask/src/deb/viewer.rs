@@ -27,6 +27,7 @@ systemctl daemon-reload
 systemctl start cluster-status
 get() { curl -sS --noproxy '*' --retry 20 --retry-delay 1 --retry-all-errors --unix-socket /run/cluster-status/page http://localhost$1; }
 get /metrics | grep 'sbd_timeouts{.*type="watchdog"} 7'
+get /metrics | grep -x 'ha_cluster_journal_stored 1'
 get / | grep -q 'does not run on this node'"#;
 
 pub(crate) fn run(stage: &Stage) -> Result<()> {

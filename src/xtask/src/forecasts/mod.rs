@@ -1,7 +1,8 @@
-//! `make pacemaker ONLY=forecasts`: compares the answers of `cluster-status` with what real clusters do.
+//! `make pacemaker ONLY=forecasts` and `ONLY=incidents`: compares the answers of `cluster-status` with what real clusters do.
 
 mod causes;
 mod changes;
+mod incidents;
 mod losses;
 
 use crate::{
@@ -82,6 +83,14 @@ impl Lab {
 /// Returns the elements of a JSON list, or none for other values.
 fn items(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
+}
+
+/// Compares the journal with ten incidents, on Systole's daemons and on Debian's.
+pub(crate) fn run_incidents(stage: &Stage, tally: &mut Tally) {
+    let job = |members: &'static str| {
+        (format!("the journal has ten incidents of {members}"), incidents::compare(members, stage))
+    };
+    pool::run(vec!["aaa", "rrr"], WIDTH, job, |(name, outcome)| tally.record(&name, outcome));
 }
 
 /// Runs all comparisons, and counts each cluster as a test.

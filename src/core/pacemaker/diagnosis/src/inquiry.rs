@@ -6,7 +6,7 @@
 use crate::plan;
 use core_scheduler::{Happening, Plan, Story};
 use core_status::{HistoryEntry, Input, RscId, Status, Task};
-use std::ops::ControlFlow;
+use std::{collections::BTreeSet, ops::ControlFlow};
 
 /// The attributes by which an operation is recognised in the history.
 const IDENTITY: [&str; 3] = ["transition-key", "operation_key", "last-rc-change"];
@@ -38,6 +38,8 @@ pub struct Elsewhere {
 pub struct Awaited {
     /// The lost node that had the resource. Nothing happens before it is fenced.
     pub node: String,
+    /// Whether other nodes have instances of it.
+    pub is_partial: bool,
     /// What the cluster then intends to do.
     pub plan: Story,
 }
@@ -51,6 +53,8 @@ pub struct Answer {
     pub elsewhere: Option<Elsewhere>,
     /// See [`Awaited`]. There is no tale then, because the saved plans have not been carried out.
     pub awaited: Option<Awaited>,
+    /// The resource's failed actions in the cluster's history, each with its time in seconds since 1970.
+    pub failures: Vec<(i64, String)>,
     /// Whether the cluster or any input has the resource.
     pub is_known: bool,
     /// The number of inputs that were read.
@@ -105,6 +109,18 @@ fn find_trail(status: &Status, rsc: RscId, local_node: &str) -> Option<Trail> {
     (!elsewhere.nodes.is_empty()).then_some(Trail { identity, elsewhere, is_passed: false })
 }
 
+/// Returns the actions of a resource that have failed up to a time, the oldest first.
+fn failed_actions(status: &Status, rsc: RscId, until: i64) -> Vec<(i64, String)> {
+    let parts = status.resources.primitives(rsc);
+    let own = status.failures.iter().filter(|failure| parts.contains(&failure.rsc) && failure.entry.interval == 0);
+    let described = own.filter_map(|failure| {
+        let (name, node) = (status.resources.printable_id(failure.rsc), &status[failure.node].name);
+        let at = failure.entry.changed.filter(|at| *at <= until)?;
+        Some((at, format!("the {} of {name} has failed on {node}", failure.entry.task)))
+    });
+    described.collect::<BTreeSet<_>>().into_iter().collect()
+}
+
 impl Inquiry {
     /// Begins an inquiry. `until` is the latest time of interest in seconds since 1970. `live` is the cluster as it is now, with
     /// the name of this node.
@@ -121,9 +137,11 @@ impl Inquiry {
             let lost =
                 status.resources.active_nodes(rsc).into_iter().map(|node| &status[node]).find(|node| node.unclean);
             let lost = lost.filter(|_| until >= status.input.now.timestamp()).map(|node| node.name.clone());
+            let is_partial = status.resources.active_nodes(rsc).into_iter().any(|node| !status[node].unclean);
+            inquiry.answer.failures = failed_actions(&status, rsc, until);
             let story = plan(status).0.story(rsc);
             inquiry.next = Some(story.end().happening.clone());
-            inquiry.answer.awaited = lost.map(|node| Awaited { node, plan: story });
+            inquiry.answer.awaited = lost.map(|node| Awaited { node, is_partial, plan: story });
         }
         inquiry
     }

@@ -3,7 +3,8 @@
 //! - [`Verdict`]: what is wrong now.
 //! - [`Check`]: what would go wrong after a failure, and mistakes in the configuration.
 //! - [`Preview`]: what a new configuration would do.
-//! - [`Inquiry`]: why a resource has stopped or moved.
+//! - [`journal`]: what has happened, and why.
+//! - [`Inquiry`]: why a resource has stopped or moved, without a journal.
 //!
 //! All of them run the scheduler on copies of the CIB. They assume that agents succeed, and cannot know which attributes
 //! agents will set, such as promotion scores. No result contains the value of a resource's parameter.
@@ -14,6 +15,7 @@ mod check;
 mod finding;
 mod forecast;
 mod inquiry;
+pub mod journal;
 mod preview;
 mod verdict;
 

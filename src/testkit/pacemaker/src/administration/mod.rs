@@ -100,6 +100,7 @@ impl Administrator<'_> {
         let cluster = &mut *self.cluster;
         cluster.trace(&format!("STEP {step:?}"));
         cluster.judge.record_step(step, cluster.queue.now);
+        cluster.note_truth(|truth, now| truth.record_step(step, now));
         match step {
             Step::Run(host, command) => self.tools.run(cluster, host.0, command),
             Step::Misbehave(resource, action, how) => {

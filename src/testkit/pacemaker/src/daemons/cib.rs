@@ -20,6 +20,9 @@ use core_xml::{Document, Limits};
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 use test_doubles::AnySchema;
 
+/// The client that keeps the journal of `cluster-status`.
+const WITNESS: ClientId = ClientId(u64::MAX);
+
 /// The manager with its clients.
 #[derive(Clone)]
 pub(crate) struct Cib {
@@ -91,6 +94,16 @@ impl Cluster {
     /// client id. Panics if the CIB manager does not run.
     pub(crate) fn connect_to_cib(&mut self, node: usize, part: Part, notifications: &[Notification]) -> ClientId {
         let id = self.nodes[node].new_client_id();
+        self.register_at_cib(node, id, part, notifications).clients.insert(id, part);
+        id
+    }
+
+    /// Has the CIB manager notify the node's journal of its changes.
+    pub(crate) fn subscribe_witness(&mut self, node: usize) {
+        self.register_at_cib(node, WITNESS, Part::Tools, &[Notification::Diff]);
+    }
+
+    fn register_at_cib(&mut self, node: usize, id: ClientId, part: Part, notifications: &[Notification]) -> &mut Cib {
         let uuid = format!("{node}-{}", id.0);
         let channel = Channel::Local { pid: 100 + part as u32, trusted: true, buffer: usize::MAX };
         let (text, local_time) = (self.epoch(node).to_string(), self.local_time(node));
@@ -110,8 +123,7 @@ impl Cluster {
             let envelope = Envelope { id: 0, flags: Flags::empty() };
             cib.manager.receive(id, envelope, message, System { now, local_time, time_text: &text, host: &system });
         }
-        cib.clients.insert(id, part);
-        id
+        cib
     }
 
     /// Queues a request of the daemon `part` for the node's CIB manager. `call` is the call id for the reply.
@@ -186,6 +198,9 @@ impl Cluster {
 
     /// Queues a reply or event of the CIB manager for a client. Drops it if the client is not connected.
     fn send_to_cib_client(&mut self, node: usize, to: ClientId, is_reply: bool, message: Rc<Document>) {
+        if to == WITNESS && !is_reply {
+            self.witness_change(node, &message);
+        }
         let client = self.nodes[node].cib.as_ref().and_then(|cib| cib.clients.get(&to)).copied();
         if let Some(client) = client {
             let delay = self.random_delay((0, 1));

@@ -143,6 +143,9 @@ impl Cluster {
                 Action::Notify(event, message) => {
                     let addresses = own.machine.subscribers(event);
                     self.send_to_fencer_clients(node, addresses, &message);
+                    if event == fencer::Event::Fence {
+                        self.witness_fencing(node, &message);
+                    }
                 }
                 Action::Send { node: to, message } => self.multicast(node, Part::Fencer, to, message),
                 Action::Run(run, agent) => self.start_fence_agent(node, run, &agent),

@@ -20,6 +20,9 @@ const GAP: Duration = Duration::from_secs(10);
 /// Time around a main action in which its history and its duration make a difference.
 const MARGIN: Duration = Duration::from_millis(15);
 
+/// In the whole catalogue, the journals are judged at one in this many moments of each disturbance. In a sample, they always are.
+const WITNESS_INTERVAL: usize = 11;
+
 /// All that decides how a story goes until it is disturbed.
 #[derive(Clone, Copy, Debug)]
 pub struct Plot {
@@ -123,6 +126,8 @@ struct Case {
     disturbances: Vec<(Duration, Disturbance)>,
     /// The number of the first one's moment.
     moment: usize,
+    /// Whether the journals of `cluster-status` are judged, too.
+    has_witnesses: bool,
 }
 
 impl fmt::Display for Case {
@@ -138,7 +143,13 @@ impl fmt::Display for Case {
 impl Case {
     /// Plays the case from its prepared cluster. A violation's text begins with the case's name.
     fn run(&self, story: &Story, prepared: &Result<Cluster, Violation>) -> Result<Outcome, Violation> {
-        let play = |cluster: &mut _| Play::new(cluster, self.plot.staging(), story).run(&self.disturbances);
+        let play = |cluster: &mut Cluster| {
+            if self.has_witnesses {
+                cluster.call_witnesses();
+            }
+            let recovery = Play::new(cluster, self.plot.staging(), story).run(&self.disturbances)?;
+            cluster.check_journals().map(|()| recovery)
+        };
         let outcome = prepared.clone().and_then(|mut cluster| observe(&mut cluster, self.plot.seed, play));
         outcome.map_err(|violation| Violation { text: format!("{self}: {}", violation.text), ..violation })
     }
@@ -159,7 +170,7 @@ pub(crate) fn run_seed(seed: u64, is_traced: bool) -> Result<Outcome, Violation>
     let prepared = plot.prepare(&story, is_traced);
     let moments = prepared.as_ref().ok().and_then(|cluster| plot.find_moments(&story, cluster).ok());
     // a story that fails by itself fails again without a disturbance
-    let mut case = Case { plot, disturbances: Vec::new(), moment: 0 };
+    let mut case = Case { plot, disturbances: Vec::new(), moment: 0, has_witnesses: false };
     if let Some(moments) = moments.filter(|moments| !moments.is_empty()) {
         let mut choices = Disturbance::all();
         choices.retain(|choice| *choice != Disturbance::Join && choice.fits(plot.story, &story.configuration));
@@ -242,12 +253,16 @@ impl Selection {
         {
             let tried =
                 disturbances.iter().filter(|(kind, one)| self.is_one_moment() || plot.tries(*one, *kind, moment));
-            cases.extend(tried.map(|(_, one)| Case { plot, disturbances: vec![(*at, *one)], moment }));
+            cases.extend(tried.map(|(kind, one)| {
+                let has_witnesses =
+                    self.is_one_moment() || self.every > 1 || (kind + moment).is_multiple_of(WITNESS_INTERVAL);
+                Case { plot, disturbances: vec![(*at, *one)], moment, has_witnesses }
+            }));
         }
         let mut random = Random::new(plot.seed);
         cases.retain(|_| random.below(self.every as u64) == 0);
         if moments.is_none() || self.has(3, "none") {
-            cases.push(Case { plot, disturbances: Vec::new(), moment: 0 });
+            cases.push(Case { plot, disturbances: Vec::new(), moment: 0, has_witnesses: true });
         }
         cases.iter().map(|case| case.run(&story, &prepared)).collect()
     }

@@ -7,7 +7,9 @@
 mod catalogue;
 mod disturbance;
 mod play;
+mod witness;
 
 pub use catalogue::{Plot, Selection};
 
 pub(crate) use catalogue::run_seed;
+pub(crate) use witness::Witnesses;

@@ -7,7 +7,7 @@ use core_status::printable;
 use maud::{Markup, html};
 
 /// Renders the beginning of a page.
-fn render_top(title: &str) -> Markup {
+pub(super) fn render_top(title: &str) -> Markup {
     html! {
         p { a href="/" { "Back to the cluster" } }
         h1 { (printable(title)) }
@@ -95,5 +95,6 @@ pub(crate) fn why(id: &str, paragraphs: &[String]) -> Markup {
     html! {
         (render_top(&format!("The last stop or move of {id}")))
         @for paragraph in paragraphs { p { (printable(paragraph)) } }
+        p { a href="/incidents" { "See the incidents" } }
     }
 }

@@ -1,6 +1,7 @@
 //! The web page. It works without scripts, as tables.
 
 pub(crate) mod answers;
+pub(crate) mod timeline;
 
 use crate::{
     json::fencing_result,
@@ -79,6 +80,8 @@ fn render_overview(view: &View) -> Markup {
                 a href="/check" { "See the check (" (count(problems, "finding")) ")" } ", or " a href="/preview" { "preview a change" } "."
             }
         }
+        p { a href="/incidents" { "See the incidents" } "." }
+        @for problem in &view.journal_problems { p.bad { (printable(problem)) } }
         @if !report.running.is_empty() {
             h2 { "In progress" }
             ul { @for (task, resource, node) in &report.running { li { (task) " of " (printable(resource)) " on " (printable(node)) } } }

@@ -6,10 +6,12 @@
 use super::Shared;
 use crate::{
     cibs::{Upgrader, input_of},
-    corosync, json,
-    page::{self, answers},
-    questions::{self, Why},
-    report, surroundings,
+    corosync,
+    incidents::Listing,
+    json,
+    page::{self, answers, timeline},
+    questions, report, surroundings,
+    why::Why,
 };
 use axum::{
     Router,
@@ -40,6 +42,8 @@ pub(super) fn routes() -> Router<Shared> {
         .route("/preview", get(serve_shadows))
         .route("/preview/{name}", get(serve_preview))
         .route("/why/{id}", get(serve_why))
+        .route("/incidents", get(serve_incidents))
+        .route("/incidents/{id}", get(serve_incident))
 }
 
 /// Returns whether a request asks for JSON.
@@ -64,11 +68,15 @@ fn not_found(reason: &str) -> (StatusCode, String) {
 }
 
 impl Shared {
-    /// Waits until no other question is being answered. Returns the turn, and the current CIB if there is one.
-    async fn take_turn(&self) -> Result<(OwnedSemaphorePermit, Option<Document>), (StatusCode, String)> {
+    /// Waits until no other question is being answered.
+    async fn await_turn(&self) -> Result<OwnedSemaphorePermit, (StatusCode, String)> {
         let turn = timeout(QUEUE_TIMEOUT, self.turn.clone().acquire_owned()).await.ok().and_then(Result::ok);
-        let turn = turn.ok_or_else(|| unavailable("Another question is being answered. Try again soon."))?;
-        Ok((turn, self.viewer.cib().await))
+        turn.ok_or_else(|| unavailable("Another question is being answered. Try again soon."))
+    }
+
+    /// Waits for the turn. Returns it, and the current CIB if there is one.
+    async fn take_turn(&self) -> Result<(OwnedSemaphorePermit, Option<Document>), (StatusCode, String)> {
+        Ok((self.await_turn().await?, self.viewer.cib().await))
     }
 }
 
@@ -154,14 +162,42 @@ async fn serve_why(State(shared): State<Shared>, Path(id): Path<String>, query: 
     let report = shared.viewer.view().report.clone();
     let (node, fencing) = (corosync::local_name(report.corosync.as_ref()), report.fencing.clone());
     let why = Why { resource: id.clone(), until: None, folder: paths::SCHEDULER_INPUTS.into(), fencing };
-    let asked = why.clone();
-    let answer = work(turn, move || {
-        asked.answer(cib.map(|cib| (input_of(cib, sys_cib::now()), node.as_str())), &mut |_, _, _| ())
+    let journal = shared.viewer.journal.clone();
+    let told = work(turn, move || {
+        let live = cib.map(|cib| (input_of(cib, sys_cib::now()), node.as_str()));
+        why.answer(|| Some(journal.lock()), live, &mut |_, _, _| ())
     })
     .await?;
     Ok(if wants_json(&query) {
-        json_response(&json::why(&why, &answer))
+        json_response(&json::why(&id, &told))
     } else {
-        page_response(&id, &answers::why(&id, &why.tell(&answer)))
+        page_response(&id, &answers::why(&id, &told.paragraphs))
     })
+}
+
+async fn serve_incidents(State(shared): State<Shared>, query: RawQuery) -> Reply {
+    work(shared.await_turn().await?, move || {
+        let kept = shared.viewer.journal.lock();
+        let listing = Listing::of(&kept);
+        Ok(if wants_json(&query) {
+            json_response(&json::incidents(&listing))
+        } else {
+            page_response("Incidents", &timeline::list(&listing))
+        })
+    })
+    .await
+}
+
+async fn serve_incident(State(shared): State<Shared>, Path(id): Path<i64>, query: RawQuery) -> Reply {
+    work(shared.await_turn().await?, move || {
+        let kept = shared.viewer.journal.lock();
+        let listing = Listing::of(&kept);
+        let incident = listing.find(id)?;
+        Ok(if wants_json(&query) {
+            json_response(&json::timeline(incident, listing.now))
+        } else {
+            page_response(&incident.cause, &timeline::incident(&listing, incident))
+        })
+    })
+    .await
 }

@@ -3,6 +3,7 @@
 
 mod check;
 mod inquiry;
+mod journal;
 mod preview;
 mod verdict;
 

@@ -1,0 +1,329 @@
+//! Tells the last interruption of a resource: what has happened from the first cause on, and what is still awaited.
+
+use super::{
+    Entry, Fact, Interruption, Journal, Level, Link, Millis, Origin, Presence,
+    incident::{CALM, within},
+};
+use core_scheduler::{Happening, Story, Tense, enumerate};
+use core_status::{Input, Status};
+
+/// Maximum number of failed actions that an account lists.
+const FAILURES_MAX: usize = 5;
+/// Time from which it is told that a fault can have gone unnoticed.
+const NOTICEABLE: Millis = 500;
+
+/// What the running cluster says about a resource.
+#[derive(Clone, Debug)]
+pub struct Present {
+    /// The names of its primitives in the history.
+    names: Vec<String>,
+    /// The nodes that wait for their fencing.
+    unclean: Vec<String>,
+    /// What the cluster intends to do with it.
+    plan: Story,
+}
+
+impl Present {
+    /// Returns `None` if the cluster has no resource with this id.
+    #[must_use]
+    pub fn of(input: Input, id: &str) -> Option<Present> {
+        let status = Status::read(input);
+        let rsc = status.resources.find_for_user(id)?;
+        let names =
+            status.resources.primitives(rsc).into_iter().map(|part| status.resources.printable_id(part).to_owned());
+        let mut names: Vec<String> = names.collect();
+        // the id of a primitive in a cloned group stands for that primitive
+        if names.iter().any(|name| name == id) {
+            names = vec![id.to_owned()];
+        }
+        let nodes = status.nodes.ids().map(|node| &status[node]);
+        let unclean = nodes.filter(|node| node.unclean).map(|node| node.name.clone()).collect();
+        Some(Present { names, unclean, plan: crate::plan(status).0.story(rsc) })
+    }
+}
+
+/// The last interruption of a resource.
+#[derive(Clone, Debug)]
+pub struct Account<'a> {
+    /// The interruption.
+    pub interruption: Interruption<'a>,
+    journal: &'a Journal,
+    /// All interruptions of its incident.
+    others: Vec<Interruption<'a>>,
+    present: Option<&'a Present>,
+}
+
+impl Journal {
+    /// Returns the account of a resource's last interruption up to a time. Of those in one incident, that is the last outage, from
+    /// its first fall on.
+    #[must_use]
+    pub fn account<'a>(&'a self, id: &str, until: Millis, present: Option<&'a Present>) -> Option<Account<'a>> {
+        let is_own = |own: &&Interruption<'_>| {
+            let name = &own.fall.place.resource;
+            own.at <= until && present.map_or(name == id, |present| present.names.contains(name))
+        };
+        let mut incidents = self.incidents(0).into_iter().rev().map(|incident| incident.interruptions);
+        let others = incidents.find(|all| all.iter().any(|own| is_own(&own)))?;
+        let own: Vec<&Interruption<'_>> = others.iter().filter(is_own).collect();
+        let last = **own.iter().rfind(|own| own.fall.is_outage()).or(own.last())?;
+        // the outages that overlap the last one are parts of it
+        let is_part = |own: &&&Interruption<'_>| own.fall.is_outage() && own.downtime(Millis::MAX).end >= last.at;
+        let interruption = own.iter().filter(is_part).min_by_key(|own| own.end.is_some()).map_or(last, |own| **own);
+        Some(Account { interruption, journal: self, others, present })
+    }
+}
+
+/// Formats a duration, such as `0.4 s`, `12 s` or `3 h 5 min`.
+#[must_use]
+pub fn format_duration(duration: Millis) -> String {
+    match duration.max(0) / 1000 {
+        0..10 => format!("{}.{} s", duration.max(0) / 1000, duration.max(0) % 1000 / 100),
+        seconds @ 10..120 => format!("{seconds} s"),
+        seconds @ 120..3600 => format!("{} min {} s", seconds / 60, seconds % 60),
+        seconds => format!("{} h {} min", seconds / 3600, seconds % 3600 / 60),
+    }
+}
+
+fn times(count: usize) -> String {
+    if count == 1 { "once".to_owned() } else { format!("{count} times") }
+}
+
+impl<'a> Account<'a> {
+    /// Returns each link of the cause, with what has become of its resource if that was interrupted.
+    pub fn links(&self) -> impl Iterator<Item = (&'a Link, Option<Happening>)> {
+        self.interruption.fall.cause.chain.iter().map(|link| {
+            let all = [&self.interruption].into_iter().chain(&self.others);
+            (link, all.into_iter().find(|own| own.fall.place.resource == link.resource).map(Interruption::happening))
+        })
+    }
+
+    /// Returns the node whose fencing the resource waits for.
+    #[must_use]
+    pub fn awaited_fencing(&self) -> Option<&'a str> {
+        let fall = self.interruption.fall;
+        let unclean = &self.present.filter(|_| self.interruption.end.is_none())?.unclean;
+        [Some(&fall.place.node), fall.cause.node.as_ref()]
+            .into_iter()
+            .flatten()
+            .find(|node| unclean.contains(node))
+            .map(String::as_str)
+    }
+
+    /// Returns the entries from `before` the interruption's begin to its end.
+    fn entries(&self, before: Millis) -> &'a [Entry] {
+        let end = self.interruption.end.map_or(Millis::MAX, |end| end.at);
+        within(self.journal.entries(), &(self.interruption.at.saturating_sub(before)..end), |entry| entry.at)
+    }
+
+    /// Returns the results of the fencing of the instance's node and of the cause's, until these were back.
+    fn fencings(&self) -> impl Iterator<Item = &'a Entry> {
+        let fall = self.interruption.fall;
+        let is_meant = move |node: &String| *node == fall.place.node || Some(node) == fall.cause.node.as_ref();
+        let at = self.interruption.at;
+        let is_back = move |entry: &&Entry| {
+            entry.at > at && matches!(&entry.fact, Fact::Node { node, state: Presence::Online, .. } if is_meant(node))
+        };
+        let entries = self.entries(if fall.is_presumed { fall.unnoticed.unwrap_or(CALM) } else { 0 }).iter();
+        entries
+            .take_while(move |entry| !is_back(entry))
+            .filter(move |entry| matches!(&entry.fact, Fact::Fencing { node, .. } if is_meant(node)))
+    }
+
+    /// Returns the account as paragraphs. `clock` formats a time.
+    #[must_use]
+    pub fn tell(&self, clock: &dyn Fn(Millis) -> String) -> Vec<String> {
+        let mut course = Vec::new();
+        course.extend(self.tell_uncertainty());
+        course.extend(self.tell_change(clock));
+        course.extend(self.tell_course(clock));
+        course.extend(self.tell_end(clock));
+        course.extend(self.tell_earlier(clock));
+        let paragraphs =
+            [self.tell_cause(clock), course.join(" "), self.tell_awaited(clock), self.tell_blind_spots(clock)];
+        paragraphs.into_iter().filter(|paragraph| !paragraph.is_empty()).collect()
+    }
+
+    /// Tells what has happened, from the first cause to the resource.
+    fn tell_cause(&self, clock: &dyn Fn(Millis) -> String) -> String {
+        let Interruption { at, fall, end, is_migration } = self.interruption;
+        let (name, node, begin) = (&fall.place.resource, &fall.place.node, clock(at));
+        let is_demotion = fall.from == Level::Promoted;
+        let event = match end {
+            Some(end) if is_migration => {
+                format!("{name} migrated from {node} to {} at {begin}", end.node.unwrap_or_default())
+            }
+            _ if fall.cause.origin == Origin::Unseen && fall.is_presumed => {
+                format!("{name} had left {node} by {begin}")
+            }
+            _ if !fall.is_outage() => format!("{name} lost its instance on {node} at {begin}, while others went on"),
+            None if is_demotion => format!("{name} has had no promoted instance since {begin}"),
+            None => format!("{name} has been down since {begin}"),
+            Some(end) => {
+                let state = if is_demotion { "had no promoted instance" } else { "was down" };
+                let unnoticed = self.interruption.unnoticed().unwrap_or(0);
+                let [least, most] = [0, unnoticed].map(|more| format_duration(end.at - at + more));
+                match (end.is_found, unnoticed) {
+                    (true, _) => format!("{name} {state} for at most {most}, as noticed at {begin}"),
+                    (false, ..NOTICEABLE) => format!("{name} {state} for {least} from {begin}"),
+                    (false, _) => format!("{name} {state} for {least} to {most}, as noticed at {begin}"),
+                }
+            }
+        };
+        let Some((first, followers)) = fall.cause.chain.split_first() else { return event };
+        let failures =
+            self.fencings().filter(|entry| matches!(entry.fact, Fact::Fencing { failure: Some(_), .. })).count();
+        let fencing = match self.awaited_fencing() {
+            Some(node)
+                if failures > 0 && fall.cause.origin == Origin::Loss && fall.cause.node.as_deref() == Some(node) =>
+            {
+                format!(", and its fencing has failed {}", times(failures))
+            }
+            _ => String::new(),
+        };
+        let subject = if followers.is_empty() { String::new() } else { format!(". It began with {}", first.resource) };
+        let mut text = format!("{event}{subject}: {}{fencing}.", first.reason);
+        for Link { resource, reason } in followers {
+            text += &format!(" {resource} followed: {reason}.");
+        }
+        text
+    }
+
+    fn tell_uncertainty(&self) -> Option<String> {
+        let fall = self.interruption.fall;
+        match fall.unnoticed {
+            _ if fall.cause.origin == Origin::Unseen => None,
+            Some(..NOTICEABLE) => None,
+            Some(_) if self.interruption.end.is_some() => None,
+            Some(limit) => Some(format!("That can have gone unnoticed for up to {}.", format_duration(limit))),
+            None => Some("That can have gone unnoticed for some time.".to_owned()),
+        }
+    }
+
+    /// Tells the last change of the configuration before a planned interruption, if it is recent.
+    fn tell_change(&self, clock: &dyn Fn(Millis) -> String) -> Option<String> {
+        let begin = self.others.first().filter(|_| self.interruption.fall.cause.origin.is_planned())?.at;
+        let before = within(self.journal.entries(), &(begin - CALM..self.interruption.at), |entry| entry.at);
+        before.iter().rev().find_map(|entry| match &entry.fact {
+            Fact::Configuration(ids) if !ids.is_empty() => {
+                Some(format!("The configuration was last changed at {}: {}.", clock(entry.at), enumerate(ids)))
+            }
+            _ => None,
+        })
+    }
+
+    /// Tells the failed actions of the resources in the chain, and the fencing.
+    fn tell_course(&self, clock: &dyn Fn(Millis) -> String) -> Vec<String> {
+        let chain = &self.interruption.fall.cause.chain;
+        let later = self
+            .entries(0)
+            .iter()
+            .filter(|entry| entry.at > self.interruption.at && self.interruption.fall.is_outage());
+        let failures = later.filter_map(|entry| match &entry.fact {
+            Fact::End { place, task, failure: Some(reason), .. }
+                if chain.iter().any(|link| link.resource == place.resource) =>
+            {
+                Some((entry.at, format!("The {task} of {place} failed at {}: '{reason}'.", clock(entry.at))))
+            }
+            _ => None,
+        });
+        let mut told: Vec<(Millis, String)> = failures.take(FAILURES_MAX).collect();
+        let fenced = self.fencings().enumerate().find_map(|(failures, entry)| match &entry.fact {
+            Fact::Fencing { node, failure: None, client } => {
+                let client = client.as_ref().map(|client| format!(", as {client} had asked")).unwrap_or_default();
+                let after =
+                    if failures > 0 { format!(", after that had failed {}", times(failures)) } else { String::new() };
+                Some((entry.at, format!("{node} was fenced at {}{client}{after}.", clock(entry.at))))
+            }
+            _ => None,
+        });
+        told.extend(fenced);
+        told.sort();
+        told.into_iter().map(|(_, text)| text).collect()
+    }
+
+    fn tell_end(&self, clock: &dyn Fn(Millis) -> String) -> Option<String> {
+        let Interruption { fall, end, is_migration, .. } = self.interruption;
+        let end = end.filter(|_| !is_migration)?;
+        let (name, time) = (&fall.place.resource, clock(end.at));
+        let Some(node) = end.node else { return Some(format!("{name} was removed from the configuration by {time}.")) };
+        let verb = match (fall.from, end.is_found) {
+            (Level::Promoted, false) => "was promoted",
+            (Level::Promoted, true) => "was found promoted",
+            (_, false) => "started",
+            (_, true) => "was found running",
+        };
+        let reason = end.reason.map(|reason| format!(", because {reason}")).unwrap_or_default();
+        Some(format!("{name} {verb} on {node} at {time}{reason}."))
+    }
+
+    /// Tells the resource's first outage in the same incident, if that had ended before this one began.
+    fn tell_earlier(&self, clock: &dyn Fn(Millis) -> String) -> Option<String> {
+        let Interruption { at, fall, .. } = self.interruption;
+        let is_earlier = |own: &&Interruption<'_>| {
+            own.fall.place.resource == fall.place.resource
+                && own.fall.is_outage()
+                && own.end.is_some_and(|end| end.at < at)
+        };
+        let first = self.others.iter().find(is_earlier)?;
+        Some(format!(
+            "It had already been down shortly before, from {} ({}).",
+            clock(first.at),
+            first.fall.cause.summary()
+        ))
+    }
+
+    /// Tells what a resource that is still down waits for, and what the cluster intends.
+    fn tell_awaited(&self, clock: &dyn Fn(Millis) -> String) -> String {
+        let Interruption { fall, end, .. } = self.interruption;
+        let mut told = Vec::new();
+        if let Some(node) = self.awaited_fencing() {
+            let last = self.fencings().last().and_then(|entry| match &entry.fact {
+                Fact::Fencing { failure, .. } => failure.as_ref(),
+                _ => None,
+            });
+            let reason = last.map(|reason| format!(" The last attempt failed with '{reason}'.")).unwrap_or_default();
+            told.push(format!("It waits for the fencing of {node}.{reason}"));
+        }
+        if end.is_none() && fall.is_outage() {
+            let is_own = |resource: &String| fall.cause.chain.iter().any(|link| link.resource == *resource);
+            let mut entries = self.entries(0).iter().rev();
+            let last = entries.find(|entry| match &entry.fact {
+                Fact::Begin { place, .. } | Fact::End { place, .. } => is_own(&place.resource),
+                other => matches!(other, Fact::Gap(_) | Fact::Node { state: Presence::Lost, .. }),
+            });
+            if let Some(Entry { at, fact: Fact::Begin { place, task } }) = last {
+                told.push(format!("It waits for the {task} of {place}, which began at {}.", clock(*at)));
+            }
+            told.extend(
+                self.present.map(|present| format!("The cluster's plan: {}", present.plan.tell(Tense::Present, None))),
+            );
+        }
+        told.join(" ")
+    }
+
+    /// Tells the last gap since the interruption began, and whether the node's partition has lacked quorum during it.
+    fn tell_blind_spots(&self, clock: &dyn Fn(Millis) -> String) -> String {
+        let Interruption { at, end, .. } = self.interruption;
+        let (entries, mut told) = (self.journal.entries(), Vec::new());
+        let since = within(entries, &(at..Millis::MAX), |entry| entry.at);
+        told.extend(since.iter().rev().find_map(|entry| match entry.fact {
+            Fact::Gap(Some(begin)) => {
+                Some(format!("This node saw nothing from {} to {}.", clock(begin), clock(entry.at)))
+            }
+            _ => None,
+        }));
+        let until = within(entries, &(0..end.map_or(Millis::MAX, |end| end.at)), |entry| entry.at);
+        let mut changes = until.iter().rev().filter_map(|entry| match entry.fact {
+            Fact::Quorum(has_quorum) => Some((entry.at, has_quorum)),
+            _ => None,
+        });
+        let lost = changes.find(|(time, has_quorum)| !has_quorum || *time <= at).filter(|(_, has_quorum)| !has_quorum);
+        told.extend(lost.map(|(time, _)| {
+            format!(
+                "This node's partition had no quorum from {}: the resource may have run in another one.",
+                clock(time)
+            )
+        }));
+        told.join(" ")
+    }
+}

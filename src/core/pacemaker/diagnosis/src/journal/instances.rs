@@ -1,0 +1,118 @@
+//! Knows which instances of each resource work, and turns their changes into facts.
+
+use super::{Cause, Fact, Fall, Level, Millis, Place};
+use std::collections::BTreeMap;
+
+/// What is known about a resource on a node.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Instance {
+    pub(super) level: Level,
+    /// Its level before a presumed fall, until the truth is known.
+    pub(super) presumed_from: Option<Level>,
+    /// Whether an action runs, or the last operation has failed. The scheduler then calls it active, although it may not work.
+    pub(super) is_unsettled: bool,
+    /// Whether the last thing that happened to it is the failure of its recurring monitor.
+    pub(super) has_failed_monitor: bool,
+}
+
+/// What is known about a resource.
+#[derive(Clone, Debug, Default)]
+struct Resource {
+    /// Its instances by node.
+    instances: BTreeMap<String, Instance>,
+    /// The fall since which no instance has had the level that it had before.
+    outage: Option<Fall>,
+}
+
+/// The instances of all resources.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Instances(BTreeMap<String, Resource>);
+
+impl Instances {
+    /// Returns what is known about an instance.
+    pub(super) fn at(&self, place: &Place) -> Instance {
+        self.0.get(&place.resource).and_then(|own| own.instances.get(&place.node)).cloned().unwrap_or_default()
+    }
+
+    fn at_mut(&mut self, place: &Place) -> &mut Instance {
+        self.0.entry(place.resource.clone()).or_default().instances.entry(place.node.clone()).or_default()
+    }
+
+    /// Returns all instances that have ever worked or acted.
+    pub(super) fn places(&self) -> impl Iterator<Item = Place> {
+        self.0.iter().flat_map(|(resource, own)| {
+            own.instances.keys().map(|node| Place { resource: resource.clone(), node: node.clone() })
+        })
+    }
+
+    /// Returns the instances that work.
+    pub(super) fn working(&self) -> impl Iterator<Item = Place> {
+        self.places().filter(|place| self.at(place).level > Level::Down)
+    }
+
+    /// Returns the fall that a resource has not recovered from.
+    pub(super) fn outage(&self, resource: &str) -> Option<&Fall> {
+        self.0.get(resource)?.outage.as_ref()
+    }
+
+    /// Returns the fall of an instance to a lower level.
+    pub(super) fn fall(&self, place: &Place, to: Level, cause: Cause, unnoticed: Option<Millis>) -> Fall {
+        let all = self.0.get(&place.resource).into_iter().flat_map(|own| &own.instances);
+        let left = all.filter(|(node, _)| **node != place.node).map(|(_, other)| other.level).fold(to, Level::max);
+        Fall { place: place.clone(), from: self.at(place).level, to, left, unnoticed, is_presumed: false, cause }
+    }
+
+    /// Records that a presumed fall was real.
+    pub(super) fn confirm_fall(&mut self, place: &Place) {
+        if self.at(place).presumed_from.is_some() {
+            self.at_mut(place).presumed_from = None;
+        }
+    }
+
+    /// Forgets the actions and failures on the nodes that match.
+    pub(super) fn settle(&mut self, is_meant: impl Fn(&str) -> bool) {
+        let all = self.0.values_mut().flat_map(|own| &mut own.instances);
+        all.filter(|(node, _)| is_meant(node)).for_each(|(_, instance)| instance.is_unsettled = false);
+    }
+
+    /// Takes a fact into account. The facts of a journal therefore restore all that was known.
+    pub(super) fn apply(&mut self, fact: &Fact) {
+        match fact {
+            Fact::Begin { place, .. } => {
+                let instance = self.at_mut(place);
+                instance.is_unsettled = true;
+                instance.has_failed_monitor = false;
+            }
+            Fact::End { place, task, failure, .. } => {
+                let instance = self.at_mut(place);
+                // the source of a migration counts as active until its stop
+                instance.is_unsettled = failure.is_some() || task == "migrate_to";
+                instance.has_failed_monitor = task == "monitor";
+            }
+            Fact::Fall(fall) => {
+                let instance = self.at_mut(&fall.place);
+                instance.level = fall.to;
+                instance.presumed_from = fall.is_presumed.then_some(fall.from);
+                if let Some(resource) = self.0.get_mut(&fall.place.resource).filter(|_| fall.is_outage()) {
+                    resource.outage.get_or_insert_with(|| fall.clone());
+                }
+            }
+            Fact::Rise { place, to, .. } => self.raise(place, *to),
+            Fact::Survival(place) => self.raise(place, self.at(place).presumed_from.unwrap_or(Level::Started)),
+            Fact::Fencing { node, failure: None, .. } => {
+                for instance in self.0.values_mut().filter_map(|own| own.instances.get_mut(node)) {
+                    instance.presumed_from = None;
+                }
+            }
+            Fact::Removal(resource) => drop(self.0.remove(resource)),
+            _ => {}
+        }
+    }
+
+    fn raise(&mut self, place: &Place, level: Level) {
+        *self.at_mut(place) = Instance { level, ..Instance::default() };
+        if let Some(resource) = self.0.get_mut(&place.resource) {
+            resource.outage.take_if(|fall| fall.from <= level);
+        }
+    }
+}

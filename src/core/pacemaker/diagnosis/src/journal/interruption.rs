@@ -1,0 +1,152 @@
+//! Pairs each fall of an instance with the rise that has ended it.
+
+use super::{Entry, Fact, Fall, Journal, Level, Millis, Place};
+use core_scheduler::Happening;
+use std::{collections::BTreeMap, ops::Range};
+
+/// The end of an interruption.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Return<'a> {
+    /// The time.
+    pub at: Millis,
+    /// The node on which the resource works again. `None` if it was removed from the configuration.
+    pub node: Option<&'a str>,
+    /// Whether it may have worked earlier.
+    pub is_found: bool,
+    /// Why it has left its former node, if the cause of the fall does not say that.
+    pub reason: Option<&'a str>,
+}
+
+/// The time for which an instance did not serve its users as before.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Interruption<'a> {
+    /// When the node noticed it.
+    pub at: Millis,
+    /// What has happened, and why.
+    pub fall: &'a Fall,
+    /// Its end, if it has one.
+    pub end: Option<Return<'a>>,
+    /// Whether it is a live migration, which has no duration.
+    pub is_migration: bool,
+}
+
+impl Interruption<'_> {
+    /// Returns the time in which the resource was down. It is empty if another instance went on.
+    #[must_use]
+    pub fn downtime(&self, now: Millis) -> Range<Millis> {
+        let end = if self.fall.is_outage() { self.end.map_or(now, |end| end.at) } else { self.at };
+        self.at..end.max(self.at)
+    }
+
+    /// Returns the longest time for which the resource can have been down before that was noticed, if there is a limit.
+    #[must_use]
+    pub fn unnoticed(&self) -> Option<Millis> {
+        if self.fall.is_outage() { self.fall.unnoticed.map(|time| time.clamp(0, self.at)) } else { Some(0) }
+    }
+
+    /// Returns what has become of the instance.
+    #[must_use]
+    pub fn happening(&self) -> Happening {
+        let from = self.fall.place.node.clone();
+        match (self.end.and_then(|end| end.node), self.fall.to) {
+            (Some(to), Level::Down) if to == from => Happening::Restarts(from),
+            (Some(to), Level::Down) => Happening::Moves(from, to.to_owned()),
+            (None, Level::Down) => Happening::Stops(from),
+            (Some(to), _) if to == from => Happening::Repromotes(from),
+            _ => Happening::Demotes(from),
+        }
+    }
+}
+
+/// Returns the time within `period` for which each resource was down.
+#[must_use]
+pub fn downtime<'a>(
+    interruptions: impl IntoIterator<Item = Interruption<'a>>,
+    period: &Range<Millis>,
+) -> BTreeMap<&'a str, Millis> {
+    // the sum, and the time up to which it has counted. An instance that is demoted and stopped falls twice
+    let mut sums: BTreeMap<&str, (Millis, Millis)> = BTreeMap::new();
+    for interruption in interruptions.into_iter().filter(|interruption| interruption.fall.is_outage()) {
+        let Range { start, end } = interruption.downtime(period.end);
+        let (sum, counted) = sums.entry(&interruption.fall.place.resource).or_insert((0, period.start));
+        *sum += (end.min(period.end) - start.max(*counted)).max(0);
+        *counted = end.max(*counted);
+    }
+    sums.into_iter().map(|(resource, (sum, _))| (resource, sum)).collect()
+}
+
+/// The interruptions so far.
+#[derive(Default)]
+struct Pairing<'a> {
+    /// `None` for those that turned out not to have happened.
+    all: Vec<Option<Interruption<'a>>>,
+    /// The positions of those without an end, by resource.
+    open: BTreeMap<&'a str, Vec<usize>>,
+}
+
+impl<'a> Pairing<'a> {
+    /// Passes each open interruption of a resource to `change`.
+    fn update(&mut self, resource: &str, change: impl Fn(Interruption<'a>) -> Option<Interruption<'a>>) {
+        let Some(open) = self.open.get_mut(resource) else { return };
+        open.retain(|index| {
+            self.all[*index] = self.all[*index].and_then(&change);
+            self.all[*index].is_some_and(|interruption| interruption.end.is_none())
+        });
+    }
+
+    /// Ends the outages of a resource that a level makes up for, and the interruption of that instance.
+    fn raise(&mut self, place: &Place, level: Level, end: Return<'a>) {
+        self.update(&place.resource, |own| {
+            let has_ended = own.fall.from <= level && (own.fall.is_outage() || own.fall.place == *place);
+            Some(Interruption { end: has_ended.then_some(end), ..own })
+        });
+    }
+}
+
+impl Journal {
+    /// Returns all interruptions, the oldest first.
+    #[must_use]
+    pub fn interruptions(&self) -> Vec<Interruption<'_>> {
+        let mut pairing = Pairing::default();
+        for (index, Entry { at, fact }) in self.entries.iter().enumerate() {
+            let found = |node| Return { at: *at, node, is_found: true, reason: None };
+            match fact {
+                Fact::Fall(fall) => {
+                    let target = self.migration_target(index, fall);
+                    let end = target.map(|node| Return { is_found: false, ..found(Some(node)) });
+                    if end.is_none() {
+                        pairing.open.entry(&fall.place.resource).or_default().push(pairing.all.len());
+                    }
+                    pairing.all.push(Some(Interruption { at: *at, fall, end, is_migration: end.is_some() }));
+                }
+                Fact::Rise { place, to, is_found, reason } => {
+                    let end = Return { is_found: *is_found, reason: reason.as_deref(), ..found(Some(&place.node)) };
+                    pairing.raise(place, *to, end);
+                }
+                Fact::Survival(place) => {
+                    let is_own = |own: &Interruption<'_>| own.fall.is_presumed && own.fall.place == *place;
+                    let level = pairing.all.iter().rev().flatten().find(|own| is_own(own)).map(|own| own.fall.from);
+                    pairing.update(&place.resource, |own| (!is_own(&own)).then_some(own));
+                    pairing.raise(place, level.unwrap_or_default(), found(Some(&place.node)));
+                }
+                Fact::Removal(resource) => {
+                    pairing.update(resource, |own| Some(Interruption { end: Some(found(None)), ..own }));
+                }
+                _ => {}
+            }
+        }
+        pairing.all.into_iter().flatten().collect()
+    }
+
+    /// Returns the node to which a resource has migrated, if that is the reason for the fall at a position.
+    fn migration_target(&self, index: usize, fall: &Fall) -> Option<&str> {
+        match &self.entries[..index] {
+            [
+                ..,
+                Entry { fact: Fact::End { place, task, .. }, .. },
+                Entry { fact: Fact::Rise { place: target, .. }, .. },
+            ] if *place == fall.place && task == "migrate_to" => Some(&target.node),
+            _ => None,
+        }
+    }
+}

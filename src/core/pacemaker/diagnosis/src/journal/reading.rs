@@ -1,0 +1,92 @@
+//! What the recorder reads from a CIB and its patchsets, apart from events.
+
+use super::{Fact, Level, Place, events::node_name, fact::shorten};
+use core_status::{Role, RscFlags, Status, Task, without_instance};
+use core_xml::{Document, NodeId as Element};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Maximum number of ids in the fact of a changed configuration.
+const IDS_MAX: usize = 5;
+
+/// Returns whether a patchset changes whether a node takes part in the cluster.
+pub(super) fn changes_membership(patchset: &Document) -> bool {
+    let changes = patchset.elements(patchset.root()).filter_map(|change| patchset.child(change, Some("change-list")));
+    let mut names = changes.flat_map(|list| patchset.elements(list)).filter_map(|one| patchset.attribute(one, "name"));
+    names.any(|name| matches!(name, "in_ccm" | "crmd" | "expected" | "node_fenced"))
+}
+
+/// Returns whether a patchset can make the CIB unlike the one that the DC has just planned on.
+pub(super) fn disturbs_plan(patchset: &Document) -> bool {
+    let is_deletion = |change| patchset.attribute(change, "operation") == Some("delete");
+    let mut changes = patchset.elements(patchset.root());
+    changes.any(|change| is_deletion(change) || configuration_path(patchset, change).is_some())
+        || changes_membership(patchset)
+}
+
+fn configuration_path(patchset: &Document, change: Element) -> Option<&str> {
+    patchset.attribute(change, "path").filter(|path| path.starts_with("/cib/configuration"))
+}
+
+/// Returns the fact of a change of the configuration. It has ids and the names of nodes, but no values.
+pub(super) fn describe_change(patchset: &Document, cib: &Document) -> Fact {
+    let mut ids = BTreeSet::new();
+    for change in patchset.elements(patchset.root()) {
+        let Some(path) = configuration_path(patchset, change) else { continue };
+        let outermost = path.split("[@id='").nth(1).and_then(|rest| rest.split('\'').next());
+        ids.extend(
+            outermost.or_else(|| patchset.id(patchset.child(change, None)?)).map(|id| shorten(node_name(cib, id))),
+        );
+    }
+    Fact::Configuration(ids.into_iter().take(IDS_MAX).collect())
+}
+
+/// Returns the instances that the scheduler calls active, each with its level if it is known to work.
+pub(super) fn active_instances(status: &Status) -> BTreeMap<Place, Option<Level>> {
+    let mut found = BTreeMap::new();
+    for rsc in status.resources.ids().filter(|rsc| status[*rsc].is_primitive()) {
+        let own = &status[rsc];
+        let level = if own.role == Role::Promoted { Level::Promoted } else { Level::Started };
+        let is_acting = own.pending.as_ref().is_some_and(|(task, _)| *task != Task::Monitor);
+        for node in own.running_on.iter().map(|node| &status[*node]) {
+            // a node that stops in maintenance leaves its resources running
+            let is_trusted = !node.unclean && ((node.online && !node.pending) || !own.is(RscFlags::MANAGED));
+            let place = Place { resource: status.resources.printable_id(rsc).to_owned(), node: node.name.clone() };
+            found.insert(place, (is_trusted && !own.is(RscFlags::FAILED) && !is_acting).then_some(level));
+        }
+    }
+    found
+}
+
+/// Returns whether a CIB has a remote node or a guest with a name.
+pub(super) fn is_remote(cib: &Document, name: &str) -> bool {
+    cib.with_id(name).iter().any(|element| cib.attribute(*element, "type") == Some("remote"))
+}
+
+/// Returns whether a node is recorded as out of the cluster, or as fenced.
+pub(super) fn is_recorded_down(cib: &Document, id: &str) -> bool {
+    cib.with_id(id).iter().filter(|element| cib.is_named(**element, "node_state")).any(|state| {
+        cib.attribute(*state, "in_ccm").is_some_and(|text| !core_values::is_member(text))
+            || ["join", "expected"].iter().all(|name| cib.attribute(*state, name) == Some("down"))
+            || cib.attribute(*state, "node_fenced").is_some_and(|time| time != "0")
+    })
+}
+
+/// Returns whether a resource is configured. The cluster adds the parts of bundles and the connections of guests by itself.
+pub(super) fn is_configured(cib: &Document, name: &str) -> bool {
+    let is_implied_by = |element| match cib.name(element) {
+        Some("bundle") => cib.id(element).is_some_and(|id| name.starts_with(id)),
+        _ => cib.attribute(element, "name") == Some("remote-node") && cib.attribute(element, "value") == Some(name),
+    };
+    cib.with_id(without_instance(name)).iter().any(|element| cib.is_named(*element, "primitive"))
+        || configuration(cib).any(is_implied_by)
+}
+
+fn configuration(cib: &Document) -> impl Iterator<Item = Element> {
+    cib.child(cib.root(), Some("configuration")).into_iter().flat_map(|section| cib.walk(section).nodes())
+}
+
+/// Returns whether any operation has `on-fail=fence`.
+pub(super) fn fences_after_failures(cib: &Document) -> bool {
+    configuration(cib)
+        .any(|element| ["on-fail", "value"].iter().any(|name| cib.attribute(element, name) == Some("fence")))
+}

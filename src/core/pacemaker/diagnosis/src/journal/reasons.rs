@@ -1,0 +1,160 @@
+//! Asks the scheduler why the DC has ordered an action.
+//!
+//! The DC's input is not known, but the CIB before the first action of a transition is nearly always the same. If a loss, a fencing or
+//! a user has changed it since the DC planned, an earlier one has the reason.
+
+use super::{Cause, Fall, Link, Millis, Moment, Origin, Place, fact::shorten};
+use core_messages::controller::TransitionKey;
+use core_scheduler::{Chapter, Ground, Motive, NodeState, Plan, Story, Tense};
+use core_status::{RscId, Status};
+use core_xml::Document;
+use std::{cell::OnceCell, collections::BTreeMap, rc::Rc};
+
+/// Maximum number of CIBs that are kept for a plan. Of a series of changes, the first ones count.
+const EARLIER_MAX: usize = 3;
+/// Time after which another series of changes begins.
+const SERIES_MAX: Millis = 3000;
+
+/// A CIB that the DC may have planned on.
+#[derive(Debug)]
+struct Earlier {
+    cib: Document,
+    at: Millis,
+    /// It is made when it is needed.
+    plan: OnceCell<Plan>,
+}
+
+/// What the scheduler says about the latest actions.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Reasons {
+    /// The last plan, with the key of an action of its transition.
+    plan: Option<(Option<TransitionKey>, Rc<Plan>)>,
+    /// The CIBs that were kept since that plan, and those that were kept before it.
+    earlier: [Vec<Rc<Earlier>>; 2],
+    /// What the plans have said about the instances that were last stopped, demoted or migrated.
+    stories: BTreeMap<Place, Story>,
+    /// The last failure of each resource that has not been started since.
+    failures: BTreeMap<String, Cause>,
+}
+
+fn plan_for(cib: &Document, moment: Moment<'_>) -> Plan {
+    crate::plan(Status::read((moment.read)(cib))).0
+}
+
+/// Returns the primitives that have a name in the history. The instances of an anonymous clone share theirs.
+fn primitives_named<'a>(status: &'a Status, name: &'a str) -> impl Iterator<Item = RscId> + 'a {
+    status.resources.ids().filter(move |rsc| status[*rsc].is_primitive() && status.resources.printable_id(*rsc) == name)
+}
+
+/// Returns the story of the instance that is active in a place, if a plan interrupts it.
+fn story_at(plan: &Plan, place: &Place) -> Option<Story> {
+    let status = plan.status();
+    let node = status.nodes.find(&place.node)?;
+    let rsc = primitives_named(status, &place.resource).find(|rsc| status[*rsc].running_on.contains(&node))?;
+    Some(plan.story(rsc)).filter(|story| story.end().happening.interrupted_on().is_some())
+}
+
+fn origin_of(motive: &Motive) -> Origin {
+    match &motive.ground {
+        Ground::Node(NodeState::Lost) => Origin::Loss,
+        Ground::Node(NodeState::Fenced(_)) => Origin::Fencing,
+        Ground::Failure(_) | Ground::MultiplyActive | Ground::Node(NodeState::FailedStandby | NodeState::Unhealthy) => {
+            Origin::Failure
+        }
+        Ground::Node(_) => Origin::Shutdown,
+        Ground::NoQuorum => Origin::Quorum,
+        _ => Origin::Configuration,
+    }
+}
+
+impl Reasons {
+    /// Returns whether the last plan is that of an action's transition.
+    pub(super) fn has_plan_for(&self, key: Option<&TransitionKey>) -> bool {
+        let own = self.plan.as_ref().and_then(|(own, _)| own.as_ref());
+        own.zip(key).is_some_and(|(own, key)| own.transition == key.transition && own.controller == key.controller)
+    }
+
+    /// Plans the transition of an action.
+    pub(super) fn plan(&mut self, key: Option<TransitionKey>, cib: &Document, moment: Moment<'_>) {
+        self.plan = Some((key, Rc::new(plan_for(cib, moment))));
+        self.earlier = [Vec::new(), std::mem::take(&mut self.earlier[0])];
+    }
+
+    /// Keeps a CIB on which the DC may have planned the next transition.
+    pub(super) fn keep(&mut self, cib: &Document, now: Millis) {
+        let kept = &mut self.earlier[0];
+        if kept.first().is_some_and(|first| first.at.abs_diff(now) > SERIES_MAX.unsigned_abs()) {
+            kept.clear();
+        }
+        if kept.len() < EARLIER_MAX {
+            kept.push(Rc::new(Earlier { cib: cib.clone(), at: now, plan: OnceCell::new() }));
+        }
+    }
+
+    /// Finds out why the last plan's transition interrupts an instance. `is_known` says that the instance has worked until now.
+    pub(super) fn explain(&mut self, place: &Place, is_known: bool, moment: Moment<'_>) {
+        let story = self.plan.as_ref().and_then(|(_, plan)| story_at(plan, place)).or_else(|| {
+            let mut earlier = self.earlier[1].iter().filter(|_| is_known);
+            earlier.find_map(|own| story_at(own.plan.get_or_init(|| plan_for(&own.cib, moment)), place))
+        });
+        match story {
+            Some(story) => self.stories.insert(place.clone(), story),
+            None => self.stories.remove(place),
+        };
+    }
+
+    /// Records the last failure of a resource, or that it has been started since.
+    pub(super) fn set_failure(&mut self, resource: &str, failure: Option<Cause>) {
+        match failure {
+            Some(failure) => self.failures.insert(resource.to_owned(), failure),
+            None => self.failures.remove(resource),
+        };
+    }
+
+    /// Forgets a resource.
+    pub(super) fn remove(&mut self, resource: &str) {
+        self.stories.retain(|place, _| place.resource != resource);
+        self.failures.remove(resource);
+    }
+
+    /// Returns the cause of what [`Reasons::explain`] has found.
+    ///
+    /// A plan only knows the present. If a resource in its story is down already, the cause of that is the first one. `outage_of`
+    /// returns its fall.
+    pub(super) fn cause<'a>(&'a self, place: &Place, outage_of: impl Fn(&str) -> Option<&'a Fall>) -> Cause {
+        let Some(story) = self.stories.get(place) else {
+            return Cause::direct(
+                Origin::Unseen,
+                place,
+                "the DC had planned on a state that this node did not see".to_owned(),
+            );
+        };
+        let chapters = story.chapters();
+        let earlier_cause = |(index, chapter): (usize, &Chapter)| {
+            let outage = outage_of(&chapter.resource).filter(|_| index + 1 < chapters.len()).map(|fall| &fall.cause);
+            // after a failed probe or migration, the scheduler presumes that
+            let is_about_copies = chapter.motives.iter().all(|motive| motive.ground == Ground::MultiplyActive);
+            Some((index + 1, outage.or(self.failures.get(&chapter.resource).filter(|_| is_about_copies))?.clone()))
+        };
+        let (told, mut cause) = chapters.iter().enumerate().rev().find_map(earlier_cause).unwrap_or_else(|| {
+            let motives = &story.beginning().motives;
+            let motive = motives.iter().find(|motive| motive.ground == Ground::NoQuorum).or(motives.first());
+            let node = motive.and_then(|motive| motive.nodes.first().cloned());
+            (0, Cause { origin: motive.map_or(Origin::Configuration, origin_of), node, chain: Vec::new() })
+        });
+        for chapter in &chapters[told..] {
+            cause
+                .chain
+                .push(Link { resource: chapter.resource.clone(), reason: shorten(&chapter.reasons(Tense::Past)) });
+        }
+        cause
+    }
+
+    /// Returns why the last plan starts a resource in a place, and not where it has failed.
+    pub(super) fn reason_for_start(&self, place: &Place, failure: &Fall) -> Option<String> {
+        let (plan, earlier) = (&self.plan.as_ref()?.1, self.stories.get(&failure.place)?);
+        let mut stories = primitives_named(plan.status(), &place.resource).map(|rsc| plan.story_after(rsc, earlier));
+        let story = stories.find(|story| story.end().happening.started_on() == Some(&place.node))?;
+        (failure.place.node != place.node).then(|| shorten(&story.end().reasons(Tense::Past)))
+    }
+}

@@ -1,0 +1,468 @@
+//! Follows the CIB and the fencer, and writes down the facts.
+//!
+//! Results of operations raise and lower instances. A history that vanishes changes nothing, because cleanups and joins delete it.
+//! The whole state is only read when nodes come and go.
+
+use super::{
+    Cause, Entry, Event, Fact, Fall, Finder, Journal, Level, Millis, Operation, Origin, Place, Presence,
+    fact::shorten,
+    instances::Instances,
+    reading::{
+        active_instances, changes_membership, describe_change, disturbs_plan, fences_after_failures, is_configured,
+        is_recorded_down, is_remote,
+    },
+    reasons::Reasons,
+};
+use core_agents::{ExecStatus, ocf};
+use core_cib::{Follower, Update};
+use core_messages::{cib::patchset_in, fencer::Details};
+use core_status::{Input, NodeId, Status, Task};
+use core_xml::Document;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Time after a change of the membership in which a node that has returned replaces its old history.
+const JOIN_TIME: Millis = 5000;
+
+/// What the recorder needs from outside for an input.
+#[derive(Clone, Copy)]
+pub struct Moment<'a> {
+    /// The time of day.
+    pub now: Millis,
+    /// The time that corosync needs to notice a lost node, if that is known.
+    pub detection: Option<Millis>,
+    /// Returns the scheduler's input for a CIB.
+    pub read: &'a dyn Fn(&Document) -> Input,
+}
+
+/// Whether the recorder sees the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Sight {
+    Clear,
+    /// Not since this time, or not at all so far.
+    Lost(Option<Millis>),
+}
+
+/// The author of a journal.
+///
+/// Pass it the whole CIB, then each notification of a change and the end of each fencing. Call [`Recorder::tick`] every few
+/// seconds. Add what [`Recorder::take_entries`] returns to the journal.
+#[derive(Clone, Debug)]
+pub struct Recorder {
+    cib: Follower,
+    finder: Finder,
+    sight: Sight,
+    instances: Instances,
+    reasons: Reasons,
+    /// The nodes that the cluster will fence, each with the failure that is the reason.
+    doomed: BTreeMap<String, Cause>,
+    /// The remote nodes that the CIB has shown as disconnected or fenced when it was last read.
+    remotes_down: BTreeSet<String>,
+    /// When the histories of all nodes can be trusted again.
+    joins_end: Option<Millis>,
+    entries: Vec<Entry>,
+}
+
+impl Recorder {
+    /// Creates a recorder that continues a journal. `last_seen` is when its former recorder last saw the cluster.
+    #[must_use]
+    pub fn new(journal: &Journal, last_seen: Option<Millis>) -> Recorder {
+        let mut instances = Instances::default();
+        journal.entries().iter().for_each(|entry| instances.apply(&entry.fact));
+        Recorder {
+            cib: Follower::default(),
+            finder: Finder::default(),
+            sight: Sight::Lost(last_seen),
+            instances,
+            reasons: Reasons::default(),
+            doomed: BTreeMap::new(),
+            remotes_down: BTreeSet::new(),
+            joins_end: None,
+            entries: Vec::new(),
+        }
+    }
+
+    /// Returns the copy of the CIB, unless it is missing.
+    #[must_use]
+    pub fn cib(&self) -> Option<&Document> {
+        self.cib.cib()
+    }
+
+    /// Returns whether nothing escapes the recorder at present.
+    #[must_use]
+    pub fn sees_cluster(&self) -> bool {
+        self.sight == Sight::Clear
+    }
+
+    /// Returns the entries since the last call.
+    pub fn take_entries(&mut self) -> Vec<Entry> {
+        std::mem::take(&mut self.entries)
+    }
+
+    /// Drops the copy of the CIB, which has not been current since a time.
+    pub fn handle_disconnection(&mut self, since: Millis) {
+        self.cib = Follower::default();
+        if self.sees_cluster() {
+            self.sight = Sight::Lost(Some(since));
+        }
+    }
+
+    /// Takes the whole CIB. After [`Update::Lost`], the caller must pass it again.
+    pub fn handle_cib(&mut self, whole: Document, moment: Moment<'_>) -> Update {
+        let update = self.cib.replace(whole);
+        let Some(cib) = self.cib.cib() else { return update };
+        if self.sees_cluster() {
+            let events = self.finder.events_in(cib, cib);
+            self.handle_events(&events, true, moment);
+        } else {
+            self.finder = Finder::knowing(cib);
+            self.regain_sight(moment);
+        }
+        update
+    }
+
+    /// Applies a notification of the CIB manager, and returns its events. After [`Update::Lost`], the caller must pass the whole CIB.
+    pub fn handle_change(&mut self, notification: &Document, moment: Moment<'_>) -> (Update, Vec<Event>) {
+        let Some(patchset) = patchset_in(notification) else { return (Update::Status, Vec::new()) };
+        if self.sees_cluster() {
+            self.tick(moment);
+            self.plan_before(&patchset, moment);
+        }
+        let update = self.cib.follow(notification);
+        let Some(cib) = self.cib.cib() else { return (update, Vec::new()) };
+        let events = self.finder.events_in(&patchset, cib);
+        if !self.sees_cluster() {
+            self.regain_sight(moment);
+            return (update, events);
+        }
+        if update == Update::Configuration {
+            self.record(describe_change(&patchset, cib), moment);
+            self.record_removals(moment);
+        }
+        self.handle_events(&events, changes_membership(&patchset), moment);
+        (update, events)
+    }
+
+    /// Records what runs on the nodes that have returned, once they have had the time to join.
+    pub fn tick(&mut self, moment: Moment<'_>) {
+        if self.joins_end.take_if(|end| !(*end - JOIN_TIME..*end).contains(&moment.now)).is_some()
+            && let Some(status) = self.read_status(moment)
+        {
+            self.record_found(&status, moment);
+        }
+    }
+
+    /// Records the end of a fencing.
+    pub fn handle_fencing(&mut self, details: &Details, moment: Moment<'_>) {
+        let Some(node) = details.target.clone().filter(|_| details.action.as_deref() != Some("on")) else { return };
+        let outcome = &details.result.outcome;
+        let reason = || shorten(outcome.reason.as_deref().unwrap_or(outcome.status.name()));
+        let client = details.client_name.as_deref().map(|name| name.split('.').next().unwrap_or(name));
+        // a fencer passes on the controller's request to fence its own node
+        let client = client
+            .filter(|name| !matches!(*name, "pacemaker-controld" | "crmd" | "pacemaker-fenced" | "stonith-ng"))
+            .map(shorten);
+        self.record(Fact::Fencing { node, failure: (!details.result.is_success()).then(reason), client }, moment);
+    }
+
+    fn record(&mut self, fact: Fact, moment: Moment<'_>) {
+        self.instances.apply(&fact);
+        self.entries.push(Entry { at: moment.now, fact });
+    }
+
+    fn read_status(&self, moment: Moment<'_>) -> Option<Status> {
+        self.cib().map(|cib| Status::read((moment.read)(cib)))
+    }
+
+    /// Ends a gap once the CIB is that of a cluster with a DC, and records what has changed during it.
+    fn regain_sight(&mut self, moment: Moment<'_>) {
+        let Sight::Lost(since) = self.sight else { return };
+        let Some(cib) = self.cib().filter(|_| self.finder.has_dc()) else { return };
+        let has_quorum = cib.attribute(cib.root(), "have-quorum").is_some_and(core_values::is_true);
+        self.sight = Sight::Clear;
+        self.record(Fact::Gap(since), moment);
+        self.record(Fact::Quorum(has_quorum), moment);
+        self.reasons = Reasons::default();
+        self.doomed.clear();
+        self.instances.settle(|_| true);
+        self.record_removals(moment);
+        let Some(status) = self.read_status(moment) else { return };
+        let active = active_instances(&status);
+        let has_fallen = |place: &Place| active.get(place).copied().flatten() < Some(self.instances.at(place).level);
+        for place in self.instances.working().filter(has_fallen).collect::<Vec<_>>() {
+            let cause = Cause::direct(Origin::Unseen, &place, "this node did not see the cause".to_owned());
+            self.presume_fall(&place, cause, since.map(|since| moment.now - since), moment);
+        }
+        self.record_found(&status, moment);
+    }
+
+    /// Runs the scheduler on the CIB before a patchset, if its changes will need reasons that the last plan does not have.
+    fn plan_before(&mut self, patchset: &Document, moment: Moment<'_>) {
+        let Some(cib) = self.cib.cib() else { return };
+        let needs_reason = |operation: &Operation| match operation.task {
+            Task::Stop | Task::Demote | Task::MigrateTo => {
+                self.instances.at(&operation.place()).level > Level::Down || operation.code.is_none()
+            }
+            // they announce a stop
+            Task::Notify => true,
+            Task::Start => self.instances.outage(&operation.resource).is_some_and(Fall::is_own_failure),
+            _ => false,
+        };
+        let mut operations = self.finder.new_operations(patchset, cib).into_iter().filter(needs_reason);
+        if let Some(operation) = operations.find(|operation| !self.reasons.has_plan_for(operation.key.as_ref())) {
+            self.reasons.plan(operation.key, cib, moment);
+        }
+        if disturbs_plan(patchset) {
+            self.reasons.keep(cib, moment.now);
+        }
+    }
+
+    /// Forgets the resources that are neither configured nor active.
+    fn record_removals(&mut self, moment: Moment<'_>) {
+        let Some(cib) = self.cib() else { return };
+        let active: BTreeSet<String> = self.instances.working().map(|place| place.resource).collect();
+        let is_removed = |name: &String| !active.contains(name) && !is_configured(cib, name);
+        let removed: BTreeSet<String> =
+            self.instances.places().map(|place| place.resource).filter(is_removed).collect();
+        for resource in removed {
+            self.reasons.remove(&resource);
+            self.record(Fact::Removal(resource), moment);
+        }
+    }
+
+    /// Records the events of one change, and then the instances that have vanished with their nodes.
+    fn handle_events(&mut self, events: &[Event], has_membership_changed: bool, moment: Moment<'_>) {
+        let known = self.entries.len();
+        events.iter().for_each(|event| self.handle_event(event, moment));
+        let has_outage =
+            self.entries[known..].iter().any(|entry| matches!(&entry.fact, Fact::Fall(fall) if fall.is_outage()));
+        let has_guests = |cib| self.instances.working().any(|place| is_remote(cib, &place.node));
+        if has_membership_changed || events.iter().any(|event| matches!(event, Event::Membership(..))) {
+            self.joins_end = Some(moment.now + JOIN_TIME);
+            self.record_losses(moment);
+        } else if has_outage && self.cib().is_some_and(has_guests) {
+            self.record_losses(moment);
+        }
+    }
+
+    fn handle_event(&mut self, event: &Event, moment: Moment<'_>) {
+        match event.clone() {
+            Event::Membership(node, state) => {
+                let is_member = self.cib().is_some_and(|cib| !is_remote(cib, &node));
+                let unnoticed = moment.detection.filter(|_| state == Presence::Lost && is_member);
+                if matches!(state, Presence::Joining | Presence::Online) {
+                    self.doomed.remove(&node);
+                }
+                if state == Presence::Joining {
+                    self.instances.settle(|own| own == node);
+                }
+                self.record(Fact::Node { node, state, unnoticed }, moment);
+            }
+            Event::Dc(node) => self.record(Fact::Dc(node), moment),
+            Event::Quorum(has_quorum) => self.record(Fact::Quorum(has_quorum), moment),
+            Event::Operation(operation) if operation.status == ExecStatus::Cancelled => {}
+            Event::Operation(operation) if operation.task == Task::Monitor => self.handle_monitor(&operation, moment),
+            Event::Operation(operation) if operation.task != Task::Notify => self.handle_action(&operation, moment),
+            _ => {}
+        }
+    }
+
+    /// Handles the begin or the end of an action. Without `record-pending`, only the end is seen.
+    fn handle_action(&mut self, operation: &Operation, moment: Moment<'_>) {
+        let (place, task) = (operation.place(), operation.task.name().to_owned());
+        if matches!(operation.task, Task::Stop | Task::Demote | Task::MigrateTo) {
+            self.handle_departure(operation, moment);
+        }
+        if operation.code.is_none() {
+            self.record(Fact::Begin { place, task }, moment);
+            return;
+        }
+        let is_success = operation.status == ExecStatus::Done && operation.code == Some(ocf::OK);
+        let failure = (!is_success).then(|| operation.describe_result());
+        self.record(Fact::End { place: place.clone(), task, took: operation.took, failure }, moment);
+        let is_found = !operation.is_fresh(moment.now);
+        match (&operation.task, is_success) {
+            (Task::Start | Task::MigrateFrom, true) => self.raise(&place, Level::Started, is_found, moment),
+            (Task::Promote, true) => self.raise(&place, Level::Promoted, is_found, moment),
+            (Task::MigrateTo, true) => {
+                let node = operation.target.clone().unwrap_or_default();
+                if self.instances.at(&place).level > Level::Down {
+                    self.raise(&Place { node, ..place.clone() }, Level::Started, is_found, moment);
+                }
+                self.lower(&place, Level::Down, self.planned_cause(&place), Some(0), moment);
+            }
+            (Task::Stop, true) if self.cib().is_some_and(|cib| !is_configured(cib, &place.resource)) => {
+                self.record_removals(moment);
+            }
+            // it runs on until its recovery
+            (Task::MigrateTo, false) => self.handle_failure(operation, Level::Started, moment),
+            (Task::Start | Task::Stop | Task::Promote | Task::Demote | Task::MigrateFrom, false) => {
+                self.handle_failure(operation, Level::Down, moment);
+            }
+            _ => {}
+        }
+    }
+
+    /// Keeps the reasons of an action that takes an instance's service away. A stop or a demotion does that as soon as it begins.
+    fn handle_departure(&mut self, operation: &Operation, moment: Moment<'_>) {
+        let place = operation.place();
+        let instance = self.instances.at(&place);
+        // the DC orders that only where it knows the instance to be active
+        let is_new = operation.code.is_none() && operation.is_fresh(moment.now);
+        if is_new && instance.presumed_from.is_some() && self.has_returned(&place.node) {
+            self.record(Fact::Survival(place.clone()), moment);
+        }
+        if operation.code.is_none() || !instance.is_unsettled {
+            self.reasons.explain(&place, self.instances.at(&place).level > Level::Down, moment);
+        }
+        let to = match operation.task {
+            Task::Stop => Level::Down,
+            Task::Demote => Level::Started,
+            _ => return,
+        };
+        let unnoticed = operation.is_fresh(moment.now).then_some(operation.took);
+        self.lower(&place, to, self.planned_cause(&place), unnoticed, moment);
+    }
+
+    /// Returns whether a node is a member that is online.
+    fn has_returned(&self, node: &str) -> bool {
+        self.finder.presence(node) == Some(Presence::Online) && self.cib().is_some_and(|cib| !is_remote(cib, node))
+    }
+
+    /// Returns the cause of an action that takes an instance's service away.
+    fn planned_cause(&self, place: &Place) -> Cause {
+        self.reasons.cause(place, |leader| self.instances.outage(leader))
+    }
+
+    /// Handles the result of a probe, or a changed result of a recurring monitor.
+    fn handle_monitor(&mut self, operation: &Operation, moment: Moment<'_>) {
+        let (place, found) = (operation.place(), operation.found_level());
+        let (instance, is_probe) = (self.instances.at(&place), operation.interval == 0);
+        let expected = operation.key.as_ref().map(|key| key.expected_code);
+        match found {
+            _ if operation.code.is_none() => {}
+            Some(level) if is_probe && Some(level) == instance.presumed_from => {
+                self.record(Fact::Survival(place), moment);
+            }
+            // a monitor that is not part of a failure may have been overtaken by a stop or a demotion
+            Some(level) if level > instance.level => {
+                if is_probe || instance.has_failed_monitor {
+                    self.raise(&place, level, true, moment);
+                }
+            }
+            Some(level) if level == instance.level || (!is_probe && operation.code == expected) => {
+                self.instances.confirm_fall(&place);
+            }
+            _ => {
+                let (took, failure) = (operation.took, Some(operation.describe_result()));
+                self.record(Fact::End { place, task: operation.task_name().to_owned(), took, failure }, moment);
+                self.handle_failure(operation, found.unwrap_or_default(), moment);
+            }
+        }
+    }
+
+    /// Lowers an instance after a failure, and notes whether its node will be fenced for it.
+    fn handle_failure(&mut self, operation: &Operation, to: Level, moment: Moment<'_>) {
+        let (cause, node) = (operation.as_cause(), &operation.node);
+        let is_bounded = operation.task_name() != "probe" && operation.is_fresh(moment.now);
+        let unnoticed = is_bounded.then_some(Millis::from(operation.interval) + operation.took);
+        self.lower(&operation.place(), to, cause.clone(), unnoticed, moment);
+        let may_doom = operation.task == Task::Stop || self.cib().is_some_and(fences_after_failures);
+        let is_doomed =
+            |status: Status| status.nodes.find(node).is_some_and(|node| status[node].online && status[node].unclean);
+        if may_doom && !self.doomed.contains_key(node) && self.read_status(moment).is_some_and(is_doomed) {
+            self.doomed.insert(node.clone(), Cause { origin: Origin::Fencing, ..cause.clone() });
+        }
+        self.reasons.set_failure(&operation.resource, Some(cause));
+    }
+
+    fn raise(&mut self, place: &Place, to: Level, is_found: bool, moment: Moment<'_>) {
+        if to > self.instances.at(place).level {
+            self.reasons.set_failure(&place.resource, None);
+            let failure = self.instances.outage(&place.resource).filter(|fall| fall.is_own_failure() && !is_found);
+            let reason = failure.and_then(|failure| self.reasons.reason_for_start(place, failure));
+            self.record(Fact::Rise { place: place.clone(), to, is_found, reason }, moment);
+        }
+    }
+
+    fn lower(&mut self, place: &Place, to: Level, cause: Cause, unnoticed: Option<Millis>, moment: Moment<'_>) {
+        self.instances.confirm_fall(place);
+        if to < self.instances.at(place).level {
+            self.record(Fact::Fall(self.instances.fall(place, to, cause, unnoticed)), moment);
+        }
+    }
+
+    fn presume_fall(&mut self, place: &Place, cause: Cause, unnoticed: Option<Millis>, moment: Moment<'_>) {
+        let fall = self.instances.fall(place, Level::Down, cause, unnoticed);
+        self.record(Fact::Fall(Fall { is_presumed: true, ..fall }), moment);
+    }
+
+    /// Records the instances that work, although no result has said so.
+    fn record_found(&mut self, status: &Status, moment: Moment<'_>) {
+        self.doomed.retain(|node, _| status.nodes.find(node).is_some_and(|node| status[node].unclean));
+        for (place, level) in active_instances(status) {
+            let instance = self.instances.at(&place);
+            match level {
+                Some(_) if self.finder.has_old_history(&place.node) => self.joins_end = Some(moment.now + JOIN_TIME),
+                Some(_) if level == instance.presumed_from => self.record(Fact::Survival(place), moment),
+                Some(level) if !instance.is_unsettled => self.raise(&place, level, true, moment),
+                _ => {}
+            }
+        }
+    }
+
+    /// Records the instances that have vanished with their nodes.
+    fn record_losses(&mut self, moment: Moment<'_>) {
+        let Some(status) = self.read_status(moment) else { return };
+        let active = active_instances(&status);
+        let mut places: Vec<(Place, NodeId)> = self
+            .instances
+            .working()
+            .filter_map(|place| status.nodes.find(&place.node).map(|node| (place, node)))
+            .collect();
+        // a guest vanishes with its container
+        places.sort_by_key(|(_, node)| status.is_guest_or_remote(*node));
+        for (place, node) in places {
+            let is_left_running = !status[node].online && active.get(&place).is_some_and(Option::is_some);
+            if let Some((cause, unnoticed)) = self.find_loss(&status, node, &place, moment).filter(|_| !is_left_running)
+            {
+                self.presume_fall(&place, cause, unnoticed, moment);
+            }
+        }
+        let remotes = status.nodes.ids().filter(|node| status.is_remote(*node)).map(|node| status[node].name.clone());
+        self.remotes_down = remotes.filter(|name| is_recorded_down(&status.input.cib, name)).collect();
+    }
+
+    /// Returns why the node of an instance is gone, if it is, and for how long that can have gone unnoticed.
+    fn find_loss(
+        &self,
+        status: &Status,
+        node: NodeId,
+        place: &Place,
+        moment: Moment<'_>,
+    ) -> Option<(Cause, Option<Millis>)> {
+        let (own, is_remote) = (&status[node], status.is_guest_or_remote(node));
+        let outage_of = |rsc| self.instances.outage(status.resources.printable_id(rsc));
+        let container = status.guest_container(node).and_then(outage_of);
+        let is_down = match (status.is_guest(node), is_remote) {
+            (true, _) => container.is_some(),
+            // it works on while nobody is connected to it
+            (false, true) => !self.remotes_down.contains(&own.name) && is_recorded_down(&status.input.cib, &own.name),
+            (false, false) => {
+                is_recorded_down(&status.input.cib, &own.id) || (own.unclean && !own.online && !own.unseen)
+            }
+        };
+        let is_gone = is_down || self.finder.presence(&own.name) == Some(Presence::Lost);
+        let unnoticed = moment.detection.filter(|_| !is_remote);
+        let carrier = container.or(own.connection.and_then(outage_of).filter(|fall| !fall.is_own_failure()));
+        is_gone.then(|| match (self.doomed.get(&own.name), carrier) {
+            (Some(failure), _) => {
+                (failure.passed_to(&place.resource, format!("{} was fenced for that", own.name)), unnoticed)
+            }
+            (None, Some(fall)) => {
+                let reason = format!("it ran on the node that {} provided", fall.place.resource);
+                (fall.cause.passed_to(&place.resource, reason), fall.unnoticed.filter(|_| container.is_some()))
+            }
+            (None, None) => (Cause::direct(Origin::Loss, place, format!("{} was lost", own.name)), unnoticed),
+        })
+    }
+}

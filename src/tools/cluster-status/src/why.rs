@@ -1,0 +1,229 @@
+//! Answers `why`: from the journal, and from the scheduler's saved inputs where the journal cannot. Errors are texts for users.
+
+use crate::{
+    cibs::{self, Upgrader, recorded_input},
+    journal::{self, Kept},
+    questions::Progress,
+    text::{at_time, clock, count, seconds},
+};
+use core_diagnosis::{
+    Answer, Awaited, Inquiry,
+    journal::{Account, Millis, Origin, Present},
+};
+use core_messages::fencer::{HistoryEntry, State};
+use core_scheduler::{Happening, Tense};
+use core_status::Input;
+use core_types::paths;
+use std::{
+    cmp::Reverse,
+    fs,
+    ops::Deref,
+    path::{Path, PathBuf},
+};
+
+/// Returns the scheduler's inputs in a folder, the newest first.
+fn saved_inputs(folder: &Path) -> Result<Vec<PathBuf>, String> {
+    let entries = fs::read_dir(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
+    let inputs = entries.flatten().filter_map(|entry| {
+        let name = entry.file_name().into_string().ok()?;
+        let number: u64 = name.strip_prefix("pe-")?.strip_suffix(".bz2")?.rsplit_once('-')?.1.parse().ok()?;
+        Some((entry.metadata().ok()?.modified().ok()?, number, entry.path()))
+    });
+    let mut inputs: Vec<_> = inputs.collect();
+    inputs.sort_by_key(|(time, number, _)| Reverse((*time, *number)));
+    Ok(inputs.into_iter().map(|(.., path)| path).collect())
+}
+
+/// The question why a resource has stopped or moved.
+#[derive(Clone, Debug)]
+pub(crate) struct Why {
+    pub(crate) resource: String,
+    /// The latest time of interest, in seconds since 1970.
+    pub(crate) until: Option<i64>,
+    /// The folder with the inputs.
+    pub(crate) folder: PathBuf,
+    /// The fencer's history, the newest first.
+    pub(crate) fencing: Vec<HistoryEntry>,
+}
+
+/// An answer.
+#[derive(Debug, Default)]
+pub(crate) struct Told {
+    pub(crate) paragraphs: Vec<String>,
+    /// Whether it has a cause, and no other node is known to have a later one.
+    pub(crate) is_complete: bool,
+    /// When the interruption began, in seconds since 1970.
+    pub(crate) at: Option<i64>,
+    /// From the journal: for how long before that the resource can have been down, if there is a limit.
+    pub(crate) unnoticed: Option<Millis>,
+    /// The resources that have passed the cause on, each with what has happened to it and why.
+    pub(crate) story: Vec<(String, Option<Happening>, String)>,
+    pub(crate) awaits_fencing_of: Option<String>,
+    /// From the journal: the kind of the first cause, and the seconds for which the resource was down.
+    pub(crate) recorded: Option<(Origin, f64)>,
+    /// From the inputs: the one with the decision.
+    pub(crate) input: Option<String>,
+    /// From the inputs: the nodes that may have later ones.
+    pub(crate) ask: Option<Vec<String>>,
+}
+
+impl Told {
+    fn of(account: &Account<'_>) -> Told {
+        let (interruption, now) = (account.interruption, journal::now());
+        let (origin, down) = (interruption.fall.cause.origin, interruption.downtime(now));
+        Told {
+            paragraphs: account.tell(&clock),
+            is_complete: origin != Origin::Unseen,
+            at: Some(interruption.at / 1000),
+            unnoticed: interruption.unnoticed(),
+            story: account.links().map(|(link, what)| (link.resource.clone(), what, link.reason.clone())).collect(),
+            awaits_fencing_of: account.awaited_fencing().map(str::to_owned),
+            recorded: Some((origin, seconds(down.end - down.start))),
+            ..Told::default()
+        }
+    }
+
+    /// Returns whether the interruption can have begun as early as this many seconds since 1970.
+    fn may_have_begun(&self, at: i64) -> bool {
+        self.at.zip(self.unnoticed).is_none_or(|(noticed, unnoticed)| at >= noticed - unnoticed / 1000 - 1)
+    }
+}
+
+impl Why {
+    /// Answers the question. `open` returns the journal, if it is to be used. `live` is the running cluster with the name of this node.
+    pub(crate) fn answer<K: Deref<Target = Kept>>(
+        &self,
+        open: impl FnOnce() -> Option<K>,
+        live: Option<(Input, &str)>,
+        progress: Progress<'_>,
+    ) -> Result<Told, String> {
+        let present = live.as_ref().and_then(|(input, _)| Present::of(input.clone(), &self.resource));
+        let (recorded, remarks) =
+            open().map(|kept| self.ask_journal(&kept, present.as_ref(), live.is_some())).unwrap_or_default();
+        let mut told = match recorded {
+            Some(told) if told.is_complete => told,
+            Some(unseen) => match self.search_inputs(live, progress).map(|answer| self.tell(&answer)) {
+                Ok(planned) if planned.is_complete && planned.at.is_none_or(|at| unseen.may_have_begun(at)) => {
+                    Told { paragraphs: [unseen.paragraphs, planned.paragraphs].concat(), ..planned }
+                }
+                _ => unseen,
+            },
+            None => self.tell(
+                &self
+                    .search_inputs(live, progress)
+                    .map_err(|error| [vec![error], remarks.clone()].concat().join(". "))?,
+            ),
+        };
+        told.paragraphs.extend(remarks);
+        Ok(told)
+    }
+
+    /// Returns the journal's answer if it has one, and what limits the journal. One that has ended too early only answers if the
+    /// cluster does not.
+    fn ask_journal(&self, kept: &Kept, present: Option<&Present>, is_live: bool) -> (Option<Told>, Vec<String>) {
+        let now = journal::now();
+        let until = self.until.map_or(now, |until| until.saturating_mul(1000).saturating_add(999).min(now));
+        let account = (kept.covers(until) || !is_live).then(|| kept.journal.account(&self.resource, until, present));
+        let (account, mut remarks) = (account.flatten(), kept.remarks(until));
+        if let Some(first) = kept.journal.entries().first().filter(|_| account.is_none() && kept.covers(until)) {
+            remarks.push(format!(
+                "The journal begins at {}, and has no such interruption of {}.",
+                clock(first.at),
+                self.resource
+            ));
+        }
+        (account.as_ref().map(Told::of), remarks)
+    }
+
+    /// Searches the inputs. Those that cannot be read are left out, unless none can.
+    fn search_inputs(&self, live: Option<(Input, &str)>, progress: Progress<'_>) -> Result<Answer, String> {
+        let (upgrader, paths) = (Upgrader::open()?, saved_inputs(&self.folder)?);
+        let mut inquiry = Inquiry::new(&self.resource, self.until, live);
+        let mut error = None;
+        for (index, path) in paths.iter().enumerate() {
+            progress("Reading the scheduler's inputs", index, paths.len());
+            let read = |cib| inquiry.read(recorded_input(upgrader.upgrade(cib)), &path.to_string_lossy());
+            match cibs::read(path).map(read) {
+                Ok(flow) if flow.is_break() => break,
+                Ok(_) => {}
+                Err(reason) => error = Some(reason),
+            }
+        }
+        match (inquiry.finish(), error) {
+            (answer, Some(reason)) if answer.inputs == 0 && answer.awaited.is_none() => Err(reason),
+            (answer, _) if !answer.is_known => {
+                Err(format!("Neither the cluster nor a saved input has a resource {}", self.resource))
+            }
+            (answer, _) => Ok(answer),
+        }
+    }
+
+    /// Returns the answer of the inputs.
+    fn tell(&self, answer: &Answer) -> Told {
+        let tale = answer.tale.as_ref();
+        let chapters = tale.map_or(&[][..], |tale| tale.story.chapters()).iter();
+        Told {
+            paragraphs: answer
+                .awaited
+                .as_ref()
+                .map_or_else(|| self.tell_tale(answer), |awaited| self.tell_awaited(awaited)),
+            is_complete: (tale.is_some() || answer.awaited.is_some()) && answer.elsewhere.is_none(),
+            at: tale.map(|tale| tale.at),
+            story: chapters
+                .map(|own| (own.resource.clone(), Some(own.happening.clone()), own.reasons(Tense::Past)))
+                .collect(),
+            awaits_fencing_of: answer.awaited.as_ref().map(|awaited| awaited.node.clone()),
+            input: tale.map(|tale| tale.source.clone()),
+            ask: answer.elsewhere.as_ref().map(|elsewhere| elsewhere.nodes.clone()),
+            ..Told::default()
+        }
+    }
+
+    fn tell_awaited(&self, Awaited { node, is_partial, plan }: &Awaited) -> Vec<String> {
+        let attempts =
+            self.fencing.iter().filter(|entry| entry.target.eq_ignore_ascii_case(node) && entry.action != "on");
+        let since = attempts.take_while(|entry| entry.state != State::Done);
+        let state = match since.filter(|entry| entry.state == State::Failed).count() {
+            0 => String::new(),
+            failures => format!(", which has failed {}", count(failures, "time")),
+        };
+        let subject = format!("{}{}", if *is_partial { "An instance of " } else { "" }, self.resource);
+        vec![
+            format!("{subject} was on {node}, and is not recovered yet: it waits for the fencing of {node}{state}."),
+            format!("The cluster's plan: {}", plan.tell(Tense::Present, None)),
+        ]
+    }
+
+    fn tell_tale(&self, answer: &Answer) -> Vec<String> {
+        let (resource, mut paragraphs) = (&self.resource, Vec::new());
+        if let Some(elsewhere) = &answer.elsewhere {
+            let nodes = elsewhere.nodes.join(" or ");
+            paragraphs.push(format!(
+                "Another node was the DC when {resource} last started or stopped, {}. The files are in {} on {nodes}: ask there.",
+                at_time(elsewhere.at),
+                paths::SCHEDULER_INPUTS
+            ));
+        }
+        match &answer.tale {
+            Some(tale) => {
+                let earlier = if answer.elsewhere.is_some() { "Before that: " } else { "" };
+                let end =
+                    tale.return_to.as_ref().map(|(at, node)| format!(" It started again on {node} {}.", at_time(*at)));
+                let story = tale.story.tell(Tense::Past, Some(&at_time(tale.at)));
+                paragraphs.push(format!("{earlier}{story}{}", end.unwrap_or_default()));
+                let failures = answer.failures.iter().filter(|(at, _)| *at >= tale.at);
+                paragraphs.extend(failures.map(|(at, failure)| format!("Since then, {failure} {}.", at_time(*at))));
+                paragraphs.push(
+                    "This is what the scheduler planned. Its saved inputs do not show whether all of it was done."
+                        .to_owned(),
+                );
+                paragraphs
+                    .push(format!("For the scores, run: crm_simulate -Q -x {} --explain {resource}", tale.source));
+            }
+            None if answer.elsewhere.is_some() => {}
+            None => paragraphs
+                .push(format!("{resource} neither stops nor moves in {}.", count(answer.inputs, "saved input"))),
+        }
+        paragraphs
+    }
+}
