@@ -6,9 +6,11 @@ use crate::{
     corosync, fencer,
     incidents::Listing,
     journal::Kept,
-    json, questions, surroundings,
+    json,
+    questions::{self, Progress},
+    surroundings,
     terminal::Terminal,
-    why::Why,
+    why::{Told, Why},
 };
 use core_diagnosis::Surroundings;
 use core_status::Input;
@@ -69,6 +71,18 @@ async fn read_cluster(upgrader: &Upgrader, file: Option<&Path>) -> Result<(Input
     Ok((input, found))
 }
 
+/// Answers `why` with all that this node knows. The daemons are only asked if the journal is not enough.
+async fn ask_node(why: Why, kept: &Kept, upgrader: &Upgrader, progress: Progress<'_>) -> Result<Told, String> {
+    if let Some(told) = why.answer_from_journal(kept) {
+        return Ok(told);
+    }
+    let mut reader = corosync::Reader::default();
+    let (cib, corosync, fencing) = tokio::join!(cibs::query(), reader.read(), fencer::read_history());
+    let name = corosync::local_name(corosync.as_ref());
+    let live = cib.ok().map(|cib| (input_of(upgrader.upgrade(cib), sys_cib::now()), name.as_str()));
+    Why { fencing, ..why }.answer(|| Some(kept), live, progress)
+}
+
 /// Answers a question. Returns the text and the exit status.
 pub(crate) async fn answer(
     question: &Question,
@@ -97,17 +111,11 @@ pub(crate) async fn answer(
         }
         Question::Why { resource, at, inputs } => {
             let folder = inputs.clone().unwrap_or_else(|| paths::SCHEDULER_INPUTS.into());
-            let mut reader = corosync::Reader::default();
-            let (cib, corosync, fencing) = if inputs.is_none() {
-                tokio::join!(async { cibs::query().await.ok() }, reader.read(), fencer::read_history())
-            } else {
-                (None, None, Vec::new())
+            let why = Why { resource: resource.clone(), until: *at, folder, fencing: Vec::new() };
+            let told = match inputs {
+                Some(_) => why.answer(|| None::<&Kept>, None, progress)?,
+                None => ask_node(why, &Kept::read(&arguments.journal), upgrader, progress).await?,
             };
-            let why = Why { resource: resource.clone(), until: *at, folder, fencing };
-            let name = corosync::local_name(corosync.as_ref());
-            let live = cib.map(|cib| (input_of(upgrader.upgrade(cib), sys_cib::now()), name.as_str()));
-            let open = || inputs.is_none().then(|| Box::new(Kept::read(&arguments.journal)));
-            let told = why.answer(open, live, progress)?;
             let text =
                 if is_json { json::line(&json::why(resource, &told)) } else { terminal.paragraphs(&told.paragraphs) };
             Ok((text, (!told.is_complete).into()))

@@ -52,6 +52,8 @@ pub(crate) struct Told {
     pub(crate) paragraphs: Vec<String>,
     /// Whether it has a cause, and no other node is known to have a later one.
     pub(crate) is_complete: bool,
+    /// Whether the journal has the interruption's end.
+    has_ended: bool,
     /// When the interruption began, in seconds since 1970.
     pub(crate) at: Option<i64>,
     /// From the journal: for how long before that the resource can have been down, if there is a limit.
@@ -74,6 +76,7 @@ impl Told {
         Told {
             paragraphs: account.tell(&clock),
             is_complete: origin != Origin::Unseen,
+            has_ended: interruption.end.is_some(),
             at: Some(interruption.at / 1000),
             unnoticed: interruption.unnoticed(),
             story: account.links().map(|(link, what)| (link.resource.clone(), what, link.reason.clone())).collect(),
@@ -116,6 +119,13 @@ impl Why {
         };
         told.paragraphs.extend(remarks);
         Ok(told)
+    }
+
+    /// Returns the answer if it needs nothing but the journal: a primitive's interruption has ended, and its cause is known.
+    pub(crate) fn answer_from_journal(&self, kept: &Kept) -> Option<Told> {
+        let (told, remarks) = self.ask_journal(kept, None, true);
+        let told = told.filter(|told| told.is_complete && told.has_ended)?;
+        Some(Told { paragraphs: [told.paragraphs, remarks].concat(), ..told })
     }
 
     /// Returns the journal's answer if it has one, and what limits the journal. One that has ended too early only answers if the

@@ -258,20 +258,26 @@ fn the_journal_of_a_large_cluster_costs_little() {
         steps.collect::<Vec<_>>().join(" && ")
     };
     let ticks = "awk '{ print $14 + $15 }' /proc/$(pgrep -o -x cluster-status)/stat";
-    for (name, script) in [("a calm minute", "sleep 60".to_owned()), ("the move of a node's resources", moves(0))] {
+    for (name, script) in [("20 calm seconds", "sleep 20".to_owned()), ("the move of a node's resources", moves(0))] {
         let work = format!("sleep 2; before=$({ticks}); {script}; sleep 1; echo $(($({ticks}) - before))");
         let ticks: f64 = shell(&host, &work).stdout.trim().parse().expect("ticks of 10 ms");
         println!("{name}: {:.2} s of a processor", ticks / 100.0);
     }
     let _server = Running::spawn(&host, PROGRAM, &["--serve", JOURNAL], Stdio::null()).expect("the program starts");
     until(&host, &format!("{PROGRAM} incidents {JOURNAL}"), "the journal begins");
-    assert!(shell(&host, &moves(1)).success());
-    let why = format!("{PROGRAM} why r1 {JOURNAL}");
-    until(&host, &why, "r1 started on");
+    let failures = [(2, "r1", 1), (2, "r1", 0), (3, "r2", 1)]
+        .map(|(node, rsc, code)| record(node, rsc, ("monitor", code), "2000"));
+    assert!(shell(&host, &format!("{} && {}", moves(4), failures.join(" && "))).success());
+    until(&host, &format!("{PROGRAM} why r2 {JOURNAL}"), "r2 has been down");
     let fill = "pkill -x cluster-status; sleep 1; cd /run/journal; cp journal one; \
                 while [ $(stat -c %s journal) -lt 4194304 ]; do cat one >> journal; done; cp journal journal.old";
     assert!(shell(&host, fill).success());
+    for (resource, expected) in [("r1", "was down"), ("r2", "has been down")] {
+        let begin = Instant::now();
+        assert!(shell(&host, &format!("{PROGRAM} why {resource} {JOURNAL}")).stdout.contains(expected));
+        println!("why, with a full journal, for a resource that {expected}: {:.2} s", begin.elapsed().as_secs_f64());
+    }
     let begin = Instant::now();
-    assert!(shell(&host, &why).stdout.contains("r1 started on"));
-    println!("why with a full journal: {:.2} s", begin.elapsed().as_secs_f64());
+    assert!(shell(&host, "cibadmin --query > /dev/null").success());
+    println!("cibadmin --query: {:.2} s", begin.elapsed().as_secs_f64());
 }

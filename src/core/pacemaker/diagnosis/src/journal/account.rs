@@ -4,8 +4,8 @@ use super::{
     Entry, Fact, Interruption, Journal, Level, Link, Millis, Origin, Presence,
     incident::{CALM, within},
 };
-use core_scheduler::{Happening, Story, Tense, enumerate};
-use core_status::{Input, Status};
+use core_scheduler::{Happening, Tense, enumerate};
+use core_status::{Input, RscId, Status};
 
 /// Maximum number of failed actions that an account lists.
 const FAILURES_MAX: usize = 5;
@@ -17,10 +17,8 @@ const NOTICEABLE: Millis = 500;
 pub struct Present {
     /// The names of its primitives in the history.
     names: Vec<String>,
-    /// The nodes that wait for their fencing.
-    unclean: Vec<String>,
-    /// What the cluster intends to do with it.
-    plan: Story,
+    status: Status,
+    rsc: RscId,
 }
 
 impl Present {
@@ -36,9 +34,17 @@ impl Present {
         if names.iter().any(|name| name == id) {
             names = vec![id.to_owned()];
         }
-        let nodes = status.nodes.ids().map(|node| &status[node]);
-        let unclean = nodes.filter(|node| node.unclean).map(|node| node.name.clone()).collect();
-        Some(Present { names, unclean, plan: crate::plan(status).0.story(rsc) })
+        Some(Present { names, status, rsc })
+    }
+
+    /// Returns whether a node waits for its fencing.
+    fn is_unclean(&self, node: &str) -> bool {
+        self.status.nodes.find(node).is_some_and(|node| self.status[node].unclean)
+    }
+
+    /// Returns what the cluster intends to do with the resource.
+    fn plan(&self) -> String {
+        crate::plan(self.status.clone()).0.story(self.rsc).tell(Tense::Present, None)
     }
 }
 
@@ -101,11 +107,11 @@ impl<'a> Account<'a> {
     #[must_use]
     pub fn awaited_fencing(&self) -> Option<&'a str> {
         let fall = self.interruption.fall;
-        let unclean = &self.present.filter(|_| self.interruption.end.is_none())?.unclean;
+        let present = self.present.filter(|_| self.interruption.end.is_none())?;
         [Some(&fall.place.node), fall.cause.node.as_ref()]
             .into_iter()
             .flatten()
-            .find(|node| unclean.contains(node))
+            .find(|node| present.is_unclean(node))
             .map(String::as_str)
     }
 
@@ -294,9 +300,7 @@ impl<'a> Account<'a> {
             if let Some(Entry { at, fact: Fact::Begin { place, task } }) = last {
                 told.push(format!("It waits for the {task} of {place}, which began at {}.", clock(*at)));
             }
-            told.extend(
-                self.present.map(|present| format!("The cluster's plan: {}", present.plan.tell(Tense::Present, None))),
-            );
+            told.extend(self.present.map(|present| format!("The cluster's plan: {}", present.plan())));
         }
         told.join(" ")
     }
