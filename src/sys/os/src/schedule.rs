@@ -98,13 +98,18 @@ mod tests {
     fn all_code_is_resident_and_locked_afterwards() {
         lock_code().expect("this program fits the usual RLIMIT_MEMLOCK of 8 MiB");
         let text = fs::read_to_string("/proc/self/smaps").unwrap();
-        let code =
-            text.split_inclusive("VmFlags:").filter(|mapping| mapping.contains(" r-xp ") && mapping.contains(" /"));
-        let sizes = code.map(|mapping| {
-            let field = |name| mapping.lines().find_map(|line| line.strip_prefix(name)).map(str::trim);
-            assert_eq!(field("Size:"), field("Rss:"), "{mapping}");
-            assert_ne!(field("Locked:"), Some("0 kB"), "{mapping}");
-        });
+        let lines: Vec<&str> = text.lines().collect();
+        let mappings = lines.split_inclusive(|line| line.starts_with("VmFlags:"));
+        let sizes =
+            mappings.filter(|mapping| mapping[0].contains(" r-xp ") && mapping[0].contains(" /")).map(|mapping| {
+                let field = |name| mapping.iter().find_map(|line| line.strip_prefix(name)).map(str::trim);
+                assert_eq!(field("Size:"), field("Rss:"), "{mapping:?}");
+                // `Locked:` is this process's share, which is 0 kB for a small library that many others use
+                assert!(
+                    field("VmFlags:").is_some_and(|flags| flags.split(' ').any(|flag| flag == "lo")),
+                    "{mapping:?}"
+                );
+            });
         assert!(sizes.count() >= 2, "the program and the C library");
     }
 }
