@@ -220,7 +220,11 @@ impl Cluster {
         let has_step = |is_meant: &dyn Fn(Step) -> bool| truth.has_step(at, is_meant);
         let is_any_troubled = truth.troubled.values().any(|time| *time <= at);
         let is_true = match cause.origin {
-            Origin::Loss => since(&truth.lost).is_some(),
+            // only the other partition knows what it has fenced
+            Origin::Loss => {
+                since(&truth.lost).is_some()
+                    || (since(&truth.fenced).is_some() && has_step(&|step| matches!(step, Step::Split(_))))
+            }
             Origin::Fencing => {
                 host.is_some_and(|host| truth.fenced.contains_key(&host.0) || truth.troubled.contains_key(&host.0))
             }
@@ -229,6 +233,8 @@ impl Cluster {
                     self.judge.scenario.as_ref().is_some_and(|judge| judge.has_failed(first))
                         || has_step(&|step| step == Step::Crash(first))
                         || since(&truth.troubled).is_some()
+                        // a monitor there can outlive its connection, and then find another role than it expects
+                        || (host == Some(Host::REMOTE) && is_any_troubled)
                 }
                 // the connection to a remote node
                 None => is_any_troubled,
@@ -337,6 +343,7 @@ impl Witnesses {
             if is_certain
                 && let Some(own) = outages.iter().find(is_claimed)
                 && !lacks_quorum(at)
+                && !lacks_quorum(at + DETECTION)
             {
                 return Err(format!("has {own:?}, but it was {level:?} {seconds} tenths of a second into the story"));
             }

@@ -59,6 +59,8 @@ struct Node {
     has_history: bool,
     /// Whether nothing was written to its history since it was lost.
     has_old_history: bool,
+    /// Whether the CIB has lacked its state since it last joined.
+    was_erased: bool,
 }
 
 /// What is known about a cluster.
@@ -157,6 +159,11 @@ impl Finder {
         self.nodes.get(node)?.state
     }
 
+    /// Returns whether a user has erased a node's state, and it has not joined since. Its loss is then recorded late.
+    pub(super) fn was_erased(&self, node: &str) -> bool {
+        self.nodes.get(node).is_some_and(|own| own.was_erased)
+    }
+
     /// Returns whether a node's history is still the one from before its loss.
     pub(super) fn has_old_history(&self, node: &str) -> bool {
         self.nodes.get(node).is_some_and(|own| own.has_old_history)
@@ -176,6 +183,13 @@ impl Finder {
 
     /// Adds the changes of the DC, the quorum, the membership and the transient attributes.
     fn compare_states(&mut self, cib: &Document, events: &mut Vec<Event>) {
+        let states: BTreeMap<&str, Element> =
+            node_states(cib).filter_map(|state| Some((cib.attribute(state, "uname")?, state))).collect();
+        for (name, node) in &mut self.nodes {
+            node.was_erased = states
+                .get(name.as_str())
+                .is_none_or(|state| node.was_erased && cib.child(*state, Some("lrm")).is_none());
+        }
         for state in node_states(cib) {
             let Some(name) = cib.attribute(state, "uname") else { continue };
             let node = self.nodes.entry(name.to_owned()).or_default();

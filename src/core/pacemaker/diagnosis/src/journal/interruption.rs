@@ -125,9 +125,14 @@ impl Journal {
                 }
                 Fact::Survival(place) => {
                     let is_own = |own: &Interruption<'_>| own.fall.is_presumed && own.fall.place == *place;
-                    let level = pairing.all.iter().rev().flatten().find(|own| is_own(own)).map(|own| own.fall.from);
-                    pairing.update(&place.resource, |own| (!is_own(&own)).then_some(own));
-                    pairing.raise(place, level.unwrap_or_default(), found(Some(&place.node)));
+                    // another instance may have ended it already
+                    let revoked =
+                        pairing.all.iter_mut().rfind(|own| own.as_ref().is_some_and(is_own)).and_then(Option::take);
+                    pairing.raise(
+                        place,
+                        revoked.map(|own| own.fall.from).unwrap_or_default(),
+                        found(Some(&place.node)),
+                    );
                 }
                 Fact::Removal(resource) => {
                     pairing.update(resource, |own| Some(Interruption { end: Some(found(None)), ..own }));

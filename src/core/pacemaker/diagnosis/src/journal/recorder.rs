@@ -248,7 +248,8 @@ impl Recorder {
         match event.clone() {
             Event::Membership(node, state) => {
                 let is_member = self.cib().is_some_and(|cib| !is_remote(cib, &node));
-                let unnoticed = moment.detection.filter(|_| state == Presence::Lost && is_member);
+                let unnoticed =
+                    moment.detection.filter(|_| state == Presence::Lost && is_member && !self.finder.was_erased(&node));
                 if matches!(state, Presence::Joining | Presence::Online) {
                     self.doomed.remove(&node);
                 }
@@ -269,6 +270,13 @@ impl Recorder {
     /// Handles the begin or the end of an action. Without `record-pending`, only the end is seen.
     fn handle_action(&mut self, operation: &Operation, moment: Moment<'_>) {
         let (place, task) = (operation.place(), operation.task.name().to_owned());
+        // the DC orders other actions only where it knows the instance to be active
+        let is_new = operation.code.is_none() && operation.is_fresh(moment.now);
+        let shows_survival =
+            is_new && !matches!(operation.task, Task::Start | Task::MigrateFrom) && self.has_returned(&place.node);
+        if shows_survival && self.instances.at(&place).presumed_from.is_some() {
+            self.record(Fact::Survival(place.clone()), moment);
+        }
         if matches!(operation.task, Task::Stop | Task::Demote | Task::MigrateTo) {
             self.handle_departure(operation, moment);
         }
@@ -306,20 +314,18 @@ impl Recorder {
     fn handle_departure(&mut self, operation: &Operation, moment: Moment<'_>) {
         let place = operation.place();
         let instance = self.instances.at(&place);
-        // the DC orders that only where it knows the instance to be active
-        let is_new = operation.code.is_none() && operation.is_fresh(moment.now);
-        if is_new && instance.presumed_from.is_some() && self.has_returned(&place.node) {
-            self.record(Fact::Survival(place.clone()), moment);
-        }
         if operation.code.is_none() || !instance.is_unsettled {
-            self.reasons.explain(&place, self.instances.at(&place).level > Level::Down, moment);
+            self.reasons.explain(&place, instance.level > Level::Down, moment);
         }
         let to = match operation.task {
             Task::Stop => Level::Down,
             Task::Demote => Level::Started,
             _ => return,
         };
-        let unnoticed = operation.is_fresh(moment.now).then_some(operation.took);
+        // a controller invents the result of an action that does not end, and the demotion before a stop may have gone unseen
+        let is_timed = matches!(operation.status, ExecStatus::Pending | ExecStatus::Done)
+            && (instance.level != Level::Promoted || to == Level::Started);
+        let unnoticed = (is_timed && operation.is_fresh(moment.now)).then_some(operation.took);
         self.lower(&place, to, self.planned_cause(&place), unnoticed, moment);
     }
 
@@ -452,7 +458,7 @@ impl Recorder {
             }
         };
         let is_gone = is_down || self.finder.presence(&own.name) == Some(Presence::Lost);
-        let unnoticed = moment.detection.filter(|_| !is_remote);
+        let unnoticed = moment.detection.filter(|_| !is_remote && !self.finder.was_erased(&own.name));
         let carrier = container.or(own.connection.and_then(outage_of).filter(|fall| !fall.is_own_failure()));
         is_gone.then(|| match (self.doomed.get(&own.name), carrier) {
             (Some(failure), _) => {
