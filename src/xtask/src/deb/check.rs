@@ -39,11 +39,12 @@ install -d -o hacluster -g haclient -m 750 /run/crm";
 
 /// Files that may differ after the packages were installed and removed: those of dpkg, apt and the loader's cache, and those of
 /// the cluster that ran.
-const MAY_CHANGE: [&str; 8] = [
+const MAY_CHANGE: [&str; 9] = [
     "/etc/corosync",
     "/etc/ld.so.cache",
     "/var/cache",
     "/var/lib/apt",
+    "/var/lib/cluster-status",
     "/var/lib/corosync",
     "/var/lib/dpkg",
     "/var/lib/pacemaker",
@@ -98,8 +99,9 @@ corosync-cmapctl totem.cluster_name
 cibadmin --query
 ldconfig --print-cache";
 
-/// Removes all of Systole's packages. Fails if one of the programs `$0` and `$@` is missing at any moment.
+/// Removes all of Systole's packages. Fails if one of the programs `$0` and `$@` is missing at any moment, or if the journal stays.
 const PURGE: &str = "
+mkdir -p /var/lib/cluster-status
 (until [ -e /run/purged ]; do
   for program in \"$0\" \"$@\"; do [ -x $program ] || echo $program is missing; done
   sleep 0.01
@@ -107,7 +109,7 @@ done) > /run/gaps &
 apt-get purge -qy 'systole-*' || echo the purge has failed > /run/failure
 touch /run/purged
 wait
-! sort -u /run/gaps | grep . >&2 && [ ! -e /run/failure ]";
+! sort -u /run/gaps | grep . >&2 && [ ! -e /run/failure ] && [ ! -e /var/lib/cluster-status ]";
 
 /// Makes the removal of the tools fail after their script has put back Debian's. Systole's must be in place afterwards.
 const ABORT_REMOVAL: &str = "
