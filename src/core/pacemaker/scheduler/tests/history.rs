@@ -1,7 +1,7 @@
 //! Statuses that newer releases write, or that a step of the clock, a join or a rebuilt node leaves behind.
 
 use core_scheduler::{Plan, Settings, schedule};
-use core_status::{Input, Status};
+use core_status::{Input, RscFlags, Status};
 use core_values::DateTime;
 use core_xml::{Document, Form, Limits};
 
@@ -156,6 +156,25 @@ fn an_interrupted_migration_to_a_remote_node_is_continued_there() {
     let resources = format!("<primitive {WEB}>{options}</primitive><primitive {far}/>");
     let summary = actions_with("symmetric-cluster", &resources, &states);
     assert!(summary.lines().any(|line| line.contains("web") && line.contains("far")), "{summary}");
+}
+
+#[test]
+fn a_migration_does_not_hide_the_failure_just_before_it() {
+    let nodes = format!("{ONCE} migrate_source='n1' migrate_target='n2'");
+    let source = entry("last_failure_0", "monitor", 1, 1, NOW - 60, "interval='10000'")
+        + &entry("last_0", "migrate_to", 2, 0, NOW - 9, &nodes);
+    let states = [
+        state_with("id='1' uname='n1'", WEB, &source),
+        state_with("id='2' uname='n2'", WEB, &entry("last_0", "migrate_from", 1, 0, NOW - 8, &nodes)),
+    ];
+    let is_blocked = |reaction: &str| {
+        let monitor = format!("<op id='o' name='monitor' interval='10s' on-fail='{reaction}'/>");
+        let resource = format!("<primitive {WEB}><operations>{monitor}</operations></primitive>");
+        let cib = Document::parse(&cib_with("symmetric-cluster", &resource, &states), Limits::default()).unwrap();
+        let status = Status::read(Input::new(cib, DateTime::from_timestamp(NOW), core_types::Release::OLDEST));
+        status.resources.ids().any(|rsc| status[rsc].is(RscFlags::BLOCKED))
+    };
+    assert!(is_blocked("block") && !is_blocked("restart"));
 }
 
 #[test]

@@ -26,6 +26,8 @@ pub(super) struct History {
     pub(super) last_call: i32,
     /// The last operation that ran once and succeeded.
     last: Option<Finished>,
+    /// The one before, if the last is `migrate_to`. Only it shows that an earlier failure was recovered.
+    before_migration: Option<Finished>,
     failed: Option<Finished>,
     recurring: Vec<Finished>,
     /// The agent's parameters when it was started. A stop needs the same ones.
@@ -49,7 +51,7 @@ impl History {
         if finished.has_failed() {
             self.failed = Some(finished.clone());
         } else if operation.interval == 0 {
-            self.last = Some(finished.clone());
+            self.set_last(finished.clone());
             if operation.is_reload() || matches!(operation.task.as_str(), "start" | "monitor") {
                 let is_own = |name: &str| !name.starts_with("CRM_meta_");
                 let own = operation.parameters.iter().filter(|(name, _)| is_own(name));
@@ -64,6 +66,17 @@ impl History {
         }
     }
 
+    fn set_last(&mut self, finished: Finished) {
+        let is_migration = finished.operation.task == "migrate_to";
+        self.before_migration = self.last.replace(finished).filter(|_| is_migration);
+    }
+
+    /// Returns the results that the scheduler needs.
+    fn results(&self) -> impl Iterator<Item = &Finished> {
+        let recovery = self.before_migration.iter().filter(|_| self.failed.is_some());
+        self.failed.iter().chain(recovery).chain(&self.last).chain(&self.recurring)
+    }
+
     /// Stores a result from the CIB in the place that its entry's id names. The ends of migrations count as last results.
     pub(super) fn adopt(&mut self, id: &str, finished: Finished) {
         self.last_call = self.last_call.max(finished.call);
@@ -72,7 +85,7 @@ impl History {
         } else if finished.operation.interval > 0 {
             self.recurring.push(finished);
         } else if self.last.as_ref().is_none_or(|last| last.call < finished.call) {
-            self.last = Some(finished);
+            self.set_last(finished);
         }
         // the entry of a monitor that fails keeps its last success
         if let Some(failed) = &self.failed {
@@ -241,9 +254,7 @@ impl Executor {
             let migration = operation.filter(|operation| operation.task == "migrate_to");
             let history =
                 history.filter(|history| operation.is_none() || migration.is_some() || history.ends_with_failure());
-            let results = history
-                .into_iter()
-                .flat_map(|history| history.failed.iter().chain(&history.last).chain(&history.recurring));
+            let results = history.into_iter().flat_map(History::results);
             let pending = migration.map(|operation| Finished::pending(operation.clone(), context.now.epoch));
             for finished in results.chain(&pending) {
                 write_result(document, resource, finished, REPEATED, node, &self.metadata, context);

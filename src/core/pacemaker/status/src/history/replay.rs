@@ -138,8 +138,6 @@ impl<'a> Replay<'a> {
         let resolves_failure = match entry.task {
             _ if code == ocf::NOT_RUNNING => true,
             Task::Start | Task::MigrateFrom | Task::Stop | Task::Promote => true,
-            // a failed resource does not migrate. A join keeps only the last action, and so drops the recovery before it
-            Task::MigrateTo => true,
             Task::Monitor => self.last_failure.is_some_and(|failure| failure.key.eq_ignore_ascii_case(&entry.key)),
             Task::Demote => self.due == OnFail::Demote,
             _ => false,
