@@ -7,6 +7,7 @@ use crate::{
     Cluster,
     events::AgentAction,
     judge::{Flaw, Rule},
+    node::Node,
     part::Part,
 };
 use core_cib::Update;
@@ -151,7 +152,11 @@ impl Cluster {
                 witnesses.powerless.entry(index).or_insert(now);
             }
             let is_whole = node.is_running(Part::Executor) && (node.is_remote() || node.is_running(Part::Controller));
-            if node.is_cut_off || !is_whole || !self.has_cluster_layer(index) {
+            let carries_guest =
+                |host: &Node| host.resources.get(&Resource::Machine).is_some_and(|role| *role != Role::Stopped);
+            let is_cut_off = node.is_cut_off
+                || (node.is_remote() && self.nodes.iter().any(|host| host.is_cut_off && carries_guest(host)));
+            if is_cut_off || !is_whole || !self.has_cluster_layer(index) {
                 witnesses.record_trouble(index, now);
             } else if witnesses.absent.get(&index) == Some(&true) {
                 witnesses.absent.remove(&index);

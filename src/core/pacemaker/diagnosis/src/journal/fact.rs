@@ -180,7 +180,7 @@ pub enum Fact {
         /// Why a failed resource has left its former node.
         reason: Option<String>,
     },
-    /// A presumed fall has not happened: the instance has run all along.
+    /// A presumed fall has not happened: the instance was only out of sight.
     Survival(Place),
     /// A resource is no longer configured.
     Removal(String),
@@ -268,7 +268,7 @@ impl fmt::Display for Fact {
             Fact::Fall(Fall { place, .. }) => write!(to, "{place} is no longer promoted"),
             Fact::Rise { place, to: Level::Promoted, .. } => write!(to, "{place} is promoted"),
             Fact::Rise { place, .. } => write!(to, "{place} runs"),
-            Fact::Survival(place) => write!(to, "{place} has run all along"),
+            Fact::Survival(place) => write!(to, "{place} was only out of sight"),
             Fact::Removal(resource) => write!(to, "{resource} is no longer configured"),
         }
     }

@@ -55,6 +55,13 @@ impl Instances {
         self.0.get(resource)?.outage.as_ref()
     }
 
+    /// Returns whether an instance on a remote node is out of sight because the connection's host has gone. That does not stop it.
+    pub(super) fn has_only_lost_its_connection(&self, place: &Place) -> bool {
+        let fall = self.outage(&place.resource).filter(|fall| fall.place == *place);
+        let carrier = fall.and_then(|fall| fall.cause.chain.iter().nth_back(1));
+        self.at(place).presumed_from.is_some() && carrier.is_some_and(|link| link.resource == place.node)
+    }
+
     /// Returns the fall of an instance to a lower level.
     pub(super) fn fall(&self, place: &Place, to: Level, cause: Cause, unnoticed: Option<Millis>) -> Fall {
         let all = self.0.get(&place.resource).into_iter().flat_map(|own| &own.instances);

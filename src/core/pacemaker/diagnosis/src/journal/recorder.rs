@@ -342,7 +342,11 @@ impl Recorder {
     /// Handles the result of a probe, or a changed result of a recurring monitor.
     fn handle_monitor(&mut self, operation: &Operation, moment: Moment<'_>) {
         let (place, found) = (operation.place(), operation.found_level());
-        let (instance, is_probe) = (self.instances.at(&place), operation.interval == 0);
+        let is_probe = operation.interval == 0;
+        if is_probe && operation.code.is_some() && self.instances.has_only_lost_its_connection(&place) {
+            self.record(Fact::Survival(place.clone()), moment);
+        }
+        let instance = self.instances.at(&place);
         let expected = operation.key.as_ref().map(|key| key.expected_code);
         match found {
             _ if operation.code.is_none() => {}
