@@ -289,9 +289,10 @@ impl Trap {
     }
 }
 
-/// Tries the mistakes whose names contain `only`. Returns an error if one is not noticed.
+/// Tries the mistakes whose names contain `only`, or those for the simulation with that name. Returns an error if one is not noticed.
 pub(crate) fn traps(only: &str) -> Result<()> {
-    if !all_traps().any(|(trap, _)| trap.name.contains(only)) {
+    let is_chosen = |(trap, kind): &(&Trap, &[&str])| trap.name.contains(only) || kind.contains(&only);
+    if !all_traps().any(|trap| is_chosen(&trap)) {
         return Err(format!("no trap's name contains `{only}`"));
     }
     let folder = layout::target()?.join("traps");
@@ -318,7 +319,7 @@ pub(crate) fn traps(only: &str) -> Result<()> {
         "target",
     ]))?;
     let mut tally = Tally::default();
-    for (trap, kind) in all_traps().filter(|(trap, _)| trap.name.contains(only)) {
+    for (trap, kind) in all_traps().filter(is_chosen) {
         match trap.find_violation(&folder.join("target/fuzz").join(kind[0]), &kind[1..]) {
             Ok(violation) => tally.pass(&format!("{}: {violation}", trap.name)),
             Err(reason) => tally.fail(&format!("{}: {reason}", trap.name)),
