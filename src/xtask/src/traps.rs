@@ -99,7 +99,7 @@ const FAULT_TRAPS: [Trap; 12] = [
     Trap {
         name: "a join misses the results from an election",
         file: "controller/src/executor/results.rs",
-        place: "if «is_known && finished.operation.task != \"notify\"» {",
+        place: "if «is_known && finished.operation.task != Task::Notify» {",
         wrong: "is_known && !matches!(context.state, crate::State::Electing | crate::State::Pending)",
     },
 ];
@@ -305,19 +305,11 @@ pub(crate) fn traps(only: &str) -> Result<()> {
     }
     let mut cargo = run::cargo();
     cargo.current_dir(&folder).env("RUSTFLAGS", "--cap-lints allow");
-    run::run(cargo.args([
-        "build",
-        "--profile",
-        "fuzz",
-        "-p",
-        "pacemaker-sim",
-        "-p",
-        "ais-sim",
-        "-p",
-        "testkit",
-        "--target-dir",
-        "target",
-    ]))?;
+    cargo.args(["build", "--profile", "fuzz", "--target-dir", "target"]);
+    for (_, kind) in all_traps().filter(is_chosen) {
+        cargo.args(["--package", if kind[0] == "sim" { "testkit" } else { kind[0] }]);
+    }
+    run::run(&mut cargo)?;
     let mut tally = Tally::default();
     for (trap, kind) in all_traps().filter(is_chosen) {
         match trap.find_violation(&folder.join("target/fuzz").join(kind[0]), &kind[1..]) {
