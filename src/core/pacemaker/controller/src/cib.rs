@@ -8,6 +8,7 @@ use crate::{
 };
 use bitflags::bitflags;
 use core_messages::cib::{CallOptions, Command, Operation};
+use core_status::Task;
 use core_types::{Change, Release};
 use core_values::{is_controller_online, is_member, is_true};
 use core_xml::{Document, NodeId, compare_versions};
@@ -264,4 +265,9 @@ pub(crate) fn descendants<'a>(cib: &'a Document, top: NodeId, name: &'a str) -> 
 pub(crate) fn is_online(cib: &Document, state: NodeId) -> bool {
     let has = |name, is_set: fn(&str) -> bool| cib.attribute(state, name).is_some_and(is_set);
     has("in_ccm", is_member) && (has("crmd", is_controller_online) || has(IS_REMOTE, is_true))
+}
+
+/// Returns the task of an entry in a history, or of an action in a graph.
+pub(crate) fn task_of(document: &Document, element: NodeId) -> Option<Task> {
+    document.attribute(element, "operation").map(Task::of)
 }

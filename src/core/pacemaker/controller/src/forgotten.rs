@@ -11,7 +11,7 @@
 
 use crate::{
     Context,
-    cib::{AS_DC, STATUS, descendants, elements_at, is_online, modify},
+    cib::{AS_DC, STATUS, descendants, elements_at, is_online, modify, task_of},
     executor::{Agent, REPEATED, is_last_failure, status_for},
     in_flight::InFlight,
     node_entries::{is_remote, read_entry},
@@ -21,7 +21,7 @@ use crate::{
 use core_agents::{ExecStatus, ocf};
 use core_history::Record;
 use core_messages::cib::CallOptions;
-use core_status::{operation_key, without_instance};
+use core_status::{Task, operation_key, without_instance};
 use core_types::Level;
 use core_xml::{Document, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -65,8 +65,8 @@ fn is_unknown(cib: &Document, state: NodeId, history: NodeId) -> bool {
 /// Returns whether the last entry of a history shows its resource as inactive, as [`IS_INACTIVE`] does.
 fn is_inactive(cib: &Document, history: NodeId) -> bool {
     cib.elements(history).max_by_key(|entry| cib.integer(*entry, "call-id")).is_some_and(|entry| {
-        let result = (cib.attribute(entry, "operation"), cib.integer(entry, "rc-code"));
-        matches!(result, (Some("stop"), Some(ocf::OK)) | (Some("monitor"), Some(ocf::NOT_RUNNING)))
+        let result = (task_of(cib, entry), cib.integer(entry, "rc-code"));
+        matches!(result, (Some(Task::Stop), Some(ocf::OK)) | (Some(Task::Monitor), Some(ocf::NOT_RUNNING)))
     })
 }
 
@@ -130,7 +130,7 @@ impl Forgotten {
         };
         for (state, history) in histories(cib).filter(is_outdated).collect::<Vec<_>>() {
             // the probe will replace the stop that has ended a migration, which would then seem to be under way
-            if cib.elements(history).any(|entry| cib.attribute(entry, "operation") == Some("migrate_to")) {
+            if cib.elements(history).any(|entry| task_of(cib, entry) == Some(Task::MigrateTo)) {
                 let [node, id] = [cib.attribute(state, "uname"), cib.id(history)].map(Option::unwrap_or_default);
                 let path = format!("{}/lrm_rsc_op[@operation='migrate_to']", context.history_path(node, id));
                 context.delete_from_cib(format!("a former migration of {id}"), path, AS_DC);
@@ -230,12 +230,12 @@ pub(crate) fn arrivals_path(source: &Entry) -> String {
 /// Writes a failed probe into a node's history. It precedes all of the executor's results, and does not count as a failure.
 fn record_unknown_state(node: &Entry, id: &str, agent: &Agent, context: &mut Context) {
     const REASON: &str = "State is unknown after a restart of the controller, and it is not probed";
-    let key = operation_key(id, "monitor", 0);
+    let key = operation_key(id, Task::Monitor.name(), 0);
     context.log(Level::Warning, "do_dc_join_ack", format!("Recording {key} on {} as failed: {REASON}", node.name));
     let (mut status, resource) = status_for(node, id, agent);
     let record = Record {
         rsc: id,
-        task: "monitor",
+        task: Task::Monitor.name(),
         interval: 0,
         status: ExecStatus::Done,
         code: ocf::UNKNOWN_ERROR,

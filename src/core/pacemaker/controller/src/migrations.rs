@@ -1,10 +1,11 @@
 //! Live migrations that were interrupted after `migrate_to`. Only that entry on the source says that the resource has left.
 
 use crate::{
-    cib::{STATUS, descendants, elements_at, is_online},
+    cib::{STATUS, descendants, elements_at, is_online, task_of},
     transition::{add_inputs, resource_of},
 };
 use core_agents::ocf;
+use core_status::Task;
 use core_xml::{Document, NodeId};
 
 /// A resource whose last operation on a node is `migrate_to`.
@@ -26,7 +27,7 @@ impl Migrations {
         let read = |history| {
             let last = cib.elements(history).max_by_key(|entry| cib.integer(*entry, "call-id"))?;
             let text = |name| cib.attribute(last, name).map(str::to_owned);
-            (cib.attribute(last, "operation") == Some("migrate_to")).then_some(())?;
+            (task_of(cib, last) == Some(Task::MigrateTo)).then_some(())?;
             Some(Departure {
                 resource: cib.id(history)?.to_owned(),
                 source: text("migrate_source")?,
@@ -54,8 +55,8 @@ impl Migrations {
         for Departure { resource, source, target, .. } in &self.0 {
             let stop_on = |node: &str| {
                 descendants(graph, graph.root(), "rsc_op").find(|action| {
-                    let [task, place] = ["operation", "on_node"].map(|name| graph.attribute(*action, name));
-                    task == Some("stop") && place == Some(node) && resource_of(graph, *action) == Some(resource)
+                    let (task, place) = (task_of(graph, *action), graph.attribute(*action, "on_node"));
+                    task == Some(Task::Stop) && place == Some(node) && resource_of(graph, *action) == Some(resource)
                 })
             };
             if let (Some(last), Some(first)) = (stop_on(source), stop_on(target).and_then(|stop| graph.id(stop))) {

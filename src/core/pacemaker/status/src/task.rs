@@ -63,6 +63,8 @@ tasks! {
     MigrateFrom = "migrate_from",
     /// Makes an agent use changed parameters.
     ReloadAgent = "reload-agent",
+    /// The same for agents before OCF 1.1.
+    Reload = "reload",
     /// Cancels a recurring operation.
     Cancel = "cancel",
     /// Removes a resource from a node's executor.

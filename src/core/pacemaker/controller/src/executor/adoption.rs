@@ -15,7 +15,7 @@ use core_messages::{
     controller::TRANSITION_KEY,
     executor::{rc_of, recurring_in},
 };
-use core_status::{operation_key, split_operation_key};
+use core_status::{Task, operation_key, split_operation_key};
 use core_xml::{Document, NodeId};
 use std::{collections::BTreeMap, rc::Rc};
 
@@ -91,13 +91,10 @@ fn read_result(status: &Document, entry: NodeId, node: &str, agent: &Agent) -> O
     let (attribute, number) = (|name| status.attribute(entry, name), |name| status.integer(entry, name));
     let (resource, task, interval) = split_operation_key(attribute("operation_key")?)?;
     let operation = Operation {
-        node: node.to_owned(),
-        resource: resource.to_owned(),
         agent: agent.clone(),
-        task: task.to_owned(),
         interval,
         key: attribute(TRANSITION_KEY).map(str::to_owned),
-        ..Operation::default()
+        ..Operation::new(node, resource, Task::of(task))
     };
     let result = (number("rc-code")?, ExecStatus::of(number("op-status")?));
     let time = attribute("last-rc-change").and_then(|time| time.parse::<u32>().ok()).unwrap_or(0);

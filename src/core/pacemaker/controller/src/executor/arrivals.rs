@@ -5,7 +5,7 @@
 use super::Executor;
 use crate::{Context, cib::descendants};
 use core_agents::ExecStatus;
-use core_status::{operation_key, split_operation_key};
+use core_status::{Task, operation_key, split_operation_key};
 use core_xml::Document;
 use std::collections::BTreeMap;
 
@@ -25,7 +25,8 @@ impl Executor {
         for entry in descendants(notification, notification.root(), "lrm_rsc_op") {
             let text = |name| notification.attribute(entry, name);
             if let (Some(target), Some(source)) = (text("migrate_target"), text("migrate_source"))
-                && let Some((resource, "migrate_to", _)) = text("operation_key").and_then(split_operation_key)
+                && let Some((resource, task, _)) = text("operation_key").and_then(split_operation_key)
+                && Task::of(task) == Task::MigrateTo
                 && notification.integer(entry, "op-status") == Some(ExecStatus::Pending as i32)
             {
                 self.routes.insert(resource.to_owned(), Route { source: source.to_owned(), target: target.to_owned() });

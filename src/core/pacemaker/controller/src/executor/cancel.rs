@@ -61,7 +61,7 @@ impl Executor {
             context.stop_connection_timers(number);
             return self.drop_cancelled(number, context);
         }
-        let command = Command::cancel(Some(&operation.resource), Some(&operation.task), operation.interval);
+        let command = Command::cancel(Some(&operation.resource), Some(operation.task.name()), operation.interval);
         let node = operation.node.clone();
         self.call_executor(&node, Call::Cancel(number), command, context);
     }

@@ -12,6 +12,7 @@ use crate::{
 };
 use core_agents::{ExecStatus, ocf};
 use core_history::{Record, Run};
+use core_status::Task;
 use core_xml::{Document, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -52,7 +53,7 @@ impl History {
             self.failed = Some(finished.clone());
         } else if operation.interval == 0 {
             self.set_last(finished.clone());
-            if operation.is_reload() || matches!(operation.task.as_str(), "start" | "monitor") {
+            if operation.is_reload() || matches!(operation.task, Task::Start | Task::Monitor) {
                 let is_own = |name: &str| !name.starts_with("CRM_meta_");
                 let own = operation.parameters.iter().filter(|(name, _)| is_own(name));
                 self.parameters = Some(own.map(|(name, value)| (name.clone(), value.clone())).collect());
@@ -61,13 +62,13 @@ impl History {
         if operation.interval > 0 {
             self.recurring.retain(|other| !is_same(other));
             self.recurring.insert(0, finished.clone());
-        } else if operation.task != "monitor" {
+        } else if operation.task != Task::Monitor {
             self.recurring.clear();
         }
     }
 
     fn set_last(&mut self, finished: Finished) {
-        let is_migration = finished.operation.task == "migrate_to";
+        let is_migration = finished.operation.task == Task::MigrateTo;
         self.before_migration = self.last.replace(finished).filter(|_| is_migration);
     }
 
@@ -134,8 +135,9 @@ impl History {
 
     /// Returns whether the last one-time operation that did not fail shows that the resource is promoted.
     pub(super) fn is_promoted(&self) -> bool {
-        let is_promoted =
-            |last: &Finished| last.keeps_promotion || last.operation.task == "promote" || last.code == ocf::PROMOTED;
+        let is_promoted = |last: &Finished| {
+            last.keeps_promotion || last.operation.task == Task::Promote || last.code == ocf::PROMOTED
+        };
         self.last.as_ref().is_some_and(is_promoted)
     }
 
@@ -152,7 +154,7 @@ impl History {
     /// Returns whether the resource may still run, according to its last one-time operation that did not fail.
     pub(super) fn is_active(&self) -> bool {
         self.last.as_ref().is_some_and(|last| {
-            let has_ended = matches!(last.operation.task.as_str(), "stop" | "migrate_to") && last.code == ocf::OK;
+            let has_ended = matches!(last.operation.task, Task::Stop | Task::MigrateTo) && last.code == ocf::OK;
             !has_ended && !matches!(last.code, ocf::NOT_RUNNING | ocf::NOT_CONFIGURED)
         })
     }
@@ -204,7 +206,7 @@ pub(super) fn write_result(
     let agent = metadata.get(&operation.agent).filter(|_| operation.needs_metadata());
     let record = Record {
         rsc: &operation.resource,
-        task: if finished.keeps_promotion { "promote" } else { &operation.task },
+        task: if finished.keeps_promotion { Task::Promote.name() } else { operation.task.name() },
         interval: operation.interval,
         status: finished.status,
         code: finished.code,
@@ -238,7 +240,8 @@ impl Executor {
     pub(crate) fn append_histories(&self, node: &str, document: &mut Document, parent: NodeId, context: &Context) {
         let running =
             self.pending.values().map(|pending| &pending.operation).filter(|operation| operation.node == node);
-        let running = running.filter(|operation| matches!(operation.task.as_str(), "start" | "promote" | "migrate_to"));
+        let running =
+            running.filter(|operation| matches!(operation.task, Task::Start | Task::Promote | Task::MigrateTo));
         let running: BTreeMap<&String, &Operation> =
             running.map(|operation| (&operation.resource, operation)).collect();
         let histories = self.histories.get(node);
@@ -251,7 +254,7 @@ impl Executor {
                 continue;
             };
             let resource = append_resource(document, parent, id, agent);
-            let migration = operation.filter(|operation| operation.task == "migrate_to");
+            let migration = operation.filter(|operation| operation.task == Task::MigrateTo);
             let history =
                 history.filter(|history| operation.is_none() || migration.is_some() || history.ends_with_failure());
             let results = history.into_iter().flat_map(History::results);

@@ -7,6 +7,7 @@ use super::{
 use crate::{Action, Context, Decision, RemoteDecision, State};
 use core_agents::{ExecStatus, ocf};
 use core_messages::executor::{Command, Execution, Registration, options, rc_of};
+use core_status::Task;
 use core_types::Level;
 use core_xml::Document;
 use std::time::Duration;
@@ -33,7 +34,7 @@ impl Executor {
     ) {
         // after a change of the agent, the former one stops the resource
         let registered = self.registered.get(&(operation.node.clone(), operation.resource.clone()));
-        if let Some(agent) = registered.filter(|_| matches!(operation.task.as_str(), "stop" | "demote" | "notify")) {
+        if let Some(agent) = registered.filter(|_| matches!(operation.task, Task::Stop | Task::Demote | Task::Notify)) {
             operation.agent.clone_from(agent);
         }
         self.request_metadata(&operation, context);
@@ -71,7 +72,7 @@ impl Executor {
     /// resource's shutdown lock.
     fn run_operation(&mut self, mut operation: Operation, locked_since: Option<i64>, context: &mut Context) {
         let key = operation.key();
-        let task = operation.task.as_str();
+        let task = &operation.task;
         let text = format!(
             "Requesting local execution of {task} operation for {} on {} | transition_key={} op_key={key}",
             operation.resource,
@@ -80,9 +81,9 @@ impl Executor {
         );
         context.log(Level::Notice, "do_lrm_rsc_op", text);
         let is_member = matches!(context.state, State::Member | State::Planning | State::Running);
-        let refusal = if context.is_stopping && operation.task == "start" {
+        let refusal = if context.is_stopping && operation.task == Task::Start {
             Some("Not attempting start due to shutdown in progress")
-        } else if !is_member && operation.task != "stop" {
+        } else if !is_member && operation.task != Task::Stop {
             Some("Controller cannot attempt actions at this time")
         } else {
             None
@@ -96,18 +97,18 @@ impl Executor {
         if operation.is_reload() {
             let agent = self.metadata.get(&operation.agent);
             let is_old = agent.is_some_and(|agent| agent.has_legacy_reload());
-            operation.task = if is_old { "reload" } else { "reload-agent" }.to_owned();
+            operation.task = if is_old { Task::Reload } else { Task::ReloadAgent };
         }
         let history = self.history(&operation.node, &operation.resource);
         if let Some(parameters) = history.and_then(|known| known.parameters.clone())
-            && operation.task == "stop"
+            && operation.task == Task::Stop
         {
             operation.parameters.retain(|name, _| name.starts_with("CRM_meta_"));
             operation.parameters.extend(parameters);
         }
         // results of recurring operations would be wrong while the resource changes. A connection is monitored until it has moved
-        let is_moved_connection = operation.is_on_connection() && operation.task == "migrate_to";
-        if operation.interval == 0 && !matches!(operation.task.as_str(), "monitor" | "notify") && !is_moved_connection {
+        let is_moved_connection = operation.is_on_connection() && operation.task == Task::MigrateTo;
+        if operation.interval == 0 && !matches!(operation.task, Task::Monitor | Task::Notify) && !is_moved_connection {
             self.cancel_recurring(|other| other.is_for(&operation.node, &operation.resource), context);
         }
         self.record_pending(&operation, context);
@@ -129,7 +130,7 @@ impl Executor {
         let register = Command::register(&registration).with_options(options::DROP_RECURRING.cast_unsigned());
         let execution = Execution {
             resource,
-            action: Some(&operation.task),
+            action: Some(operation.task.name()),
             user_data: operation.key.as_deref(),
             interval: operation.interval,
             timeout: operation.timeout,
@@ -143,7 +144,7 @@ impl Executor {
         }
         // a remote executor may still run it for a lost controller, and would keep the parameters from then
         if operation.interval > 0 && !context.is_local_node(&node) {
-            let cancel = Command::cancel(resource, Some(&operation.task), operation.interval);
+            let cancel = Command::cancel(resource, Some(operation.task.name()), operation.interval);
             self.call_executor(&node, Call::Prepare, cancel, context);
         }
         let number = self.next_number();

@@ -8,6 +8,7 @@ use super::{
 };
 use crate::{Action, Context};
 use core_history::AgentMetadata;
+use core_status::Task;
 use core_types::Level;
 use std::{collections::BTreeMap, rc::Rc};
 
@@ -33,7 +34,7 @@ impl Metadata {
 
     /// Keeps the result of a start until the meta-data has been read again. Returns other results.
     pub(super) fn hold_result(&mut self, number: u32, finished: Finished) -> Option<Finished> {
-        match self.reading.get_mut(&finished.operation.agent).filter(|_| finished.operation.task == "start") {
+        match self.reading.get_mut(&finished.operation.agent).filter(|_| finished.operation.task == Task::Start) {
             Some(results) => {
                 results.push((number, finished));
                 None
@@ -47,7 +48,7 @@ impl Executor {
     /// Requests the meta-data of an operation's agent, if it is unknown or the operation is a start.
     pub(super) fn request_metadata(&mut self, operation: &Operation, context: &mut Context) {
         let metadata = &mut self.metadata;
-        let is_needed = metadata.blocks(operation) || (operation.task == "start" && operation.needs_metadata());
+        let is_needed = metadata.blocks(operation) || (operation.task == Task::Start && operation.needs_metadata());
         if is_needed && !metadata.reading.contains_key(&operation.agent) {
             metadata.reading.insert(operation.agent.clone(), Vec::new());
             context.add_action(Action::ReadMetadata(operation.agent.clone()));

@@ -22,6 +22,7 @@ pub(crate) use operation::{Finished, Operation};
 
 use crate::{Context, timers::Timer};
 use core_messages::exit;
+use core_status::Task;
 use core_types::Level;
 use deletion::Deletions;
 use history::History;
@@ -31,7 +32,7 @@ use std::collections::BTreeMap;
 /// Origin of a result that a node stores in the CIB when it gets it.
 pub(crate) const STORED: &str = "do_update_resource";
 /// The operations after which a resource is active, or promoted.
-const ACTIVATING: [&str; 4] = ["start", "promote", "migrate_to", "migrate_from"];
+const ACTIVATING: [Task; 4] = [Task::Start, Task::Promote, Task::MigrateTo, Task::MigrateFrom];
 
 /// The recipient of the answer to a request: a subsystem of a controller or a client, and the name of its node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -200,9 +201,8 @@ impl Executor {
     /// Returns the exit code after the loss of the local executor, whose agents run on. It is fatal if a resource may still
     /// be starting, which probes would miss.
     pub(crate) fn exit_code_after_loss(&self, context: &mut Context) -> u8 {
-        let is_activating = |operation: &&Operation| {
-            context.is_local_node(&operation.node) && ACTIVATING.contains(&operation.task.as_str())
-        };
+        let is_activating =
+            |operation: &&Operation| context.is_local_node(&operation.node) && ACTIVATING.contains(&operation.task);
         let mut operations = self.pending.values().map(|pending| &pending.operation);
         let Some(Operation { task, resource, .. }) = operations.find(is_activating) else {
             return exit::ERROR;

@@ -2,7 +2,7 @@
 
 use core_agents::{Class, ExecStatus, ocf};
 use core_messages::controller::{TRANSITION_KEY, TransitionKey};
-use core_status::operation_key;
+use core_status::{Task, operation_key};
 use core_values::{pairs_in, parse_millis};
 use core_xml::{Document, NodeId};
 use std::{collections::BTreeMap, rc::Rc};
@@ -30,13 +30,13 @@ impl Agent {
 }
 
 /// An operation on a resource.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(crate) struct Operation {
     /// Name of the node whose executor runs it.
     pub(crate) node: String,
     pub(crate) resource: String,
     pub(crate) agent: Agent,
-    pub(crate) task: String,
+    pub(crate) task: Task,
     /// Interval in milliseconds; 0 runs once.
     pub(crate) interval: u32,
     /// Timeout in milliseconds.
@@ -50,27 +50,40 @@ pub(crate) struct Operation {
 }
 
 impl Operation {
+    /// Creates an operation that runs once, without agent and parameters.
+    pub(crate) fn new(node: &str, resource: &str, task: Task) -> Operation {
+        Operation {
+            node: node.to_owned(),
+            resource: resource.to_owned(),
+            agent: Agent::default(),
+            task,
+            interval: 0,
+            timeout: 0,
+            start_delay: 0,
+            key: None,
+            parameters: BTreeMap::new(),
+        }
+    }
+
     /// Reads the operation in a request's action `element`, to be run on `node`. Returns `None` if it names no
     /// resource.
-    pub(crate) fn read(document: &Document, element: NodeId, task: &str, node: &str) -> Option<Operation> {
+    pub(crate) fn read(document: &Document, element: NodeId, task: Task, node: &str) -> Option<Operation> {
         let resource = document.child(element, Some("primitive"))?;
         let mut parameters: BTreeMap<String, String> =
             pairs_in(document, element).map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
         parameters.remove("CRM_meta_op_target_rc");
         let mut operation = Operation {
-            node: node.to_owned(),
-            resource: document.id(resource)?.to_owned(),
             agent: Agent::of(document, resource).unwrap_or_default(),
-            task: task.to_owned(),
             key: document.attribute(element, TRANSITION_KEY).map(str::to_owned),
             parameters,
-            ..Operation::default()
+            ..Operation::new(node, document.id(resource)?, task)
         };
         let number = |name: &str| operation.meta(name).and_then(|text| text.parse::<u32>().ok()).unwrap_or(0);
         let (interval, timeout, delay) = (number("interval"), number("timeout"), number("start_delay"));
-        let is_recurring = interval > 0 && !matches!(task, "start" | "stop");
+        let is_recurring = interval > 0 && !matches!(operation.task, Task::Start | Task::Stop);
         let own_timeout = operation.parameters.get("pcmk_monitor_timeout");
-        let of_device = own_timeout.filter(|_| is_recurring && operation.agent.class == "stonith" && task == "monitor");
+        let of_device = own_timeout
+            .filter(|_| is_recurring && operation.agent.class == "stonith" && operation.task == Task::Monitor);
         let timeout = of_device.and_then(|text| parse_millis(text)?.try_into().ok()).unwrap_or(timeout);
         let limited = |number: u32| i32::try_from(number).unwrap_or(i32::MAX);
         operation.interval = if is_recurring { interval } else { 0 };
@@ -99,7 +112,7 @@ impl Operation {
 
     /// Returns the operation key, `<resource>_<task>_<interval>`. The field `key` is the transition key instead.
     pub(crate) fn key(&self) -> String {
-        operation_key(&self.resource, &self.task, self.interval)
+        operation_key(&self.resource, self.task.name(), self.interval)
     }
 
     /// Returns the exit code that the transition key expects; 0 without a valid key.
@@ -109,17 +122,17 @@ impl Operation {
 
     /// Returns whether the operation is a probe.
     pub(crate) fn is_probe(&self) -> bool {
-        self.task == "monitor" && self.interval == 0
+        self.task == Task::Monitor && self.interval == 0
     }
 
     /// Returns whether the operation reloads the parameters of a running resource.
     pub(crate) fn is_reload(&self) -> bool {
-        matches!(self.task.as_str(), "reload" | "reload-agent")
+        matches!(self.task, Task::Reload | Task::ReloadAgent)
     }
 
     /// Returns whether the result is stored in the CIB. Other results are only sent as messages.
     pub(crate) fn is_recorded(&self) -> bool {
-        !matches!(self.task.as_str(), "cancel" | "delete" | "notify" | "meta-data")
+        !matches!(self.task, Task::Cancel | Task::Delete | Task::Notify | Task::MetaData)
     }
 
     /// Returns whether the CIB may show the operation while it runs. The entry of a reload would hide the resource's role.
@@ -129,7 +142,7 @@ impl Operation {
 
     /// Returns whether the history needs the agent's meta-data.
     pub(crate) fn needs_metadata(&self) -> bool {
-        core_agents::records_parameters(&self.task) && Class::of(&self.agent.class).has_parameters()
+        core_agents::records_parameters(self.task.name()) && Class::of(&self.agent.class).has_parameters()
     }
 }
 

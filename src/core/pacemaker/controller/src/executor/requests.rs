@@ -13,6 +13,7 @@ use core_messages::{
     cib::CallOptions,
     controller::{Header, data_in, part, task, user_of},
 };
+use core_status::Task;
 use core_types::Level;
 use core_xml::{Document, NodeId};
 
@@ -44,28 +45,28 @@ impl Executor {
             let text = format!("Refusing {operation} from {}, which is not the DC", header.sender);
             context.log(Level::Warning, FUNCTION, text);
             // the sender may win the election that is in progress, and would then wait for the result
-            if let Some(operation) = read_operation(message, data, operation, context) {
+            if let Some(operation) = read_operation(message, data, Task::of(operation), context) {
                 context.decide(Decision::RefuseOperation { operation, reason: "Ordered by a node that is not the DC" });
             }
             return;
         }
-        match (header.task, operation) {
+        match (header.task, Task::of(operation)) {
             (task::FAIL, _) => self.fail_resource(&requester, message, data, context),
-            (task::REPROBE, _) | (_, task::REPROBE) => {
+            (task::REPROBE, _) | (_, Task::Reprobe) => {
                 let node = target_node(message, data, context);
                 self.reprobe_node(&node, &requester, connected, context);
             }
-            (task::DELETE, _) | (_, "delete") => {
-                if let Some(operation) = read_operation(message, data, "delete", context) {
+            (task::DELETE, _) | (_, Task::Delete) => {
+                if let Some(operation) = read_operation(message, data, Task::Delete, context) {
                     self.begin_deletion(Request { requester, operation }, user_of(message), context);
                 }
             }
-            (_, "cancel") => self.read_cancel_request(requester, message, data, context),
-            (_, "") => {
+            (_, Task::Cancel) => self.read_cancel_request(requester, message, data, context),
+            _ if operation.is_empty() => {
                 let text = format!("Invalid execution request: unknown command '{}'", header.task);
                 context.log(Level::Error, FUNCTION, text);
             }
-            (_, name) => match read_operation(message, data, name, context) {
+            (_, name) => match read_operation(message, data, name.clone(), context) {
                 Some(operation) if !context.is_local_node(&operation.node) && !connected.contains(&operation.node) => {
                     let text = format!("Failing {name} because there is no connection to {}", operation.node);
                     context.log(Level::Error, FUNCTION, text);
@@ -98,11 +99,11 @@ impl Executor {
         data: Option<NodeId>,
         context: &mut Context,
     ) {
-        let Some(cancel) = read_operation(message, data, "cancel", context) else { return };
+        let Some(cancel) = read_operation(message, data, Task::Cancel, context) else { return };
         let number = |name: &str| cancel.meta(name).and_then(|text| text.parse::<i64>().ok());
         let interval = number("interval").and_then(|interval| u32::try_from(interval).ok()).unwrap_or(0);
         let call = number("call_id").and_then(|call| i32::try_from(call).ok()).filter(|call| *call > 0);
-        let task = cancel.meta("operation").unwrap_or("monitor").to_owned();
+        let task = cancel.meta("operation").map_or(Task::Monitor, Task::of);
         self.handle_cancel_request(
             Request { requester, operation: Operation { task, interval, ..cancel } },
             call,
@@ -119,7 +120,7 @@ impl Executor {
         data: Option<NodeId>,
         context: &mut Context,
     ) {
-        let Some(mut operation) = read_operation(message, data, "asyncmon", context) else { return };
+        let Some(mut operation) = read_operation(message, data, Task::of("asyncmon"), context) else { return };
         operation.key = None;
         operation.interval = 0;
         let call = self.next_call_id(&operation);
@@ -187,7 +188,7 @@ impl Executor {
 
 /// Reads the operation in a request's `data`; `None` without a resource. It runs on this node unless `on_node`
 /// names another.
-fn read_operation(message: &Document, data: Option<NodeId>, task: &str, context: &Context) -> Option<Operation> {
+fn read_operation(message: &Document, data: Option<NodeId>, task: Task, context: &Context) -> Option<Operation> {
     Operation::read(message, data?, task, &target_node(message, data, context))
 }
 

@@ -17,6 +17,7 @@ use core_messages::{
     controller::{part, task},
     executor::{Registration, ResultNotice},
 };
+use core_status::Task;
 use core_types::Level;
 use core_values::format_millis;
 use core_xml::Document;
@@ -32,7 +33,7 @@ impl Executor {
             let is_same = operation.is_for(node, resource) && operation.interval == fields.interval;
             // the executor may report the result before it reports the number of the operation
             let is_call = pending.call.map_or(operation.key.as_deref() == fields.user_data, |call| call == fields.call);
-            is_same && is_call && operation.task == action
+            is_same && is_call && operation.task.name() == action
         };
         let found = self.pending.iter().find(|(_, pending)| is_meant(pending));
         let known = found.map(|(number, pending)| (*number, pending.operation.agent.clone()));
@@ -43,7 +44,7 @@ impl Executor {
             node: node.to_owned(),
             resource: resource.to_owned(),
             agent: agent.unwrap_or_default(),
-            task: action.to_owned(),
+            task: Task::of(action),
             interval: fields.interval,
             timeout: fields.timeout,
             start_delay: fields.start_delay,
@@ -128,7 +129,7 @@ impl Executor {
             self.send_result(&finished, None, context);
         }
         announce_result(&finished, context);
-        if is_known && finished.operation.task != "notify" {
+        if is_known && finished.operation.task != Task::Notify {
             let Finished { operation, .. } = &finished;
             let new = || History::new(operation.agent.clone());
             let histories = self.histories.entry(operation.node.clone()).or_default();
@@ -140,7 +141,7 @@ impl Executor {
     /// probes, on a remote node and for a migration, only this entry shows the operation if this controller is lost.
     pub(super) fn record_pending(&self, operation: &Operation, context: &mut Context) {
         let is_needed =
-            !context.options.has_probes || !context.is_local_node(&operation.node) || operation.task == "migrate_to";
+            !context.options.has_probes || !context.is_local_node(&operation.node) || operation.task == Task::MigrateTo;
         let is_wanted = is_needed || operation.meta("record_pending").is_none_or(core_values::is_true);
         if operation.has_pending_entry() && is_wanted {
             self.store_result(&Finished::pending(operation.clone(), context.now.epoch), None, context);
@@ -152,8 +153,8 @@ impl Executor {
     fn store_result(&self, finished: &Finished, locked_since: Option<i64>, context: &mut Context) {
         let operation = &finished.operation;
         let (mut status, resource) = empty_status(operation, context);
-        let is_stopped = (operation.task == "stop" && finished.code == ocf::OK)
-            || (operation.task == "monitor" && finished.code == ocf::NOT_RUNNING);
+        let is_stopped = (operation.task == Task::Stop && finished.code == ocf::OK)
+            || (operation.task == Task::Monitor && finished.code == ocf::NOT_RUNNING);
         if let Some(since) = locked_since {
             let since = if context.options.locks_at_shutdown && is_stopped { since } else { 0 };
             status.set_attribute(resource, "shutdown-lock", &since.to_string());
@@ -166,8 +167,7 @@ impl Executor {
 
     /// Creates the successful result of the deletion of a resource's history. `key` is that of the action.
     pub(crate) fn deletion_result(&self, resource: &str, key: Option<String>, context: &Context) -> Document {
-        let (node, task, resource) = (context.own.name.clone(), "delete".to_owned(), resource.to_owned());
-        let operation = Operation { node, resource, task, key, ..Operation::default() };
+        let operation = Operation { key, ..Operation::new(&context.own.name, resource, Task::Delete) };
         let done = Finished::without_agent(operation, 0, (ocf::OK, ExecStatus::Done), "", context.now.epoch);
         let (mut status, element) = empty_status(&done.operation, context);
         write_result(
@@ -209,7 +209,7 @@ impl Executor {
     /// Records the failure of an operation for a remote node that is not connected. A `notify` is recorded as a
     /// success.
     pub(super) fn fail_without_connection(&mut self, operation: Operation, context: &mut Context) {
-        let result = if operation.task == "notify" {
+        let result = if operation.task == Task::Notify {
             (ocf::OK, ExecStatus::Done)
         } else {
             (ocf::UNKNOWN_ERROR, ExecStatus::NotConnected)
@@ -239,7 +239,7 @@ fn log_result(finished: &Finished, context: &mut Context) {
         ExecStatus::Cancelled => (Level::Info, status.name().to_owned()),
         _ => (Level::Error, status.name().to_owned()),
     };
-    let action = if operation.is_probe() { "probe" } else { &operation.task };
+    let action = if operation.is_probe() { "probe" } else { operation.task.name() };
     let has_reason = !reason.is_empty() && (*status, *code) != (ExecStatus::Done, ocf::OK);
     let reason = if has_reason { format!(" ({reason})") } else { String::new() };
     let text = format!(
@@ -259,7 +259,7 @@ fn send_resource_alert(finished: &Finished, context: &mut Context) {
     context.add_action(Action::Alert(Alert::Resource {
         host: operation.node.clone(),
         resource: operation.resource.clone(),
-        task: operation.task.clone(),
+        task: operation.task.to_string(),
         interval: operation.interval,
         expected_code: operation.expected_code(),
         code: *code,

@@ -9,7 +9,7 @@ use crate::{
     transition::resource_of,
 };
 use core_messages::controller::task;
-use core_status::without_instance;
+use core_status::{Task, without_instance};
 use core_xml::{Document, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -57,7 +57,8 @@ impl Names {
     /// constraint is a plain one, each depends on all others.
     fn link_in(&self, cib: &Document, constraint: NodeId) -> Option<(Tops, Tops)> {
         let attribute = |name| cib.attribute(constraint, name);
-        let activates = |name| attribute(name).is_none_or(|action| matches!(action, "start" | "promote"));
+        let activates =
+            |name| attribute(name).is_none_or(|action| matches!(Task::of(action), Task::Start | Task::Promote));
         let (sides, is_plain) = match cib.name(constraint) {
             Some("rsc_order") => (["first", "then"], activates("first-action") && activates("then-action")),
             Some("rsc_colocation") => {
@@ -157,10 +158,12 @@ impl Holds {
         let tops = self.names.tops_of(resource);
         let is_in = |set: &Tops| !set.is_disjoint(&tops);
         is_in(&self.busy)
-            || match attribute("operation") {
-                "stop" | "demote" | "migrate_to" => is_in(&self.needed) || is_in(&self.dependent) || is_node(resource),
-                "start" | "promote" => is_in(&self.dependent),
-                "notify" | "cancel" => is_in(&self.unsettled),
+            || match Task::of(attribute("operation")) {
+                Task::Stop | Task::Demote | Task::MigrateTo => {
+                    is_in(&self.needed) || is_in(&self.dependent) || is_node(resource)
+                }
+                Task::Start | Task::Promote => is_in(&self.dependent),
+                Task::Notify | Task::Cancel => is_in(&self.unsettled),
                 _ => false,
             }
     }

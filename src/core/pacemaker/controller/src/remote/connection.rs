@@ -16,6 +16,7 @@ use core_messages::{
     cib::CallOptions,
     executor::{Command, REMOTE_PORT},
 };
+use core_status::Task;
 use core_types::Level;
 use core_xml::Document;
 use std::{collections::BTreeSet, time::Duration};
@@ -186,7 +187,7 @@ impl Remotes {
         context: &mut Context,
     ) {
         let Some(operation) = executor.operation(number) else { return };
-        let (node, is_migration) = (&operation.resource.clone(), operation.task == "migrate_from");
+        let (node, is_migration) = (&operation.resource.clone(), operation.task == Task::MigrateFrom);
         context.stop_timer(Timer::Connection(number, ConnectionTimer::Timeout));
         let Some((reply, connection)) = reply.zip(self.connections.get_mut(node)) else {
             let failure =

@@ -7,6 +7,7 @@ use crate::{
     timers::{ConnectionTimer, Timer},
 };
 use core_agents::{ExecStatus, ocf};
+use core_status::Task;
 use std::time::Duration;
 
 const DONE: (i32, ExecStatus) = (ocf::OK, ExecStatus::Done);
@@ -31,20 +32,20 @@ impl Remotes {
     fn run_on_connection(&mut self, number: u32, executor: &mut Executor, context: &mut Context) {
         let Some(operation) = executor.operation(number) else { return };
         let (node, timeout) = (operation.resource.clone(), operation.timeout.unsigned_abs());
-        match operation.task.as_str() {
-            "start" | "migrate_from" => self.open_connection(number, executor, context),
-            "monitor" => self.run_connection_monitor(number, executor, context),
-            "stop" if self.awaits_takeover(&node) => {
+        match operation.task {
+            Task::Start | Task::MigrateFrom => self.open_connection(number, executor, context),
+            Task::Monitor => self.run_connection_monitor(number, executor, context),
+            Task::Stop if self.awaits_takeover(&node) => {
                 let timer = Timer::Connection(number, ConnectionTimer::Takeover);
                 context.start_timer(timer, Duration::from_millis(u64::from(timeout / 2)));
             }
-            "stop" => self.close_connection(number, executor, context),
-            "migrate_to" => {
+            Task::Stop => self.close_connection(number, executor, context),
+            Task::MigrateTo => {
                 self.expect_takeover(&node);
                 end_on_connection(number, DONE, "", executor, context);
             }
             // the only parameter that can be reloaded is for the scheduler
-            "reload" | "reload-agent" | "notify" => end_on_connection(number, DONE, "", executor, context),
+            Task::Reload | Task::ReloadAgent | Task::Notify => end_on_connection(number, DONE, "", executor, context),
             _ => {
                 let result = (ocf::UNIMPLEMENTED, ExecStatus::Error);
                 end_on_connection(number, result, "Operation not supported", executor, context);
@@ -92,7 +93,7 @@ impl Remotes {
             end_on_connection(number, FAILED, reason, executor, context);
         }
         if executor.seems_healthy(&context.own.name, node) && !self.is_moving(node) {
-            record_unordered(node, "asyncmon", FAILED, reason, executor, context);
+            record_unordered(node, Task::of("asyncmon"), FAILED, reason, executor, context);
         }
     }
 }
@@ -121,13 +122,13 @@ pub(super) fn record_stopped_connection(node: &str, executor: &mut Executor, con
         context.stop_connection_timers(number);
         executor.end_pending(number, true, context);
     }
-    record_unordered(node, "stop", DONE, "", executor, context);
+    record_unordered(node, Task::Stop, DONE, "", executor, context);
 }
 
 /// Records a result for an operation on a connection that the cluster has not ordered.
 fn record_unordered(
     node: &str,
-    task: &str,
+    task: Task,
     result: (i32, ExecStatus),
     reason: &str,
     executor: &mut Executor,
@@ -135,8 +136,7 @@ fn record_unordered(
 ) {
     let own = context.own.name.clone();
     if let Some((agent, call)) = executor.agent_and_next_call(&own, node) {
-        let (resource, task) = (node.to_owned(), task.to_owned());
-        let operation = Operation { node: own, resource, agent, task, ..Operation::default() };
+        let operation = Operation { agent, ..Operation::new(&own, node, task) };
         let finished = Finished::without_agent(operation, call, result, reason, context.now.epoch);
         executor.record_result(finished, None, context);
     }

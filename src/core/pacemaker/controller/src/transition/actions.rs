@@ -17,6 +17,7 @@ use core_messages::{
     cib::CallOptions,
     controller::{TRANSITION_KEY, TransitionKey, part, task},
 };
+use core_status::Task;
 use core_types::Level;
 use core_values::pairs_in;
 use core_xml::{Document, NodeId};
@@ -160,7 +161,8 @@ impl Run {
             format!("Node {host} did not send {name} result within {timeout}ms (action timeout plus cluster-delay)");
         context.log(Level::Error, "action_timer_callback", text);
         self.abort_transition("Action lost", context);
-        if action.kind == ActionKind::Resource && !matches!(name.as_str(), "cancel" | "delete" | "notify") {
+        if action.kind == ActionKind::Resource && !matches!(Task::of(&name), Task::Cancel | Task::Delete | Task::Notify)
+        {
             self.record_action_timeout(&action, &parameters, context);
         }
     }

@@ -7,7 +7,7 @@ use super::{
 use crate::{
     Context, JoinDecision,
     attributes::INCREMENT,
-    cib::ORIGIN,
+    cib::{ORIGIN, task_of},
     executor::{REPEATED, STORED},
     peers::Progress,
 };
@@ -17,7 +17,7 @@ use core_messages::{
     cib::{OPERATION, Operation},
     controller::{TRANSITION_KEY, TransitionKey, data_in},
 };
-use core_status::{operation_key, split_operation_key};
+use core_status::{Task, operation_key, split_operation_key};
 use core_types::Level;
 use core_values::{INFINITY, format_score};
 use core_xml::{Document, NodeId};
@@ -138,7 +138,7 @@ impl Run {
         let Some(graph) = self.graph.as_ref().filter(|_| !self.is_over) else { return false };
         let is_meant = |action: &&Action| {
             let attribute = |name| graph.attribute(action, name);
-            attribute("operation") == Some("cancel")
+            task_of(&graph.document, action.element) == Some(Task::Cancel)
                 && attribute("operation_key") == Some(operation)
                 && attribute("on_node_uuid") == Some(node)
         };
@@ -210,7 +210,7 @@ impl Run {
         }
         let Some(action) = self.active.get(&key.action).copied() else { return };
         let is_cancel =
-            self.graph.as_ref().is_some_and(|graph| graph.attribute(&action, "operation") == Some("cancel"));
+            self.graph.as_ref().is_some_and(|graph| task_of(&graph.document, action.element) == Some(Task::Cancel));
         if outcome.status == ExecStatus::Cancelled && !is_cancel {
             // whatever its code says, the operation has not run
             self.finish_action(action.id, true, context);
@@ -243,11 +243,12 @@ impl Run {
         let Some((resource, task, interval)) = split_operation_key(&outcome.operation) else { return };
         let host = context.peers.name_of(node).unwrap_or(node).to_owned();
         let graph = self.graph.as_ref();
-        let fixed = match task {
-            "start" => graph.map_or(INFINITY, |graph| graph.start_failures),
-            "stop" => graph.map_or(INFINITY, |graph| graph.stop_failures),
+        let fixed = match Task::of(task) {
+            Task::Start => graph.map_or(INFINITY, |graph| graph.start_failures),
+            Task::Stop => graph.map_or(INFINITY, |graph| graph.stop_failures),
+            Task::Promote | Task::Demote => 0,
             // a probe only finds out what there is, unless a user made it up
-            _ if interval > 0 || matches!(task, "promote" | "demote") || outcome.key.transition == -1 => 0,
+            _ if interval > 0 || outcome.key.transition == -1 => 0,
             _ => return,
         };
         let value = if fixed >= INFINITY { format_score(INFINITY).into_owned() } else { INCREMENT.to_owned() };

@@ -7,10 +7,12 @@ mod events;
 pub(crate) use actions::{FencingOrder, Maintenance};
 
 use crate::{
-    Context, Decision, JoinDecision, State, cib::append, in_flight::Holds, load::Jobs, peers::Progress, timers::Timer,
+    Context, Decision, JoinDecision, State, cib::append, cib::task_of, in_flight::Holds, load::Jobs, peers::Progress,
+    timers::Timer,
 };
 use core_graph::{Action, ActionKind, Counts, End, Transition};
-use core_messages::{controller::task, exit};
+use core_messages::exit;
+use core_status::Task;
 use core_types::{Level, leading_integer};
 use core_values::{parse_interval, parse_score};
 use core_xml::{Document, NodeId};
@@ -39,7 +41,7 @@ pub(crate) enum Loss {
     /// The node is fenced.
     Fencing,
     /// The node stops. `task` is that of the action, for the log.
-    Shutdown { task: String },
+    Shutdown { task: Task },
 }
 
 /// The running transition, or the last one.
@@ -268,9 +270,11 @@ impl Run {
         let is_or_precedes_probe = |action: &Action| action.kind == ActionKind::Pseudo || probes.contains(&action.id);
         let is_probing =
             !probes.is_empty() && self.active.values().chain(transition.ready_actions()).any(is_or_precedes_probe);
-        let must_wait = |action: &Action| match document.attribute(action.element, "operation") {
-            Some(task::SHUTDOWN) => !hosts_of(document, action).iter().all(can_stop),
-            Some("stop" | "demote" | "promote" | "migrate_to") => is_probing && action.kind == ActionKind::Resource,
+        let must_wait = |action: &Action| match task_of(document, action.element) {
+            Some(Task::Shutdown) => !hosts_of(document, action).iter().all(can_stop),
+            Some(Task::Stop | Task::Demote | Task::Promote | Task::MigrateTo) => {
+                is_probing && action.kind == ActionKind::Resource
+            }
             _ => false,
         };
         let is_held = |action: &Action| match action.kind {
@@ -293,10 +297,10 @@ impl Run {
             };
             (total_max == 0 || total < total_max) && hosts_of(document, action).iter().all(has_room)
         };
-        let urgency = |action: &Action| match document.attribute(action.element, "operation") {
+        let urgency = |action: &Action| match task_of(document, action.element) {
             _ if action.kind != ActionKind::Resource => Urgency::Outage,
-            Some("start") if restarts.contains(&action.id) => Urgency::Interruption,
-            Some("start" | "promote" | "migrate_from") => Urgency::Outage,
+            Some(Task::Start) if restarts.contains(&action.id) => Urgency::Interruption,
+            Some(Task::Start | Task::Promote | Task::MigrateFrom) => Urgency::Outage,
             _ => Urgency::None,
         };
         let next = [Urgency::Outage, Urgency::Interruption, Urgency::None].into_iter().find_map(|wanted| {
@@ -362,8 +366,8 @@ impl Run {
             self.started.contains(&action.id) && downed_nodes(document, action).any(|downed| downed == node)
         };
         let action = graph.transition.actions().find(takes_down)?;
-        let task = graph.attribute(action, "operation")?;
-        Some(if task == "stonith" { Loss::Fencing } else { Loss::Shutdown { task: task.to_owned() } })
+        let task = task_of(document, action.element)?;
+        Some(if task == Task::Fence { Loss::Fencing } else { Loss::Shutdown { task } })
     }
 }
 
@@ -395,20 +399,20 @@ pub(crate) fn is_probe(graph: &Document, action: NodeId) -> bool {
 
 /// Returns the numbers of the starts whose resources an agent stops in the same transition.
 fn restarts_in(document: &Document, transition: &Transition) -> BTreeSet<i64> {
-    let with_task = |task: &'static str| {
+    let with_task = |task: &'static Task| {
         let actions = transition.actions().filter(move |action| {
-            action.kind == ActionKind::Resource && document.attribute(action.element, "operation") == Some(task)
+            action.kind == ActionKind::Resource && task_of(document, action.element).as_ref() == Some(task)
         });
         actions.filter_map(move |action| {
-            Some((action.id, document.attribute(action.element, "operation_key")?.rsplit_once(task)?.0))
+            Some((action.id, document.attribute(action.element, "operation_key")?.rsplit_once(task.name())?.0))
         })
     };
-    let stopped: BTreeSet<&str> = with_task("stop").map(|(_, resource)| resource).collect();
-    with_task("start").filter(|(_, resource)| stopped.contains(resource)).map(|(id, _)| id).collect()
+    let stopped: BTreeSet<&str> = with_task(&Task::Stop).map(|(_, resource)| resource).collect();
+    with_task(&Task::Start).filter(|(_, resource)| stopped.contains(resource)).map(|(id, _)| id).collect()
 }
 
 fn is_migration(document: &Document, action: &Action) -> bool {
-    matches!(document.attribute(action.element, "operation"), Some("migrate_to" | "migrate_from"))
+    matches!(task_of(document, action.element), Some(Task::MigrateTo | Task::MigrateFrom))
 }
 
 /// Returns whether an action would unfence a cluster node that has not joined. A node that was fenced from its disks is still in
@@ -422,7 +426,7 @@ fn is_early_unfencing(document: &Document, action: &Action, context: &Context) -
 
 /// Returns whether an action stops pacemaker on a node.
 fn is_shutdown(document: &Document, action: &Action) -> bool {
-    document.attribute(action.element, "operation") == Some(task::SHUTDOWN)
+    task_of(document, action.element) == Some(Task::Shutdown)
 }
 
 /// Returns the nodes whose job limits apply to an action: its router node, else both nodes of a migration, else its own

@@ -175,7 +175,7 @@ fn order_on_guest(draft: &mut Draft, action: ActionId, node: NodeId, connection:
     let timing = match purpose {
         Purpose::Leave | Purpose::Demote if has_failed => Timing::Any,
         Purpose::Leave | Purpose::Demote => Timing::BeforeStop(OrderFlags::empty()),
-        Purpose::Recur if matches!(draft[action].task, Task::Cancel | Task::Other(_)) => Timing::Any,
+        Purpose::Recur if matches!(draft[action].task, Task::Cancel | Task::Reload | Task::Other(_)) => Timing::Any,
         Purpose::Recur => Timing::AFTER_EACH,
         Purpose::Activate | Purpose::Probe | Purpose::Other => Timing::AFTER,
     };
