@@ -4,7 +4,6 @@
 //! `qbipc_common.h`. This crate does not depend on any service.
 #![forbid(unsafe_code)]
 
-pub mod arguments;
 mod error;
 mod guarantee;
 mod ids;

@@ -1,23 +1,16 @@
 //! The command line.
 
+use clap::Args;
 use std::ffi::OsString;
-use sys_pcmk::arguments::{Command, CommandLine, VERBOSE, VERSION};
+use sys_pcmk::arguments::{self, Command};
 
-const COMMAND_LINE: CommandLine = CommandLine {
-    program: "pacemaker-attrd",
-    description: "Keeps the transient attributes of nodes, and writes them to the CIB.",
-    options: &[VERSION, VERBOSE],
-};
+/// Keeps the transient attributes of nodes, and writes them to the CIB
+#[derive(Args)]
+struct Arguments;
 
 /// Reads the arguments. The daemon's only option is how often `--verbose` was given.
-pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Command<u8> {
-    match COMMAND_LINE.parse(arguments) {
-        Ok(parsed) => {
-            let verbose = u8::try_from(parsed.options.len()).unwrap_or(u8::MAX);
-            parsed.mistakes.map_or(Command::Run(verbose), Command::Refuse)
-        }
-        Err(text) => Command::Print(text),
-    }
+pub(crate) fn parse(words: impl Iterator<Item = OsString>) -> Command<u8> {
+    arguments::parse("pacemaker-attrd", words, |Arguments, line| Command::Run(line.verbose))
 }
 
 #[cfg(test)]

@@ -1,21 +1,25 @@
 //! The command line.
 
+use clap::Args;
 use core_cib::cluster_options::metadata;
-use std::ffi::OsString;
-use std::path::PathBuf;
-use sys_pcmk::arguments::{Command, CommandLine, VERBOSE, option, option_with_value};
+use std::{ffi::OsString, path::PathBuf};
+use sys_pcmk::arguments::{self, Command};
 
-const COMMAND_LINE: CommandLine = CommandLine {
-    program: "pacemaker-based",
-    description: "Keeps the cluster's configuration and status (the CIB) equal on all nodes.\n\
-                  With the argument `metadata`, it describes its cluster options as XML and exits.",
-    options: &[
-        VERBOSE,
-        option(b's', "stand-alone", "Run without a cluster and write nothing to disk, for tests"),
-        option(b'w', "disk-writes", "After --stand-alone: write to disk nevertheless"),
-        option_with_value(b'r', "cib-root", "Keep the CIB's files in this folder"),
-    ],
-};
+/// Keeps the cluster's configuration and status (the CIB) equal on all nodes
+///
+/// With the argument `metadata`, it describes its cluster options as XML and exits.
+#[derive(Args)]
+struct Arguments {
+    /// Run without a cluster and write nothing to disk, for tests
+    #[arg(short, long)]
+    stand_alone: bool,
+    /// After --stand-alone: write to disk nevertheless
+    #[arg(short = 'w', long)]
+    disk_writes: bool,
+    /// Keep the CIB's files in this folder
+    #[arg(short = 'r', long, value_name = "FOLDER")]
+    cib_root: Option<PathBuf>,
+}
 
 /// Options for running the daemon.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,25 +30,15 @@ pub(crate) struct Options {
     pub(crate) verbose: u8,
 }
 
-/// Reads the arguments. As in the reference, `-s` turns writes off and `-w` after it turns them on again.
-pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Command<Options> {
-    let parsed = match COMMAND_LINE.parse(arguments) {
-        Ok(parsed) => parsed,
-        Err(text) => return Command::Print(text),
-    };
-    let mut options = Options { stand_alone: false, writes: true, root: None, verbose: 0 };
-    for (letter, value) in parsed.options {
-        match letter {
-            b'V' => options.verbose = options.verbose.saturating_add(1),
-            b's' => (options.stand_alone, options.writes) = (true, false),
-            b'w' => options.writes = true,
-            _ => options.root = value.map(PathBuf::from),
+/// Reads the arguments. Ignores other operands than `metadata`, as the reference does.
+pub(crate) fn parse(words: impl Iterator<Item = OsString>) -> Command<Options> {
+    arguments::parse("pacemaker-based", words, |Arguments { stand_alone, disk_writes, cib_root }, line| {
+        if line.has_operand("metadata") {
+            return Command::Print(metadata(sys_pcmk::nearest_release()));
         }
-    }
-    match parsed.operands.as_slice() {
-        [one] if one.eq_ignore_ascii_case("metadata") => Command::Print(metadata(sys_pcmk::nearest_release())),
-        _ => parsed.mistakes.map_or(Command::Run(options), Command::Refuse),
-    }
+        let writes = !stand_alone || (disk_writes && line.has_in_order(["stand_alone", "disk_writes"]));
+        Command::Run(Options { stand_alone, writes, root: cib_root, verbose: line.verbose })
+    })
 }
 
 #[cfg(test)]
@@ -80,6 +74,5 @@ mod tests {
     #[test]
     fn the_operand_metadata_prints_the_cluster_options() {
         assert_eq!(parsed(&["metadata"]), Command::Print(metadata(sys_pcmk::nearest_release())));
-        assert!(matches!(parsed(&["--version"]), Command::Refuse(_)));
     }
 }

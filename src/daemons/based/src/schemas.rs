@@ -6,7 +6,7 @@ use core_schema::{Schemas, Severity};
 use core_types::{Level, Release};
 use core_xml::Document;
 use sys_pcmk::Logger;
-use sys_xml::{Folder, schema_folder};
+use sys_xml::Folder;
 
 /// The CIB manager's view of this host.
 #[derive(Debug)]
@@ -18,12 +18,7 @@ pub(crate) struct ThisHost {
 impl ThisHost {
     /// Reads the schemas of the folder that the environment names. If it cannot be read, there are no schemas.
     pub(crate) fn new(release: Release, logger: &Logger) -> ThisHost {
-        let folder = schema_folder();
-        let schemas = Folder::open(&folder).unwrap_or_else(|error| {
-            let text = format!("scandir({}) failed: {error}", folder.display());
-            logger.log(Level::Error, "crm_schema_init", &text);
-            Folder::empty(&folder)
-        });
+        let schemas = Folder::of_host(|reason| logger.log(Level::Error, "crm_schema_init", &reason));
         ThisHost { schemas, release }
     }
 

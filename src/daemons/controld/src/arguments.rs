@@ -1,31 +1,27 @@
 //! The command line.
 
+use clap::Args;
 use std::ffi::OsString;
-use sys_pcmk::arguments::{Command, CommandLine, VERBOSE, VERSION, version};
+use sys_pcmk::arguments::{self, Command};
 
-const COMMAND_LINE: CommandLine = CommandLine {
-    program: "pacemaker-controld",
-    description: "Elects the DC, lets nodes join, and carries out what the scheduler plans.\n\
-                  With the argument `metadata`, it describes its cluster options as XML and exits.",
-    options: &[VERSION, VERBOSE],
-};
+/// Elects the DC, lets nodes join, and carries out what the scheduler plans
+///
+/// With the argument `metadata`, it describes its cluster options as XML and exits.
+#[derive(Args)]
+struct Arguments;
 
 /// Reads the arguments. The daemon's only option is how often `--verbose` was given.
-pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Command<u8> {
-    let parsed = match COMMAND_LINE.parse(arguments) {
-        Ok(parsed) => parsed,
-        Err(text) => return Command::Print(text),
-    };
-    let verbose = u8::try_from(parsed.options.len()).unwrap_or(u8::MAX);
-    match parsed.operands.as_slice() {
-        [one] if one.eq_ignore_ascii_case("metadata") => {
+pub(crate) fn parse(words: impl Iterator<Item = OsString>) -> Command<u8> {
+    arguments::parse("pacemaker-controld", words, |Arguments, line| {
+        if line.has_operand("metadata") {
             Command::Print(core_controller::metadata(sys_pcmk::nearest_release()))
+        } else if line.has_operand("version") {
+            // crmsh reads this
+            Command::Print(format!("CRM Version: {}\n", arguments::version()))
+        } else {
+            line.run_without_operands(line.verbose)
         }
-        // crmsh reads this
-        [one] if one.eq_ignore_ascii_case("version") => Command::Print(format!("CRM Version: {}\n", version())),
-        [] => parsed.mistakes.map_or(Command::Run(verbose), Command::Refuse),
-        operands => COMMAND_LINE.refuse_operands(operands),
-    }
+    })
 }
 
 #[cfg(test)]

@@ -8,25 +8,16 @@ use core_controller::Controller;
 use core_messages::fencer::{self, Call, Event};
 use core_types::Level;
 use std::rc::Rc;
-use sys_pcmk::{CALL_TIMEOUT, Connection};
+use sys_pcmk::FencerClient;
 
 /// Name with which the controller registers. The fencer adds its process id.
 pub(crate) const CLIENT: &str = "pacemaker-controld";
+/// The events that the controller needs.
+const EVENTS: [Event; 2] = [Event::Fence, Event::HistorySynchronized];
 
 /// The controller's requests with their call ids.
 #[derive(Default)]
 pub(crate) struct Fencer(Queue<(i32, Call)>);
-
-/// Registers with the fencer and subscribes to its events. Returns the connection and the client id, or `None` if a
-/// step fails.
-async fn connect(buffer: usize) -> Option<(Connection, String)> {
-    let (connection, reply) = Connection::open(fencer::NAME, buffer, &fencer::registration(Some(CLIENT))).await?;
-    let token = fencer::client_id(&reply)?.to_owned();
-    for (id, event) in (2..).zip([Event::Fence, Event::HistorySynchronized]) {
-        connection.call(id, &fencer::subscription(event.name(), true), CALL_TIMEOUT).await.ok()?;
-    }
-    Some((connection, token))
-}
 
 impl Fencer {
     /// Queues a request for the current connection.
@@ -37,7 +28,7 @@ impl Fencer {
     /// Sends requests and passes the fencer's messages to the controller, forever. Connects again if the fencer is lost.
     pub(crate) async fn serve(self: Rc<Fencer>, machine: Rc<Machine>) {
         loop {
-            let Some((connection, token)) = connect(machine.buffer).await else {
+            let Some(connection) = FencerClient::connect(CLIENT, machine.buffer, &EVENTS).await else {
                 tokio::time::sleep(RETRY_DELAY).await;
                 continue;
             };
@@ -48,7 +39,7 @@ impl Fencer {
             let send = async {
                 loop {
                     let (id, call) = self.0.next().await;
-                    if connection.send(id, &call.document(&token, id)).await.is_err() {
+                    if connection.send(id, &call).await.is_err() {
                         return;
                     }
                 }

@@ -28,7 +28,8 @@ mod state_file;
 mod stats;
 mod totem_config;
 
-use arguments::{Arguments, Command};
+use arguments::Arguments;
+use clap::Parser;
 use core_types::Level;
 use daemon::Daemon;
 use logger::Logger;
@@ -41,15 +42,15 @@ use tokio::runtime::Runtime;
 fn main() -> ExitCode {
     // Peers notice a node that is gone. They would not notice a daemon that continues with a half-done change.
     sys_os::abort_on_panic(c"corosync");
-    let code = match arguments::parse(std::env::args_os().skip(1)) {
-        Ok(Command::Version) => {
+    let code = match Arguments::try_parse_from(std::env::args_os().skip(1)) {
+        Ok(arguments) if arguments.version => {
             sys_os::print(arguments::version());
             0
         }
-        Ok(Command::Run(arguments)) => run(&arguments),
-        Err(usage) => {
-            sys_os::print_error(usage);
-            1
+        Ok(arguments) => run(&arguments),
+        Err(text) => {
+            let _ignored = text.print(); // the output may be closed
+            i32::from(text.use_stderr())
         }
     };
     // exit(3) keeps the low byte only: -1 becomes 255

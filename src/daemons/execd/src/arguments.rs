@@ -1,21 +1,27 @@
 //! The command line.
 
 use crate::Kind;
-use std::ffi::OsString;
-use std::path::PathBuf;
-use sys_pcmk::arguments::{Command, CommandLine, LOG_FILE, VERBOSE, VERSION, option_with_value};
+use clap::Args;
+use std::{ffi::OsString, path::PathBuf};
+use sys_pcmk::arguments::{self, Command};
 
-const LOCAL: CommandLine = CommandLine {
-    program: "pacemaker-execd",
-    description: "Starts, stops and monitors the resources of this node.",
-    options: &[VERSION, VERBOSE, LOG_FILE],
-};
+/// Starts, stops and monitors the resources of this node
+#[derive(Args)]
+struct Local {
+    /// Also log to this file
+    #[arg(short, long, value_name = "FILE")]
+    logfile: Vec<PathBuf>,
+}
 
-const REMOTE: CommandLine = CommandLine {
-    program: "pacemaker-remoted",
-    description: "Runs resources on this host for a cluster that it is no member of.",
-    options: &[VERSION, VERBOSE, LOG_FILE, option_with_value(b'p', "port", "Listen on this port instead of 3121")],
-};
+/// Runs resources on this host for a cluster that it is no member of
+#[derive(Args)]
+struct Remote {
+    #[command(flatten)]
+    local: Local,
+    /// Listen on this port instead of 3121
+    #[arg(short, long)]
+    port: Option<String>,
+}
 
 /// Options for running the daemon.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -26,20 +32,13 @@ pub(crate) struct Options {
 }
 
 /// Reads the arguments. Ignores operands, as the reference does.
-pub(crate) fn parse(kind: Kind, arguments: impl Iterator<Item = OsString>) -> Command<Options> {
-    let parsed = match (if kind == Kind::Remote { REMOTE } else { LOCAL }).parse(arguments) {
-        Ok(parsed) => parsed,
-        Err(text) => return Command::Print(text),
-    };
-    let mut options = Options::default();
-    for (letter, value) in parsed.options {
-        match letter {
-            b'V' => options.verbose = options.verbose.saturating_add(1),
-            b'p' => options.port = value.map(|port| port.to_string_lossy().into_owned()),
-            _ => options.log_files.extend(value.map(PathBuf::from)),
-        }
+pub(crate) fn parse(kind: Kind, words: impl Iterator<Item = OsString>) -> Command<Options> {
+    let run = |local: Local, port, verbose| Command::Run(Options { log_files: local.logfile, verbose, port });
+    if kind == Kind::Remote {
+        arguments::parse("pacemaker-remoted", words, |Remote { local, port }, line| run(local, port, line.verbose))
+    } else {
+        arguments::parse("pacemaker-execd", words, |local, line| run(local, None, line.verbose))
     }
-    parsed.mistakes.map_or(Command::Run(options), Command::Refuse)
 }
 
 #[cfg(test)]

@@ -4,13 +4,13 @@
 use crate::events::{Event, Events};
 use core_agents::Outcome;
 use core_executor::{OperationId, decode_result, decode_sync_reply, lost_reply, no_connection};
-use core_messages::fencer::{self, Call};
+use core_messages::fencer::Call;
 use core_types::Level;
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::rc::Rc;
 use std::time::Duration;
-use sys_pcmk::{CALL_TIMEOUT, CallError, Connection, Logger};
+use sys_pcmk::{CallError, FencerClient, Logger};
 use tokio::sync::Mutex;
 use tokio::task::spawn_local;
 
@@ -52,8 +52,7 @@ impl Fencer {
 
 /// An open connection.
 struct Link {
-    connection: Connection,
-    token: String,
+    connection: FencerClient,
     last_call: Cell<i32>,
     /// Calls whose results arrive as events.
     waiting: RefCell<HashMap<i32, OperationId>>,
@@ -64,16 +63,15 @@ pub(crate) async fn send_request(fencer: Rc<Fencer>, id: OperationId, request: C
     let Some(link) = get_or_connect(&fencer).await else { return fencer.report(id, no_connection()) };
     link.last_call.set(link.last_call.get().checked_add(1).unwrap_or(1));
     let call = link.last_call.get();
-    let message = request.document(&link.token, call);
     if request.is_synchronous() {
-        let answer = match link.connection.call(call, &message, CALL_TIMEOUT).await {
+        let answer = match link.connection.call(call, &request).await {
             Ok(reply) => decode_sync_reply(&reply).filter(|(answered, _)| *answered == call).map(|(_, answer)| answer),
             Err(error) => Some(fencer.outcome_of_error(error, lost_reply())),
         };
         fencer.report(id, answer.unwrap_or_else(lost_reply));
     } else {
         link.waiting.borrow_mut().insert(call, id);
-        if let Err(error) = link.connection.send(call, &message).await
+        if let Err(error) = link.connection.send(call, &request).await
             && link.waiting.borrow_mut().remove(&call).is_some()
         {
             fencer.report(id, fencer.outcome_of_error(error, no_connection()));
@@ -90,8 +88,8 @@ async fn get_or_connect(fencer: &Rc<Fencer>) -> Option<Rc<Link>> {
             if attempt > 0 {
                 tokio::time::sleep(PAUSE).await;
             }
-            if let Some(link) = connect(fencer.buffer).await {
-                let link = Rc::new(link);
+            if let Some(connection) = FencerClient::connect("pacemaker-execd", fencer.buffer, &[]).await {
+                let link = Rc::new(Link { connection, last_call: Cell::new(1), waiting: RefCell::default() });
                 spawn_local(listen(fencer.clone(), link.clone()));
                 *kept = Some(link);
                 break;
@@ -103,14 +101,6 @@ async fn get_or_connect(fencer: &Rc<Fencer>) -> Option<Rc<Link>> {
         }
     }
     kept.clone()
-}
-
-/// Makes one attempt to connect and register. Returns `None` if it fails.
-async fn connect(buffer: usize) -> Option<Link> {
-    let hello = fencer::registration(Some("pacemaker-execd"));
-    let (connection, reply) = Connection::open(fencer::NAME, buffer, &hello).await?;
-    let token = fencer::client_id(&reply)?.to_owned();
-    Some(Link { connection, token, last_call: Cell::new(1), waiting: RefCell::default() })
 }
 
 /// Reports the results of asynchronous calls until the connection is lost. Then forgets the connection and reports its

@@ -1,22 +1,25 @@
 //! The command line.
 
+use clap::Args;
 use core_types::Change;
-use std::ffi::OsString;
-use std::path::PathBuf;
-use sys_pcmk::arguments::{Command, CommandLine, LOG_FILE, VERBOSE, VERSION, option};
+use std::{ffi::OsString, path::PathBuf};
+use sys_pcmk::arguments::{self, Command};
 
-const COMMAND_LINE: CommandLine = CommandLine {
-    program: "pacemaker-fenced",
-    description: "Turns off or restarts nodes that the cluster has lost.\n\
-                  With the argument `metadata`, it describes the parameters of all devices as XML and exits.",
-    options: &[
-        option(b's', "stand-alone", "Fence without a cluster; since pacemaker 3.0, the same as -c"),
-        option(b'c', "stand-alone-w-cpg", "Run without the CIB manager, for tests"),
-        LOG_FILE,
-        VERBOSE,
-        VERSION,
-    ],
-};
+/// Turns off or restarts nodes that the cluster has lost
+///
+/// With the argument `metadata`, it describes the parameters of all devices as XML and exits.
+#[derive(Args)]
+struct Arguments {
+    /// Fence without a cluster; since pacemaker 3.0, the same as -c
+    #[arg(short, long)]
+    stand_alone: bool,
+    /// Run without the CIB manager, for tests
+    #[arg(short = 'c', long)]
+    stand_alone_w_cpg: bool,
+    /// Also log to this file
+    #[arg(short, long, value_name = "FILE")]
+    logfile: Vec<PathBuf>,
+}
 
 /// Options for running the daemon.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -30,27 +33,21 @@ pub(crate) struct Options {
 }
 
 /// Reads the arguments. The last one of `-s` and `-c` counts.
-pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Command<Options> {
-    let parsed = match COMMAND_LINE.parse(arguments) {
-        Ok(parsed) => parsed,
-        Err(text) => return Command::Print(text),
-    };
-    let mut options = Options::default();
-    for (letter, value) in parsed.options {
-        match letter {
-            b's' if !sys_pcmk::nearest_release().has(Change::StandAloneFencerHasPeers) => options.is_alone = true,
-            b's' | b'c' => (options.is_alone, options.ignores_cib) = (false, true),
-            b'V' => options.verbose = options.verbose.saturating_add(1),
-            _ => options.log_files.extend(value.map(PathBuf::from)),
+pub(crate) fn parse(words: impl Iterator<Item = OsString>) -> Command<Options> {
+    arguments::parse("pacemaker-fenced", words, |own: Arguments, line| {
+        let release = sys_pcmk::nearest_release();
+        if line.has_operand("metadata") {
+            return Command::Print(core_fencer::metadata(release));
         }
-    }
-    match parsed.operands.as_slice() {
-        [one] if one.eq_ignore_ascii_case("metadata") => {
-            Command::Print(core_fencer::metadata(sys_pcmk::nearest_release()))
-        }
-        [] => parsed.mistakes.map_or(Command::Run(options), Command::Refuse),
-        operands => COMMAND_LINE.refuse_operands(operands),
-    }
+        let has_peers =
+            release.has(Change::StandAloneFencerHasPeers) || line.has_in_order(["stand_alone", "stand_alone_w_cpg"]);
+        line.run_without_operands(Options {
+            is_alone: own.stand_alone && !has_peers,
+            ignores_cib: own.stand_alone_w_cpg || (own.stand_alone && has_peers),
+            log_files: own.logfile,
+            verbose: line.verbose,
+        })
+    })
 }
 
 #[cfg(test)]

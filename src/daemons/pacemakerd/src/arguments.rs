@@ -1,26 +1,32 @@
 //! The command line.
 
 use crate::features;
+use clap::Args;
 use std::ffi::OsString;
-use sys_pcmk::arguments::{Command, CommandLine, VERBOSE, VERSION, option, option_with_value};
+use sys_pcmk::arguments::{self, Command};
 
-/// Stands for `--output-as`, which has no letter.
-const OUTPUT: u8 = 1;
-
-const COMMAND_LINE: CommandLine = CommandLine {
-    program: "pacemakerd",
-    description: "Starts, watches and stops the daemons that manage resources on this node.",
-    options: &[
-        VERSION,
-        VERBOSE,
-        option(b'F', "features", "Print the version and the built-in features, then exit"),
-        option(b'f', "foreground", "No effect: pacemakerd never moves to the background"),
-        option_with_value(b'p', "pid-file", "No effect: pacemakerd writes no such file"),
-        option(b'S', "shutdown", "Stop the pacemakerd that runs on this node"),
-        option(b's', "standby", "Join in standby, so that the node gets no resources"),
-        option_with_value(OUTPUT, "output-as", "Print the features as text (the default) or xml"),
-    ],
-};
+/// Starts, watches and stops the daemons that manage resources on this node
+#[derive(Args)]
+struct Arguments {
+    /// Print the version and the built-in features, then exit
+    #[arg(short = 'F', long)]
+    features: bool,
+    /// No effect: pacemakerd never moves to the background
+    #[arg(short, long = "foreground")]
+    _foreground: bool,
+    /// No effect: pacemakerd writes no such file
+    #[arg(short, long = "pid-file", value_name = "FILE")]
+    _pid_file: Option<OsString>,
+    /// Stop the pacemakerd that runs on this node
+    #[arg(short = 'S', long)]
+    shutdown: bool,
+    /// Join in standby, so that the node gets no resources
+    #[arg(short, long)]
+    standby: bool,
+    /// The format of the features
+    #[arg(long, value_name = "FORMAT", value_parser = ["text", "xml"], default_value = "text")]
+    output_as: String,
+}
 
 /// What the command line requests.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -34,37 +40,18 @@ pub(crate) struct Options {
 }
 
 /// Reads the arguments.
-pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Command<Options> {
-    let arguments: Vec<OsString> = arguments.collect();
-    let parsed = match COMMAND_LINE.parse(arguments.iter().cloned()) {
-        Ok(parsed) => parsed,
-        Err(text) => return Command::Print(text),
-    };
-    if let Some(mistakes) = parsed.mistakes {
-        return Command::Refuse(mistakes);
-    }
-    let mut options = Options::default();
-    let (mut wants_features, mut format) = (false, OsString::from("text"));
-    for (letter, value) in parsed.options {
-        match letter {
-            b'V' => options.verbose = options.verbose.saturating_add(1),
-            b'F' => wants_features = true,
-            b'S' => options.stops = true,
-            b's' => options.is_standby = true,
-            OUTPUT => format = value.unwrap_or_default(),
-            _ => {}
+pub(crate) fn parse(words: impl Iterator<Item = OsString>) -> Command<Options> {
+    let words: Vec<OsString> = words.collect();
+    arguments::parse("pacemakerd", words.iter().cloned(), |own: Arguments, line| {
+        if !own.features {
+            Command::Run(Options { verbose: line.verbose, stops: own.shutdown, is_standby: own.standby })
+        } else if own.output_as == "xml" {
+            let request = format!("pacemakerd {}", words.join(" ".as_ref()).display());
+            Command::Print(features::xml(&request, sys_pcmk::nearest_release()))
+        } else {
+            Command::Print(features::text(sys_pcmk::nearest_release()))
         }
-    }
-    let request = || {
-        let words = arguments.iter().map(|argument| argument.to_string_lossy());
-        std::iter::once("pacemakerd".into()).chain(words).collect::<Vec<_>>().join(" ")
-    };
-    match format.to_str() {
-        Some("text") if wants_features => Command::Print(features::text(sys_pcmk::nearest_release())),
-        Some("xml") if wants_features => Command::Print(features::xml(&request(), sys_pcmk::nearest_release())),
-        Some("text" | "xml") => Command::Run(options),
-        _ => Command::Refuse(format!("pacemakerd: --output-as: no format {}\n", format.to_string_lossy())),
-    }
+    })
 }
 
 #[cfg(test)]

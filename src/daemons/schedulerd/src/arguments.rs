@@ -1,29 +1,23 @@
 //! The command line.
 
+use clap::Args;
 use std::ffi::OsString;
-use sys_pcmk::arguments::{Command, CommandLine, VERBOSE, VERSION};
+use sys_pcmk::arguments::{self, Command};
 
-const COMMAND_LINE: CommandLine = CommandLine {
-    program: "pacemaker-schedulerd",
-    description: "Plans the actions that bring the cluster to its configured state.\n\
-                  With the argument `metadata`, it describes its cluster options as XML and exits.",
-    options: &[VERSION, VERBOSE],
-};
+/// Plans the actions that bring the cluster to its configured state
+///
+/// With the argument `metadata`, it describes its cluster options as XML and exits.
+#[derive(Args)]
+struct Arguments;
 
 /// Reads the arguments. The daemon's only option is how often `--verbose` was given.
-pub(crate) fn parse(arguments: impl Iterator<Item = OsString>) -> Command<u8> {
-    let parsed = match COMMAND_LINE.parse(arguments) {
-        Ok(parsed) => parsed,
-        Err(text) => return Command::Print(text),
-    };
-    let verbose = u8::try_from(parsed.options.len()).unwrap_or(u8::MAX);
-    match parsed.operands.as_slice() {
-        [one] if one.eq_ignore_ascii_case("metadata") => {
-            Command::Print(core_status::metadata(sys_pcmk::nearest_release()))
+pub(crate) fn parse(words: impl Iterator<Item = OsString>) -> Command<u8> {
+    arguments::parse("pacemaker-schedulerd", words, |Arguments, line| {
+        if line.has_operand("metadata") {
+            return Command::Print(core_status::metadata(sys_pcmk::nearest_release()));
         }
-        [] => parsed.mistakes.map_or(Command::Run(verbose), Command::Refuse),
-        operands => COMMAND_LINE.refuse_operands(operands),
-    }
+        line.run_without_operands(line.verbose)
+    })
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use std::{
     rc::Rc,
 };
 use sys_pcmk::{Connections, Delivery, Environment, Logger, Service};
-use sys_xml::{Folder, schema_folder};
+use sys_xml::Folder;
 
 /// The reference's function that plans transitions.
 const PLAN: &str = "handle_pecalc_request";
@@ -36,12 +36,7 @@ pub(crate) struct Daemon {
 impl Daemon {
     pub(crate) fn new(environment: Environment, logger: Rc<Logger>) -> Daemon {
         let release = sys_pcmk::release();
-        let folder = schema_folder();
-        let schemas = Folder::open(&folder).unwrap_or_else(|error| {
-            let text = format!("scandir({}) failed: {error}", folder.display());
-            logger.log(Level::Error, "crm_schema_init", &text);
-            Folder::empty(&folder)
-        });
+        let schemas = Folder::of_host(|reason| logger.log(Level::Error, "crm_schema_init", &reason));
         Daemon {
             connections: Connections::new(environment, logger.clone()),
             logger,

@@ -49,7 +49,7 @@ impl Folder {
     /// Opens the schemas of a folder, and those in [`fetched_schema_folder`].
     ///
     /// # Errors
-    /// The folder can't be read. The reference's tools then continue without schemas: with [`Folder::empty`].
+    /// The folder can't be read.
     pub fn open(path: &Path) -> io::Result<Schemas<Folder>> {
         let mut names = names_in(path)?;
         // only remote nodes have that folder
@@ -66,10 +66,13 @@ impl Folder {
         Ok(catalogue_of(&names_in(path)?))
     }
 
-    /// Returns schemas that contain only `none`.
-    #[must_use]
-    pub fn empty(path: &Path) -> Schemas<Folder> {
-        Schemas::new(Catalogue::from_files([]), Folder::at(path))
+    /// Opens the schemas in [`schema_folder`]. If it can't be read, `report` gets the reason, and the only schema is `none`.
+    pub fn of_host(report: impl FnOnce(String)) -> Schemas<Folder> {
+        let path = schema_folder();
+        Folder::open(&path).unwrap_or_else(|error| {
+            report(format!("Could not load schemas from {}: {error}", path.display()));
+            Schemas::new(Catalogue::from_files([]), Folder::at(&path))
+        })
     }
 
     /// Returns a folder without compiled schemas. Does not access the file system.

@@ -56,8 +56,9 @@ pub(crate) struct Upgrader(Schemas<Folder>);
 
 impl Upgrader {
     pub(crate) fn open() -> Result<Upgrader, String> {
-        let folder = sys_xml::schema_folder();
-        Folder::open(&folder).map(Upgrader).map_err(|error| format!("{}: {error}", folder.display()))
+        let mut failure = None;
+        let schemas = Folder::of_host(|reason| failure = Some(reason));
+        failure.map_or(Ok(Upgrader(schemas)), Err)
     }
 
     /// Returns a CIB, upgraded to the newest schema if that is necessary and possible.

@@ -8,8 +8,7 @@ use crate::{
     corosync::{self, Corosync},
     disks::Disks,
     events::{self, Event, Incidents},
-    fencer::{self, Fencer},
-    journal,
+    fencer, journal,
     questions::Checked,
     report::Report,
     surroundings,
@@ -317,13 +316,11 @@ impl Watcher {
     /// Keeps the fencing history current for ever, and sends an event for each fencing.
     async fn follow_fencing(&self) {
         loop {
-            if let Some(fencer) = Fencer::connect().await {
-                let report = |details: &_| {
-                    self.record(|recorder, moment| recorder.handle_fencing(details, moment));
-                    self.send_events(vec![events::fencing_event(details)]);
-                };
-                fencer.follow(report, |history| self.update(|known| known.fencing = history)).await;
-            }
+            let report = |details: &_| {
+                self.record(|recorder, moment| recorder.handle_fencing(details, moment));
+                self.send_events(vec![events::fencing_event(details)]);
+            };
+            fencer::follow(report, |history| self.update(|known| known.fencing = history)).await;
             sleep(RETRY_DELAY).await;
         }
     }

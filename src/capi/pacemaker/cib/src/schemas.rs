@@ -9,13 +9,7 @@ use std::path::Path;
 use sys_xml::Folder;
 
 thread_local! {
-    static SCHEMAS: Schemas<Folder> = {
-        let folder = sys_xml::schema_folder();
-        Folder::open(&folder).unwrap_or_else(|error| {
-            log!(Error, c"crm_schema_init", "Could not load schemas from {}: {error}", folder.display());
-            Folder::empty(&folder)
-        })
-    };
+    static SCHEMAS: Schemas<Folder> = Folder::of_host(|reason| log!(Error, c"crm_schema_init", "{reason}"));
 }
 
 /// Calls a function with this thread's schemas, which are loaded on first use. Logs their messages afterwards.

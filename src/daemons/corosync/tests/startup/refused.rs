@@ -177,9 +177,9 @@ fn a_start_with_a_service_socket_in_use_fails() {
 fn arguments_are_checked_before_the_start() {
     // This needs no namespaces, as the daemon ends before it opens anything.
     let cases: [(&[&str], i32, &str); 4] = [
-        (&["-x"], 1, "invalid option -- 'x'"),
-        (&["-x"], 1, "-f  Stay in the foreground"),
-        (&["-c"], 1, "option requires an argument -- 'c'"),
+        (&["-x"], 1, "unexpected argument '-x'"),
+        (&["--help"], 0, "Stay in the foreground"),
+        (&["-c"], 1, "a value is required for '-c <FILE>'"),
         (&["-v"], 0, "Corosync Cluster Engine, version '3.1.7'"),
     ];
     for (arguments, code, message) in cases {

@@ -1,20 +1,8 @@
-//! The command line of pacemaker's daemons (`lib/common/cmdline.c`, 2.1.5).
+//! The command line of pacemaker's daemons.
 
 use crate::exit;
-use core_types::arguments::{Argument, Arguments, OptionSpec};
-use std::ffi::OsString;
-use std::process::ExitCode;
-
-/// `--help`, which every daemon has.
-const HELP: OptionSpec = option(0, "help", "Describe the options and exit");
-/// `-?` prints the help text, but counts as a mistake: getopt(3) returns it for all mistakes.
-const QUESTION_MARK: OptionSpec = OptionSpec { short: b'?', long: None, takes_value: false, help: "" };
-/// `--version`
-pub const VERSION: OptionSpec = option(b'$', "version", "Print the version and exit");
-/// `--verbose`
-pub const VERBOSE: OptionSpec = option(b'V', "verbose", "Log more; repeat it for more details");
-/// `--logfile`
-pub const LOG_FILE: OptionSpec = option_with_value(b'l', "logfile", "Also log to this file");
+use clap::{ArgAction, ArgMatches, Args, FromArgMatches};
+use std::{ffi::OsString, process::ExitCode};
 
 /// Returns the versions of pacemaker and Systole. Scripts read from it which version of pacemaker a daemon is compatible with.
 #[must_use]
@@ -22,38 +10,29 @@ pub fn version() -> String {
     format!("{} (Systole {})", crate::nearest_release().version(), env!("CARGO_PKG_VERSION"))
 }
 
-/// Creates an option without a value.
-#[must_use]
-pub const fn option(short: u8, long: &'static str, help: &'static str) -> OptionSpec {
-    OptionSpec { short, long: Some(long), takes_value: false, help }
+#[derive(Args)]
+struct Common {
+    /// Log more; repeat it for more details
+    #[arg(short = 'V', long, action = ArgAction::Count)]
+    verbose: u8,
+    /// Print the version and exit
+    #[arg(short = '$', long)]
+    version: bool,
+    /// Describe the options and exit
+    #[arg(long, action = ArgAction::Help)]
+    help: (),
+    #[arg(hide = true)]
+    operands: Vec<OsString>,
 }
 
-/// Creates an option with a value.
-#[must_use]
-pub const fn option_with_value(short: u8, long: &'static str, help: &'static str) -> OptionSpec {
-    OptionSpec { takes_value: true, ..option(short, long, help) }
-}
-
-/// What a daemon accepts on its command line.
-#[derive(Clone, Copy, Debug)]
+/// What a command line says, apart from a daemon's own options.
+#[derive(Debug)]
 pub struct CommandLine {
-    /// Name of the program.
-    pub program: &'static str,
-    /// What the program does, in sentences.
-    pub description: &'static str,
-    /// Options in the order of the help text, without `--help`.
-    pub options: &'static [OptionSpec],
-}
-
-/// Parsed arguments.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Parsed {
-    /// Options by their short names, in order, with their values.
-    pub options: Vec<(u8, Option<OsString>)>,
-    /// Arguments that belong to no option.
-    pub operands: Vec<OsString>,
-    /// Text for standard error if there are mistakes.
-    pub mistakes: Option<String>,
+    program: &'static str,
+    /// How often `--verbose` was given.
+    pub verbose: u8,
+    operands: Vec<OsString>,
+    matches: ArgMatches,
 }
 
 /// What a command line requests.
@@ -67,53 +46,44 @@ pub enum Command<O> {
     Refuse(String),
 }
 
+/// Reads the arguments after a program's name. Unless they are wrong, or ask for help or the version, `choose` gets them.
+pub fn parse<A: Args, O>(
+    program: &'static str,
+    arguments: impl Iterator<Item = OsString>,
+    choose: impl FnOnce(A, CommandLine) -> Command<O>,
+) -> Command<O> {
+    let known = Common::augment_args(A::augment_args(clap::Command::new(program)));
+    let known = known.no_binary_name(true).disable_help_flag(true).args_override_self(true).infer_long_args(true);
+    let read = |matches| Ok((A::from_arg_matches(&matches)?, Common::from_arg_matches(&matches)?, matches));
+    match known.after_help(format!("More: man {program}")).try_get_matches_from(arguments).and_then(read) {
+        Ok((_, common, _)) if common.version => Command::Print(format!("Pacemaker {}\n", version())),
+        Ok((own, Common { verbose, operands, .. }, matches)) => {
+            choose(own, CommandLine { program, verbose, operands, matches })
+        }
+        Err(mistake) if mistake.use_stderr() => Command::Refuse(format!("{program}: {mistake}")),
+        Err(help) => Command::Print(help.to_string()),
+    }
+}
+
 impl CommandLine {
-    /// Returns the text for `--help`. It also follows the description of mistakes.
+    /// Returns whether this word, in any case, is the only one that belongs to no option.
     #[must_use]
-    pub fn help(&self) -> String {
-        let CommandLine { program, description, .. } = self;
-        let mut text = format!("Usage: {program} [OPTION]...\n\n{description}\n\n");
-        for option in self.options.iter().chain([&HELP]) {
-            let letter = char::from(option.short);
-            let short = if letter.is_ascii_graphic() { format!("-{letter},") } else { String::new() };
-            let value = if option.takes_value { "=VALUE" } else { "" };
-            let long = format!("--{}{value}", option.long.unwrap_or_default());
-            text += &format!("  {short:3} {long:19}  {}\n", option.help);
-        }
-        text + &format!("\nMore: man {program}\n")
+    pub fn has_operand(&self, word: &str) -> bool {
+        matches!(&self.operands[..], [one] if one.eq_ignore_ascii_case(word))
     }
 
-    /// Refuses a command line because of its operands.
+    /// Returns whether the flags with these ids are both given, in this order.
     #[must_use]
-    pub fn refuse_operands<O>(&self, operands: &[OsString]) -> Command<O> {
-        let words: Vec<_> = operands.iter().map(|operand| operand.to_string_lossy()).collect();
-        Command::Refuse(format!("{}: unexpected arguments: {}\n{}", self.program, words.join(" "), self.help()))
+    pub fn has_in_order(&self, ids: [&str; 2]) -> bool {
+        ids.iter().all(|id| self.matches.get_flag(id)) && ids.map(|id| self.matches.index_of(id)).is_sorted()
     }
 
-    /// Parses arguments.
-    ///
-    /// # Errors
-    /// The text to print for `--help` or `--version`.
-    pub fn parse(&self, arguments: impl Iterator<Item = OsString>) -> Result<Parsed, String> {
-        let known = [self.options, &[HELP, QUESTION_MARK]].concat();
-        let (mut parsed, mut mistakes, mut is_wrong) = (Parsed::default(), String::new(), false);
-        for argument in Arguments::new(&known, arguments) {
-            match argument {
-                Argument::Option(letter, _) if letter == HELP.short => return Err(self.help()),
-                Argument::Option(letter, _) if letter == VERSION.short => {
-                    return Err(format!("Pacemaker {}\n", version()));
-                }
-                Argument::Option(letter, _) if letter == QUESTION_MARK.short => is_wrong = true,
-                Argument::Option(letter, value) => parsed.options.push((letter, value)),
-                Argument::Operand(operand) => parsed.operands.push(operand),
-                Argument::Mistake(reason) => {
-                    is_wrong = true;
-                    mistakes += &format!("{}: {reason}\n", self.program);
-                }
-            }
-        }
-        parsed.mistakes = is_wrong.then(|| mistakes + &self.help());
-        Ok(parsed)
+    /// Runs the daemon, unless a word belongs to no option.
+    #[must_use]
+    pub fn run_without_operands<O>(&self, options: O) -> Command<O> {
+        self.operands.first().map_or(Command::Run(options), |word| {
+            Command::Refuse(format!("{0}: unexpected argument {1}; see {0} --help\n", self.program, word.display()))
+        })
     }
 }
 
@@ -142,45 +112,34 @@ impl<O> Command<O> {
 mod tests {
     use super::*;
 
-    const COMMAND_LINE: CommandLine = CommandLine {
-        program: "it",
-        description: "Tests.",
-        options: &[VERSION, VERBOSE, LOG_FILE, option(1, "long", "No letter")],
-    };
+    /// Tests
+    #[derive(Args)]
+    struct Own {
+        #[arg(short)]
+        one: bool,
+        #[arg(short)]
+        two: bool,
+    }
 
-    fn parsed(arguments: &[&str]) -> Result<Parsed, String> {
-        COMMAND_LINE.parse(arguments.iter().map(OsString::from))
+    fn parsed(arguments: &[&str]) -> Command<(u8, [bool; 3])> {
+        parse("it", arguments.iter().map(OsString::from), |Own { one, two }, line| {
+            line.run_without_operands((line.verbose, [one, two, line.has_in_order(["one", "two"])]))
+        })
     }
 
     #[test]
-    fn help_lists_all_options() {
-        let help = parsed(&["-V", "--help"]).unwrap_err();
-        let expected = "\
-Usage: it [OPTION]...
-
-Tests.
-
-  -$, --version            Print the version and exit
-  -V, --verbose            Log more; repeat it for more details
-  -l, --logfile=VALUE      Also log to this file
-      --long               No letter
-      --help               Describe the options and exit
-
-More: man it
-";
-        assert_eq!(help, expected);
+    fn options_may_be_joined_repeated_and_abbreviated() {
+        assert_eq!(parsed(&["-VVot", "--verb"]), Command::Run((3, [true; 3])));
+        assert_eq!(parsed(&["-oto"]), Command::Run((0, [true, true, false])));
+        assert_eq!(parsed(&["-o"]), Command::Run((0, [true, false, false])));
     }
 
     #[test]
-    fn mistakes_are_followed_by_the_help_text() {
-        let mistakes = |arguments: &[&str]| parsed(arguments).unwrap().mistakes;
-        assert_eq!(mistakes(&["-V", "-lx", "operand"]), None);
-        assert_eq!(mistakes(&["-?"]), Some(COMMAND_LINE.help()));
-        let text = "it: invalid option -- 'x'\nit: unrecognized option '--no'\n".to_owned();
-        assert_eq!(mistakes(&["-x", "--no"]), Some(text + &COMMAND_LINE.help()));
-        assert_eq!(
-            parsed(&["-$"]),
-            Err(format!("Pacemaker {} (Systole {})\n", crate::nearest_release().version(), env!("CARGO_PKG_VERSION")))
-        );
+    fn help_and_version_are_printed_and_mistakes_named() {
+        assert!(matches!(parsed(&["--help"]), Command::Print(text) if text.starts_with("Tests\n\nUsage: it")));
+        assert_eq!(parsed(&["-$"]), Command::Print(format!("Pacemaker {}\n", version())));
+        for word in ["-x", "--no", "other"] {
+            assert!(matches!(parsed(&[word]), Command::Refuse(text) if text.contains(word)), "{word}");
+        }
     }
 }

@@ -15,6 +15,7 @@ mod clock;
 mod cluster;
 mod connection;
 mod environment;
+mod fencer;
 mod ipc;
 mod logger;
 mod processes;
@@ -31,6 +32,7 @@ pub use cluster::{Cluster, ClusterEvent, cluster_name, configured_nodes, node_na
 pub use connection::{CALL_TIMEOUT, CallError, Connection};
 pub use core_messages::{DAEMON_GROUP as GROUP, DAEMON_USER as USER, exit};
 pub use environment::{Environment, is_respawned, log_variables};
+pub use fencer::FencerClient;
 pub use ipc::{Service, bind, serve};
 pub use logger::Logger;
 pub use processes::Processes;

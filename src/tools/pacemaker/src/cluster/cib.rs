@@ -128,8 +128,7 @@ pub(crate) fn read(name: &str, label: &str, output: &Output, release: Release) -
 
 /// Returns the host's schemas. Each one is read when it is needed.
 pub(crate) fn schemas(release: Release) -> Schemas<Folder> {
-    let folder = sys_xml::schema_folder();
-    Folder::open(&folder).unwrap_or_else(|_| Folder::empty(&folder)).for_release(release)
+    Folder::of_host(drop).for_release(release)
 }
 
 /// Returns a CIB without nodes and resources, by default for the newest schema.

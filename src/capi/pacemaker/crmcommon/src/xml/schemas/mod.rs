@@ -25,13 +25,8 @@ pub(super) fn unload() {
 /// Calls a function with the schemas. Afterwards, the messages of the validator and the stylesheets go to the log or to standard
 /// error, and all others to the log.
 fn with_schemas<T>(to_log: bool, body: impl FnOnce(&Schemas<Folder>) -> T) -> T {
-    let schemas = SCHEMAS.take().unwrap_or_else(|| {
-        let folder = sys_xml::schema_folder();
-        Folder::open(&folder).unwrap_or_else(|error| {
-            log!(Error, c"crm_schema_init", "Could not load schemas from {}: {error}", folder.display());
-            Folder::empty(&folder)
-        })
-    });
+    let schemas =
+        SCHEMAS.take().unwrap_or_else(|| Folder::of_host(|reason| log!(Error, c"crm_schema_init", "{reason}")));
     let result = body(&schemas);
     schemas.take_lines().iter().for_each(|line| report(line, to_log));
     SCHEMAS.set(Some(schemas));
