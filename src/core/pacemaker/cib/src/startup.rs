@@ -118,8 +118,8 @@ impl<F: Folder> Search<'_, F> {
 
     fn report(&mut self, finding: Finding<'_>) {
         let function = finding.function();
-        let (level, lines) = finding.into_lines(self.folder.path());
-        lines.into_iter().for_each(|line| self.folder.log(level, function, line));
+        let (level, line) = finding.into_line(self.folder.path());
+        self.folder.log(level, function, line);
     }
 }
 
@@ -145,41 +145,30 @@ impl Finding<'_> {
         }
     }
 
-    /// Returns the level and the lines for the log.
-    fn into_lines(self, folder: &Path) -> (Level, Vec<String>) {
+    /// Returns the level and the line for the log.
+    fn into_line(self, folder: &Path) -> (Level, String) {
         let path = |name: &str| folder.join(name).display().to_string();
-        let (level, line) = match self {
-            Finding::Trying(source) => {
-                (Level::Info, format!("Reading cluster configuration file {0} (digest: {0}.sig)", path(source.name())))
-            }
+        match self {
+            Finding::Trying(source) => (Level::Info, format!("Checking {0} against {0}.sig", path(source.name()))),
             Finding::Unusable(source) => {
-                (Level::Warning, format!("Continuing but {} will NOT be used.", path(source.name())))
+                (Level::Warning, format!("Skipping {}, which is not usable", path(source.name())))
             }
             Finding::NotArchived(reason) => {
-                (Level::Error, format!("Disabling disk writes and continuing: {} {reason}", path(LIVE)))
+                (Level::Error, format!("The CIB will not be saved: {} {reason}", path(LIVE)))
             }
-            Finding::NoLiveFile => (
-                Level::Warning,
-                format!("Primary configuration corrupt or unusable, trying backups in {}", folder.display()),
-            ),
-            Finding::UsableBackup(name) => {
-                (Level::Notice, format!("Continuing with last valid configuration archive: {}", path(name)))
+            Finding::NoLiveFile => (Level::Warning, format!("Looking for a backup of the CIB in {}", folder.display())),
+            Finding::UsableBackup(name) => (Level::Notice, format!("Starting from the backup {}", path(name))),
+            Finding::NothingUsable => {
+                (Level::Warning, "Starting with an empty CIB, because no file is usable".to_owned())
             }
-            Finding::NothingUsable => (Level::Warning, "Continuing with an empty configuration.".to_owned()),
-            Finding::NoAdminEpoch => return (Level::Warning, NO_ADMIN_EPOCH.map(str::to_owned).into()),
+            Finding::NoAdminEpoch => {
+                let advice = "another node's CIB may replace it; check it with crm_verify";
+                (Level::Warning, format!("The CIB has no admin_epoch, which counts as 0: {advice}"))
+            }
             Finding::NoCib => (Level::Error, format!("Invalid CIB in {}: the root element is not <cib>", path(LIVE))),
-        };
-        (level, vec![line])
+        }
     }
 }
-
-/// The log lines about a CIB without `admin_epoch`.
-const NO_ADMIN_EPOCH: [&str; 3] = [
-    "No value for admin_epoch was specified in the configuration.",
-    "The recommended course of action is to shutdown, run crm_verify and fix any errors it reports.",
-    "We will default to zero and continue but may get confused about which configuration to use if multiple nodes are \
-     powered up at the same time.",
-];
 
 /// Returns the names of the backups, newest first. The clock may have been set back, so numbered backups are in the order
 /// of their numbers. Other files have the places that their times give them.
@@ -273,7 +262,7 @@ mod tests {
         let selected = select_cib(&mut folder, true, "none", Release::OLDEST).unwrap();
         assert_eq!(epoch(&selected), Some("2"));
         assert!(selected.can_write && folder.archived);
-        assert!(folder.log.iter().any(|text| text == "Continuing but /cib/cib-2.raw will NOT be used."));
+        assert!(folder.log.iter().any(|text| text == "Skipping /cib/cib-2.raw, which is not usable"));
     }
 
     #[test]
@@ -292,7 +281,7 @@ mod tests {
         let mut folder = Files { files, is_read_only: true, ..Files::default() };
         let selected = select_cib(&mut folder, true, "none", Release::OLDEST).unwrap();
         assert!(!selected.can_write);
-        let text = "Disabling disk writes and continuing: /cib/cib.xml does not match its digest";
+        let text = "The CIB will not be saved: /cib/cib.xml does not match its digest";
         assert!(folder.log.iter().any(|line| line == text), "{:?}", folder.log);
     }
 
@@ -302,13 +291,13 @@ mod tests {
         let mut folder = Files { files, ..Files::default() };
         select_cib(&mut folder, true, "none", Release::OLDEST).unwrap();
         let expected = [
-            "Reading cluster configuration file /cib/cib.xml (digest: /cib/cib.xml.sig)",
-            "Continuing but /cib/cib.xml will NOT be used.",
-            "Primary configuration corrupt or unusable, trying backups in /cib",
-            "Reading cluster configuration file /cib/cib-1.raw (digest: /cib/cib-1.raw.sig)",
-            "Continuing but /cib/cib-1.raw will NOT be used.",
-            "Reading cluster configuration file /cib/cib-0.raw (digest: /cib/cib-0.raw.sig)",
-            "Continuing with last valid configuration archive: /cib/cib-0.raw",
+            "Checking /cib/cib.xml against /cib/cib.xml.sig",
+            "Skipping /cib/cib.xml, which is not usable",
+            "Looking for a backup of the CIB in /cib",
+            "Checking /cib/cib-1.raw against /cib/cib-1.raw.sig",
+            "Skipping /cib/cib-1.raw, which is not usable",
+            "Checking /cib/cib-0.raw against /cib/cib-0.raw.sig",
+            "Starting from the backup /cib/cib-0.raw",
         ];
         assert_eq!(folder.log, expected);
     }

@@ -211,7 +211,7 @@ fn a_damaged_cib_is_archived_and_replaced_by_the_newest_valid_backup() {
         assert!(end.success(), "{end:?}");
         assert!(resources.contains("id=\"a\"") && !resources.contains("id=\"b\""), "{damage}: {resources} {end:?}");
         assert!(end.stderr.contains("Archiving unusable file /var/lib/pacemaker/cib/cib.xml as"), "{}", end.stderr);
-        assert!(end.stderr.contains("Continuing with last valid configuration archive:"), "{}", end.stderr);
+        assert!(end.stderr.contains("Starting from the backup "), "{}", end.stderr);
         assert!(shell(&host, &format!("grep -qF '{damage}' {CIB}/cib.auto.*")).success());
         assert!(read(&host, "cib.xml").contains("id=\"a\""), "the CIB is written again");
     }

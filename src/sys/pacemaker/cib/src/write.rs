@@ -130,7 +130,7 @@ fn save(
         let _ignored = fs::remove_file(&new); // the first error is returned
         (format!("Could not write digest to {}", directory.display()), error)
     })?;
-    let text = format!("Reading cluster configuration file {} (digest: {})", new.display(), new_digest.display());
+    let text = format!("Checking {} against {}", new.display(), new_digest.display());
     lines.push(LogLine::new(Level::Info, FUNCTION, text));
     let activated = match read_and_verify(&new, &new_digest, lines) {
         Ok(_) => fs::rename(&new, path).and_then(|()| fs::rename(&new_digest, digest_path(path))),

@@ -139,8 +139,7 @@ impl Manager {
             self.options = Options::of(self.cib.document(), &system.local_time);
         }
         let outcome = if let Some(broken) = self.broken {
-            let reason =
-                format!("Operation ignored, cluster configuration is invalid. Please repair and restart: {broken}");
+            let reason = format!("Refusing requests until the CIB is repaired and pacemaker restarts: {broken}");
             self.log(Level::Error, "cib_process_request", reason);
             let output = Some(Output::Element(self.cib.document().root()));
             Outcome { output, ..Err(broken).into() }
