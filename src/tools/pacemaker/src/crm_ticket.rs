@@ -152,23 +152,16 @@ fn unknown(id: &str) -> Failure {
 /// Explains why a grant or a revocation needs `--force`.
 fn warn(id: &str, is_grant: bool, output: &mut Output, release: Release) {
     let is_new = release.has(TicketToolHasFormats);
-    let (risk, change) = if is_grant {
-        (
-            format!("This command cannot help you verify whether '{id}' has been already granted elsewhere."),
-            format!("grant '{id}' to"),
+    let text = if is_grant {
+        format!(
+            "If another site has '{id}', its resources would run twice. Make sure that none has it, then add --force."
         )
     } else {
-        let risk = format!(
-            "Revoking '{id}' can trigger the specified 'loss-policy'(s) relating to '{id}'.\n\n\
-             You can check that with:\ncrm_ticket --ticket {id} --constraints\n\n\
-             Otherwise before revoking '{id}', you may want to make '{id}' standby with:\n\
-             crm_ticket --ticket {id} --standby\n"
-        );
-        (risk, format!("revoke '{id}' from"))
+        format!(
+            "Without '{id}', the loss-policy of its constraints applies, which may fence nodes. --constraints shows them, and\n\
+             --standby stops the resources in order. To revoke the ticket nevertheless, add --force."
+        )
     };
-    let text = format!(
-        "{risk}\nIf you really want to {change} this site now, and you know what you are doing,\nplease specify --force."
-    );
     if is_new { output.error(text) } else { output.line(text) }
 }
 

@@ -161,9 +161,9 @@ END
 }
 
 tickets() {
+  status crm_ticket -t T -g
   each run crm_ticket -t T <<'END'
 -q
--g
 -g --force -S owner -v1 -S term -v2
 -q
 -G owner

@@ -1,6 +1,10 @@
 //! Lists agents, and runs one without the cluster.
 
-use super::{Job, Options, arguments::Commands, options};
+use super::{
+    Job, Options,
+    action::{Action, AgentCall, Topic},
+    options,
+};
 use crate::{
     agents::{self, AGENTS, Report, class_of, fence_agents, texts},
     base::{Failure, Outcome, Output, write_list, write_streams},
@@ -17,24 +21,19 @@ use sys_process::Input;
 /// Time limit for an agent without a resource.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Carries out a command that describes this host's agents. Returns `None` for other commands.
-pub(super) fn describe(
-    commands: &Commands,
-    options: &Options,
-    output: &mut Output,
-    release: Release,
-) -> Option<Outcome> {
+/// Carries out a command that describes this host's agents.
+pub(super) fn describe(topic: &Topic, options: &Options, output: &mut Output, release: Release) -> Outcome {
     let providers = || texts(sys_agents::ocf_providers());
     let is_reworked = release.has(core_types::Change::AgentListsAreReworked);
     let empty = |code: u8, reason: String, output: &mut Output| {
         if is_reworked { output.refuse(code, reason) } else { Failure::new(code, reason) }
     };
-    Some(match commands {
-        Commands { list_options: Some(kind), .. } => {
+    match topic {
+        Topic::Options(kind) => {
             options::show(*kind, options.all, output, release);
             Ok(())
         }
-        Commands { list_standards: true, .. } => {
+        Topic::Classes => {
             let mut classes = AGENTS.classes();
             if is_reworked {
                 classes.sort_by_key(|class| !matches!(class, Class::Ocf | Class::Service));
@@ -43,17 +42,15 @@ pub(super) fn describe(
             write_list("standards", None, &classes.into_iter().map(Class::name).collect::<Vec<_>>(), output);
             Ok(())
         }
-        Commands { list_ocf_providers: true, .. } => {
-            show_names("provider", [("standard", Some("ocf"))], &providers(), output)
-                .ok_or_else(|| empty(exit::NO_SUCH_OBJECT, "No OCF providers found".to_owned(), output))
-        }
-        Commands { list_ocf_alternatives: Some(agent), .. } => {
+        Topic::Providers => show_names("provider", [("standard", Some("ocf"))], &providers(), output)
+            .ok_or_else(|| empty(exit::NO_SUCH_OBJECT, "No OCF providers found".to_owned(), output)),
+        Topic::ProvidersOf(agent) => {
             let found: Vec<String> =
                 providers().into_iter().filter(|provider| sys_agents::exists(Class::Ocf, provider, agent)).collect();
             show_names("provider", [("for", Some(agent))], &found, output)
                 .ok_or_else(|| empty(exit::NO_SUCH_OBJECT, format!("No OCF providers found for {agent}"), output))
         }
-        Commands { list_agents: Some(name), .. } => {
+        Topic::Agents(name) => {
             let (standard, provider) =
                 name.split_once(':').map_or((&**name, None), |(standard, provider)| (standard, Some(provider)));
             let found = match Class::of(standard) {
@@ -67,11 +64,10 @@ pub(super) fn describe(
                 },
             )
         }
-        Commands { show_metadata: Some(name), .. } => metadata(name)
+        Topic::Metadata(name) => metadata(name)
             .map(|text| output.verbatim("metadata", &text))
             .map_err(|reason| Failure::new(exit::NO_SUCH_OBJECT, reason)),
-        _ => return None,
-    })
+    }
 }
 
 /// Shows names, each one as this element. Returns `None` if there are none.
@@ -105,19 +101,16 @@ fn metadata(name: &str) -> Result<String, String> {
 }
 
 /// Runs the agent that the command line describes.
-pub(super) fn run_unconfigured(
-    commands: &Commands,
-    options: &Options,
-    output: &mut Output,
-    release: Release,
-) -> Outcome {
+pub(super) fn run_unconfigured(action: &Action, options: &Options, output: &mut Output, release: Release) -> Outcome {
     let [class, provider, kind] =
         [&options.class, &options.provider, &options.agent].map(|part| part.as_deref().unwrap_or_default());
+    if options.resource.is_some() {
+        return Err(Failure::usage("--resource cannot be used with --class, --agent, and --provider"));
+    }
+    let Action::Run(call) = *action else {
+        return Err(Failure::usage("--class, --agent, and --provider can only be used with --validate and --force-*"));
+    };
     let refusal = match class {
-        _ if options.resource.is_some() => "--resource cannot be used with --class, --agent, and --provider",
-        _ if commands.action().is_none() => {
-            "--class, --agent, and --provider can only be used with --validate and --force-*"
-        }
         "stonith" if options.provider.is_some() => "stonith does not support providers",
         "stonith" if !fence_agents().iter().any(|known| known == kind) => {
             &format!("{kind} is not a known stonith agent")
@@ -127,7 +120,7 @@ pub(super) fn run_unconfigured(
         }
         _ => {
             let run =
-                Run { commands, options, resource: None, class, provider: options.provider.as_deref(), kind, release };
+                Run { call, options, resource: None, class, provider: options.provider.as_deref(), kind, release };
             return run.perform(options.option.iter().cloned().collect(), DEFAULT_TIMEOUT, output);
         }
     };
@@ -135,21 +128,18 @@ pub(super) fn run_unconfigured(
 }
 
 impl Job<'_> {
-    pub(super) fn run_agent(&mut self, commands: &Commands) -> Outcome {
-        let (status, options, (command, action), mut rsc) =
-            (self.status, self.options, commands.action().unwrap_or_default(), self.rsc()?);
+    pub(super) fn run_agent(&mut self, call: AgentCall) -> Outcome {
+        let (status, options, AgentCall { command, action, .. }, mut rsc) =
+            (self.status, self.options, call, self.rsc()?);
         if status[rsc].is_clone() {
             if matches!(action, "start" | "promote" | "demote")
                 && !options.force
                 && !status.resources.active_nodes(rsc).is_empty()
             {
-                self.output.error(format_args!(
-                    "It is not safe to {command} {} here: the cluster claims it is already active",
-                    status[rsc].id
-                ));
+                let risk = format!("The cluster runs {}, so --{command} could run it twice", status[rsc].id);
                 return Err(self
                     .output
-                    .refuse(exit::UNSAFE, "Try setting target-role=Stopped first or specifying the force option"));
+                    .refuse(exit::UNSAFE, format_args!("{risk}: set its target-role to Stopped, or add --force")));
             }
             rsc = status[rsc].children.first().copied().unwrap_or(rsc);
         }
@@ -169,7 +159,7 @@ impl Job<'_> {
         let resource = Some(if status[rsc].is(RscFlags::UNIQUE) { status[rsc].id.as_str() } else { &definition.id });
         let [class, kind] = [&definition.class, &definition.agent].map(|part| part.as_deref().unwrap_or_default());
         let run = Run {
-            commands,
+            call,
             options,
             resource,
             class,
@@ -183,7 +173,7 @@ impl Job<'_> {
 
 /// A run of an agent.
 struct Run<'a> {
-    commands: &'a Commands,
+    call: AgentCall,
     options: &'a Options,
     resource: Option<&'a str>,
     class: &'a str,
@@ -194,8 +184,7 @@ struct Run<'a> {
 
 impl Run<'_> {
     fn perform(&self, mut parameters: BTreeMap<String, String>, timeout: Duration, output: &mut Output) -> Outcome {
-        let ((command, action), timeout) =
-            (self.commands.action().unwrap_or_default(), self.options.timeout.unwrap_or(timeout));
+        let (AgentCall { command, action, .. }, timeout) = (self.call, self.options.timeout.unwrap_or(timeout));
         parameters.insert("CRM_meta_timeout".to_owned(), timeout.as_millis().to_string());
         parameters.insert("crm_feature_set".to_owned(), self.release.feature_set().to_string());
         parameters.extend(self.options.overrides.clone());
@@ -230,10 +219,7 @@ impl Run<'_> {
     /// Returns the variables that tell an agent how much to check and to show.
     fn variables(&self, output: &Output) -> impl Iterator<Item = (String, String)> + use<> {
         let variables = [
-            (
-                "OCF_CHECK_LEVEL",
-                self.commands.validate.or(self.commands.force_check).flatten().map(|level| level.to_string()),
-            ),
+            ("OCF_CHECK_LEVEL", self.call.level.map(|level| level.to_string())),
             ("HA_debug", Some(output.verbosity.min(1).to_string())),
             ("OCF_TRACE_RA", (output.verbosity > 1).then(|| "1".to_owned())),
             ("OCF_TRACE_FILE", sys_os::variable("OCF_TRACE_FILE").or_else(|| Some("/dev/stderr".to_owned()))),

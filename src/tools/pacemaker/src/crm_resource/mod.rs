@@ -1,5 +1,6 @@
 //! `crm_resource`: shows, changes, moves and cleans up resources.
 
+mod action;
 mod agent;
 mod arguments;
 mod cleanup;
@@ -19,7 +20,7 @@ use crate::{
     base::{CommandLine, Explain, Failure, Outcome, Output, Tool, Xml, pair},
     cluster::cib::{self, Cib, NO_CIB},
 };
-use arguments::Commands;
+use action::Action;
 use clap::Args;
 use core_messages::{exit, results::Code};
 use core_status::{NodeId, RscFlags, RscId, Status};
@@ -31,22 +32,21 @@ use std::mem::ManuallyDrop;
 #[derive(Args)]
 pub(crate) struct Arguments {
     #[command(flatten)]
-    commands: Commands,
+    action: Action,
     #[command(flatten)]
     options: Options,
 }
 
 impl Tool for Arguments {
     const NAME: &str = "crm_resource";
-    const COMMANDS: &[&str] = arguments::COMMANDS;
 
     fn prepare(&mut self, line: &mut CommandLine, release: Release) -> Outcome {
         if self.options.lifetime.is_some_and(|span| !span.is_valid_in(release)) {
             return Err(Failure::usage("--lifetime needs a duration that is not zero, such as PT30M"));
         }
         self.options.timeout.take_if(|time| time.is_zero());
-        self.options.element |= self.commands.get_property.is_some() || self.commands.set_property.is_some();
-        if !self.commands.digests && self.commands.action().is_none() {
+        self.options.element |= matches!(self.action, Action::GetProperty(_) | Action::SetProperty(_));
+        if !matches!(self.action, Action::ShowDigests | Action::Run(_)) {
             return line.refuse_others();
         }
         let parse = |word: &String| {
@@ -86,16 +86,15 @@ fn unreadable(code: Code, output: &mut Output, release: Release) -> Failure {
 
 impl Arguments {
     fn dispatch(&self, output: &mut Output, release: Release) -> Outcome {
-        let Arguments { commands, options } = self;
-        if options.expired && !commands.clear {
+        let Arguments { action, options } = self;
+        if options.expired && !matches!(action, Action::Clear) {
             return Err(Failure::usage("--expired requires --clear or -U"));
         }
         if options.class.is_some() || options.provider.is_some() || options.agent.is_some() {
-            return agent::run_unconfigured(commands, options, output, release);
+            return agent::run_unconfigured(action, options, output, release);
         }
-        if let Some(outcome) = agent::describe(commands, options, output, release) {
-            return outcome;
-        }
+        let read =
+            |output: &mut Output, work: &dyn Fn(&mut Job<'_>) -> Outcome| Job::read(options, output, release, work);
         let change = |output: &mut Output, work: &dyn Fn(&mut Job<'_>, &mut Cib) -> Outcome| {
             Cib::with(Self::NAME, output, release, |cib, output| {
                 Job::run(
@@ -107,24 +106,34 @@ impl Arguments {
                 )
             })
         };
-        match commands {
-            Commands { wait: true, .. } => Cib::with(Self::NAME, output, release, |cib, output| {
+        match action {
+            Action::Describe(topic) => agent::describe(topic, options, output, release),
+            Action::Wait => Cib::with(Self::NAME, output, release, |cib, output| {
                 wait::settle(cib, options.timeout, output, release)
             }),
-            Commands { cleanup: true, .. } => clean_up(options, output, release),
-            Commands { set_parameter: Some(name), .. } | Commands { set_property: Some(name), .. } => {
-                change(output, &|job, cib| job.set_parameter(cib, name))
+            Action::Set(name) | Action::SetProperty(name) => change(output, &|job, cib| job.set_parameter(cib, name)),
+            Action::Unset(name) => change(output, &|job, cib| job.delete_parameter(cib, name)),
+            Action::Delete => change(output, &|job, cib| job.delete(cib)),
+            Action::Move => change(output, &|job, cib| job.pin(cib, false)),
+            Action::Ban => change(output, &|job, cib| job.pin(cib, true)),
+            Action::Clear => change(output, &|job, cib| job.clear(cib)),
+            Action::Restart => change(output, &|job, cib| job.restart(cib)),
+            Action::CleanUp => clean_up(options, output, release),
+            Action::Refresh => read(output, &|job| job.forget(cleanup::Extent::Histories)),
+            Action::Fail => read(output, &|job| job.fail()),
+            Action::Run(call) => read(output, &|job| job.run_agent(*call)),
+            Action::Get(name) | Action::GetProperty(name) => read(output, &|job| job.show_parameter(name)),
+            Action::List => read(output, &|job| job.show_all()),
+            Action::ListIds => read(output, &|job| job.show_ids()),
+            Action::ListForLab => read(output, &|job| job.show_for_lab()),
+            Action::ListOperations { is_all } => read(output, &|job| job.show_operations(*is_all)),
+            Action::Locate => read(output, &|job| job.show_nodes()),
+            Action::Why => read(output, &|job| job.show_reasons()),
+            Action::ShowConstraints { is_recursive } => {
+                read(output, &|job| job.show_constraints(*is_recursive || options.recursive))
             }
-            Commands { delete_parameter: Some(name), .. } => {
-                change(output, &|job, cib| job.delete_parameter(cib, name))
-            }
-            Commands { delete: true, .. } => change(output, &|job, cib| job.delete(cib)),
-            Commands { r#move: true, .. } | Commands { ban: true, .. } => {
-                change(output, &|job, cib| job.pin(cib, commands.ban))
-            }
-            Commands { clear: true, .. } => change(output, &|job, cib| job.clear(cib)),
-            Commands { restart: true, .. } => change(output, &|job, cib| job.restart(cib)),
-            _ => Job::read(options, output, release, |job| job.perform(commands)),
+            Action::ShowXml { is_expanded } => read(output, &|job| job.show_definition(*is_expanded)),
+            Action::ShowDigests => read(output, &|job| job.show_digests()),
         }
     }
 }
@@ -176,32 +185,6 @@ impl<'a> Job<'a> {
                 Err(Failure::new(exit::NO_SUCH_OBJECT, format_args!("Node '{name}' not found")))
             }
             None => work(&mut job),
-        }
-    }
-
-    fn perform(&mut self, commands: &Commands) -> Outcome {
-        match commands {
-            _ if commands.action().is_some() => self.run_agent(commands),
-            Commands { refresh: true, .. } => self.forget(cleanup::Extent::Histories),
-            Commands { fail: true, .. } => self.fail(),
-            Commands { get_parameter: Some(name), .. } | Commands { get_property: Some(name), .. } => {
-                self.show_parameter(name)
-            }
-            Commands { list_raw: true, .. } => self.show_ids(),
-            Commands { list_cts: true, .. } => self.show_for_lab(),
-            Commands { list_operations: true, .. } | Commands { list_all_operations: true, .. } => {
-                self.show_operations(commands.list_all_operations)
-            }
-            Commands { locate: true, .. } => self.show_nodes(),
-            Commands { why: true, .. } => self.show_reasons(),
-            Commands { constraints: true, .. } | Commands { stack: true, .. } => {
-                self.show_constraints(commands.stack || self.options.recursive)
-            }
-            Commands { query_xml: true, .. } | Commands { query_xml_raw: true, .. } => {
-                self.show_definition(commands.query_xml)
-            }
-            Commands { digests: true, .. } => self.show_digests(),
-            _ => self.show_all(),
         }
     }
 

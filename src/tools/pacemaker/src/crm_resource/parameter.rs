@@ -120,11 +120,10 @@ impl<'a> Job<'a> {
     fn check_for_meta(&mut self, parameter: Parameter<'_>, rsc: RscId) -> Outcome {
         let slot = Parameter { kind: Some(META), ..parameter }.slot(self.status.resources.top_level(rsc));
         let Some(Slot { owner, name, id, value: Some(_), .. }) = slot else { return Ok(()) };
-        self.output
-            .error(format_args!("WARNING: There is already a meta attribute for '{owner}' called '{name}' (id={id})"));
+        let advice = "add --meta to change it, or --force for a parameter of that name";
         Err(self
             .output
-            .refuse(exit::MULTIPLE, format_args!("         Delete '{id}' first or use the force option to override")))
+            .refuse(exit::MULTIPLE, format_args!("'{name}' is a meta-attribute of '{owner}' ({id}): {advice}")))
     }
 
     /// Tells the user if there are several values.
