@@ -2,7 +2,7 @@
 //!
 //! An input describes edits in [`EDIT_SIZE`] bytes each: the kind, a place in the message, and the choice of a value or a part.
 
-use core_xml::{Document, Form, Limits, NodeId};
+use core_xml::{Document, Element, Form, Limits};
 
 /// Size of one edit in bytes.
 pub(crate) const EDIT_SIZE: usize = 6;
@@ -79,13 +79,13 @@ pub(crate) fn pick<T>(items: &[T], number: usize) -> Option<&T> {
 
 /// An attribute, with the element that has it.
 struct Pair {
-    element: NodeId,
+    element: Element,
     name: String,
     value: String,
 }
 
 /// Returns all elements of a document, the root first.
-fn elements(document: &Document) -> Vec<NodeId> {
+fn elements(document: &Document) -> Vec<Element> {
     document.walk(document.root()).nodes().filter(|node| document.name(*node).is_some()).collect()
 }
 
@@ -99,9 +99,9 @@ fn pick_pair(document: &Document, number: usize, is_wanted: impl Fn(&str) -> boo
 }
 
 /// Returns an element of `message` that has the name of `like` in `donor`, or any element if none has.
-fn pick_similar(message: &Document, number: usize, donor: &Document, like: NodeId) -> Option<NodeId> {
+fn pick_similar(message: &Document, number: usize, donor: &Document, like: Element) -> Option<Element> {
     let all = elements(message);
-    let similar: Vec<NodeId> = all.iter().copied().filter(|own| message.name(*own) == donor.name(like)).collect();
+    let similar: Vec<Element> = all.iter().copied().filter(|own| message.name(*own) == donor.name(like)).collect();
     pick(&similar, number).or_else(|| pick(&all, number)).copied()
 }
 

@@ -5,7 +5,7 @@ use capi_ffi::c_str;
 use core_rules::{Agent, Context, Location, Role};
 use core_types::text::from_bytes;
 use core_values::DateTime;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use libc::regmatch_t;
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -21,7 +21,7 @@ pub struct Fragment {
     /// The document.
     pub document: Document,
     /// The element.
-    pub element: NodeId,
+    pub element: Element,
 }
 
 impl Fragment {

@@ -6,7 +6,7 @@
 
 use crate::{ffi, tree::Tree};
 use core_types::text::{from_bytes, resolve_stand_ins, to_bytes};
-use core_xml::{Document, NodeId, relayable};
+use core_xml::{Document, Element, relayable};
 use std::{
     borrow::Cow,
     collections::HashMap,
@@ -23,7 +23,7 @@ pub struct Read {
     /// The document.
     pub document: Document,
     /// The node of each element.
-    pub nodes: HashMap<NodeId, *mut XmlNode>,
+    pub nodes: HashMap<Element, *mut XmlNode>,
 }
 
 /// Copies a document into a new document of libxml2 and returns its root element: free it with [`free`]. Returns `None`
@@ -64,7 +64,7 @@ pub unsafe fn read_with_nodes(top: *const XmlNode) -> Option<Read> {
 ///
 /// # Safety
 /// As for [`read`].
-unsafe fn read_reporting(top: *const XmlNode, mut report: impl FnMut(NodeId, *mut XmlNode)) -> Option<Document> {
+unsafe fn read_reporting(top: *const XmlNode, mut report: impl FnMut(Element, *mut XmlNode)) -> Option<Document> {
     // SAFETY: the caller's contract: null or a node
     let node = unsafe { top.as_ref() }?;
     if node.type_ != ffi::xmlElementType_XML_ELEMENT_NODE {
@@ -288,7 +288,7 @@ pub unsafe fn free(node: *mut XmlNode) {
 ///
 /// # Safety
 /// `node` points to an element of a living tree.
-pub(crate) unsafe fn read_attributes(node: *const XmlNode, document: &mut Document, element: NodeId) {
+pub(crate) unsafe fn read_attributes(node: *const XmlNode, document: &mut Document, element: Element) {
     // SAFETY: an element, by the caller's contract
     let mut at = unsafe { (*node).properties }.cast_const();
     // SAFETY: null or an attribute of the element

@@ -2,7 +2,7 @@
 
 use crate::ffi;
 use core_types::text::to_bytes;
-use core_xml::{Document, Kind, NodeId, Step, relayable};
+use core_xml::{Document, Element, Kind, Step, relayable};
 use std::{
     borrow::Cow,
     ffi::CString,
@@ -101,7 +101,7 @@ impl Drop for Tree {
 /// `depth_max` levels.
 pub(crate) fn build_nodes(
     document: &Document,
-    top: NodeId,
+    top: Element,
     owner: *mut ffi::xmlDoc,
     values: Values,
     depth_max: usize,
@@ -148,7 +148,7 @@ impl Builder<'_> {
     }
 
     /// Copies one node to libxml2, without parent or children.
-    fn create_node(&mut self, node: NodeId) -> NonNull<ffi::xmlNode> {
+    fn create_node(&mut self, node: Element) -> NonNull<ffi::xmlNode> {
         let (document, tree) = (self.document, self.owner);
         match document.kind(node) {
             Kind::Element(name) => {

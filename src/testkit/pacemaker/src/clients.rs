@@ -2,7 +2,7 @@
 
 use crate::{Cluster, events::Event};
 use core_messages::attributes::{Change, Task, changes_in, update};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -113,7 +113,7 @@ impl Cluster {
 
 /// Returns the name and the value of the attribute [`NAME`] for each node that has it in the CIB's status section.
 fn attribute_values_in(cib: &Document) -> impl Iterator<Item = (&str, u64)> {
-    let is_named = |node: &NodeId, name| cib.name(*node) == Some(name);
+    let is_named = |node: &Element, name| cib.name(*node) == Some(name);
     let states = cib.walk(cib.root()).nodes().filter(move |node| is_named(node, "node_state"));
     states.filter_map(move |state| {
         let mut pairs = cib.walk(state).nodes().filter(move |node| is_named(node, "nvpair"));

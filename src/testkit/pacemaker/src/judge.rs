@@ -368,7 +368,7 @@ impl Cluster {
     fn find_cib_flaw(&self) -> Option<Flaw> {
         let cib = self.nodes[0].current_cib()?;
         let states = cib.walk(cib.root()).nodes().filter(|node| cib.name(*node) == Some("node_state"));
-        let is_member = |state: &core_xml::NodeId| {
+        let is_member = |state: &core_xml::Element| {
             let text = |name| cib.attribute(*state, name).unwrap_or_default();
             let is_online = core_values::is_member(text("in_ccm")) && core_values::is_controller_online(text("crmd"));
             is_online && text("join") == "member" && text("expected") == "member"

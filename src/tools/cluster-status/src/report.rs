@@ -8,7 +8,7 @@ use core_scheduler::{Settings, Tense, schedule, with_ticket_losses};
 use core_status::{Markup, Outline, Show, Status, Task, is_probe, without_instance};
 use core_types::leading_integer;
 use core_values::{DateTime, parse_score};
-use core_xml::{Document, Form, Limits, NodeId as Element, Version};
+use core_xml::{Document, Element, Form, Limits, Version};
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,

@@ -15,7 +15,7 @@ use core_scheduler::Constraints;
 use core_status::{Status, in_hash_order};
 use core_types::{Change::TicketToolHasFormats, Release};
 use core_values::is_true;
-use core_xml::{Document, NodeId, is_name};
+use core_xml::{Document, Element, is_name};
 use std::collections::BTreeMap;
 
 const GRANTED: &str = "granted";
@@ -206,7 +206,7 @@ impl Arguments {
         let wanted = all.elements(all.root()).filter(|constraint| {
             all.is_named(*constraint, "rsc_ticket") && self.is_meant(all.attribute(*constraint, "ticket"))
         });
-        let constraints: Vec<NodeId> =
+        let constraints: Vec<Element> =
             wanted.map(|constraint| found.insert_copy(found.root(), None, &all, constraint)).collect();
         let printed = match constraints.len() {
             0 => return Err(CibError::NotFound.into()),

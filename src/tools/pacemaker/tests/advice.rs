@@ -4,7 +4,7 @@
 use core_scheduler::{Advice, ChangeKind, Obstacle, Plan};
 use core_status::RscFlags;
 use core_values::{DateTime, parse_score};
-use core_xml::{Document, Limits, NodeId as Element};
+use core_xml::{Document, Element, Limits};
 use pacemaker_tools::crm_simulate::{Host, Reader, Request, Source};
 use std::fs;
 use testkit::scheduler_cases::Sources;

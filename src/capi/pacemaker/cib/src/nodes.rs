@@ -9,7 +9,7 @@ use crate::types::Cib;
 use capi_ffi::pacemaker::{Output, functions, log, results};
 use core_cib::attribute::{Location, Node};
 use core_messages::cib::{CallOptions, Operation};
-use core_xml::NodeId;
+use core_xml::Element;
 use std::ffi::{CStr, c_char, c_int};
 use std::ptr::{null, null_mut};
 use sys_xml::node;
@@ -72,7 +72,7 @@ functions! {
             nodes
         };
         let Some(nodes) = nodes.filter(|nodes| nodes.name(nodes.root()) == Some("nodes")) else { return -libc::ENOMSG };
-        let has_id = |node: &NodeId| nodes.id(*node).is_some_and(|known| known.eq_ignore_ascii_case(&id));
+        let has_id = |node: &Element| nodes.id(*node).is_some_and(|known| known.eq_ignore_ascii_case(&id));
         let mut elements = nodes.elements(nodes.root()).filter(|node| nodes.name(*node) == Some("node"));
         let found = elements.find(has_id).and_then(|node| nodes.attribute(node, "uname"));
         match found {

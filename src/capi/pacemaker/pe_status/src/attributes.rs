@@ -9,7 +9,7 @@ use crate::snapshot::Snapshot;
 use capi_ffi::functions;
 use capi_ffi::pacemaker::malloc_text;
 use capi_scheduling::{insert_text, look_up, string_table};
-use core_status::{NodeId, RscId, Status};
+use core_status::{NodeIndex, RscId, Status};
 use glib_sys::{GDestroyNotify, GHashTable, gpointer};
 use std::collections::BTreeMap;
 use std::ffi::c_char;
@@ -38,7 +38,7 @@ pub(crate) unsafe extern "C" fn free_table(table: gpointer) {
 ///
 /// # Safety
 /// The resource's structure is filled, and nothing else refers to it.
-pub(crate) unsafe fn cached_parameters(snapshot: &Snapshot, rsc: RscId, node: Option<NodeId>) -> *mut GHashTable {
+pub(crate) unsafe fn cached_parameters(snapshot: &Snapshot, rsc: RscId, node: Option<NodeIndex>) -> *mut GHashTable {
     let name = node.map_or("", |node| &snapshot.status[node].name);
     // SAFETY: the caller's contract; the cache is null or a table of tables, which it frees
     unsafe {

@@ -62,7 +62,7 @@ pub(crate) unsafe fn parameter_cache(rsc: *mut Resource) -> *mut *mut GHashTable
 pub(crate) unsafe fn fill(
     _set: *mut WorkingSet,
     snapshot: &Snapshot,
-    _input: &HashMap<core_xml::NodeId, *mut XmlNode>,
+    _input: &HashMap<core_xml::Element, *mut XmlNode>,
 ) {
     let status = &snapshot.status;
     for id in status.nodes.ids() {

@@ -4,7 +4,7 @@
 //! the address of their working set, until that is reset.
 
 use crate::layout::{self, Node, Resource, WorkingSet};
-use core_status::{NodeId, RscId, Status};
+use core_status::{NodeIndex, RscId, Status};
 use glib_sys::GList;
 use std::collections::BTreeMap;
 use std::mem::MaybeUninit;
@@ -102,18 +102,18 @@ impl Snapshot {
     ///
     /// # Safety
     /// `node` is null or a node.
-    pub(crate) unsafe fn id_of(&self, node: *const Node) -> Option<NodeId> {
+    pub(crate) unsafe fn id_of(&self, node: *const Node) -> Option<NodeIndex> {
         // SAFETY: the caller's contract
-        NodeId::new(self.details.index_of(unsafe { node.as_ref() }?.details.cast())?)
+        NodeIndex::new(self.details.index_of(unsafe { node.as_ref() }?.details.cast())?)
     }
 
     /// Returns a node's structure, or null for `None`.
-    pub(crate) fn node(&self, node: impl Into<Option<NodeId>>) -> *mut Node {
+    pub(crate) fn node(&self, node: impl Into<Option<NodeIndex>>) -> *mut Node {
         node.into().map_or(std::ptr::null_mut(), |node| self.nodes.at(node.index()))
     }
 
     /// Returns the part of a node that its copies share.
-    pub(crate) fn details(&self, node: NodeId) -> *mut layout::Details {
+    pub(crate) fn details(&self, node: NodeIndex) -> *mut layout::Details {
         self.details.at(node.index())
     }
 
@@ -123,7 +123,7 @@ impl Snapshot {
     }
 
     /// Creates a list of nodes.
-    pub(crate) fn node_list(&self, nodes: &[NodeId]) -> *mut GList {
+    pub(crate) fn node_list(&self, nodes: &[NodeIndex]) -> *mut GList {
         capi_scheduling::list_of(nodes.iter().map(|node| self.node(*node)))
     }
 

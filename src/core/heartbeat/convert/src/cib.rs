@@ -7,7 +7,7 @@ use crate::leftovers::ping_hosts;
 use crate::primitive::{Agent, Device, Group, Primitive, parameters};
 use core_hb_config::{Config, Failback};
 use core_hb_message::NodeName;
-use core_xml::{Document, Form, NodeId};
+use core_xml::{Document, Element, Form};
 
 /// A schema that pacemaker 2 and 3 accept.
 const SCHEMA: &str = "pacemaker-3.0";
@@ -63,8 +63,8 @@ fn ping(config: &Config, hosts: &[&str], groups: &[Group]) -> Primitive {
 /// A CIB with the sections that grow.
 struct Cib {
     document: Document,
-    resources: NodeId,
-    constraints: NodeId,
+    resources: Element,
+    constraints: Element,
 }
 
 impl Cib {
@@ -127,7 +127,7 @@ impl Cib {
     }
 
     /// Exempts a resource from the second lock.
-    fn set_managed(&mut self, element: NodeId, id: &str) {
+    fn set_managed(&mut self, element: Element, id: &str) {
         self.add_set(element, "meta_attributes", &format!("{id}-meta"), &[("is-managed", "true")]);
     }
 
@@ -138,7 +138,7 @@ impl Cib {
     }
 
     /// Adds a resource that is monitored at `interval`.
-    fn add_primitive(&mut self, parent: NodeId, primitive: &Primitive, interval: &str) -> NodeId {
+    fn add_primitive(&mut self, parent: Element, primitive: &Primitive, interval: &str) -> Element {
         let Primitive { id, agent, parameters } = primitive;
         let attributes: &[(&str, &str)] = match agent {
             Agent::Ocf { provider, name } => &[("class", "ocf"), ("provider", provider), ("type", name)],
@@ -160,7 +160,7 @@ impl Cib {
     }
 
     /// Adds a set of names and values.
-    fn add_set(&mut self, parent: NodeId, kind: &str, id: &str, pairs: &[(impl AsRef<str>, impl AsRef<str>)]) {
+    fn add_set(&mut self, parent: Element, kind: &str, id: &str, pairs: &[(impl AsRef<str>, impl AsRef<str>)]) {
         let set = self.add(parent, kind, id, &[]);
         for (name, value) in pairs {
             let id = core_xml::sanitize_name(&format!("{id}-{}", name.as_ref()));
@@ -169,7 +169,7 @@ impl Cib {
     }
 
     /// Adds an element.
-    fn add(&mut self, parent: NodeId, name: &str, id: &str, attributes: &[(&str, &str)]) -> NodeId {
+    fn add(&mut self, parent: Element, name: &str, id: &str, attributes: &[(&str, &str)]) -> Element {
         self.document.append_element_with(parent, name, [("id", id)].into_iter().chain(attributes.iter().copied()))
     }
 }

@@ -5,7 +5,7 @@ use core_messages::{
     client::{HistoryChange, reprobe_data},
     controller::{self, Request, add_data, task},
 };
-use core_status::{NodeId, RscId, Scores, Status};
+use core_status::{NodeIndex, RscId, Scores, Status};
 use core_xml::Document;
 
 pub use core_messages::client::TIMEOUT;
@@ -22,7 +22,7 @@ pub struct Selection<'a> {
 impl Selection<'_> {
     /// Returns the request that the attribute daemon forgets fail counts, by default of all resources on all nodes.
     #[must_use]
-    pub fn forget_counts(self, status: &Status, rsc: Option<RscId>, node: Option<NodeId>) -> Document {
+    pub fn forget_counts(self, status: &Status, rsc: Option<RscId>, node: Option<NodeIndex>) -> Document {
         let failures = Failures {
             host: node.map(|node| status[node].name.clone()),
             resource: rsc.map(|rsc| status.resources.fail_name(rsc).to_owned()),
@@ -36,13 +36,13 @@ impl Selection<'_> {
 
     /// Returns the histories that have such a failure, each one once.
     #[must_use]
-    pub fn failed(self, status: &Status) -> Vec<(RscId, NodeId)> {
+    pub fn failed(self, status: &Status) -> Vec<(RscId, NodeIndex)> {
         let failures = status.failures.iter().filter(|failure| {
             self.operation.is_none_or(|name| {
                 failure.entry.task.name().eq_ignore_ascii_case(name) && failure.entry.interval == self.interval
             })
         });
-        let mut histories: Vec<(RscId, NodeId)> = failures.map(|failure| (failure.rsc, failure.node)).collect();
+        let mut histories: Vec<(RscId, NodeIndex)> = failures.map(|failure| (failure.rsc, failure.node)).collect();
         histories.sort_unstable();
         histories.dedup();
         histories
@@ -51,8 +51,8 @@ impl Selection<'_> {
 
 /// Returns the nodes that are online and have a primitive's history. If none has it, those where it may run, or all of them.
 #[must_use]
-pub fn nodes_of(status: &Status, rsc: RscId, wants_all: bool) -> Vec<NodeId> {
-    let (resource, id) = (&status[rsc], |node: NodeId| status[node].id.as_str());
+pub fn nodes_of(status: &Status, rsc: RscId, wants_all: bool) -> Vec<NodeIndex> {
+    let (resource, id) = (&status[rsc], |node: NodeIndex| status[node].id.as_str());
     let mut nodes = match resource.known_on[..] {
         [] if wants_all => status.nodes.to_vec(),
         [] => resource.allowed.in_table_order(id),
@@ -70,7 +70,7 @@ pub fn nodes_of(status: &Status, rsc: RscId, wants_all: bool) -> Vec<NodeId> {
 
 /// Creates a request with data for the controller that is in charge of a node, by default for all. Fails for a remote node
 /// without a connection.
-fn request(status: &Status, task: &str, node: Option<NodeId>, mut data: Document) -> Result<Document, String> {
+fn request(status: &Status, task: &str, node: Option<NodeIndex>, mut data: Document) -> Result<Document, String> {
     let mut host = node;
     if let Some(node) = node.map(|node| &status[node]) {
         data.set_attribute(data.root(), "on_node", &node.name);
@@ -93,7 +93,7 @@ fn request(status: &Status, task: &str, node: Option<NodeId>, mut data: Document
 ///
 /// # Errors
 /// The reason why no controller can do that.
-pub fn forget_all(status: &Status, node: Option<NodeId>) -> Result<Document, String> {
+pub fn forget_all(status: &Status, node: Option<NodeIndex>) -> Result<Document, String> {
     request(status, task::REPROBE, node, reprobe_data())
 }
 
@@ -101,7 +101,13 @@ pub fn forget_all(status: &Status, node: Option<NodeId>) -> Result<Document, Str
 ///
 /// # Errors
 /// The reason why no controller can do that.
-pub fn change_history(status: &Status, task: &str, rsc: RscId, node: NodeId, process: u32) -> Result<Document, String> {
+pub fn change_history(
+    status: &Status,
+    task: &str,
+    rsc: RscId,
+    node: NodeIndex,
+    process: u32,
+) -> Result<Document, String> {
     let (resource, definition) = (&status[rsc], status.resources.definition(rsc));
     let is_offline = !status[node].online;
     if is_offline && task != task::DELETE {

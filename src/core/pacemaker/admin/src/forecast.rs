@@ -1,7 +1,7 @@
 //! What a cluster has yet to do, and where that leads.
 
 use core_scheduler::{Settings, schedule};
-use core_status::{Input, NodeId, Operation, RscId, Status, Task};
+use core_status::{Input, NodeIndex, Operation, RscId, Status, Task};
 use core_xml::Document;
 
 /// Maximum number of transitions in a forecast. Guests and their probes need up to three.
@@ -14,7 +14,7 @@ fn read(cib: Document, like: &Status) -> Status {
 }
 
 /// Returns the operation that a resource runs now, with its node. Monitors do not count.
-pub(crate) fn running_task(status: &Status, rsc: RscId) -> Option<(&Task, NodeId)> {
+pub(crate) fn running_task(status: &Status, rsc: RscId) -> Option<(&Task, NodeIndex)> {
     let (task, node) = status[rsc].pending.as_ref()?;
     (*task != Task::Monitor && status[*node].online).then_some((task, *node))
 }

@@ -3,7 +3,7 @@
 use crate::element;
 use core_scheduler::{Constraints, Side};
 use core_status::{RscId, Status, without_instance};
-use core_xml::{Document, NodeId as Element};
+use core_xml::{Document, Element};
 use std::collections::HashSet;
 
 /// The element with the parameters for an agent.

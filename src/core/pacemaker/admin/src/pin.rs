@@ -2,9 +2,9 @@
 
 use crate::{element, forecast};
 use core_messages::cib::Operation;
-use core_status::{NodeId, Role, RscFlags, RscId, Status};
+use core_status::{NodeIndex, Role, RscFlags, RscId, Status};
 use core_values::{DateTime, Notation};
-use core_xml::{Document, NodeId as Element, cib_digest, sanitize_id};
+use core_xml::{Document, Element, cib_digest, sanitize_id};
 
 /// A constraint that keeps a resource on a node, or away from it.
 #[derive(Clone, Copy, Debug)]
@@ -151,9 +151,9 @@ impl Pin<'_> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Places {
     /// Where it is active. A node that awaits fencing counts only if the resource must wait for that.
-    pub active: Vec<NodeId>,
+    pub active: Vec<NodeIndex>,
     /// Where it is promoted; `None` unless it is a promotable clone.
-    pub promoted: Option<Vec<NodeId>>,
+    pub promoted: Option<Vec<NodeIndex>>,
 }
 
 impl Places {
@@ -162,10 +162,10 @@ impl Places {
     pub fn of(status: &Status, rsc: RscId) -> Places {
         let resource = &status[rsc];
         let counts =
-            |node: &NodeId| resource.is(RscFlags::NEEDS_FENCING) || (status[*node].online && !status[*node].unclean);
+            |node: &NodeIndex| resource.is(RscFlags::NEEDS_FENCING) || (status[*node].online && !status[*node].unclean);
         let promoted =
             resource.children.iter().filter(|instance| status.resources.role(**instance, true) == Role::Promoted);
-        let distinct = |mut nodes: Vec<NodeId>| {
+        let distinct = |mut nodes: Vec<NodeIndex>| {
             status.nodes.sort_by_name(&mut nodes);
             nodes.dedup();
             nodes
@@ -180,7 +180,7 @@ impl Places {
 
     /// Returns the nodes that count for a move: those with a promoted instance, if there are any or only they are meant.
     #[must_use]
-    pub fn origins(&self, is_promotion: bool) -> &[NodeId] {
+    pub fn origins(&self, is_promotion: bool) -> &[NodeIndex] {
         self.promoted.as_ref().filter(|nodes| is_promotion || !nodes.is_empty()).unwrap_or(&self.active)
     }
 }

@@ -1,14 +1,14 @@
 //! A restart: a resource is kept stopped until everything that depends on it has stopped, too.
 
 use crate::forecast::running_task;
-use core_status::{NodeId, Role, RscFlags, RscId, Status, Task, without_instance};
+use core_status::{NodeIndex, Role, RscFlags, RscId, Status, Task, without_instance};
 use std::{collections::BTreeMap, time::Duration};
 
 /// Time that the cluster may need around an operation.
 const MARGIN: Duration = Duration::from_secs(5);
 
 /// Returns whether a node has this name, if there is one. A bundle's node is also its container's host.
-fn is_named(status: &Status, node: NodeId, name: Option<&str>) -> bool {
+fn is_named(status: &Status, node: NodeIndex, name: Option<&str>) -> bool {
     let container = status.guest_container(node).filter(|_| status.is_bundle_node(node));
     let host = container.and_then(|container| status.current_node(container));
     name.is_none_or(|name| [Some(node), host].into_iter().flatten().any(|node| status[node].name == name))

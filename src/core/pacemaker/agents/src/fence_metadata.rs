@@ -1,6 +1,6 @@
 //! Completes the metadata of fence agents for users (`st_rhcs.c`). This edits a tree, because all else in it must stay.
 
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// Timeout of the actions that pacemaker adds.
 const TIMEOUT: &str = "20s";
@@ -10,8 +10,8 @@ fn find_named_elements<'a>(
     metadata: &'a Document,
     element: &'a str,
     name: &'a str,
-) -> impl Iterator<Item = NodeId> + 'a {
-    let is_named = move |node: &NodeId| metadata.attribute(*node, "name").is_some_and(|own| own == name);
+) -> impl Iterator<Item = Element> + 'a {
+    let is_named = move |node: &Element| metadata.attribute(*node, "name").is_some_and(|own| own == name);
     let all = metadata.walk(metadata.root()).nodes();
     all.filter(move |node| metadata.name(*node) == Some(element)).filter(is_named)
 }

@@ -9,7 +9,7 @@ use core_messages::cib::concerns;
 use core_rules::{effective_values, sets_in};
 use core_types::{Change, Release};
 use core_values::{DateTime, expand_fraction, is_true, parse_millis};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 
 /// Default timeout of an agent in milliseconds.
@@ -207,7 +207,7 @@ impl Alert {
 
     /// Reads the instance attributes, meta-attributes and `select` of an alert or recipient. They override earlier
     /// settings, so the alert must be read before its recipient.
-    fn read_settings(&mut self, document: &Document, node: NodeId, now: &DateTime) {
+    fn read_settings(&mut self, document: &Document, node: Element, now: &DateTime) {
         let child = |name: &str| document.child(node, Some(name));
         let pairs = child("instance_attributes").into_iter().flat_map(|set| document.elements(set));
         for pair in pairs.filter(|pair| document.name(*pair) == Some("nvpair")) {
@@ -246,7 +246,7 @@ impl Alert {
 /// Returns one [`Alert`] for each recipient in `<alerts>`, and one for each alert without recipients. Skips alerts
 /// without `id` or `path`, and what is disabled. Rules are evaluated for `now`.
 #[must_use]
-pub fn alerts_in(document: &Document, alerts: NodeId, now: &DateTime, release: Release) -> Vec<Alert> {
+pub fn alerts_in(document: &Document, alerts: Element, now: &DateTime, release: Release) -> Vec<Alert> {
     let mut found = Vec::new();
     for node in document.elements(alerts).filter(|node| document.name(*node) == Some("alert")) {
         let (Some(id), Some(path)) = (document.id(node), document.attribute(node, "path")) else { continue };

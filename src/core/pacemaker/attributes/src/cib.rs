@@ -10,7 +10,7 @@ use core_messages::{
 };
 use core_peers::Host;
 use core_types::Release;
-use core_xml::{Document, NodeId, sanitize_id};
+use core_xml::{Document, Element, sanitize_id};
 use std::collections::BTreeMap;
 
 const STATUS: &str = "status";
@@ -98,7 +98,7 @@ pub(crate) fn nodes_in(nodes: &Document) -> BTreeMap<String, Node> {
 
 /// Returns the values in a node's element as updates, with ids that are not the default ones.
 #[must_use]
-pub fn values_in(document: &Document, attributes: NodeId, host: &str) -> Vec<Change> {
+pub fn values_in(document: &Document, attributes: Element, host: &str) -> Vec<Change> {
     let node = document.id(attributes).unwrap_or_default();
     let sets = document.elements(attributes).filter(|set| matches!(document.name(*set), Some(SET | UTILIZATION)));
     let pairs = sets.flat_map(|set| document.elements(set).map(move |pair| (set, pair)));
@@ -129,7 +129,7 @@ pub(crate) fn stored_in(values: &Document) -> BTreeMap<&str, BTreeMap<&str, &str
 }
 
 /// Returns the elements that a query found. A single one is the root of the result.
-fn found_in(result: &Document, element: &str) -> Vec<NodeId> {
+fn found_in(result: &Document, element: &str) -> Vec<Element> {
     let root = result.root();
     if result.name(root) == Some(element) { vec![root] } else { result.elements(root).collect() }
 }
@@ -239,7 +239,7 @@ fn modify<'a>(pairs: impl Iterator<Item = &'a Pair>, user: Option<String>) -> Co
 }
 
 /// Appends a node with one empty set to the data of a change. Returns the set.
-fn append_set(data: &mut Document, Target { id, new_name }: &Target, set_type: &str, set: &str) -> NodeId {
+fn append_set(data: &mut Document, Target { id, new_name }: &Target, set_type: &str, set: &str) -> Element {
     let mut parent = data.root();
     for (element, id) in [(NODE_STATE, id.as_str()), (ATTRIBUTES, id), (set_type, set)] {
         parent = data.append_element(parent, element);
@@ -260,7 +260,7 @@ pub(crate) fn try_write(mut pairs: Vec<Pair>, user: &str) -> Command {
     let mut command = modify(pairs.iter(), Some(user.to_owned()));
     command.options |= CallOptions::DRY_RUN;
     if let Some(data) = &mut command.data {
-        let elements: Vec<NodeId> =
+        let elements: Vec<Element> =
             data.walk(data.root()).nodes().filter(|node| data.name(*node) == Some(PAIR)).collect();
         for element in elements {
             data.set_attribute(element, "trial", "true");
@@ -282,7 +282,7 @@ pub(crate) fn names_written_by_client(notification: &Document) -> Vec<&str> {
     let Some(diff) = diff.filter(|_| !is_replacement(notification) && field(CLIENT_NAME) != Some(NAME)) else {
         return Vec::new();
     };
-    let is_in_status = |change: &NodeId| {
+    let is_in_status = |change: &Element| {
         notification.attribute(*change, "path").is_some_and(|path| path.starts_with(&format!("/cib/{STATUS}")))
     };
     let elements =

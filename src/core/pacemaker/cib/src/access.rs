@@ -6,7 +6,7 @@
 
 use crate::{CibError, merge::Data};
 use bitflags::bitflags;
-use core_xml::{Attribute, Document, NodeId, Step, Touched, XPath, XPathError};
+use core_xml::{Attribute, Document, Element, Step, Touched, XPath, XPathError};
 use std::{
     cell::RefCell,
     collections::{HashMap, HashSet},
@@ -49,9 +49,9 @@ const DECISIONS_MAX: usize = 200;
 /// A user's rules on one CIB.
 pub(crate) struct Allowed<'a> {
     access: &'a Access,
-    marks: HashMap<NodeId, Marks>,
+    marks: HashMap<Element, Marks>,
     /// Elements that existed when `marks` was computed. New elements use later marks.
-    known: HashSet<NodeId>,
+    known: HashSet<Element>,
 }
 
 /// What a user may do with an element.
@@ -93,7 +93,7 @@ impl Access {
     }
 
     /// Adds the rules of a user, group or role, and of the roles that it refers to.
-    fn add_entry(&mut self, cib: &Document, acls: NodeId, entry: NodeId, depth: usize) {
+    fn add_entry(&mut self, cib: &Document, acls: Element, entry: Element, depth: usize) {
         if depth > ROLE_DEPTH_MAX {
             return;
         }
@@ -104,7 +104,7 @@ impl Access {
             };
             let marks = match kind {
                 Some("role" | "role_ref") => {
-                    let role = |node: &NodeId| cib.name(*node) == Some("acl_role") && cib.id(*node) == cib.id(child);
+                    let role = |node: &Element| cib.name(*node) == Some("acl_role") && cib.id(*node) == cib.id(child);
                     if let Some(role) = cib.elements(acls).find(role).filter(|_| cib.id(child).is_some()) {
                         self.add_entry(cib, acls, role, depth + 1);
                     }
@@ -142,7 +142,7 @@ impl Access {
     pub(crate) fn check_new_element(
         &self,
         cib: &Document,
-        parent: NodeId,
+        parent: Element,
         (data, top): Data<'_>,
     ) -> Result<(), CibError> {
         let Some(first) = data.walk(top).nodes().find(|node| data.attributes(*node).next().is_some()) else {
@@ -164,10 +164,10 @@ impl Access {
     /// attributes outside `<acls>`.
     fn check_changes_without_rules(&self, cib: &Document, touched: &[Touched]) -> Result<(), CibError> {
         let created = |touched: &Touched| if let Touched::Created(node) = touched { Some(*node) } else { None };
-        let new: HashSet<NodeId> = touched.iter().filter_map(created).collect();
+        let new: HashSet<Element> = touched.iter().filter_map(created).collect();
         // The reference refuses the attributes of a new element. Its path therefore has no ids.
-        let path = |node: NodeId| {
-            let inside: Vec<NodeId> =
+        let path = |node: Element| {
+            let inside: Vec<Element> =
                 successors(Some(node), |node| cib.parent(*node)).take_while(|node| new.contains(node)).collect();
             let above = inside.last().map_or(Some(node), |top| cib.parent(*top));
             let names = inside.iter().rev().map(|node| format!("/{}", cib.name(*node).unwrap_or("comment")));
@@ -229,7 +229,7 @@ impl Access {
     ///
     /// # Errors
     /// [`CibError::Denied`] if the evaluation of a rule costs too much.
-    pub fn permissions(&self, cib: &Document) -> Result<HashMap<NodeId, Permission>, CibError> {
+    pub fn permissions(&self, cib: &Document) -> Result<HashMap<Element, Permission>, CibError> {
         let allowed = self.evaluate(cib)?;
         let permission =
             |node| match successors(Some(node), |node| cib.parent(*node)).find_map(|node| allowed.marks.get(&node)) {
@@ -242,8 +242,8 @@ impl Access {
 
     /// Returns the elements that the rules select, each with the kinds of its rules. Skips invalid XPaths. Returns
     /// [`CibError::Denied`] if an XPath costs too much.
-    fn mark_elements(&self, cib: &Document) -> Result<HashMap<NodeId, Marks>, CibError> {
-        let mut marks: HashMap<NodeId, Marks> = HashMap::new();
+    fn mark_elements(&self, cib: &Document) -> Result<HashMap<Element, Marks>, CibError> {
+        let mut marks: HashMap<Element, Marks> = HashMap::new();
         for (mode, xpath) in &self.rules {
             let Some(xpath) = xpath else { continue };
             match xpath.elements(cib) {
@@ -258,7 +258,7 @@ impl Access {
 
 /// Returns the XPath of a permission, or builds one from its object type, reference and attribute. Returns `None` if it
 /// has no XPath, object type or reference.
-fn permission_xpath(cib: &Document, permission: NodeId) -> Option<String> {
+fn permission_xpath(cib: &Document, permission: Element) -> Option<String> {
     let attribute = |names: [&str; 2]| names.into_iter().find_map(|name| cib.attribute(permission, name));
     if let Some(xpath) = cib.attribute(permission, "xpath") {
         return Some(xpath.to_owned());
@@ -374,7 +374,7 @@ impl Allowed<'_> {
     }
 
     /// Returns whether a new element is scaffolding or writable for the user. Traces the decision.
-    fn can_create(&self, cib: &Document, node: NodeId) -> bool {
+    fn can_create(&self, cib: &Document, node: Element) -> bool {
         let name = cib.name(node).unwrap_or("comment");
         if is_scaffolding(cib, node) {
             self.access.trace_scaffolding(name, cib.id(node));
@@ -391,7 +391,7 @@ impl Allowed<'_> {
     }
 
     /// Traces that the user may not write to `node` at a path. `within` is the element at which the search for a rule starts.
-    fn trace_denial(&self, cib: &Document, node: NodeId, within: NodeId, path: impl FnOnce() -> String) {
+    fn trace_denial(&self, cib: &Document, node: Element, within: Element, path: impl FnOnce() -> String) {
         self.access.trace(CHECK, || {
             let rule = match (self.own_decision(node), self.nearest_decision(cib, within)) {
                 (Some(_), _) => "",
@@ -403,7 +403,7 @@ impl Allowed<'_> {
     }
 
     /// Returns whether an element's own marks allow writing; `None` if it has neither a `write` nor a `deny` mark.
-    fn own_decision(&self, node: NodeId) -> Option<bool> {
+    fn own_decision(&self, node: Element) -> Option<bool> {
         match self.marks.get(&node) {
             Some(marks) if marks.contains(Marks::DENY) => Some(false),
             Some(marks) if marks.contains(Marks::WRITE) => Some(true),
@@ -412,17 +412,17 @@ impl Allowed<'_> {
     }
 
     /// Returns whether the nearest `write` or `deny` mark from `from` upwards allows writing; `None` if there is none.
-    fn nearest_decision(&self, cib: &Document, from: NodeId) -> Option<bool> {
+    fn nearest_decision(&self, cib: &Document, from: Element) -> Option<bool> {
         successors(Some(from), |node| cib.parent(*node)).find_map(|node| self.own_decision(node))
     }
 
     /// Returns whether the user may change an element. Without a mark on it or an ancestor, the user may not.
-    fn can_write(&self, cib: &Document, from: NodeId) -> bool {
+    fn can_write(&self, cib: &Document, from: Element) -> bool {
         self.nearest_decision(cib, from).unwrap_or(false)
     }
 }
 
 /// Returns whether every user may create an element: it has only an `id` and is no access rule.
-fn is_scaffolding(cib: &Document, node: NodeId) -> bool {
+fn is_scaffolding(cib: &Document, node: Element) -> bool {
     cib.attributes(node).all(|attribute| attribute.name() == "id") && !cib.path(node).contains("/acls/")
 }

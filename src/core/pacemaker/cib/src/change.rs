@@ -8,7 +8,7 @@ use crate::{
 };
 use core_types::{Change as Since, Release};
 use core_values::evaluate_increment;
-use core_xml::{Document, NodeId, Patchset, Touched, Version, is_cib_digest};
+use core_xml::{Document, Element, Patchset, Touched, Version, is_cib_digest};
 
 /// The origin of a request, for the attributes that record the last change.
 #[derive(Clone, Copy, Debug, Default)]
@@ -308,7 +308,7 @@ impl Cib {
                 Touched::Deleted { .. } => None,
             })
         };
-        let nodes: Vec<NodeId> = if replaced { all() } else { changed().collect() };
+        let nodes: Vec<Element> = if replaced { all() } else { changed().collect() };
         for node in nodes {
             let names = self.document.attributes(node);
             let values: Vec<(String, String)> = names
@@ -415,7 +415,7 @@ impl Cib {
     /// is set, and otherwise returns [`CibError::NotFound`].
     fn merge_or_create(
         &mut self,
-        top: NodeId,
+        top: Element,
         data: Data<'_>,
         options: CallOptions,
         increments: Increments,
@@ -495,7 +495,7 @@ impl Cib {
         let (data, element) = request.data.ok_or(CibError::Invalid)?;
         let section = section::find(&self.document, request.section);
         let of_section = data.name(element) == request.section;
-        let targets: Vec<NodeId> = if of_section { data.elements(element).collect() } else { vec![element] };
+        let targets: Vec<Element> = if of_section { data.elements(element).collect() } else { vec![element] };
         if let Some(section) = section {
             delete_targets(&mut self.document, section, data, &targets);
         }
@@ -533,14 +533,14 @@ impl Cib {
     }
 
     /// Deletes an element, unless it was deleted together with its parent.
-    fn remove_if_attached(&mut self, element: NodeId) {
+    fn remove_if_attached(&mut self, element: Element) {
         if self.document.is_attached(element) {
             self.document.remove(element);
         }
     }
 
     /// Removes an element and appends the new one as its parent's last child, as the reference does.
-    fn replace_at(&mut self, element: NodeId, data: Option<Data<'_>>) {
+    fn replace_at(&mut self, element: Element, data: Option<Data<'_>>) {
         let Some(parent) = self.document.parent(element).filter(|_| self.document.is_attached(element)) else { return };
         self.document.remove(element);
         if let Some((data, top)) = data {
@@ -550,7 +550,7 @@ impl Cib {
 }
 
 /// Returns the version in an element's attributes. Missing parts are 0.
-fn version(document: &Document, node: NodeId) -> Version {
+fn version(document: &Document, node: Element) -> Version {
     Version::of(document, node, Version::default())
 }
 

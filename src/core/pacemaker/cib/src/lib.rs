@@ -31,7 +31,7 @@ pub use section::{part_of, xpath as section_xpath};
 
 pub use core_messages::cib::{CallOptions, CibError, Operation};
 use core_types::Release;
-use core_xml::{Document, NodeId, compare_versions};
+use core_xml::{Document, Element, compare_versions};
 
 /// A CIB.
 #[derive(Clone, Debug)]
@@ -95,7 +95,7 @@ impl Cib {
 
     /// Returns the element of a section, if present. Unknown names select the whole CIB.
     #[must_use]
-    pub fn section(&self, section: Option<&str>) -> Option<NodeId> {
+    pub fn section(&self, section: Option<&str>) -> Option<Element> {
         section::find(&self.document, section)
     }
 

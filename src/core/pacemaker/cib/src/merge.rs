@@ -4,11 +4,11 @@
 
 use crate::CibError;
 use core_values::evaluate_increment;
-use core_xml::{ChildIndex, Document, Kind, Limits, NodeId, Wanted};
+use core_xml::{ChildIndex, Document, Element, Kind, Limits, Wanted};
 use std::collections::{HashMap, VecDeque};
 
 /// An element of a request's data.
-pub(crate) type Data<'a> = (&'a Document, NodeId);
+pub(crate) type Data<'a> = (&'a Document, Element);
 
 /// Maximum number of deletions for which a section is searched again each time, without an index.
 const SEARCHES_MAX: usize = 16;
@@ -38,10 +38,10 @@ impl Merger {
     pub(crate) fn merge_into_match(
         &mut self,
         cib: &mut Document,
-        top: NodeId,
+        top: Element,
         (data, element): Data<'_>,
     ) -> Result<bool, CibError> {
-        let same = |node: &NodeId| cib.name(*node) == data.name(element) && cib.id(*node) == data.id(element);
+        let same = |node: &Element| cib.name(*node) == data.name(element) && cib.id(*node) == data.id(element);
         // each result of an operation would otherwise visit the histories of all earlier nodes
         let state = data.is_named(element, "node_state").then(|| cib.elements(top).find(same)).flatten();
         let Some(found) = state.or_else(|| cib.walk(top).nodes().find(same)) else { return Ok(false) };
@@ -53,7 +53,7 @@ impl Merger {
     pub(crate) fn add(
         &mut self,
         cib: &mut Document,
-        parent: NodeId,
+        parent: Element,
         (data, element): Data<'_>,
     ) -> Result<(), CibError> {
         let name = data.name(element).ok_or(CibError::Invalid)?;
@@ -65,7 +65,7 @@ impl Merger {
 
     /// Merges `element` and its descendants into `target` and adds what is missing (`pcmk__xml_update()`). Children match
     /// by name and `id`, or else `id-ref`.
-    fn merge(&mut self, cib: &mut Document, target: NodeId, (data, element): Data<'_>) -> Result<(), CibError> {
+    fn merge(&mut self, cib: &mut Document, target: Element, (data, element): Data<'_>) -> Result<(), CibError> {
         self.merge_attributes(cib, target, (data, element))?;
         for child in data.children(element) {
             let Some(name) = data.name(child) else {
@@ -84,7 +84,7 @@ impl Merger {
 
     /// Adds or merges an element with its descendants (`update_cib_object()`). Its attribute `replace` lists child elements,
     /// separated by commas, that are removed first.
-    fn add_or_merge(&mut self, cib: &mut Document, parent: NodeId, (data, element): Data<'_>) -> Result<(), CibError> {
+    fn add_or_merge(&mut self, cib: &mut Document, parent: Element, (data, element): Data<'_>) -> Result<(), CibError> {
         let Some(name) = data.name(element) else {
             self.merge_comment(cib, parent, (data, element));
             return Ok(());
@@ -109,7 +109,7 @@ impl Merger {
     fn merge_attributes(
         &mut self,
         cib: &mut Document,
-        target: NodeId,
+        target: Element,
         (data, element): Data<'_>,
     ) -> Result<(), CibError> {
         let mut has_grown = false;
@@ -128,7 +128,7 @@ impl Merger {
     }
 
     /// Adds a comment, unless the parent has one with the same text, ignoring case. Ignores other kinds of nodes.
-    fn merge_comment(&mut self, cib: &mut Document, target: NodeId, (data, node): Data<'_>) {
+    fn merge_comment(&mut self, cib: &mut Document, target: Element, (data, node): Data<'_>) {
         if let Kind::Comment(comment) = data.kind(node)
             && self.index.find(cib, target, Wanted::Comment(comment)).is_none()
         {
@@ -143,18 +143,18 @@ impl Merger {
 ///
 /// # Errors
 /// [`CibError::TooLong`] if an element gets too many attributes.
-pub fn merge_into(document: &mut Document, target: NodeId, data: &Document) -> Result<(), CibError> {
+pub fn merge_into(document: &mut Document, target: Element, data: &Document) -> Result<(), CibError> {
     Merger::new(Increments::Evaluated).merge(document, target, (data, data.root()))
 }
 
 /// Returns the first element below `top` that a replacement or deletion refers to.
-pub(crate) fn find_target(cib: &Document, top: NodeId, data: Data<'_>, delete: bool) -> Option<NodeId> {
+pub(crate) fn find_target(cib: &Document, top: Element, data: Data<'_>, delete: bool) -> Option<Element> {
     cib.walk(top).nodes().skip(1).find(|node| is_target(cib, *node, data, delete))
 }
 
 /// Returns whether a replacement or deletion refers to a node (`replace_xml_child()`). The name must match, and the `id` if
 /// one is given. With `delete`, all given attributes must match.
-fn is_target(cib: &Document, node: NodeId, (data, element): Data<'_>, delete: bool) -> bool {
+fn is_target(cib: &Document, node: Element, (data, element): Data<'_>, delete: bool) -> bool {
     let has =
         |name: &str, value: &str| cib.attribute(node, name).is_some_and(|found| found.eq_ignore_ascii_case(value));
     cib.name(node).is_some_and(|found| found.eq_ignore_ascii_case(data.name(element).unwrap_or_default()))
@@ -163,7 +163,7 @@ fn is_target(cib: &Document, node: NodeId, (data, element): Data<'_>, delete: bo
 }
 
 /// Deletes the first match below `top` for each of these elements of the data. The CIB's changes must be tracked.
-pub(crate) fn delete_targets(cib: &mut Document, top: NodeId, data: &Document, elements: &[NodeId]) {
+pub(crate) fn delete_targets(cib: &mut Document, top: Element, data: &Document, elements: &[Element]) {
     let mut candidates = (elements.len() > SEARCHES_MAX).then(|| Candidates::below(cib, top));
     for element in elements {
         let found = match &mut candidates {
@@ -177,11 +177,11 @@ pub(crate) fn delete_targets(cib: &mut Document, top: NodeId, data: &Document, e
 }
 
 /// The elements of a section in document order, under each of their [`search_keys`].
-struct Candidates(HashMap<String, VecDeque<NodeId>>);
+struct Candidates(HashMap<String, VecDeque<Element>>);
 
 impl Candidates {
-    fn below(cib: &Document, top: NodeId) -> Candidates {
-        let mut lists: HashMap<String, VecDeque<NodeId>> = HashMap::new();
+    fn below(cib: &Document, top: Element) -> Candidates {
+        let mut lists: HashMap<String, VecDeque<Element>> = HashMap::new();
         for node in cib.walk(top).nodes().skip(1) {
             for key in search_keys(cib, node) {
                 lists.entry(key).or_default().push_back(node);
@@ -191,7 +191,7 @@ impl Candidates {
     }
 
     /// Returns the first element that a deletion refers to. Searches only the shortest list that must contain it.
-    fn find(&mut self, cib: &Document, data: Data<'_>) -> Option<NodeId> {
+    fn find(&mut self, cib: &Document, data: Data<'_>) -> Option<Element> {
         let rarest = search_keys(data.0, data.1).min_by_key(|key| self.0.get(key).map_or(0, VecDeque::len))?;
         let list = self.0.get_mut(&rarest)?;
         while list.front().is_some_and(|node| !cib.is_attached(*node)) {
@@ -202,7 +202,7 @@ impl Candidates {
 }
 
 /// Returns an element's name alone and with each of its attributes, in lower case.
-fn search_keys(document: &Document, node: NodeId) -> impl Iterator<Item = String> {
+fn search_keys(document: &Document, node: Element) -> impl Iterator<Item = String> {
     let name = document.name(node).unwrap_or_default();
     let pairs = document.attributes(node).map(move |pair| format!("{name} {}={}", pair.name(), pair.value()));
     pairs.chain([name.to_owned()]).map(|key| key.to_ascii_lowercase())

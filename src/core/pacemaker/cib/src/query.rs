@@ -1,13 +1,13 @@
 //! Queries of a CIB.
 
 use crate::{Access, CallOptions, Cib, CibError, section};
-use core_xml::{Document, NodeId, XPath, XPathError};
+use core_xml::{Document, Element, XPath, XPathError};
 
 /// The result of a query.
 #[derive(Clone, Debug)]
 pub enum Answer {
     /// An element of the CIB itself, with its descendants.
-    Element(NodeId),
+    Element(Element),
     /// A new document.
     Made(Document),
 }
@@ -43,7 +43,7 @@ impl Cib {
     /// # Errors
     /// [`CibError::NotFound`] if there are none or the XPath is invalid, as in the reference. [`CibError::Invalid`] if the
     /// evaluation costs too much.
-    pub(crate) fn find_xpath(&self, xpath: &str) -> Result<Vec<NodeId>, CibError> {
+    pub(crate) fn find_xpath(&self, xpath: &str) -> Result<Vec<Element>, CibError> {
         let found = XPath::parse(xpath).and_then(|xpath| xpath.elements(&self.document));
         match found {
             Ok(elements) if !elements.is_empty() => Ok(elements),
@@ -82,7 +82,7 @@ impl Cib {
     }
 
     /// Returns a document with only an element's name and attributes.
-    fn copy_without_children(&self, element: NodeId) -> Document {
+    fn copy_without_children(&self, element: Element) -> Document {
         let mut shallow = Document::new(self.document.name(element).unwrap_or_default());
         let root = shallow.root();
         for attribute in self.document.attributes(element) {

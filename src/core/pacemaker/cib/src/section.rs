@@ -1,7 +1,7 @@
 //! The sections of a CIB (`lib/common/cib.c`).
 
 use crate::Cib;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// Sections under `/cib/configuration`. `status` and `configuration` itself are under `/cib`.
 const IN_CONFIGURATION: [&str; 10] = [
@@ -39,7 +39,7 @@ pub fn xpath(section: &str) -> Option<String> {
 
 /// Returns the element of a section, or `None` if it is missing (`pcmk_find_cib_element()`). If the document has another root,
 /// searches the first `<cib>` in it.
-pub(crate) fn find(cib: &Document, section: Option<&str>) -> Option<NodeId> {
+pub(crate) fn find(cib: &Document, section: Option<&str>) -> Option<Element> {
     let top = cib.walk(cib.root()).nodes().find(|node| cib.name(*node) == Some("cib"))?;
     path(section).into_iter().try_fold(top, |node, name| cib.child(node, Some(name)))
 }
@@ -47,13 +47,13 @@ pub(crate) fn find(cib: &Document, section: Option<&str>) -> Option<NodeId> {
 /// Returns the section's part of a request's data if the data is a whole CIB, because clients may send either. Returns
 /// `None` unless there is exactly one.
 #[must_use]
-pub fn part_of(document: &Document, data: NodeId, section: Option<&str>) -> Option<NodeId> {
+pub fn part_of(document: &Document, data: Element, section: Option<&str>) -> Option<Element> {
     let path = path(section);
     if !is_known(section) || document.name(data) != Some("cib") {
         return Some(data);
     }
     let wholes = document.walk(data).nodes().filter(|node| document.name(*node) == Some("cib")).collect();
-    let parts: Vec<NodeId> = path.into_iter().fold(wholes, |parents: Vec<NodeId>, name| {
+    let parts: Vec<Element> = path.into_iter().fold(wholes, |parents: Vec<Element>, name| {
         let children = parents.into_iter().flat_map(|parent| document.elements(parent));
         children.filter(|child| document.name(*child) == Some(name)).collect()
     });
@@ -65,7 +65,7 @@ pub fn part_of(document: &Document, data: NodeId, section: Option<&str>) -> Opti
 
 impl Cib {
     /// Returns the element of a section and creates it if necessary. Returns `None` if its parent is missing, too.
-    pub(crate) fn section_or_new(&mut self, section: Option<&str>) -> Option<NodeId> {
+    pub(crate) fn section_or_new(&mut self, section: Option<&str>) -> Option<Element> {
         if let Some(found) = find(&self.document, section) {
             return Some(found);
         }

@@ -11,7 +11,7 @@ use core_messages::cib::{CallOptions, Command, Operation};
 use core_status::Task;
 use core_types::{Change, Release};
 use core_values::{is_controller_online, is_member, is_true};
-use core_xml::{Document, NodeId, compare_versions};
+use core_xml::{Document, Element, compare_versions};
 use std::{collections::BTreeMap, time::Duration};
 
 pub(crate) const STATUS: &str = "status";
@@ -182,7 +182,7 @@ pub(crate) fn append_state(
     fields: Fields,
     form: StateForm,
     origin: &str,
-) -> NodeId {
+) -> Element {
     let state = append(document, document.root(), NODE_STATE, &[("id", &node.id), ("uname", &node.name)]);
     // if another one has left, the CIB may say that it had stopped
     let expected = peer.expected().name();
@@ -207,13 +207,13 @@ pub(crate) fn append_state(
 }
 
 /// Appends an empty history to the state of the node with this id. Returns the element for its resources.
-pub(crate) fn append_history(document: &mut Document, state: NodeId, id: &str) -> NodeId {
+pub(crate) fn append_history(document: &mut Document, state: Element, id: &str) -> Element {
     let history = append(document, state, "lrm", &[("id", id)]);
     append(document, history, "lrm_resources", &[])
 }
 
 /// Appends an element with attributes to `parent`, and returns it.
-pub(crate) fn append(document: &mut Document, parent: NodeId, name: &str, attributes: &[(&str, &str)]) -> NodeId {
+pub(crate) fn append(document: &mut Document, parent: Element, name: &str, attributes: &[(&str, &str)]) -> Element {
     let node = document.append_element(parent, name);
     for (name, value) in attributes {
         document.set_attribute(node, name, value);
@@ -251,23 +251,23 @@ pub(crate) fn request(operation: Operation, options: CallOptions) -> Command {
 }
 
 /// Returns the children of the element at the end of a path of element names, which begins below the root.
-pub(crate) fn elements_at<'a>(cib: &'a Document, path: &[&str]) -> impl Iterator<Item = NodeId> + use<'a> {
+pub(crate) fn elements_at<'a>(cib: &'a Document, path: &[&str]) -> impl Iterator<Item = Element> + use<'a> {
     let parent = path.iter().try_fold(cib.root(), |node, name| cib.child(node, Some(name)));
     parent.into_iter().flat_map(|parent| cib.elements(parent))
 }
 
 /// Returns the elements with a name in the subtree of `top`.
-pub(crate) fn descendants<'a>(cib: &'a Document, top: NodeId, name: &'a str) -> impl Iterator<Item = NodeId> + 'a {
+pub(crate) fn descendants<'a>(cib: &'a Document, top: Element, name: &'a str) -> impl Iterator<Item = Element> + 'a {
     cib.walk(top).nodes().filter(move |node| cib.name(*node) == Some(name))
 }
 
 /// Returns whether a `node_state` says that its node is online.
-pub(crate) fn is_online(cib: &Document, state: NodeId) -> bool {
+pub(crate) fn is_online(cib: &Document, state: Element) -> bool {
     let has = |name, is_set: fn(&str) -> bool| cib.attribute(state, name).is_some_and(is_set);
     has("in_ccm", is_member) && (has("crmd", is_controller_online) || has(IS_REMOTE, is_true))
 }
 
 /// Returns the task of an entry in a history, or of an action in a graph.
-pub(crate) fn task_of(document: &Document, element: NodeId) -> Option<Task> {
+pub(crate) fn task_of(document: &Document, element: Element) -> Option<Task> {
     document.attribute(element, "operation").map(Task::of)
 }

@@ -23,7 +23,7 @@ use core_history::Record;
 use core_messages::cib::CallOptions;
 use core_status::{Task, operation_key, without_instance};
 use core_types::Level;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// XPath condition for a history whose last operation shows that the resource is inactive. Pending ones have the call id -1.
@@ -53,7 +53,7 @@ pub(crate) struct Forgotten(BTreeMap<(String, String), Unknown>);
 
 /// Returns whether a history has no result, or if on a remote node the entry of an operation under way has replaced its last
 /// one. On a member, the join has removed such entries.
-fn is_unknown(cib: &Document, state: NodeId, history: NodeId) -> bool {
+fn is_unknown(cib: &Document, state: Element, history: Element) -> bool {
     let is_pending = |entry| {
         cib.integer(entry, "op-status") == Some(ExecStatus::Pending as i32) && cib.integer(entry, "interval") == Some(0)
     };
@@ -63,7 +63,7 @@ fn is_unknown(cib: &Document, state: NodeId, history: NodeId) -> bool {
 }
 
 /// Returns whether the last entry of a history shows its resource as inactive, as [`IS_INACTIVE`] does.
-fn is_inactive(cib: &Document, history: NodeId) -> bool {
+fn is_inactive(cib: &Document, history: Element) -> bool {
     cib.elements(history).max_by_key(|entry| cib.integer(*entry, "call-id")).is_some_and(|entry| {
         let result = (task_of(cib, entry), cib.integer(entry, "rc-code"));
         matches!(result, (Some(Task::Stop), Some(ocf::OK)) | (Some(Task::Monitor), Some(ocf::NOT_RUNNING)))
@@ -71,8 +71,8 @@ fn is_inactive(cib: &Document, history: NodeId) -> bool {
 }
 
 /// Returns whether no operation in a history is later than its last failure.
-fn ends_with_failure(cib: &Document, history: NodeId) -> bool {
-    let is_failure = |entry: NodeId| cib.id(entry).is_some_and(is_last_failure);
+fn ends_with_failure(cib: &Document, history: Element) -> bool {
+    let is_failure = |entry: Element| cib.id(entry).is_some_and(is_last_failure);
     cib.elements(history)
         .max_by_key(|entry| (cib.integer(*entry, "call-id"), is_failure(*entry)))
         .is_some_and(is_failure)
@@ -80,8 +80,8 @@ fn ends_with_failure(cib: &Document, history: NodeId) -> bool {
 
 /// Returns the histories on the nodes that the scheduler trusts, each with its node's state: online ones, and members that have
 /// stopped.
-fn histories(cib: &Document) -> impl Iterator<Item = (NodeId, NodeId)> {
-    let is_trusted = |state: &NodeId| is_online(cib, *state) || cib.attribute(*state, "expected") == Some("down");
+fn histories(cib: &Document) -> impl Iterator<Item = (Element, Element)> {
+    let is_trusted = |state: &Element| is_online(cib, *state) || cib.attribute(*state, "expected") == Some("down");
     let states = elements_at(cib, &[STATUS]).filter(is_trusted);
     states.flat_map(|state| descendants(cib, state, "lrm_resource").map(move |history| (state, history)))
 }
@@ -124,7 +124,7 @@ impl Forgotten {
         let can_migrate =
             descendants(cib, cib.root(), "nvpair").any(|pair| cib.attribute(pair, "name") == Some("allow-migrate"));
         let moved: BTreeSet<&str> = self.0.keys().filter(|_| can_migrate).map(|(_, id)| id.as_str()).collect();
-        let is_outdated = |(state, history): &(NodeId, NodeId)| {
+        let is_outdated = |(state, history): &(Element, Element)| {
             let [node, id] = [*state, *history].map(|element| cib.id(element).unwrap_or_default());
             self.0.contains_key(&(node.to_owned(), id.to_owned())) || (moved.contains(id) && is_inactive(cib, *history))
         };
@@ -185,8 +185,8 @@ pub(crate) fn renew_uncounted_failures(cib: &mut Document, context: &Context) {
     let time_of = |cib: &Document, entry| {
         cib.attribute(entry, "last-rc-change").and_then(|time| time.parse().ok()).unwrap_or(0_i64)
     };
-    let find = |(state, history): (NodeId, NodeId)| {
-        let order = |entry: &NodeId| (cib.integer(*entry, "call-id"), time_of(cib, *entry));
+    let find = |(state, history): (Element, Element)| {
+        let order = |entry: &Element| (cib.integer(*entry, "call-id"), time_of(cib, *entry));
         let last = cib.elements(history).max_by_key(order).filter(|last| cib.id(*last).is_some_and(is_last_failure))?;
         let interval = cib.integer(last, "interval").filter(|interval| *interval > 0)?;
         let count = format!("fail-count-{}#monitor_{interval}", without_instance(cib.id(history)?));

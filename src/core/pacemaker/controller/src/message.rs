@@ -2,7 +2,7 @@
 
 use core_messages::controller::{Request, add_data, part};
 use core_types::Release;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// A request that has no reference yet. The controller numbers its messages in the order in which they leave.
 #[derive(Debug)]
@@ -13,7 +13,7 @@ pub(crate) struct Message {
     host: Option<String>,
     attributes: Vec<(&'static str, String)>,
     /// A document, and those of its elements that are the message's data.
-    data: Option<(Document, Vec<NodeId>)>,
+    data: Option<(Document, Vec<Element>)>,
 }
 
 impl Message {

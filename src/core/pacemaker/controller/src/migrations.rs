@@ -6,7 +6,7 @@ use crate::{
 };
 use core_agents::ocf;
 use core_status::Task;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// A resource whose last operation on a node is `migrate_to`.
 #[derive(Clone, Debug)]
@@ -43,7 +43,7 @@ impl Migrations {
     /// the migration.
     pub(crate) fn need_probes(&self, cib: &Document) -> bool {
         self.0.iter().filter(|departure| departure.has_succeeded).any(|Departure { resource, target, .. }| {
-            let is_target = |state: &NodeId| is_online(cib, *state) && cib.attribute(*state, "uname") == Some(target);
+            let is_target = |state: &Element| is_online(cib, *state) && cib.attribute(*state, "uname") == Some(target);
             let lacks_it = |state| descendants(cib, state, "lrm_resource").all(|other| cib.id(other) != Some(resource));
             elements_at(cib, &[STATUS]).filter(is_target).any(lacks_it)
         })

@@ -10,24 +10,24 @@ use crate::{
 };
 use core_messages::cib::CallOptions;
 use core_types::Level;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// Path of the section with the nodes.
 const NODES: [&str; 2] = ["configuration", "nodes"];
 
 /// Reads a `node` or `node_state` element. Returns `None` without an id or a name.
-pub(crate) fn read_entry(cib: &Document, element: NodeId) -> Option<Entry> {
+pub(crate) fn read_entry(cib: &Document, element: Element) -> Option<Entry> {
     Some(Entry { id: cib.id(element)?.to_owned(), name: cib.attribute(element, "uname")?.to_owned() })
 }
 
 /// Returns whether a `node` or `node_state` element is that of a remote node.
-pub(crate) fn is_remote(cib: &Document, element: NodeId) -> bool {
+pub(crate) fn is_remote(cib: &Document, element: Element) -> bool {
     cib.attribute(element, "type") == Some("remote")
         || cib.attribute(element, IS_REMOTE).is_some_and(core_values::is_true)
 }
 
 /// Returns the `node_state` of the node with this id.
-fn find_state(cib: &Document, id: u32) -> Option<NodeId> {
+fn find_state(cib: &Document, id: u32) -> Option<Element> {
     let id = id.to_string();
     elements_at(cib, &[STATUS]).find(|state| cib.id(*state) == Some(&id))
 }
@@ -102,7 +102,7 @@ pub(crate) fn correct_nodes(cib: &Document, context: &mut Context) -> bool {
 /// Records nodes as absent that are members according to the CIB alone: it was restored, or is older than this controller.
 /// Returns whether there were any.
 fn record_absent_nodes(cib: &Document, context: &mut Context) -> bool {
-    let is_member = |state: &NodeId| cib.attribute(*state, "in_ccm").is_some_and(core_values::is_member);
+    let is_member = |state: &Element| cib.attribute(*state, "in_ccm").is_some_and(core_values::is_member);
     let states = elements_at(cib, &[STATUS]).filter(|state| is_member(state) && !is_remote(cib, *state));
     let is_absent = |entry: &Entry| {
         entry

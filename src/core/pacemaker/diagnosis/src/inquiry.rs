@@ -99,7 +99,7 @@ fn find_trail(status: &Status, rsc: RscId, local_node: &str) -> Option<Trail> {
             matches!(entry.task, Task::Start | Task::Stop | Task::MigrateFrom | Task::Promote | Task::Demote)
         })
         .max_by_key(|entry| entry.changed)?;
-    let is_other = |node: &core_status::NodeId| {
+    let is_other = |node: &core_status::NodeIndex| {
         !status[*node].name.eq_ignore_ascii_case(local_node) && !status.is_guest_or_remote(*node)
     };
     let nodes = status.dc.filter(is_other).map_or_else(|| status.nodes.ids().filter(is_other).collect(), |dc| vec![dc]);

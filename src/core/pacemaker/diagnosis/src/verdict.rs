@@ -4,7 +4,7 @@ use crate::{Finding, Severity, advice, plan};
 use core_agents::ocf;
 use core_messages::fencer::{HistoryEntry, State};
 use core_scheduler::{Ground, Happening, Plan, Tense, enumerate, with_ticket_losses};
-use core_status::{NodeId, Role, RscFlags, RscId, Status};
+use core_status::{NodeIndex, Role, RscFlags, RscId, Status};
 use core_values::format_score;
 use std::collections::{HashMap, HashSet};
 
@@ -190,7 +190,7 @@ fn of_cluster(status: &Status) -> Vec<Finding> {
 }
 
 /// Judges a node. The state of a bundle's node is that of its container, unless it is unclean.
-fn of_node(status: &Status, id: NodeId) -> Option<Finding> {
+fn of_node(status: &Status, id: NodeIndex) -> Option<Finding> {
     let node = &status[id];
     let is_red =
         |(name, value): (&String, &String)| name.starts_with("#health") && ["red", "yellow"].contains(&value.as_str());

@@ -8,7 +8,7 @@ use crate::{Settings, WATCHDOG_DEVICE};
 use core_messages::fencer::{Device, Level};
 use core_peers::Host;
 use core_placement::{Locations, apply_criteria, is_in_effect};
-use core_status::{Input, NodeId, Role, RscId, Status};
+use core_status::{Input, NodeIndex, Role, RscId, Status};
 use core_types::{Level as Priority, LogLine, Release};
 use core_values::{DateTime, format_score, watchdog_timeout};
 use core_xml::Document;
@@ -100,7 +100,7 @@ impl Configuration {
 }
 
 /// Adds the fence devices in a resource that a node may use (`cib_device_update()`).
-fn add_devices(status: &Status, rsc: RscId, node: NodeId, devices: &mut Vec<Device>, lines: &mut Vec<LogLine>) {
+fn add_devices(status: &Status, rsc: RscId, node: NodeIndex, devices: &mut Vec<Device>, lines: &mut Vec<LogLine>) {
     const FUNCTION: &str = "cib_device_update";
     let resource = &status[rsc];
     if !resource.children.is_empty() {
@@ -134,7 +134,7 @@ fn add_devices(status: &Status, rsc: RscId, node: NodeId, devices: &mut Vec<Devi
 }
 
 /// Returns the device that a primitive defines on a node.
-pub(crate) fn device_of(status: &Status, rsc: RscId, node: Option<NodeId>) -> Device {
+pub(crate) fn device_of(status: &Status, rsc: RscId, node: Option<NodeIndex>) -> Device {
     let definition = status.resources.definition(rsc);
     Device {
         id: definition.id.clone(),

@@ -9,7 +9,7 @@
 
 use core_types::leading_integer;
 use core_values::INFINITY;
-use core_xml::{Document, NodeId as Element};
+use core_xml::{Document, Element};
 use std::collections::{BTreeSet, HashMap, VecDeque};
 
 /// What carries out an action.

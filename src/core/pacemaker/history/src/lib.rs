@@ -10,7 +10,7 @@ pub use agent::AgentMetadata;
 use core_agents::{ExecStatus, has_failed, ocf};
 use core_messages::controller::TransitionKey;
 use core_status::{digested_parameters, operation_key, parameters_digest};
-use core_xml::{Document, Escapes, NodeId as Element};
+use core_xml::{Document, Element, Escapes};
 use std::collections::BTreeMap;
 
 /// Stands for a controller in the keys of transitions that no controller ran.

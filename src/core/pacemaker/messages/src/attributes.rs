@@ -2,7 +2,7 @@
 
 use crate::{cib::Acknowledgement, exit, nodes::NodeKey, set_attributes, set_root_attributes};
 use core_types::Release;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 
 /// Name of the daemon's socket and CPG group, and type of its messages.
@@ -195,7 +195,7 @@ pub struct Change {
 
 impl Change {
     /// Reads an element. Attributes that it does not have are those of the message's root.
-    fn of(message: &Document, node: NodeId) -> Change {
+    fn of(message: &Document, node: Element) -> Change {
         let attribute = |name| message.attribute(node, name).or_else(|| message.attribute(message.root(), name));
         let text = |name| attribute(name).map(str::to_owned);
         let is_set = |name| attribute(name).is_some_and(|value| !matches!(value, "" | "0"));
@@ -219,7 +219,7 @@ impl Change {
 
     /// Sets the change's fields as attributes of an element. Leaves out those that are `None`; flags are always
     /// written.
-    fn write(&self, message: &mut Document, node: NodeId) {
+    fn write(&self, message: &mut Document, node: Element) {
         let host_id = self.host_id.map(|id| id.to_string());
         let flag = |is_set| Some(if is_set { "1" } else { "0" });
         let attributes = [

@@ -12,7 +12,7 @@ use crate::{
     scheduler, set_root_attributes,
 };
 use core_types::{Release, leading_integer};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// Time in milliseconds that a controller has for a [`HistoryChange`].
 pub const TIMEOUT: u32 = 60_000;
@@ -177,7 +177,7 @@ pub enum ControllerAnswer<'a> {
     /// What it knows about a node.
     Node(NodeFacts<'a>),
     /// The element with the result of an operation.
-    Operation(Option<NodeId>),
+    Operation(Option<Element>),
     /// Its state.
     State(Status<'a>),
     /// The nodes that it knows from corosync.
@@ -223,7 +223,7 @@ pub enum LauncherAnswer<'a> {
 #[derive(Clone, Copy, Debug)]
 pub struct Plan<'a> {
     /// The element with the transition graph.
-    pub graph: Option<NodeId>,
+    pub graph: Option<Element>,
     /// The name of the file with its input.
     pub input: Option<&'a str>,
 }

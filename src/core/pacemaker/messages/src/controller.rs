@@ -8,7 +8,7 @@ use crate::{
     set_root_attributes,
 };
 use core_types::leading_integer;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::fmt;
 
 pub use crate::{
@@ -164,7 +164,7 @@ pub fn user_of(message: &Document) -> Option<&str> {
 
 /// Returns the first element inside a message's `crm_xml`; `None` if the message has no data.
 #[must_use]
-pub fn data_in(message: &Document) -> Option<NodeId> {
+pub fn data_in(message: &Document) -> Option<Element> {
     message.child(message.root(), Some(CONTENT)).and_then(|content| message.elements(content).next())
 }
 

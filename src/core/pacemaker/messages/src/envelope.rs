@@ -2,7 +2,7 @@
 
 use crate::set_root_attributes;
 use core_types::Release;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// The element with a message's content.
 pub(crate) const CONTENT: &str = "crm_xml";
@@ -94,7 +94,7 @@ pub fn empty_reply(request: &Document, origin: Option<&str>, release: Release) -
 }
 
 /// Adds a copy of the element `node` of `data` to a message, inside a new `crm_xml` element.
-pub fn add_data(message: &mut Document, data: &Document, node: NodeId) {
+pub fn add_data(message: &mut Document, data: &Document, node: Element) {
     let root = message.root();
     let holder = message.append_element(root, CONTENT);
     message.insert_copy(holder, None, data, node);

@@ -7,7 +7,7 @@
 //! Left to others: headers, compression and streams (`core_pcmk_ipc`, `core_peers`).
 #![forbid(unsafe_code)]
 
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 pub mod attributes;
 pub mod cib;
@@ -28,7 +28,7 @@ mod user;
 pub use user::{DAEMON_GROUP, DAEMON_USER, acting_user, is_privileged};
 
 /// Sets those attributes of an element that have a value.
-fn set_attributes(message: &mut Document, node: NodeId, attributes: &[(&str, Option<&str>)]) {
+fn set_attributes(message: &mut Document, node: Element, attributes: &[(&str, Option<&str>)]) {
     for (name, value) in attributes {
         if let Some(value) = value {
             message.set_attribute(node, name, value);

@@ -5,7 +5,7 @@ use crate::{
     set_root_attributes,
 };
 use core_types::Release;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// How a request names a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,7 +69,7 @@ pub struct KnownNode {
 }
 
 impl KnownNode {
-    fn read(answer: &Document, node: NodeId) -> KnownNode {
+    fn read(answer: &Document, node: Element) -> KnownNode {
         let text = |name| answer.attribute(node, name).map(str::to_owned);
         // the reference writes ids from 2^31 on as negative numbers
         let id = answer.id(node).and_then(|id| id.parse().or_else(|_| id.parse().map(i32::cast_unsigned)).ok());

@@ -6,7 +6,7 @@ use crate::{
     envelope::{self, CONTENT},
 };
 use core_types::Release;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// The scheduler's socket, and its name in messages.
 pub const NAME: &str = "pengine";
@@ -27,7 +27,7 @@ pub enum Request<'a> {
     /// Nothing: a client introduces itself.
     Hello,
     /// A transition for this CIB.
-    Plan(NodeId),
+    Plan(Element),
     /// A reply, which the scheduler does not expect.
     Reply,
     /// A message for this other program.

@@ -1,6 +1,6 @@
 //! The remote nodes and guests that a CIB names (`crm_remote_peer_cache_refresh()`).
 
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// A remote node or a guest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,13 +25,13 @@ pub fn remote_nodes(cib: &Document) -> impl Iterator<Item = RemoteNode<'_>> {
     states.filter_map(|state| in_status(cib, state)).chain(configured.filter_map(|node| in_configuration(cib, node)))
 }
 
-fn in_status(cib: &Document, state: NodeId) -> Option<RemoteNode<'_>> {
+fn in_status(cib: &Document, state: Element) -> Option<RemoteNode<'_>> {
     let attribute = |name| cib.attribute(state, name);
     let name = attribute("id").filter(|_| attribute("remote_node") == Some("true"))?;
     Some(RemoteNode { name, is_member: Some(attribute("in_ccm").is_none_or(core_values::is_member)) })
 }
 
-fn in_configuration(cib: &Document, node: NodeId) -> Option<RemoteNode<'_>> {
+fn in_configuration(cib: &Document, node: Element) -> Option<RemoteNode<'_>> {
     let attribute = |name| cib.attribute(node, name);
     let name = match cib.name(node)? {
         "primitive" if is_connection(attribute("provider"), attribute("type")) => attribute("id"),

@@ -1,7 +1,7 @@
 //! What else decides where a resource may run (`apply_node_criteria()`).
 
 use crate::{Location, Locations};
-use core_status::{Discovery, Failures, NodeId, RscFlags, RscId, Status, Task};
+use core_status::{Discovery, Failures, NodeIndex, RscFlags, RscId, Status, Task};
 use core_types::{Change, Level, leading_integer};
 use core_values::INFINITY;
 
@@ -88,7 +88,7 @@ fn add_stickiness(status: &mut Status, rsc: RscId) {
 /// Returns the resource that must leave a node because a primitive reached its `migration-threshold` there
 /// (`pcmk__threshold_reached()`). That is the whole clone for an anonymous instance. Returns `None` below the
 /// threshold, or if a failure was ignored.
-pub fn banned_by_threshold(status: &mut Status, rsc: RscId, node: NodeId) -> Option<RscId> {
+pub fn banned_by_threshold(status: &mut Status, rsc: RscId, node: NodeIndex) -> Option<RscId> {
     let threshold = status[rsc].migration_threshold;
     if threshold == 0 || status[rsc].is(RscFlags::FAILURE_IGNORED) {
         return None;
@@ -110,7 +110,7 @@ pub fn banned_by_threshold(status: &mut Status, rsc: RscId, node: NodeId) -> Opt
 
 /// Bans a primitive, or its anonymous clone, from a node where it failed too often. Returns the banned resource; `None`
 /// if the threshold is not reached or the fail count will be reset.
-fn ban_after_failures(status: &mut Status, rsc: RscId, node: NodeId) -> Option<RscId> {
+fn ban_after_failures(status: &mut Status, rsc: RscId, node: NodeIndex) -> Option<RscId> {
     if status.demands.will_reset_fail_count(rsc, node) {
         return None;
     }
@@ -121,7 +121,7 @@ fn ban_after_failures(status: &mut Status, rsc: RscId, node: NodeId) -> Option<R
 
 /// Bans a resource with exclusive discovery from `node`, unless that is one of its exclusive nodes
 /// (`apply_exclusive_discovery()`). Does the same for its children. Returns whether its discovery is exclusive.
-fn restrict_to_exclusive(status: &mut Status, rsc: RscId, node: NodeId) -> bool {
+fn restrict_to_exclusive(status: &mut Status, rsc: RscId, node: NodeIndex) -> bool {
     if !status[rsc].exclusive_discovery && !status[status.resources.top_level(rsc)].exclusive_discovery {
         return false;
     }

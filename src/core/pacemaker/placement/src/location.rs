@@ -2,10 +2,10 @@
 
 use crate::{Criterion, Target, resolve, sets_of};
 use core_rules::{Context, Location as RuleLocation, expand_captures, referenced};
-use core_status::{Discovery, Entry, HealthStrategy, Kind, NodeId, Role, RscId, Scores, Status};
+use core_status::{Discovery, Entry, HealthStrategy, Kind, NodeIndex, Role, RscId, Scores, Status};
 use core_types::Change;
 use core_values::{INFINITY, Pattern, PatternError, add_scores, is_true};
-use core_xml::NodeId as Element;
+use core_xml::Element;
 use std::{cell::Cell, collections::HashMap, rc::Rc};
 
 /// A resource's preferences for nodes (`pe__location_t`).
@@ -20,7 +20,7 @@ pub struct Location {
     /// Where the resource is probed.
     pub discovery: Discovery,
     /// Scores of nodes.
-    pub nodes: Vec<(NodeId, i32)>,
+    pub nodes: Vec<(NodeIndex, i32)>,
 }
 
 impl Location {
@@ -299,7 +299,7 @@ impl Locations {
 
     /// Adds a constraint to a resource's scores and to those inside it (`apply_location()`). Only the first member of a group
     /// gets the scores, because the others follow it.
-    fn apply_to(&mut self, status: &mut Status, rsc: RscId, location: &Rc<Location>, nodes: &[(NodeId, i32)]) {
+    fn apply_to(&mut self, status: &mut Status, rsc: RscId, location: &Rc<Location>, nodes: &[(NodeIndex, i32)]) {
         add_to_scores(status, rsc, location, nodes);
         let children = status[rsc].children.clone();
         match &status[rsc].kind {
@@ -311,7 +311,7 @@ impl Locations {
             }
             Kind::Group(group) => {
                 let is_colocated = group.is_colocated;
-                let neutral: Vec<(NodeId, i32)> = nodes.iter().map(|(node, _)| (*node, 0)).collect();
+                let neutral: Vec<(NodeIndex, i32)> = nodes.iter().map(|(node, _)| (*node, 0)).collect();
                 for (index, child) in children.into_iter().enumerate() {
                     self.apply_to(status, child, location, if index > 0 && is_colocated { &neutral } else { nodes });
                 }
@@ -344,7 +344,7 @@ fn is_score(text: &str) -> bool {
 
 /// Adds the scores in `nodes` to one resource, and applies the constraint's discovery where it is stricter. Does
 /// nothing if the constraint is for a role other than the resource's next role.
-fn add_to_scores(status: &mut Status, rsc: RscId, location: &Location, nodes: &[(NodeId, i32)]) {
+fn add_to_scores(status: &mut Status, rsc: RscId, location: &Location, nodes: &[(NodeIndex, i32)]) {
     if !location.applies_to(status, rsc) {
         return;
     }

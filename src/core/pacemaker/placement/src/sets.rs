@@ -3,7 +3,7 @@
 use core_rules::referenced;
 use core_status::{RscId, Status};
 use core_values::parse_boolean;
-use core_xml::NodeId as Element;
+use core_xml::Element;
 use std::collections::BTreeMap;
 
 /// What a name in a constraint stands for.

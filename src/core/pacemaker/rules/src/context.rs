@@ -3,7 +3,7 @@
 use crate::Role;
 use core_types::leading_integer;
 use core_values::DateTime;
-use core_xml::{Document, NodeId, compare_versions};
+use core_xml::{Document, Element, compare_versions};
 use std::{cell::Cell, cmp::Ordering, collections::BTreeMap};
 
 /// The subject of a rule (`pe_rule_eval_data_t`). Expressions about something that is `None` are false.
@@ -80,7 +80,7 @@ impl<'a> Context<'a> {
 
     /// Returns whether an `rsc_expression` matches the agent (`pe__eval_rsc_expr()`). A missing class or type matches
     /// any, but a missing provider matches only agents without one.
-    pub(crate) fn matches_agent(&self, document: &Document, expression: NodeId) -> bool {
+    pub(crate) fn matches_agent(&self, document: &Document, expression: Element) -> bool {
         let Some(agent) = self.agent.or(self.is_strict.then(Agent::default)) else { return false };
         let field = |name| document.attribute(expression, name);
         let is_match = |wanted: Option<&str>, value| wanted.is_none() || wanted == value;
@@ -91,7 +91,7 @@ impl<'a> Context<'a> {
 
     /// Returns whether an `op_expression` names the operation and, if it has an interval, that too
     /// (`pe__eval_op_expr()`).
-    pub(crate) fn matches_operation(&self, document: &Document, expression: NodeId) -> bool {
+    pub(crate) fn matches_operation(&self, document: &Document, expression: Element) -> bool {
         let Some((name, interval)) = self.operation else { return false };
         let wanted = document.attribute(expression, "interval").map(core_values::parse_interval);
         wanted.is_none_or(|wanted| wanted == Some(interval)) && document.attribute(expression, "name") == Some(name)
@@ -99,7 +99,7 @@ impl<'a> Context<'a> {
 
     /// Returns whether an `expression` about a node attribute is true (`pe__eval_attr_expr()`). In a location
     /// constraint, the expected value can come from a parameter or meta-attribute of the resource.
-    pub(crate) fn matches_node(&self, document: &Document, expression: NodeId) -> bool {
+    pub(crate) fn matches_node(&self, document: &Document, expression: Element) -> bool {
         let field = |name| document.attribute(expression, name);
         let Some(name) = field("attribute").filter(|_| self.node.is_some() || self.is_strict) else { return false };
         let mut wanted = field("value");
@@ -120,7 +120,7 @@ impl<'a> Context<'a> {
     }
 
     /// Returns whether an `expression` about `#role` is true. Only the roles of promotable clones count as defined.
-    pub(crate) fn matches_role(&self, document: &Document, expression: NodeId) -> bool {
+    pub(crate) fn matches_role(&self, document: &Document, expression: Element) -> bool {
         let field = |name| document.attribute(expression, name);
         let is_defined = self.role > Role::Started;
         let is_equal = field("value").and_then(Role::parse) == Some(self.role);

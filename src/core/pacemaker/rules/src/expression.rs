@@ -2,10 +2,10 @@
 
 use crate::{Context, spec, strict::is_valid_expression};
 use core_values::DateTime;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// Returns whether an expression is true (`pe_eval_subexpr()`).
-pub(crate) fn holds(document: &Document, expression: NodeId, context: &Context<'_>) -> bool {
+pub(crate) fn holds(document: &Document, expression: Element, context: &Context<'_>) -> bool {
     match document.name(expression) {
         _ if context.is_strict && !is_valid_expression(document, expression, context) => false,
         Some("date_expression") if context.is_time_known => {
@@ -39,7 +39,7 @@ pub enum Timing {
 impl Timing {
     /// Evaluates a date expression. Records when the result changes, except for a `date_spec`.
     #[must_use]
-    pub fn of(document: &Document, expression: NodeId, context: &Context<'_>) -> Timing {
+    pub fn of(document: &Document, expression: Element, context: &Context<'_>) -> Timing {
         let now = context.now;
         let moment = |name| document.attribute(expression, name).and_then(|text| DateTime::parse(text, now));
         let second_after = |mut time: DateTime| {

@@ -2,7 +2,7 @@
 
 use crate::{Context, expression, is_valid_rule};
 use core_values::DateTime;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// Maximum depth of nested rules. Rules can refer to each other in a cycle.
 const DEPTH_MAX: usize = 64;
@@ -11,14 +11,14 @@ const RULES_MAX: usize = 1000;
 
 /// Returns whether a block is in effect at a time. Expressions about anything but the time are false.
 #[must_use]
-pub fn rules_hold(document: &Document, block: NodeId, now: &DateTime) -> bool {
+pub fn rules_hold(document: &Document, block: Element, now: &DateTime) -> bool {
     Context::at(now).is_in_effect(document, block)
 }
 
 impl Context<'_> {
     /// Returns whether a block is in effect: it has no rule, or one that is true (`pe_eval_rules()`).
     #[must_use]
-    pub fn is_in_effect(&self, document: &Document, block: NodeId) -> bool {
+    pub fn is_in_effect(&self, document: &Document, block: Element) -> bool {
         let rules = document.elements(block).filter(|node| document.name(*node) == Some("rule"));
         let mut rules = rules.take(if self.is_strict { 1 } else { usize::MAX }).peekable();
         let mut left = RULES_MAX;
@@ -27,13 +27,13 @@ impl Context<'_> {
 
     /// Returns whether a rule is true (`pe_eval_expr()`).
     #[must_use]
-    pub fn matches(&self, document: &Document, rule: NodeId) -> bool {
+    pub fn matches(&self, document: &Document, rule: Element) -> bool {
         holds(document, rule, self, DEPTH_MAX, &mut { RULES_MAX })
     }
 
     /// Returns whether a part of a rule is true: an expression, or another rule (`pe_eval_subexpr()`).
     #[must_use]
-    pub fn matches_part(&self, document: &Document, part: NodeId) -> bool {
+    pub fn matches_part(&self, document: &Document, part: Element) -> bool {
         match document.name(part) {
             Some("rule") => self.matches(document, part),
             _ => expression::holds(document, part, self),
@@ -43,7 +43,7 @@ impl Context<'_> {
 
 /// Returns the node itself, or the only element with the same name and the id in `id-ref`, if any (`expand_idref()`).
 #[must_use]
-pub fn referenced(document: &Document, node: NodeId) -> Option<NodeId> {
+pub fn referenced(document: &Document, node: Element) -> Option<Element> {
     let Some(id) = document.attribute(node, "id-ref") else { return Some(node) };
     let mut found = document.with_id(id).iter().filter(|other| document.name(**other) == document.name(node));
     let first = found.next()?;
@@ -53,7 +53,7 @@ pub fn referenced(document: &Document, node: NodeId) -> Option<NodeId> {
 /// Returns whether a rule is true (`pe_eval_expr()`): all of its parts, or with `or` at least one. A rule whose
 /// `id-ref` cannot be resolved is true. A rule is false once `depth` or `left`, the remaining levels and rules, is used
 /// up.
-fn holds(document: &Document, rule: NodeId, context: &Context<'_>, depth: usize, left: &mut usize) -> bool {
+fn holds(document: &Document, rule: Element, context: &Context<'_>, depth: usize, left: &mut usize) -> bool {
     let (Some(depth), Some(remaining)) = (depth.checked_sub(1), left.checked_sub(1)) else { return false };
     *left = remaining;
     if context.is_strict && !is_valid_rule(document, rule) {

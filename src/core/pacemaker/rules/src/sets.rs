@@ -3,7 +3,7 @@
 use crate::{Context, referenced};
 use core_types::{Change, Release};
 use core_values::{DateTime, parse_score};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ pub const FIRST_OPTION_SET: &str = "cib-bootstrap-options";
 /// first, then the others by descending score. Does not evaluate rules; the caller decides whether earlier or later
 /// sets take precedence.
 #[must_use]
-pub fn sets_in(document: &Document, parent: NodeId, element: &str, first: &str) -> Vec<NodeId> {
+pub fn sets_in(document: &Document, parent: Element, element: &str, first: &str) -> Vec<Element> {
     sets_among(document, document.elements(parent), element, first)
 }
 
@@ -23,17 +23,17 @@ pub fn sets_in(document: &Document, parent: NodeId, element: &str, first: &str) 
 #[must_use]
 pub fn sets_among(
     document: &Document,
-    elements: impl Iterator<Item = NodeId>,
+    elements: impl Iterator<Item = Element>,
     element: &str,
     first: &str,
-) -> Vec<NodeId> {
-    let is_set = |node: &NodeId| document.name(*node) == Some(element);
+) -> Vec<Element> {
+    let is_set = |node: &Element| document.name(*node) == Some(element);
     by_precedence(document, elements.filter(is_set), first)
 }
 
 /// Resolves the `id-ref` of sets and sorts them as [`sets_in`] does.
-fn by_precedence(document: &Document, sets: impl Iterator<Item = NodeId>, first: &str) -> Vec<NodeId> {
-    let mut sets: Vec<NodeId> = sets.filter_map(|set| referenced(document, set)).collect();
+fn by_precedence(document: &Document, sets: impl Iterator<Item = Element>, first: &str) -> Vec<Element> {
+    let mut sets: Vec<Element> = sets.filter_map(|set| referenced(document, set)).collect();
     // sets with equal scores are in reverse order, as in the reference
     sets.reverse();
     sets.sort_by_key(|set| Reverse(rank_of(document, *set, first)));
@@ -41,17 +41,17 @@ fn by_precedence(document: &Document, sets: impl Iterator<Item = NodeId>, first:
 }
 
 /// Returns a key that is higher for a set with more precedence.
-fn rank_of(document: &Document, set: NodeId, first: &str) -> (bool, i32) {
+fn rank_of(document: &Document, set: Element, first: &str) -> (bool, i32) {
     (document.id(set).is_some_and(|id| id.eq_ignore_ascii_case(first)), score_of(document, set))
 }
 
-fn score_of(document: &Document, set: NodeId) -> i32 {
+fn score_of(document: &Document, set: Element) -> i32 {
     document.attribute(set, "score").map_or(0, parse_score)
 }
 
 /// Returns the values in those sets that are in effect at a time. Earlier sets take precedence over later ones.
 #[must_use]
-pub fn effective_values(document: &Document, sets: &[NodeId], now: &DateTime) -> BTreeMap<String, String> {
+pub fn effective_values(document: &Document, sets: &[Element], now: &DateTime) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
     Context::at(now).merge_sets(document, sets, false, &mut found);
     found
@@ -63,7 +63,7 @@ impl Context<'_> {
     pub fn merge_unsorted_sets(
         &self,
         document: &Document,
-        sets: impl Iterator<Item = NodeId>,
+        sets: impl Iterator<Item = Element>,
         first: &str,
         overwrite: bool,
         found: &mut BTreeMap<String, String>,
@@ -79,7 +79,7 @@ impl Context<'_> {
     pub fn override_with_sets(
         &self,
         document: &Document,
-        mut sets: Vec<NodeId>,
+        mut sets: Vec<Element>,
         release: Release,
         found: &mut BTreeMap<String, String>,
     ) {
@@ -99,7 +99,7 @@ impl Context<'_> {
     pub fn merge_sets(
         &self,
         document: &Document,
-        sets: &[NodeId],
+        sets: &[Element],
         overwrite: bool,
         found: &mut BTreeMap<String, String>,
     ) {

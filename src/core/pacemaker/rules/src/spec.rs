@@ -3,7 +3,7 @@
 use crate::{Context, Timing};
 use core_types::leading_integer;
 use core_values::DateTime;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// A field's range, as `pcmk__parse_ll_range()` reads it: `5`, `5-7`, `5-` or `-7`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,12 +65,12 @@ fn fields(now: &DateTime, has_moon: bool) -> impl Iterator<Item = (&'static str,
 }
 
 /// Returns whether all ranges of a `date_spec` are valid. Ignores the moon.
-pub(crate) fn has_valid_ranges(document: &Document, spec: NodeId, now: &DateTime) -> bool {
+pub(crate) fn has_valid_ranges(document: &Document, spec: Element, now: &DateTime) -> bool {
     fields(now, false).filter_map(|(name, _)| document.attribute(spec, name)).all(|text| Range::parse(text).is_some())
 }
 
 /// Compares a context's time with a `date_spec`. The first field that does not match decides.
-pub(crate) fn timing(document: &Document, spec: NodeId, context: &Context<'_>) -> Timing {
+pub(crate) fn timing(document: &Document, spec: Element, context: &Context<'_>) -> Timing {
     let mismatch = fields(context.now, !context.is_strict).find_map(|(name, value)| {
         let range =
             document.attribute(spec, name).and_then(Range::parse).filter(|range| !range.contains(value.into()))?;
@@ -89,14 +89,14 @@ fn phase_of_the_moon(year: i32, day: i32) -> i32 {
 }
 
 /// Returns whether all parts of a `duration` are numbers that fit 32 bits.
-pub(crate) fn is_valid_duration(document: &Document, duration: NodeId) -> bool {
+pub(crate) fn is_valid_duration(document: &Document, duration: Element) -> bool {
     let units = ["years", "months", "weeks", "days", "hours", "minutes", "seconds"];
     let mut counts = units.into_iter().filter_map(|unit| document.attribute(duration, unit));
     counts.all(|text| leading_integer(text).is_some_and(|(count, _)| i32::try_from(count).is_ok()))
 }
 
 /// Returns the end of a `duration` that begins at `start` (`pe_parse_xml_duration()`).
-pub(crate) fn end_of(document: &Document, duration: NodeId, start: &DateTime) -> DateTime {
+pub(crate) fn end_of(document: &Document, duration: Element, start: &DateTime) -> DateTime {
     let mut end = *start;
     let is_i32 = |value: &i64| i32::try_from(*value).is_ok();
     let field = |name| document.attribute(duration, name).and_then(leading_integer).map_or(0, |(value, _)| value);

@@ -2,18 +2,18 @@
 
 use crate::{Context, referenced, spec};
 use core_values::{DateTime, parse_interval};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// Returns whether a rule or the target of its `id-ref` has an id and a valid `boolean-op`. Does not check its parts.
 #[must_use]
-pub fn is_valid_rule(document: &Document, rule: NodeId) -> bool {
+pub fn is_valid_rule(document: &Document, rule: Element) -> bool {
     referenced(document, rule).is_some_and(|rule| {
         has_id(document, rule) && is_missing_or_among(document.attribute(rule, "boolean-op"), &["and", "or"])
     })
 }
 
 /// Returns whether an expression has the attributes that its kind and its operation need, and no invalid one.
-pub(crate) fn is_valid_expression(document: &Document, expression: NodeId, context: &Context<'_>) -> bool {
+pub(crate) fn is_valid_expression(document: &Document, expression: Element, context: &Context<'_>) -> bool {
     let field = |name| document.attribute(expression, name);
     let is_complete = match document.name(expression) {
         Some("expression") => {
@@ -30,7 +30,7 @@ pub(crate) fn is_valid_expression(document: &Document, expression: NodeId, conte
 }
 
 /// Returns whether those parts of a date expression are valid that its operation uses.
-fn has_valid_dates(document: &Document, expression: NodeId, now: &DateTime) -> bool {
+fn has_valid_dates(document: &Document, expression: Element, now: &DateTime) -> bool {
     let field = |name| document.attribute(expression, name);
     let child = |name| document.child(expression, Some(name));
     match field("operation").map(str::to_ascii_lowercase).as_deref() {
@@ -47,7 +47,7 @@ fn has_valid_dates(document: &Document, expression: NodeId, now: &DateTime) -> b
     }
 }
 
-fn has_id(document: &Document, element: NodeId) -> bool {
+fn has_id(document: &Document, element: Element) -> bool {
     document.id(element).is_some_and(|id| !id.is_empty())
 }
 

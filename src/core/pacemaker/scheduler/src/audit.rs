@@ -7,7 +7,7 @@ use core_placement::{Target, parse_resource_pattern, resolve, sets_of};
 use core_status::{DefinitionId, Operation, Role, RscFlags, RscId, Status};
 use core_types::{Change, Level, LogLine};
 use core_values::{Pattern, parse_boolean, parse_score};
-use core_xml::NodeId as Element;
+use core_xml::Element;
 use std::collections::{HashMap, HashSet};
 
 /// Functions whose problems are not problems of the configuration (`pe_proc_err()`, `pe_proc_warn()`).

@@ -1,8 +1,8 @@
 //! The transition while it is being planned, and the steps that all passes use to add to it.
 
 use crate::{Action, ActionFlags, ActionId, Actions, End, Key, Links, Order, OrderFlags, Orders, Settings, action};
-use core_status::{NodeId, RequiredAction, RscFlags, RscId, Status, Task};
-use core_xml::NodeId as Element;
+use core_status::{NodeIndex, RequiredAction, RscFlags, RscId, Status, Task};
+use core_xml::Element;
 use std::ops::{Index, IndexMut};
 
 /// The actions so far, with the state of the cluster that they start from. `draft[id]` is the action with an id.
@@ -78,7 +78,7 @@ impl Draft {
     }
 
     /// Marks a node as unclean or in need of a reset, and creates the actions that this requires.
-    pub(crate) fn fence_node(&mut self, node: NodeId, reason: &str) {
+    pub(crate) fn fence_node(&mut self, node: NodeIndex, reason: &str) {
         self.status.fence_node(node, reason, false);
         self.add_demanded();
     }
@@ -90,7 +90,7 @@ impl Draft {
         rsc: RscId,
         key: Key,
         task: &Task,
-        node: Option<NodeId>,
+        node: Option<NodeIndex>,
         is_optional: bool,
     ) -> ActionId {
         let id = self.actions.find_or_add(&self.status, rsc, key, task, node, is_optional);
@@ -115,7 +115,7 @@ impl Draft {
         &mut self,
         rsc: RscId,
         task: Task,
-        node: Option<NodeId>,
+        node: Option<NodeIndex>,
         is_optional: bool,
     ) -> ActionId {
         self.ensure_action(rsc, Key::once(task.clone()), &task, node, is_optional)
@@ -148,7 +148,7 @@ impl Draft {
 
     /// Returns all nodes in a resource's table of scores, banned ones included. They are sorted by name if the settings say so,
     /// or else in the reference's order.
-    pub(crate) fn allowed_nodes(&self, rsc: RscId) -> Vec<NodeId> {
+    pub(crate) fn allowed_nodes(&self, rsc: RscId) -> Vec<NodeIndex> {
         let allowed = &self.status[rsc].allowed;
         if self.settings.sort_names {
             return self.status.nodes.ids().filter(|node| allowed.get(*node).is_some()).collect();

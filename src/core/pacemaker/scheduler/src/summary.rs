@@ -1,7 +1,7 @@
 //! Describes a transition for users: what happens to nodes and resources, and why. Scripts parse this text.
 
 use crate::{Action, ActionId, Draft, Key, Reason};
-use core_status::{Markup, NodeId, Recovery, Resource, Role, RscFlags, RscId, Task};
+use core_status::{Markup, NodeIndex, Recovery, Resource, Role, RscFlags, RscId, Task};
 use std::fmt;
 
 /// What happens to a resource.
@@ -51,9 +51,9 @@ pub(crate) struct ResourceChange {
     pub(crate) change: Difference,
     rsc: RscId,
     /// The node on which it is active.
-    pub(crate) origin: Option<NodeId>,
+    pub(crate) origin: Option<NodeIndex>,
     /// The node on which it will be active.
-    destination: Option<NodeId>,
+    destination: Option<NodeIndex>,
     reason: Option<String>,
     /// Whether the change is needed but impossible.
     pub(crate) is_blocked: bool,
@@ -153,8 +153,8 @@ pub(crate) fn changes_of(draft: &Draft, rsc: RscId) -> Vec<ResourceChange> {
 struct Outlook<'a> {
     draft: &'a Draft,
     rsc: RscId,
-    current: Option<NodeId>,
-    next: Option<NodeId>,
+    current: Option<NodeIndex>,
+    next: Option<NodeIndex>,
     start: Option<&'a Action>,
     stop: Option<&'a Action>,
 }
@@ -179,7 +179,7 @@ impl<'a> Outlook<'a> {
     }
 
     /// Returns the oldest action with a task, on `node` if given.
-    fn find(&self, task: Task, node: Option<NodeId>) -> Option<&'a Action> {
+    fn find(&self, task: Task, node: Option<NodeIndex>) -> Option<&'a Action> {
         self.draft.actions.find(self.rsc, &Key::once(task), node).first().map(|action: &ActionId| &self.draft[*action])
     }
 
@@ -202,7 +202,7 @@ impl<'a> Outlook<'a> {
         let ends_stopped = resource.next_role == Role::Stopped || (self.start.is_some() && !self.can_start());
         if !keeps_role && ends_stopped && self.stop.is_some() {
             let stop_on =
-                |node: &NodeId| self.draft.actions.on_node(self.rsc, &Key::once(Task::Stop), *node).first().copied();
+                |node: &NodeIndex| self.draft.actions.on_node(self.rsc, &Key::once(Task::Stop), *node).first().copied();
             let describe =
                 |node| self.describe(self.stopping(stop_on(node).map(|stop| &self.draft[stop])), Some(*node), None);
             return resource.running_on.iter().filter_map(describe).collect();
@@ -261,8 +261,8 @@ impl<'a> Outlook<'a> {
     fn describe(
         &self,
         (change, action, cause): Finding<'_>,
-        origin: Option<NodeId>,
-        destination: Option<NodeId>,
+        origin: Option<NodeIndex>,
+        destination: Option<NodeIndex>,
     ) -> Option<ResourceChange> {
         let action = action?;
         let reason = reason_of(self.draft, cause.unwrap_or(action));
@@ -278,7 +278,7 @@ fn first_that_applies<const N: usize>(rows: [(bool, Finding<'_>); N]) -> Option<
 /// resources also show their roles.
 fn describe_nodes_and_roles(draft: &Draft, change: &ResourceChange) -> String {
     let resource = &draft.status[change.rsc];
-    let name = |node: NodeId| &draft.status[node].name;
+    let name = |node: NodeIndex| &draft.status[node].name;
     let (role, next) = (resource.role.name(), resource.next_role.name());
     let has_role = resource.role > Role::Started || resource.next_role > Role::Unpromoted;
     let is_same_role = resource.role == resource.next_role;
@@ -352,7 +352,7 @@ pub(crate) fn write(draft: &Draft, markup: &mut Markup) {
 /// Returns where a resource is and will be as attributes for programs.
 fn location_attributes<'a>(draft: &'a Draft, change: &ResourceChange) -> Vec<(&'static str, &'a str)> {
     let resource = &draft.status[change.rsc];
-    let name = |node: NodeId| draft.status[node].name.as_str();
+    let name = |node: NodeIndex| draft.status[node].name.as_str();
     let (role, next) = (("role", resource.role.name()), ("next-role", resource.next_role.name()));
     let has_role = resource.role > Role::Started || resource.next_role > Role::Unpromoted;
     let is_same_role = resource.role == resource.next_role;

@@ -1,7 +1,7 @@
 //! The files of schemas for nodes that have only older ones (`pcmk__schema_files_later_than()`, since 2.1.8).
 
 use crate::{Engine, Schemas, grammars::file};
-use core_xml::{Document, Kind, Limits, NodeId};
+use core_xml::{Document, Element, Kind, Limits};
 use std::collections::BTreeSet;
 
 impl<E: Engine> Schemas<E> {
@@ -28,7 +28,7 @@ impl<E: Engine> Schemas<E> {
     }
 
     /// Appends a file and those that it refers to, unless they were sent already.
-    fn append_files(&self, answer: &mut Document, element: NodeId, first: String, sent: &mut BTreeSet<String>) {
+    fn append_files(&self, answer: &mut Document, element: Element, first: String, sent: &mut BTreeSet<String>) {
         let mut pending = vec![first];
         while let Some(name) = pending.pop() {
             if name.contains('/') || !sent.insert(name.clone()) {
@@ -39,7 +39,7 @@ impl<E: Engine> Schemas<E> {
             answer.set_attribute(holder, "path", &name);
             answer.append_cdata(holder, &text);
             if let Ok(document) = Document::parse(&text, Limits::default()) {
-                let refers = |node: &NodeId| {
+                let refers = |node: &Element| {
                     let name = document.name(*node).unwrap_or_default();
                     matches!(name.rsplit(':').next(), Some("externalRef" | "include"))
                 };

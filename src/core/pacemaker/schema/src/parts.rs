@@ -7,7 +7,7 @@ use crate::{
     grammars::{Grammars, file},
     values::Values,
 };
-use core_xml::{Attribute, ChildSelection, Document, Excerpt, NodeId};
+use core_xml::{Attribute, ChildSelection, Document, Element, Excerpt};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 /// Maximum depth of references between patterns.
@@ -99,7 +99,7 @@ impl Parts {
     /// these references. Returns `None` if an omitted element has the same id as a new one.
     ///
     /// The type of an attribute depends on its parent elements and not on other values. An id therefore remains an id.
-    fn find_references(&self, cib: &Document, excerpt: &Excerpt<'_>) -> Option<Vec<NodeId>> {
+    fn find_references(&self, cib: &Document, excerpt: &Excerpt<'_>) -> Option<Vec<Element>> {
         let new: HashSet<&str> = values_named(excerpt.changed(), &self.ids).collect();
         let former: HashSet<&str> = values_named(excerpt.former(), &self.ids).collect();
         let all = || excerpt.document.attributes_within(excerpt.document.root());
@@ -140,7 +140,7 @@ fn values_named<'a>(
 #[derive(Clone, Copy, Debug)]
 struct Pattern<'a> {
     grammar: &'a str,
-    node: NodeId,
+    node: Element,
 }
 
 /// Returns the pattern with this name, or `None` if there is none or more than one.
@@ -150,7 +150,7 @@ fn only_named<'a>(elements: Vec<(String, Pattern<'a>)>, name: &str) -> Option<Pa
 }
 
 /// Returns whether a definition adds only a choice that can never match.
-fn never_matches(document: &Document, definition: NodeId) -> bool {
+fn never_matches(document: &Document, definition: Element) -> bool {
     let mut patterns = document.elements(definition).map(|pattern| document.name(pattern));
     document.attribute(definition, "combine") == Some("choice")
         && patterns.next() == Some(Some("notAllowed"))
@@ -183,12 +183,12 @@ impl Grammars {
 
     /// Returns all definitions of a name in a file, with a `None` for each one in an included file. Returns `None` if a
     /// file is missing or includes are nested too deeply.
-    fn definitions(&self, file: &str, kind: &str, name: Option<&str>, depth: usize) -> Option<Vec<Option<NodeId>>> {
+    fn definitions(&self, file: &str, kind: &str, name: Option<&str>, depth: usize) -> Option<Vec<Option<Element>>> {
         let document = self.files.get(file).filter(|_| depth < DEPTH_MAX)?;
-        let is_match = |node: &NodeId| document.name(*node) == Some(kind) && document.attribute(*node, "name") == name;
-        let mut found: Vec<Option<NodeId>> = document.elements(document.root()).filter(is_match).map(Some).collect();
+        let is_match = |node: &Element| document.name(*node) == Some(kind) && document.attribute(*node, "name") == name;
+        let mut found: Vec<Option<Element>> = document.elements(document.root()).filter(is_match).map(Some).collect();
         for include in document.elements(document.root()).filter(|node| document.name(*node) == Some("include")) {
-            let instead: Vec<Option<NodeId>> = document.elements(include).filter(is_match).map(Some).collect();
+            let instead: Vec<Option<Element>> = document.elements(include).filter(is_match).map(Some).collect();
             if instead.is_empty() {
                 let included = self.definitions(document.attribute(include, "href")?, kind, name, depth + 1)?;
                 found.extend(included.iter().map(|_| None));
@@ -271,7 +271,7 @@ impl Grammars {
     fn has_anything_shape(&self, pattern: Pattern<'_>) -> Option<bool> {
         let document = self.document(pattern)?;
         let shape =
-            |node: NodeId| -> Vec<&str> { document.elements(node).filter_map(|child| document.name(child)).collect() };
+            |node: Element| -> Vec<&str> { document.elements(node).filter_map(|child| document.name(child)).collect() };
         let define = document.parent(pattern.node)?;
         let choice = document.child(pattern.node, None)?;
         if document.name(pattern.node) != Some("zeroOrMore")

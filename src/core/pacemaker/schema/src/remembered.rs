@@ -3,7 +3,7 @@
 //! Schemas allow anything in the histories of resources, and stylesheets copy them. So the rest of a CIB is upgraded without them.
 
 use crate::{Engine, Line, Schemas, Update, UpgradeMode};
-use core_xml::{Document, Form, NodeId};
+use core_xml::{Document, Element, Form};
 
 /// The attribute of the root that changes with each result.
 const COUNTER: &str = "num_updates";
@@ -18,7 +18,7 @@ pub(crate) struct Remembered {
 }
 
 /// Returns the element `lrm` of each node.
-fn histories(cib: &Document) -> Vec<NodeId> {
+fn histories(cib: &Document) -> Vec<Element> {
     let states = cib.child(cib.root(), Some("status")).into_iter().flat_map(|status| cib.elements(status));
     states.filter_map(|state| cib.child(state, Some("lrm"))).collect()
 }
@@ -30,7 +30,7 @@ fn counter(cib: &Document) -> Option<&str> {
 
 fn without_histories(cib: &Document) -> Document {
     let mut short = cib.clone();
-    let contents: Vec<NodeId> = histories(&short).into_iter().flat_map(|history| short.children(history)).collect();
+    let contents: Vec<Element> = histories(&short).into_iter().flat_map(|history| short.children(history)).collect();
     contents.into_iter().for_each(|content| short.remove(content));
     if counter(cib).is_some() {
         short.set_attribute(short.root(), COUNTER, "0");

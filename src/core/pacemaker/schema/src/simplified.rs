@@ -6,7 +6,7 @@
 //! Schemas with another structure than pacemaker's are not changed.
 
 use crate::grammars::{Grammars, file};
-use core_xml::{Document, Kind, NodeId};
+use core_xml::{Document, Element, Kind};
 use quick_xml::{
     Writer,
     events::{BytesEnd, BytesStart, BytesText, Event},
@@ -110,7 +110,7 @@ impl<'a> Simplifier<'a> {
     }
 
     /// Writes an inner grammar.
-    fn write_grammar(&mut self, file: &'a str, node: NodeId) -> Option<()> {
+    fn write_grammar(&mut self, file: &'a str, node: Element) -> Option<()> {
         let document = self.grammars.files.get(file)?;
         if !is_grammar(document, node) {
             return None;
@@ -134,7 +134,7 @@ impl<'a> Simplifier<'a> {
     fn write_components(
         &mut self,
         file: &'a str,
-        holder: NodeId,
+        holder: Element,
         scope: Scope,
         overridden: &HashSet<Definition<'a>>,
     ) -> Option<()> {
@@ -155,7 +155,7 @@ impl<'a> Simplifier<'a> {
     fn write_include(
         &mut self,
         file: &'a str,
-        node: NodeId,
+        node: Element,
         scope: Scope,
         overridden: &HashSet<Definition<'a>>,
     ) -> Option<()> {
@@ -176,7 +176,7 @@ impl<'a> Simplifier<'a> {
 
     /// Writes a node of a definition with its descendants. Replaces each `externalRef` by a reference to the file's
     /// definition, and drops comments.
-    fn write_pattern(&mut self, file: &'a str, node: NodeId, scope: Scope) -> Option<()> {
+    fn write_pattern(&mut self, file: &'a str, node: Element, scope: Scope) -> Option<()> {
         let document = self.grammars.files.get(file)?;
         match document.kind(node) {
             Kind::Element("externalRef") => {
@@ -224,18 +224,18 @@ fn definition_name(file: &str) -> String {
     format!("file.{file}")
 }
 
-fn is_grammar(document: &Document, node: NodeId) -> bool {
+fn is_grammar(document: &Document, node: Element) -> bool {
     document.name(node) == Some("grammar")
 }
 
 /// Returns the definition that an element makes; `None` for other elements.
-fn definition_of(document: &Document, node: NodeId) -> Option<Definition<'_>> {
+fn definition_of(document: &Document, node: Element) -> Option<Definition<'_>> {
     let kind = document.name(node).filter(|kind| matches!(*kind, "start" | "define"))?;
     Some((kind, document.attribute(node, "name")))
 }
 
 /// Returns the names and values of an element's attributes that have a meaning in RELAX NG ([`ATTRIBUTES`]).
-fn schema_attributes(document: &Document, node: NodeId) -> impl Iterator<Item = (&str, &str)> {
+fn schema_attributes(document: &Document, node: Element) -> impl Iterator<Item = (&str, &str)> {
     let own = document.attributes(node).filter(|attribute| ATTRIBUTES.contains(&attribute.name()));
     own.map(|attribute| (attribute.name(), attribute.value()))
 }

@@ -4,7 +4,7 @@
 //! pacemaker's.
 
 use crate::simplified;
-use core_xml::{Attribute, Document, Kind, Limits, NodeId};
+use core_xml::{Attribute, Document, Element, Kind, Limits};
 use std::collections::{BTreeMap, HashSet};
 
 /// Maximum number of patterns that are followed from one element, and maximum depth of their references.
@@ -79,7 +79,7 @@ impl Values {
 
     /// Returns whether an attribute's value is known to be valid, provided that attributes with restricted values did
     /// not change. False means that the validator must decide.
-    pub(crate) fn is_always_valid(&self, cib: &Document, node: NodeId, attribute: Attribute<'_>) -> bool {
+    pub(crate) fn is_always_valid(&self, cib: &Document, node: Element, attribute: Attribute<'_>) -> bool {
         let parent = cib.parent(node).and_then(|parent| cib.name(parent)).unwrap_or_default();
         let key = rule_key(parent, cib.name(node).unwrap_or_default(), attribute.name());
         let is_applicable = |rule: &&Rule| {
@@ -117,9 +117,9 @@ fn normalize_spaces(value: &str) -> String {
 
 /// An element or attribute inside a pattern.
 struct NestedPattern {
-    pattern: NodeId,
+    pattern: Element,
     /// Patterns around it, outermost first, with definitions in place of references.
-    within: Vec<NodeId>,
+    within: Vec<Element>,
 }
 
 /// A schema as one grammar, which may contain others.
@@ -127,23 +127,23 @@ struct Grammar(Document);
 
 impl Grammar {
     /// Returns whether a node is the RELAX NG element with this name, such as `choice`.
-    fn is_named(&self, node: NodeId, name: &str) -> bool {
+    fn is_named(&self, node: Element, name: &str) -> bool {
         self.0.name(node) == Some(name)
     }
 
     /// Returns the elements and attributes inside a pattern, without their own content. Follows references. Returns
     /// `None` for an unsupported pattern or if a limit is exceeded.
-    fn children_of(&self, from: NodeId) -> Option<Vec<NestedPattern>> {
+    fn children_of(&self, from: Element) -> Option<Vec<NestedPattern>> {
         let mut found = Vec::new();
         let start = if self.is_named(from, "grammar") { self.definitions(from, "start", None) } else { vec![from] };
-        let mut pending: Vec<Vec<NodeId>> = start.into_iter().map(|start| vec![start]).collect();
+        let mut pending: Vec<Vec<Element>> = start.into_iter().map(|start| vec![start]).collect();
         let mut followed = 0;
         while let Some(within) = pending.pop() {
             followed += 1;
             if within.len() > DEPTH_MAX || followed > PATTERNS_MAX {
                 return None;
             }
-            let and = |pattern: NodeId| within.iter().copied().chain([pattern]).collect();
+            let and = |pattern: Element| within.iter().copied().chain([pattern]).collect();
             for child in self.0.elements(*within.last()?) {
                 match self.0.name(child)? {
                     "element" | "attribute" => found.push(NestedPattern { pattern: child, within: within.clone() }),
@@ -162,7 +162,7 @@ impl Grammar {
     }
 
     /// Returns the definitions for a reference, `levels` grammars further out.
-    fn resolve_reference(&self, reference: NodeId, levels: usize) -> Option<Vec<NodeId>> {
+    fn resolve_reference(&self, reference: Element, levels: usize) -> Option<Vec<Element>> {
         let around = std::iter::successors(self.0.parent(reference), |node| self.0.parent(*node));
         let grammar = around.filter(|node| self.is_named(*node, "grammar")).nth(levels)?;
         let name = self.0.attribute(reference, "name")?;
@@ -170,7 +170,7 @@ impl Grammar {
     }
 
     /// Returns all definitions of a kind and name in a grammar. Several are combined.
-    fn definitions(&self, grammar: NodeId, kind: &str, name: Option<&str>) -> Vec<NodeId> {
+    fn definitions(&self, grammar: Element, kind: &str, name: Option<&str>) -> Vec<Element> {
         let mut found = Vec::new();
         let mut pending = vec![grammar];
         while let Some(holder) = pending.pop() {
@@ -182,7 +182,7 @@ impl Grammar {
     }
 
     /// Returns which values an `attribute` pattern allows.
-    fn content(&self, attribute: NodeId) -> Content {
+    fn content(&self, attribute: Element) -> Content {
         let patterns: Vec<_> = self.0.elements(attribute).collect();
         let names: Vec<_> = patterns.iter().filter_map(|pattern| self.0.name(*pattern)).collect();
         match names[..] {
@@ -208,7 +208,7 @@ impl Grammar {
     }
 
     /// Returns an attribute's only value, if fixed.
-    fn fixed_value(&self, attribute: NodeId) -> Option<String> {
+    fn fixed_value(&self, attribute: Element) -> Option<String> {
         let mut contents = self.0.elements(attribute);
         let value = contents.next().filter(|value| self.is_named(*value, "value") && contents.next().is_none())?;
         let mut texts = self.0.children(value);

@@ -1,7 +1,7 @@
 //! Adds to a CIB what reading it found out, as the reference does in the inputs that it saves.
 
 use crate::{Status, config::Guest};
-use core_xml::{Document, NodeId as Element};
+use core_xml::{Document, Element};
 
 impl Status {
     /// Returns the CIB with the connections to guests as resources, and with the node and resource of each failed operation.

@@ -3,7 +3,7 @@
 //! The state is complete without them. The scheduler creates them before its own actions, in the same order, because the ids of
 //! all actions count from the first one.
 
-use crate::{HistoryEntry, NoQuorumPolicy, NodeId, Role, RscFlags, RscId, Status, Task, task::operation_key};
+use crate::{HistoryEntry, NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Status, Task, task::operation_key};
 use core_types::Level;
 use std::collections::HashSet;
 
@@ -53,7 +53,7 @@ pub struct Request {
     /// Interval in milliseconds of a recurring operation.
     pub interval: u32,
     /// The node.
-    pub node: NodeId,
+    pub node: NodeIndex,
     /// Whether the action is only needed if something else requires it.
     pub is_optional: bool,
     /// Whether the resource was managed at this time.
@@ -68,18 +68,18 @@ pub enum RequiredAction {
     /// An action.
     Action(Request),
     /// A stop is not needed any more, because the resource is stopped.
-    DropStop(RscId, NodeId),
+    DropStop(RscId, NodeIndex),
     /// A node must be fenced.
     Fence {
         /// The node.
-        node: NodeId,
+        node: NodeIndex,
         /// Why, for users.
         reason: String,
         /// Whether the delay for important nodes applies.
         has_delay: bool,
     },
     /// The last action must wait until a remote node is fenced.
-    AfterFencing(NodeId),
+    AfterFencing(NodeIndex),
 }
 
 /// A comparison with the configuration that must wait until a container's node is known.
@@ -88,7 +88,7 @@ pub struct DeferredCheck {
     /// The resource.
     pub rsc: RscId,
     /// The node on which the operation ran.
-    pub node: NodeId,
+    pub node: NodeIndex,
     /// The operation.
     pub entry: HistoryEntry,
     /// Whether the operation failed. Otherwise, the resource is active since.
@@ -100,7 +100,7 @@ pub struct DeferredCheck {
 pub struct Demands {
     actions: Vec<RequiredAction>,
     /// Resources and nodes whose fail counts will be reset.
-    resets: HashSet<(RscId, NodeId)>,
+    resets: HashSet<(RscId, NodeIndex)>,
     checks: Vec<DeferredCheck>,
 }
 
@@ -127,7 +127,7 @@ impl Demands {
 
     /// Returns whether a resource's fail count on a node will be reset.
     #[must_use]
-    pub fn will_reset_fail_count(&self, rsc: RscId, node: NodeId) -> bool {
+    pub fn will_reset_fail_count(&self, rsc: RscId, node: NodeIndex) -> bool {
         self.resets.contains(&(rsc, node))
     }
 
@@ -144,13 +144,13 @@ impl Demands {
 
 impl Status {
     /// Queues a mandatory action without an interval for the scheduler.
-    pub fn require(&mut self, rsc: RscId, task: Task, node: NodeId) {
+    pub fn require(&mut self, rsc: RscId, task: Task, node: NodeIndex) {
         self.demand(rsc, task, 0, node, false);
     }
 
     /// Queues an action on a resource for the scheduler, with whether it can run. `interval` is in milliseconds.
     /// Fences an offline node on which a managed resource must stop.
-    pub(crate) fn demand(&mut self, rsc: RscId, task: Task, interval: u32, node: NodeId, is_optional: bool) {
+    pub(crate) fn demand(&mut self, rsc: RscId, task: Task, interval: u32, node: NodeIndex, is_optional: bool) {
         let needs = StartRequirement::of(&task, self[rsc].flags);
         let verdict = self.check_runnable(rsc, &task, Some(node), needs, true);
         self.note_obstacle(node, verdict, |status| operation_key(&status[rsc].id, task.name(), interval));
@@ -176,7 +176,7 @@ impl Status {
         &mut self,
         rsc: RscId,
         task: &Task,
-        node: Option<NodeId>,
+        node: Option<NodeIndex>,
         needs: StartRequirement,
         is_real: bool,
     ) -> Runnability {
@@ -225,7 +225,7 @@ impl Status {
 
     /// Requires that a node is fenced, and marks it as unclean. A guest is fenced by restarting its container.
     /// `has_delay` applies `priority-fencing-delay` to a cluster node.
-    pub fn fence_node(&mut self, node: NodeId, reason: &str, has_delay: bool) {
+    pub fn fence_node(&mut self, node: NodeIndex, reason: &str, has_delay: bool) {
         let method = Fencing::of(self, node);
         if let Some((level, text)) = method.describe(self, node, reason) {
             self.note(level, "pe_fence_node", |_| text);
@@ -269,7 +269,7 @@ enum Fencing {
 }
 
 impl Fencing {
-    fn of(status: &Status, node: NodeId) -> Fencing {
+    fn of(status: &Status, node: NodeIndex) -> Fencing {
         let is_remote = status.is_remote(node);
         match (status.guest_container(node), status[node].connection) {
             (Some(container), _) if status[container].is(RscFlags::FAILED) => Fencing::Underway,
@@ -285,7 +285,7 @@ impl Fencing {
     }
 
     /// Returns the line for the log, if there is one.
-    fn describe(self, status: &Status, node: NodeId, reason: &str) -> Option<(Level, String)> {
+    fn describe(self, status: &Status, node: NodeIndex, reason: &str) -> Option<(Level, String)> {
         let name = &status[node].name;
         let effect = if status.can_fence(node) { "will be fenced" } else { "is unclean" };
         let refusal = |kind| format!("Not fencing {kind} node {name} (otherwise would because {reason})");

@@ -1,7 +1,7 @@
 //! Digests of an operation's parameters, which show whether the configuration changed since the operation ran.
 
-use crate::{NodeId, RscId, StartRequirement, Status, Task, history::HistoryEntry};
-use core_xml::{Document, Escapes, NodeId as Element, compare_versions, disk_digest, disk_digests};
+use crate::{NodeIndex, RscId, StartRequirement, Status, Task, history::HistoryEntry};
+use core_xml::{Document, Element, Escapes, compare_versions, disk_digest, disk_digests};
 use rustc_hash::FxHashMap;
 use std::{
     cell::RefCell,
@@ -117,7 +117,7 @@ fn is_for_fencer(name: &str) -> bool {
 /// The digests that were computed.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Cache {
-    by_operation: FxHashMap<(NodeId, RscId, Task, u32), Digests>,
+    by_operation: FxHashMap<(NodeIndex, RscId, Task, u32), Digests>,
     /// Many operations have the same parameters.
     by_parameters: RefCell<HashMap<Parameters, Digest>>,
     /// Recorded operations that count as changed.
@@ -141,7 +141,7 @@ impl Cache {
 
 impl Digests {
     /// Returns the digests of an operation's configured parameters, with how they differ from the recorded ones. Caches the result.
-    pub fn compare(status: &mut Status, rsc: RscId, entry: &HistoryEntry, node: NodeId) -> Digests {
+    pub fn compare(status: &mut Status, rsc: RscId, entry: &HistoryEntry, node: NodeIndex) -> Digests {
         let input = status.input.clone();
         let field = |name| input.cib.attribute(entry.element, name);
         let key = (node, rsc, entry.task.clone(), entry.interval);
@@ -170,7 +170,7 @@ impl Digests {
     }
 
     /// Calculates the digests of a fence device, which decide whether a node must be unfenced again.
-    pub fn of_fence_device(status: &mut Status, rsc: RscId, node: NodeId) -> Digests {
+    pub fn of_fence_device(status: &mut Status, rsc: RscId, node: NodeIndex) -> Digests {
         let task = Task::of("stonith-on");
         let key = (node, rsc, task.clone(), 0);
         if let Some(known) = status.digests.by_operation.get(&key) {
@@ -187,7 +187,7 @@ impl Digests {
         rsc: RscId,
         task: &Task,
         interval: u32,
-        node: NodeId,
+        node: NodeIndex,
         entry: Option<&HistoryEntry>,
     ) -> Digests {
         // the reference creates a temporary action, which can change the desired role
@@ -219,7 +219,7 @@ impl Digested {
         status: &Status,
         rsc: RscId,
         (task, interval): (&Task, u32),
-        node: NodeId,
+        node: NodeIndex,
         entry: Option<&HistoryEntry>,
         overrides: &Parameters,
     ) -> Digested {

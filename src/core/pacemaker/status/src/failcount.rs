@@ -1,6 +1,6 @@
 //! Fail counts, which are transient attributes of nodes.
 
-use crate::{NodeId, RscFlags, RscId, Status, history::HistoryEntry, operation_key, without_instance};
+use crate::{NodeIndex, RscFlags, RscId, Status, history::HistoryEntry, operation_key, without_instance};
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
 use core_types::{Change, Level, leading_integer};
 use core_values::{add_scores, parse_score};
@@ -31,7 +31,13 @@ pub enum Failures {
 impl Status {
     /// Returns the failures of a resource on a node. `entry` is the failed operation if it is
     /// known. Turns off the resource's `failure-timeout` if an operation with `on-fail="block"` failed.
-    pub fn fail_count(&mut self, node: NodeId, rsc: RscId, which: Failures, entry: Option<&HistoryEntry>) -> FailCount {
+    pub fn fail_count(
+        &mut self,
+        node: NodeIndex,
+        rsc: RscId,
+        which: Failures,
+        entry: Option<&HistoryEntry>,
+    ) -> FailCount {
         let mut found = self.recorded_failures(node, rsc);
         if found.count > 0 && self[rsc].failure_timeout != 0 && self.has_blocking_failure(node, rsc, entry) {
             // a failure that blocks the resource must not be forgotten
@@ -60,7 +66,7 @@ impl Status {
     /// Returns the sum of a resource's fail counts in a node's attributes, and the time of the last failure. Failures
     /// of anonymous instances count with or without an instance number.
     #[must_use]
-    pub fn recorded_failures(&self, node: NodeId, rsc: RscId) -> FailCount {
+    pub fn recorded_failures(&self, node: NodeIndex, rsc: RscId) -> FailCount {
         let name = self.resources.fail_name(rsc);
         let is_unique = self[rsc].is(RscFlags::UNIQUE);
         let attributes = &self[node].attributes;
@@ -91,7 +97,7 @@ impl Status {
 
     /// Returns whether an operation with `on-fail="block"` has failed. Checks only `entry` if it is
     /// given, and otherwise the resource's history on the node.
-    fn has_blocking_failure(&self, node: NodeId, rsc: RscId, entry: Option<&HistoryEntry>) -> bool {
+    fn has_blocking_failure(&self, node: NodeIndex, rsc: RscId, entry: Option<&HistoryEntry>) -> bool {
         let name = without_instance(&self[rsc].id);
         let operations = self.resources.definition(rsc).operations.iter();
         let mut blocking = operations.filter(|operation| operation.attribute("on-fail") == Some("block")).peekable();

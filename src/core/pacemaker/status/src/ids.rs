@@ -2,7 +2,7 @@
 
 /// A node of the cluster. Ids count in the order in which nodes were found, not in the order in which they are shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct NodeId(u16);
+pub struct NodeIndex(u16);
 
 /// A resource: also groups, clones, bundles, and each instance of a clone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -30,6 +30,6 @@ macro_rules! index {
     };
 }
 
-index!(NodeId, u16);
+index!(NodeIndex, u16);
 index!(RscId, u32);
 index!(DefinitionId, u32);

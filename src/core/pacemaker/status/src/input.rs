@@ -3,7 +3,7 @@
 use crate::{HistoryEntry, work::STEPS_MAX};
 use core_types::Release;
 use core_values::DateTime;
-use core_xml::{Document, NodeId as Element};
+use core_xml::{Document, Element};
 use std::{collections::HashMap, sync::OnceLock};
 
 /// Histories by name of the node and id of the resource.

@@ -40,7 +40,7 @@ pub use demand::{DeferredCheck, Demands, Request, RequiredAction, Runnability, S
 pub use digest::{Difference, Digest, Digested, Digests, digested_parameters, parameters_digest};
 pub use failcount::{FailCount, Failures};
 pub use history::{Failure, History, HistoryEntry, PARAMETER_CHANGE};
-pub use ids::{DefinitionId, NodeId, RscId};
+pub use ids::{DefinitionId, NodeIndex, RscId};
 pub use input::Input;
 pub use log::Log;
 pub use metadata::{metadata, option_descriptions};
@@ -55,7 +55,7 @@ pub use print::{
 };
 pub use recheck::Recheck;
 pub use resource::{
-    ActiveSummary, Bundle, CloneKind, Definition, Group, Kind, NodeIds, Operation, Recovery, Replica, Resource,
+    ActiveSummary, Bundle, CloneKind, Definition, Group, Kind, NodeIndices, Operation, Recovery, Replica, Resource,
     Resources, RscFlags, Search, Tags, without_instance,
 };
 pub use scores::{Discovery, Entry, Scores};
@@ -92,7 +92,7 @@ pub struct Status {
     /// All nodes.
     pub nodes: Nodes,
     /// The designated controller.
-    pub dc: Option<NodeId>,
+    pub dc: Option<NodeIndex>,
     /// All resources.
     pub resources: Resources,
     /// Names that stand for several resources.
@@ -152,16 +152,16 @@ impl Status {
     }
 }
 
-impl Index<NodeId> for Status {
+impl Index<NodeIndex> for Status {
     type Output = Node;
 
-    fn index(&self, node: NodeId) -> &Node {
+    fn index(&self, node: NodeIndex) -> &Node {
         &self.nodes[node]
     }
 }
 
-impl IndexMut<NodeId> for Status {
-    fn index_mut(&mut self, node: NodeId) -> &mut Node {
+impl IndexMut<NodeIndex> for Status {
+    fn index_mut(&mut self, node: NodeIndex) -> &mut Node {
         &mut self.nodes[node]
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Tools search the log for these lines, so they have the reference's texts and the names of its functions.
 
-use crate::{NodeId, RscId, Runnability, Status, Task, operation_key};
+use crate::{NodeIndex, RscId, Runnability, Status, Task, operation_key};
 use core_types::{Level, LogLine};
 
 /// The lines for the log, oldest first.
@@ -42,7 +42,7 @@ impl Status {
 
     /// Notes that an action cannot run if the verdict names an offline or pending node. `action` returns the action's
     /// key.
-    pub fn note_obstacle(&mut self, node: NodeId, verdict: Runnability, action: impl FnOnce(&Status) -> String) {
+    pub fn note_obstacle(&mut self, node: NodeIndex, verdict: Runnability, action: impl FnOnce(&Status) -> String) {
         let Some(obstacle) = verdict.obstacle else { return };
         self.note(Level::Warning, "update_resource_action_runnable", |status| {
             let label = if obstacle == "pending" { "Action " } else { "" };
@@ -51,7 +51,7 @@ impl Status {
     }
 
     /// Notes that a fail count will be reset.
-    pub fn note_reset(&mut self, rsc: RscId, node: NodeId, reason: &str) {
+    pub fn note_reset(&mut self, rsc: RscId, node: NodeIndex, reason: &str) {
         self.note(Level::Notice, "pe__clear_failcount", |status| {
             let (id, node) = (&status[rsc].id, &status[node].name);
             let action = operation_key(id, Task::ClearFailCount.name(), 0);

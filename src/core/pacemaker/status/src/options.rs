@@ -4,7 +4,7 @@ use crate::Input;
 use core_rules::{Context, FIRST_OPTION_SET, sets_in};
 use core_types::{Change, Release, leading_integer};
 use core_values::{INFINITY, is_true, parse_boolean, parse_interval, parse_score};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 
 /// What resources do in a partition without quorum.
@@ -339,7 +339,7 @@ pub fn find_option(release: Release, name: &str) -> Option<KnownOption> {
 
 /// Returns whether a resource needs or provides unfencing. The reference decides this before it applies templates and rules.
 fn uses_unfencing(cib: &Document) -> bool {
-    let is_unfencing = |pair: NodeId| {
+    let is_unfencing = |pair: Element| {
         has_element_name(cib, pair, "nvpair")
             && matches!(cib.attribute(pair, "name"), Some("provides" | "requires"))
             && cib.attribute(pair, "value") == Some("unfencing")
@@ -357,7 +357,7 @@ fn uses_unfencing(cib: &Document) -> bool {
 }
 
 /// Returns whether an XML node is an element with exactly this name.
-fn has_element_name(document: &Document, node: NodeId, name: &str) -> bool {
+fn has_element_name(document: &Document, node: Element, name: &str) -> bool {
     document.name(node) == Some(name)
 }
 
@@ -368,9 +368,9 @@ pub fn set_cluster_option(cib: &mut Document, name: &str, value: &str) {
     for section in ["configuration", "crm_config"] {
         options = cib.child(options, Some(section)).unwrap_or_else(|| cib.append_element(options, section));
     }
-    let sets: Vec<NodeId> = cib.elements(options).collect();
-    let is_option = |pair: &NodeId| cib.attribute(*pair, "name") == Some(name);
-    let mut pairs: Vec<NodeId> = sets.iter().flat_map(|set| cib.elements(*set)).filter(is_option).collect();
+    let sets: Vec<Element> = cib.elements(options).collect();
+    let is_option = |pair: &Element| cib.attribute(*pair, "name") == Some(name);
+    let mut pairs: Vec<Element> = sets.iter().flat_map(|set| cib.elements(*set)).filter(is_option).collect();
     if pairs.is_empty() {
         let first = sets.into_iter().find(|set| cib.id(*set) == Some(FIRST_OPTION_SET));
         let set = first.unwrap_or_else(|| {

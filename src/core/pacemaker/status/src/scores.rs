@@ -1,6 +1,6 @@
 //! A resource's scores on nodes.
 
-use crate::{NodeId, table::table_order};
+use crate::{NodeIndex, table::table_order};
 use core_values::add_scores;
 use std::sync::Arc;
 
@@ -32,11 +32,11 @@ pub struct Entry {
 pub struct Scores {
     entries: Vec<Option<Entry>>,
     /// Nodes in the order in which they were added, with `None` for copies in between.
-    events: Arc<Vec<Option<NodeId>>>,
+    events: Arc<Vec<Option<NodeIndex>>>,
     /// Number of copies since the last addition.
     copies: usize,
     /// Nodes that were removed, in this order.
-    removed: Vec<NodeId>,
+    removed: Vec<NodeIndex>,
 }
 
 impl PartialEq for Scores {
@@ -45,9 +45,9 @@ impl PartialEq for Scores {
     }
 }
 
-impl FromIterator<(NodeId, Entry)> for Scores {
-    fn from_iter<T: IntoIterator<Item = (NodeId, Entry)>>(nodes: T) -> Scores {
-        let nodes: Vec<(NodeId, Entry)> = nodes.into_iter().collect();
+impl FromIterator<(NodeIndex, Entry)> for Scores {
+    fn from_iter<T: IntoIterator<Item = (NodeIndex, Entry)>>(nodes: T) -> Scores {
+        let nodes: Vec<(NodeIndex, Entry)> = nodes.into_iter().collect();
         let mut entries = vec![None; nodes.iter().map(|(node, _)| node.index() + 1).max().unwrap_or(0)];
         nodes.iter().for_each(|(node, entry)| entries[node.index()] = Some(*entry));
         Scores { entries, events: Arc::new(nodes.iter().map(|(node, _)| Some(*node)).collect()), ..Scores::default() }
@@ -57,23 +57,23 @@ impl FromIterator<(NodeId, Entry)> for Scores {
 impl Scores {
     /// Returns a node's entry; `None` if the resource is not allowed there.
     #[must_use]
-    pub fn get(&self, node: NodeId) -> Option<&Entry> {
+    pub fn get(&self, node: NodeIndex) -> Option<&Entry> {
         self.entries.get(node.index())?.as_ref()
     }
 
     /// Returns a mutable reference to a node's entry; `None` if the resource is not allowed there.
-    pub fn get_mut(&mut self, node: NodeId) -> Option<&mut Entry> {
+    pub fn get_mut(&mut self, node: NodeIndex) -> Option<&mut Entry> {
         self.entries.get_mut(node.index())?.as_mut()
     }
 
     /// Returns a node's score; `None` if it has no entry.
     #[must_use]
-    pub fn score(&self, node: NodeId) -> Option<i32> {
+    pub fn score(&self, node: NodeIndex) -> Option<i32> {
         self.get(node).map(|entry| entry.score)
     }
 
     /// Sets a node's entry.
-    pub fn insert(&mut self, node: NodeId, entry: Entry) {
+    pub fn insert(&mut self, node: NodeIndex, entry: Entry) {
         if self.entries.len() <= node.index() {
             self.entries.resize(node.index() + 1, None);
         }
@@ -85,14 +85,14 @@ impl Scores {
     }
 
     /// Removes a node's entry.
-    pub fn remove(&mut self, node: NodeId) {
+    pub fn remove(&mut self, node: NodeIndex) {
         if self.entries.get_mut(node.index()).and_then(Option::take).is_some() {
             self.removed.push(node);
         }
     }
 
     /// Adds to a node's score. A node without an entry gets `default` first.
-    pub fn add(&mut self, node: NodeId, score: i32, default: Entry) {
+    pub fn add(&mut self, node: NodeIndex, score: i32, default: Entry) {
         if self.get(node).is_none() {
             self.insert(node, default);
         }
@@ -101,18 +101,18 @@ impl Scores {
         }
     }
 
-    /// Returns the nodes that have entries, with these entries, in the order of their [`NodeId`].
-    pub fn iter(&self) -> impl Iterator<Item = (NodeId, &Entry)> {
-        self.entries.iter().enumerate().filter_map(|(index, entry)| Some((NodeId::new(index)?, entry.as_ref()?)))
+    /// Returns the nodes that have entries, with these entries, in the order of their [`NodeIndex`].
+    pub fn iter(&self) -> impl Iterator<Item = (NodeIndex, &Entry)> {
+        self.entries.iter().enumerate().filter_map(|(index, entry)| Some((NodeIndex::new(index)?, entry.as_ref()?)))
     }
 
     /// Returns the same as [`Scores::iter`], with mutable references to the entries.
-    pub fn iter_mut(&mut self) -> impl Iterator<Item = (NodeId, &mut Entry)> {
-        self.entries.iter_mut().enumerate().filter_map(|(index, entry)| Some((NodeId::new(index)?, entry.as_mut()?)))
+    pub fn iter_mut(&mut self) -> impl Iterator<Item = (NodeIndex, &mut Entry)> {
+        self.entries.iter_mut().enumerate().filter_map(|(index, entry)| Some((NodeIndex::new(index)?, entry.as_mut()?)))
     }
 
     /// Returns the nodes that have entries, including those with negative scores.
-    pub fn nodes(&self) -> impl Iterator<Item = NodeId> + '_ {
+    pub fn nodes(&self) -> impl Iterator<Item = NodeIndex> + '_ {
         self.iter().map(|(node, _)| node)
     }
 
@@ -129,7 +129,7 @@ impl Scores {
     /// Returns the nodes in the order of the reference's hash table, which decides between equally good ones. `id` returns their
     /// ids.
     #[must_use]
-    pub fn in_table_order<'a>(&self, id: impl Fn(NodeId) -> &'a str) -> Vec<NodeId> {
+    pub fn in_table_order<'a>(&self, id: impl Fn(NodeIndex) -> &'a str) -> Vec<NodeIndex> {
         table_order(&self.events, self.copies, &self.removed, id)
     }
 }

@@ -3,7 +3,7 @@
 //! The reference takes the first of several equally good nodes from such a table, and shows capacities in this order. It depends
 //! on the hashes of the keys, on the size that the table had while it grew or shrank, and on how often it was copied.
 
-use crate::NodeId;
+use crate::NodeIndex;
 use std::collections::BTreeMap;
 
 /// Smallest number of buckets.
@@ -115,11 +115,11 @@ pub fn in_hash_order<V>(values: &BTreeMap<String, V>) -> Vec<(&str, &V)> {
 /// Returns the nodes in the order of a table. `events` are its insertions, and `None` for each time that it was copied in
 /// between. After the last insertion, it was copied `copies` times, and then lost the nodes in `removed`.
 pub(crate) fn table_order<'a>(
-    events: &[Option<NodeId>],
+    events: &[Option<NodeIndex>],
     copies: usize,
-    removed: &[NodeId],
-    id: impl Fn(NodeId) -> &'a str,
-) -> Vec<NodeId> {
+    removed: &[NodeIndex],
+    id: impl Fn(NodeIndex) -> &'a str,
+) -> Vec<NodeIndex> {
     let hash = |node| hash(id(node));
     let mut inserted = Vec::new();
     for event in events {
@@ -149,7 +149,7 @@ mod tests {
     #[test]
     fn orders_equal_those_of_glib() {
         let ids: Vec<String> = (1..=10).map(|number| format!("pcmk-{number}")).collect();
-        let events: Vec<Option<NodeId>> = (0..10).map(NodeId::new).collect();
+        let events: Vec<Option<NodeIndex>> = (0..10).map(NodeIndex::new).collect();
         let order = |copies| {
             let order = table_order(&events, copies, &[], |node| &ids[node.index()]);
             order.into_iter().map(|node| node.index() + 1).collect::<Vec<_>>()

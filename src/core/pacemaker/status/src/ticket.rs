@@ -2,7 +2,7 @@
 
 use core_types::leading_integer;
 use core_values::is_true;
-use core_xml::{Document, NodeId as Element};
+use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 
 /// The state of a ticket.

@@ -1,7 +1,7 @@
 //! Lists of names with values in messages: an element `attributes` with an attribute for each pair. A name that is no valid
 //! attribute name is in an element `param`, and so are the pairs beyond the parser's limit for attributes.
 
-use core_xml::{Document, Limits, NodeId, is_name};
+use core_xml::{Document, Element, Limits, is_name};
 use std::collections::HashSet;
 
 const LIST: &str = "attributes";
@@ -10,7 +10,7 @@ const NAME: &str = "name";
 const VALUE: &str = "value";
 
 /// Returns the pairs in an element's list (`xml2list()`). If a name occurs twice, the last value counts.
-pub fn pairs_in(document: &Document, parent: NodeId) -> impl Iterator<Item = (&str, &str)> {
+pub fn pairs_in(document: &Document, parent: Element) -> impl Iterator<Item = (&str, &str)> {
     document.child(parent, Some(LIST)).into_iter().flat_map(|list| {
         let short = document.attributes(list).map(|attribute| (attribute.name(), attribute.value()));
         let long = document.elements(list).filter(|node| document.name(*node) == Some(PAIR));
@@ -21,7 +21,7 @@ pub fn pairs_in(document: &Document, parent: NodeId) -> impl Iterator<Item = (&s
 /// Appends a list with these pairs to an element (`hash2smartfield()`). If a name occurs twice, the first value counts.
 pub fn append_pairs<N: AsRef<str>, V: AsRef<str>>(
     document: &mut Document,
-    parent: NodeId,
+    parent: Element,
     pairs: impl IntoIterator<Item = (N, V)>,
 ) {
     let pairs: Vec<(N, V)> = pairs.into_iter().collect();

@@ -2,7 +2,7 @@
 
 use crate::{
     document::Document,
-    node::{Attribute, NodeId},
+    node::{Attribute, Element},
     storage::{Content, Entry, Span},
     unescape::{normalize_line_ends, resolve_references},
 };
@@ -60,7 +60,7 @@ pub(crate) struct Builder {
     source_length: usize,
     pub(crate) limits: Limits,
     /// Open elements with their names as written, innermost last.
-    open: Vec<(NodeId, Span)>,
+    open: Vec<(Element, Span)>,
     prefixes: Prefixes,
 }
 
@@ -214,7 +214,7 @@ impl Builder {
     }
 
     /// Creates a node as the last child of the innermost open element, or without a parent if none is open.
-    fn append(&mut self, content: Content, attributes: Span) -> NodeId {
+    fn append(&mut self, content: Content, attributes: Span) -> Element {
         let node = self.document.allocate_stored(content, attributes);
         if let Some((parent, _)) = self.open.last() {
             self.document.link(node, *parent, None);
@@ -269,7 +269,7 @@ impl Builder {
         };
         if is_blank {
             let node = self.document.node(*parent);
-            let is_text = |child: Option<NodeId>| {
+            let is_text = |child: Option<Element>| {
                 child.is_some_and(|child| matches!(self.document.node(child).content, Content::Text(_)))
             };
             let is_droppable = match node.first {

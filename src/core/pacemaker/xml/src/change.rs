@@ -8,7 +8,7 @@ use crate::{
     compare::{AttributeOrder, Differing},
     document::Document,
     journal::{Deletion, Journal, Undo},
-    node::{Attribute, Kind, Marks, NodeId},
+    node::{Attribute, Element, Kind, Marks},
     storage::{Content, Span},
     walk::Step,
 };
@@ -18,15 +18,15 @@ use std::collections::HashSet;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Touched {
     /// The node is new.
-    Created(NodeId),
+    Created(Element),
     /// The attributes of the node changed.
-    Attributes(NodeId),
+    Attributes(Element),
     /// The node existed before and was deleted. Its id is valid until the changes are accepted.
     Deleted {
         /// The deleted node.
-        node: NodeId,
+        node: Element,
         /// Its parent.
-        parent: NodeId,
+        parent: Element,
     },
 }
 
@@ -34,13 +34,13 @@ pub enum Touched {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Changes {
     /// Inserted nodes.
-    pub(crate) new: HashSet<NodeId>,
+    pub(crate) new: HashSet<Element>,
     /// Removed and replaced nodes, but not those that only moved among their siblings.
-    pub(crate) gone: Vec<NodeId>,
+    pub(crate) gone: Vec<Element>,
     /// Elements with changed attributes, and their old attributes.
-    pub(crate) altered: Vec<(NodeId, Span)>,
+    pub(crate) altered: Vec<(Element, Span)>,
     /// Changed nodes and their ancestors.
-    pub(crate) around: HashSet<NodeId>,
+    pub(crate) around: HashSet<Element>,
 }
 
 impl Document {
@@ -90,7 +90,7 @@ impl Document {
     /// Returns the attributes whose values changed since tracking began, with their elements. Returns `None` without tracking, or
     /// if anything else changed.
     #[must_use]
-    pub fn changed_values(&self) -> Option<Vec<(NodeId, Attribute<'_>)>> {
+    pub fn changed_values(&self) -> Option<Vec<(Element, Attribute<'_>)>> {
         let mut changed = Vec::new();
         for undo in &self.journal.as_ref()?.0 {
             let Undo::Attributes(node, old) = undo else { return None };
@@ -175,7 +175,7 @@ impl Document {
     }
 
     /// Returns the attributes of an element that changed since tracking began, and whether each still exists.
-    pub fn changed_attributes(&self, node: NodeId) -> impl Iterator<Item = (&str, bool)> {
+    pub fn changed_attributes(&self, node: Element) -> impl Iterator<Item = (&str, bool)> {
         self.storage
             .attributes(self.node(node).attributes)
             .filter(|attribute| attribute.marks.intersects(Marks::DIRTY | Marks::DELETED))
@@ -190,7 +190,7 @@ impl Document {
 
     /// Sets an attribute. Existing attributes keep their position; new and previously removed ones are appended. Setting the same
     /// value again is no change.
-    pub fn set_attribute(&mut self, node: NodeId, name: &str, value: &str) {
+    pub fn set_attribute(&mut self, node: Element, name: &str, value: &str) {
         let entries = self.storage.entries(self.node(node).attributes);
         let known = entries.iter().position(|entry| self.storage.is_text(entry.name, name));
         if let Some(known) = known.map(|index| self.storage.attribute(entries[index]))
@@ -221,7 +221,7 @@ impl Document {
     }
 
     /// Replaces all attributes of an element, including their order.
-    pub(crate) fn set_attributes<'a>(&mut self, node: NodeId, new: impl Iterator<Item = Attribute<'a>>) {
+    pub(crate) fn set_attributes<'a>(&mut self, node: Element, new: impl Iterator<Item = Attribute<'a>>) {
         let new: Vec<Attribute<'_>> = new.collect();
         let old: Vec<Attribute<'_>> = self.attributes(node).collect();
         let differing = Differing::of(&old, &new, AttributeOrder::Significant);
@@ -235,7 +235,7 @@ impl Document {
     }
 
     /// Marks the attributes of an element that differ from older ones.
-    pub(crate) fn mark_attributes(&mut self, node: NodeId, differing: Differing) {
+    pub(crate) fn mark_attributes(&mut self, node: Element, differing: Differing) {
         let list = self.node(node).attributes;
         for (entry, marks) in self.storage.entries_mut(list).iter_mut().zip(differing.marks) {
             entry.marks = marks;
@@ -251,23 +251,23 @@ impl Document {
     }
 
     /// Appends an attribute with its marks. Neither checks for duplicates nor writes to the journal.
-    fn push_attribute(&mut self, node: NodeId, attribute: Attribute<'_>) {
+    fn push_attribute(&mut self, node: Element, attribute: Attribute<'_>) {
         let entry = self.storage.push_attribute(attribute);
         self.node_mut(node).attributes = self.storage.push_entry(self.node(node).attributes, entry);
     }
 
     /// Adds an attribute that does not exist yet. This is not tracked as a change.
-    pub(crate) fn append_attribute(&mut self, node: NodeId, name: &str, value: &str) {
+    pub(crate) fn append_attribute(&mut self, node: Element, name: &str, value: &str) {
         self.push_attribute(node, Attribute::new(name, value));
     }
 
     /// Removes an attribute, if it exists.
-    pub fn remove_attribute(&mut self, node: NodeId, name: &str) {
+    pub fn remove_attribute(&mut self, node: Element, name: &str) {
         self.remove_attributes(node, |attribute| attribute == name);
     }
 
     /// Removes the attributes whose names match.
-    pub fn remove_attributes(&mut self, node: NodeId, mut matches: impl FnMut(&str) -> bool) {
+    pub fn remove_attributes(&mut self, node: Element, mut matches: impl FnMut(&str) -> bool) {
         if !self.attributes(node).any(|attribute| matches(attribute.name())) {
             return;
         }
@@ -286,7 +286,7 @@ impl Document {
     }
 
     /// Appends a new element. It counts as a change once it gets an attribute.
-    pub fn append_element(&mut self, parent: NodeId, name: &str) -> NodeId {
+    pub fn append_element(&mut self, parent: Element, name: &str) -> Element {
         let node = self.allocate(Kind::Element(name));
         self.insert(node, parent, None, Marks::HAS_NEW);
         node
@@ -295,10 +295,10 @@ impl Document {
     /// Appends a new element with attributes, whose names must differ.
     pub fn append_element_with<'a>(
         &mut self,
-        parent: NodeId,
+        parent: Element,
         name: &str,
         attributes: impl IntoIterator<Item = (&'a str, &'a str)>,
-    ) -> NodeId {
+    ) -> Element {
         let node = self.append_element(parent, name);
         let marks = self.mark_of_change();
         for (name, value) in attributes {
@@ -311,29 +311,29 @@ impl Document {
     }
 
     /// Appends a new text.
-    pub fn append_text(&mut self, parent: NodeId, text: &str) -> NodeId {
+    pub fn append_text(&mut self, parent: Element, text: &str) -> Element {
         self.append_leaf(parent, Kind::Text(text))
     }
 
     /// Appends a new comment.
-    pub fn append_comment(&mut self, parent: NodeId, comment: &str) -> NodeId {
+    pub fn append_comment(&mut self, parent: Element, comment: &str) -> Element {
         self.append_leaf(parent, Kind::Comment(comment))
     }
 
     /// Appends a new CDATA section.
-    pub fn append_cdata(&mut self, parent: NodeId, data: &str) -> NodeId {
+    pub fn append_cdata(&mut self, parent: Element, data: &str) -> Element {
         self.append_leaf(parent, Kind::Cdata(data))
     }
 
     /// Appends a text, comment or CDATA section, which counts as a change at once.
-    fn append_leaf(&mut self, parent: NodeId, kind: Kind<'_>) -> NodeId {
+    fn append_leaf(&mut self, parent: Element, kind: Kind<'_>) -> Element {
         let node = self.allocate(kind);
         self.insert(node, parent, None, Marks::DIRTY | Marks::COUNTED);
         node
     }
 
     /// Inserts a copy of another document's node and its descendants, before `next` or as the last child of `parent`.
-    pub fn insert_copy(&mut self, parent: NodeId, next: Option<NodeId>, from: &Document, top: NodeId) -> NodeId {
+    pub fn insert_copy(&mut self, parent: Element, next: Option<Element>, from: &Document, top: Element) -> Element {
         let copy = self.copy(from, top);
         self.insert(copy, parent, next, Marks::DIRTY | Marks::COUNTED);
         copy
@@ -341,7 +341,7 @@ impl Document {
 
     /// Appends a copy without counting it as a change of the configuration around it (`add_node_copy()`, which only marks the
     /// copy).
-    pub fn append_uncounted_copy(&mut self, parent: NodeId, from: &Document, top: NodeId) -> NodeId {
+    pub fn append_uncounted_copy(&mut self, parent: Element, from: &Document, top: Element) -> Element {
         let copy = self.copy(from, top);
         let is_change = |node| from.name(node).is_none() || from.attributes(node).next().is_some();
         let marks = if from.walk(top).nodes().any(is_change) { Marks::DIRTY } else { Marks::HAS_NEW };
@@ -350,7 +350,7 @@ impl Document {
     }
 
     /// Replaces a node by a copy without marking anything. The old node is kept while changes are tracked.
-    pub(crate) fn replace_unmarked(&mut self, node: NodeId, from: &Document, top: NodeId) -> NodeId {
+    pub(crate) fn replace_unmarked(&mut self, node: Element, from: &Document, top: Element) -> Element {
         let new = self.copy(from, top);
         if let Some(parent) = self.parent(node) {
             let next = self.next(node);
@@ -370,14 +370,14 @@ impl Document {
 
     /// Returns a new document with a copy of an element and its descendants.
     #[must_use]
-    pub fn extract(&self, node: NodeId) -> Document {
+    pub fn extract(&self, node: Element) -> Document {
         self.extract_without(node, node)
     }
 
     /// Returns a new document with a copy of an element and its descendants. The child `emptied` is copied with its
     /// attributes, but without children.
     #[must_use]
-    pub fn extract_without(&self, node: NodeId, emptied: NodeId) -> Document {
+    pub fn extract_without(&self, node: Element, emptied: Element) -> Document {
         let mut document = Document::new(self.name(node).unwrap_or_default());
         let root = document.root();
         document.copy_attributes(root, self, node);
@@ -393,7 +393,7 @@ impl Document {
     }
 
     /// Deletes a node and its descendants. Does nothing for the root.
-    pub fn remove(&mut self, node: NodeId) {
+    pub fn remove(&mut self, node: Element) {
         let Some(parent) = self.parent(node) else { return };
         let next = self.next(node);
         if self.journal.is_none() {
@@ -410,14 +410,14 @@ impl Document {
     }
 
     /// Returns the number of siblings before a node that existed before tracking began.
-    fn old_position(&self, node: NodeId) -> usize {
+    fn old_position(&self, node: Element) -> usize {
         std::iter::successors(self.previous(node), |sibling| self.previous(*sibling))
             .filter(|sibling| !self.node(*sibling).marks.contains(Marks::CREATED))
             .count()
     }
 
     /// Moves a node before a sibling, or after all of them. Does not mark it (see [`Document::mark_moved`]).
-    pub(crate) fn reorder(&mut self, node: NodeId, next: Option<NodeId>) {
+    pub(crate) fn reorder(&mut self, node: Element, next: Option<Element>) {
         let Some(parent) = self.parent(node) else { return };
         let old_next = self.next(node);
         if old_next == next || next == Some(node) {
@@ -429,15 +429,15 @@ impl Document {
     }
 
     /// Replaces the text of a comment.
-    pub fn set_comment(&mut self, node: NodeId, comment: &str) {
+    pub fn set_comment(&mut self, node: Element, comment: &str) {
         let new = self.store(Kind::Comment(comment));
         let old = std::mem::replace(&mut self.node_mut(node).content, new);
         self.record_undo(Undo::Content(node, old));
     }
 
     /// Removes text between elements, but not CDATA (`pcmk__strip_xml_text()`).
-    pub fn strip_text(&mut self, top: NodeId) {
-        let text: Vec<NodeId> =
+    pub fn strip_text(&mut self, top: Element) {
+        let text: Vec<Element> =
             self.walk(top).nodes().filter(|node| matches!(self.node(*node).content, Content::Text(_))).collect();
         for node in text {
             self.remove(node);
@@ -447,9 +447,9 @@ impl Document {
     /// Returns a copy with the attributes of all elements sorted by name. Leaves out text and replaces comments by empty elements
     /// named `comment`, as the reference does (`sorted_xml()`).
     #[must_use]
-    pub(crate) fn sorted(&self, top: NodeId) -> Document {
+    pub(crate) fn sorted(&self, top: Element) -> Document {
         let mut sorted = self.extract(top);
-        let nodes: Vec<NodeId> = sorted.walk(sorted.root()).nodes().collect();
+        let nodes: Vec<Element> = sorted.walk(sorted.root()).nodes().collect();
         for node in nodes {
             match sorted.kind(node) {
                 Kind::Element(_) => sorted.storage.sort_by_name(sorted.node(node).attributes),
@@ -461,8 +461,8 @@ impl Document {
     }
 
     /// Copies a node of another document and its descendants. The copy has no parent.
-    fn copy(&mut self, from: &Document, top: NodeId) -> NodeId {
-        let mut copies: Vec<NodeId> = Vec::new();
+    fn copy(&mut self, from: &Document, top: Element) -> Element {
+        let mut copies: Vec<Element> = Vec::new();
         let mut top_copy = None;
         for step in from.walk(top) {
             match step {
@@ -481,7 +481,7 @@ impl Document {
     }
 
     /// Appends the attributes of another document's element.
-    pub(crate) fn copy_attributes(&mut self, node: NodeId, from: &Document, element: NodeId) {
+    pub(crate) fn copy_attributes(&mut self, node: Element, from: &Document, element: Element) {
         for attribute in from.attributes(element) {
             self.append_attribute(node, attribute.name, attribute.value);
         }
@@ -489,7 +489,7 @@ impl Document {
 
     /// Links a new node before `next` or as the last child. With tracking, marks it as created, sets `marks` on it and
     /// its ancestors, and writes to the journal.
-    fn insert(&mut self, node: NodeId, parent: NodeId, next: Option<NodeId>, marks: Marks) {
+    fn insert(&mut self, node: Element, parent: Element, next: Option<Element>, marks: Marks) {
         self.link(node, parent, next);
         if self.journal.is_none() {
             return;
@@ -499,13 +499,13 @@ impl Document {
     }
 
     /// Marks a node and its descendants as new, and the node and its ancestors as changed.
-    pub(crate) fn mark_created(&mut self, top: NodeId) {
+    pub(crate) fn mark_created(&mut self, top: Element) {
         self.mark_created_and_ancestors(top, Marks::DIRTY | Marks::COUNTED);
     }
 
     /// Marks `top` and its descendants as new. Sets `marks` on `top` and its ancestors, but not on its descendants.
-    fn mark_created_and_ancestors(&mut self, top: NodeId, marks: Marks) {
-        let nodes: Vec<NodeId> = self.walk(top).nodes().collect();
+    fn mark_created_and_ancestors(&mut self, top: Element, marks: Marks) {
+        let nodes: Vec<Element> = self.walk(top).nodes().collect();
         for node in nodes {
             self.node_mut(node).marks |= Marks::CREATED;
         }
@@ -521,7 +521,7 @@ impl Document {
 
     /// Prepares a change of an element's attributes. With tracking, saves the old list in the journal before the first
     /// change, unless the element is new.
-    fn save_attributes(&mut self, node: NodeId) {
+    fn save_attributes(&mut self, node: Element) {
         self.forget_ids();
         let marks = self.node(node).marks;
         if self.journal.is_some() && !marks.intersects(Marks::SAVED | Marks::CREATED) {
@@ -533,12 +533,12 @@ impl Document {
     }
 
     /// Marks an element and its ancestors as changed.
-    pub(crate) fn mark_dirty(&mut self, node: NodeId) {
+    pub(crate) fn mark_dirty(&mut self, node: Element) {
         self.mark_upwards(node, Marks::DIRTY | Marks::COUNTED);
     }
 
     /// Marks a node as moved to another position among its siblings.
-    pub(crate) fn mark_moved(&mut self, node: NodeId) {
+    pub(crate) fn mark_moved(&mut self, node: Element) {
         if self.journal.is_some()
             && let Some(parent) = self.parent(node)
         {
@@ -548,7 +548,7 @@ impl Document {
     }
 
     /// Adds marks to a node and all its ancestors. Does nothing without tracking.
-    fn mark_upwards(&mut self, node: NodeId, marks: Marks) {
+    fn mark_upwards(&mut self, node: Element, marks: Marks) {
         if self.journal.is_none() {
             return;
         }
@@ -560,7 +560,7 @@ impl Document {
     }
 
     /// Clears the marks of a node and its descendants, and drops deleted attributes. Only visits marked nodes.
-    fn clear_marks(&mut self, top: NodeId) {
+    fn clear_marks(&mut self, top: Element) {
         let mut marked = vec![top];
         while let Some(node) = marked.pop() {
             let list = self.node(node).attributes;

@@ -2,7 +2,7 @@
 
 use crate::{
     document::Document,
-    node::{Kind, NodeId},
+    node::{Element, Kind},
 };
 use std::{
     collections::{BTreeSet, HashMap},
@@ -35,7 +35,7 @@ impl<'a> Wanted<'a> {
     }
 
     /// Returns all searches that match a node.
-    fn all_for(document: &'a Document, node: NodeId) -> [Option<Wanted<'a>>; 3] {
+    fn all_for(document: &'a Document, node: Element) -> [Option<Wanted<'a>>; 3] {
         match document.kind(node) {
             Kind::Element(name) => [
                 Some(Wanted::Named(name)),
@@ -47,7 +47,7 @@ impl<'a> Wanted<'a> {
         }
     }
 
-    fn matches(self, document: &Document, node: NodeId) -> bool {
+    fn matches(self, document: &Document, node: Element) -> bool {
         match self {
             Wanted::Named(name) => document.is_named(node, name),
             Wanted::WithId(name, id) => document.is_named(node, name) && document.id(node) == Some(id),
@@ -75,24 +75,24 @@ impl<'a> Wanted<'a> {
 /// Call [`ChildIndex::update`] after a child was appended or its attributes changed. Deletions need no call.
 #[derive(Debug, Default)]
 pub struct ChildIndex {
-    long_searches: HashMap<NodeId, u32>,
-    indexed: HashMap<NodeId, Siblings>,
+    long_searches: HashMap<Element, u32>,
+    indexed: HashMap<Element, Siblings>,
 }
 
 /// The indexed children of one parent.
 #[derive(Debug, Default)]
 struct Siblings {
     /// A number for each child that increases in document order.
-    ranks: HashMap<NodeId, usize>,
+    ranks: HashMap<Element, usize>,
     next_rank: usize,
     /// The hash of a search, and the rank and id of a child that matched it once.
-    matches: BTreeSet<(u64, usize, NodeId)>,
+    matches: BTreeSet<(u64, usize, Element)>,
     hasher: RandomState,
 }
 
 impl ChildIndex {
     /// Returns the first child of `parent` that matches.
-    pub fn find(&mut self, document: &Document, parent: NodeId, wanted: Wanted<'_>) -> Option<NodeId> {
+    pub fn find(&mut self, document: &Document, parent: Element, wanted: Wanted<'_>) -> Option<Element> {
         if let Some(siblings) = self.indexed.get_mut(&parent) {
             return siblings.find(document, parent, wanted);
         }
@@ -110,28 +110,28 @@ impl ChildIndex {
     }
 
     /// Records a node that was appended, or whose attributes changed.
-    pub fn update(&mut self, document: &Document, node: NodeId) {
+    pub fn update(&mut self, document: &Document, node: Element) {
         if let Some(siblings) = self.siblings_of(document, node) {
             siblings.add(document, node);
         }
     }
 
     /// Records that a node has become the last child.
-    pub(crate) fn move_to_end(&mut self, document: &Document, node: NodeId) {
+    pub(crate) fn move_to_end(&mut self, document: &Document, node: Element) {
         if let Some(siblings) = self.siblings_of(document, node) {
             siblings.ranks.remove(&node);
             siblings.add(document, node);
         }
     }
 
-    fn siblings_of(&mut self, document: &Document, node: NodeId) -> Option<&mut Siblings> {
+    fn siblings_of(&mut self, document: &Document, node: Element) -> Option<&mut Siblings> {
         self.indexed.get_mut(&document.parent(node)?)
     }
 }
 
 impl Siblings {
     /// Adds a child under all searches that match it. An unknown child comes after all others.
-    fn add(&mut self, document: &Document, node: NodeId) {
+    fn add(&mut self, document: &Document, node: Element) {
         let rank = *self.ranks.entry(node).or_insert(self.next_rank);
         self.next_rank += 1;
         for wanted in Wanted::all_for(document, node).into_iter().flatten() {
@@ -140,10 +140,11 @@ impl Siblings {
     }
 
     /// Returns the first child that matches. Drops the entries of children that were deleted, moved or changed.
-    fn find(&mut self, document: &Document, parent: NodeId, wanted: Wanted<'_>) -> Option<NodeId> {
+    fn find(&mut self, document: &Document, parent: Element, wanted: Wanted<'_>) -> Option<Element> {
         let hash = wanted.hash(&self.hasher);
         loop {
-            let first = *self.matches.range((hash, 0, NodeId::of_index(0))..).next().filter(|first| first.0 == hash)?;
+            let first =
+                *self.matches.range((hash, 0, Element::of_index(0))..).next().filter(|first| first.0 == hash)?;
             let (_, rank, node) = first;
             let is_in_place = document.parent(node) == Some(parent) && self.ranks.get(&node) == Some(&rank);
             if is_in_place && wanted.matches(document, node) {

@@ -8,7 +8,7 @@
 use crate::{
     document::Document,
     journal::Deletion,
-    node::{Attribute, Kind, Marks, NodeId},
+    node::{Attribute, Element, Kind, Marks},
     rank_index::RankIndex,
 };
 use std::collections::{HashMap, HashSet};
@@ -36,7 +36,7 @@ impl Document {
 
     /// Replaces an element, or the whole document, by a copy from another document. With tracking, only the differences count as
     /// changes (`replace_xml_child()`). Returns the new element.
-    pub fn replace(&mut self, node: NodeId, from: &Document, top: NodeId) -> NodeId {
+    pub fn replace(&mut self, node: Element, from: &Document, top: Element) -> Element {
         let new = self.replace_unmarked(node, from, top);
         if self.journal.is_some() {
             let same = self.name(node) == self.name(new) && self.id(node) == self.id(new);
@@ -74,9 +74,9 @@ impl Document {
 #[derive(Default)]
 struct Differences {
     deletions: Vec<Deletion>,
-    attributes: Vec<(NodeId, Differing)>,
-    created: Vec<NodeId>,
-    moved: Vec<NodeId>,
+    attributes: Vec<(Element, Differing)>,
+    created: Vec<Element>,
+    moved: Vec<Element>,
 }
 
 struct Comparison<'a> {
@@ -85,7 +85,7 @@ struct Comparison<'a> {
     order: AttributeOrder,
     found: Differences,
     /// Elements that were already compared. Only one of several equal children is.
-    compared: HashSet<NodeId>,
+    compared: HashSet<Element>,
 }
 
 /// The key by which elements are matched: name, and `id` if present.
@@ -94,7 +94,7 @@ type Key<'a> = (&'a str, Option<&'a str>);
 /// The children of an element in one of the trees, without text.
 pub(crate) struct Side<'a> {
     document: &'a Document,
-    children: Vec<NodeId>,
+    children: Vec<Element>,
     /// Index of the first child for each name, and for each name with an `id`.
     first: HashMap<Key<'a>, usize>,
     /// Index of the children that count for positions.
@@ -106,14 +106,14 @@ struct Pair<'a> {
     old: Side<'a>,
     new: Side<'a>,
     /// The new element.
-    parent: NodeId,
+    parent: Element,
     /// Number of old children that were compared.
     done: usize,
 }
 
 impl<'a> Comparison<'a> {
     /// Compares two matching elements and their descendants.
-    fn run(old: (&'a Document, NodeId), new: (&'a Document, NodeId), order: AttributeOrder) -> Differences {
+    fn run(old: (&'a Document, Element), new: (&'a Document, Element), order: AttributeOrder) -> Differences {
         let found = Differences::default();
         let mut comparison = Comparison { old: old.0, new: new.0, order, found, compared: HashSet::new() };
         let mut open = vec![comparison.enter(old.1, new.1)];
@@ -129,7 +129,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// Compares the attributes of an old element and its new match, and returns the state for comparing their children.
-    fn enter(&mut self, before: NodeId, after: NodeId) -> Pair<'a> {
+    fn enter(&mut self, before: Element, after: Element) -> Pair<'a> {
         self.compared.insert(after);
         self.compare_attributes(before, after);
         Pair { old: Side::new(self.old, before), new: Side::new(self.new, after), parent: after, done: 0 }
@@ -137,7 +137,7 @@ impl<'a> Comparison<'a> {
 
     /// Looks up the next old child among the new ones. Returns it with its match, unless that was compared already.
     /// Records a deletion if there is no match.
-    fn match_next_old_child(&mut self, pair: &mut Pair<'a>) -> Option<(NodeId, NodeId)> {
+    fn match_next_old_child(&mut self, pair: &mut Pair<'a>) -> Option<(Element, Element)> {
         let index = pair.done;
         pair.done += 1;
         let child = pair.old.children[index];
@@ -176,7 +176,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// Records the differing attributes of an old element and its new match, if there are any.
-    fn compare_attributes(&mut self, before: NodeId, after: NodeId) {
+    fn compare_attributes(&mut self, before: Element, after: Element) {
         let old: Vec<Attribute<'_>> = self.old.attributes(before).collect();
         let new: Vec<Attribute<'_>> = self.new.attributes(after).collect();
         let differing = Differing::of(&old, &new, self.order);
@@ -231,9 +231,9 @@ impl Differing {
 
 impl<'a> Side<'a> {
     /// Indexes the children of an element by name and `id`. Leaves out text.
-    pub(crate) fn new(document: &'a Document, parent: NodeId) -> Side<'a> {
-        let is_text = |child: &NodeId| matches!(document.kind(*child), Kind::Text(_));
-        let children: Vec<NodeId> = document.children(parent).filter(|child| !is_text(child)).collect();
+    pub(crate) fn new(document: &'a Document, parent: Element) -> Side<'a> {
+        let is_text = |child: &Element| matches!(document.kind(*child), Kind::Text(_));
+        let children: Vec<Element> = document.children(parent).filter(|child| !is_text(child)).collect();
         let mut first = HashMap::new();
         for (index, child) in children.iter().enumerate() {
             if let Some(name) = document.name(*child) {
@@ -248,8 +248,8 @@ impl<'a> Side<'a> {
     }
 
     /// Returns the child that matches a node of a document, regardless of positions. Comments match by text only.
-    pub(crate) fn find_like(&self, document: &Document, node: NodeId) -> Option<NodeId> {
-        let same = |child: &NodeId| match (document.kind(node), self.document.kind(*child)) {
+    pub(crate) fn find_like(&self, document: &Document, node: Element) -> Option<Element> {
+        let same = |child: &Element| match (document.kind(node), self.document.kind(*child)) {
             (Kind::Comment(one), Kind::Comment(other)) => one.eq_ignore_ascii_case(other),
             (one, other) => one == other,
         };

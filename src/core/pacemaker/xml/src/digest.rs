@@ -7,72 +7,72 @@ use crate::{
     compare_versions,
     document::Document,
     escape::Escape,
-    node::NodeId,
+    node::Element,
     text::{Attributes, Escapes, Form},
 };
 use md5::{Digest, Md5};
 use std::cmp::Ordering;
 
 /// A function that computes one version of digests.
-type Compute = fn(&Document, NodeId, Escape) -> String;
+type Compute = fn(&Document, Element, Escape) -> String;
 
 /// Returns the digest for comparisons between nodes ("v2", feature set 3.0.5 and later): of the compact text without
 /// change metadata, with the escapes of the document's feature set.
 #[must_use]
-pub fn cib_digest(document: &Document, node: NodeId) -> String {
+pub fn cib_digest(document: &Document, node: Element) -> String {
     content_digest(document, node, Escapes::of_cib(document).function())
 }
 
 /// Returns whether a digest is this CIB's [`cib_digest`] in any release.
 #[must_use]
-pub fn is_cib_digest(document: &Document, node: NodeId, digest: &str) -> bool {
+pub fn is_cib_digest(document: &Document, node: Element, digest: &str) -> bool {
     all_forms(document, node, Escapes::of_cib(document), content_digest).any(|own| own.eq_ignore_ascii_case(digest))
 }
 
 /// Returns a "v2" digest with a choice of attributes and escapes.
 #[must_use]
-pub fn compact_digest(document: &Document, node: NodeId, attributes: Attributes, escapes: Escapes) -> String {
+pub fn compact_digest(document: &Document, node: Element, attributes: Attributes, escapes: Escapes) -> String {
     digest_of_text(document, node, attributes, escapes.function())
 }
 
 /// Returns the digest for a CIB on disk (`cib.xml.sig`), "v1" without sorting.
 #[must_use]
-pub fn disk_digest(document: &Document, node: NodeId, escapes: Escapes) -> String {
+pub fn disk_digest(document: &Document, node: Element, escapes: Escapes) -> String {
     whole_digest(document, node, escapes.function())
 }
 
 /// Returns the [`disk_digest`] with these escapes, and then those that other releases may have computed.
-pub fn disk_digests(document: &Document, node: NodeId, escapes: Escapes) -> impl Iterator<Item = String> {
+pub fn disk_digests(document: &Document, node: Element, escapes: Escapes) -> impl Iterator<Item = String> {
     all_forms(document, node, escapes, whole_digest)
 }
 
 /// Returns whether a digest is this CIB's [`disk_digest`] in any release.
 #[must_use]
-pub fn is_disk_digest(document: &Document, node: NodeId, digest: &str) -> bool {
+pub fn is_disk_digest(document: &Document, node: Element, digest: &str) -> bool {
     disk_digests(document, node, Escapes::of_cib(document)).any(|own| own.eq_ignore_ascii_case(digest))
 }
 
 /// Returns the digest with the escapes `first`, and then the other ones if they may differ. Computes each only when it is
 /// requested.
-fn all_forms(document: &Document, node: NodeId, first: Escapes, compute: Compute) -> impl Iterator<Item = String> {
+fn all_forms(document: &Document, node: Element, first: Escapes, compute: Compute) -> impl Iterator<Item = String> {
     let functions = first.accepted_functions().into_iter().enumerate();
     let needed = functions.take_while(move |(index, _)| *index != 1 || !document.has_one_text(node));
     needed.map(move |(_, escape)| compute(document, node, escape))
 }
 
 /// Returns the "v2" digest: of the compact text without change metadata.
-fn content_digest(document: &Document, node: NodeId, escape: Escape) -> String {
+fn content_digest(document: &Document, node: Element, escape: Escape) -> String {
     digest_of_text(document, node, Attributes::Content, escape)
 }
 
-fn digest_of_text(document: &Document, node: NodeId, attributes: Attributes, escape: Escape) -> String {
+fn digest_of_text(document: &Document, node: Element, attributes: Attributes, escape: Escape) -> String {
     let mut text = String::new();
     document.write_text(node, Form::Compact, escape, attributes, &mut text);
     md5(&text)
 }
 
 /// Returns the "v1" digest: of the compact text with all attributes, between a space and a newline.
-fn whole_digest(document: &Document, node: NodeId, escape: Escape) -> String {
+fn whole_digest(document: &Document, node: Element, escape: Escape) -> String {
     let mut text = String::from(" ");
     document.write_text(node, Form::Compact, escape, Attributes::All, &mut text);
     text.push('\n');
@@ -101,7 +101,7 @@ fn uses_v2_digest(cib: &Document) -> bool {
 /// Returns the digest of a resource operation's parameters: "v1" with the attributes of all elements sorted by name. Only
 /// elements are included, as in the reference.
 #[must_use]
-pub fn operation_digest(document: &Document, node: NodeId) -> String {
+pub fn operation_digest(document: &Document, node: Element) -> String {
     let sorted = document.sorted(node);
     disk_digest(&sorted, sorted.root(), Escapes::Legacy)
 }

@@ -1,11 +1,11 @@
 //! The document tree: nodes in an arena, linked as siblings under a parent.
 //!
-//! A [`NodeId`] is only valid for its own document and until its node is removed. Using another one is an error of the caller. It
+//! A [`Element`] is only valid for its own document and until its node is removed. Using another one is an error of the caller. It
 //! panics or accesses the wrong node, like a wrong index into a `Vec`.
 
 use crate::{
     journal::{Deletion, Journal},
-    node::{Attribute, Kind, Marks, NodeId},
+    node::{Attribute, Element, Kind, Marks},
     storage::{Content, Entry, Node, Span, Storage},
 };
 use std::{collections::HashMap, sync::OnceLock};
@@ -15,8 +15,8 @@ use std::{collections::HashMap, sync::OnceLock};
 pub struct Document {
     /// The nodes; `None` for released ones until their place is used again.
     nodes: Vec<Option<Node>>,
-    free: Vec<NodeId>,
-    root: NodeId,
+    free: Vec<Element>,
+    root: Element,
     pub(crate) storage: Storage,
     /// Changes since tracking began; `None` without tracking.
     pub(crate) journal: Option<Journal>,
@@ -28,7 +28,7 @@ pub struct Document {
 
 /// Elements by `id`.
 #[derive(Clone, Debug, Default)]
-struct Ids(HashMap<String, Vec<NodeId>>);
+struct Ids(HashMap<String, Vec<Element>>);
 
 impl Document {
     /// Creates a document with one element without attributes.
@@ -44,7 +44,7 @@ impl Document {
         Document {
             nodes: Vec::new(),
             free: Vec::new(),
-            root: NodeId::of_index(0),
+            root: Element::of_index(0),
             storage: Storage::with_text(text),
             journal: None,
             deletions: Vec::new(),
@@ -59,12 +59,12 @@ impl Document {
 
     /// Returns the root element.
     #[must_use]
-    pub fn root(&self) -> NodeId {
+    pub fn root(&self) -> Element {
         self.root
     }
 
     /// Returns a stored node. Panics if it was released.
-    pub(crate) fn node(&self, node: NodeId) -> &Node {
+    pub(crate) fn node(&self, node: Element) -> &Node {
         self.nodes[node.index()].as_ref().expect("a node that is still there")
     }
 
@@ -74,14 +74,14 @@ impl Document {
     }
 
     /// Returns a stored node for a change, and drops the index of ids. Panics if the node was released.
-    pub(crate) fn node_mut(&mut self, node: NodeId) -> &mut Node {
+    pub(crate) fn node_mut(&mut self, node: Element) -> &mut Node {
         self.forget_ids();
         self.nodes[node.index()].as_mut().expect("a node that is still there")
     }
 
     /// Returns the kind of a node.
     #[must_use]
-    pub fn kind(&self, node: NodeId) -> Kind<'_> {
+    pub fn kind(&self, node: Element) -> Kind<'_> {
         match self.node(node).content {
             Content::Element(name) => Kind::Element(self.storage.text(name)),
             Content::Text(text) => Kind::Text(self.storage.text(text)),
@@ -92,7 +92,7 @@ impl Document {
 
     /// Returns the name of an element; `None` for other nodes.
     #[must_use]
-    pub fn name(&self, node: NodeId) -> Option<&str> {
+    pub fn name(&self, node: Element) -> Option<&str> {
         match self.node(node).content {
             Content::Element(name) => Some(self.storage.text(name)),
             _ => None,
@@ -102,14 +102,14 @@ impl Document {
     /// Returns whether a node is an element with this name.
     #[must_use]
     #[inline]
-    pub fn is_named(&self, node: NodeId, name: &str) -> bool {
+    pub fn is_named(&self, node: Element, name: &str) -> bool {
         matches!(self.node(node).content, Content::Element(own) if self.storage.is_text(own, name))
     }
 
     /// Returns the value of an attribute.
     #[must_use]
     #[inline]
-    pub fn attribute(&self, node: NodeId, name: &str) -> Option<&str> {
+    pub fn attribute(&self, node: Element, name: &str) -> Option<&str> {
         let entries = self.storage.entries(self.node(node).attributes);
         let is_it = |entry: &&Entry| self.storage.is_text(entry.name, name) && !entry.marks.contains(Marks::DELETED);
         entries.iter().find(is_it).map(|entry| self.storage.text(entry.value))
@@ -117,13 +117,13 @@ impl Document {
 
     /// Returns the value of the attribute `id`.
     #[must_use]
-    pub fn id(&self, node: NodeId) -> Option<&str> {
+    pub fn id(&self, node: Element) -> Option<&str> {
         self.attribute(node, "id")
     }
 
     /// Returns the elements with this `id`, in document order. The first call after a change visits all nodes.
     #[must_use]
-    pub fn with_id(&self, id: &str) -> &[NodeId] {
+    pub fn with_id(&self, id: &str) -> &[Element] {
         let ids = self.ids.get_or_init(|| {
             let mut ids = Ids::default();
             for node in self.walk(self.root).nodes() {
@@ -139,48 +139,48 @@ impl Document {
     /// Returns an attribute as a number (`crm_element_value_int()`). Ignores text after the digits. Other text and numbers beyond
     /// an i32 are -1.
     #[must_use]
-    pub fn integer(&self, node: NodeId, name: &str) -> Option<i32> {
+    pub fn integer(&self, node: Element, name: &str) -> Option<i32> {
         self.attribute(node, name).map(parse_integer)
     }
 
     /// Returns the attributes of an element in document order.
-    pub fn attributes(&self, node: NodeId) -> impl Iterator<Item = Attribute<'_>> {
+    pub fn attributes(&self, node: Element) -> impl Iterator<Item = Attribute<'_>> {
         let attributes = self.storage.attributes(self.node(node).attributes);
         attributes.filter(|attribute| !attribute.marks.contains(Marks::DELETED))
     }
 
     /// Returns the parent of a node; `None` for the root.
     #[must_use]
-    pub fn parent(&self, node: NodeId) -> Option<NodeId> {
+    pub fn parent(&self, node: Element) -> Option<Element> {
         self.node(node).parent
     }
 
     /// Returns the next sibling.
     #[must_use]
-    pub fn next(&self, node: NodeId) -> Option<NodeId> {
+    pub fn next(&self, node: Element) -> Option<Element> {
         self.node(node).next
     }
 
     /// Returns the previous sibling.
     #[must_use]
-    pub fn previous(&self, node: NodeId) -> Option<NodeId> {
+    pub fn previous(&self, node: Element) -> Option<Element> {
         self.node(node).previous
     }
 
     /// Returns the first child.
     #[must_use]
-    pub fn first_child(&self, node: NodeId) -> Option<NodeId> {
+    pub fn first_child(&self, node: Element) -> Option<Element> {
         self.node(node).first
     }
 
     /// Returns the children that are elements.
-    pub fn elements(&self, node: NodeId) -> impl Iterator<Item = NodeId> {
+    pub fn elements(&self, node: Element) -> impl Iterator<Item = Element> {
         self.children(node).filter(|child| matches!(self.node(*child).content, Content::Element(_)))
     }
 
     /// Returns the first child element with this name, or with any.
     #[must_use]
-    pub fn child(&self, node: NodeId, name: Option<&str>) -> Option<NodeId> {
+    pub fn child(&self, node: Element, name: Option<&str>) -> Option<Element> {
         self.children(node).find(|child| match name {
             Some(name) => self.is_named(*child, name),
             None => self.name(*child).is_some(),
@@ -189,12 +189,12 @@ impl Document {
 
     /// Returns the number of siblings before a node: the `position` in patchsets.
     #[must_use]
-    pub fn position(&self, node: NodeId) -> usize {
+    pub fn position(&self, node: Element) -> usize {
         std::iter::successors(self.previous(node), |sibling| self.previous(*sibling)).count()
     }
 
     /// Creates a node without a parent.
-    pub(crate) fn allocate(&mut self, kind: Kind<'_>) -> NodeId {
+    pub(crate) fn allocate(&mut self, kind: Kind<'_>) -> Element {
         let content = self.store(kind);
         self.allocate_stored(content, Span::default())
     }
@@ -210,7 +210,7 @@ impl Document {
     }
 
     /// Creates a node without a parent from text and attributes that the document already has.
-    pub(crate) fn allocate_stored(&mut self, content: Content, attributes: Span) -> NodeId {
+    pub(crate) fn allocate_stored(&mut self, content: Content, attributes: Span) -> Element {
         let node = Node {
             content,
             attributes,
@@ -225,14 +225,14 @@ impl Document {
             self.nodes[place.index()] = Some(node);
             return place;
         }
-        let place = NodeId::of_index(self.nodes.len());
+        let place = Element::of_index(self.nodes.len());
         self.nodes.push(Some(node));
         place
     }
 
     /// Releases a node without a parent, with its descendants.
-    pub(crate) fn release(&mut self, node: NodeId) {
-        let nodes: Vec<NodeId> = self.walk(node).nodes().collect();
+    pub(crate) fn release(&mut self, node: Element) {
+        let nodes: Vec<Element> = self.walk(node).nodes().collect();
         for node in nodes {
             self.nodes[node.index()] = None;
             self.free.push(node);
@@ -240,7 +240,7 @@ impl Document {
     }
 
     /// Inserts a node without a parent below `parent`, before `next` or as the last child.
-    pub(crate) fn link(&mut self, node: NodeId, parent: NodeId, next: Option<NodeId>) {
+    pub(crate) fn link(&mut self, node: Element, parent: Element, next: Option<Element>) {
         let previous = match next {
             Some(next) => self.node(next).previous,
             None => self.node(parent).last,
@@ -278,13 +278,13 @@ impl Document {
     }
 
     /// Makes a node without a parent the root. The old root stays in the arena.
-    pub(crate) fn set_root(&mut self, root: NodeId) {
+    pub(crate) fn set_root(&mut self, root: Element) {
         self.forget_ids();
         self.root = root;
     }
 
     /// Removes a node from its parent.
-    pub(crate) fn unlink(&mut self, node: NodeId) {
+    pub(crate) fn unlink(&mut self, node: Element) {
         let this = self.node_mut(node);
         let (parent, previous, next) = (this.parent.take(), this.previous.take(), this.next.take());
         let Some(parent) = parent else { return };

@@ -3,7 +3,7 @@
 use crate::{
     change::Changes,
     document::Document,
-    node::{Attribute, NodeId},
+    node::{Attribute, Element},
 };
 use std::collections::HashSet;
 
@@ -26,7 +26,7 @@ pub struct Excerpt<'a> {
     /// The excerpt itself.
     pub document: Document,
     /// Unchanged children that [`ChildSelection::Changed`] left out.
-    pub left_out: Vec<NodeId>,
+    pub left_out: Vec<Element>,
     whole: &'a Document,
     changes: Changes,
 }
@@ -36,7 +36,11 @@ impl Document {
     /// [`ChildSelection::Changed`] also includes the nodes in `included`. Returns `None` without tracking, or if the
     /// root was replaced.
     #[must_use]
-    pub fn excerpt(&self, take: impl Fn(&[&str]) -> ChildSelection, included: &HashSet<NodeId>) -> Option<Excerpt<'_>> {
+    pub fn excerpt(
+        &self,
+        take: impl Fn(&[&str]) -> ChildSelection,
+        included: &HashSet<Element>,
+    ) -> Option<Excerpt<'_>> {
         let changes = self.changes()?;
         let name = self.name(self.root())?;
         let document = Document::new(name);
@@ -48,14 +52,14 @@ impl Document {
     }
 
     /// Returns the attributes of a node and its descendants.
-    pub fn attributes_within(&self, top: NodeId) -> impl Iterator<Item = Attribute<'_>> {
+    pub fn attributes_within(&self, top: Element) -> impl Iterator<Item = Attribute<'_>> {
         self.walk(top).nodes().flat_map(|node| self.attributes(node))
     }
 }
 
 impl<'a> Excerpt<'a> {
     /// Copies the attributes of an element of the whole document to an element of the excerpt.
-    fn copy_attributes(&mut self, from: NodeId, to: NodeId) {
+    fn copy_attributes(&mut self, from: Element, to: Element) {
         self.document.copy_attributes(to, self.whole, from);
     }
 
@@ -63,9 +67,9 @@ impl<'a> Excerpt<'a> {
     fn copy_children(
         &mut self,
         path: &mut Vec<&'a str>,
-        (node, copy): (NodeId, NodeId),
+        (node, copy): (Element, Element),
         take: &impl Fn(&[&str]) -> ChildSelection,
-        included: &HashSet<NodeId>,
+        included: &HashSet<Element>,
     ) {
         let whole = self.whole;
         let selection = if self.changes.new.contains(&node) { ChildSelection::Everything } else { take(path) };
@@ -91,7 +95,7 @@ impl<'a> Excerpt<'a> {
     /// Returns the attributes of new nodes and the changed attributes of others, in the whole document.
     pub fn changed(&self) -> impl Iterator<Item = Attribute<'_>> {
         let whole = self.whole;
-        let is_there = |node: NodeId| whole.ancestors(node).last() == Some(whole.root());
+        let is_there = |node: Element| whole.ancestors(node).last() == Some(whole.root());
         let new = self.changes.new.iter().copied().filter(move |node| is_there(*node));
         let altered = self.changes.altered.iter().filter(move |(node, _)| is_there(*node));
         let others = altered.flat_map(|(node, old)| {

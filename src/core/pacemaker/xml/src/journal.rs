@@ -1,7 +1,7 @@
 //! The records of tracked changes: deleted nodes, and what is needed to undo each change.
 
 use crate::{
-    node::NodeId,
+    node::Element,
     storage::{Content, Span},
 };
 
@@ -13,13 +13,13 @@ pub struct Deletion {
     /// Position among its siblings. Only set for comments, which nothing else distinguishes.
     pub position: Option<usize>,
     /// The node and its parent; `None` if it was never part of this document.
-    pub(crate) place: Option<(NodeId, NodeId)>,
+    pub(crate) place: Option<(Element, Element)>,
 }
 
 impl Deletion {
     /// Returns whether this is the deletion of a node.
     #[must_use]
-    pub fn is_of(&self, node: NodeId) -> bool {
+    pub fn is_of(&self, node: Element) -> bool {
         self.place.is_some_and(|(gone, _)| gone == node)
     }
 }
@@ -32,15 +32,15 @@ pub(crate) struct Journal(pub(crate) Vec<Undo>);
 #[derive(Clone, Debug)]
 pub(crate) enum Undo {
     /// A node was inserted.
-    Link(NodeId),
+    Link(Element),
     /// A node was removed from its parent. It is kept until the changes are accepted.
-    Unlink { node: NodeId, parent: NodeId, next: Option<NodeId> },
+    Unlink { node: Element, parent: Element, next: Option<Element> },
     /// A node was moved away from this position.
-    Move { node: NodeId, parent: NodeId, next: Option<NodeId> },
+    Move { node: Element, parent: Element, next: Option<Element> },
     /// The attributes of an element changed from these.
-    Attributes(NodeId, Span),
+    Attributes(Element, Span),
     /// A comment or text had this content.
-    Content(NodeId, Content),
+    Content(Element, Content),
     /// The root was replaced. The old one is kept until the changes are accepted.
-    Root(NodeId),
+    Root(Element),
 }

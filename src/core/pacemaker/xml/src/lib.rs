@@ -45,7 +45,7 @@ pub use escape::{
 };
 pub use excerpt::{ChildSelection, Excerpt};
 pub use journal::Deletion;
-pub use node::{Attribute, Kind, NodeId};
+pub use node::{Attribute, Element, Kind};
 pub use outline::Outline;
 pub use parse::ParseError;
 pub use patchset::{

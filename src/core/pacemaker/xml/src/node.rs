@@ -3,20 +3,20 @@
 use bitflags::bitflags;
 use std::num::NonZeroU32;
 
-/// The id of a node in a document.
+/// The handle of an element in a document. Texts and comments have one, too.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct NodeId(NonZeroU32);
+pub struct Element(NonZeroU32);
 
-impl NodeId {
+impl Element {
     /// Returns the node's index in the document's arena.
     pub(crate) fn index(self) -> usize {
         self.0.get() as usize - 1
     }
 
     /// Converts an index to an id. A document never has 2^32 nodes, because the length of its text is limited.
-    pub(crate) fn of_index(index: usize) -> NodeId {
+    pub(crate) fn of_index(index: usize) -> Element {
         let number = u32::try_from(index + 1).expect("fewer than 2^32 nodes");
-        NodeId(NonZeroU32::new(number).expect("one more than an index"))
+        Element(NonZeroU32::new(number).expect("one more than an index"))
     }
 }
 

@@ -5,7 +5,7 @@
 use crate::{
     document::Document,
     escape::{escape_for_old_digest, escape_standard},
-    node::{Kind, Marks, NodeId},
+    node::{Element, Kind, Marks},
     patchset::DIFFERENCE_MARKER,
     text::Escapes,
     walk::Step,
@@ -33,7 +33,7 @@ impl<'a> Outline<'a> {
 
     /// Returns the lines for a node and its descendants.
     #[must_use]
-    pub fn tree(self, document: &Document, top: NodeId) -> Vec<String> {
+    pub fn tree(self, document: &Document, top: Element) -> Vec<String> {
         let mut lines = Vec::new();
         for_each_step(document, top, |step, depth| {
             let tag = match step {
@@ -49,7 +49,7 @@ impl<'a> Outline<'a> {
     /// Returns the lines for a half of a format 1 patchset. Only nodes that are empty, or removed or added as a whole, are
     /// changes: they get `sign` as the second character of the prefix. Their ancestors are shown unless `is_short` is set.
     #[must_use]
-    pub fn half(self, diff: &Document, top: NodeId, sign: char, is_short: bool) -> Vec<String> {
+    pub fn half(self, diff: &Document, top: Element, sign: char, is_short: bool) -> Vec<String> {
         let is_change = |node| diff.first_child(node).is_none() || diff.attribute(node, DIFFERENCE_MARKER).is_some();
         let outline = Outline { shows_markers: false, ..self };
         if !is_short && !is_change(top) {
@@ -69,7 +69,7 @@ impl<'a> Outline<'a> {
 
     /// Returns the lines for the tracked changes from a node down: new nodes, and changed elements with their ancestors.
     #[must_use]
-    pub fn changes(self, document: &Document, top: NodeId) -> Vec<String> {
+    pub fn changes(self, document: &Document, top: Element) -> Vec<String> {
         let (new, moved) = (self.signed('+'), self.signed('~'));
         let deleted: String = "--".chars().chain(self.prefix.chars().skip(2)).collect();
         let prefix_for = |marks: Marks| match marks {
@@ -118,7 +118,7 @@ impl<'a> Outline<'a> {
     }
 
     /// Returns an element's start tag, or a whole comment.
-    fn start_tag(self, document: &Document, node: NodeId, stays_open: bool) -> Option<String> {
+    fn start_tag(self, document: &Document, node: Element, stays_open: bool) -> Option<String> {
         let mut tag = match document.kind(node) {
             Kind::Element(name) => format!("<{name}"),
             Kind::Comment(comment) => return Some(format!("<!--{comment}-->")),
@@ -138,16 +138,16 @@ impl<'a> Outline<'a> {
 /// Shown in place of a hidden value.
 const MASK: &str = "*****";
 
-fn is_hidden(document: &Document, node: NodeId, attribute: &str) -> bool {
+fn is_hidden(document: &Document, node: Element, attribute: &str) -> bool {
     document.attribute(node, "hidden").is_some_and(|hidden| hidden.contains(attribute))
 }
 
-fn end_tag(document: &Document, node: NodeId) -> Option<String> {
+fn end_tag(document: &Document, node: Element) -> Option<String> {
     document.first_child(node).and(document.name(node)).map(|name| format!("</{name}>"))
 }
 
 /// Walks a tree and passes each step with its depth below `top`. Enters a node's children only if `visit` returns true.
-fn for_each_step(document: &Document, top: NodeId, mut visit: impl FnMut(Step, usize) -> bool) {
+fn for_each_step(document: &Document, top: Element, mut visit: impl FnMut(Step, usize) -> bool) {
     let mut depth = 0;
     let mut walk = document.walk(top);
     while let Some(step) = walk.next() {

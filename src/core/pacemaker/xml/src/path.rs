@@ -2,15 +2,15 @@
 
 use crate::{
     document::Document,
-    node::{Kind, NodeId},
+    node::{Element, Kind},
 };
 
 impl Document {
     /// Returns the path of a node (`pcmk__element_xpath()`). Elements with an `id` are named with it. Siblings without one share
     /// a path if they have the same name. An `id` is not escaped, even if it contains quotes.
     #[must_use]
-    pub fn path(&self, node: NodeId) -> String {
-        let mut ancestors: Vec<NodeId> = self.ancestors(node).collect();
+    pub fn path(&self, node: Element) -> String {
+        let mut ancestors: Vec<Element> = self.ancestors(node).collect();
         ancestors.reverse();
         let mut path = String::new();
         for node in ancestors {
@@ -20,7 +20,7 @@ impl Document {
     }
 
     /// Appends the last step of a node's path.
-    pub(crate) fn write_path_step(&self, node: NodeId, path: &mut String) {
+    pub(crate) fn write_path_step(&self, node: Element, path: &mut String) {
         let name = match self.kind(node) {
             Kind::Element(name) => name,
             Kind::Comment(_) => "comment",

@@ -5,7 +5,7 @@
 //! copy of its text. Changes leave unused text behind, which [`crate::Document::accept_changes`] removes once there is
 //! much of it.
 
-use crate::node::{Attribute, Marks, NodeId};
+use crate::node::{Attribute, Element, Marks};
 use std::ops::Range;
 
 /// A range of a list.
@@ -54,11 +54,11 @@ pub(crate) struct Node {
     /// Attributes in document order. Deleted ones stay until the changes are accepted, because a patchset names them.
     pub(crate) attributes: Span,
     pub(crate) marks: Marks,
-    pub(crate) parent: Option<NodeId>,
-    pub(crate) previous: Option<NodeId>,
-    pub(crate) next: Option<NodeId>,
-    pub(crate) first: Option<NodeId>,
-    pub(crate) last: Option<NodeId>,
+    pub(crate) parent: Option<Element>,
+    pub(crate) previous: Option<Element>,
+    pub(crate) next: Option<Element>,
+    pub(crate) first: Option<Element>,
+    pub(crate) last: Option<Element>,
 }
 
 /// A stored attribute.

@@ -15,7 +15,7 @@ use crate::{
         Escape, escape_for_any_parser, escape_for_old_digest, escape_for_relay, escape_standard,
         escape_standard_with_stand_ins,
     },
-    node::{Kind, NodeId},
+    node::{Element, Kind},
     walk::Step,
 };
 use core_types::{Release, text::to_bytes};
@@ -97,13 +97,13 @@ pub(crate) fn is_change_metadata(name: &str) -> bool {
 impl Document {
     /// Returns a node and its descendants as XML with [`Escapes::Legacy`]. Text between elements is left out.
     #[must_use]
-    pub fn text(&self, node: NodeId, form: Form) -> String {
+    pub fn text(&self, node: Element, form: Form) -> String {
         self.text_with(node, form, Escapes::Legacy)
     }
 
     /// Does the same as [`Document::text`] with the escapes of the reader's release.
     #[must_use]
-    pub fn text_with(&self, node: NodeId, form: Form, escapes: Escapes) -> String {
+    pub fn text_with(&self, node: Element, form: Form, escapes: Escapes) -> String {
         let mut text = String::new();
         self.write_text(node, form, escapes.function(), Attributes::All, &mut text);
         text
@@ -111,7 +111,7 @@ impl Document {
 
     /// Returns whether all releases write the same text for a node and its descendants, and so have the same digest.
     #[must_use]
-    pub fn has_one_text(&self, node: NodeId) -> bool {
+    pub fn has_one_text(&self, node: Element) -> bool {
         self.attributes_within(node).filter(|attribute| !is_plain_text(attribute.value)).all(|attribute| {
             let texts = Escapes::Legacy.accepted_functions().map(|escape| {
                 let mut text = String::new();
@@ -136,7 +136,7 @@ impl Document {
     /// Appends a node and its descendants as XML.
     pub(crate) fn write_text(
         &self,
-        top: NodeId,
+        top: Element,
         form: Form,
         escape: Escape,
         attributes: Attributes,
@@ -185,7 +185,7 @@ impl Document {
     }
 
     /// Writes the start tag of an element, or a whole comment or CDATA section. Writes nothing for text.
-    fn write_start(&self, node: NodeId, escape: Escape, text: &mut String, content_only: bool) {
+    fn write_start(&self, node: Element, escape: Escape, text: &mut String, content_only: bool) {
         match self.kind(node) {
             Kind::Element(name) => {
                 text.extend(["<", name]);

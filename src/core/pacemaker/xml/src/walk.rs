@@ -1,24 +1,24 @@
 //! Iterators over a tree. They need no recursion, because untrusted trees may be deep.
 
-use crate::{document::Document, node::NodeId};
+use crate::{document::Document, node::Element};
 
 /// The children of a node, in the document's order.
 #[derive(Clone, Debug)]
 pub struct Children<'a> {
     document: &'a Document,
-    next: Option<NodeId>,
+    next: Option<Element>,
 }
 
 impl<'a> Children<'a> {
-    pub(crate) fn new(document: &'a Document, parent: NodeId) -> Children<'a> {
+    pub(crate) fn new(document: &'a Document, parent: Element) -> Children<'a> {
         Children { document, next: document.first_child(parent) }
     }
 }
 
 impl Iterator for Children<'_> {
-    type Item = NodeId;
+    type Item = Element;
 
-    fn next(&mut self) -> Option<NodeId> {
+    fn next(&mut self) -> Option<Element> {
         let node = self.next?;
         self.next = self.document.next(node);
         Some(node)
@@ -29,21 +29,21 @@ impl Iterator for Children<'_> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     /// Entering a node.
-    Enter(NodeId),
+    Enter(Element),
     /// Leaving a node after all its descendants.
-    Leave(NodeId),
+    Leave(Element),
 }
 
 /// A walk through a node and its descendants. Each node is entered before and left after its children.
 #[derive(Clone, Debug)]
 pub struct Walk<'a> {
     document: &'a Document,
-    top: NodeId,
+    top: Element,
     step: Option<Step>,
 }
 
 impl<'a> Walk<'a> {
-    pub(crate) fn new(document: &'a Document, top: NodeId) -> Walk<'a> {
+    pub(crate) fn new(document: &'a Document, top: Element) -> Walk<'a> {
         Walk { document, top, step: Some(Step::Enter(top)) }
     }
 
@@ -59,7 +59,7 @@ impl<'a> Walk<'a> {
     }
 
     /// Returns only the nodes, parents before children.
-    pub fn nodes(self) -> impl Iterator<Item = NodeId> {
+    pub fn nodes(self) -> impl Iterator<Item = Element> {
         self.filter_map(|step| match step {
             Step::Enter(node) => Some(node),
             Step::Leave(_) => None,
@@ -70,28 +70,28 @@ impl<'a> Walk<'a> {
 impl Document {
     /// Returns the children of every kind.
     #[must_use]
-    pub fn children(&self, node: NodeId) -> Children<'_> {
+    pub fn children(&self, node: Element) -> Children<'_> {
         Children::new(self, node)
     }
 
     /// Returns a walk through a node and its descendants in document order.
     #[must_use]
-    pub fn walk(&self, node: NodeId) -> Walk<'_> {
+    pub fn walk(&self, node: Element) -> Walk<'_> {
         Walk::new(self, node)
     }
 
     /// Returns a node and its ancestors, up to the root.
-    pub(crate) fn ancestors(&self, node: NodeId) -> impl Iterator<Item = NodeId> {
+    pub(crate) fn ancestors(&self, node: Element) -> impl Iterator<Item = Element> {
         std::iter::successors(Some(node), |node| self.parent(*node))
     }
 
     /// Returns the depth of a node: 1 for the root.
-    pub(crate) fn level(&self, node: NodeId) -> usize {
+    pub(crate) fn level(&self, node: Element) -> usize {
         self.ancestors(node).count()
     }
 
     /// Returns the number of levels of a node and its descendants: 1 without children.
-    pub(crate) fn height(&self, top: NodeId) -> usize {
+    pub(crate) fn height(&self, top: Element) -> usize {
         let (mut level, mut height) = (0, 0);
         for step in self.walk(top) {
             match step {
@@ -105,7 +105,7 @@ impl Document {
 
     /// Returns whether a node is the root or below it. While changes are tracked, deleted nodes still exist but are not.
     #[must_use]
-    pub fn is_attached(&self, node: NodeId) -> bool {
+    pub fn is_attached(&self, node: Element) -> bool {
         self.ancestors(node).last() == Some(self.root())
     }
 }

@@ -1,6 +1,6 @@
 //! Tests tracked changes, their patchsets and their reversal.
 
-use core_xml::{AttributeOrder, Document, Form, Limits, NodeId, PatchError};
+use core_xml::{AttributeOrder, Document, Element, Form, Limits, PatchError};
 use proptest::prelude::*;
 
 const CIB: &str = "<cib admin_epoch=\"0\" epoch=\"7\" num_updates=\"3\"><configuration><nodes/><resources>\
@@ -15,7 +15,7 @@ fn text(document: &Document) -> String {
     document.text(document.root(), Form::Compact)
 }
 
-fn find(document: &Document, id: &str) -> NodeId {
+fn find(document: &Document, id: &str) -> Element {
     document.walk(document.root()).nodes().find(|node| document.id(*node) == Some(id)).expect("an element with this id")
 }
 
@@ -50,7 +50,7 @@ fn edits() -> impl Strategy<Value = Vec<Edit>> {
 }
 
 fn edit(document: &mut Document, edit: &Edit, counter: &mut u32) {
-    let nodes: Vec<NodeId> = document.walk(document.root()).nodes().collect();
+    let nodes: Vec<Element> = document.walk(document.root()).nodes().collect();
     let node = nodes[edit.place % nodes.len()];
     if document.name(node).is_none() {
         match &edit.change {

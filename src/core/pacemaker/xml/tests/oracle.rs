@@ -5,7 +5,7 @@
 //! One kind of well-formed document is left out: a `"` in the text after a tag whose last value is not ASCII. The reference's
 //! daemons write `reason="größe">" rc="1">` for one value, and the parser reads it that way.
 
-use core_xml::{Document, Form, Kind, Limits, NodeId};
+use core_xml::{Document, Element, Form, Kind, Limits};
 use proptest::{
     collection::{btree_map, vec},
     prelude::*,
@@ -31,7 +31,7 @@ fn without_blanks(mut parts: Vec<Part>) -> Vec<Part> {
 }
 
 /// Appends the parts of a node and its descendants.
-fn append_parts(document: &Document, node: NodeId, parts: &mut Vec<Part>) {
+fn append_parts(document: &Document, node: Element, parts: &mut Vec<Part>) {
     match document.kind(node) {
         Kind::Element(name) => {
             let attributes = document.attributes(node).map(|one| (one.name().to_owned(), one.value().to_owned()));

@@ -5,7 +5,7 @@ pub(crate) mod session;
 pub(crate) mod units;
 
 use core_pcmk_ipc::{Flags, TEXT_MAX, decode, encode};
-use core_xml::{Document, Limits, NodeId};
+use core_xml::{Document, Element, Limits};
 use sys_qb::Client;
 
 /// Maximum size of messages in bytes.
@@ -173,7 +173,7 @@ fn normalize(text: &str) -> String {
     }
 }
 
-fn write(document: &Document, node: NodeId) -> String {
+fn write(document: &Document, node: Element) -> String {
     let timed_out = document.attribute(node, "lrmd_exec_op_status") == Some("2");
     let mut attributes: Vec<String> = document
         .attributes(node)

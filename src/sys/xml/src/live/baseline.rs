@@ -6,7 +6,7 @@
 use super::Node;
 use crate::node;
 use core_types::text::from_bytes;
-use core_xml::{Document, Kind, NodeId};
+use core_xml::{Document, Element, Kind};
 use std::{
     collections::{HashMap, HashSet},
     ptr::without_provenance_mut,
@@ -17,7 +17,7 @@ use std::{
 #[derive(Debug)]
 pub struct Baseline {
     document: Document,
-    ids: HashMap<usize, NodeId>,
+    ids: HashMap<usize, Element>,
     /// The private field of the known nodes. A new node at the address of a freed one does not have it.
     stamp: usize,
 }
@@ -51,7 +51,7 @@ impl Baseline {
                 assign_attributes(document, id, &new);
             }
             let children = self.pair_children(element, document, id);
-            let kept: HashSet<NodeId> = children.iter().filter_map(|(_, id)| *id).collect();
+            let kept: HashSet<Element> = children.iter().filter_map(|(_, id)| *id).collect();
             let gone = document.children(id).filter(|old| is_compared_id(document, *old) && !kept.contains(old));
             for old in gone.collect::<Vec<_>>() {
                 document.remove(old);
@@ -66,8 +66,8 @@ impl Baseline {
 
     /// Returns an element's children, each with the old child that it continues. These keep their order. A new element continues a
     /// deleted one if no other old child has its name and `id`.
-    fn pair_children(&self, element: Node, document: &Document, id: NodeId) -> Vec<(Node, Option<NodeId>)> {
-        let places: HashMap<NodeId, usize> = document.children(id).zip(0..).collect();
+    fn pair_children(&self, element: Node, document: &Document, id: Element) -> Vec<(Node, Option<Element>)> {
+        let places: HashMap<Element, usize> = document.children(id).zip(0..).collect();
         let known = |child: Node| {
             let old = self.ids.get(&child.as_ptr().addr()).filter(|_| child.private().addr() == self.stamp);
             old.copied().filter(|old| places.contains_key(old) && is_same_kind(child, document, *old))
@@ -75,7 +75,7 @@ impl Baseline {
         let mut children: Vec<_> =
             element.children().filter(|child| is_compared(*child)).map(|child| (child, known(child))).collect();
         if children.iter().any(|(_, old)| old.is_none()) {
-            let present: HashSet<NodeId> = children.iter().filter_map(|(_, old)| *old).collect();
+            let present: HashSet<Element> = children.iter().filter_map(|(_, old)| *old).collect();
             let mut deleted = HashMap::new();
             for old in document.elements(id) {
                 let key = (document.name(old).unwrap_or_default().to_owned(), document.id(old).map(str::to_owned));
@@ -100,12 +100,12 @@ fn is_compared(node: Node) -> bool {
     node.is_element() || node.is_comment()
 }
 
-fn is_compared_id(document: &Document, id: NodeId) -> bool {
+fn is_compared_id(document: &Document, id: Element) -> bool {
     matches!(document.kind(id), Kind::Element(_) | Kind::Comment(_))
 }
 
 /// Returns whether a node has the name of an element, or the text of a comment.
-fn is_same_kind(node: Node, document: &Document, id: NodeId) -> bool {
+fn is_same_kind(node: Node, document: &Document, id: Element) -> bool {
     match node.comment() {
         Some(comment) => document.kind(id) == Kind::Comment(&from_bytes(comment.to_bytes())),
         None => document.is_named(id, &from_bytes(node.name().to_bytes())),
@@ -113,7 +113,7 @@ fn is_same_kind(node: Node, document: &Document, id: NodeId) -> bool {
 }
 
 /// Inserts a copy of an element or comment before `next`, or as the last child.
-fn insert(document: &mut Document, parent: NodeId, next: Option<NodeId>, node: Node) -> Option<NodeId> {
+fn insert(document: &mut Document, parent: Element, next: Option<Element>, node: Node) -> Option<Element> {
     if let Some(comment) = node.comment() {
         let mut holder = Document::new("holder");
         let copy = holder.append_comment(holder.root(), &from_bytes(comment.to_bytes()));
@@ -124,7 +124,7 @@ fn insert(document: &mut Document, parent: NodeId, next: Option<NodeId>, node: N
 }
 
 /// Gives an element the attributes of another document's root, in their order, with as few changes as possible.
-fn assign_attributes(document: &mut Document, id: NodeId, new: &Document) {
+fn assign_attributes(document: &mut Document, id: Element, new: &Document) {
     let is_gone = |name: &str| new.attribute(new.root(), name).is_none();
     if document.attributes(id).any(|old| is_gone(old.name())) {
         document.remove_attributes(id, is_gone);

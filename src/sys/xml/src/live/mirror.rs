@@ -9,7 +9,7 @@ use crate::{
     tree::build_nodes,
 };
 use core_types::text::from_bytes;
-use core_xml::{Document, NodeId, PatchError, PathStep, patch_paths};
+use core_xml::{Document, Element, PatchError, PathStep, patch_paths};
 use std::{
     collections::{HashMap, HashSet},
     ptr::null_mut,
@@ -20,8 +20,8 @@ use std::{
 pub struct Mirror {
     document: Document,
     top: Node,
-    nodes: HashMap<NodeId, Node>,
-    opened: HashSet<NodeId>,
+    nodes: HashMap<Element, Node>,
+    opened: HashSet<Element>,
 }
 
 impl Mirror {
@@ -67,7 +67,7 @@ impl Mirror {
     }
 
     /// Reads an element's attributes, and the names and ids of its children.
-    fn open(&mut self, id: NodeId) {
+    fn open(&mut self, id: Element) {
         let (element, document) = (self.nodes[&id], &mut self.document);
         self.opened.insert(id);
         document.remove_attribute(id, "id");
@@ -125,7 +125,7 @@ impl Mirror {
     }
 
     /// Gives an element the attributes of its copy. Those that keep their value and position are not touched.
-    fn write_attributes(&self, id: NodeId, element: Node, values: Values) {
+    fn write_attributes(&self, id: Element, element: Node, values: Values) {
         let Some(old) = element.read_attributes() else { return };
         let pairs = old.attributes(old.root()).zip(self.document.attributes(id));
         let in_place = pairs.take_while(|(old, new)| old.name() == new.name()).count();

@@ -1,6 +1,6 @@
 //! Random changes of a CIB.
 
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use proptest::{prelude::*, sample::Index};
 
 const NAMES: [&str; 8] =
@@ -39,13 +39,13 @@ pub(crate) fn edits() -> impl Strategy<Value = Vec<Edit>> {
     prop_oneof![proptest::collection::vec(edit.clone(), 1..2), proptest::collection::vec(edit, 1..4)]
 }
 
-fn elements(document: &Document) -> Vec<NodeId> {
+fn elements(document: &Document) -> Vec<Element> {
     document.walk(document.root()).nodes().filter(|node| document.name(*node).is_some()).collect()
 }
 
 /// Appends a suffix to every id below a node.
-fn rename(document: &mut Document, top: NodeId) {
-    let nodes: Vec<NodeId> = document.walk(top).nodes().collect();
+fn rename(document: &mut Document, top: Element) {
+    let nodes: Vec<Element> = document.walk(top).nodes().collect();
     for node in nodes {
         if let Some(id) = document.id(node).map(|id| format!("{id}-n")) {
             document.set_attribute(node, "id", &id);

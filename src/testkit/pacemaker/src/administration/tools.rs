@@ -7,7 +7,7 @@ use core_messages::{
     controller::{self, add_data, part, task},
     fencer::{self, Call, Options},
 };
-use core_status::{NodeId, Status};
+use core_status::{NodeIndex, Status};
 use core_xml::{Document, Limits};
 use scenario::{Command, Host, Resource, Role, Section};
 use std::{collections::BTreeSet, rc::Rc, time::Duration};
@@ -152,7 +152,7 @@ fn call_controller(cluster: &mut Cluster, node: usize, message: Document) {
 }
 
 /// Has a resource's history on the node `on` deleted. For a node that is offline, only the CIB changes.
-fn delete_history(cluster: &mut Cluster, node: usize, status: &Status, id: &str, on: NodeId) {
+fn delete_history(cluster: &mut Cluster, node: usize, status: &Status, id: &str, on: NodeIndex) {
     let target = &status[on];
     let router = match target.connection.filter(|_| target.online) {
         Some(connection) => status[connection].running_on.iter().next().map(|router| &status[*router].name),
@@ -178,7 +178,7 @@ fn delete_history(cluster: &mut Cluster, node: usize, status: &Status, id: &str,
 /// Clears the fail counts of a resource's group or clone, or all. Deletes the histories with failures; with `is_refresh`, also
 /// the others.
 fn clean(cluster: &mut Cluster, node: usize, status: &Status, resource: Option<Resource>, is_refresh: bool) {
-    let failed: BTreeSet<(&str, NodeId)> = status
+    let failed: BTreeSet<(&str, NodeIndex)> = status
         .failures
         .iter()
         .map(|failure| (status.resources.definition(failure.rsc).id.as_str(), failure.node))

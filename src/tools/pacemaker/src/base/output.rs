@@ -8,7 +8,7 @@ use core_types::{
     Release,
     text::{to_bytes, to_path},
 };
-use core_xml::{Document, Escapes, Form, NodeId};
+use core_xml::{Document, Element, Escapes, Form};
 use std::{
     fmt::Display,
     fs::File,
@@ -118,7 +118,7 @@ impl Output {
     }
 
     /// Returns an element with a line for each one inside it, as the release writes it.
-    pub(crate) fn formatted(&self, document: &Document, element: NodeId) -> String {
+    pub(crate) fn formatted(&self, document: &Document, element: Element) -> String {
         document.text_with(element, Form::Formatted, Escapes::of_release(self.release))
     }
 

@@ -5,7 +5,7 @@ use clap::ValueEnum;
 use core_cib::{Access, Permission};
 use core_messages::{exit, results::Code};
 use core_status::Markup;
-use core_xml::{Document, Kind, NodeId, Step};
+use core_xml::{Document, Element, Kind, Step};
 use std::io::{IsTerminal, stdout};
 
 const NAMESPACE: &str = "http://clusterlabs.org/ns/pacemaker/access";
@@ -73,7 +73,7 @@ pub(super) fn show(cib: &Document, user: &str, marking: Marking, is_forced: bool
     for step in cib.walk(cib.root()) {
         let (Step::Enter(node) | Step::Leave(node)) = step;
         let (name, heading, color) = marks(permissions[&node]);
-        let parents = || std::iter::successors(cib.parent(node), |node: &NodeId| cib.parent(*node));
+        let parents = || std::iter::successors(cib.parent(node), |node: &Element| cib.parent(*node));
         let differs = parents().next().is_none_or(|parent| permissions[&parent] != permissions[&node]);
         let prefix =
             if marking == Marking::Namespace && differs { format!("pcmk-access-{name}:") } else { String::new() };

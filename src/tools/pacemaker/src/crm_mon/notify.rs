@@ -9,7 +9,7 @@ use core_messages::{
 };
 use core_status::split_operation_key;
 use core_types::{Level, Release};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::time::{Duration, Instant};
 use sys_os::Syslog;
 use sys_process::{Child, Input};
@@ -46,7 +46,7 @@ impl Notifier {
         }
     }
 
-    fn report_operation(&mut self, patchset: &Document, operation: NodeId) -> Option<()> {
+    fn report_operation(&mut self, patchset: &Document, operation: Element) -> Option<()> {
         let field = |name| patchset.attribute(operation, name);
         let (resource, task, _) = split_operation_key(field("operation_key").or(field("id"))?)?;
         let (code, status) = (patchset.integer(operation, "rc-code")?, patchset.integer(operation, "op-status")?);

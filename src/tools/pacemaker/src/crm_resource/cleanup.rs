@@ -10,7 +10,7 @@ use core_messages::{
     controller::{self, task},
     exit,
 };
-use core_status::{NodeId, RscId};
+use core_status::{NodeIndex, RscId};
 use core_xml::Document;
 use std::{collections::HashSet, time::Duration};
 use sys_pcmk_client::{Address, Daemon};
@@ -63,7 +63,7 @@ fn is_dry_run() -> Outcome<bool> {
 }
 
 impl Job<'_> {
-    fn history_request(&self, task: &str, rsc: RscId, node: NodeId) -> Outcome<Document> {
+    fn history_request(&self, task: &str, rsc: RscId, node: NodeIndex) -> Outcome<Document> {
         change_history(self.status, task, rsc, node, std::process::id())
             .map_err(|reason| Failure::new(exit::DISCONNECT, reason))
     }

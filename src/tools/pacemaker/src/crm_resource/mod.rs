@@ -23,7 +23,7 @@ use crate::{
 use action::Action;
 use clap::Args;
 use core_messages::{exit, results::Code};
-use core_status::{NodeId, RscFlags, RscId, Status};
+use core_status::{NodeIndex, RscFlags, RscId, Status};
 use core_types::{Change::ResourceToolHasNewWords, Release};
 use core_xml::Document;
 use std::mem::ManuallyDrop;
@@ -234,11 +234,11 @@ impl<'a> Job<'a> {
         if self.options.force { rsc } else { self.status.resources.top_level(rsc) }
     }
 
-    fn node(&self) -> Option<NodeId> {
+    fn node(&self) -> Option<NodeIndex> {
         self.status.nodes.find(self.options.node.as_ref()?)
     }
 
-    fn required_node(&self) -> Outcome<NodeId> {
+    fn required_node(&self) -> Outcome<NodeIndex> {
         self.node().ok_or_else(|| Failure::usage("Must supply a node name with -N"))
     }
 }

@@ -13,7 +13,7 @@ use core_messages::{
     cib::{CibError, Operation},
     exit,
 };
-use core_status::{NodeId, RscFlags, Status};
+use core_status::{NodeIndex, RscFlags, Status};
 use core_types::Change::ResourceToolHasNewWords;
 use core_values::Notation;
 use core_xml::Document;
@@ -55,7 +55,7 @@ impl Backup {
 
 impl<'a> Job<'a> {
     /// Returns a ban with the role and the lifetime that the user wants.
-    pub(super) fn ban(&self, resource: &'a str, node: NodeId) -> Pin<'a> {
+    pub(super) fn ban(&self, resource: &'a str, node: NodeIndex) -> Pin<'a> {
         let end = self.options.lifetime.map(|lifetime| lifetime.after(self.status.input.now));
         Pin { resource, node: &self.status[node].name, is_ban: true, is_promotion: self.options.promoted, end }
     }
@@ -82,7 +82,7 @@ impl<'a> Job<'a> {
         Ok(())
     }
 
-    fn pins_for_move(&mut self, node: NodeId) -> Outcome<Vec<Pin<'a>>> {
+    fn pins_for_move(&mut self, node: NodeIndex) -> Outcome<Vec<Pin<'a>>> {
         let (status, name, mut rsc) = (self.status, self.name()?, self.rsc()?);
         let (top, mut pin) = (status.resources.top_level(rsc), Pin { is_ban: false, ..self.ban(name, node) });
         let content = status[top].bundle().and_then(|bundle| bundle.child);
@@ -199,7 +199,7 @@ impl<'a> Job<'a> {
 }
 
 /// Returns the node that a resource is meant to leave.
-fn only_place(name: &str, places: &Places) -> Outcome<NodeId> {
+fn only_place(name: &str, places: &Places) -> Outcome<NodeIndex> {
     let (promoted, advice) = match (&places.active[..], places.promoted.as_deref()) {
         ([node], _) | (_, Some([node])) => return Ok(*node),
         (_, None) => Default::default(),

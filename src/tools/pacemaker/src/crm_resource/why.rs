@@ -2,7 +2,7 @@
 
 use super::Job;
 use crate::base::{Outcome, given};
-use core_status::{Health, HealthStrategy, Markup, NodeId, Role, RscFlags, RscId};
+use core_status::{Health, HealthStrategy, Markup, NodeIndex, Role, RscFlags, RscId};
 use core_values::is_true;
 
 impl Job<'_> {
@@ -55,12 +55,13 @@ impl Job<'_> {
     pub(super) fn show_obstacles(&mut self, rsc: RscId) {
         let (status, top) = (self.status, &self.status[self.status.resources.top_level(rsc)]);
         let (id, role) = (&top.id, status.resources.meta(rsc, "target-role").and_then(Role::parse));
-        let is_unhealthy = |node: &NodeId| match status.options.health {
+        let is_unhealthy = |node: &NodeIndex| match status.options.health {
             HealthStrategy::MigrateOnRed => status.health(*node) == Health::Red,
             HealthStrategy::OnlyGreen => status.health(*node) != Health::Green,
             _ => false,
         };
-        let nodes: Vec<NodeId> = self.node().map_or_else(|| status[rsc].allowed.nodes().collect(), |node| vec![node]);
+        let nodes: Vec<NodeIndex> =
+            self.node().map_or_else(|| status[rsc].allowed.nodes().collect(), |node| vec![node]);
         let lock = status[rsc].lock.map_or("", |(node, _)| &status[node].name);
         let strategy = status.options.text("node-health-strategy").unwrap_or_default();
         let obstacles = given([

@@ -1,7 +1,7 @@
 //! Changes existing CIBs: removes elements, replaces values, and adds settings and constraints.
 
 use super::{index, pick};
-use core_xml::{Document, Form, Limits, NodeId};
+use core_xml::{Document, Element, Form, Limits};
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -134,8 +134,8 @@ fn change(cib: &mut Document, random: &mut Random, number: u64) {
 }
 
 /// Returns a random element, if any matches.
-fn find(cib: &Document, random: &mut Random, is_match: impl Fn(NodeId) -> bool) -> Option<NodeId> {
-    let found: Vec<NodeId> = cib.walk(cib.root()).nodes().filter(|node| is_match(*node)).collect();
+fn find(cib: &Document, random: &mut Random, is_match: impl Fn(Element) -> bool) -> Option<Element> {
+    let found: Vec<Element> = cib.walk(cib.root()).nodes().filter(|node| is_match(*node)).collect();
     (!found.is_empty()).then(|| found[index(random, found.len())])
 }
 
@@ -156,7 +156,8 @@ fn change_attribute(cib: &mut Document, random: &mut Random) {
 /// Sets an option in one of these elements. The options of a resource are in a set below it.
 fn add_setting(cib: &mut Document, random: &mut Random, holders: &[&str], settings: &[(&str, &[&str])], number: u64) {
     let (name, values) = settings[index(random, settings.len())];
-    let is_holder = |node: NodeId| cib.name(node).is_some_and(|name| holders.contains(&name)) && cib.id(node).is_some();
+    let is_holder =
+        |node: Element| cib.name(node).is_some_and(|name| holders.contains(&name)) && cib.id(node).is_some();
     let Some(mut holder) = find(cib, random, is_holder) else { return };
     if !cib.is_named(holder, "cluster_property_set") {
         match cib.child(holder, Some("meta_attributes")) {

@@ -5,7 +5,7 @@ use crate::attributes::{free_table, new_table};
 use crate::snapshot::Snapshot;
 use capi_ffi::pacemaker::{free, malloc_text, table};
 use capi_scheduling::string_table;
-use core_status::{Entry, NodeId, NodeKind};
+use core_status::{Entry, NodeIndex, NodeKind};
 use glib_sys::{GHashTable, g_list_free};
 use std::ffi::{c_char, c_int};
 use std::ptr::null_mut;
@@ -29,7 +29,7 @@ pub(crate) unsafe fn name_of(node: &Node) -> *const c_char {
 }
 
 /// Returns a node with a score.
-fn scored(snapshot: &Snapshot, id: NodeId, entry: Entry, is_fixed: bool) -> Node {
+fn scored(snapshot: &Snapshot, id: NodeIndex, entry: Entry, is_fixed: bool) -> Node {
     Node {
         weight: entry.score,
         fixed: is_fixed.into(),
@@ -40,14 +40,14 @@ fn scored(snapshot: &Snapshot, id: NodeId, entry: Entry, is_fixed: bool) -> Node
 }
 
 /// Returns a node with its own score. That is fixed for a cluster node whose state says that it is offline or shutting down.
-pub(super) fn with_own_score(snapshot: &Snapshot, id: NodeId) -> Node {
+pub(super) fn with_own_score(snapshot: &Snapshot, id: NodeIndex) -> Node {
     let node = &snapshot.status[id];
     let is_fixed = node.kind != NodeKind::Remote && !node.unseen && (!node.online || node.shutdown);
     scored(snapshot, id, snapshot.status.default_entry(id), is_fixed)
 }
 
 /// Returns a node with a resource's score.
-pub(super) fn with_score(snapshot: &Snapshot, id: NodeId, entry: Entry) -> Node {
+pub(super) fn with_score(snapshot: &Snapshot, id: NodeIndex, entry: Entry) -> Node {
     scored(snapshot, id, entry, false)
 }
 
@@ -68,7 +68,7 @@ pub(super) unsafe fn node_table(nodes: impl Iterator<Item = Node>) -> *mut GHash
 ///
 /// # Safety
 /// Its structures are empty.
-pub(super) unsafe fn fill(Source { set, snapshot, .. }: Source<'_>, id: NodeId) {
+pub(super) unsafe fn fill(Source { set, snapshot, .. }: Source<'_>, id: NodeIndex) {
     let node = &snapshot.status[id];
     let details = Details {
         id: malloc_text(&node.id),

@@ -2,7 +2,7 @@
 
 use super::{WorkingSet, cluster, node, resource};
 use crate::snapshot::Snapshot;
-use core_xml::NodeId as Element;
+use core_xml::Element;
 use std::collections::HashMap;
 use std::ptr::null_mut;
 use sys_xml::node::XmlNode;

@@ -12,7 +12,7 @@ pub use summary::one_line;
 use core_messages::launcher::Health;
 use core_placement::{Location, Locations};
 use core_scheduler::Constraints;
-use core_status::{Counts, Details, Markup, NodeId, Outline, Role, Status, TimeFormat, View};
+use core_status::{Counts, Details, Markup, NodeIndex, Outline, Role, Status, TimeFormat, View};
 
 /// What the user wants to see.
 #[derive(Clone, Debug, Default)]
@@ -95,7 +95,7 @@ impl<'a> Monitor<'a> {
     }
 
     /// Returns the negative scores of location constraints.
-    fn bans(&self) -> impl Iterator<Item = (&Location, NodeId, i32)> {
+    fn bans(&self) -> impl Iterator<Item = (&Location, NodeIndex, i32)> {
         let wanted = self.locations.all().filter(|location| {
             self.has(Sections::BANS)
                 && location.id.starts_with(&self.choice.ban_prefix)

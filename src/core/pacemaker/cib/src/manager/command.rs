@@ -8,7 +8,9 @@ use crate::{
 };
 use core_pcmk_ipc::Flags;
 use core_types::{Level, Release};
-use core_xml::{Document, Escapes, Form, NodeId, cib_digest, patch_versions, patched_digest, v1_changes_configuration};
+use core_xml::{
+    Document, Element, Escapes, Form, cib_digest, patch_versions, patched_digest, v1_changes_configuration,
+};
 use messages::Notification;
 
 /// Interval between patches with a digest, in seconds.
@@ -25,9 +27,9 @@ struct Outcome {
 /// The data of a reply.
 enum Output {
     /// An element of another document.
-    Of(Document, NodeId),
+    Of(Document, Element),
     /// An element of the CIB itself.
-    Element(NodeId),
+    Element(Element),
 }
 
 impl Output {
@@ -357,7 +359,7 @@ impl Manager {
     }
 
     /// Notifies subscribers of a change that was refused after its patchset was computed.
-    fn notify_refusal(&mut self, context: &RequestContext<'_>, failure: &Failure, data: Option<(&Document, NodeId)>) {
+    fn notify_refusal(&mut self, context: &RequestContext<'_>, failure: &Failure, data: Option<(&Document, Element)>) {
         let Some(patch) = &failure.patch else { return };
         let mut diff = (**patch).clone();
         if let Some(rejected) = &failure.rejected {
@@ -396,7 +398,7 @@ impl Manager {
         context: &RequestContext<'_>,
         change: Change,
         replaced: Option<[Option<String>; 3]>,
-        data: Option<(&Document, NodeId)>,
+        data: Option<(&Document, Element)>,
     ) {
         let mut patch = change.patch;
         if let Some(diff) = &mut patch {
@@ -556,7 +558,7 @@ fn add_digest(diff: &mut Document, cib: &Document, release: Release, due: &mut u
 }
 
 /// Returns whether a request's data is a whole CIB: its element is `<cib>`, ignoring case.
-fn is_cib(data: &Document, top: NodeId) -> bool {
+fn is_cib(data: &Document, top: Element) -> bool {
     data.name(top).is_some_and(|name| name.eq_ignore_ascii_case("cib"))
 }
 

@@ -1,6 +1,6 @@
 //! Formats a patchset for the log, where people read it and tools search it (`xml_log_patchset()`).
 
-use core_xml::{Document, NodeId, Outline, Version, patch_versions};
+use core_xml::{Document, Element, Outline, Version, patch_versions};
 
 /// Returns the CIB manager's log lines of a patchset at level info.
 #[must_use]
@@ -35,7 +35,7 @@ pub fn lines_for(diff: &Document, function: &str, is_short: bool) -> Vec<String>
 }
 
 /// Adds the lines for one `<change>` of a format 2 patchset: a creation, move, deletion or modification.
-fn add_change(diff: &Document, change: NodeId, lines: &mut Vec<String>) {
+fn add_change(diff: &Document, change: Element, lines: &mut Vec<String>) {
     let path = diff.attribute(change, "path").unwrap_or_default();
     let position = diff.attribute(change, "position");
     match diff.attribute(change, "operation") {
@@ -64,7 +64,7 @@ fn add_change(diff: &Document, change: NodeId, lines: &mut Vec<String>) {
 }
 
 /// Adds one line for the attributes that a modification sets, and one for those that it removes.
-fn add_attributes(diff: &Document, change: NodeId, path: &str, lines: &mut Vec<String>) {
+fn add_attributes(diff: &Document, change: Element, path: &str, lines: &mut Vec<String>) {
     let Some(list) = diff.child(change, Some("change-list")) else { return };
     let (mut set, mut unset) = (Vec::new(), Vec::new());
     for attribute in diff.elements(list) {

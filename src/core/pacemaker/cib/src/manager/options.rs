@@ -5,7 +5,7 @@ use crate::section;
 use core_pcmk_ipc::QUEUE_MAX;
 use core_rules::{Context, FIRST_OPTION_SET, sets_in};
 use core_values::{DateTime, is_true};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 
 /// A CIB's cluster options.
@@ -37,7 +37,7 @@ impl Options {
 }
 
 /// Returns the sets of cluster properties in the order of [`sets_in`]; none if `crm_config` is missing.
-fn property_sets(cib: &Document) -> Vec<NodeId> {
+fn property_sets(cib: &Document) -> Vec<Element> {
     let config = section::find(cib, Some("crm_config"));
     config.map_or_else(Vec::new, |config| sets_in(cib, config, "cluster_property_set", FIRST_OPTION_SET))
 }
@@ -50,7 +50,7 @@ pub fn properties(cib: &Document, now: &DateTime) -> BTreeMap<String, String> {
 }
 
 /// Implements [`properties`] for the CIB's sorted sets.
-fn merge_properties(cib: &Document, sets: &[NodeId], now: &DateTime) -> BTreeMap<String, String> {
+fn merge_properties(cib: &Document, sets: &[Element], now: &DateTime) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
     Context::at(now).merge_sets(cib, sets, true, &mut found);
     found

@@ -16,7 +16,7 @@ use core_messages::{
     executor::{rc_of, recurring_in},
 };
 use core_status::{Task, operation_key, split_operation_key};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::{collections::BTreeMap, rc::Rc};
 
 /// The resources that an executor knows, with the keys of their recurring operations.
@@ -87,7 +87,7 @@ impl Executor {
 }
 
 /// Reads an `lrm_rsc_op` entry. Returns `None` if it is incomplete.
-fn read_result(status: &Document, entry: NodeId, node: &str, agent: &Agent) -> Option<Finished> {
+fn read_result(status: &Document, entry: Element, node: &str, agent: &Agent) -> Option<Finished> {
     let (attribute, number) = (|name| status.attribute(entry, name), |name| status.integer(entry, name));
     let (resource, task, interval) = split_operation_key(attribute("operation_key")?)?;
     let operation = Operation {

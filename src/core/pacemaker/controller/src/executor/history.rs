@@ -13,7 +13,7 @@ use crate::{
 use core_agents::{ExecStatus, ocf};
 use core_history::{Record, Run};
 use core_status::Task;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Origin of entries that repeat former results. A DC does not count their failures again.
@@ -166,7 +166,7 @@ pub(crate) fn is_last_failure(id: &str) -> bool {
 }
 
 /// Appends an `lrm_resource` element without operations, and returns it.
-fn append_resource(document: &mut Document, parent: NodeId, id: &str, agent: &Agent) -> NodeId {
+fn append_resource(document: &mut Document, parent: Element, id: &str, agent: &Agent) -> Element {
     let resource =
         append(document, parent, "lrm_resource", &[("id", id), ("type", &agent.kind), ("class", &agent.class)]);
     if let Some(provider) = &agent.provider {
@@ -176,7 +176,7 @@ fn append_resource(document: &mut Document, parent: NodeId, id: &str, agent: &Ag
 }
 
 /// Creates a status section with an empty history of a resource on a node. Returns the element for its entries, too.
-pub(crate) fn status_for(node: &Entry, resource: &str, agent: &Agent) -> (Document, NodeId) {
+pub(crate) fn status_for(node: &Entry, resource: &str, agent: &Agent) -> (Document, Element) {
     let mut status = Document::new(STATUS);
     let root = status.root();
     let state = append(&mut status, root, NODE_STATE, &[("id", &node.id), ("uname", &node.name)]);
@@ -188,7 +188,7 @@ pub(crate) fn status_for(node: &Entry, resource: &str, agent: &Agent) -> (Docume
 /// Writes a result as `lrm_rsc_op` into the `lrm_resource` element `resource`. `origin` becomes its `crm-debug-origin`.
 pub(super) fn write_result(
     document: &mut Document,
-    resource: NodeId,
+    resource: Element,
     finished: &Finished,
     origin: &str,
     node: &str,
@@ -237,7 +237,7 @@ impl Executor {
     /// A history that a start or promotion under way may have made false stays empty, unless it ends with a failure. Whoever misses the
     /// result then probes the resource, as the reference's DC does. A migration has a pending entry of its own, which makes the
     /// scheduler stop the resource on the target if this node is lost.
-    pub(crate) fn append_histories(&self, node: &str, document: &mut Document, parent: NodeId, context: &Context) {
+    pub(crate) fn append_histories(&self, node: &str, document: &mut Document, parent: Element, context: &Context) {
         let running =
             self.pending.values().map(|pending| &pending.operation).filter(|operation| operation.node == node);
         let running =

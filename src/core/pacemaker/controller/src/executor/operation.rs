@@ -4,7 +4,7 @@ use core_agents::{Class, ExecStatus, ocf};
 use core_messages::controller::{TRANSITION_KEY, TransitionKey};
 use core_status::{Task, operation_key};
 use core_values::{pairs_in, parse_millis};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::{collections::BTreeMap, rc::Rc};
 
 /// Timeout of an operation on a remote connection that has none, in milliseconds.
@@ -23,7 +23,7 @@ pub struct Agent {
 
 impl Agent {
     /// Reads the agent in the definition of a resource. Returns `None` if it is incomplete.
-    pub(crate) fn of(document: &Document, resource: NodeId) -> Option<Agent> {
+    pub(crate) fn of(document: &Document, resource: Element) -> Option<Agent> {
         let text = |name| document.attribute(resource, name).map(str::to_owned);
         Some(Agent { class: text("class")?, provider: text("provider"), kind: text("type")? })
     }
@@ -67,7 +67,7 @@ impl Operation {
 
     /// Reads the operation in a request's action `element`, to be run on `node`. Returns `None` if it names no
     /// resource.
-    pub(crate) fn read(document: &Document, element: NodeId, task: Task, node: &str) -> Option<Operation> {
+    pub(crate) fn read(document: &Document, element: Element, task: Task, node: &str) -> Option<Operation> {
         let resource = document.child(element, Some("primitive"))?;
         let mut parameters: BTreeMap<String, String> =
             pairs_in(document, element).map(|(name, value)| (name.to_owned(), value.to_owned())).collect();

@@ -15,7 +15,7 @@ use core_messages::{
 };
 use core_status::Task;
 use core_types::Level;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// Returns whether a user is root or the cluster's user. A missing or empty name counts as privileged.
 fn is_privileged(user: Option<&str>) -> bool {
@@ -96,7 +96,7 @@ impl Executor {
         &mut self,
         requester: Requester,
         message: &Document,
-        data: Option<NodeId>,
+        data: Option<Element>,
         context: &mut Context,
     ) {
         let Some(cancel) = read_operation(message, data, Task::Cancel, context) else { return };
@@ -117,7 +117,7 @@ impl Executor {
         &mut self,
         requester: &Requester,
         message: &Document,
-        data: Option<NodeId>,
+        data: Option<Element>,
         context: &mut Context,
     ) {
         let Some(mut operation) = read_operation(message, data, Task::of("asyncmon"), context) else { return };
@@ -188,12 +188,12 @@ impl Executor {
 
 /// Reads the operation in a request's `data`; `None` without a resource. It runs on this node unless `on_node`
 /// names another.
-fn read_operation(message: &Document, data: Option<NodeId>, task: Task, context: &Context) -> Option<Operation> {
+fn read_operation(message: &Document, data: Option<Element>, task: Task, context: &Context) -> Option<Operation> {
     Operation::read(message, data?, task, &target_node(message, data, context))
 }
 
 /// Returns the node that a request is for: this one, or a remote node.
-fn target_node(message: &Document, data: Option<NodeId>, context: &Context) -> String {
+fn target_node(message: &Document, data: Option<Element>, context: &Context) -> String {
     let named = data.and_then(|data| message.attribute(data, "on_node"));
     named.filter(|node| !context.is_local_node(node)).unwrap_or(&context.own.name).to_owned()
 }

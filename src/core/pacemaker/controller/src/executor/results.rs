@@ -269,7 +269,7 @@ fn send_resource_alert(finished: &Finished, context: &mut Context) {
 }
 
 /// Creates a status section with an empty history of an operation's resource. Returns the element for its entries, too.
-fn empty_status(operation: &Operation, context: &Context) -> (Document, core_xml::NodeId) {
+fn empty_status(operation: &Operation, context: &Context) -> (Document, core_xml::Element) {
     let is_local = context.is_local_node(&operation.node);
     let id = if is_local { context.own.node.to_string() } else { operation.node.clone() };
     let node = Entry { id, name: operation.node.clone() };

@@ -10,7 +10,7 @@ use crate::{
 };
 use core_messages::controller::task;
 use core_status::{Task, without_instance};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The ids of top-level resources.
@@ -55,7 +55,7 @@ impl Names {
 
     /// Returns the resources that an order or colocation connects: those that come first, and those that depend on them. Unless the
     /// constraint is a plain one, each depends on all others.
-    fn link_in(&self, cib: &Document, constraint: NodeId) -> Option<(Tops, Tops)> {
+    fn link_in(&self, cib: &Document, constraint: Element) -> Option<(Tops, Tops)> {
         let attribute = |name| cib.attribute(constraint, name);
         let activates =
             |name| attribute(name).is_none_or(|action| matches!(Task::of(action), Task::Start | Task::Promote));
@@ -79,7 +79,7 @@ impl Names {
 }
 
 /// Returns the elements in a section of the configuration.
-fn section<'a>(cib: &'a Document, name: &str) -> impl Iterator<Item = NodeId> + use<'a> {
+fn section<'a>(cib: &'a Document, name: &str) -> impl Iterator<Item = Element> + use<'a> {
     elements_at(cib, &["configuration", name])
 }
 
@@ -146,7 +146,7 @@ impl Holds {
     }
 
     /// Returns whether an action of a transition graph has to wait. Pseudo actions and fencing are not passed.
-    pub(crate) fn holds(&self, graph: &Document, action: NodeId) -> bool {
+    pub(crate) fn holds(&self, graph: &Document, action: Element) -> bool {
         if self.unsettled.is_empty() {
             return false;
         }

@@ -18,7 +18,7 @@ use crate::{
 };
 use core_messages::{attributes::FEATURE_SET_ATTRIBUTE, cib::CallOptions, exit};
 use core_types::Level;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// This node's progress in joining a DC.
 #[derive(Clone, Debug, Default)]
@@ -202,7 +202,7 @@ pub(crate) fn write_start_state(found: Option<&Document>, context: &mut Context)
     let text = format!("Forcing node {} to join with standby={standby} per configured environment", context.own.name);
     context.log(Level::Notice, "set_join_state", text);
     let id = context.own.node.to_string();
-    let with_set = |pair: NodeId| {
+    let with_set = |pair: Element| {
         let set = found.parent(pair).filter(|set| found.name(*set) == Some("instance_attributes"))?;
         Some((found.id(set)?.to_owned(), found.id(pair)?.to_owned()))
     };

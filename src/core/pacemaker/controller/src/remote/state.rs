@@ -18,7 +18,7 @@ use core_messages::{
 };
 use core_peers::Host;
 use core_types::{Change, Level};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// When a remote node was fenced; 0 after it is back.
 const FENCED: &str = "node_fenced";
@@ -62,7 +62,7 @@ fn bool_text(is_set: bool) -> &'static str {
 }
 
 /// Appends a remote node's `node_state` with further XML attributes to a status section, and returns it.
-fn append_remote_state(status: &mut Document, node: &str, attributes: &[(&str, &str)], origin: &str) -> NodeId {
+fn append_remote_state(status: &mut Document, node: &str, attributes: &[(&str, &str)], origin: &str) -> Element {
     let all = [&[(IS_REMOTE, "true"), ("id", node), ("uname", node)], attributes, &[(ORIGIN, origin)]].concat();
     append(status, status.root(), NODE_STATE, &all)
 }

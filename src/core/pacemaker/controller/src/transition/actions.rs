@@ -20,7 +20,7 @@ use core_messages::{
 use core_status::Task;
 use core_types::Level;
 use core_values::pairs_in;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::{collections::BTreeMap, time::Duration};
 
 /// Timeout of an action that has none.
@@ -263,7 +263,7 @@ pub(crate) struct Maintenance {
 
 impl Maintenance {
     /// Reads the nodes that an action of a transition lists.
-    pub(crate) fn read_all(document: &Document, action: NodeId) -> Vec<Maintenance> {
+    pub(crate) fn read_all(document: &Document, action: Element) -> Vec<Maintenance> {
         let list = document.child(action, Some("maintenance"));
         let read = |node| {
             let is_in_maintenance = document.integer(node, IN_MAINTENANCE).unwrap_or(0) != 0;

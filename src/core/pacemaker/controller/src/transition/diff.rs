@@ -1,7 +1,7 @@
 //! What a change of the CIB means for the transition: results of its actions, or a reason for another transition.
 
 use core_messages::cib::UPDATE_RESULT;
-use core_xml::{Document, Kind, NodeId};
+use core_xml::{Document, Element, Kind};
 
 /// Reasons for a new transition.
 const TICKETS: &str = "Ticket attribute change";
@@ -13,9 +13,9 @@ pub(super) enum Finding {
     /// Something that a transition does not expect.
     Event(&'static str),
     /// The result of an operation: the element, and the id of its node.
-    Result(NodeId, String),
+    Result(Element, String),
     /// Results of many operations, because a node has joined or a user has cleaned up. They only count if actions are in flight.
-    Results(Vec<(NodeId, String)>),
+    Results(Vec<(Element, String)>),
     /// An entry of a node's history was deleted: the id of the node, and that of the entry.
     Deleted(String, String),
     /// A part of a node's state was deleted: the id of the node, and the reason for a new transition if it was not expected.
@@ -24,7 +24,7 @@ pub(super) enum Finding {
 
 impl Finding {
     /// Returns the `lrm_rsc_op` elements in this finding, each with the id of its node.
-    pub(super) fn results(&self) -> Vec<(NodeId, &str)> {
+    pub(super) fn results(&self) -> Vec<(Element, &str)> {
         match self {
             Finding::Result(entry, node) => vec![(*entry, node)],
             Finding::Results(results) => results.iter().map(|(entry, node)| (*entry, node.as_str())).collect(),
@@ -105,9 +105,9 @@ fn finding_for_deletion(path: &str) -> Finding {
 
 /// Adds the findings in a new or changed element to `found`. `name` is the element's name, and `path` that of its
 /// change.
-fn collect_findings(document: &Document, node: NodeId, name: &str, path: &str, found: &mut Vec<Finding>) {
+fn collect_findings(document: &Document, node: Element, name: &str, path: &str, found: &mut Vec<Finding>) {
     let of_path = || id_in(path, "node_state").unwrap_or_default().to_owned();
-    let entries = |resource: NodeId, node: &str| -> Vec<(NodeId, String)> {
+    let entries = |resource: Element, node: &str| -> Vec<(Element, String)> {
         document.elements(resource).map(|entry| (entry, node.to_owned())).collect()
     };
     match name {
@@ -155,9 +155,9 @@ fn collect_findings(document: &Document, node: NodeId, name: &str, path: &str, f
 
 /// Returns the results below an `lrm_resources` element: [`Finding::Result`] for a single entry of a single resource,
 /// else [`Finding::Results`].
-fn finding_for_resources(document: &Document, resources: NodeId, node: &str) -> Finding {
+fn finding_for_resources(document: &Document, resources: Element, node: &str) -> Finding {
     let entries = document.elements(resources).flat_map(|resource| document.elements(resource));
-    let results: Vec<(NodeId, String)> = entries.map(|entry| (entry, node.to_owned())).collect();
+    let results: Vec<(Element, String)> = entries.map(|entry| (entry, node.to_owned())).collect();
     match (document.elements(resources).nth(1), results) {
         (None, mut results) if results.len() == 1 => {
             let (entry, node) = results.remove(0);
@@ -169,7 +169,7 @@ fn finding_for_resources(document: &Document, resources: NodeId, node: &str) -> 
 
 /// Returns the findings in a difference of the old format, which managers send for CIBs of old versions. Its elements are nested as
 /// in a CIB.
-fn findings_in_v1_patchset(document: &Document, diff: NodeId) -> Vec<Finding> {
+fn findings_in_v1_patchset(document: &Document, diff: Element) -> Vec<Finding> {
     let Some(cib) = document.child(diff, Some("diff-added")).and_then(|added| document.child(added, Some("cib")))
     else {
         return vec![Finding::Event("Non-status change")];

@@ -20,7 +20,7 @@ use core_messages::{
 use core_status::{Task, operation_key, split_operation_key};
 use core_types::Level;
 use core_values::{INFINITY, format_score};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::collections::BTreeSet;
 
 /// Codes of agents whose resource runs, but may fail soon. They count as successes.
@@ -50,7 +50,7 @@ struct Outcome {
 
 impl Outcome {
     /// Reads a result. Returns `None` for an operation that runs, and for other elements.
-    fn read(document: &Document, node: NodeId) -> Option<Outcome> {
+    fn read(document: &Document, node: Element) -> Option<Outcome> {
         let number = |name| document.integer(node, name);
         let text = |name| document.attribute(node, name);
         let status = ExecStatus::of(number("op-status")?);
@@ -76,7 +76,7 @@ impl Outcome {
 }
 
 /// Returns whether an element is a result whose transition key cannot be read.
-fn is_result_with_bad_key(document: &Document, entry: NodeId) -> bool {
+fn is_result_with_bad_key(document: &Document, entry: Element) -> bool {
     document.attribute(entry, TRANSITION_KEY).is_some_and(|key| TransitionKey::parse(key).is_none())
 }
 
@@ -124,7 +124,7 @@ impl Run {
     pub(crate) fn handle_direct_results(&mut self, message: &Document, context: &mut Context) {
         let Some(state) = data_in(message) else { return };
         let id = message.id(state).unwrap_or_default().to_owned();
-        let entries: Vec<NodeId> =
+        let entries: Vec<Element> =
             message.walk(state).nodes().filter(|node| message.name(*node) == Some("lrm_rsc_op")).collect();
         let mut report = Report { document: message, is_copy: false, failures: BTreeSet::new() };
         for entry in entries {
@@ -152,7 +152,7 @@ impl Run {
 
     /// Completes the action that the result in `entry` belongs to, and updates fail counts. Aborts the transition if
     /// the action failed or the result was not expected. `node` is the node's id in the CIB.
-    fn handle_outcome(&mut self, report: &mut Report<'_>, entry: NodeId, node: &str, context: &mut Context) {
+    fn handle_outcome(&mut self, report: &mut Report<'_>, entry: Element, node: &str, context: &mut Context) {
         const FUNCTION: &str = "process_graph_event";
         let Some(outcome) = Outcome::read(report.document, entry) else {
             if is_result_with_bad_key(report.document, entry) {

@@ -15,7 +15,7 @@ use core_messages::exit;
 use core_status::Task;
 use core_types::{Level, leading_integer};
 use core_values::{parse_interval, parse_score};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -378,12 +378,12 @@ fn downed_nodes<'a>(document: &'a Document, action: &Action) -> impl Iterator<It
 }
 
 /// Returns the id of the resource that an action of a graph is for.
-pub(crate) fn resource_of(graph: &Document, action: NodeId) -> Option<&str> {
+pub(crate) fn resource_of(graph: &Document, action: Element) -> Option<&str> {
     graph.id(graph.child(action, Some("primitive"))?)
 }
 
 /// Makes an action of a graph wait for the actions with these ids.
-pub(crate) fn add_inputs(graph: &mut Document, action: NodeId, ids: &[String]) {
+pub(crate) fn add_inputs(graph: &mut Document, action: Element, ids: &[String]) {
     let Some(synapse) = graph.parent(action).and_then(|set| graph.parent(set)) else { return };
     let inputs = append(graph, synapse, "inputs", &[]);
     let trigger = append(graph, inputs, "trigger", &[]);
@@ -393,7 +393,7 @@ pub(crate) fn add_inputs(graph: &mut Document, action: NodeId, ids: &[String]) {
 }
 
 /// Returns whether the element of an action is that of a probe.
-pub(crate) fn is_probe(graph: &Document, action: NodeId) -> bool {
+pub(crate) fn is_probe(graph: &Document, action: Element) -> bool {
     graph.attribute(action, "operation_key").is_some_and(|key| key.ends_with("_monitor_0"))
 }
 

@@ -3,7 +3,7 @@
 use crate::{Finding, Severity};
 use core_status::{Role, RscId, Status};
 use core_values::{INFINITY, parse_score};
-use core_xml::NodeId as Element;
+use core_xml::Element;
 
 /// A mandatory constraint between two outermost resources.
 struct Tie {

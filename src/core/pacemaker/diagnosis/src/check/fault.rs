@@ -6,7 +6,7 @@ use crate::{
     forecast::{Forecast, delegates, service_of},
 };
 use core_scheduler::{Events, enumerate};
-use core_status::{NodeId, Operation, Role, RscFlags, RscId, Status, operation_key};
+use core_status::{NodeIndex, Operation, Role, RscFlags, RscId, Status, operation_key};
 use core_values::INFINITY;
 use std::{collections::HashSet, fmt};
 
@@ -148,7 +148,7 @@ pub(super) fn monitor_of(status: &Status, rsc: RscId, role: Role) -> Option<&Ope
 }
 
 /// Returns the event that a primitive's monitor fails on a node.
-fn failed_monitor(status: &Status, rsc: RscId, node: NodeId) -> String {
+fn failed_monitor(status: &Status, rsc: RscId, node: NodeIndex) -> String {
     let resource = &status[rsc];
     let interval = monitor_of(status, rsc, resource.role).map_or(0, |monitor| monitor.interval);
     let key = operation_key(resource.history_name.as_ref().unwrap_or(&resource.id), "monitor", interval);
@@ -221,7 +221,7 @@ impl Bench {
         let forecast = Forecast::of(after(&self.status, &self.events(&fault).unwrap_or_default()), &can_fence);
         let status = forecast.last.status();
         let is_unfenced =
-            |node: &NodeId| status[*node].unclean && !status.is_guest(*node) && status.options.fencing_enabled;
+            |node: &NodeIndex| status[*node].unclean && !status.is_guest(*node) && status.options.fencing_enabled;
         let was_clean = |name: &String| self.status.nodes.find(name).is_some_and(|node| !self.status[node].unclean);
         let stopped =
             forecast.calls.iter().filter(|call| call.task == "stop" && self.services.contains_key(&call.resource));

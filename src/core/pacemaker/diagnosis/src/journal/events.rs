@@ -8,7 +8,7 @@ use core_agents::ocf;
 use core_messages::controller::TransitionKey;
 use core_status::Task;
 use core_values::{is_controller_online, is_member, is_true};
-use core_xml::{Document, NodeId as Element};
+use core_xml::{Document, Element};
 use std::{
     collections::{BTreeMap, HashSet},
     hash::{BuildHasher, BuildHasherDefault, DefaultHasher},

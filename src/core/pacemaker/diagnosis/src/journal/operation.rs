@@ -4,7 +4,7 @@ use super::{Cause, Level, Millis, Origin, Place, fact::shorten};
 use core_agents::{ExecStatus, ocf};
 use core_messages::controller::TransitionKey;
 use core_status::{Task, split_operation_key};
-use core_xml::{Document, NodeId as Element};
+use core_xml::{Document, Element};
 
 /// Age from which a result is old news, such as one from another partition. The clocks of nodes may differ a little.
 const FRESH_MAX: Millis = 3000;

@@ -2,7 +2,7 @@
 
 use super::{Fact, Level, Place, events::node_name, fact::shorten};
 use core_status::{Role, RscFlags, Status, Task, without_instance};
-use core_xml::{Document, NodeId as Element};
+use core_xml::{Document, Element};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Maximum number of ids in the fact of a changed configuration.

@@ -16,7 +16,7 @@ use super::{
 use core_agents::{ExecStatus, ocf};
 use core_cib::{Follower, Update};
 use core_messages::{cib::patchset_in, fencer::Details};
-use core_status::{Input, NodeId, Status, Task};
+use core_status::{Input, NodeIndex, Status, Task};
 use core_xml::Document;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -424,7 +424,7 @@ impl Recorder {
     fn record_losses(&mut self, moment: Moment<'_>) {
         let Some(status) = self.read_status(moment) else { return };
         let active = active_instances(&status);
-        let mut places: Vec<(Place, NodeId)> = self
+        let mut places: Vec<(Place, NodeIndex)> = self
             .instances
             .working()
             .filter_map(|place| status.nodes.find(&place.node).map(|node| (place, node)))
@@ -446,7 +446,7 @@ impl Recorder {
     fn find_loss(
         &self,
         status: &Status,
-        node: NodeId,
+        node: NodeIndex,
         place: &Place,
         moment: Moment<'_>,
     ) -> Option<(Cause, Option<Millis>)> {

@@ -1,6 +1,6 @@
 //! Finds the elements in which two configurations differ, and applies some of these differences.
 
-use core_xml::{Document, NodeId as Element};
+use core_xml::{Document, Element};
 use std::{collections::HashMap, fmt};
 
 /// Elements whose children have an order that matters.

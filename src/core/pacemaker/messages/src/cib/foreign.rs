@@ -1,7 +1,7 @@
 //! What daemons infer from patches since 2.1.7, when the CIB manager stopped to report replacements.
 
 use super::{CLIENT_NAME, OPERATION, Operation, UPDATE_RESULT};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// Names of the clients that keep nodes and states consistent: the daemons and some tools (`cib__client_triggers_refresh()`).
 const TRUSTED_CLIENTS: [&str; 21] = [
@@ -46,7 +46,7 @@ pub fn may_have_lost_states(notification: &Document) -> bool {
 }
 
 /// Returns whether a change in a patch is within one of [`NODE_SECTIONS`], or creates it.
-fn is_about_nodes(notification: &Document, change: NodeId) -> bool {
+fn is_about_nodes(notification: &Document, change: Element) -> bool {
     let path = notification.attribute(change, "path").unwrap_or_default();
     let is_creation = notification.attribute(change, "operation") == Some("create");
     let created = notification.child(change, None).filter(|_| is_creation).and_then(|new| notification.name(new));

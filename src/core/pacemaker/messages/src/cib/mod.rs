@@ -27,7 +27,7 @@ pub use request::{
 };
 
 use crate::set_root_attributes;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// Element with the requests of a transaction.
 pub const TRANSACTION: &str = "cib_transaction";
@@ -101,7 +101,7 @@ const OBJECT_TYPE: &str = "cib_object_type";
 pub const FEATURES: &str = "crm_feature_set";
 
 /// Adds a copy of an element to a message, inside a new element with this name.
-fn append_wrapped_copy(message: &mut Document, name: &str, document: &Document, node: NodeId) {
+fn append_wrapped_copy(message: &mut Document, name: &str, document: &Document, node: Element) {
     let holder = message.append_element(message.root(), name);
     message.insert_copy(holder, None, document, node);
 }

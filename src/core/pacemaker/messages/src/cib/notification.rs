@@ -4,7 +4,7 @@ use super::{
     CALL_ID, CLIENT_ID, CLIENT_NAME, NAME, NOTIFY, OBJECT_TYPE, OPERATION, ORIGIN, Operation, RC, TYPE, UPDATE,
     append_wrapped_copy, set_root_attributes,
 };
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// Name of the event that a notification is about.
 pub const SUBTYPE: &str = "subt";
@@ -102,7 +102,7 @@ pub fn change(
     cib: &Document,
     request: &Document,
     rc: i32,
-    update: Option<(&Document, NodeId)>,
+    update: Option<(&Document, Element)>,
     diff: &Document,
 ) -> Document {
     let of_request = |name| request.attribute(request.root(), name);

@@ -4,7 +4,7 @@ use super::{
     CALL_DATA, CALL_ID, CALL_OPTIONS, CLIENT_ID, CallOptions, CibError, NAME, OPERATION, RC, REGISTER, TYPE,
     append_wrapped_copy, call_options, set_root_attributes,
 };
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// The content of a reply.
 #[derive(Clone, Copy, Debug)]
@@ -16,7 +16,7 @@ pub struct Reply<'a> {
     /// 0 or the error's number.
     pub rc: i32,
     /// The request's output.
-    pub output: Option<(&'a Document, NodeId)>,
+    pub output: Option<(&'a Document, Element)>,
 }
 
 impl Reply<'_> {

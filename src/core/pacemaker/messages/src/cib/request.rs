@@ -4,7 +4,7 @@ use super::{
     ASYNC_ID, CALL_DATA, CALL_ID, CALL_OPTIONS, CLIENT_NAME, COMMAND, CallOptions, HOST, NAME, NOTIFY, OPERATION,
     ORIGIN, REGISTER, SECTION, TYPE, USER, append_wrapped_copy, set_root_attributes,
 };
-use core_xml::{Document, Kind, NodeId};
+use core_xml::{Document, Element, Kind};
 
 /// A client's request.
 #[derive(Clone, Debug, Default)]
@@ -181,7 +181,7 @@ pub fn is_true(request: &Document, name: &str) -> bool {
 /// Returns the element with a request's data, or `None`. If the data is in a wrapper such as `cib_fragment`, returns
 /// the `cib` element in it.
 #[must_use]
-pub fn call_data(request: &Document) -> Option<NodeId> {
+pub fn call_data(request: &Document) -> Option<Element> {
     let holder = request.child(request.root(), Some(CALL_DATA))?;
     let fragment = request.children(holder).find(|node| !matches!(request.kind(*node), Kind::Text(_)))?;
     match request.name(fragment) {

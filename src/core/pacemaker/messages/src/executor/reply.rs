@@ -5,7 +5,7 @@ use super::{
     RESOURCE_ID, Registration, TIMEOUT, protocol_version, set_number, set_root_attributes,
 };
 use core_types::Release;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 const RECURRING: &str = "lrmd_rsc_op";
 const UPTIME: &str = "uptime";
@@ -123,7 +123,7 @@ pub struct RecurringOperation<'a> {
 pub fn recurring_in(
     reply: &Document,
 ) -> impl Iterator<Item = (Option<&str>, impl Iterator<Item = RecurringOperation<'_>>)> {
-    let named = move |parent: NodeId, name: &'static str| {
+    let named = move |parent: Element, name: &'static str| {
         reply.elements(parent).filter(move |node| reply.name(*node) == Some(name))
     };
     let operation = move |node| {

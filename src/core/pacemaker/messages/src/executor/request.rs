@@ -7,7 +7,7 @@ use super::{
 };
 use core_types::Release;
 use core_values::{append_pairs, pairs_in};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 
 const COMMAND: &str = "lrmd_command";
@@ -48,7 +48,7 @@ pub struct Registration<'a> {
 impl<'a> Registration<'a> {
     /// Reads the registration in an element.
     #[must_use]
-    pub fn of(message: &'a Document, node: NodeId) -> Registration<'a> {
+    pub fn of(message: &'a Document, node: Element) -> Registration<'a> {
         let attribute = |name| message.attribute(node, name);
         Registration {
             id: attribute(RESOURCE_ID),
@@ -242,7 +242,7 @@ impl Command {
 pub struct Request<'a> {
     document: &'a Document,
     /// First resource in the request.
-    resource: Option<NodeId>,
+    resource: Option<Element>,
 }
 
 impl<'a> Request<'a> {
@@ -391,7 +391,7 @@ impl<'a> Request<'a> {
     }
 
     /// Returns copies of the agent's parameters in a resource or alert element.
-    fn parameters_of(&self, node: NodeId) -> BTreeMap<String, String> {
+    fn parameters_of(&self, node: Element) -> BTreeMap<String, String> {
         pairs_in(self.document, node).map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
     }
 

@@ -2,7 +2,7 @@
 
 use super::{DEVICE, ORIGIN, owned_attribute};
 use core_values::{append_pairs, pairs_in};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 
 /// Element with a level of a topology.
@@ -71,7 +71,7 @@ impl Device {
 
     /// Reads a device. Returns `None` without an id or agent.
     #[must_use]
-    pub fn of(message: &Document, node: NodeId) -> Option<Device> {
+    pub fn of(message: &Document, node: Element) -> Option<Device> {
         Some(Device {
             id: owned_attribute(message, node, "id")?,
             agent: owned_attribute(message, node, "agent")?,
@@ -110,7 +110,7 @@ impl Target {
 
     /// Reads the target of a level. A name takes precedence over a pattern, and a pattern over an attribute. Returns
     /// `None` without any of them.
-    fn of(message: &Document, node: NodeId) -> Option<Target> {
+    fn of(message: &Document, node: Element) -> Option<Target> {
         let attribute = |name| owned_attribute(message, node, name);
         let of_attribute = || Some((attribute("target-attribute")?, attribute("target-value")?));
         attribute("target")
@@ -159,7 +159,7 @@ impl Level {
 
     /// Reads a level. Returns `None` without a target or index.
     #[must_use]
-    pub fn of(message: &Document, node: NodeId) -> Option<Level> {
+    pub fn of(message: &Document, node: Element) -> Option<Level> {
         let devices = message.attribute(node, "devices").unwrap_or_default().split(',').map(str::trim);
         Some(Level {
             target: Target::of(message, node)?,

@@ -5,7 +5,7 @@ use super::{
     Operation, Options, REPLY, TARGET, TIMEOUT, TYPE, command, find_element, find_with_attribute, options_in,
     owned_attribute,
 };
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// Attribute with the id of the forwarding node's operation.
 const RELAYED_ID: &str = "st_remote_op_relay";
@@ -100,7 +100,7 @@ impl Fencing {
 
     /// Reads the operation's id, target, action, origin and device from `node`, and the other fields from the root.
     /// Returns `None` without an action.
-    fn read(message: &Document, node: NodeId) -> Option<Fencing> {
+    fn read(message: &Document, node: Element) -> Option<Fencing> {
         let root = message.root();
         let number = |name| message.integer(root, name).unwrap_or(0);
         let is_forwarded = Operation::of(message) == Some(Operation::Relay);

@@ -5,7 +5,7 @@ use super::{
     ORIGIN, Operation, Options, SUBTYPE, State, TARGET, TYPE, code, find_element, owned_attribute,
 };
 use core_agents::{ExecStatus, Outcome};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 const LIST: &str = "st_history";
 const ENTRY: &str = "st_execute";
@@ -39,7 +39,7 @@ pub struct HistoryEntry {
 
 impl HistoryEntry {
     /// Appends an element with this entry and its result to `list`.
-    fn write(&self, message: &mut Document, list: NodeId) {
+    fn write(&self, message: &mut Document, list: Element) {
         let node = message.append_element(list, ENTRY);
         let attributes = [
             (FENCING_ID, self.id.as_deref()),
@@ -57,7 +57,7 @@ impl HistoryEntry {
     }
 
     /// Reads an entry. Missing numbers are 0, and a missing result becomes [`ExecStatus::Unknown`].
-    fn of(message: &Document, node: NodeId) -> HistoryEntry {
+    fn of(message: &Document, node: Element) -> HistoryEntry {
         let attribute = |name| owned_attribute(message, node, name);
         let number = |name| message.attribute(node, name).and_then(|text| text.parse().ok()).unwrap_or(0);
         // fencers before 2.1.3 do not say what the result was
@@ -78,7 +78,7 @@ impl HistoryEntry {
 }
 
 /// Appends a list of operations to an element. Returns the list's element.
-fn append_history(message: &mut Document, node: NodeId, entries: &[HistoryEntry]) -> NodeId {
+fn append_history(message: &mut Document, node: Element, entries: &[HistoryEntry]) -> Element {
     let list = message.append_element(node, LIST);
     for entry in entries {
         entry.write(message, list);

@@ -27,7 +27,7 @@ pub use result::{FenceResult, code, errno, without_output};
 pub use words::{Wording, sort_history};
 
 use bitflags::bitflags;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// Name of the fencer's socket and CPG group, and type of its messages.
 pub const NAME: &str = "stonith-ng";
@@ -181,17 +181,17 @@ impl State {
 }
 
 /// Returns the first element in a message with this attribute.
-fn find_with_attribute(message: &Document, attribute: &str) -> Option<NodeId> {
+fn find_with_attribute(message: &Document, attribute: &str) -> Option<Element> {
     message.walk(message.root()).nodes().find(|node| message.attribute(*node, attribute).is_some())
 }
 
 /// Returns the first element in a message with this name.
-fn find_element(message: &Document, name: &str) -> Option<NodeId> {
+fn find_element(message: &Document, name: &str) -> Option<Element> {
     message.walk(message.root()).nodes().find(|node| message.name(*node) == Some(name))
 }
 
 /// Returns a copy of the value of an element's attribute; `None` if it is missing.
-fn owned_attribute(message: &Document, node: NodeId, name: &str) -> Option<String> {
+fn owned_attribute(message: &Document, node: Element, name: &str) -> Option<String> {
     message.attribute(node, name).map(str::to_owned)
 }
 

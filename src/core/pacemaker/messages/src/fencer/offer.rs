@@ -3,7 +3,7 @@
 use super::{ACTION, CALL_DATA, DEVICE, FENCING_ID, FenceResult, TARGET, find_with_attribute, owned_attribute};
 use bitflags::bitflags;
 use core_values::append_pairs;
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 
 const COUNT: &str = "st-available-devices";
@@ -53,7 +53,7 @@ pub struct ActionSettings {
 impl ActionSettings {
     /// Sets `required`, `disallowed`, the timeout and both delays as attributes of an element. Leaves out flags that
     /// are false and numbers that are not positive.
-    fn write(&self, message: &mut Document, node: NodeId) {
+    fn write(&self, message: &mut Document, node: Element) {
         let numbers = [
             (REQUIRED, i32::from(self.required)),
             (ACTION_TIMEOUT, self.timeout),
@@ -70,7 +70,7 @@ impl ActionSettings {
 
     /// Reads `required`, `disallowed`, the timeout and both delays from an element. Missing flags are false; missing
     /// and negative numbers are 0.
-    fn of(message: &Document, node: NodeId) -> ActionSettings {
+    fn of(message: &Document, node: Element) -> ActionSettings {
         let number = |name| message.integer(node, name).unwrap_or(0).max(0);
         ActionSettings {
             required: number(REQUIRED) != 0,
@@ -109,7 +109,7 @@ const PHASES: [&str; 2] = ["off", "on"];
 impl Offer {
     /// Appends the device's element to `list`, with the settings for the action, those for `off` and `on`, and its
     /// parameters.
-    fn write(&self, message: &mut Document, list: NodeId) {
+    fn write(&self, message: &mut Document, list: Element) {
         let node = message.append_element(list, DEVICE);
         let attributes = [
             ("id", Some(&*self.id)),
@@ -131,9 +131,9 @@ impl Offer {
     }
 
     /// Reads a device's element, but not its parameters. Returns `None` without an id.
-    fn of(message: &Document, node: NodeId) -> Option<Offer> {
+    fn of(message: &Document, node: Element) -> Option<Offer> {
         let phase = |name| {
-            let is_meant = |child: &NodeId| message.attribute(*child, "id") == Some(name);
+            let is_meant = |child: &Element| message.attribute(*child, "id") == Some(name);
             message.elements(node).find(is_meant).map(|child| ActionSettings::of(message, child))
         };
         let [off, on] = PHASES.map(phase);

@@ -1,7 +1,7 @@
 //! Results in the fencer's messages (`st_actions.c`).
 
 use core_agents::{ExecStatus, Outcome};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 
 /// Exit codes of requests that ran no agent (`enum crm_exit_e`). Their status is [`ExecStatus::Invalid`].
 pub mod code {
@@ -148,12 +148,12 @@ impl FenceResult {
     }
 
     /// Sets the result as attributes of an element, including the error number that older programs expect.
-    pub fn write(&self, message: &mut Document, node: NodeId) {
+    pub fn write(&self, message: &mut Document, node: Element) {
         self.write_with_errno(message, node, errno::of(&self.outcome));
     }
 
     /// Writes the result into an element, with a more exact error number for older programs.
-    pub fn write_with_errno(&self, message: &mut Document, node: NodeId, errno: i32) {
+    pub fn write_with_errno(&self, message: &mut Document, node: Element, errno: i32) {
         let Outcome { code, status, reason } = &self.outcome;
         let attributes = [
             (STATUS, Some(&*(*status as i32).to_string())),
@@ -167,7 +167,7 @@ impl FenceResult {
 
     /// Reads the result in an element. Messages of programs before 2.1.3 only have an error number.
     #[must_use]
-    pub fn of(message: &Document, node: NodeId) -> FenceResult {
+    pub fn of(message: &Document, node: Element) -> FenceResult {
         let reason = message.attribute(node, REASON).map(str::to_owned);
         let outcome = match (message.integer(node, CODE), message.integer(node, STATUS)) {
             (Some(code), Some(status)) => Outcome { code, status: ExecStatus::of(status), reason },
@@ -184,7 +184,7 @@ impl FenceResult {
 
     /// Returns the first element of a message with a result.
     #[must_use]
-    pub fn find(message: &Document) -> Option<NodeId> {
+    pub fn find(message: &Document) -> Option<Element> {
         super::find_with_attribute(message, CODE).or_else(|| super::find_with_attribute(message, ERRNO))
     }
 }

@@ -6,12 +6,12 @@ use super::{
 };
 use crate::{ActionFlags, Draft, Key, OrderFlags, Reason};
 use core_status::{
-    DeferredCheck, DefinitionId, Difference, Digests, Failures, History, HistoryEntry, NodeId, PARAMETER_CHANGE,
+    DeferredCheck, DefinitionId, Difference, Digests, Failures, History, HistoryEntry, NodeIndex, PARAMETER_CHANGE,
     RscFlags, RscId, Status, Task,
 };
 use core_types::Change;
 use core_values::format_millis;
-use core_xml::NodeId as Element;
+use core_xml::Element;
 use rustc_hash::FxHashMap;
 
 /// Why an operation is repeated.
@@ -22,7 +22,7 @@ struct HistoryMatch {
     rsc: RscId,
     definition: DefinitionId,
     /// The only node on which its history matters while its agent is unchanged, if there is exactly one.
-    only_node: Option<NodeId>,
+    only_node: Option<NodeIndex>,
 }
 
 /// What brings a recorded operation in line with the configuration.
@@ -113,7 +113,7 @@ fn has_other_agent(status: &Status, rsc: RscId, element: Element) -> bool {
 struct Recorded<'a> {
     draft: &'a mut Draft,
     rsc: RscId,
-    node: NodeId,
+    node: NodeIndex,
 }
 
 impl Recorded<'_> {

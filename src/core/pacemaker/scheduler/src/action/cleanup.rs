@@ -1,11 +1,11 @@
 //! Actions that make the cluster forget something: a recurring operation, a resource, or its failures.
 
 use crate::{ActionId, Draft, Key, OrderFlags};
-use core_status::{Failures, NodeId, RscFlags, RscId, Task};
+use core_status::{Failures, NodeIndex, RscFlags, RscId, Task};
 use core_types::Level;
 
 /// Creates the cancellation of a recurring operation. It replaces the operation.
-pub(super) fn cancel(draft: &mut Draft, rsc: RscId, task: &Task, interval: u32, node: NodeId) -> ActionId {
+pub(super) fn cancel(draft: &mut Draft, rsc: RscId, task: &Task, interval: u32, node: NodeIndex) -> ActionId {
     let cancel = draft.ensure_action(rsc, Key::Operation(task.clone(), interval), &Task::Cancel, Some(node), false);
     let action = &mut draft[cancel];
     action.task = Task::Cancel;
@@ -16,7 +16,7 @@ pub(super) fn cancel(draft: &mut Draft, rsc: RscId, task: &Task, interval: u32, 
 
 /// Schedules the removal of a resource from a node's executor, between its stop and its start. Does nothing if the resource
 /// failed, or if the node is offline or unclean.
-pub(super) fn delete_from_executor(draft: &mut Draft, rsc: RscId, node: NodeId, is_optional: bool) {
+pub(super) fn delete_from_executor(draft: &mut Draft, rsc: RscId, node: NodeIndex, is_optional: bool) {
     let state = &draft.status[node];
     if draft.status[rsc].is(RscFlags::FAILED) || state.unclean || !state.online {
         return;
@@ -31,7 +31,7 @@ pub(super) fn delete_from_executor(draft: &mut Draft, rsc: RscId, node: NodeId, 
 }
 
 /// Schedules the reset of a resource's fail count on a node. `reason` is for the log.
-pub(super) fn reset_fail_count(draft: &mut Draft, rsc: RscId, node: NodeId, reason: &str) -> ActionId {
+pub(super) fn reset_fail_count(draft: &mut Draft, rsc: RscId, node: NodeIndex, reason: &str) -> ActionId {
     draft.status.note_reset(rsc, node, reason);
     draft.ensure_operation(rsc, Task::ClearFailCount, Some(node), false)
 }

@@ -5,7 +5,7 @@
 
 use super::{fence::require_fencing, notify::notify_after_fencing};
 use crate::{ActionFlags, ActionId, Draft, Key, OrderFlags};
-use core_status::{NodeId, RscFlags, RscId, StartRequirement, Status, Task};
+use core_status::{NodeIndex, RscFlags, RscId, StartRequirement, Status, Task};
 use core_types::Level;
 
 /// The reference's function that logs these decisions.
@@ -21,7 +21,7 @@ enum Departure {
 }
 
 impl Departure {
-    fn of(status: &Status, id: NodeId, may_fence: bool) -> Option<Departure> {
+    fn of(status: &Status, id: NodeIndex, may_fence: bool) -> Option<Departure> {
         let node = &status[id];
         let can_fence = may_fence && status.can_fence(id);
         if status.is_guest(id) {
@@ -91,7 +91,7 @@ fn report_missing_fencing(status: &mut Status) {
 }
 
 /// Creates the shutdown of a node, after all stops on it. Resources that the cluster must leave alone keep running.
-fn shut_down(draft: &mut Draft, node: NodeId) -> ActionId {
+fn shut_down(draft: &mut Draft, node: NodeIndex) -> ActionId {
     let key = format!("do_shutdown-{}", draft.status[node].name);
     let shutdown = draft.actions.ensure_for_cluster(&key, Task::Shutdown, Some(node));
     draft[shutdown].require();
@@ -108,7 +108,7 @@ fn shut_down(draft: &mut Draft, node: NodeId) -> ActionId {
     shutdown
 }
 
-fn fence(draft: &mut Draft, node: NodeId) -> ActionId {
+fn fence(draft: &mut Draft, node: NodeIndex) -> ActionId {
     let text = format!("Scheduling node {} for fencing", draft.status[node].name);
     draft.status.log.report(Level::Warning, "schedule_fencing", text);
     let fence = require_fencing(draft, node, None, Some("node is unclean".into()));
@@ -118,7 +118,7 @@ fn fence(draft: &mut Draft, node: NodeId) -> ActionId {
 
 /// Creates the pseudo-action that stands for fencing a guest. It follows the stop of the guest's container, or the fencing of
 /// its host, or else the stop of its connection.
-fn reset_guest(draft: &mut Draft, node: NodeId) {
+fn reset_guest(draft: &mut Draft, node: NodeIndex) {
     let newest = |rsc: Option<RscId>, task| draft.actions.newest(rsc?, &task, None);
     let container = draft.status.guest_container(node);
     let (stop, disconnection) = (newest(container, Task::Stop), newest(draft.status[node].connection, Task::Stop));
@@ -144,7 +144,7 @@ fn reset_guest(draft: &mut Draft, node: NodeId) {
 struct Fencing<'a> {
     draft: &'a mut Draft,
     fence: ActionId,
-    node: NodeId,
+    node: NodeIndex,
 }
 
 impl Fencing<'_> {

@@ -1,7 +1,7 @@
 //! The actions that fence and unfence a node. They are optional until something requires them.
 
 use crate::{ActionId, Draft, OrderFlags};
-use core_status::{Digest, Digests, NodeId, NodeKind, RscFlags, RscId, Status, Task};
+use core_status::{Digest, Digests, NodeIndex, NodeKind, RscFlags, RscId, Status, Task};
 use std::borrow::Cow;
 
 const DELAY: &str = "priority-fencing-delay";
@@ -9,7 +9,7 @@ const UNFENCE: &str = "on";
 
 /// Returns the action that fences a node, or creates it. `method` defaults to `stonith-action`. A new one is required if the
 /// parameters of unfencing devices have changed.
-pub(crate) fn fencing_of(draft: &mut Draft, node: NodeId, method: Option<&str>) -> ActionId {
+pub(crate) fn fencing_of(draft: &mut Draft, node: NodeIndex, method: Option<&str>) -> ActionId {
     let method = method.unwrap_or(&draft.status.options.fence_action).to_owned();
     let (name, id) = (draft.status[node].name.clone(), draft.status[node].id.clone());
     let key = format!("stonith-{name}-{method}");
@@ -30,12 +30,12 @@ pub(crate) fn fencing_of(draft: &mut Draft, node: NodeId, method: Option<&str>) 
 }
 
 /// Returns the action that unfences a node, or creates it.
-pub(crate) fn unfencing_of(draft: &mut Draft, node: NodeId) -> ActionId {
+pub(crate) fn unfencing_of(draft: &mut Draft, node: NodeIndex) -> ActionId {
     fencing_of(draft, node, Some(UNFENCE))
 }
 
 /// Records why a node is unclean, in case that it will be fenced. `has_delay` applies `priority-fencing-delay`.
-pub(crate) fn prepare_fencing(draft: &mut Draft, node: NodeId, reason: String, has_delay: bool) {
+pub(crate) fn prepare_fencing(draft: &mut Draft, node: NodeIndex, reason: String, has_delay: bool) {
     let fence = fencing_of(draft, node, None);
     draft[fence].add_reason(reason);
     if has_delay && draft.status.options.priority_fencing_delay > 0 {
@@ -46,7 +46,7 @@ pub(crate) fn prepare_fencing(draft: &mut Draft, node: NodeId, reason: String, h
 /// Returns the action that fences a node, and requires it if the node can be fenced.
 pub(super) fn require_fencing(
     draft: &mut Draft,
-    node: NodeId,
+    node: NodeIndex,
     method: Option<&str>,
     reason: Option<Cow<'static, str>>,
 ) -> ActionId {
@@ -61,7 +61,7 @@ pub(super) fn require_fencing(
 }
 
 /// Sets the delay in seconds that lets the node with the most important resources win if two halves fence each other.
-fn set_delay(draft: &mut Draft, fence: ActionId, node: NodeId) {
+fn set_delay(draft: &mut Draft, fence: ActionId, node: NodeIndex) {
     let status = &draft.status;
     let members = || status.nodes.ids().map(|node| &status[node]).filter(|node| node.kind == NodeKind::Member);
     let has_majority = members().filter(|member| member.online).count() > members().count() / 2;
@@ -75,7 +75,7 @@ fn set_delay(draft: &mut Draft, fence: ActionId, node: NodeId) {
 
 /// Adds the digests of all unfencing devices to a fence action. Returns whether parameters that are not private changed since
 /// the node was unfenced.
-fn add_device_digests(draft: &mut Draft, fence: ActionId, node: NodeId) -> bool {
+fn add_device_digests(draft: &mut Draft, fence: ActionId, node: NodeIndex) -> bool {
     let mut devices = draft.status.resources.all_primitives();
     devices.retain(|rsc| is_unfencing_device(&draft.status, *rsc));
     let (mut all, mut public, mut has_changed) = (String::new(), String::new(), false);
@@ -111,15 +111,15 @@ fn is_unfencing_device(status: &Status, rsc: RscId) -> bool {
     status[rsc].is(RscFlags::FENCE_DEVICE) && (status[rsc].is(RscFlags::NEEDS_UNFENCING) || provides())
 }
 
-fn can_unfence(status: &Status, node: NodeId) -> bool {
+fn can_unfence(status: &Status, node: NodeIndex) -> bool {
     status.options.unfencing && status[node].online && !status[node].unclean && !status[node].shutdown
 }
 
 /// Requires unfencing because `rsc` has changed on a node, if it is a fence device. If that node cannot be unfenced, all others
 /// in the device's table of scores are.
-pub(super) fn unfence_for_device(draft: &mut Draft, rsc: RscId, node: NodeId, reason: &'static str) {
+pub(super) fn unfence_for_device(draft: &mut Draft, rsc: RscId, node: NodeIndex, reason: &'static str) {
     let status = &draft.status;
-    let nodes: Vec<NodeId> = match can_unfence(status, node) {
+    let nodes: Vec<NodeIndex> = match can_unfence(status, node) {
         _ if !status[rsc].is(RscFlags::FENCE_DEVICE) => return,
         true => vec![node],
         false => status[rsc].allowed.nodes().filter(|node| can_unfence(status, *node)).collect(),
@@ -131,7 +131,13 @@ pub(super) fn unfence_for_device(draft: &mut Draft, rsc: RscId, node: NodeId, re
 
 /// Orders an action after the unfencing of a node, for fence devices and resources that require unfencing. Requires the
 /// unfencing if the node was not unfenced since it started.
-pub(super) fn order_after_unfencing(draft: &mut Draft, rsc: RscId, node: NodeId, action: ActionId, kinds: OrderFlags) {
+pub(super) fn order_after_unfencing(
+    draft: &mut Draft,
+    rsc: RscId,
+    node: NodeIndex,
+    action: ActionId,
+    kinds: OrderFlags,
+) {
     let is_device = draft.status[rsc].is(RscFlags::FENCE_DEVICE) && draft.status.options.unfencing;
     if !is_device && !draft.status[rsc].is(RscFlags::NEEDS_UNFENCING) {
         return;

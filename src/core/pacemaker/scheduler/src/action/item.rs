@@ -2,8 +2,8 @@
 
 use crate::ActionId;
 use bitflags::bitflags;
-use core_status::{NodeId, RscId, Runnability, StartRequirement, Status, Task, operation_key};
-use core_xml::NodeId as Element;
+use core_status::{NodeIndex, RscId, Runnability, StartRequirement, Status, Task, operation_key};
+use core_xml::Element;
 use std::borrow::Cow;
 
 bitflags! {
@@ -99,7 +99,7 @@ pub(crate) struct Origin {
 #[repr(C)]
 pub(crate) struct Action {
     pub(crate) rsc: Option<RscId>,
-    pub(crate) node: Option<NodeId>,
+    pub(crate) node: Option<NodeIndex>,
     pub(crate) flags: ActionFlags,
     pub(crate) needs: StartRequirement,
     pub(crate) task: Task,
@@ -117,7 +117,7 @@ pub(crate) struct Action {
 
 impl Action {
     /// Creates an optional, runnable action.
-    pub(super) fn new(rsc: Option<RscId>, key: Key, task: Task, node: Option<NodeId>) -> Action {
+    pub(super) fn new(rsc: Option<RscId>, key: Key, task: Task, node: Option<NodeIndex>) -> Action {
         // the DC does not wait for these to end
         let is_detached = matches!(task, Task::ClearFailCount | Task::Reprobe | Task::Shutdown);
         Action {

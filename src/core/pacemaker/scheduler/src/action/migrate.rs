@@ -2,11 +2,11 @@
 
 use super::cleanup::delete_from_executor;
 use crate::{ActionFlags, Draft, OrderFlags};
-use core_status::{NodeId, RscFlags, RscId, Status, Task};
+use core_status::{NodeIndex, RscFlags, RscId, Status, Task};
 
 /// Returns whether a primitive can move from `source` to its assigned node without a restart. A migration that has begun can
 /// only continue between the same two nodes.
-pub(super) fn is_possible(status: &Status, rsc: RscId, source: NodeId) -> bool {
+pub(super) fn is_possible(status: &Status, rsc: RscId, source: NodeIndex) -> bool {
     let resource = &status[rsc];
     let Some(target) = resource.assigned else { return false };
     resource.is(RscFlags::ALLOW_MIGRATE | RscFlags::MANAGED)
@@ -18,7 +18,7 @@ pub(super) fn is_possible(status: &Status, rsc: RscId, source: NodeId) -> bool {
 
 /// Creates and orders `migrate_to` and `migrate_from`. The start becomes a pseudo-action. A migration that has begun needs no
 /// `migrate_to`.
-pub(super) fn create_migration(draft: &mut Draft, rsc: RscId, source: NodeId) {
+pub(super) fn create_migration(draft: &mut Draft, rsc: RscId, source: NodeIndex) {
     let Some(target) = draft.status[rsc].assigned else { return };
     let is_new = draft.status[rsc].partial_migration.is_none();
     let mut ensure = |task, node| {

@@ -4,7 +4,7 @@
 //! notifications themselves follow when it is known which actions will run.
 
 use crate::{Action, ActionFlags, ActionId, Draft, Key, OrderFlags};
-use core_status::{NodeId, Role, RscFlags, RscId, Status, Task};
+use core_status::{NodeIndex, Role, RscFlags, RscId, Status, Task};
 use core_types::Change;
 use core_values::INFINITY;
 use rustc_hash::FxHashMap;
@@ -90,7 +90,7 @@ impl Notifications {
 }
 
 /// Notifies the other instances of its clone that fencing has stopped `rsc` on a node, if it has `notify`.
-pub(super) fn notify_after_fencing(draft: &mut Draft, rsc: RscId, node: NodeId, fence: ActionId) {
+pub(super) fn notify_after_fencing(draft: &mut Draft, rsc: RscId, node: NodeIndex, fence: ActionId) {
     if !draft.status[rsc].is(RscFlags::NOTIFY) {
         return;
     }
@@ -137,12 +137,12 @@ impl Round {
 }
 
 /// An instance, and where it is or will be.
-type Entry = (RscId, Option<NodeId>);
+type Entry = (RscId, Option<NodeIndex>);
 
 /// Returns the primitives of a clone for which a task will run, or will be done by fencing.
 fn planned(draft: &Draft, clone: RscId, task: &Task) -> Vec<Entry> {
     let will_happen = |action: &&Action| {
-        let is_fenced = |node: NodeId| *task == Task::Stop && draft.status[node].unclean;
+        let is_fenced = |node: NodeIndex| *task == Task::Stop && draft.status[node].unclean;
         action.task == *task
             && action.is_required()
             && action.node.is_some_and(|node| action.is_runnable() || is_fenced(node))
@@ -171,7 +171,7 @@ fn variables(draft: &Draft, clone: RscId) -> Vec<(String, String)> {
     let mut add = |name: String, words: Vec<&str>| {
         variables.push((format!("notify_{name}"), if words.is_empty() { " ".to_owned() } else { words.join(" ") }));
     };
-    let name_of = |node: NodeId| status[node].name.as_str();
+    let name_of = |node: NodeIndex| status[node].name.as_str();
     let by_task = TASKS.iter().map(|task| (task.name(), planned(draft, clone, task)));
     let by_role = [
         ("active", in_role(|role| role >= Role::Started)),
@@ -275,7 +275,7 @@ impl Notifier<'_> {
     }
 
     /// Notifies an instance on a node before the task, after it, or both. Its recurring operations wait for the end.
-    fn notify(&mut self, rsc: RscId, node: NodeId, before: bool, after: bool) {
+    fn notify(&mut self, rsc: RscId, node: NodeIndex, before: bool, after: bool) {
         if let Some(round) = self.announcement.before.filter(|_| before) {
             self.create_notification(rsc, node, round);
         }
@@ -294,7 +294,7 @@ impl Notifier<'_> {
     }
 
     /// Creates a notification in a round. Returns `None` if the round cannot begin, or if the node is offline.
-    fn create_notification(&mut self, rsc: RscId, node: NodeId, round: Round) -> Option<ActionId> {
+    fn create_notification(&mut self, rsc: RscId, node: NodeIndex, round: Round) -> Option<ActionId> {
         let begin = &self.draft[round.begin];
         if !self.draft.status[node].online || !begin.is_runnable() {
             return None;

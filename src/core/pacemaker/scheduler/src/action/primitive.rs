@@ -8,7 +8,7 @@ use super::{
     role::{Step, Walker, way},
 };
 use crate::{ActionFlags, Assignments, Draft};
-use core_status::{NodeId, Recovery, Role, RscFlags, RscId, Status, Task};
+use core_status::{NodeIndex, Recovery, Role, RscFlags, RscId, Status, Task};
 use core_types::Level;
 
 /// What a primitive goes through before it takes its next role.
@@ -23,7 +23,7 @@ enum Course {
     /// It stops and starts on another node.
     Move,
     /// It moves from this node without a restart, if its links allow that.
-    Migrate(NodeId),
+    Migrate(NodeIndex),
 }
 
 impl Course {

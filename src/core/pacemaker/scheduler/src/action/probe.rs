@@ -3,7 +3,7 @@
 use super::{fence::order_after_unfencing, remote::has_lost_connection};
 use crate::{Draft, Key, OrderFlags, assign::sort_by_number};
 use core_agents::ocf;
-use core_status::{Discovery, Kind, NodeId, Role, RscFlags, RscId, Status, Task};
+use core_status::{Discovery, Kind, NodeIndex, Role, RscFlags, RscId, Status, Task};
 use core_types::Change;
 use core_values::is_true;
 
@@ -33,7 +33,7 @@ pub(super) fn schedule_probes(draft: &mut Draft) {
 }
 
 /// Returns whether a node can run a primitive's agent at all. Remote nodes and guests have no fencer and no connections.
-fn can_host(status: &Status, rsc: RscId, node: NodeId) -> bool {
+fn can_host(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
     let needs_cluster_node = || {
         status.resources.definition(rsc).class.as_deref() == Some("stonith")
             || status[rsc].is_connection
@@ -43,7 +43,7 @@ fn can_host(status: &Status, rsc: RscId, node: NodeId) -> bool {
 }
 
 /// Returns whether a primitive's state on a node is unknown, and its `resource-discovery` allows a probe there.
-fn needs_probe(status: &Status, rsc: RscId, node: NodeId) -> bool {
+fn needs_probe(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
     let resource = &status[rsc];
     let is_content = resource.container.is_some() && !resource.is_connection;
     if is_content || resource.is(RscFlags::ORPHAN) || resource.known_on.contains(&node) {
@@ -67,9 +67,9 @@ enum Guest {
 }
 
 impl Guest {
-    fn of(status: &Status, node: NodeId, container: RscId) -> Guest {
+    fn of(status: &Status, node: NodeIndex, container: RscId) -> Guest {
         let container = &status[container];
-        let is_assigned_outside = |nodes: &[NodeId]| container.assigned.is_some_and(|host| !nodes.contains(&host));
+        let is_assigned_outside = |nodes: &[NodeIndex]| container.assigned.is_some_and(|host| !nodes.contains(&host));
         let is_going_down =
             status[node].requires_reset || container.is(RscFlags::FAILED) || container.next_role == Role::Stopped;
         match container.role {
@@ -86,7 +86,7 @@ impl Guest {
 /// Creates the probes on one node. Its methods return whether they have created any.
 struct Prober<'a> {
     draft: &'a mut Draft,
-    node: NodeId,
+    node: NodeIndex,
 }
 
 impl Prober<'_> {

@@ -3,7 +3,7 @@
 use super::cleanup::cancel;
 use crate::{ActionFlags, ActionId, Draft, Key, OrderFlags};
 use core_agents::ocf;
-use core_status::{NodeId, Operation, Role, RscFlags, RscId, Status, Task};
+use core_status::{NodeIndex, Operation, Role, RscFlags, RscId, Status, Task};
 use std::collections::HashMap;
 
 /// A recurring operation of a primitive.
@@ -73,7 +73,7 @@ impl Recurring {
     }
 
     /// Creates the operation on a node. It is required unless it runs there already.
-    fn create(&self, draft: &mut Draft, node: NodeId, is_running: bool) -> ActionId {
+    fn create(&self, draft: &mut Draft, node: NodeIndex, is_running: bool) -> ActionId {
         let action = draft.ensure_action(self.rsc, self.key(), &self.task, Some(node), is_running);
         if !draft.status[node].online || draft.status[node].unclean {
             draft[action].block();
@@ -82,7 +82,7 @@ impl Recurring {
     }
 
     /// Cancels the operation on a node, before the task that leaves its role.
-    fn cancel_before(&self, draft: &mut Draft, node: NodeId, task: Option<Task>) {
+    fn cancel_before(&self, draft: &mut Draft, node: NodeIndex, task: Option<Task>) {
         let cancellation = cancel(draft, self.rsc, &self.task, self.interval, node);
         if let Some(task) = task {
             draft.order(cancellation, (self.rsc, task), OrderFlags::NEEDS_FIRST);
@@ -90,7 +90,7 @@ impl Recurring {
     }
 
     /// Creates the operation where the resource will run, after it has got its role. Cancels it if it is for another role.
-    fn run_after_start(&self, draft: &mut Draft, start: ActionId, node: NodeId) {
+    fn run_after_start(&self, draft: &mut Draft, start: ActionId, node: NodeIndex) {
         let rsc = self.rsc;
         let recorded = draft.actions.on_node(rsc, &self.key(), node);
         let is_running = !draft[start].is_required()
@@ -131,7 +131,7 @@ impl Recurring {
     }
 
     /// Creates an operation for the stopped role on a node, after probes and stops there. Cancels it on the assigned node.
-    fn run_while_stopped(&self, draft: &mut Draft, node: NodeId) {
+    fn run_while_stopped(&self, draft: &mut Draft, node: NodeIndex) {
         let (rsc, resource) = (self.rsc, &draft.status[self.rsc]);
         let is_managed = resource.is(RscFlags::MANAGED);
         let is_running = !draft.actions.on_node(rsc, &self.key(), node).is_empty();

@@ -3,7 +3,7 @@
 //! An action needs a working connection. It therefore runs either before the connection stops, or after it has started.
 
 use crate::{Action, ActionFlags, ActionId, Draft, OrderFlags};
-use core_status::{NodeId, Role, RscFlags, RscId, Status, Task};
+use core_status::{NodeIndex, Role, RscFlags, RscId, Status, Task};
 use core_types::Change;
 
 /// The state of a connection to a remote node.
@@ -21,7 +21,7 @@ enum Connection {
 
 impl Connection {
     /// Returns the state of a remote node's connection, from its current host, its failures and its next role.
-    fn of(status: &Status, node: NodeId, connection: RscId) -> Connection {
+    fn of(status: &Status, node: NodeIndex, connection: RscId) -> Connection {
         let resource = &status[connection];
         let will_run = resource.next_role != Role::Stopped && resource.assigned.is_some();
         let is_half_moved = resource.running_on.len() > 1 && resource.partial_migration.is_some();
@@ -91,7 +91,7 @@ impl Timing {
 }
 
 /// Returns whether the connection to a remote node is lost and cannot be established again.
-pub(super) fn has_lost_connection(status: &Status, node: NodeId) -> bool {
+pub(super) fn has_lost_connection(status: &Status, node: NodeIndex) -> bool {
     let connection = status[node].connection.filter(|_| status.is_remote(node));
     connection.is_some_and(|connection| Connection::of(status, node, connection) == Connection::Failed)
 }
@@ -128,7 +128,7 @@ pub(super) fn order_around_connections(draft: &mut Draft) {
 }
 
 /// Orders an action on a remote node. Fences the node if a stop, migration or probe needs a connection that is lost for good.
-fn order_on_remote(draft: &mut Draft, action: ActionId, node: NodeId, connection: RscId) {
+fn order_on_remote(draft: &mut Draft, action: ActionId, node: NodeIndex, connection: RscId) {
     let (purpose, state) = (Purpose::of(&draft[action]), Connection::of(&draft.status, node, connection));
     let will_stop = draft.status[connection].next_role == Role::Stopped;
     let is_active = !draft.status[connection].running_on.is_empty();
@@ -163,7 +163,7 @@ fn order_on_remote(draft: &mut Draft, action: ActionId, node: NodeId, connection
 }
 
 /// Orders an action on a guest. Fences the guest if its container failed.
-fn order_on_guest(draft: &mut Draft, action: ActionId, node: NodeId, connection: RscId, container: RscId) {
+fn order_on_guest(draft: &mut Draft, action: ActionId, node: NodeIndex, connection: RscId, container: RscId) {
     let has_failed = draft.status[container].is(RscFlags::FAILED);
     if has_failed {
         draft.fence_node(node, "container failed");
@@ -183,7 +183,7 @@ fn order_on_guest(draft: &mut Draft, action: ActionId, node: NodeId, connection:
 }
 
 /// Returns the cluster node that holds or will hold the connection over which an action runs.
-pub(crate) fn connection_host(status: &Status, action: &Action) -> Option<NodeId> {
+pub(crate) fn connection_host(status: &Status, action: &Action) -> Option<NodeIndex> {
     let node = action.node.filter(|node| status.is_guest_or_remote(*node) && action.task != Task::Fence)?;
     let connection = status[node].connection?;
     let resource = &status[connection];

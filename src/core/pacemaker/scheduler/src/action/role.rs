@@ -5,7 +5,7 @@ use super::{
     fence::{order_after_unfencing, unfencing_of},
 };
 use crate::{ActionFlags, Draft, Key, OrderFlags, Reason};
-use core_status::{NodeId, Role, RscFlags, RscId, Task};
+use core_status::{NodeIndex, Role, RscFlags, RscId, Task};
 
 /// A step from one role to the next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,7 +62,7 @@ impl Walker<'_> {
 
     /// Creates a stop, before unfencing if the resource requires that. A migration that continues needs the stop on its source,
     /// and has none on its target.
-    fn stop(&mut self, node: NodeId, is_required: bool) {
+    fn stop(&mut self, node: NodeIndex, is_required: bool) {
         let (draft, rsc) = (&mut *self.draft, self.rsc);
         let target = draft.status[rsc].partial_migration.map(|(_, target)| target);
         if target == Some(node) && draft.status[rsc].assigned == target {
@@ -88,7 +88,7 @@ impl Walker<'_> {
     }
 
     /// Creates a start, after any unfencing. One that cannot run is not required. A copy that `is_kept` needs no real one.
-    fn start(&mut self, node: NodeId, is_required: bool, is_kept: bool) {
+    fn start(&mut self, node: NodeIndex, is_required: bool, is_kept: bool) {
         let start = self.draft.ensure_operation(self.rsc, Task::Start, Some(node), true);
         order_after_unfencing(self.draft, self.rsc, node, start, OrderFlags::IMPLIES_THEN);
         let start = &mut self.draft[start];
@@ -101,7 +101,7 @@ impl Walker<'_> {
     }
 
     /// Creates a promotion. If the resource cannot start on the node, makes existing promotions unrunnable instead.
-    fn promote(&mut self, node: NodeId, is_required: bool, is_kept: bool) {
+    fn promote(&mut self, node: NodeIndex, is_required: bool, is_kept: bool) {
         let (draft, rsc) = (&mut *self.draft, self.rsc);
         if draft
             .actions

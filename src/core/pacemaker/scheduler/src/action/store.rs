@@ -1,7 +1,7 @@
 //! All actions of a transition, and how they are found.
 
 use crate::{Action, ActionFlags, Key};
-use core_status::{NodeId, RscId, StartRequirement, Status, Task};
+use core_status::{NodeIndex, RscId, StartRequirement, Status, Task};
 use smallvec::SmallVec;
 use std::{
     collections::HashMap,
@@ -66,7 +66,7 @@ impl Actions {
         rsc: RscId,
         key: Key,
         task: &Task,
-        node: Option<NodeId>,
+        node: Option<NodeIndex>,
         is_optional: bool,
     ) -> ActionId {
         if let Some(known) = self.claim(rsc, &key, node).first() {
@@ -87,7 +87,7 @@ impl Actions {
     }
 
     /// Returns the action without a resource that has this key, or creates it. New ones are optional and runnable.
-    pub(crate) fn ensure_for_cluster(&mut self, key: &str, task: Task, node: Option<NodeId>) -> ActionId {
+    pub(crate) fn ensure_for_cluster(&mut self, key: &str, task: Task, node: Option<NodeIndex>) -> ActionId {
         self.of_cluster(key).unwrap_or_else(|| {
             let id = self.add(Action::new(None, Key::Cluster(key.to_owned()), task, node));
             self.of_cluster.insert(key.to_owned(), id);
@@ -123,7 +123,7 @@ impl Actions {
     }
 
     /// Returns a resource's actions with a key. With `node`, leaves out those that are on another node.
-    pub(crate) fn find(&self, rsc: RscId, key: &Key, node: Option<NodeId>) -> ActionIds {
+    pub(crate) fn find(&self, rsc: RscId, key: &Key, node: Option<NodeIndex>) -> ActionIds {
         // there can be a probe for each node, and nodes are compared faster than keys
         let is_match =
             |action: &Action| (node.is_none() || action.node.is_none() || action.node == node) && action.key == *key;
@@ -131,7 +131,7 @@ impl Actions {
     }
 
     /// Returns what [`Actions::find`] does, and gives `node` to those that have none.
-    pub(crate) fn claim(&mut self, rsc: RscId, key: &Key, node: Option<NodeId>) -> ActionIds {
+    pub(crate) fn claim(&mut self, rsc: RscId, key: &Key, node: Option<NodeIndex>) -> ActionIds {
         let found = self.find(rsc, key, node);
         for action in &found {
             self[*action].node = self[*action].node.or(node);
@@ -140,14 +140,14 @@ impl Actions {
     }
 
     /// Returns a resource's actions with a key that are on this node.
-    pub(crate) fn on_node(&self, rsc: RscId, key: &Key, node: NodeId) -> ActionIds {
+    pub(crate) fn on_node(&self, rsc: RscId, key: &Key, node: NodeIndex) -> ActionIds {
         let mut found = self.find(rsc, key, Some(node));
         found.retain(|action| self[*action].node.is_some());
         found
     }
 
     /// Returns a resource's newest action with a task, on `node` if one is given.
-    pub(crate) fn newest(&self, rsc: RscId, task: &Task, node: Option<NodeId>) -> Option<ActionId> {
+    pub(crate) fn newest(&self, rsc: RscId, task: &Task, node: Option<NodeIndex>) -> Option<ActionId> {
         let is_match = |action: &Action| (node.is_none() || action.node == node) && action.task == *task;
         self.of(rsc).iter().copied().rfind(|action| is_match(&self[*action]))
     }

@@ -1,7 +1,7 @@
 //! Which resources have their nodes, what those nodes have left, and how nodes compare for the next resource.
 
 use super::{capacity::Capacity, instances};
-use core_status::{NodeId, PlacementStrategy, Role, RscFlags, RscId, Scores, Status, sort::sort_list};
+use core_status::{NodeIndex, PlacementStrategy, Role, RscFlags, RscId, Scores, Status, sort::sort_list};
 use core_values::INFINITY;
 use std::cmp::Ordering;
 
@@ -41,12 +41,12 @@ impl Assignments {
         self.scores[collective.index()] = Some(0);
     }
 
-    pub(super) fn free_capacity(&self, node: NodeId) -> &Capacity {
+    pub(super) fn free_capacity(&self, node: NodeIndex) -> &Capacity {
         &self.loads[node.index()].free
     }
 
     /// Assigns a primitive to a node where it has `score`, and consumes that node's capacity.
-    pub(super) fn assign(&mut self, status: &mut Status, rsc: RscId, node: NodeId, score: i32) {
+    pub(super) fn assign(&mut self, status: &mut Status, rsc: RscId, node: NodeIndex, score: i32) {
         self.unassign(status, rsc);
         status[rsc].assigned = Some(node);
         self.scores[rsc.index()] = Some(score);
@@ -102,15 +102,15 @@ impl Assignments {
     }
 
     /// Returns a resource's only node, with the score that its first assigned primitive had there.
-    pub(super) fn location(&self, status: &Status, rsc: RscId) -> Option<(NodeId, i32)> {
+    pub(super) fn location(&self, status: &Status, rsc: RscId) -> Option<(NodeIndex, i32)> {
         let node = status.resources.assigned_node(rsc)?;
         let first = status.resources.primitives(rsc).into_iter().find(|rsc| status[*rsc].assigned.is_some())?;
         Some((node, self.scores[first.index()]?))
     }
 
     /// Returns the nodes of a table of scores, the best first. The resource's `current` node wins among otherwise equal ones.
-    pub(super) fn rank_nodes(&self, status: &Status, scores: &Scores, current: Option<NodeId>) -> Vec<NodeId> {
-        let mut nodes: Vec<NodeId> = if status.options.placement == PlacementStrategy::Balanced {
+    pub(super) fn rank_nodes(&self, status: &Status, scores: &Scores, current: Option<NodeIndex>) -> Vec<NodeIndex> {
+        let mut nodes: Vec<NodeIndex> = if status.options.placement == PlacementStrategy::Balanced {
             // with several kinds of capacity, nodes can beat each other in a cycle, and their order counts
             scores.in_table_order(|node| &status[node].id).into_iter().rev().collect()
         } else {
@@ -121,7 +121,7 @@ impl Assignments {
     }
 
     /// Returns the first of the nodes that [`Assignments::rank_nodes`] returns.
-    pub(super) fn best_node(&self, status: &Status, scores: &Scores, current: Option<NodeId>) -> Option<NodeId> {
+    pub(super) fn best_node(&self, status: &Status, scores: &Scores, current: Option<NodeIndex>) -> Option<NodeIndex> {
         if status.options.placement == PlacementStrategy::Balanced {
             return self.rank_nodes(status, scores, current).first().copied();
         }
@@ -133,11 +133,11 @@ impl Assignments {
         &self,
         status: &Status,
         scores: &Scores,
-        current: Option<NodeId>,
-        [one, other]: [NodeId; 2],
+        current: Option<NodeIndex>,
+        [one, other]: [NodeIndex; 2],
     ) -> Ordering {
-        let score = |node: NodeId| scores.score(node).filter(|_| status[node].is_usable()).unwrap_or(-INFINITY);
-        let busyness = |node: NodeId| (self.loads[node.index()].primitives, current != Some(node));
+        let score = |node: NodeIndex| scores.score(node).filter(|_| status[node].is_usable()).unwrap_or(-INFINITY);
+        let busyness = |node: NodeIndex| (self.loads[node.index()].primitives, current != Some(node));
         let by_load = || match status.options.placement {
             PlacementStrategy::Minimal => Ordering::Equal,
             PlacementStrategy::Balanced => {
@@ -168,14 +168,14 @@ impl Assignments {
         [near, outer]: [RscId; 2],
         role: Role,
         is_current: bool,
-        place: impl Fn(NodeId) -> Option<NodeId>,
+        place: impl Fn(NodeIndex) -> Option<NodeIndex>,
     ) -> Option<RscId> {
         let resources = &status.resources;
         let only_node = |rsc: RscId| match is_current {
-            true => <[NodeId; 1]>::try_from(resources.active_nodes(rsc)).ok().map(|[node]| node),
+            true => <[NodeIndex; 1]>::try_from(resources.active_nodes(rsc)).ok().map(|[node]| node),
             false => resources.assigned_node(rsc),
         };
-        let places: Vec<(Option<NodeId>, RscId)> = instances(status, outer)
+        let places: Vec<(Option<NodeIndex>, RscId)> = instances(status, outer)
             .into_iter()
             .filter(|instance| role == Role::Unknown || resources.role(*instance, is_current) == role)
             .filter(|instance| !resources.has_flag_inside(*instance, RscFlags::BLOCKED))

@@ -2,7 +2,7 @@
 
 use super::{Placing, decides_node};
 use crate::{Cause, Colocation, constraint::Side};
-use core_status::{Kind, NodeId, PlacementStrategy, RscId, Status};
+use core_status::{Kind, NodeIndex, PlacementStrategy, RscId, Status};
 use core_types::Change;
 use core_values::INFINITY;
 use std::{
@@ -62,7 +62,7 @@ pub(super) fn show_free(placing: &mut Placing<'_>, time: &'static str) {
 /// Bans a primitive from nodes that lack the capacity for it and the resources that must run with it. If no node has enough
 /// for all, only its own utilization counts, and the node with the most capacity is returned. Does nothing with the default
 /// `placement-strategy`.
-pub(super) fn ban_full_nodes(placing: &mut Placing<'_>, rsc: RscId) -> Option<NodeId> {
+pub(super) fn ban_full_nodes(placing: &mut Placing<'_>, rsc: RscId) -> Option<NodeIndex> {
     let status = &*placing.status;
     if status.options.placement == PlacementStrategy::Default {
         return None;
@@ -71,7 +71,7 @@ pub(super) fn ban_full_nodes(placing: &mut Placing<'_>, rsc: RscId) -> Option<No
     let allowed = &status[rsc].allowed;
     let mut nodes = allowed.in_table_order(|node| &status[node].id);
     nodes.retain(|node| allowed.score(*node).is_some_and(|score| score >= 0) && status[*node].is_usable());
-    let free = |node: NodeId| placing.assignments.free_capacity(node);
+    let free = |node: NodeIndex| placing.assignments.free_capacity(node);
     let fits_anywhere = nodes.iter().any(|node| free(*node).covers(&together.0));
     let needed = if fits_anywhere { &together.0 } else { &status.resources.definition(rsc).utilization };
     let roomiest =

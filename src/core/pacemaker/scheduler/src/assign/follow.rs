@@ -4,7 +4,7 @@
 
 use super::{Assignments, Placing, has_usable_node};
 use crate::{Colocation, ColocationId, constraint::Place};
-use core_status::{Entry, Kind, NodeId, Role, RscFlags, RscId, Status, parse_at_least};
+use core_status::{Entry, Kind, NodeIndex, Role, RscFlags, RscId, Status, parse_at_least};
 use core_types::Change;
 use core_values::{INFINITY, add_scores, is_true};
 
@@ -63,7 +63,7 @@ fn copies_per_node(status: &Status, rsc: RscId) -> u32 {
 }
 
 /// A node with the score that it had when it was chosen.
-type Location = (NodeId, i32);
+type Location = (NodeIndex, i32);
 
 /// A colocation that is being applied. In its methods, the two resources may be parts of the colocation's own.
 struct Follower<'a> {
@@ -145,7 +145,7 @@ impl Follower<'_> {
                 .filter(|_| status.has(Change::PromotedRolesMeetByAttribute))
             {
                 Some(own) => status[clone].children.iter().any(|other| {
-                    let place = |node: NodeId| colocation.place(status, *other, node);
+                    let place = |node: NodeIndex| colocation.place(status, *other, node);
                     status.resources.role(*other, false) == role
                         && !status.resources.has_flag_inside(*other, RscFlags::BLOCKED)
                         && status.resources.assigned_node(*other).map(place) == Some(place(own))
@@ -175,7 +175,7 @@ impl Follower<'_> {
     fn follow_partner(&mut self, dependent: RscId, outer: RscId) {
         let status = &*self.status;
         let meets_on_hosts = status[outer].bundle().is_some() && status.has(Change::BundlesHaveRoles);
-        let host = |node: NodeId| {
+        let host = |node: NodeIndex| {
             let container =
                 status.guest_container(node).filter(|own| meets_on_hosts && status.resources.is_bundled(*own));
             container.map_or(Some(node), |container| status[container].assigned)
@@ -250,7 +250,7 @@ impl Follower<'_> {
     /// it would leave no usable node.
     fn change_scores(&mut self, dependent: RscId, primary: RscId) {
         let score = self.colocation.score;
-        let place_of = |rsc: RscId, node: NodeId| self.colocation.place(self.status, rsc, node);
+        let place_of = |rsc: RscId, node: NodeIndex| self.colocation.place(self.status, rsc, node);
         let place = self.status[primary].assigned.map(|node| place_of(primary, node));
         let (there, elsewhere) = match place {
             None if score < 0 => return,

@@ -11,7 +11,7 @@ use super::{
     preference::{MergeOptions, Preferences},
 };
 use crate::{Cause, Colocations, constraint::Side};
-use core_status::{Entry, Kind, NodeId, RscFlags, RscId, Scores, Status, sort::sort_list};
+use core_status::{Entry, Kind, NodeIndex, RscFlags, RscId, Scores, Status, sort::sort_list};
 use core_types::Change;
 use core_values::INFINITY;
 use std::{cmp::Ordering, collections::HashMap};
@@ -35,11 +35,11 @@ pub(super) struct Distribution {
 /// An instance whose node is being chosen.
 struct Attempt {
     instance: RscId,
-    prefer: Option<NodeId>,
+    prefer: Option<NodeIndex>,
     /// The scores of the instance and of its members, in case that it does not get the preferred node.
     backup: Vec<(RscId, Scores)>,
     /// Better nodes that the instance has left to others.
-    reserved: Vec<NodeId>,
+    reserved: Vec<NodeIndex>,
 }
 
 impl Distribution {
@@ -79,7 +79,11 @@ impl Distribution {
 
     /// Returns the next instance to assign, with the node that it should keep. The caller assigns it before the next call. Bans
     /// the instances beyond the maximum, and skips those that are `in_progress`.
-    pub(super) fn next(&mut self, placing: &mut Placing<'_>, in_progress: &[bool]) -> Option<(RscId, Option<NodeId>)> {
+    pub(super) fn next(
+        &mut self,
+        placing: &mut Placing<'_>,
+        in_progress: &[bool],
+    ) -> Option<(RscId, Option<NodeIndex>)> {
         let has_trials = placing.status.has(Change::InstancesDoNotShuffle);
         match self.attempt.take() {
             Some(attempt) if has_trials && attempt.prefer.is_some() => self.judge_trial(placing, attempt),
@@ -127,7 +131,7 @@ impl Distribution {
     }
 
     /// Returns an instance's current node, unless the instance has failed, or the node is unusable or has its share.
-    fn node_to_keep(&self, status: &Status, instance: RscId) -> Option<NodeId> {
+    fn node_to_keep(&self, status: &Status, instance: RscId) -> Option<NodeIndex> {
         let node = status.current_node(instance).filter(|_| !status[instance].is(RscFlags::FAILED))?;
         let is_full = status[self.outer].allowed.get(node).is_some_and(|entry| entry.count >= self.share);
         (status[node].is_usable() && status[node].score >= 0 && !is_full).then_some(node)
@@ -159,9 +163,10 @@ impl Distribution {
         let status = &mut *placing.status;
         let has_room = |entry: &Entry| entry.score >= 0 && entry.count < self.node_max;
         let is_open =
-            |node: NodeId| status[node].is_usable() && status[self.outer].allowed.get(node).is_some_and(has_room);
+            |node: NodeIndex| status[node].is_usable() && status[self.outer].allowed.get(node).is_some_and(has_room);
         let is_orphan = status[instance].is(RscFlags::ORPHAN);
-        let full: Vec<NodeId> = status[instance].allowed.nodes().filter(|node| is_orphan || !is_open(*node)).collect();
+        let full: Vec<NodeIndex> =
+            status[instance].allowed.nodes().filter(|node| is_orphan || !is_open(*node)).collect();
         for rsc in status.resources.tree(instance) {
             for node in &full {
                 if let Some(entry) = status[rsc].allowed.get_mut(*node) {
@@ -212,7 +217,7 @@ impl Distribution {
     }
 
     /// Changes the number of instances on a node.
-    fn count(&self, status: &mut Status, node: NodeId, change: i32) {
+    fn count(&self, status: &mut Status, node: NodeIndex, change: i32) {
         if let Some(entry) = status[self.outer].allowed.get_mut(node) {
             entry.count = entry.count.saturating_add_signed(change);
         }
@@ -220,7 +225,7 @@ impl Distribution {
 }
 
 /// Returns the node that an instance has got. A group whose members are not colocated has none.
-fn chosen_node(status: &Status, instance: RscId) -> Option<NodeId> {
+fn chosen_node(status: &Status, instance: RscId) -> Option<NodeIndex> {
     let is_scattered = matches!(status[instance].kind, Kind::Group(group) if !group.is_colocated);
     status.resources.assigned_nodes(instance).first().copied().filter(|_| !is_scattered)
 }
@@ -246,7 +251,7 @@ struct Standing {
     is_banned: bool,
     priority: i32,
     /// Its current node, unless it must leave that.
-    node: Option<NodeId>,
+    node: Option<NodeIndex>,
 }
 
 impl Standing {
@@ -273,7 +278,7 @@ impl<'a> InstanceOrder<'a> {
             |standing: &Standing| (standing.is_banned, -i64::from(standing.priority), standing.node.is_none());
         let order = by_copies.then(general(&first).cmp(&general(&second)));
         let Some(nodes) = first.node.zip(second.node) else { return order };
-        let at_node = |instance: RscId, node: NodeId| {
+        let at_node = |instance: RscId, node: NodeIndex| {
             let count = status[status[instance].parent.unwrap_or(instance)].allowed.get(node).map(|entry| entry.count);
             let health = count.map(|count| (count, status.resources.has_flag_inside(instance, RscFlags::FAILED)));
             (!status[node].is_usable(), health.is_none(), health)

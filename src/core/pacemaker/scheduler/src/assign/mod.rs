@@ -20,7 +20,7 @@ use crate::{
     constraint::{Side, Tickets},
 };
 use core_placement::Locations;
-use core_status::{Kind, NodeId, PlacementStrategy, Replica, RscFlags, RscId, Scores, Status};
+use core_status::{Kind, NodeIndex, PlacementStrategy, Replica, RscFlags, RscId, Scores, Status};
 use core_types::Change;
 use core_values::INFINITY;
 use follow::decides_node;
@@ -135,9 +135,9 @@ pub(crate) fn assign_all(mut placing: Placing<'_>, tickets: &Tickets) {
 /// A part of the assignment that is left to do. A node in a step is preferred if no other one is better.
 enum Step {
     /// Assign a resource.
-    Place(RscId, Option<NodeId>),
+    Place(RscId, Option<NodeIndex>),
     /// Assign a primitive whose parent is assigned or in progress.
-    Primitive(RscId, Option<NodeId>),
+    Primitive(RscId, Option<NodeIndex>),
     /// Assign the primary of a colocation, then apply it to the dependent.
     Follow(RscId, ColocationId),
     /// Apply a colocation whose primary is assigned. The scores are restored if the colocation leaves no usable node.
@@ -145,19 +145,19 @@ enum Step {
     /// Add the scores of the dependents of a primitive.
     Consider(RscId, Round),
     /// Choose a node for a primitive whose scores are complete.
-    Choose(RscId, Option<NodeId>),
+    Choose(RscId, Option<NodeIndex>),
     /// Assign the instances of a clone whose primaries are assigned.
     Instances(RscId),
     /// Continue with the instances of a clone or the containers of a bundle.
     Distribute(Box<Distribution>),
     /// Assign the connection to a replica whose container is assigned.
-    Connection(Replica, Option<NodeId>),
+    Connection(Replica, Option<NodeIndex>),
     /// Assign the content of a replica.
     Content(Replica),
     /// The content of a replica is assigned.
     EndContent(RscId),
     /// Assign the clone of a bundle's contents.
-    Contents(RscId, Option<NodeId>),
+    Contents(RscId, Option<NodeIndex>),
     /// All parts of a collective are assigned.
     End(RscId),
 }
@@ -174,7 +174,7 @@ struct Placer<'a> {
 
 impl Placer<'_> {
     /// Chooses a node for a resource, and before for those that it depends on.
-    fn run(&mut self, rsc: RscId, prefer: Option<NodeId>) {
+    fn run(&mut self, rsc: RscId, prefer: Option<NodeIndex>) {
         self.steps = vec![Step::Place(rsc, prefer)];
         while let Some(step) = self.steps.pop() {
             if !self.placing.status.count_steps(rsc, 100 + 10 * self.placing.status.nodes.count()) {
@@ -265,7 +265,7 @@ impl Placer<'_> {
     }
 
     /// Adds the steps that assign a resource: a primitive after its parent, a clone after its primaries.
-    fn place(&mut self, rsc: RscId, prefer: Option<NodeId>) {
+    fn place(&mut self, rsc: RscId, prefer: Option<NodeIndex>) {
         let resource = &self.placing.status[rsc];
         if resource.is_primitive() {
             let parent = resource.parent.filter(|parent| !self.in_progress[parent.index()]);
@@ -294,7 +294,7 @@ impl Placer<'_> {
         }
     }
 
-    fn place_group(&mut self, group: RscId, prefer: Option<NodeId>) {
+    fn place_group(&mut self, group: RscId, prefer: Option<NodeIndex>) {
         let Placing { status, colocations, trace, .. } = &mut self.placing;
         self.steps.push(Step::End(group));
         let Some(first) = status[group].children.first() else { return };
@@ -307,7 +307,7 @@ impl Placer<'_> {
     }
 
     /// Adds the steps for a bundle: first all containers, then what belongs to each, then the clone of its contents.
-    fn place_bundle(&mut self, rsc: RscId, prefer: Option<NodeId>) {
+    fn place_bundle(&mut self, rsc: RscId, prefer: Option<NodeIndex>) {
         self.in_progress[rsc.index()] = true;
         self.placing.trace.show_scores(self.placing.status, rsc);
         self.steps.extend([Step::End(rsc), Step::Contents(rsc, prefer)]);
@@ -319,7 +319,7 @@ impl Placer<'_> {
     }
 
     /// Adds the step for a replica's connection. If the container runs on a remote node, it runs with that node's connection.
-    fn place_connection(&mut self, replica: &Replica, prefer: Option<NodeId>) {
+    fn place_connection(&mut self, replica: &Replica, prefer: Option<NodeIndex>) {
         let Some(connection) = replica.connection else { return };
         let status = &*self.placing.status;
         let host = status[replica.container].assigned.filter(|host| status.is_guest_or_remote(*host));
@@ -347,10 +347,10 @@ impl Placer<'_> {
     }
 
     /// Restricts the clone of a bundle's contents to the bundle's nodes, and adds the step that assigns it.
-    fn place_contents(&mut self, rsc: RscId, prefer: Option<NodeId>) {
+    fn place_contents(&mut self, rsc: RscId, prefer: Option<NodeIndex>) {
         let Some(bundle) = self.placing.status[rsc].bundle() else { return };
         let Some(clone) = bundle.child else { return };
-        let own: Vec<NodeId> = bundle.replicas.iter().filter_map(|replica| replica.node).collect();
+        let own: Vec<NodeIndex> = bundle.replicas.iter().filter_map(|replica| replica.node).collect();
         for (node, entry) in self.placing.status[clone].allowed.iter_mut() {
             entry.score = if own.contains(&node) { 0 } else { -INFINITY };
         }

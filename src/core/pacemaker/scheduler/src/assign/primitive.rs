@@ -2,11 +2,11 @@
 
 use super::{Placing, capacity::ban_full_nodes};
 use crate::Cause;
-use core_status::{NoQuorumPolicy, NodeId, Role, RscFlags, RscId, Status};
+use core_status::{NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Status};
 use core_values::INFINITY;
 
 /// Assigns a primitive to a node or to none.
-pub(super) fn choose_node(placing: &mut Placing<'_>, rsc: RscId, prefer: Option<NodeId>) {
+pub(super) fn choose_node(placing: &mut Placing<'_>, rsc: RscId, prefer: Option<NodeIndex>) {
     if placing.status[rsc].next_role == Role::Stopped {
         placing.ban_everywhere(rsc, &Cause::Stopped);
     }
@@ -50,10 +50,10 @@ fn limit_next_role(status: &mut Status, rsc: RscId) {
 
 /// Returns the usable node with the highest score, and that score. Among equal scores, `prefer` wins. So does the current node if
 /// the score is positive, except for instances of unique clones. A guest counts as usable, because it may yet start.
-fn best_node(placing: &Placing<'_>, rsc: RscId, prefer: Option<NodeId>) -> Option<(NodeId, i32)> {
+fn best_node(placing: &Placing<'_>, rsc: RscId, prefer: Option<NodeIndex>) -> Option<(NodeIndex, i32)> {
     let status = &*placing.status;
     let (allowed, current) = (&status[rsc].allowed, status.current_node(rsc));
-    let score = |node: NodeId| allowed.score(node).unwrap_or(-INFINITY);
+    let score = |node: NodeIndex| allowed.score(node).unwrap_or(-INFINITY);
     let best = placing.assignments.best_node(status, allowed, current)?;
     let preferred = prefer.filter(|node| score(*node) >= score(best).max(0) && status[*node].is_usable());
     let is_rebalanced =

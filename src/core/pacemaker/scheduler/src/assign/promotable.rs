@@ -8,7 +8,7 @@ use crate::{
     Cause, ColocationId,
     constraint::{Side, Tickets},
 };
-use core_status::{NoQuorumPolicy, NodeId, Role, RscFlags, RscId, Status, sort::sort_list, without_instance};
+use core_status::{NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Status, sort::sort_list, without_instance};
 use core_types::Change;
 use core_values::{INFINITY, add_scores};
 use std::collections::{HashMap, HashSet};
@@ -38,7 +38,7 @@ impl<'a> Promotions<'a> {
         let status = &mut *placing.status;
         let instances = if self.scored.insert(clone) { status[clone].children.clone() } else { Vec::new() };
         for instance in instances {
-            let nodes: Vec<NodeId> =
+            let nodes: Vec<NodeIndex> =
                 status[instance].allowed.nodes().filter(|node| status[*node].is_usable()).collect();
             for node in nodes {
                 let score = promotion_score(status, placing.assignments, instance, node).unwrap_or(0);
@@ -86,7 +86,7 @@ impl<'a> Promotions<'a> {
 
     /// Returns an instance's rank from its promotion score, the locations for the promoted role and its own colocations. That
     /// becomes its priority, too. Without a promotion score, only a constraint can make it a candidate.
-    fn own_rank(&self, placing: &mut Placing<'_>, clone: RscId, instance: RscId, node: NodeId) -> i32 {
+    fn own_rank(&self, placing: &mut Placing<'_>, clone: RscId, instance: RscId, node: NodeIndex) -> i32 {
         let status = &mut *placing.status;
         let next_role = status.resources.role(instance, false);
         let base = match next_role {
@@ -219,7 +219,7 @@ fn is_frozen(status: &Status, instance: RscId) -> bool {
         && status.options.no_quorum_policy == NoQuorumPolicy::Freeze
 }
 
-fn promote(status: &mut Status, clone: RscId, instance: RscId, node: NodeId) {
+fn promote(status: &mut Status, clone: RscId, instance: RscId, node: NodeIndex) {
     if let Some(entry) = status[clone].allowed.get_mut(node) {
         entry.count += 1;
     }
@@ -239,7 +239,7 @@ fn leave_unpromoted(status: &mut Status, instance: RscId) {
 
 /// Returns an instance's assigned node if all its parts can be promoted there. A managed part needs a priority of at least 0
 /// and a usable node below `promoted-node-max`. An unmanaged one must be promoted already.
-fn node_for_promotion(status: &Status, instance: RscId, clone: RscId) -> Option<NodeId> {
+fn node_for_promotion(status: &Status, instance: RscId, clone: RscId) -> Option<NodeIndex> {
     let resources = &status.resources;
     let node = resources.assigned_node(instance)?;
     let has_room = status[clone].allowed.get(node)?.count < status[clone].clone_kind()?.promoted_node_max;
@@ -253,7 +253,7 @@ fn node_for_promotion(status: &Status, instance: RscId, clone: RscId) -> Option<
 }
 
 /// Returns the promotion score that an instance's agents set on a node. `None` if there is none.
-fn promotion_score(status: &Status, assignments: &Assignments, instance: RscId, node: NodeId) -> Option<i32> {
+fn promotion_score(status: &Status, assignments: &Assignments, instance: RscId, node: NodeIndex) -> Option<i32> {
     let scores = status.resources.primitives(instance).into_iter().filter_map(|rsc| {
         let resource = &status[rsc];
         if !can_use_promotion_score(status, rsc, node) {
@@ -273,7 +273,7 @@ fn promotion_score(status: &Status, assignments: &Assignments, instance: RscId, 
 }
 
 /// Returns whether a node's promotion score is meant for this instance.
-fn can_use_promotion_score(status: &Status, rsc: RscId, node: NodeId) -> bool {
+fn can_use_promotion_score(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
     let resource = &status[rsc];
     let clone = status.resources.top_level(rsc);
     let id = without_instance(&resource.id);

@@ -1,7 +1,7 @@
 //! Sorts resources again if capacity is limited, because the first ones get it.
 
 use super::Placing;
-use core_status::{NodeId, RscId, Scores};
+use core_status::{NodeIndex, RscId, Scores};
 use core_types::Change;
 use core_values::INFINITY;
 use std::cmp::Reverse;
@@ -15,7 +15,7 @@ pub(super) fn sort_resources(placing: &mut Placing<'_>) {
     let mut preferences = placing.preferences();
     let mut scores_of = |rsc: RscId| -> Vec<i32> {
         let scores = preferences.with_primaries(rsc).unwrap_or_default();
-        let score = |node: Option<NodeId>| node.and_then(|node| scores.score(node)).unwrap_or(-INFINITY);
+        let score = |node: Option<NodeIndex>| node.and_then(|node| scores.score(node)).unwrap_or(-INFINITY);
         let replicas =
             status[rsc].bundle().filter(|_| status.has(Change::BundlesRunOnHosts)).map(|bundle| &bundle.replicas);
         let current = match replicas {

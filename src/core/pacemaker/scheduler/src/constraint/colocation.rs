@@ -1,9 +1,9 @@
 //! Colocations, and the order in which they count for each resource.
 
-use core_status::{Kind, NodeId, Role, RscFlags, RscId, Status, sort::insert_sorted};
+use core_status::{Kind, NodeIndex, Role, RscFlags, RscId, Status, sort::insert_sorted};
 use core_types::Change;
 use core_values::INFINITY;
-use core_xml::NodeId as Element;
+use core_xml::Element;
 use rustc_hash::FxHashSet;
 use std::{cmp::Reverse, ops::Index, sync::Arc};
 
@@ -23,7 +23,7 @@ pub enum Side {
 /// What two nodes must have in common to be one place for a colocation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Place {
-    Node(NodeId),
+    Node(NodeIndex),
     /// The value of the colocation's `node-attribute`, in lower case.
     Value(String),
     /// The attribute is missing, or a guest has no host.
@@ -86,7 +86,7 @@ impl Colocation {
     }
 
     /// Returns the place that a node is for one of the colocation's resources, or for a part of it.
-    pub(crate) fn place(&self, status: &Status, rsc: RscId, node: NodeId) -> Place {
+    pub(crate) fn place(&self, status: &Status, rsc: RscId, node: NodeIndex) -> Place {
         let container = status.guest_container(node).filter(|container| {
             let is_content = status.resources.is_content(rsc) && status.resources.is_bundled(*container);
             status.has(Change::BundlesHaveRoles) && (is_content || status.resources.refers_to_host(rsc))

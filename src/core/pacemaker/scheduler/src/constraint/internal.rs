@@ -4,7 +4,7 @@ use crate::{
     ActionId, Cause, Colocation, Colocations, Draft, OrderFlags, Trace, action::unfencing_of, assign::sort_by_number,
 };
 use core_status::{
-    Group, Kind, NodeId, PlacementStrategy, Role, RscFlags, RscId,
+    Group, Kind, NodeIndex, PlacementStrategy, Role, RscFlags, RscId,
     Task::{
         self, DeleteHistory, Demote, Demoted, MigrateTo, Monitor, Promote, Promoted, Start, Started, Stop, Stopped,
     },
@@ -147,7 +147,7 @@ impl Internal<'_> {
     }
 
     /// Returns the pseudo-action after which the capacity of everything that leaves a node is free.
-    fn capacity_freed(&mut self, node: NodeId) -> ActionId {
+    fn capacity_freed(&mut self, node: NodeIndex) -> ActionId {
         let action =
             self.draft.actions.ensure_pseudo_for_cluster(&format!("load_stopped_{}", self.draft.status[node].name));
         self.draft[action].node.get_or_insert(node);

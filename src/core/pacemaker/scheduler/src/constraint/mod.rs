@@ -16,7 +16,7 @@ use crate::{Draft, Settings, Trace};
 use configured::Constraint;
 use core_placement::{Locations, apply_criteria_with_observer, is_in_effect};
 use core_status::{Input, RscId, Status};
-use core_xml::NodeId as Element;
+use core_xml::Element;
 use std::borrow::Cow;
 
 /// Returns the elements of the configured constraints.

@@ -2,7 +2,7 @@
 
 use crate::{ActionId, ActionIds, Actions, OrderFlags};
 use core_status::{RscFlags, RscId, Status, Task};
-use core_xml::NodeId as Element;
+use core_xml::Element;
 
 /// One end of an order.
 #[derive(Clone, Debug)]

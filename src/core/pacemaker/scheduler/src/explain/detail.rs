@@ -1,6 +1,6 @@
 //! The numbers behind the choice of nodes, as users see them: scores of resources, and capacity.
 
-use core_status::{Kind, Markup, NodeId, Outline, RscId, Status, in_hash_order};
+use core_status::{Kind, Markup, NodeIndex, Outline, RscId, Status, in_hash_order};
 use core_types::Change;
 use core_values::format_score;
 use std::collections::BTreeMap;
@@ -32,7 +32,7 @@ pub(crate) enum PlacementDetail {
         /// The resource.
         rsc: RscId,
         /// The node.
-        node: NodeId,
+        node: NodeIndex,
         /// The score.
         score: i32,
     },
@@ -41,7 +41,7 @@ pub(crate) enum PlacementDetail {
         /// The instance.
         rsc: RscId,
         /// The node on which the instance can be promoted.
-        node: Option<NodeId>,
+        node: Option<NodeIndex>,
         /// The score.
         score: i32,
     },
@@ -50,7 +50,7 @@ pub(crate) enum PlacementDetail {
         /// When the node has this capacity: `Original` or `Remaining`.
         time: &'static str,
         /// The node.
-        node: NodeId,
+        node: NodeIndex,
         /// The free capacity of each kind.
         values: BTreeMap<String, i32>,
     },
@@ -59,7 +59,7 @@ pub(crate) enum PlacementDetail {
         /// The resource.
         rsc: RscId,
         /// The node.
-        node: NodeId,
+        node: NodeIndex,
     },
     /// Something that users should know about the configuration.
     Remark(String),
@@ -68,7 +68,7 @@ pub(crate) enum PlacementDetail {
 impl PlacementDetail {
     /// Adds the detail to a text. A quiet text has no remarks.
     pub(crate) fn print(&self, status: &Status, is_quiet: bool, outline: &mut Outline) {
-        let (rsc_id, node_name) = (|rsc: RscId| &status[rsc].id, |node: NodeId| &status[node].name);
+        let (rsc_id, node_name) = (|rsc: RscId| &status[rsc].id, |node: NodeIndex| &status[node].name);
         let join = |values: &BTreeMap<String, i32>| -> String {
             in_hash_order(values).into_iter().map(|(name, value)| format!(" {name}={value}")).collect()
         };
@@ -99,7 +99,7 @@ impl PlacementDetail {
 
     /// Adds the detail to a document.
     pub(crate) fn write(&self, status: &Status, markup: &mut Markup) {
-        let (rsc_id, node_name) = (|rsc: RscId| &status[rsc].id, |node: NodeId| &status[node].name);
+        let (rsc_id, node_name) = (|rsc: RscId| &status[rsc].id, |node: NodeIndex| &status[node].name);
         let write_all = |markup: &mut Markup, values: &BTreeMap<String, i32>| {
             in_hash_order(values).into_iter().for_each(|(name, value)| markup.text_element(name, value));
         };

@@ -11,7 +11,7 @@ mod text;
 
 use crate::{ColocationId, Settings};
 use core_placement::Criterion;
-use core_status::{NodeId, RscFlags, RscId, Scores, Status};
+use core_status::{NodeIndex, RscFlags, RscId, Scores, Status};
 use core_values::{INFINITY, add_scores};
 use detail::PlacementDetail;
 use std::collections::BTreeMap;
@@ -72,7 +72,7 @@ impl From<Criterion<'_>> for Cause {
 /// A part of a score.
 #[derive(Clone, Debug)]
 struct Part {
-    node: NodeId,
+    node: NodeIndex,
     score: i32,
     cause: Cause,
 }
@@ -106,7 +106,7 @@ impl Table {
 
     /// Records that `cause` changed a node's score from `old` to `new`. If no addition explains that, returns to an
     /// earlier sum or replaces all parts.
-    fn record_change(&mut self, node: NodeId, old: i32, new: i32, cause: &Cause) {
+    fn record_change(&mut self, node: NodeIndex, old: i32, new: i32, cause: &Cause) {
         let score = if new.abs() >= INFINITY { new } else { new - old };
         if *cause == Cause::Restored || add_scores(old, score) != new {
             // no addition leads there, so that the score is an earlier one or has nothing to do with the old one
@@ -120,7 +120,7 @@ impl Table {
     }
 
     /// Drops the newest parts of a node's score so that the others add up to an earlier one. Returns false if it never was that.
-    fn revert_to(&mut self, node: NodeId, score: i32) -> bool {
+    fn revert_to(&mut self, node: NodeIndex, score: i32) -> bool {
         let (mut sum, mut kept) = (0, (score == 0).then_some(0));
         for (index, part) in self.parts.iter().enumerate().filter(|(_, part)| part.node == node) {
             sum = add_scores(sum, part.score);
@@ -196,7 +196,7 @@ impl Trace {
     }
 
     /// Attributes to `cause` that the promotion score of an instance on its node is now `score`.
-    pub(crate) fn record_promotion(&mut self, instance: RscId, node: NodeId, score: i32, cause: Cause) {
+    pub(crate) fn record_promotion(&mut self, instance: RscId, node: NodeIndex, score: i32, cause: Cause) {
         let Some(Table { promotion, .. }) = self.tables.get_mut(instance.index()) else { return };
         let old = promotion.iter().fold(0, |sum, part| add_scores(sum, part.score));
         let gain = if score.abs() >= INFINITY { score } else { score - old };
@@ -217,13 +217,13 @@ impl Trace {
         }
     }
 
-    pub(crate) fn show_capacity(&mut self, time: &'static str, node: NodeId, free: &BTreeMap<String, i32>) {
+    pub(crate) fn show_capacity(&mut self, time: &'static str, node: NodeIndex, free: &BTreeMap<String, i32>) {
         if self.settings.show_utilization {
             self.details.push(PlacementDetail::Capacity { time, node, values: free.clone() });
         }
     }
 
-    pub(crate) fn show_utilization(&mut self, rsc: RscId, node: NodeId) {
+    pub(crate) fn show_utilization(&mut self, rsc: RscId, node: NodeIndex) {
         if self.settings.show_utilization {
             self.details.push(PlacementDetail::Utilization { rsc, node });
         }
@@ -242,7 +242,7 @@ mod tests {
 
     /// Applies scores with their causes to a node. Returns the parts that are left.
     fn parts_of(changes: &[(i32, Cause)]) -> Vec<(i32, Cause)> {
-        let node = NodeId::new(0).unwrap();
+        let node = NodeIndex::new(0).unwrap();
         let (mut table, mut old) = (Table::default(), 0);
         for (new, cause) in changes {
             table.record_change(node, old, *new, cause);

@@ -3,7 +3,7 @@
 use super::{Cause, Part, Trace};
 use crate::{Action, ActionFlags, ColocationId, Colocations, Draft, Reason, summary::reason_of};
 use core_placement::Locations;
-use core_status::{Markup, NodeId, Outline, Role, RscId, Task};
+use core_status::{Markup, NodeIndex, Outline, Role, RscId, Task};
 use core_values::{INFINITY, add_scores, format_score};
 
 /// A location constraint with the score `-INFINITY`.
@@ -16,7 +16,7 @@ pub struct Ban {
     /// The role that is banned. [`Role::Unknown`] for every role.
     pub role: Role,
     /// The nodes.
-    pub nodes: Vec<NodeId>,
+    pub nodes: Vec<NodeIndex>,
 }
 
 /// A part of a score and its cause.
@@ -32,7 +32,7 @@ pub struct Contribution {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExplainedScore {
     /// The node.
-    pub node: NodeId,
+    pub node: NodeIndex,
     /// The node's name.
     pub name: String,
     /// The score, as users see it among all scores.
@@ -190,7 +190,7 @@ impl Explainer<'_> {
         let Some((table, (scores, parts))) = table.and_then(|table| Some((table, table.shown.as_ref()?))) else {
             return Vec::new();
         };
-        let explain = |node: NodeId| {
+        let explain = |node: NodeIndex| {
             let own = parts.iter().filter(|part| part.node == node);
             let is_obstacle = |part: &&Part| part.node == node && part.cause == Cause::Capacity;
             Some(ExplainedScore {
@@ -251,7 +251,7 @@ impl Explainer<'_> {
 
     /// Returns whether the top-level group or clone of a resource may not run on a node. Bundles do not count as
     /// top-level.
-    fn is_top_level_banned(&self, rsc: RscId, node: NodeId) -> bool {
+    fn is_top_level_banned(&self, rsc: RscId, node: NodeIndex) -> bool {
         let outer = self.draft.status[self.draft.status.resources.top_level(rsc)].allowed.score(node);
         outer.is_none_or(|score| score < 0)
     }
@@ -291,7 +291,7 @@ impl Explainer<'_> {
         let locations = status.resources.ids().flat_map(|rsc| self.locations.of(rsc));
         let bans = locations.filter_map(|location| {
             let banned = location.nodes.iter().filter(|(_, score)| *score <= -INFINITY);
-            let nodes: Vec<NodeId> = banned.map(|(node, _)| *node).collect();
+            let nodes: Vec<NodeIndex> = banned.map(|(node, _)| *node).collect();
             let constraint = self.location_id(&location.id).filter(|_| !nodes.is_empty())?;
             Some(Ban { constraint, rsc: location.rsc, role: location.role, nodes })
         });

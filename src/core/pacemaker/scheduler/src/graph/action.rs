@@ -2,9 +2,9 @@
 
 use crate::{ActionFlags, ActionId, Draft, Key, action::connection_host};
 use core_messages::controller::task::MAINTENANCE;
-use core_status::{NodeId, RscFlags, RscId, Status, Task, operation_key};
+use core_status::{NodeIndex, RscFlags, RscId, Status, Task, operation_key};
 use core_types::Change;
-use core_xml::{Document, NodeId as Element};
+use core_xml::{Document, Element};
 use std::ops::Range;
 
 /// The parameters and meta-attributes for an action's agent or the controller.
@@ -105,8 +105,8 @@ fn present_fields<'a>(
 }
 
 /// Returns the remote nodes and guests that enter or leave maintenance and do not know it yet.
-pub(super) fn nodes_with_changed_maintenance(status: &Status) -> Vec<NodeId> {
-    let has_changed = |node: &NodeId| {
+pub(super) fn nodes_with_changed_maintenance(status: &Status) -> Vec<NodeIndex> {
+    let has_changed = |node: &NodeIndex| {
         status.is_guest_or_remote(*node) && status[*node].maintenance != status[*node].knows_maintenance
     };
     status.nodes.ids().filter(has_changed).collect()
@@ -212,7 +212,7 @@ fn write_primitive(draft: &Draft, graph: &mut Document, element: Element, id: Ac
 
 /// Returns the parameters and meta-attributes for an action's agent or the controller.
 /// `shown_node` is the node that the graph names.
-fn attributes_of(draft: &Draft, id: ActionId, shown_node: Option<NodeId>) -> Attributes {
+fn attributes_of(draft: &Draft, id: ActionId, shown_node: Option<NodeIndex>) -> Attributes {
     let action = &draft[id];
     let mut attributes = Attributes::new();
     attributes.add("crm_feature_set", &draft.status.input.release.feature_set().to_string());
@@ -258,7 +258,7 @@ fn attributes_of(draft: &Draft, id: ActionId, shown_node: Option<NodeId>) -> Att
 }
 
 /// Adds meta-attributes with the name and id of an action's node.
-fn add_node_meta(draft: &Draft, attributes: &mut Attributes, node: Option<NodeId>) {
+fn add_node_meta(draft: &Draft, attributes: &mut Attributes, node: Option<NodeIndex>) {
     if let Some(node) = node {
         attributes.set_meta("on_node", &draft.status[node].name);
         attributes.set_meta("on_node_uuid", &draft.status[node].id);
@@ -322,7 +322,7 @@ fn add_host_meta(draft: &Draft, attributes: &mut Attributes, id: ActionId, rsc: 
 }
 
 /// Writes the nodes that an action takes down, so that the controller expects it.
-fn write_downed_nodes(draft: &Draft, graph: &mut Document, element: Element, id: ActionId, node: NodeId) {
+fn write_downed_nodes(draft: &Draft, graph: &mut Document, element: Element, id: ActionId, node: NodeIndex) {
     let action = &draft[id];
     let mut downed = Vec::new();
     match (&action.task, action.rsc) {

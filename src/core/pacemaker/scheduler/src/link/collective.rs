@@ -2,7 +2,7 @@
 
 use super::rule::Pair;
 use crate::{ActionFlags, ActionId, Draft, Key, assign::instances};
-use core_status::{NodeId, RscFlags, RscId, Task};
+use core_status::{NodeIndex, RscFlags, RscId, Task};
 use core_types::Change;
 use rustc_hash::FxHashMap;
 
@@ -24,7 +24,7 @@ struct Sum {
 impl Summaries {
     /// Returns an action's flags. For a collective, they sum up those of its parts, on `node` if given. The pseudo-action
     /// itself becomes required or unrunnable to match.
-    pub(crate) fn flags(&mut self, draft: &mut Draft, action: ActionId, node: Option<NodeId>) -> ActionFlags {
+    pub(crate) fn flags(&mut self, draft: &mut Draft, action: ActionId, node: Option<NodeIndex>) -> ActionFlags {
         let Some(rsc) = draft[action].rsc.filter(|rsc| !draft.status[*rsc].is_primitive()) else {
             return draft[action].flags;
         };
@@ -56,7 +56,7 @@ impl Summaries {
 
     /// Returns an action's flags as they count for a linked action on this node. A clone is only required by its instance
     /// there, but an instance on any node makes it runnable.
-    pub(super) fn seen_from(&mut self, draft: &mut Draft, action: ActionId, node: Option<NodeId>) -> ActionFlags {
+    pub(super) fn seen_from(&mut self, draft: &mut Draft, action: ActionId, node: Option<NodeIndex>) -> ActionFlags {
         let anywhere = self.flags(draft, action, None);
         if node.is_some() && draft[action].rsc.is_some_and(|rsc| draft.status[rsc].is_clone()) {
             self.flags(draft, action, node) | (anywhere & ActionFlags::RUNNABLE)
@@ -66,7 +66,7 @@ impl Summaries {
     }
 
     /// Sums up the instances of a clone or bundle. One required action is enough, and so is one runnable action.
-    fn sum_instances(&mut self, draft: &mut Draft, action: ActionId, rsc: RscId, node: Option<NodeId>) -> Sum {
+    fn sum_instances(&mut self, draft: &mut Draft, action: ActionId, rsc: RscId, node: Option<NodeIndex>) -> Sum {
         let is_about_container = matches!(draft[action].task.beginning(), Task::Start | Task::Stop | Task::Monitor);
         let content = draft.status[rsc].bundle().and_then(|bundle| bundle.child).filter(|_| !is_about_container);
         let mut parts = instances(&draft.status, content.unwrap_or(rsc));
@@ -87,7 +87,7 @@ impl Summaries {
 }
 
 /// Sums up the members of a group. One required action is enough. A task can only end if all members can run it.
-fn sum_members(draft: &Draft, action: ActionId, group: RscId, node: Option<NodeId>) -> Sum {
+fn sum_members(draft: &Draft, action: ActionId, group: RscId, node: Option<NodeIndex>) -> Sum {
     let task = draft[action].task.beginning();
     let is_end = task != draft[action].task;
     let mut sum = Sum { is_required: false, is_runnable: true, is_blocked: false };

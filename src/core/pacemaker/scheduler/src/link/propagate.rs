@@ -11,7 +11,7 @@ use super::{
 use crate::{
     ActionFlags, ActionId, Assignments, Colocations, Draft, Link, LinkId, OrderFlags, action, assign::nth_instance,
 };
-use core_status::{NodeId, Role, RscId, Task};
+use core_status::{NodeIndex, Role, RscId, Task};
 use core_values::is_true;
 
 /// An item on the list of work.
@@ -224,7 +224,7 @@ impl<'a> Propagation<'a> {
     }
 
     /// Returns the node of an action. A group starts where its members will run.
-    fn node_of(&self, action: ActionId) -> Option<NodeId> {
+    fn node_of(&self, action: ActionId) -> Option<NodeIndex> {
         let action = &self.draft[action];
         match action.rsc {
             Some(rsc) if action.task == Task::Start && self.draft.status[rsc].is_group() => {

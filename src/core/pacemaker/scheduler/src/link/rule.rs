@@ -7,7 +7,7 @@
 use crate::{Action, ActionFlags, ActionId, Draft, LinkId, OrderFlags, Reason, action::Origin};
 use Consequence::{Block, Cancel, DropLink, EndMigration, MakeReal, Require, Show};
 use Side::{First, Then};
-use core_status::{NodeId, Resource, Role, RscFlags, Status, Task};
+use core_status::{NodeIndex, Resource, Role, RscFlags, Status, Task};
 use core_types::Change;
 
 /// The kinds that have an effect on the parts of collectives, in the order in which they apply. `OPTIONAL` has no rules, but
@@ -137,7 +137,7 @@ pub(super) struct Pair {
     pub(super) first_flags: ActionFlags,
     pub(super) then_flags: ActionFlags,
     /// The node to which the link is limited.
-    pub(super) node: Option<NodeId>,
+    pub(super) node: Option<NodeIndex>,
 }
 
 impl Table {

@@ -2,7 +2,7 @@
 
 use crate::ActionId;
 use bitflags::bitflags;
-use core_xml::NodeId as Element;
+use core_xml::Element;
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 use std::ops::{Index, IndexMut};

@@ -13,7 +13,7 @@ use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
 use core_status::{Status, operation_key};
 use core_types::leading_integer;
 use core_values::INFINITY;
-use core_xml::{Document, NodeId as Element};
+use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 
 /// The parameter that says what a fence device does, such as `reboot`.

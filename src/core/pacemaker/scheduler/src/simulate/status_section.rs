@@ -5,7 +5,7 @@ use core_agents::Class;
 use core_history::Record;
 use core_types::{Change, Release};
 use core_values::evaluate_increment;
-use core_xml::{Document, NodeId as Element};
+use core_xml::{Document, Element};
 use std::collections::HashMap;
 
 /// The agent of a resource.

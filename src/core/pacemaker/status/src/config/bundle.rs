@@ -6,7 +6,7 @@
 use super::{container::Containers, create_generated, remote::connection_definition, to_map};
 use crate::{Bundle, Definition, Discovery, Entry, Kind, Operation, Replica, RscFlags, RscId, Scores, Status};
 use core_values::INFINITY;
-use core_xml::{NodeId as Element, sanitize_id};
+use core_xml::{Element, sanitize_id};
 use std::collections::BTreeMap;
 
 /// Preference of a bundle's resource for the node inside its own container.

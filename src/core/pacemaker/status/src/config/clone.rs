@@ -4,7 +4,7 @@ use super::{create_configured, parse_count};
 use crate::{CloneKind, Kind, RscFlags, RscId, Status};
 use core_types::Level;
 use core_values::is_true;
-use core_xml::NodeId as Element;
+use core_xml::Element;
 
 /// Maximum number of instances of a clone that the configuration can ask for.
 const INSTANCES_MAX: u32 = 10_000;

@@ -5,7 +5,7 @@
 use core_messages::executor::REMOTE_PORT;
 use core_types::paths;
 use core_values::parse_boolean;
-use core_xml::{Document, NodeId as Element};
+use core_xml::{Document, Element};
 use std::{collections::BTreeMap, fmt::Write as _};
 
 use super::{parse_count, to_map};

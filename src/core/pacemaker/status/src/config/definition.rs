@@ -1,9 +1,9 @@
 //! Reads the definition of a resource, with its template, its parent's settings and the defaults.
 
 use super::{parse_utilization, template::Parts};
-use crate::{Definition, DefinitionId, NodeId, RscId, Status};
+use crate::{Definition, DefinitionId, NodeIndex, RscId, Status};
 use core_rules::{Context, sets_among};
-use core_xml::NodeId as Element;
+use core_xml::Element;
 use std::collections::BTreeMap;
 
 /// Copies those entries of `from` whose names are not in `table`.
@@ -94,7 +94,7 @@ impl Status {
     /// Returns the meta-attributes that a resource would have if their rules could refer to a node (`get_meta_attributes()`). Leaves
     /// out the defaults that a clone gives itself.
     #[must_use]
-    pub fn meta_on(&self, rsc: RscId, node: Option<NodeId>) -> BTreeMap<String, String> {
+    pub fn meta_on(&self, rsc: RscId, node: Option<NodeIndex>) -> BTreeMap<String, String> {
         let (input, definition) = (&*self.input, self.resources.definition(rsc));
         let parts_of = |definition: &Definition| Parts::of(input, definition.source?);
         let node = node.map(|node| &self[node].attributes);

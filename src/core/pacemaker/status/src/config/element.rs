@@ -1,7 +1,7 @@
 //! Writes the definition of a resource as an element, also for resources that have none in the CIB.
 
 use crate::{Definition, Kind, RscId, Status};
-use core_xml::{Document, NodeId as Element, sanitize_id};
+use core_xml::{Document, Element, sanitize_id};
 use std::collections::BTreeMap;
 
 impl Status {

@@ -1,11 +1,11 @@
 //! Creates nodes from the configuration.
 
 use super::parse_utilization;
-use crate::{Node, NodeId, NodeKind, Status};
+use crate::{Node, NodeIndex, NodeKind, Status};
 use core_rules::sets_in;
 use core_types::Change;
 use core_values::parse_score;
-use core_xml::NodeId as Element;
+use core_xml::Element;
 use std::collections::BTreeMap;
 
 /// Creates the configured nodes.
@@ -32,7 +32,7 @@ pub(super) fn read_nodes(status: &mut Status) {
 }
 
 /// Adds those kinds of capacity in `element` that a node does not have yet.
-fn add_utilization(status: &mut Status, node: NodeId, element: Element) {
+fn add_utilization(status: &mut Status, node: NodeIndex, element: Element) {
     let (cib, mut found) = (&status.input.cib, BTreeMap::new());
     status.rule_context().merge_sets(cib, &sets_in(cib, element, "utilization", ""), false, &mut found);
     for (kind, amount) in parse_utilization(&found) {
@@ -41,7 +41,7 @@ fn add_utilization(status: &mut Status, node: NodeId, element: Element) {
 }
 
 /// Marks a node as unseen, and with `startup-fencing` as unclean, until its state is read. Skips remote nodes without a connection.
-pub(super) fn mark_unseen(status: &mut Status, node: NodeId) {
+pub(super) fn mark_unseen(status: &mut Status, node: NodeIndex) {
     if status[node].kind == NodeKind::Remote && status[node].connection.is_none() {
         return;
     }
@@ -51,7 +51,7 @@ pub(super) fn mark_unseen(status: &mut Status, node: NodeId) {
 
 /// Adds the built-in attributes such as `#uname`, and the instance attributes in `element`, to a node. Keeps known instance attributes unless `overwrite` is set. Records the node as the DC if
 /// the CIB names it.
-pub(crate) fn add_node_attributes(status: &mut Status, node: NodeId, element: Option<Element>, overwrite: bool) {
+pub(crate) fn add_node_attributes(status: &mut Status, node: NodeIndex, element: Option<Element>, overwrite: bool) {
     let input = status.input.clone();
     let cluster_name = status.options.text("cluster-name").map(str::to_owned);
     let is_dc =

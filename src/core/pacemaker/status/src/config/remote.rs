@@ -2,7 +2,7 @@
 
 use super::{create_generated, node::mark_unseen};
 use crate::{Definition, Operation, RscId, Status};
-use core_xml::{Document, NodeId as Element};
+use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 
 /// Timeout for the start of a guest's connection, if the configuration has none.

@@ -5,13 +5,13 @@ use super::{
     make_anonymous, read_bundle, read_clone,
 };
 use crate::{
-    Definition, DefinitionId, Discovery, Entry, Group, Kind, NoQuorumPolicy, NodeId, NodeIds, Recovery, Resource, Role,
-    RscFlags, RscId, Scores, Status, parse_at_least,
+    Definition, DefinitionId, Discovery, Entry, Group, Kind, NoQuorumPolicy, NodeIndex, NodeIndices, Recovery,
+    Resource, Role, RscFlags, RscId, Scores, Status, parse_at_least,
 };
 use core_types::Change;
 use core_types::Level;
 use core_values::{INFINITY, is_true, parse_boolean, parse_interval, parse_score};
-use core_xml::NodeId as Element;
+use core_xml::Element;
 
 /// Creates the configured resources.
 pub(super) fn read_resources(status: &mut Status) {
@@ -178,8 +178,8 @@ fn new_resource(status: &Status, definition: DefinitionId, parent: Option<RscId>
         is_connection,
         exclusive_discovery: false,
         restarts_with_optional: meta("restart-type").is_some_and(|kind| kind.eq_ignore_ascii_case("restart")),
-        running_on: NodeIds::new(),
-        known_on: NodeIds::new(),
+        running_on: NodeIndices::new(),
+        known_on: NodeIndices::new(),
         allowed: Scores::default(),
         pending: None,
         partial_migration: None,
@@ -261,7 +261,7 @@ fn read_group(status: &mut Status, group: RscId, element: Element) -> Option<()>
 /// Allows a resource and everything inside it on every node, except where probes are restricted.
 fn add_default_scores(status: &mut Status, rsc: RscId) {
     let nodes = status.nodes.ids().filter(|node| status[*node].discovery != Discovery::Never);
-    let defaults: Vec<(NodeId, Entry)> = nodes.map(|node| (node, status.default_entry(node))).collect();
+    let defaults: Vec<(NodeIndex, Entry)> = nodes.map(|node| (node, status.default_entry(node))).collect();
     let mut pending = vec![rsc];
     while let Some(rsc) = pending.pop() {
         let resource = &mut status[rsc];

@@ -2,7 +2,7 @@
 
 use crate::{Input, Operation};
 use core_rules::referenced;
-use core_xml::{Document, NodeId as Element};
+use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 
 /// A resource's element, with its template's.

@@ -1,13 +1,13 @@
 //! Records that a resource is active on a node.
 
-use crate::{Entry, NodeId, Recovery, Role, RscFlags, RscId, Status};
+use crate::{Entry, NodeIndex, Recovery, Role, RscFlags, RscId, Status};
 use core_types::Change;
 use core_values::INFINITY;
 
 /// Records that a resource and its parents are active on a node. Gives an unmanaged
 /// resource the score `INFINITY` there, and applies `multiple-active`. Unless `has_failed` is set, adds its
 /// priority to the node.
-pub(super) fn add_running(status: &mut Status, rsc: RscId, node: NodeId, has_failed: bool) {
+pub(super) fn add_running(status: &mut Status, rsc: RscId, node: NodeIndex, has_failed: bool) {
     let (mut rsc, mut has_failed) = (rsc, has_failed);
     while !status[rsc].running_on.contains(&node) {
         status[rsc].running_on.push(node);
@@ -67,7 +67,7 @@ pub(super) fn ban_everywhere(status: &mut Status, rsc: RscId) {
 }
 
 /// Adds a resource's priority to its node, and to the hosts of a guest.
-fn add_node_priority(status: &mut Status, rsc: RscId, node: NodeId, has_failed: bool) {
+fn add_node_priority(status: &mut Status, rsc: RscId, node: NodeIndex, has_failed: bool) {
     let priority = status[rsc].priority;
     if priority == 0 || has_failed {
         return;

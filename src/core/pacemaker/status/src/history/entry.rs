@@ -3,7 +3,7 @@
 use crate::{Input, Task, sort::sort_list};
 use core_messages::controller::TransitionKey;
 use core_types::{Change, leading_integer};
-use core_xml::{Document, NodeId as Element, parse_integer};
+use core_xml::{Document, Element, parse_integer};
 use std::cmp::Ordering;
 
 /// An operation in the history (`lrm_rsc_op`).

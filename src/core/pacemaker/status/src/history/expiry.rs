@@ -1,7 +1,7 @@
 //! Failures that are forgotten after a time, or because the configuration changed.
 
 use crate::{
-    DeferredCheck, Difference, Digests, Failures, HistoryEntry, NodeId, OnFail, RequiredAction, RscFlags, RscId,
+    DeferredCheck, Difference, Digests, Failures, HistoryEntry, NodeIndex, OnFail, RequiredAction, RscFlags, RscId,
     Status, Task,
 };
 use core_agents::{ExecStatus, ocf};
@@ -23,7 +23,7 @@ enum Age {
 
 /// Returns whether a result has expired. A probe that found a definite state never does, and neither does a missing agent.
 /// Requires that the fail count is reset if it has expired, or if the resource's parameters changed since its last failure.
-pub(super) fn has_expired(status: &mut Status, rsc: RscId, node: NodeId, entry: &HistoryEntry) -> bool {
+pub(super) fn has_expired(status: &mut Status, rsc: RscId, node: NodeIndex, entry: &HistoryEntry) -> bool {
     if entry.status == ExecStatus::NotInstalled as i32 {
         return false;
     }
@@ -45,7 +45,7 @@ pub(super) fn has_expired(status: &mut Status, rsc: RscId, node: NodeId, entry: 
 }
 
 /// Returns the age of a result, and records when a fail count that is still alive will expire.
-fn age_of(status: &mut Status, rsc: RscId, node: NodeId, entry: &HistoryEntry) -> Age {
+fn age_of(status: &mut Status, rsc: RscId, node: NodeIndex, entry: &HistoryEntry) -> Age {
     let timeout = status[rsc].failure_timeout;
     let Some(changed) = entry.changed.filter(|_| timeout > 0) else { return Age::Current };
     let alive = status.fail_count(node, rsc, Failures::Effective, Some(entry));
@@ -63,7 +63,7 @@ fn age_of(status: &mut Status, rsc: RscId, node: NodeId, entry: &HistoryEntry) -
 }
 
 /// Requires that a fail count is reset. A connection that is then tried again waits until its remote node is fenced.
-fn reset_fail_count(status: &mut Status, rsc: RscId, node: NodeId, reason: &str) {
+fn reset_fail_count(status: &mut Status, rsc: RscId, node: NodeIndex, reason: &str) {
     status.note_reset(rsc, node, reason);
     status.require(rsc, Task::ClearFailCount, node);
     let reconnects = status[rsc].reconnect_interval > 0 && status.options.fencing_enabled;
@@ -98,7 +98,7 @@ fn awaits_recovery(status: &Status, rsc: RscId, entry: &HistoryEntry) -> bool {
 
 /// Returns whether the resource's parameters changed since a start or monitor failed. If they depend on a container's node, queues a [`DeferredCheck`] and
 /// returns false.
-fn has_changed_since(status: &mut Status, rsc: RscId, node: NodeId, entry: &HistoryEntry) -> bool {
+fn has_changed_since(status: &mut Status, rsc: RscId, node: NodeIndex, entry: &HistoryEntry) -> bool {
     if !matches!(entry.task, Task::Start | Task::Monitor) {
         return false;
     }

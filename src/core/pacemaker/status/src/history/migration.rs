@@ -4,7 +4,7 @@
 //! step is not known, the resource counts as active.
 
 use super::{PENDING, node_of, presence::Membership};
-use crate::{HistoryEntry, NodeId, RscId, Status, Task};
+use crate::{HistoryEntry, NodeIndex, RscId, Status, Task};
 use core_agents::ocf;
 use core_messages::controller::TransitionKey;
 use core_types::Change;
@@ -20,12 +20,12 @@ pub(super) enum Aftermath {
     /// The resource has not arrived on the target, and must be stopped on the source.
     Stranded,
     /// The resource may be active on the other node, too.
-    AlsoActive { on: NodeId, has_failed: bool },
+    AlsoActive { on: NodeIndex, has_failed: bool },
     /// The resource has been recovered here, but may still be active on the other node. It `is_doubtful` if only the clocks say that
     /// the stop there is older than the migration. Stops on both nodes in one transition end that doubt, also if a clock is behind.
-    LeftBehind { on: NodeId, is_doubtful: bool },
+    LeftBehind { on: NodeIndex, is_doubtful: bool },
     /// The migration can continue.
-    UnderWay { source: NodeId, target: NodeId },
+    UnderWay { source: NodeIndex, target: NodeIndex },
     /// The target is gone, so the resource must restart.
     Broken,
 }
@@ -34,7 +34,7 @@ pub(super) enum Aftermath {
 struct Side<'a> {
     name: &'a str,
     /// The node, if it is online.
-    node: Option<NodeId>,
+    node: Option<NodeIndex>,
     operations: Vec<HistoryEntry>,
 }
 
@@ -52,7 +52,7 @@ fn has_ended_with(entry: &HistoryEntry, code: i32) -> bool {
 }
 
 /// Returns whether a remote node or guest may yet turn out to be online. That is only known after the histories of the members.
-fn may_be_connected(status: &Status, node: NodeId) -> bool {
+fn may_be_connected(status: &Status, node: NodeIndex) -> bool {
     let is_up = |state| node_of(status, state) == Some(node) && Membership::read(&status.input, state).is_in_cluster();
     status.is_guest_or_remote(node)
         && !status[node].is_history_read
@@ -61,7 +61,12 @@ fn may_be_connected(status: &Status, node: NodeId) -> bool {
 
 impl<'a> Migration<'a> {
     /// Returns the migration that an entry in a node's history belongs to. Returns `None` if the entry names other nodes.
-    pub(super) fn of(status: &'a Status, rsc: RscId, node: NodeId, entry: &'a HistoryEntry) -> Option<Migration<'a>> {
+    pub(super) fn of(
+        status: &'a Status,
+        rsc: RscId,
+        node: NodeIndex,
+        entry: &'a HistoryEntry,
+    ) -> Option<Migration<'a>> {
         let side = |attribute| {
             let name = status.input.cib.attribute(entry.element, attribute)?;
             let node = status.nodes.find(name).filter(|node| status[*node].online || may_be_connected(status, *node));

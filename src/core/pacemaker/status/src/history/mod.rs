@@ -19,9 +19,9 @@ mod verdict;
 pub use entry::{History, HistoryEntry};
 pub use expiry::PARAMETER_CHANGE;
 
-use crate::{NodeId, Role, RscFlags, RscId, Status, Task};
+use crate::{NodeIndex, Role, RscFlags, RscId, Status, Task};
 use core_types::{Change, leading_integer};
-use core_xml::NodeId as Element;
+use core_xml::Element;
 use replay::Replay;
 
 /// Status of an operation that has not ended.
@@ -33,7 +33,7 @@ pub struct Failure {
     /// The operation.
     pub entry: HistoryEntry,
     /// The node on which it ran.
-    pub node: NodeId,
+    pub node: NodeIndex,
     /// The resource.
     pub rsc: RscId,
 }
@@ -64,7 +64,7 @@ pub(crate) fn read(status: &mut Status) {
 }
 
 /// Returns the node that a `node_state` is about.
-fn node_of(status: &Status, state: Element) -> Option<NodeId> {
+fn node_of(status: &Status, state: Element) -> Option<NodeIndex> {
     let cib = &status.input.cib;
     let name = cib.attribute(state, "uname").or_else(|| status.has(Change::NamelessNodesAreSeen).then_some(""));
     status.nodes.find_any(cib.id(state)?, name?)
@@ -106,7 +106,7 @@ impl Reader<'_> {
 
     /// Replays the history of a resource on a node and applies the result. Creates an orphan for a resource that is not
     /// configured. Returns the resource, or `None` if the history was skipped.
-    fn read_resource(&mut self, node: NodeId, element: Element) -> Option<RscId> {
+    fn read_resource(&mut self, node: NodeIndex, element: Element) -> Option<RscId> {
         let status = &mut *self.status;
         let input = status.input.clone();
         let id = input.cib.id(element)?;
@@ -161,7 +161,7 @@ impl Reader<'_> {
 /// Returns whether a node's history can be read now. A guest needs its container and connection started, a remote
 /// node its connection, or at last `shutdown-lock`. A cluster node must be online, unless fencing or `shutdown-lock`
 /// is enabled. With fencing, all are read at last.
-fn is_history_ready(status: &Status, node: NodeId, is_last: bool) -> bool {
+fn is_history_ready(status: &Status, node: NodeIndex, is_last: bool) -> bool {
     let is_started = |rsc: Option<RscId>| rsc.is_some_and(|rsc| status[rsc].role == Role::Started);
     let connection = status[node].connection;
     if is_last && status.options.fencing_enabled {
@@ -177,7 +177,7 @@ fn is_history_ready(status: &Status, node: NodeId, is_last: bool) -> bool {
 
 /// Reads a lock of a resource to a node that shut down. If the lock has expired,
 /// requires that the resource's history there is deleted.
-fn read_lock(status: &mut Status, rsc: RscId, node: NodeId, element: Element) {
+fn read_lock(status: &mut Status, rsc: RscId, node: NodeIndex, element: Element) {
     let text = status.input.cib.attribute(element, "shutdown-lock");
     let Some(time) = text.and_then(leading_integer).map(|(time, _)| time).filter(|time| *time != 0) else { return };
     let limit = status.options.shutdown_lock_limit;
@@ -189,7 +189,7 @@ fn read_lock(status: &mut Status, rsc: RscId, node: NodeId, element: Element) {
 }
 
 /// Queues an optional action for each recurring operation since the resource's last start or stop. Skips pending operations and offline nodes.
-fn keep_recurring_operations(status: &mut Status, rsc: RscId, node: NodeId, history: &History) {
+fn keep_recurring_operations(status: &mut Status, rsc: RscId, node: NodeIndex, history: &History) {
     if !status[node].online {
         return;
     }

@@ -1,13 +1,13 @@
 //! Reads the state of nodes: whether they are online, and whether they must be fenced.
 
 use super::presence::{Membership, Presence};
-use crate::{NoQuorumPolicy, NodeId, NodeKind, Role, RscFlags, Status, config::add_node_attributes, parse_at_least};
+use crate::{NoQuorumPolicy, NodeIndex, NodeKind, Role, RscFlags, Status, config::add_node_attributes, parse_at_least};
 use core_types::Level;
 use core_values::{INFINITY, is_true};
-use core_xml::NodeId as Element;
+use core_xml::Element;
 
 /// Reads the `node_state` of a node. A remote node must wait for most of it until the state of its connection is known.
-pub(super) fn read_state(status: &mut Status, id: NodeId, state: Element) {
+pub(super) fn read_state(status: &mut Status, id: NodeIndex, state: Element) {
     let input = status.input.clone();
     if status.is_guest_or_remote(id) {
         status[id].was_fenced = parse_at_least(input.cib.attribute(state, "node_fenced"), 0) != 0;
@@ -63,7 +63,7 @@ fn is_request(value: &str) -> bool {
 }
 
 /// Sets from its connection and container whether a remote node or guest is online, shutting down or must be reset.
-pub(super) fn follow_connection(status: &mut Status, id: NodeId) {
+pub(super) fn follow_connection(status: &mut Status, id: NodeIndex) {
     let Some(connection) = status[id].connection.map(|connection| &status[connection]) else {
         status[id].online = false;
         return;
@@ -89,7 +89,7 @@ pub(super) fn follow_connection(status: &mut Status, id: NodeId) {
 }
 
 /// Reads the attributes of a remote node or guest.
-pub(super) fn read_remote_attributes(status: &mut Status, node: NodeId, state: Element) {
+pub(super) fn read_remote_attributes(status: &mut Status, node: NodeIndex, state: Element) {
     let input = status.input.clone();
     let cib = &input.cib;
     status[node].knows_maintenance = parse_at_least(cib.attribute(state, "node_in_maintenance"), 0) != 0;

@@ -1,7 +1,7 @@
 //! What the log and the list of failures say about a recorded operation.
 
 use super::Failure;
-use crate::{HistoryEntry, NodeId, RscId, Status};
+use crate::{HistoryEntry, NodeIndex, RscId, Status};
 use core_agents::ocf;
 use core_types::{Change, Level};
 
@@ -13,7 +13,7 @@ const FAILURE: &str = "unpack_rsc_op_failure";
 #[derive(Clone, Copy)]
 pub(super) struct Incident<'a> {
     pub(super) rsc: RscId,
-    pub(super) node: NodeId,
+    pub(super) node: NodeIndex,
     pub(super) entry: &'a HistoryEntry,
     pub(super) code: i32,
 }
@@ -83,7 +83,7 @@ impl Incident<'_> {
     }
 
     /// Notes that the failure bans a resource from a node, or with `None` from all nodes.
-    pub(super) fn note_ban(self, status: &mut Status, banned: RscId, node: Option<NodeId>) {
+    pub(super) fn note_ban(self, status: &mut Status, banned: RscId, node: Option<NodeIndex>) {
         let level = if node.is_some() && self.code == ocf::NOT_INSTALLED { Level::Notice } else { Level::Error };
         status.note(level, RESULT, |status| {
             let (place, kind) = match node {

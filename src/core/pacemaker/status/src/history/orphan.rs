@@ -1,9 +1,9 @@
 //! Finds the resource of a history entry, or creates one for what is not configured any more.
 
 use crate::config::{create_generated, create_instance, link_remote_node};
-use crate::{Definition, NodeId, RscFlags, RscId, Status, without_instance};
+use crate::{Definition, NodeIndex, RscFlags, RscId, Status, without_instance};
 use core_values::INFINITY;
-use core_xml::NodeId as Element;
+use core_xml::Element;
 use std::collections::BTreeMap;
 
 /// Links an orphaned connection with the container of its guest, if a history names both.
@@ -19,7 +19,7 @@ pub(super) fn link_filler(status: &mut Status, history: Element) {
 /// Returns the primitive that a name in a node's history refers to. For an anonymous
 /// clone, selects or creates an instance regardless of the name's number. Records the name if it differs from the
 /// id.
-pub(super) fn find_recorded_resource(status: &mut Status, node: NodeId, name: &str) -> Option<RscId> {
+pub(super) fn find_recorded_resource(status: &mut Status, node: NodeIndex, name: &str) -> Option<RscId> {
     let base = without_instance(name);
     let mut found = match status.resources.find(name) {
         Some(found) if !status[found].is_primitive() => return None,
@@ -46,12 +46,12 @@ pub(super) fn find_recorded_resource(status: &mut Status, node: NodeId, name: &s
 
 /// Returns the primitive `id` in the clone instance to which a node's history is assigned. Prefers an instance that is active on the node, then the first inactive one.
 /// Otherwise creates an orphaned instance.
-fn find_anonymous_instance(status: &mut Status, node: NodeId, clone: RscId, id: &str) -> Option<RscId> {
+fn find_anonymous_instance(status: &mut Status, node: NodeIndex, clone: RscId, id: &str) -> Option<RscId> {
     if !status.count_steps(clone, 5 * status[clone].children.len()) {
         return None;
     }
     let resources = &status.resources;
-    let at = |place: Option<NodeId>| {
+    let at = |place: Option<NodeIndex>| {
         let instances = status[clone].children.iter().copied();
         instances.filter(move |instance| resources.first_location(*instance) == place)
     };

@@ -1,11 +1,11 @@
 //! Applies the result of a replay: the resource's role on the node, and the reaction to failures.
 
 use super::active::add_running;
-use crate::{NodeId, OnFail, RequiredAction, Role, RscFlags, RscId, Status, Task};
+use crate::{NodeIndex, OnFail, RequiredAction, Role, RscFlags, RscId, Status, Task};
 use core_values::INFINITY;
 
 /// Applies the `on-fail` reaction to an unresolved failure. Returns a bundle's container that must stop.
-fn react(status: &mut Status, rsc: RscId, node: NodeId, reaction: OnFail) -> Option<RscId> {
+fn react(status: &mut Status, rsc: RscId, node: NodeIndex, reaction: OnFail) -> Option<RscId> {
     let is_active = status[rsc].role > Role::Stopped;
     let container = status[rsc].container.filter(|_| reaction == OnFail::RestartContainer);
     let restarts = match reaction {
@@ -56,7 +56,7 @@ fn reset_remote_node(status: &mut Status, connection: RscId) {
 
 /// Applies the role and the worst reaction to failures that the history left.
 /// Returns a bundle's container that must stop, wherever it turns out to run.
-pub(super) fn apply_outcome(status: &mut Status, rsc: RscId, node: NodeId, on_fail: OnFail) -> Option<RscId> {
+pub(super) fn apply_outcome(status: &mut Status, rsc: RscId, node: NodeIndex, on_fail: OnFail) -> Option<RscId> {
     remember_known_state(status, rsc, node);
     fence_lost_host(status, rsc, node);
     // a node that will be fenced needs no other recovery
@@ -95,7 +95,7 @@ pub(super) fn apply_outcome(status: &mut Status, rsc: RscId, node: NodeId, on_fa
 }
 
 /// Records that the resource's state is known on the node. For anonymous instances, this holds for the whole clone.
-fn remember_known_state(status: &mut Status, rsc: RscId, node: NodeId) {
+fn remember_known_state(status: &mut Status, rsc: RscId, node: NodeIndex) {
     let mut next = Some(rsc).filter(|rsc| status[*rsc].role != Role::Unknown);
     while let Some(rsc) = next {
         if !status[rsc].known_on.contains(&node) {
@@ -107,7 +107,7 @@ fn remember_known_state(status: &mut Status, rsc: RscId, node: NodeId) {
 
 /// Fences a node that is offline although a managed resource is active there. Skips nodes in maintenance, and all
 /// but guests if fencing is disabled.
-fn fence_lost_host(status: &mut Status, rsc: RscId, node: NodeId) {
+fn fence_lost_host(status: &mut Status, rsc: RscId, node: NodeIndex) {
     let state = &status[node];
     let is_lost = !state.online && !state.maintenance;
     if status[rsc].role <= Role::Stopped || !is_lost || !status[rsc].is(RscFlags::MANAGED) {

@@ -3,7 +3,7 @@
 use crate::Input;
 use core_types::{Change, Release};
 use core_values::{is_controller_online, is_member};
-use core_xml::NodeId as Element;
+use core_xml::Element;
 
 /// How far a node's controller has joined the DC.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

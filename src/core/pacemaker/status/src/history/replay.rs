@@ -9,7 +9,7 @@ use super::{
     note::Incident,
     verdict::{Fault, Reading, Verdict},
 };
-use crate::{History, HistoryEntry, NodeId, OnFail, Resource, Role, RscFlags, RscId, Settings, Status, Task};
+use crate::{History, HistoryEntry, NodeIndex, OnFail, Resource, Role, RscFlags, RscId, Settings, Status, Task};
 use core_agents::ocf;
 use core_types::Change;
 use core_values::INFINITY;
@@ -18,7 +18,7 @@ use core_values::INFINITY;
 pub(super) struct Replay<'a> {
     status: &'a mut Status,
     rsc: RscId,
-    node: NodeId,
+    node: NodeIndex,
     /// The worst reaction that is still due.
     due: OnFail,
     last_failure: Option<&'a HistoryEntry>,
@@ -37,7 +37,7 @@ fn role_after_success(task: &Task) -> Option<Role> {
 
 impl<'a> Replay<'a> {
     /// Updates a resource's role, failures and bans from its history on a node. Returns the reaction that is due.
-    pub(super) fn run(status: &'a mut Status, rsc: RscId, node: NodeId, history: &'a History) -> OnFail {
+    pub(super) fn run(status: &'a mut Status, rsc: RscId, node: NodeIndex, history: &'a History) -> OnFail {
         let mut replay = Replay { status, rsc, node, due: OnFail::Ignore, last_failure: None };
         history.entries.iter().for_each(|entry| replay.apply(entry));
         replay.due

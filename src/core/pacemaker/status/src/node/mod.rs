@@ -4,7 +4,7 @@ mod table;
 
 pub use table::Nodes;
 
-use crate::{NodeId, RscId, Status, scores::Discovery};
+use crate::{NodeIndex, RscId, Status, scores::Discovery};
 use core_messages::attributes::FAIL_COUNT;
 use core_values::is_true;
 use std::collections::BTreeMap;
@@ -144,32 +144,32 @@ impl Node {
 impl Status {
     /// Returns the resource that contains a guest. Returns `None` for other nodes.
     #[must_use]
-    pub fn guest_container(&self, node: NodeId) -> Option<RscId> {
+    pub fn guest_container(&self, node: NodeIndex) -> Option<RscId> {
         (self[node].kind == NodeKind::Remote).then_some(())?;
         self[self[node].connection?].container
     }
 
     /// Returns whether a node runs inside a resource, such as a virtual machine or a bundle (`pe__is_guest_node()`).
     #[must_use]
-    pub fn is_guest(&self, node: NodeId) -> bool {
+    pub fn is_guest(&self, node: NodeIndex) -> bool {
         self.guest_container(node).is_some()
     }
 
     /// Returns whether a node is reached through a resource but does not run inside one (`pe__is_remote_node()`).
     #[must_use]
-    pub fn is_remote(&self, node: NodeId) -> bool {
+    pub fn is_remote(&self, node: NodeIndex) -> bool {
         self.is_guest_or_remote(node) && !self.is_guest(node)
     }
 
     /// Returns whether a node is reached through a resource (`pe__is_guest_or_remote_node()`).
     #[must_use]
-    pub fn is_guest_or_remote(&self, node: NodeId) -> bool {
+    pub fn is_guest_or_remote(&self, node: NodeIndex) -> bool {
         self[node].kind == NodeKind::Remote
     }
 
     /// Returns whether a node is a bundle's replica (`pe__is_bundle_node()`).
     #[must_use]
-    pub fn is_bundle_node(&self, node: NodeId) -> bool {
+    pub fn is_bundle_node(&self, node: NodeIndex) -> bool {
         self.is_guest(node) && self[node].connection.is_some_and(|connection| self.resources.is_bundled(connection))
     }
 
@@ -177,10 +177,10 @@ impl Status {
     /// can be fenced. Other nodes need fencing enabled and a fence device, and offline ones also quorum or
     /// `no-quorum-policy=ignore`.
     #[must_use]
-    pub fn can_fence(&self, node: NodeId) -> bool {
+    pub fn can_fence(&self, node: NodeIndex) -> bool {
         if let Some(container) = self.guest_container(node) {
             // a guest's hosts are no guests themselves, so this does not go deeper
-            let is_fencible = |host: NodeId| self[host].online || (!self.is_guest(host) && self.can_fence(host));
+            let is_fencible = |host: NodeIndex| self[host].online || (!self.is_guest(host) && self.can_fence(host));
             return self[container].running_on.iter().all(|host| is_fencible(*host));
         }
         let options = &self.options;
@@ -198,7 +198,7 @@ impl Status {
     /// Returns an attribute of a node as a resource sees it (`pe_node_attribute_calculated()`): resources in a bundle can refer to
     /// the attributes of its host.
     #[must_use]
-    pub fn attribute_for(&self, rsc: RscId, node: NodeId, name: &str) -> Option<&str> {
+    pub fn attribute_for(&self, rsc: RscId, node: NodeIndex, name: &str) -> Option<&str> {
         match self.guest_container(node) {
             Some(container) if self.resources.refers_to_host(rsc) => {
                 self[*self[container].running_on.first()?].attribute(name)

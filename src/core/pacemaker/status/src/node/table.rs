@@ -2,7 +2,7 @@
 
 use super::{Node, NodeKind};
 use crate::{
-    NodeId,
+    NodeIndex,
     sort::{compare_names, sort_list},
 };
 use std::{
@@ -14,16 +14,16 @@ use std::{
 #[derive(Clone, Debug, Default)]
 pub struct Nodes {
     all: Vec<Node>,
-    sorted: Vec<NodeId>,
+    sorted: Vec<NodeIndex>,
     /// The first node with each name, in lower case.
-    names: HashMap<String, NodeId>,
+    names: HashMap<String, NodeIndex>,
     has_remote: bool,
 }
 
 impl Nodes {
     /// Adds a node before those with the same name, so that the name finds it. Returns `None` if there are too many.
-    pub(crate) fn add(&mut self, node: Node) -> Option<NodeId> {
-        let id = NodeId::new(self.all.len())?;
+    pub(crate) fn add(&mut self, node: Node) -> Option<NodeIndex> {
+        let id = NodeIndex::new(self.all.len())?;
         let place = self.sorted.partition_point(|other| compare_names(&self[*other].name, &node.name).is_lt());
         self.sorted.insert(place, id);
         self.names.insert(node.name.to_ascii_lowercase(), id);
@@ -33,7 +33,7 @@ impl Nodes {
     }
 
     /// Returns the node with this name, or adds a remote node whose id is its name.
-    pub(crate) fn find_or_add_remote(&mut self, name: &str) -> Option<NodeId> {
+    pub(crate) fn find_or_add_remote(&mut self, name: &str) -> Option<NodeIndex> {
         self.find(name).or_else(|| self.add(Node::new(name, name, NodeKind::Remote, 0)))
     }
 
@@ -44,13 +44,13 @@ impl Nodes {
     }
 
     /// Returns all nodes in the order in which they are shown.
-    pub fn ids(&self) -> impl DoubleEndedIterator<Item = NodeId> + '_ {
+    pub fn ids(&self) -> impl DoubleEndedIterator<Item = NodeIndex> + '_ {
         self.sorted.iter().copied()
     }
 
     /// Returns a copy of [`Nodes::ids`], for loops that change the cluster's state.
     #[must_use]
-    pub fn to_vec(&self) -> Vec<NodeId> {
+    pub fn to_vec(&self) -> Vec<NodeIndex> {
         self.sorted.clone()
     }
 
@@ -62,32 +62,32 @@ impl Nodes {
 
     /// Returns the node with a name. Ignores case.
     #[must_use]
-    pub fn find(&self, name: &str) -> Option<NodeId> {
+    pub fn find(&self, name: &str) -> Option<NodeIndex> {
         self.names.get(&name.to_ascii_lowercase()).copied()
     }
 
     /// Returns the node with an id, or else with a name. Ignores case.
     #[must_use]
-    pub fn find_any(&self, id: &str, name: &str) -> Option<NodeId> {
+    pub fn find_any(&self, id: &str, name: &str) -> Option<NodeIndex> {
         self.ids().find(|node| self[*node].id.eq_ignore_ascii_case(id)).or_else(|| self.find(name))
     }
 
     /// Sorts nodes by name.
-    pub fn sort_by_name(&self, nodes: &mut [NodeId]) {
+    pub fn sort_by_name(&self, nodes: &mut [NodeIndex]) {
         sort_list(nodes, |one, other| compare_names(&self[*one].name, &self[*other].name));
     }
 }
 
-impl Index<NodeId> for Nodes {
+impl Index<NodeIndex> for Nodes {
     type Output = Node;
 
-    fn index(&self, node: NodeId) -> &Node {
+    fn index(&self, node: NodeIndex) -> &Node {
         &self.all[node.index()]
     }
 }
 
-impl IndexMut<NodeId> for Nodes {
-    fn index_mut(&mut self, node: NodeId) -> &mut Node {
+impl IndexMut<NodeIndex> for Nodes {
+    fn index_mut(&mut self, node: NodeIndex) -> &mut Node {
         &mut self.all[node.index()]
     }
 }

@@ -158,7 +158,7 @@ impl<'a> Operations<'a> {
 
     /// Returns the parameters that only this operation gets.
     #[must_use]
-    pub fn parameters(self, name: &str, interval: u32, node: crate::NodeId) -> BTreeMap<String, String> {
+    pub fn parameters(self, name: &str, interval: u32, node: crate::NodeIndex) -> BTreeMap<String, String> {
         let mut found = BTreeMap::new();
         let element = self.find(name, interval, true).and_then(|operation| operation.element);
         if let Some(element) = element {

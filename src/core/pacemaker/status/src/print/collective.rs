@@ -4,7 +4,7 @@ use super::{
     Details, Outline, View,
     resource::{failed_probe, in_brackets, lack_of_management},
 };
-use crate::{Bundle, CloneKind, NodeId, Role, RscFlags, RscId, Status, sort::compare_names};
+use crate::{Bundle, CloneKind, NodeIndex, Role, RscFlags, RscId, Status, sort::compare_names};
 use core_agents::ocf;
 use core_types::Change;
 use core_values::counted;
@@ -15,9 +15,9 @@ enum InstanceDisplay {
     /// With a line of its own.
     Own,
     /// In the list of nodes with a promoted instance.
-    Promoted(NodeId),
+    Promoted(NodeIndex),
     /// In the list of nodes with another active instance.
-    Started(NodeId),
+    Started(NodeIndex),
     /// As one that is not active.
     Stopped,
     /// Not at all.
@@ -169,9 +169,9 @@ fn instance_display(view: View<'_>, clone: RscId, instance: RscId) -> InstanceDi
 }
 
 /// Returns the nodes on which a clone could be active but is not.
-fn inactive_nodes(status: &Status, clone: RscId) -> Vec<NodeId> {
+fn inactive_nodes(status: &Status, clone: RscId) -> Vec<NodeIndex> {
     let resource = &status[clone];
-    let mut nodes: Vec<NodeId> = resource.allowed.nodes().collect();
+    let mut nodes: Vec<NodeIndex> = resource.allowed.nodes().collect();
     if nodes.is_empty() {
         // where only constraints allow nodes, those are left on which the clone was probed
         nodes.extend_from_slice(&resource.known_on);
@@ -182,7 +182,7 @@ fn inactive_nodes(status: &Status, clone: RscId) -> Vec<NodeId> {
 
 /// Returns the label for a node on which a clone is stopped. It includes the result of a failed probe, or else
 /// `disabled` if that applies.
-fn stopped_state(status: &Status, clone: RscId, node: NodeId) -> String {
+fn stopped_state(status: &Status, clone: RscId, node: NodeIndex) -> String {
     match failed_probe(status, clone, Some(node)) {
         Some(code) => format!("Stopped ({})", ocf::describe_in(status.input.release, code)),
         None if configured_role(status, clone) == Some(Role::Stopped) => "Stopped (disabled)".to_owned(),

@@ -1,9 +1,9 @@
 //! Shows how often resources have failed on each node, and which operations ran there.
 
 use super::{Details, Markup, Outline, TimeFormat, View};
-use crate::{FailCount, HistoryEntry, NodeId, RscId, Task, is_probe, sort::sort_list};
+use crate::{FailCount, HistoryEntry, NodeIndex, RscId, Task, is_probe, sort::sort_list};
 use core_agents::ocf;
-use core_xml::NodeId as Element;
+use core_xml::Element;
 
 /// What is shown of a resource's history on a node.
 struct Record<'a> {
@@ -19,7 +19,7 @@ fn task_name(entry: &HistoryEntry) -> &str {
 
 impl<'a> View<'a> {
     /// Returns the records of each node that is online.
-    fn records(self) -> Vec<(NodeId, Vec<Record<'a>>)> {
+    fn records(self) -> Vec<(NodeIndex, Vec<Record<'a>>)> {
         let (status, input) = (self.status, &self.status.input);
         let nodes = input.status_elements("node_state").filter_map(|state| {
             let id = input.cib.id(state)?;
@@ -32,7 +32,7 @@ impl<'a> View<'a> {
     }
 
     /// Returns what is shown of an `lrm_resource`, if anything.
-    fn record(self, node: NodeId, history: Element) -> Option<Record<'a>> {
+    fn record(self, node: NodeIndex, history: Element) -> Option<Record<'a>> {
         let resources = &self.status.resources;
         let has_operations = self.has(Details::OPERATIONS);
         let operations =

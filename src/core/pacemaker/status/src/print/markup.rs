@@ -2,7 +2,7 @@
 
 use core_messages::exit;
 use core_types::Release;
-use core_xml::{Document, Kind, NodeId, escape_output_attribute, escape_output_text};
+use core_xml::{Document, Element, Kind, escape_output_attribute, escape_output_text};
 use std::{ffi::OsString, fmt::Display};
 
 const SYSTOLE_VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -115,7 +115,7 @@ impl Markup {
     }
 
     /// Adds a copy of an element with all that it contains.
-    pub fn copy(&mut self, from: &Document, element: NodeId) {
+    pub fn copy(&mut self, from: &Document, element: Element) {
         self.begin(from.name(element).unwrap_or_default()).attributes_of(from, element);
         let texts = from.children(element).filter_map(|child| match from.kind(child) {
             Kind::Text(text) | Kind::Cdata(text) => Some(text),
@@ -131,7 +131,7 @@ impl Markup {
     }
 
     /// Adds the attributes of another document's element to the element that was begun last.
-    pub fn attributes_of(&mut self, from: &Document, element: NodeId) -> &mut Markup {
+    pub fn attributes_of(&mut self, from: &Document, element: Element) -> &mut Markup {
         from.attributes(element).fold(self, |markup, attribute| markup.attribute(attribute.name(), attribute.value()))
     }
 

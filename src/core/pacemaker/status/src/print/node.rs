@@ -1,7 +1,7 @@
 //! Shows nodes and their attributes.
 
 use super::{Details, Outline, View};
-use crate::{HealthStrategy, NodeId, RscId, Status};
+use crate::{HealthStrategy, NodeIndex, RscId, Status};
 use core_messages::attributes::FEATURE_SET_ATTRIBUTE;
 use core_types::{Change, leading_integer};
 
@@ -62,7 +62,7 @@ impl<'a> View<'a> {
             return;
         }
         outline.section("Node List");
-        let (special, normal): (Vec<NodeId>, Vec<NodeId>) = self
+        let (special, normal): (Vec<NodeIndex>, Vec<NodeIndex>) = self
             .shown_nodes()
             .partition(|node| self.has(Details::BY_NODE | Details::INTERNALS) || needs_own_line(status, *node));
         special.into_iter().for_each(|node| self.print_node(node, outline));
@@ -74,7 +74,7 @@ impl<'a> View<'a> {
             ("RemoteOFFLINE", false, "RemoteNode"),
             ("GuestOnline", true, "GuestNode"),
         ] {
-            let is_listed = |node: &&NodeId| status[**node].online == is_online && kind_name(status, **node) == kind;
+            let is_listed = |node: &&NodeIndex| status[**node].online == is_online && kind_name(status, **node) == kind;
             let names: Vec<&str> = normal.iter().filter(is_listed).map(|node| status[*node].name.as_str()).collect();
             if !names.is_empty() {
                 outline.labelled_item(
@@ -88,7 +88,7 @@ impl<'a> View<'a> {
     }
 
     /// Shows a node's line, such as `Node n1: standby (health is RED)`, and its resources if they belong there.
-    fn print_node(self, id: NodeId, outline: &mut Outline) {
+    fn print_node(self, id: NodeIndex, outline: &mut Outline) {
         let (status, node) = (self.status, &self.status[id]);
         let (class, health) = match status.health(id) {
             Health::Red => ("health_red", " (health is RED)"),
@@ -121,7 +121,7 @@ impl<'a> View<'a> {
 
     /// Returns a node's name, with its id and a guest's host if they are shown.
     #[must_use]
-    pub fn node_name(self, id: NodeId) -> String {
+    pub fn node_name(self, id: NodeIndex) -> String {
         let (status, node) = (self.status, &self.status[id]);
         let mut name = node.name.clone();
         if self.has(Details::INTERNALS) {
@@ -136,10 +136,10 @@ impl<'a> View<'a> {
     }
 
     /// Returns the attributes that are shown, by node. Only nodes that are online have any.
-    pub(super) fn shown_attributes(self) -> Vec<(NodeId, Vec<ShownAttribute<'a>>)> {
+    pub(super) fn shown_attributes(self) -> Vec<(NodeIndex, Vec<ShownAttribute<'a>>)> {
         let status = self.status;
         let is_shown = |name: &str| !HIDDEN_ATTRIBUTES.iter().any(|start| name.starts_with(start));
-        let attributes_of = |node: NodeId| {
+        let attributes_of = |node: NodeIndex| {
             let attributes = status[node].attributes.iter().filter(|(name, _)| is_shown(name));
             let attributes = attributes.map(|(name, value)| {
                 let expected =
@@ -168,7 +168,7 @@ impl<'a> View<'a> {
 }
 
 /// Returns whether a node is unclean, pending, in standby, in maintenance or not healthy.
-fn needs_own_line(status: &Status, id: NodeId) -> bool {
+fn needs_own_line(status: &Status, id: NodeIndex) -> bool {
     let node = &status[id];
     node.unclean
         || node.pending
@@ -179,7 +179,7 @@ fn needs_own_line(status: &Status, id: NodeId) -> bool {
 }
 
 /// Returns the label of a node's type: `GuestNode`, `RemoteNode` or `Node`.
-fn kind_name(status: &Status, node: NodeId) -> &'static str {
+fn kind_name(status: &Status, node: NodeIndex) -> &'static str {
     if status.is_guest(node) {
         "GuestNode"
     } else if status.is_guest_or_remote(node) {
@@ -192,7 +192,7 @@ fn kind_name(status: &Status, node: NodeId) -> &'static str {
 impl Status {
     /// Returns the worst health that an attribute of a node reports.
     #[must_use]
-    pub fn health(&self, node: NodeId) -> Health {
+    pub fn health(&self, node: NodeIndex) -> Health {
         if self.options.health == HealthStrategy::None {
             return Health::Green;
         }
@@ -211,7 +211,7 @@ impl Status {
 
     /// Returns the feature set of a node's controller; `None` if it has none or is offline.
     #[must_use]
-    pub fn feature_set(&self, id: NodeId) -> Option<&str> {
+    pub fn feature_set(&self, id: NodeIndex) -> Option<&str> {
         let node = &self[id];
         let is_known =
             node.online && !self.is_guest_or_remote(id) && (node.expected_up || !self.has(Change::FeatureSetNeedsJoin));
@@ -221,7 +221,7 @@ impl Status {
 
 /// Returns the value that an attribute has if a resource reaches all hosts that it checks. Returns `None` if the resource does
 /// not set the attribute.
-fn expected_connectivity(status: &Status, node: NodeId, rsc: RscId, name: &str) -> Option<i64> {
+fn expected_connectivity(status: &Status, node: NodeIndex, rsc: RscId, name: &str) -> Option<i64> {
     let agent = status.resources.definition(rsc).agent.as_deref()?.to_ascii_lowercase();
     if !matches!(agent.as_str(), "ping" | "pingd") {
         return None;

@@ -1,7 +1,7 @@
 //! Shows resources: where they are active, in which role, and what keeps the cluster from changing that.
 
 use super::{Details, Outline, View};
-use crate::{Kind, NodeId, Resource, Role, RscFlags, RscId, Status, Task};
+use crate::{Kind, NodeIndex, Resource, Role, RscFlags, RscId, Status, Task};
 use core_agents::{Class, ocf};
 use core_types::Change;
 use std::collections::BTreeMap;
@@ -91,7 +91,7 @@ impl View<'_> {
     }
 
     /// Shows a primitive under a name, unless the cluster has added it for itself.
-    pub(super) fn print_primitive(self, rsc: RscId, name: &str, node: Option<NodeId>, outline: &mut Outline) {
+    pub(super) fn print_primitive(self, rsc: RscId, name: &str, node: Option<NodeIndex>, outline: &mut Outline) {
         if self.has(Details::INTERNALS)
             || !self.status.resources.meta(rsc, "internal_rsc").is_some_and(core_values::is_true)
         {
@@ -110,11 +110,12 @@ impl View<'_> {
     /// Shows how many primitives are active for each agent and node.
     pub(super) fn print_counts(self, rscs: &[RscId], outline: &mut Outline) {
         let status = self.status;
-        let mut agents: BTreeMap<String, (usize, Vec<NodeId>)> = BTreeMap::new();
+        let mut agents: BTreeMap<String, (usize, Vec<NodeIndex>)> = BTreeMap::new();
         for rsc in self.counted(rscs) {
             let (all, nodes) = agents.entry(agent_name(status, rsc)).or_default();
-            let counts =
-                |node: &&NodeId| status[**node].online || status[**node].unclean || !status[rsc].is(RscFlags::MANAGED);
+            let counts = |node: &&NodeIndex| {
+                status[**node].online || status[**node].unclean || !status[rsc].is(RscFlags::MANAGED)
+            };
             *all += 1;
             nodes.extend(status[rsc].running_on.iter().filter(counts));
         }
@@ -133,7 +134,7 @@ impl View<'_> {
 
     /// Describes a primitive in one line.
     #[must_use]
-    pub fn describe_primitive(self, rsc: RscId, name: &str, node: Option<NodeId>) -> String {
+    pub fn describe_primitive(self, rsc: RscId, name: &str, node: Option<NodeIndex>) -> String {
         let (status, resource) = (self.status, &self.status[rsc]);
         let lock = resource.lock.map(|(node, _)| node);
         let has_several_nodes = resource.running_on.len() > 1;
@@ -180,7 +181,7 @@ impl View<'_> {
 
 /// Returns the remarks after a primitive's state in brackets, such as `UNCLEAN`, `disabled` or `unmanaged`. Returns
 /// an empty text if there are none.
-fn primitive_remarks(view: View<'_>, rsc: RscId, node: Option<NodeId>) -> String {
+fn primitive_remarks(view: View<'_>, rsc: RscId, node: Option<NodeIndex>) -> String {
     let (status, resource) = (view.status, &view.status[rsc]);
     let is_promotable = status[status.resources.top_level(rsc)].is(RscFlags::PROMOTABLE);
     let target = status.resources.meta(rsc, "target-role").unwrap_or_default();
@@ -209,7 +210,7 @@ pub(super) fn shown_role(status: &Status, rsc: RscId) -> Role {
 }
 
 /// Returns the exit code of a probe which showed that a resource cannot run on a node, or on any.
-pub(super) fn failed_probe(status: &Status, rsc: RscId, node: Option<NodeId>) -> Option<i32> {
+pub(super) fn failed_probe(status: &Status, rsc: RscId, node: Option<NodeIndex>) -> Option<i32> {
     let content = |rsc: RscId| status.resources.cloned_id(rsc);
     let name = content(rsc).or_else(|| content(status.resources.top_level(rsc))).unwrap_or(&status[rsc].id);
     let failure = status.failures.iter().find(|failure| {

@@ -1,6 +1,6 @@
 //! Selects the nodes and resources that are shown, for all formats.
 
-use crate::{NodeId, Replica, RscFlags, RscId, Status};
+use crate::{NodeIndex, Replica, RscFlags, RscId, Status};
 use bitflags::bitflags;
 use core_types::Change;
 
@@ -67,11 +67,11 @@ impl<'a> View<'a> {
         self.nodes.is_none_or(|names| names.iter().any(|wanted| wanted.eq_ignore_ascii_case(name)))
     }
 
-    pub(super) fn has_node(self, node: NodeId) -> bool {
+    pub(super) fn has_node(self, node: NodeIndex) -> bool {
         self.wants_node(&self.status[node].name)
     }
 
-    pub(super) fn shown_nodes(self) -> impl Iterator<Item = NodeId> {
+    pub(super) fn shown_nodes(self) -> impl Iterator<Item = NodeIndex> {
         self.status.nodes.ids().filter(move |node| self.has_node(*node))
     }
 

@@ -5,7 +5,7 @@ use super::{
     collective::configured_role_name,
     resource::{pending_state, shown_role},
 };
-use crate::{Kind, NodeId, NodeKind, RscFlags, RscId, Task};
+use crate::{Kind, NodeIndex, NodeKind, RscFlags, RscId, Task};
 use core_types::Change;
 
 impl View<'_> {
@@ -17,7 +17,7 @@ impl View<'_> {
     }
 
     /// Writes a `<node>` with the node's state.
-    fn write_node(self, id: NodeId, markup: &mut Markup) {
+    fn write_node(self, id: NodeIndex, markup: &mut Markup) {
         let (status, node) = (self.status, &self.status[id]);
         let kind = match node.kind {
             NodeKind::Member => "member",

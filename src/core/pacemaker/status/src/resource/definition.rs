@@ -1,9 +1,9 @@
 //! What the configuration says about a resource.
 
-use crate::{Input, NodeId, RscId, Status};
+use crate::{Input, NodeIndex, RscId, Status};
 use core_rules::{Agent, Context};
 use core_values::{parse_boolean, parse_interval};
-use core_xml::NodeId as Element;
+use core_xml::Element;
 use std::{borrow::Cow, collections::BTreeMap};
 
 /// The definition of a resource, with its template, defaults and what it inherits.
@@ -139,7 +139,7 @@ impl Status {
     /// Returns the parameters that a resource's agent gets on a node (`pe_rsc_params()`). Without a node, rules about nodes are
     /// false.
     #[must_use]
-    pub fn parameters(&self, rsc: RscId, node: Option<NodeId>) -> Cow<'_, BTreeMap<String, String>> {
+    pub fn parameters(&self, rsc: RscId, node: Option<NodeIndex>) -> Cow<'_, BTreeMap<String, String>> {
         self.parameters_of(self.resources.definition(rsc), node)
     }
 
@@ -147,7 +147,7 @@ impl Status {
     pub(crate) fn parameters_of<'a>(
         &self,
         definition: &'a Definition,
-        node: Option<NodeId>,
+        node: Option<NodeIndex>,
     ) -> Cow<'a, BTreeMap<String, String>> {
         let fixed = &definition.fixed_parameters;
         if definition.parameter_sets.is_empty() {

@@ -12,12 +12,12 @@ pub use running::ActiveSummary;
 pub use table::Resources;
 pub use tags::Tags;
 
-use crate::{DefinitionId, NodeId, Role, RscId, Scores, Task};
+use crate::{DefinitionId, NodeIndex, Role, RscId, Scores, Task};
 use bitflags::bitflags;
 use smallvec::SmallVec;
 
 /// A list of nodes. Most are short, and then need no memory of their own.
-pub type NodeIds = SmallVec<[NodeId; 8]>;
+pub type NodeIndices = SmallVec<[NodeIndex; 8]>;
 
 bitflags! {
     /// Properties of a resource that are either set or not.
@@ -116,7 +116,7 @@ pub struct CloneKind {
     /// Number of instances that were created, with orphans.
     pub created: u32,
     /// The element that is cloned.
-    pub(crate) child: core_xml::NodeId,
+    pub(crate) child: core_xml::Element,
 }
 
 /// Properties of a bundle.
@@ -150,7 +150,7 @@ pub struct Replica {
     /// The connection to the executor in the container.
     pub connection: Option<RscId>,
     /// The node inside the container.
-    pub node: Option<NodeId>,
+    pub node: Option<NodeIndex>,
 }
 
 impl Replica {
@@ -204,25 +204,25 @@ pub struct Resource {
     /// Whether optional orders restart the resource (the obsolete `restart-type`).
     pub restarts_with_optional: bool,
     /// Nodes on which the resource is active, in the order in which they were found.
-    pub running_on: NodeIds,
+    pub running_on: NodeIndices,
     /// Nodes on which the state of the resource is known.
-    pub known_on: NodeIds,
+    pub known_on: NodeIndices,
     /// Nodes on which the resource may run, with scores.
     pub allowed: Scores,
     /// An operation that has not ended, with its node.
-    pub pending: Option<(Task, NodeId)>,
+    pub pending: Option<(Task, NodeIndex)>,
     /// Source and target of a live migration that has not ended.
-    pub partial_migration: Option<(NodeId, NodeId)>,
+    pub partial_migration: Option<(NodeIndex, NodeIndex)>,
     /// Sources of migrations whose last step, a stop, is missing.
-    pub dangling_migrations: Vec<NodeId>,
+    pub dangling_migrations: Vec<NodeIndex>,
     /// The resource that contains this one.
     pub container: Option<RscId>,
     /// Resources that this one contains.
     pub fillers: Vec<RscId>,
     /// The node that the scheduler chose.
-    pub assigned: Option<NodeId>,
+    pub assigned: Option<NodeIndex>,
     /// The node to which the resource is locked while it is shut down, with the time of the shutdown.
-    pub lock: Option<(NodeId, i64)>,
+    pub lock: Option<(NodeIndex, i64)>,
 }
 
 impl Resource {

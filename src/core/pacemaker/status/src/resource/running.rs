@@ -1,13 +1,13 @@
 //! How resources relate to nodes: where they are active, where they may run, and which nodes they connect to.
 
 use super::{Kind, RscFlags};
-use crate::{Entry, NodeId, RscId, Status};
+use crate::{Entry, NodeIndex, RscId, Status};
 
 /// A resource's current node, and two counts of the nodes on which it is active.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ActiveSummary {
     /// The node that counts as the current one; `None` if the resource is not active.
-    pub node: Option<NodeId>,
+    pub node: Option<NodeIndex>,
     /// Number of nodes on which the resource is active.
     pub all: usize,
     /// Number of those nodes that are online and clean.
@@ -21,7 +21,7 @@ impl Status {
     #[must_use]
     pub fn summarize_active(&self, rsc: RscId) -> ActiveSummary {
         let resource = &self[rsc];
-        let is_clean = |node: NodeId| self[node].online && !self[node].unclean;
+        let is_clean = |node: NodeIndex| self[node].online && !self[node].unclean;
         let mut active = ActiveSummary { all: resource.running_on.len(), ..ActiveSummary::default() };
         for node in resource.running_on.iter().copied() {
             active.clean += usize::from(is_clean(node));
@@ -39,7 +39,7 @@ impl Status {
 
     /// Returns the node that [`Status::summarize_active`] selects; `None` if the resource is not active.
     #[must_use]
-    pub fn current_node(&self, rsc: RscId) -> Option<NodeId> {
+    pub fn current_node(&self, rsc: RscId) -> Option<NodeIndex> {
         self.summarize_active(rsc).node
     }
 
@@ -108,7 +108,7 @@ impl Status {
     }
 
     /// Adds to the score of a resource and everything inside it, on one node or all.
-    pub fn add_location(&mut self, rsc: RscId, node: Option<NodeId>, score: i32) {
+    pub fn add_location(&mut self, rsc: RscId, node: Option<NodeIndex>, score: i32) {
         let nodes = node.map_or_else(|| self.nodes.to_vec(), |node| vec![node]);
         for rsc in self.resources.tree(rsc) {
             for node in &nodes {
@@ -120,7 +120,7 @@ impl Status {
 
     /// Returns the entry with which a node is added to a resource's scores.
     #[must_use]
-    pub fn default_entry(&self, node: NodeId) -> Entry {
+    pub fn default_entry(&self, node: NodeIndex) -> Entry {
         Entry { score: self[node].score, discovery: self[node].discovery, count: 0 }
     }
 }

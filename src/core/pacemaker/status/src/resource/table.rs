@@ -1,8 +1,8 @@
 //! The resources of a cluster: their definitions, their nesting and their names.
 
 use super::{Definition, Kind, Replica, Resource, RscFlags};
-use crate::{DefinitionId, NodeId, Role, RscId};
-use core_xml::NodeId as Element;
+use crate::{DefinitionId, NodeIndex, Role, RscId};
+use core_xml::Element;
 use rustc_hash::FxHashMap;
 use std::ops::{Index, IndexMut};
 
@@ -206,7 +206,7 @@ impl Resources {
     }
 
     /// Returns the first node on which a resource or anything inside it is active, or where an operation has not ended.
-    pub(crate) fn first_location(&self, rsc: RscId) -> Option<NodeId> {
+    pub(crate) fn first_location(&self, rsc: RscId) -> Option<NodeIndex> {
         let resource = &self[rsc];
         if resource.children.is_empty() {
             let pending = resource.pending.as_ref().map(|(_, node)| *node);
@@ -248,37 +248,37 @@ impl Resources {
 
     /// Returns the nodes on which a resource or anything inside it is active.
     #[must_use]
-    pub fn active_nodes(&self, rsc: RscId) -> Vec<NodeId> {
+    pub fn active_nodes(&self, rsc: RscId) -> Vec<NodeIndex> {
         self.collect_nodes(rsc, |primitive| &primitive.running_on)
     }
 
     /// Returns the nodes to which a resource or anything inside it is assigned.
     #[must_use]
-    pub fn assigned_nodes(&self, rsc: RscId) -> Vec<NodeId> {
+    pub fn assigned_nodes(&self, rsc: RscId) -> Vec<NodeIndex> {
         self.collect_nodes(rsc, |primitive| primitive.assigned.as_slice())
     }
 
     /// Returns the node to which a resource is assigned. Returns `None` if it has none, or if its parts have different ones.
     #[must_use]
-    pub fn assigned_node(&self, rsc: RscId) -> Option<NodeId> {
+    pub fn assigned_node(&self, rsc: RscId) -> Option<NodeIndex> {
         if self[rsc].children.is_empty() {
             return self[rsc].assigned;
         }
-        <[NodeId; 1]>::try_from(self.assigned_nodes(rsc)).ok().map(|[node]| node)
+        <[NodeIndex; 1]>::try_from(self.assigned_nodes(rsc)).ok().map(|[node]| node)
     }
 
     /// Returns the nodes on which a resource or anything inside it is active, or where an operation has not ended.
     #[must_use]
-    pub fn active_or_pending_nodes(&self, rsc: RscId) -> Vec<NodeId> {
+    pub fn active_or_pending_nodes(&self, rsc: RscId) -> Vec<NodeIndex> {
         self.collect_nodes(rsc, |primitive| {
             primitive.running_on.iter().chain(primitive.pending.as_ref().map(|(_, node)| node))
         })
     }
 
     /// Returns the nodes of all primitives in a resource, each once.
-    fn collect_nodes<'a, Nodes>(&'a self, rsc: RscId, nodes_of: impl Fn(&'a Resource) -> Nodes) -> Vec<NodeId>
+    fn collect_nodes<'a, Nodes>(&'a self, rsc: RscId, nodes_of: impl Fn(&'a Resource) -> Nodes) -> Vec<NodeIndex>
     where
-        Nodes: IntoIterator<Item = &'a NodeId>,
+        Nodes: IntoIterator<Item = &'a NodeIndex>,
     {
         let mut found = Vec::new();
         for node in self.primitives(rsc).into_iter().flat_map(|rsc| nodes_of(&self[rsc])) {

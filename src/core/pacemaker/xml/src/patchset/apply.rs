@@ -9,7 +9,7 @@ use crate::{
     child_index::{ChildIndex, Wanted},
     digest::{is_patched_digest, patched_digest},
     document::Document,
-    node::{Kind, NodeId},
+    node::{Element, Kind},
     text::Escapes,
 };
 use std::collections::HashMap;
@@ -166,10 +166,10 @@ impl Document {
     /// Inserts a copy of a patchset's node as child number `target` of `parent`, or last if there are fewer children.
     fn create_at(
         &mut self,
-        parent: NodeId,
+        parent: Element,
         target: usize,
-        (patchset, created): (&Document, NodeId),
-        cursors: &mut HashMap<NodeId, Cursor>,
+        (patchset, created): (&Document, Element),
+        cursors: &mut HashMap<Element, Cursor>,
     ) -> Result<(), PatchError> {
         self.check_depth(parent, patchset, created)?;
         let cursor = cursors.entry(parent).or_insert_with(|| Cursor::new(self, parent));
@@ -179,7 +179,7 @@ impl Document {
     }
 
     /// Checks whether a node of a patchset can be created below `parent`, which must be an element and not be nested too deeply.
-    pub(super) fn check_depth(&self, parent: NodeId, patchset: &Document, created: NodeId) -> Result<(), PatchError> {
+    pub(super) fn check_depth(&self, parent: Element, patchset: &Document, created: Element) -> Result<(), PatchError> {
         let depth = self.level(parent) + patchset.height(created);
         if self.name(parent).is_some() && depth <= Limits::default().depth {
             return Ok(());
@@ -188,7 +188,7 @@ impl Document {
     }
 
     /// Moves a node to a position among its siblings, or to the end if there are fewer. Returns its new position.
-    fn move_to(&mut self, node: NodeId, target: usize, cursors: &mut HashMap<NodeId, Cursor>) -> usize {
+    fn move_to(&mut self, node: Element, target: usize, cursors: &mut HashMap<Element, Cursor>) -> usize {
         let Some(parent) = self.parent(node) else { return 0 };
         let cursor = cursors.entry(parent).or_insert_with(|| Cursor::new(self, parent));
         let next = cursor.advance(self, target, Some(node));
@@ -199,7 +199,7 @@ impl Document {
 
     /// Replaces all attributes of an element with those in the `change-result` of a `modify` change. Fails if the node
     /// is no element or the result is missing.
-    fn replace_attributes(&mut self, node: NodeId, patchset: &Document, change: NodeId) -> Result<(), PatchError> {
+    fn replace_attributes(&mut self, node: Element, patchset: &Document, change: Element) -> Result<(), PatchError> {
         if self.name(node).is_none() {
             return failed(format!("{} has no attributes", self.path(node)));
         }
@@ -212,7 +212,7 @@ impl Document {
     }
 
     /// Returns the node at a patchset's path. If `position` is not negative, it selects a comment at the end of the path.
-    fn find_path(&self, path: &str, position: i32, index: &mut ChildIndex) -> Option<NodeId> {
+    fn find_path(&self, path: &str, position: i32, index: &mut ChildIndex) -> Option<Element> {
         let mut steps = path_steps(path)?.into_iter().peekable();
         let first = steps.next()?;
         let mut node = self.root();
@@ -236,7 +236,7 @@ impl Document {
 
     /// Returns whether a node has the name of a step, and its `id` if the step has one. Comments have the name
     /// `comment`; text never matches.
-    fn matches_step(&self, node: NodeId, step: &PathStep<'_>) -> bool {
+    fn matches_step(&self, node: Element, step: &PathStep<'_>) -> bool {
         match self.kind(node) {
             Kind::Element(name) => name == step.name && (step.id.is_none() || self.id(node) == step.id),
             Kind::Comment(_) => step.name == "comment" && step.id.is_none(),

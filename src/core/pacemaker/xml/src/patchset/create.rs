@@ -3,7 +3,7 @@
 use super::FIELDS;
 use crate::{
     document::Document,
-    node::{Marks, NodeId},
+    node::{Element, Marks},
     walk::Step,
 };
 
@@ -42,7 +42,7 @@ impl Document {
     /// Returns a patchset with the changes since tracking began; `None` if there are none. `source` is the original root element,
     /// for its version.
     #[must_use]
-    pub fn patchset(&self, source: (&Document, NodeId)) -> Option<Patchset> {
+    pub fn patchset(&self, source: (&Document, Element)) -> Option<Patchset> {
         if !self.is_dirty() {
             return None;
         }
@@ -100,7 +100,7 @@ impl Document {
     }
 
     /// Adds a `create` change with the parent's path, the node's position, and a copy of the node and its descendants.
-    fn append_creation(&self, diff: &mut Document, node: NodeId, position: usize) {
+    fn append_creation(&self, diff: &mut Document, node: Element, position: usize) {
         let parent = self.parent(node).map(|parent| self.path(parent));
         let change = append_change(diff, "create", parent.as_deref().unwrap_or("/"));
         diff.set_attribute(change, "position", &position.to_string());
@@ -109,7 +109,7 @@ impl Document {
 
     /// Adds a `modify` change that lists an element's changed attributes and then all current ones. Does nothing if no
     /// attribute changed.
-    fn append_modification(&self, diff: &mut Document, node: NodeId) {
+    fn append_modification(&self, diff: &mut Document, node: Element) {
         let is_changed = |marks: Marks| marks.intersects(Marks::DELETED | Marks::DIRTY);
         let attributes = || self.storage.attributes(self.node(node).attributes);
         if !attributes().any(|attribute| is_changed(attribute.marks)) {
@@ -134,7 +134,7 @@ impl Document {
 }
 
 /// Appends a `<change>` with its operation and path to a patchset, and returns it.
-fn append_change(diff: &mut Document, operation: &str, path: &str) -> NodeId {
+fn append_change(diff: &mut Document, operation: &str, path: &str) -> Element {
     let root = diff.root();
     let change = diff.append_element(root, "change");
     diff.set_attribute(change, "operation", operation);

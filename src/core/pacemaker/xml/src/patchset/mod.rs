@@ -12,7 +12,7 @@ pub use apply::{PathStep, patch_paths};
 pub use create::Patchset;
 pub use v1::{MARKER as DIFFERENCE_MARKER, v1_changes_configuration};
 
-use crate::{document::Document, node::NodeId};
+use crate::{document::Document, node::Element};
 use std::fmt;
 
 /// The version of a CIB. The fields are compared in this order; missing ones are 0.
@@ -33,7 +33,7 @@ impl Version {
     /// Returns the version in an element (`<cib>`, or `<source>` and `<target>` of a patchset). Missing fields are taken from
     /// `default`. Invalid numbers become -1.
     #[must_use]
-    pub fn of(document: &Document, node: NodeId, default: Version) -> Version {
+    pub fn of(document: &Document, node: Element, default: Version) -> Version {
         Version {
             admin_epoch: document.integer(node, FIELDS[0]).unwrap_or(default.admin_epoch),
             epoch: document.integer(node, FIELDS[1]).unwrap_or(default.epoch),
@@ -110,7 +110,7 @@ pub fn patch_versions(patchset: &Document) -> (Version, Version) {
 /// Returns the source and target version of a patchset. Missing fields are taken from `from` and `to`.
 #[must_use]
 pub fn patch_versions_or(patchset: &Document, from: Version, to: Version) -> (Version, Version) {
-    let child = |node: Option<NodeId>, name: &str| patchset.child(node?, Some(name));
+    let child = |node: Option<Element>, name: &str| patchset.child(node?, Some(name));
     let root = Some(patchset.root());
     let [source, target] = match format(patchset) {
         1 => ["diff-removed", "diff-added"].map(|half| {
@@ -120,6 +120,6 @@ pub fn patch_versions_or(patchset: &Document, from: Version, to: Version) -> (Ve
         2 => ["source", "target"].map(|side| child(child(root, "version"), side)),
         _ => [None, None],
     };
-    let named = |node: Option<NodeId>, default| node.map_or(default, |node| Version::of(patchset, node, default));
+    let named = |node: Option<Element>, default| node.map_or(default, |node| Version::of(patchset, node, default));
     (named(source, from), named(target, to))
 }

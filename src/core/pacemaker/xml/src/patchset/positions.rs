@@ -1,19 +1,19 @@
 //! Positions among siblings while a patchset is applied. Counting from the first child for each change would be quadratic.
 
-use crate::{document::Document, node::NodeId, rank_index::RankIndex};
+use crate::{document::Document, node::Element, rank_index::RankIndex};
 use std::collections::{HashMap, HashSet};
 
 /// The positions of children that are deleted or moved to the end one by one.
 #[derive(Default)]
 pub(super) struct Departures {
     /// The original index of each child that is still in its place, for the parents in `ranks`.
-    indexes: HashMap<NodeId, usize>,
-    ranks: HashMap<NodeId, RankIndex>,
+    indexes: HashMap<Element, usize>,
+    ranks: HashMap<Element, RankIndex>,
 }
 
 impl Departures {
     /// Records that a node is about to move to the end. Returns its position, or `None` if it has moved before.
-    pub(super) fn record_move(&mut self, document: &Document, node: NodeId) -> Option<usize> {
+    pub(super) fn record_move(&mut self, document: &Document, node: Element) -> Option<usize> {
         let Some(parent) = document.parent(node) else { return Some(0) };
         self.ranks.entry(parent).or_insert_with(|| {
             self.indexes.extend(document.children(parent).zip(0..));
@@ -23,7 +23,7 @@ impl Departures {
     }
 
     /// Records that a node is about to leave its place. Returns its position if its siblings are counted.
-    pub(super) fn record_removal(&mut self, document: &Document, node: NodeId) -> Option<usize> {
+    pub(super) fn record_removal(&mut self, document: &Document, node: Element) -> Option<usize> {
         let index = self.indexes.remove(&node)?;
         let ranks = self.ranks.get_mut(&document.parent(node)?)?;
         ranks.remove(index);
@@ -34,14 +34,14 @@ impl Departures {
 /// A place among the children of a parent, for insertions in the order of their positions.
 pub(super) struct Cursor {
     /// The children before the place.
-    passed: HashSet<NodeId>,
+    passed: HashSet<Element>,
     /// The child after the place; `None` at the end.
-    next: Option<NodeId>,
+    next: Option<Element>,
 }
 
 impl Cursor {
     /// Creates a cursor before the first child.
-    pub(super) fn new(document: &Document, parent: NodeId) -> Cursor {
+    pub(super) fn new(document: &Document, parent: Element) -> Cursor {
         Cursor { passed: HashSet::new(), next: document.first_child(parent) }
     }
 
@@ -52,7 +52,7 @@ impl Cursor {
 
     /// Advances to a position, or to the end if there are fewer children. `moving` is a child that does not count.
     /// Returns the child after the place.
-    pub(super) fn advance(&mut self, document: &Document, position: usize, moving: Option<NodeId>) -> Option<NodeId> {
+    pub(super) fn advance(&mut self, document: &Document, position: usize, moving: Option<Element>) -> Option<Element> {
         if let Some(node) = moving {
             self.passed.remove(&node);
         }
@@ -66,7 +66,7 @@ impl Cursor {
     }
 
     /// Records that a node was inserted at the place. The place is then before that node.
-    pub(super) fn record_insertion(&mut self, node: NodeId) {
+    pub(super) fn record_insertion(&mut self, node: Element) {
         self.next = Some(node);
     }
 }

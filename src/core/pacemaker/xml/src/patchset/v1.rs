@@ -13,7 +13,7 @@ use crate::{
     compare::Side,
     digest::patched_digest,
     document::Document,
-    node::{Kind, NodeId},
+    node::{Element, Kind},
     text::{Escapes, is_change_metadata},
     walk::{Step, Walk},
     xpath::XPath,
@@ -92,7 +92,7 @@ impl Document {
 
     /// Removes the marked elements, the comments and the attributes that the tree in `diff-removed` lists, but no `id`.
     /// Ignores nodes that do not exist.
-    fn remove_parts(&mut self, patchset: &Document, top: NodeId) -> Result<(), PatchError> {
+    fn remove_parts(&mut self, patchset: &Document, top: Element) -> Result<(), PatchError> {
         self.check_root(patchset, top, REMOVED)?;
         let mut open = vec![(self.root(), top)];
         while let Some((node, half)) = open.pop() {
@@ -111,7 +111,7 @@ impl Document {
 
     /// Sets the attributes and appends the new nodes that the tree in `diff-added` lists. Fails if an element is
     /// missing that is not marked as added.
-    fn add_parts(&mut self, patchset: &Document, top: NodeId) -> Result<(), PatchError> {
+    fn add_parts(&mut self, patchset: &Document, top: Element) -> Result<(), PatchError> {
         self.check_root(patchset, top, ADDED)?;
         let mut open = vec![(self.root(), top)];
         while let Some((node, half)) = open.pop() {
@@ -135,7 +135,7 @@ impl Document {
     }
 
     /// Appends a copy of a patchset's node without its markers. Fails if the tree would get too deep.
-    fn append_new(&mut self, parent: NodeId, patchset: &Document, child: NodeId) -> Result<(), PatchError> {
+    fn append_new(&mut self, parent: Element, patchset: &Document, child: Element) -> Result<(), PatchError> {
         self.check_depth(parent, patchset, child)?;
         let new = self.insert_copy(parent, None, patchset, child);
         for node in self.walk(new).nodes().collect::<Vec<_>>() {
@@ -145,7 +145,7 @@ impl Document {
     }
 
     /// Checks that a half starts at the root, which can be neither removed nor added.
-    fn check_root(&self, patchset: &Document, top: NodeId, marker: &str) -> Result<(), PatchError> {
+    fn check_root(&self, patchset: &Document, top: Element, marker: &str) -> Result<(), PatchError> {
         let root = self.root();
         let same = self.name(root) == patchset.name(top) && self.id(root) == patchset.id(top);
         if same && patchset.attribute(top, MARKER) != Some(marker) {
@@ -165,7 +165,7 @@ pub fn v1_changes_configuration(patchset: &Document) -> bool {
 
 /// Returns the content of a half of a patchset: its only child. Returns `None` if the half is missing or empty, and an
 /// error if it has several children.
-fn only_child(patchset: &Document, half: &str) -> Result<Option<NodeId>, PatchError> {
+fn only_child(patchset: &Document, half: &str) -> Result<Option<Element>, PatchError> {
     let Some(half) = patchset.child(patchset.root(), Some(half)) else { return Ok(None) };
     let mut children = patchset.children(half).filter(|child| !matches!(patchset.kind(*child), Kind::Text(_)));
     let first = children.next();
@@ -176,7 +176,7 @@ fn only_child(patchset: &Document, half: &str) -> Result<Option<NodeId>, PatchEr
 }
 
 /// Returns whether a node of a patchset includes all its descendants: a marked element, or any comment.
-fn is_whole_subtree(patchset: &Document, node: NodeId, marker: &str) -> bool {
+fn is_whole_subtree(patchset: &Document, node: Element, marker: &str) -> bool {
     patchset.attribute(node, MARKER) == Some(marker) || matches!(patchset.kind(node), Kind::Comment(_))
 }
 
@@ -193,17 +193,17 @@ struct Subtraction<'a> {
 
 /// An element on the path from the root to the current node.
 struct OpenElement<'a> {
-    node: NodeId,
-    same: NodeId,
+    node: Element,
+    same: Element,
     children: Side<'a>,
-    copy: NodeId,
+    copy: Element,
     differs: bool,
 }
 
 impl<'a> Subtraction<'a> {
     /// Writes the differences below `half`, which is `diff-removed` or `diff-added`. Writes nothing if the roots have
     /// different names.
-    fn write_to(&mut self, half: NodeId) {
+    fn write_to(&mut self, half: Element) {
         let (left, right) = (self.left, self.right);
         if left.name(left.root()) != right.name(right.root()) {
             return;
@@ -239,13 +239,13 @@ impl<'a> Subtraction<'a> {
 
     /// Starts the comparison of a left element with its right match `same`. Appends an empty copy to `parent` in the
     /// diff.
-    fn open(&mut self, node: NodeId, same: NodeId, parent: NodeId) -> OpenElement<'a> {
+    fn open(&mut self, node: Element, same: Element, parent: Element) -> OpenElement<'a> {
         let copy = self.diff.append_element(parent, self.left.name(node).unwrap_or_default());
         OpenElement { node, same, children: Side::new(self.right, same), copy, differs: false }
     }
 
     /// Copies a node that the other tree does not have. Returns false for text, which patchsets do not contain.
-    fn copy(&mut self, node: NodeId, parent: NodeId, walk: &mut Walk<'_>) -> bool {
+    fn copy(&mut self, node: Element, parent: Element, walk: &mut Walk<'_>) -> bool {
         if matches!(self.left.kind(node), Kind::Text(_) | Kind::Cdata(_)) {
             return false;
         }

@@ -15,7 +15,7 @@ mod nodes;
 mod parser;
 mod value;
 
-use crate::{document::Document, node::NodeId};
+use crate::{document::Document, node::Element};
 use eval::Evaluation;
 use expression::Expression;
 use nodes::Item;
@@ -70,7 +70,7 @@ impl XPath {
     ///
     /// # Errors
     /// See [`XPathError`].
-    pub fn elements(&self, document: &Document) -> Result<Vec<NodeId>, XPathError> {
+    pub fn elements(&self, document: &Document) -> Result<Vec<Element>, XPathError> {
         let Value::Nodes(items) = Evaluation::new(document).evaluate_query(&self.0)? else { return Ok(Vec::new()) };
         let element = |item: Item| match item {
             Item::Document => Some(document.root()),

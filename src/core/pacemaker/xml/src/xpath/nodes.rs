@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     document::Document,
-    node::{Kind, NodeId},
+    node::{Element, Kind},
     walk::Step,
 };
 use std::{borrow::Cow, collections::HashMap};
@@ -17,14 +17,14 @@ use std::{borrow::Cow, collections::HashMap};
 pub(super) enum Item {
     /// The document, which is the parent of the root element.
     Document,
-    Node(NodeId),
+    Node(Element),
     /// An attribute: its element and its index.
-    Attribute(NodeId, usize),
+    Attribute(Element, usize),
 }
 
 /// The numbers of all nodes in document order. They are computed at the first use.
 #[derive(Default)]
-pub(super) struct Order(HashMap<NodeId, usize>);
+pub(super) struct Order(HashMap<Element, usize>);
 
 impl Order {
     /// Sorts nodes in document order and removes duplicates.
@@ -119,14 +119,14 @@ fn visit_axis_from_document_or_attribute<E>(
 }
 
 /// Returns a node's parent. That of the root element is the document.
-fn parent(document: &Document, node: NodeId) -> Item {
+fn parent(document: &Document, node: Element) -> Item {
     document.parent(node).map_or(Item::Document, Item::Node)
 }
 
 /// Calls `visit` for the descendants of a node in document order. Stops at the first error.
 fn visit_descendants<E>(
     document: &Document,
-    top: NodeId,
+    top: Element,
     include_self: bool,
     mut visit: impl FnMut(Item) -> Result<(), E>,
 ) -> Result<(), E> {
@@ -140,7 +140,7 @@ fn visit_descendants<E>(
 /// Calls `visit` for the ancestors of a node, nearest first and the document last. Stops at the first error.
 fn visit_ancestors<E>(
     document: &Document,
-    node: NodeId,
+    node: Element,
     include_self: bool,
     mut visit: impl FnMut(Item) -> Result<(), E>,
 ) -> Result<(), E> {
@@ -151,7 +151,7 @@ fn visit_ancestors<E>(
 /// Calls `visit` for all nodes after a node in document order, except its descendants.
 fn visit_following<E>(
     document: &Document,
-    node: NodeId,
+    node: Element,
     mut visit: impl FnMut(Item) -> Result<(), E>,
 ) -> Result<(), E> {
     for ancestor in document.ancestors(node) {
@@ -166,13 +166,13 @@ fn visit_following<E>(
 /// Calls `visit` for all nodes before a node in reverse document order, except its ancestors.
 fn visit_preceding<E>(
     document: &Document,
-    node: NodeId,
+    node: Element,
     mut visit: impl FnMut(Item) -> Result<(), E>,
 ) -> Result<(), E> {
     for ancestor in document.ancestors(node) {
         let siblings = std::iter::successors(document.previous(ancestor), |previous| document.previous(*previous));
         for sibling in siblings {
-            let nodes: Vec<NodeId> = document.walk(sibling).nodes().collect();
+            let nodes: Vec<Element> = document.walk(sibling).nodes().collect();
             nodes.into_iter().rev().try_for_each(|node| visit(Item::Node(node)))?;
         }
     }

@@ -10,7 +10,7 @@ use super::ticket::Dependence;
 use crate::{Draft, End, Order, OrderFlags};
 use core_placement::{ResourceSet, Target, resolve, sets_of};
 use core_status::{Role, RscId};
-use core_xml::{Document, NodeId as Element};
+use core_xml::{Document, Element};
 
 /// The element of a constraint.
 pub(super) struct Constraint<'a> {

@@ -4,9 +4,9 @@ use super::{ChangeKind, ProposedChange};
 use crate::{Colocations, explain::Explainer};
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
 use core_placement::Locations;
-use core_status::{NodeId, PlacementStrategy, Role, RscId, Status, without_instance};
+use core_status::{NodeIndex, PlacementStrategy, Role, RscId, Status, without_instance};
 use core_values::{INFINITY, format_score};
-use core_xml::{Document, NodeId as Element};
+use core_xml::{Document, Element};
 use std::collections::BTreeSet;
 
 /// Maximum number of colocated resources whose constraints are considered.
@@ -44,7 +44,7 @@ impl<'a> Survey<'a> {
 
     /// Returns the changes that could move a resource to a node: of roles, failures, stickiness, constraints and
     /// capacity. Covers colocated resources as well.
-    pub(super) fn candidates(&self, rsc: RscId, node: NodeId) -> Vec<Candidate> {
+    pub(super) fn candidates(&self, rsc: RscId, node: NodeIndex) -> Vec<Candidate> {
         let mut candidates = Vec::new();
         let related = self.related_resources(rsc);
         for top in &related {
@@ -91,7 +91,7 @@ impl<'a> Survey<'a> {
 
     /// Adds candidates for each of `parts`: a stopped `target-role`, failures on the node, and stickiness on other
     /// nodes.
-    fn add_state_candidates(&self, parts: &[RscId], node: NodeId, candidates: &mut Vec<Candidate>) {
+    fn add_state_candidates(&self, parts: &[RscId], node: NodeIndex, candidates: &mut Vec<Candidate>) {
         let candidate =
             |kind, id: &str, old, limit| Candidate { old, limit, ..Candidate::new(kind, id.to_owned(), None) };
         for part in parts.iter().copied() {
@@ -118,7 +118,7 @@ impl<'a> Survey<'a> {
     }
 
     /// Adds location constraints that keep resources from the node or prefer others.
-    fn add_location_candidates(&self, parts: &[RscId], node: NodeId, candidates: &mut Vec<Candidate>) {
+    fn add_location_candidates(&self, parts: &[RscId], node: NodeIndex, candidates: &mut Vec<Candidate>) {
         for location in parts.iter().flat_map(|part| self.locations.of(*part)) {
             let score_here = location.nodes.iter().find(|(own, _)| *own == node).map(|(_, score)| *score);
             let best = location.nodes.iter().map(|(_, score)| *score).max();
@@ -161,7 +161,7 @@ impl<'a> Survey<'a> {
 
     /// Adds a candidate for each utilization attribute that the top-level resource of `rsc` uses. Its limit is enough
     /// capacity for all resources.
-    fn add_capacity_candidates(&self, rsc: RscId, node: NodeId, candidates: &mut Vec<Candidate>) {
+    fn add_capacity_candidates(&self, rsc: RscId, node: NodeIndex, candidates: &mut Vec<Candidate>) {
         let capacity = self.status.input.section("nodes").and_then(|nodes| {
             let cib = &self.status.input.cib;
             cib.elements(nodes).find(|element| cib.id(*element) == Some(&self.status[node].id))

@@ -9,7 +9,7 @@ mod candidate;
 
 use crate::{Settings, explain::Explainer, schedule};
 use candidate::{Candidate, Survey};
-use core_status::{Input, Markup, NoQuorumPolicy, NodeId, Outline, RscFlags, RscId, Status};
+use core_status::{Input, Markup, NoQuorumPolicy, NodeIndex, Outline, RscFlags, RscId, Status};
 use core_values::{INFINITY, format_score};
 use core_xml::Document;
 
@@ -106,7 +106,7 @@ pub enum Obstacle {
 }
 
 /// Returns the state that keeps a node from running any resource, or `None` if it has no such state.
-fn unusable_state(status: &Status, node: NodeId) -> Option<&'static str> {
+fn unusable_state(status: &Status, node: NodeIndex) -> Option<&'static str> {
     let node = &status[node];
     let states = [
         (node.unclean, "unclean and will be fenced"),
@@ -329,7 +329,7 @@ pub(crate) fn advise(explainer: Explainer<'_>, rsc: RscId, node: &str) -> Result
 }
 
 /// Returns what rules a node out for a resource, in brackets. Returns an empty text if that is not known.
-fn describe_ban(explainer: Explainer<'_>, rsc: RscId, node: NodeId) -> String {
+fn describe_ban(explainer: Explainer<'_>, rsc: RscId, node: NodeIndex) -> String {
     let parts = explainer.scores(rsc).into_iter().filter(|explained| explained.node == node);
     let mut bans = parts.flat_map(|explained| explained.contributions).filter(|part| part.score <= -INFINITY);
     bans.find_map(|ban| ban.cause).map_or_else(String::new, |cause| format!(" ({cause})"))

@@ -5,7 +5,7 @@ use crate::{
     Cause, ColocationId, Reason, action::DEFINITION_CHANGE, constraint::Side, explain::Part, summary::reason_of,
 };
 use core_agents::{ExecStatus, ocf};
-use core_status::{NoQuorumPolicy, NodeId, Role, RscFlags, RscId, Status, Task};
+use core_status::{NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Status, Task};
 use core_values::INFINITY;
 use std::{
     collections::{BTreeSet, HashSet},
@@ -33,7 +33,11 @@ fn plain(ground: Ground) -> Motive {
 }
 
 /// Returns the cause that favours `to` most over `from`, with the difference that it makes.
-fn strongest<'a>(parts: impl Iterator<Item = &'a Part>, from: NodeId, to: Option<NodeId>) -> Option<(&'a Part, i32)> {
+fn strongest<'a>(
+    parts: impl Iterator<Item = &'a Part>,
+    from: NodeIndex,
+    to: Option<NodeIndex>,
+) -> Option<(&'a Part, i32)> {
     let mut sums: Vec<(&Part, i32)> = Vec::new();
     for part in parts.filter(|part| part.node == from || Some(part.node) == to) {
         let gain = if part.node == from { -part.score } else { part.score };
@@ -91,7 +95,7 @@ impl<'a> Inquest<'a> {
         })
     }
 
-    fn on(&self, node: NodeId, ground: Ground) -> Motive {
+    fn on(&self, node: NodeIndex, ground: Ground) -> Motive {
         Motive { ground, nodes: vec![self.status[node].name.clone()] }
     }
 
@@ -105,7 +109,7 @@ impl<'a> Inquest<'a> {
     }
 
     /// Returns why the primitive runs nowhere afterwards: one reason for the whole cluster, or one for each node.
-    fn why_nowhere(&mut self, from: Option<NodeId>, failure: Option<Motive>) -> Vec<Motive> {
+    fn why_nowhere(&mut self, from: Option<NodeIndex>, failure: Option<Motive>) -> Vec<Motive> {
         let status = self.status;
         let state = from.and_then(|node| self.node_state(node)).filter(|_| failure.is_none());
         let mut motives: Vec<Motive> = failure.into_iter().chain(state).collect();
@@ -120,7 +124,7 @@ impl<'a> Inquest<'a> {
         // an anonymous instance that stops has no other node to go to
         let only = from.filter(|_| !status[self.rsc].is(RscFlags::UNIQUE));
         let is_content = status.resources.is_content(self.rsc);
-        let is_relevant = |node: &NodeId| match only {
+        let is_relevant = |node: &NodeIndex| match only {
             Some(only) => *node == only,
             None => status.is_bundle_node(*node) == is_content,
         };
@@ -167,7 +171,7 @@ impl<'a> Inquest<'a> {
     }
 
     /// Returns why a node can run no resource. For a guest or a remote node, that may be its container or connection.
-    fn node_state(&mut self, id: NodeId) -> Option<Motive> {
+    fn node_state(&mut self, id: NodeIndex) -> Option<Motive> {
         let (draft, node) = (self.explainer.draft, &self.status[id]);
         let container = self.status.guest_container(id);
         let carrier = container.or(node.connection.filter(|_| !node.unclean));
@@ -198,7 +202,7 @@ impl<'a> Inquest<'a> {
     }
 
     /// Returns why the primitive does not run on a node, but on `to` or nowhere.
-    fn why_not_on(&mut self, node: NodeId, to: Option<NodeId>) -> Option<Motive> {
+    fn why_not_on(&mut self, node: NodeIndex, to: Option<NodeIndex>) -> Option<Motive> {
         if let Some(state) = self.node_state(node) {
             return Some(state);
         }
@@ -213,7 +217,7 @@ impl<'a> Inquest<'a> {
     }
 
     /// Returns what favours a node most over the second best.
-    fn why_on(&mut self, node: NodeId) -> Option<Motive> {
+    fn why_on(&mut self, node: NodeIndex) -> Option<Motive> {
         if !self.status[self.rsc].is(RscFlags::MANAGED) {
             return self.general_ground().map(plain);
         }
@@ -228,7 +232,7 @@ impl<'a> Inquest<'a> {
     }
 
     /// Returns the motive behind a part of a score that favours `to` over `from`.
-    fn motive_of(&mut self, part: &Part, from: NodeId, to: Option<NodeId>) -> Option<Motive> {
+    fn motive_of(&mut self, part: &Part, from: NodeIndex, to: Option<NodeIndex>) -> Option<Motive> {
         match part.cause {
             Cause::Colocation(id) => {
                 let colocation = &self.explainer.colocations[id];
@@ -264,7 +268,7 @@ impl<'a> Inquest<'a> {
     }
 
     /// Returns the attributes that a rule tests or takes its score from, apart from the node's name.
-    fn readings(&self, rule: &str, node: NodeId) -> Readings {
+    fn readings(&self, rule: &str, node: NodeIndex) -> Readings {
         let cib = &self.status.input.cib;
         let elements = cib.with_id(rule).iter().take(1).flat_map(|element| cib.walk(*element).nodes());
         let names = elements.filter_map(|element| {
@@ -276,7 +280,7 @@ impl<'a> Inquest<'a> {
 
     /// Returns the tie to the dependent of a colocation. The story goes on with the resource whose own preferences weigh
     /// most among that dependent and all that follow it.
-    fn drawn_by(&mut self, id: ColocationId, from: NodeId, to: Option<NodeId>) -> Motive {
+    fn drawn_by(&mut self, id: ColocationId, from: NodeIndex, to: Option<NodeIndex>) -> Motive {
         let (status, colocations) = (self.status, self.explainer.colocations);
         let dependent = colocations[id].dependent;
         let (mut seen, mut left) = (HashSet::new(), vec![dependent]);
@@ -303,7 +307,7 @@ impl<'a> Inquest<'a> {
     }
 
     /// Returns the primitive's last failure on a node. Instances of a clone share their failures.
-    fn failure(&self, node: NodeId) -> Option<Motive> {
+    fn failure(&self, node: NodeIndex) -> Option<Motive> {
         let status = self.status;
         let is_own = |rsc: RscId| status[rsc].definition == status[self.rsc].definition;
         let recorded = status.failures.iter().filter(|failure| failure.node == node && is_own(failure.rsc));
@@ -399,7 +403,7 @@ impl<'a> Inquest<'a> {
         instances.iter().filter_map(|instance| trace.tables.get(instance.index())).flat_map(|table| &table.promotion)
     }
 
-    fn why_demoted(&mut self, node: NodeId) -> Motive {
+    fn why_demoted(&mut self, node: NodeIndex) -> Motive {
         if self.status.resources.is_disabled(self.rsc) {
             return plain(Ground::Disabled);
         } else if self.lacks_quorum() {
@@ -417,7 +421,7 @@ impl<'a> Inquest<'a> {
         }
     }
 
-    fn why_promoted(&mut self, node: NodeId) -> Motive {
+    fn why_promoted(&mut self, node: NodeIndex) -> Motive {
         let siblings = self.siblings();
         let status = self.status;
         let steps_down =
@@ -425,7 +429,7 @@ impl<'a> Inquest<'a> {
         if let Some(former) = siblings.iter().find(steps_down).filter(|_| status[self.rsc].role != Role::Promoted) {
             return self.tie(*former, Bond::Successor, None);
         }
-        let rank = |node: &NodeId| {
+        let rank = |node: &NodeIndex| {
             let own = self.promotion_parts().filter(|part| part.node == *node);
             own.fold(0, |sum, part| core_values::add_scores(sum, part.score))
         };

@@ -8,7 +8,7 @@ mod words;
 
 use super::Explainer;
 use crate::summary::{Difference, changes_of};
-use core_status::{NodeId, Role, RscId};
+use core_status::{NodeIndex, Role, RscId};
 use grounds::Inquest;
 
 pub use words::{Tense, enumerate};
@@ -243,8 +243,8 @@ impl Story {
 #[derive(Clone, Debug)]
 struct Course {
     happening: Happening,
-    from: Option<NodeId>,
-    to: Option<NodeId>,
+    from: Option<NodeIndex>,
+    to: Option<NodeIndex>,
 }
 
 impl Explainer<'_> {
@@ -255,7 +255,7 @@ impl Explainer<'_> {
 
     fn course(&self, rsc: RscId) -> Course {
         let status = &self.draft.status;
-        let name = |node: NodeId| status[node].name.clone();
+        let name = |node: NodeIndex| status[node].name.clone();
         let change = changes_of(self.draft, rsc).into_iter().next();
         let from = change.as_ref().and_then(|change| change.origin).or_else(|| status.current_node(rsc));
         let to = status[rsc].assigned;

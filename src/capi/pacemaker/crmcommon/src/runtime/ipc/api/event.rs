@@ -2,7 +2,7 @@
 
 use capi_ffi::pacemaker::{c_text, log};
 use core_messages::{client::Fault, exit};
-use core_xml::{Document, NodeId};
+use core_xml::{Document, Element};
 use glib_sys::GList;
 use std::ffi::{CString, c_char};
 use std::ptr::{NonNull, null, null_mut};
@@ -24,7 +24,7 @@ impl Storage {
     }
 
     /// Returns a copy of one of a message's elements.
-    pub(super) fn element(&mut self, message: &Document, element: Option<NodeId>) -> *mut XmlNode {
+    pub(super) fn element(&mut self, message: &Document, element: Option<Element>) -> *mut XmlNode {
         let copy = element.and_then(|element| node::create(&message.extract(element)));
         self.elements.extend(copy);
         copy.map_or(null_mut(), NonNull::as_ptr)
