@@ -2,8 +2,8 @@
 
 use crate::records::{self, Writer};
 use core_ccm::{Action, Ccm, Roster, Timing};
-use core_ccm_client::{Member, Membership, Notice, Tracker};
-use core_hb_message::{Message, decode, encode, field, frame, kind};
+use core_heartbeat_client::ccm::{Member, Membership, Notice, Tracker};
+use core_heartbeat_message::{Message, decode, encode, field, frame, kind};
 use core_types::Now;
 use std::{collections::VecDeque, time::Duration};
 

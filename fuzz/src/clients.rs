@@ -9,7 +9,7 @@ use nix::sched::{CloneFlags, unshare};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
-use sys_client::{Dispatch, cfg::Cfg, cmap::Cmap, cpg::Cpg, quorum, quorum::Quorum, votequorum::Votequorum};
+use sys_corosync::{Dispatch, cfg::Cfg, cmap::Cmap, cpg::Cpg, quorum, quorum::Quorum, votequorum::Votequorum};
 use sys_qb::{Accept, Connection, Server, TransportType};
 use zerocopy::IntoBytes;
 

@@ -1,8 +1,8 @@
 //! The target for Heartbeat's three files and their conversion. An input is ha.cf, haresources and authkeys, with `~`
 //! between them.
 
-use core_hb_config::{Config, CorosyncLinks, NodeIndices, Resources, parse_authkeys};
-use core_hb_convert::{Options, Script, System, convert};
+use core_heartbeat_config::{Config, CorosyncLinks, NodeIndices, Resources, parse_authkeys};
+use core_heartbeat_convert::{Options, Script, System, convert};
 use core_xml::{Document, Limits};
 use std::{net::IpAddr, path::Path};
 use test_doubles::conf::{FakeSystemInfo, files};

@@ -8,11 +8,11 @@ use core_executor::{
     Action, ClientIdentity, Executor, Now, OperationId, Relay, RelayAction, RelayedClient, check_watchdog_timeout,
     decode_result,
 };
+use core_ipc::ClientId;
 use core_messages::{
     executor::{self, Command, Execution, ProxyMessage, Registration, options},
     fencer::{self, FenceResult},
 };
-use core_pcmk_ipc::ClientId;
 use core_types::Release;
 use core_xml::Document;
 use std::{collections::BTreeSet, time::Duration};

@@ -10,7 +10,7 @@ use core_types::CsError;
 use std::ffi::{c_int, c_void};
 use std::os::fd::RawFd;
 use std::sync::Arc;
-use sys_client::{Dispatch, EVENT_MAX, Flow};
+use sys_corosync::{Dispatch, EVENT_MAX, Flow};
 
 /// Milliseconds between checks whether the handle is still live.
 const WAIT_MAX: c_int = 2000;
@@ -37,7 +37,7 @@ pub trait Events {
     /// Returns the descriptors to poll for events.
     fn event_fds(connection: &Self::Connection) -> [RawFd; 2];
 
-    /// Removes the next event from the connection and stores it in `frame`; see [`sys_client::dispatch_next`]. Returns no flow
+    /// Removes the next event from the connection and stores it in `frame`; see [`sys_corosync::dispatch_next`]. Returns no flow
     /// if no event is waiting, and no call if no function is registered for the event.
     ///
     /// # Errors

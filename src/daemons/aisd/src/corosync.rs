@@ -7,9 +7,9 @@ use core_cpg::wire::{GroupName, ipc::FLAG_INITIAL_TOTEM_CONF};
 use core_types::{CsError, mar::track};
 use std::os::fd::{AsFd, BorrowedFd};
 use std::time::{Duration, Instant};
-use sys_client::cmap::{Cmap, GET_MAX};
-use sys_client::cpg::{Cpg, Event};
-use sys_client::{Dispatch, EVENT_MAX, Flow, quorum};
+use sys_corosync::cmap::{Cmap, GET_MAX};
+use sys_corosync::cpg::{Cpg, Event};
+use sys_corosync::{Dispatch, EVENT_MAX, Flow, quorum};
 
 /// `CPG_TYPE_AGREED`.
 const AGREED: u32 = 2;

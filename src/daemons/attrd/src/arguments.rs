@@ -2,7 +2,7 @@
 
 use clap::Args;
 use std::ffi::OsString;
-use sys_pcmk::arguments::{self, Command};
+use sys_pacemaker_daemon::arguments::{self, Command};
 
 /// Keeps the transient attributes of nodes, and writes them to the CIB
 #[derive(Args)]

@@ -1,6 +1,6 @@
 //! Requests of clients that have to wait.
 
-use core_pcmk_ipc::{ClientId, TEXT_MAX};
+use core_ipc::{ClientId, TEXT_MAX};
 use core_xml::Document;
 use std::{collections::VecDeque, rc::Rc};
 

@@ -9,12 +9,12 @@ use core_attributes::{
     Action, Attributes, Backup, CallId, Recovered, Reply, delete_own_values, own_values_query, status_queries,
     values_in,
 };
+use core_ipc::{ClientId, Flags};
 use core_messages::{
     attributes::{self, NACK},
     cib::{CibError, Notification},
     is_privileged,
 };
-use core_pcmk_ipc::{ClientId, Flags};
 use core_peers::{Host, Kind};
 use core_types::{Level, Now, paths};
 use core_xml::{Document, Limits};
@@ -24,7 +24,9 @@ use std::{
     rc::Rc,
     time::Duration,
 };
-use sys_pcmk::{Alerts, Cib, Cluster, ClusterEvent, Connections, Delivery, Environment, Logger, Service, exit};
+use sys_pacemaker_daemon::{
+    Alerts, Cib, Cluster, ClusterEvent, Connections, Delivery, Environment, Logger, Service, exit,
+};
 use tokio::{sync::Notify, task::spawn_local};
 
 /// Maximum number of attempts to connect to the CIB manager, which take about 5 minutes.
@@ -111,7 +113,7 @@ impl Daemon {
         for action in actions {
             match action {
                 Action::Send(to, message) => {
-                    joined.cluster.send(to.as_deref(), &sys_pcmk::message_text(&message));
+                    joined.cluster.send(to.as_deref(), &sys_pacemaker_daemon::message_text(&message));
                 }
                 Action::Reply(call, reply) => {
                     let waiting = self.waiting.borrow_mut().remove(&call);
@@ -168,7 +170,7 @@ impl Daemon {
     /// Joins the cluster and serves it until a connection is lost. Returns the exit code.
     pub(crate) async fn run(self: Rc<Daemon>) -> u8 {
         let log = |level, text: &str| self.logger.log(level, "main", text);
-        if !sys_pcmk::is_respawned() {
+        if !sys_pacemaker_daemon::is_respawned() {
             self.change_backup(&Backup::Replace(String::new()));
         }
         let Some(mut cib) = self.connect_to_cib().await else { return exit::FATAL };
@@ -189,7 +191,7 @@ impl Daemon {
             let Some(next) = self.connect_to_cib().await else { return exit::FATAL };
             cib = next;
         };
-        let attributes = RefCell::new(Attributes::new(cluster.own(), sys_pcmk::release()));
+        let attributes = RefCell::new(Attributes::new(cluster.own(), sys_pacemaker_daemon::release()));
         let joined = self.joined.get_or_init(|| Joined { attributes, cluster, cib: RefCell::new(cib) });
         self.with_attributes(|attributes, now| attributes.start(recovered, now));
         log(Level::Notice, "Pacemaker node attribute manager successfully started and accepting connections");
@@ -242,7 +244,7 @@ impl Daemon {
     /// erases them from the CIB and returns `None`. The error is the result of a failed query.
     async fn recover_or_erase_values(&self, cib: &Cib, own: &Host) -> Result<Option<Recovered>, i32> {
         const FUNCTION: &str = "attrd_erase_attrs";
-        if sys_pcmk::is_respawned() {
+        if sys_pacemaker_daemon::is_respawned() {
             if let Some(values) = backup::read() {
                 return Ok(Some(Recovered::Backup(values)));
             }
@@ -436,8 +438,8 @@ impl Service for Daemon {
         &self.connections
     }
 
-    fn handle_request(self: &Rc<Daemon>, request: sys_pcmk::Request) {
-        let sys_pcmk::Request { client, header, size, message } = request;
+    fn handle_request(self: &Rc<Daemon>, request: sys_pacemaker_daemon::Request) {
+        let sys_pacemaker_daemon::Request { client, header, size, message } = request;
         let (id, flags) = header.unwrap_or((0, Flags::CLIENT_RESPONSE));
         let user = self.connections.peer(client).map(|peer| peer.user.clone()).unwrap_or_default();
         let is_awaited = flags.contains(Flags::CLIENT_RESPONSE);

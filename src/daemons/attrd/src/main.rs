@@ -13,7 +13,7 @@ use core_messages::attributes;
 use core_types::Level;
 use daemon::Daemon;
 use std::{io::ErrorKind, process::ExitCode, rc::Rc};
-use sys_pcmk::{Environment, Logger, exit};
+use sys_pacemaker_daemon::{Environment, Logger, exit};
 use tokio::signal::unix::{SignalKind, signal};
 
 /// Name of the daemon.
@@ -29,7 +29,7 @@ fn run(verbose: u8) -> u8 {
     sys_os::limit_malloc_retention();
     let environment = Environment::read("pacemaker-attrd");
     let logger = Rc::new(Logger::open(NAME, &environment, &[], verbose));
-    sys_pcmk::enter_core_dump_dir(&logger);
+    sys_pacemaker_daemon::enter_core_dump_dir(&logger);
     let code = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => {
             let code = tokio::task::LocalSet::new().block_on(&runtime, serve(environment, &logger));
@@ -52,7 +52,7 @@ async fn serve(environment: Environment, logger: &Rc<Logger>) -> u8 {
     let log = |level, text: &str| logger.log(level, "main", text);
     log(Level::Notice, "Starting Pacemaker node attribute manager");
     // Debian's controller gives up if this socket is missing for a moment. Requests wait until the daemon has joined the cluster.
-    let sockets = match sys_pcmk::bind(&[attributes::NAME], &environment) {
+    let sockets = match sys_pacemaker_daemon::bind(&[attributes::NAME], &environment) {
         Ok(sockets) => sockets,
         Err(error) if error.kind() == ErrorKind::AddrInUse => {
             log(Level::Error, "pacemaker-attrd is already active, aborting startup");
@@ -68,7 +68,7 @@ async fn serve(environment: Environment, logger: &Rc<Logger>) -> u8 {
         return exit::FATAL;
     };
     let daemon = Rc::new(Daemon::new(environment, logger.clone()));
-    sys_pcmk::serve(&daemon, sockets);
+    sys_pacemaker_daemon::serve(&daemon, sockets);
     let code = tokio::select! {
         code = daemon.clone().run() => code,
         _ = terminate.recv() => {

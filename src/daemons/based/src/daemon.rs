@@ -11,7 +11,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::rc::Rc;
 use std::time::Duration;
-use sys_pcmk::{
+use sys_pacemaker_daemon::{
     Cluster, ClusterEvent, Connections, Environment, Logger, Peer, Remotes, Request, Service, Unreadable, exit,
 };
 use tokio::{sync::Notify, task::spawn_blocking};

@@ -6,7 +6,7 @@ use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use sys_cib::os_error;
-use sys_pcmk::{GROUP, USER};
+use sys_pacemaker_daemon::{GROUP, USER};
 
 /// Renames an unusable file to a unique name (`cib_rename()`).
 pub(crate) fn archive(path: &Path, lines: &mut Vec<LogLine>) -> io::Result<()> {

@@ -20,7 +20,7 @@ use daemon::Daemon;
 use nix::sys::signal::Signal;
 use std::process::ExitCode;
 use std::rc::Rc;
-use sys_pcmk::{Environment, Logger, Service, USER, exit};
+use sys_pacemaker_daemon::{Environment, Logger, Service, USER, exit};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::spawn_local;
 
@@ -46,7 +46,7 @@ fn run(options: Options) -> u8 {
     sys_os::limit_malloc_retention();
     let environment = Environment::read("pacemaker-based");
     let logger = Rc::new(Logger::open(NAME, &environment, &[], options.verbose));
-    sys_pcmk::enter_core_dump_dir(&logger);
+    sys_pacemaker_daemon::enter_core_dump_dir(&logger);
     let code = serve(options, &environment, &logger).unwrap_or_else(|code| code);
     logger.log(Level::Info, "crm_exit", &format!("Exiting pacemaker-based | with status {code}"));
     code
@@ -84,16 +84,17 @@ fn serve(options: Options, environment: &Environment, logger: &Rc<Logger>) -> Re
 
 /// Opens the sockets and starts to accept clients. Returns the exit code if this fails.
 fn open_sockets(daemon: &Rc<Daemon>) -> Result<(), u8> {
-    let sockets = sys_pcmk::bind(&SERVICES.map(|service| service.0), daemon.environment()).map_err(|error| {
-        let lines = [
-            (Level::Error, format!("Could not start IPC server: {error}")),
-            (Level::Error, "Failed to create the CIB manager: exiting and inhibiting respawn".to_owned()),
-            (Level::Warning, "Verify pacemaker and pacemaker_remote are not both enabled".to_owned()),
-        ];
-        lines.iter().for_each(|(level, text)| daemon.log(*level, "pcmk__serve_based_ipc", text));
-        exit::FATAL
-    })?;
-    sys_pcmk::serve(daemon, sockets);
+    let sockets =
+        sys_pacemaker_daemon::bind(&SERVICES.map(|service| service.0), daemon.environment()).map_err(|error| {
+            let lines = [
+                (Level::Error, format!("Could not start IPC server: {error}")),
+                (Level::Error, "Failed to create the CIB manager: exiting and inhibiting respawn".to_owned()),
+                (Level::Warning, "Verify pacemaker and pacemaker_remote are not both enabled".to_owned()),
+            ];
+            lines.iter().for_each(|(level, text)| daemon.log(*level, "pcmk__serve_based_ipc", text));
+            exit::FATAL
+        })?;
+    sys_pacemaker_daemon::serve(daemon, sockets);
     remote::serve(daemon);
     Ok(())
 }

@@ -5,7 +5,7 @@ use core_cib::{CibError, Upgraded};
 use core_schema::{Schemas, Severity};
 use core_types::{Level, Release};
 use core_xml::Document;
-use sys_pcmk::Logger;
+use sys_pacemaker_daemon::Logger;
 use sys_xml::Folder;
 
 /// The CIB manager's view of this host.

@@ -18,7 +18,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::rc::Rc;
 use sys_cib::{ReadError, digest_path, read_and_verify};
-use sys_pcmk::{Cluster, Environment, Logger, USER, exit};
+use sys_pacemaker_daemon::{Cluster, Environment, Logger, USER, exit};
 
 /// Name of a node without a cluster.
 const HOST: &str = "localhost";
@@ -40,7 +40,7 @@ pub(crate) fn start(options: Options, environment: &Environment, logger: Rc<Logg
         sys_os::print_error(format_args!("ERROR: Bad permissions on {root} (see logs for details)\n"));
         return Err(exit::FATAL);
     }
-    let release = sys_pcmk::release();
+    let release = sys_pacemaker_daemon::release();
     let host = ThisHost::new(release, &logger);
     let is_writable = |name| files.log_lines_of(|lines| files::can_write(&root, Some(name), lines));
     let selected = match [stored::LIVE, stored::DIGEST].map(is_writable).contains(&false) {

@@ -1,13 +1,13 @@
 //! The local clients. They only listen, so the daemon reads nothing from them, and it never waits for one.
 
 use crate::log::Log;
-use core_ccm_client::{Membership, NodeList, Notice};
+use core_heartbeat_client::ccm::{Membership, NodeList, Notice};
 use core_types::Level;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use std::io::{self, ErrorKind};
 use std::os::unix::{fs::PermissionsExt, net::UnixListener};
 use std::{fs, os::fd::AsFd, path::PathBuf};
-use sys_hb_client::{Stream, Transport};
+use sys_heartbeat_client::{Stream, Transport};
 
 /// Maximum number of clients.
 const CLIENTS_MAX: usize = 256;

@@ -3,15 +3,15 @@
 use crate::clients::{Clients, interest};
 use crate::log::Log;
 use core_ccm::{Action, CLIENT_NAME, Ccm, Roster, RosterError, Timing};
-use core_ccm_client::SOCKET;
-use core_hb_message::{Message, NodeStatus, api::Request, field};
+use core_heartbeat_client::ccm::SOCKET;
+use core_heartbeat_message::{Message, NodeStatus, api::Request, field};
 use core_types::{Level, Now};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, ppoll};
 use nix::sys::signal::{SigSet, Signal};
 use nix::sys::signalfd::{SfdFlags, SignalFd};
 use std::{io, os::fd::AsFd, time::Instant};
-use sys_hb_client::Client;
+use sys_heartbeat_client::Client;
 
 /// Number of messages that Heartbeat may queue for this daemon before it disconnects it.
 const QUEUE_LENGTH: u32 = 1024;

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use std::ffi::OsString;
-use sys_pcmk::arguments::{self, Command};
+use sys_pacemaker_daemon::arguments::{self, Command};
 
 /// Elects the DC, lets nodes join, and carries out what the scheduler plans
 ///
@@ -14,7 +14,7 @@ struct Arguments;
 pub(crate) fn parse(words: impl Iterator<Item = OsString>) -> Command<u8> {
     arguments::parse("pacemaker-controld", words, |Arguments, line| {
         if line.has_operand("metadata") {
-            Command::Print(core_controller::metadata(sys_pcmk::nearest_release()))
+            Command::Print(core_controller::metadata(sys_pacemaker_daemon::nearest_release()))
         } else if line.has_operand("version") {
             // crmsh reads this
             Command::Print(format!("CRM Version: {}\n", arguments::version()))

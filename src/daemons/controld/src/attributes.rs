@@ -11,7 +11,7 @@ use std::{
     rc::Rc,
     time::{Duration, Instant},
 };
-use sys_pcmk::{CALL_TIMEOUT, Connection};
+use sys_pacemaker_daemon::{CALL_TIMEOUT, Connection};
 
 /// Time after which the controller learns that a change is not accepted.
 const TIMEOUT: Duration = Duration::from_secs(30);

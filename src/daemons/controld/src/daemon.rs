@@ -27,8 +27,8 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
-use sys_client::quorum::Quorum;
-use sys_pcmk::{
+use sys_corosync::quorum::Quorum;
+use sys_pacemaker_daemon::{
     Alerts, CibEvent, CibQueue, Cluster, ClusterEvent, Connections, Delivery, Environment, Logger, Request, Service,
     USER, exit, option,
 };
@@ -62,7 +62,7 @@ pub(crate) struct Daemon {
     cib: CibQueue,
     alerts: Alerts,
     /// The connection on which the alerts are read.
-    alerts_cib: sys_pcmk::Cib,
+    alerts_cib: sys_pacemaker_daemon::Cib,
     spawner: Arc<Spawner>,
     executor: Executor,
     /// Requests to the executor, with the controller's numbers.
@@ -80,15 +80,15 @@ pub(crate) struct Daemon {
 /// created.
 fn settings(logger: &Logger) -> Option<Settings> {
     Some(Settings {
-        release: sys_pcmk::release(),
+        release: sys_pacemaker_daemon::release(),
         id: sys_os::uuid().ok()?,
         fencer_client: format!("{}.{}", crate::fencer::CLIENT, std::process::id()),
-        nodes: sys_pcmk::configured_nodes(logger),
-        cluster_name: sys_pcmk::cluster_name(logger),
-        has_watchdog: sys_pcmk::sbd_pid().is_some(),
+        nodes: sys_pacemaker_daemon::configured_nodes(logger),
+        cluster_name: sys_pacemaker_daemon::cluster_name(logger),
+        has_watchdog: sys_pacemaker_daemon::sbd_pid().is_some(),
         sbd_timeout: std::env::var("SBD_WATCHDOG_TIMEOUT").ok(),
         start_state: option("node_start_state"),
-        is_restarted: sys_pcmk::is_respawned(),
+        is_restarted: sys_pacemaker_daemon::is_respawned(),
         cores: std::thread::available_parallelism().map_or(1, |cores| u32::try_from(cores.get()).unwrap_or(1)),
         jobs_max: option("node_action_limit"),
         cib_timeout: option("cib_timeout"),
@@ -104,7 +104,7 @@ impl Daemon {
     pub(crate) async fn connect(environment: Environment, spawner: Spawner, logger: Rc<Logger>) -> Result<Daemon, u8> {
         const FUNCTION: &str = "do_ha_control";
         let join = || Cluster::join(controller::NAME, Kind::Controller, logger.clone()).ok_or(exit::FATAL);
-        let early = sys_pcmk::is_respawned().then(join).transpose()?;
+        let early = sys_pacemaker_daemon::is_respawned().then(join).transpose()?;
         let buffer = environment.buffer as usize;
         let mut cib = None;
         for _ in 0..ATTEMPTS {
@@ -121,7 +121,7 @@ impl Daemon {
         };
         // the first events need them
         let alerts = Alerts::new(controller::NAME, buffer, logger.clone());
-        let alerts_cib = sys_pcmk::Cib::connect(controller::NAME, buffer).await.ok_or(exit::ERROR)?;
+        let alerts_cib = sys_pacemaker_daemon::Cib::connect(controller::NAME, buffer).await.ok_or(exit::ERROR)?;
         if !alerts.read(&alerts_cib).await {
             logger.log(Level::Error, FUNCTION, "Could not read the alerts from the CIB");
             return Err(exit::ERROR);
@@ -160,7 +160,7 @@ impl Daemon {
     fn carry_out(self: &Rc<Daemon>, action: Action) {
         match action {
             Action::Send(to, message) => {
-                self.cluster.send(to.as_deref(), &sys_pcmk::message_text(&message));
+                self.cluster.send(to.as_deref(), &sys_pacemaker_daemon::message_text(&message));
             }
             Action::Respond(to, message) => self.respond(&to, &message),
             Action::Cib(number, command) => self.cib.post(number, command),
@@ -181,7 +181,7 @@ impl Daemon {
             }
             Action::Fencer(id, call) => self.fencer.send(id, call),
             Action::FindSbd => {
-                if sys_pcmk::sbd_pid().is_some() {
+                if sys_pacemaker_daemon::sbd_pid().is_some() {
                     self.machine.handle(Controller::handle_sbd_found);
                 }
             }
@@ -191,7 +191,7 @@ impl Daemon {
                 let daemon = self.clone();
                 spawn_local(async move { daemon.alerts.send(alert.event()).await });
             }
-            Action::Reset(origin) => sys_pcmk::reset_host(origin, self.machine.logger()),
+            Action::Reset(origin) => sys_pacemaker_daemon::reset_host(origin, self.machine.logger()),
             Action::Leave(code) => self.exit.set(self.exit.get().or(Some(Exit { code, is_orderly: true }))),
             Action::Exit(code) => self.exit.set(self.exit.get().or(Some(Exit { code, is_orderly: false }))),
             Action::Log(_) => {} // the machine has logged it

@@ -4,7 +4,7 @@ use crate::{machine::Machine, queues::Queue};
 use core_messages::executor::{self, Command, Welcome};
 use core_xml::Document;
 use std::{cell::Cell, time::Duration};
-use sys_pcmk::{CALL_TIMEOUT, Connection, exit};
+use sys_pacemaker_daemon::{CALL_TIMEOUT, Connection, exit};
 
 /// Maximum number of attempts to connect.
 const ATTEMPTS: u32 = 300;
@@ -22,7 +22,7 @@ impl Executor {
     /// Connects and registers. Retries for about 30 seconds, because the executor may still be starting. Returns `None`
     /// if that fails.
     pub(crate) async fn connect(buffer: usize) -> Option<Executor> {
-        let mut hello = executor::registration(Some("crmd"), false, sys_pcmk::release());
+        let mut hello = executor::registration(Some("crmd"), false, sys_pacemaker_daemon::release());
         executor::mark_inheritance(&mut hello);
         for _ in 0..ATTEMPTS {
             if let Some((connection, reply)) = Connection::open(executor::NAME, buffer, &hello).await {

@@ -8,7 +8,7 @@ use core_controller::Controller;
 use core_messages::fencer::{self, Call, Event};
 use core_types::Level;
 use std::rc::Rc;
-use sys_pcmk::FencerClient;
+use sys_pacemaker_daemon::FencerClient;
 
 /// Name with which the controller registers. The fencer adds its process id.
 pub(crate) const CLIENT: &str = "pacemaker-controld";

@@ -20,7 +20,7 @@ impl LoadMeter {
         let average = fs::read_to_string("/proc/loadavg").ok();
         let average = average.and_then(|text| text.split(' ').next()?.parse().ok()).unwrap_or(0.0);
         let now = Instant::now();
-        let ticks = sys_pcmk::find_process("pacemaker-based").and_then(processor_time);
+        let ticks = sys_pacemaker_daemon::find_process("pacemaker-based").and_then(processor_time);
         let last = std::mem::replace(&mut self.last, ticks.map(|ticks| (ticks, now)));
         let cib = last.zip(ticks).map_or(0.0, |((before, then), ticks)| {
             ticks.saturating_sub(before) as f64 / TICKS / (now - then).as_secs_f64().max(0.001)

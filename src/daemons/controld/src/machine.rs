@@ -3,7 +3,7 @@
 use core_controller::{Action, Controller, Now};
 use core_types::Level;
 use std::{cell::RefCell, rc::Rc};
-use sys_pcmk::{Clock, Logger};
+use sys_pacemaker_daemon::{Clock, Logger};
 use tokio::sync::Notify;
 
 /// The state machine, and the actions that the daemon has not carried out yet.

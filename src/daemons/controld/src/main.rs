@@ -23,7 +23,7 @@ use core_messages::controller;
 use core_types::Level;
 use daemon::Daemon;
 use std::{process::ExitCode, rc::Rc};
-use sys_pcmk::{Environment, Logger, Service, exit};
+use sys_pacemaker_daemon::{Environment, Logger, Service, exit};
 use sys_process::Spawner;
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -42,7 +42,7 @@ fn run(verbose: u8) -> u8 {
     // before any file is opened: agents do not inherit descriptors that are open now
     let spawner = Spawner::new(Vec::new());
     let logger = Rc::new(Logger::open(NAME, &environment, &[], verbose));
-    sys_pcmk::enter_core_dump_dir(&logger);
+    sys_pacemaker_daemon::enter_core_dump_dir(&logger);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let code = match (runtime, spawner) {
         (Ok(runtime), Ok(spawner)) => {
@@ -76,20 +76,20 @@ async fn serve(environment: Environment, spawner: Spawner, logger: &Rc<Logger>) 
     let daemon = tokio::select! {
         daemon = Daemon::connect(environment, spawner, logger.clone()) => daemon,
         // after a crash, resources may run, and only a controller that has joined can stop them
-        _ = terminate.recv(), if !sys_pcmk::is_respawned() => return exit::OK,
+        _ = terminate.recv(), if !sys_pacemaker_daemon::is_respawned() => return exit::OK,
     };
     let daemon = match daemon {
         Ok(daemon) => Rc::new(daemon),
         Err(code) => return code,
     };
-    let sockets = match sys_pcmk::bind(&[controller::NAME], daemon.environment()) {
+    let sockets = match sys_pacemaker_daemon::bind(&[controller::NAME], daemon.environment()) {
         Ok(sockets) => sockets,
         Err(error) => {
             log(Level::Error, &format!("Could not start {} IPC server: {error}", controller::NAME));
             return exit::FATAL;
         }
     };
-    sys_pcmk::serve(&daemon, sockets);
+    sys_pacemaker_daemon::serve(&daemon, sockets);
     let ended = daemon.clone().run();
     tokio::pin!(ended);
     loop {

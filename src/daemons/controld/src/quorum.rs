@@ -2,11 +2,11 @@
 
 use crate::machine::Machine;
 use core_peers::Host;
-use sys_client::{
+use sys_corosync::{
     Dispatch,
     quorum::{Event, Model, Quorum},
 };
-use sys_pcmk::configured_nodes;
+use sys_pacemaker_daemon::configured_nodes;
 use sys_poll::Readable;
 
 /// Requests the current state and all changes (`CS_TRACK_CURRENT | CS_TRACK_CHANGES`).

@@ -6,8 +6,8 @@ use crate::{
     sessions::Sessions,
 };
 use core_controller::{ConnectFailure, Greeting, RemoteAction};
+use core_ipc::{StreamDecoder, encode_remote};
 use core_messages::executor::{Command, REMOTE_ID, REMOTE_KIND, Welcome, registration, remote_kind, set_remote_id};
-use core_pcmk_ipc::{StreamDecoder, encode_remote};
 use core_types::{Change, Level};
 use core_xml::{Document, Limits};
 use std::{
@@ -18,7 +18,7 @@ use std::{
     rc::Rc,
     time::Duration,
 };
-use sys_pcmk::{Ended, RemoteLink};
+use sys_pacemaker_daemon::{Ended, RemoteLink};
 use sys_tls::{Certificates, Identity, Session, is_refusal, min_prime_bits, priorities};
 use tokio::{net::TcpStream, task::spawn_blocking, time::timeout};
 
@@ -145,13 +145,16 @@ fn temporary_failure(reason: impl ToString) -> ConnectFailure {
 async fn connect((host, port): (String, u16)) -> Result<(Channel, Greeting), ConnectFailure> {
     let stream = TcpStream::connect((host.as_str(), port)).await.map_err(temporary_failure)?;
     let refused = |reason: String| ConnectFailure { reason, is_final: true };
-    let link = match Certificates::from_environment().filter(|_| sys_pcmk::release().has(Change::Certificates)) {
+    let link = match Certificates::from_environment()
+        .filter(|_| sys_pacemaker_daemon::release().has(Change::Certificates))
+    {
         Some(files) => {
             let identity = Identity::read(&files).map_err(|error| refused(error.to_string()))?;
             RemoteLink::encrypted(stream, |stream| Session::with_certificate(stream, identity, &priorities()))
         }
         None => {
-            let key = spawn_blocking(sys_pcmk_client::find_key).await.map_err(temporary_failure)?.map_err(refused)?;
+            let key =
+                spawn_blocking(sys_pacemaker_client::find_key).await.map_err(temporary_failure)?.map_err(refused)?;
             RemoteLink::encrypted(stream, |stream| {
                 Session::with_key(stream, USER, &key, &priorities(), min_prime_bits())
             })
@@ -171,7 +174,10 @@ async fn connect((host, port): (String, u16)) -> Result<(Channel, Greeting), Con
         unanswered: RefCell::default(),
     };
     let name = format!("pacemaker-remote-{host}:{port}");
-    let id = channel.send(registration(Some(&name), true, sys_pcmk::release())).await.map_err(temporary_failure)?;
+    let id = channel
+        .send(registration(Some(&name), true, sys_pacemaker_daemon::release()))
+        .await
+        .map_err(temporary_failure)?;
     loop {
         let message = receive(&channel.link, &mut channel.incoming).await.map_err(temporary_failure)?;
         if message.integer(message.root(), REMOTE_ID) != Some(id) {
@@ -231,7 +237,7 @@ impl Channel {
     /// Marks a message as a request with this id and sends it. Does not wait for the reply.
     async fn send_with_id(&self, mut message: Document, id: i32) -> io::Result<()> {
         set_remote_id(&mut message, id);
-        let text = sys_pcmk::message_text(&message);
+        let text = sys_pacemaker_daemon::message_text(&message);
         self.link.send(&encode_remote(text, u64::from(id.unsigned_abs()))).await
     }
 

@@ -8,7 +8,7 @@ use core_controller::Controller;
 use core_messages::scheduler;
 use core_xml::Document;
 use std::rc::Rc;
-use sys_pcmk::{CALL_TIMEOUT, Connection};
+use sys_pacemaker_daemon::{CALL_TIMEOUT, Connection};
 use tokio::task::spawn_local;
 
 /// Minimum size of the IPC buffer in bytes: the scheduler gets the whole CIB, and answers with the transition.
@@ -25,7 +25,7 @@ pub(crate) async fn serve(machine: Rc<Machine>, requests: Rc<Queue<PlanRequest>>
         let first = requests.next().await;
         // the answers to all earlier ones would be ignored
         let (reference, cib) = requests.take_latest().unwrap_or(first);
-        let request = scheduler::plan(&reference, &cib, sys_pcmk::release());
+        let request = scheduler::plan(&reference, &cib, sys_pacemaker_daemon::release());
         if let Some(known) = &connection
             && known.call(1, &request, CALL_TIMEOUT).await.is_ok()
         {

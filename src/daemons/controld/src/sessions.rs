@@ -5,8 +5,8 @@ use crate::{
     queues::{Queue, Worker},
 };
 use core_controller::SessionRequest;
+use core_ipc::Flags;
 use core_messages::{controller::NACK, executor::ProxyMessage};
-use core_pcmk_ipc::Flags;
 use core_types::Level;
 use core_xml::Document;
 use std::{
@@ -14,7 +14,7 @@ use std::{
     collections::BTreeMap,
     rc::Rc,
 };
-use sys_pcmk::Connection;
+use sys_pacemaker_daemon::Connection;
 
 /// The clients of a remote node, by session. Each has a task that passes its requests on.
 #[derive(Default)]

@@ -3,7 +3,7 @@
 use crate::Kind;
 use clap::Args;
 use std::{ffi::OsString, path::PathBuf};
-use sys_pcmk::arguments::{self, Command};
+use sys_pacemaker_daemon::arguments::{self, Command};
 
 /// Starts, stops and monitors the resources of this node
 #[derive(Args)]

@@ -11,8 +11,8 @@ use core_agents::Invocation;
 use core_executor::{
     Action, ClientIdentity, Executor, Now, OperationId, Relay, RelayAction, RelayedClient, check_watchdog_timeout,
 };
+use core_ipc::ClientId;
 use core_messages::executor::without_output;
-use core_pcmk_ipc::ClientId;
 use core_types::Level;
 use core_xml::Document;
 use nix::errno::Errno;
@@ -20,7 +20,9 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
-use sys_pcmk::{Connections, Delivery, Environment, Logger, Peer, Processes, Request, Service, Unreadable, exit};
+use sys_pacemaker_daemon::{
+    Connections, Delivery, Environment, Logger, Peer, Processes, Request, Service, Unreadable, exit,
+};
 use sys_process::Spawner;
 use tokio::sync::Notify;
 use tokio::task::spawn_local;
@@ -54,10 +56,12 @@ impl Daemon {
         let ended = events.clone();
         let on_end = move |id, exit| ended.add(Event::Ended(id, exit));
         let fencer = Fencer::new(environment.buffer as usize, events.clone(), logger.clone());
-        let (release, connections) = (sys_pcmk::release(), Connections::new(environment, logger.clone()));
+        let (release, connections) = (sys_pacemaker_daemon::release(), Connections::new(environment, logger.clone()));
         let (executor, connections) = match kind {
             Kind::Local => (Executor::new(release), connections.with_configured_limit()),
-            Kind::Remote => (Executor::for_remote_node(release, sys_pcmk::option("node_start_state")), connections),
+            Kind::Remote => {
+                (Executor::for_remote_node(release, sys_pacemaker_daemon::option("node_start_state")), connections)
+            }
         };
         Daemon {
             executor: RefCell::new(executor),
@@ -190,7 +194,7 @@ impl Daemon {
     fn check_watchdog(&self, value: Option<&str>) {
         let sbd = std::env::var("SBD_WATCHDOG_TIMEOUT").ok();
         let (level, text, can_continue) =
-            check_watchdog_timeout(value, sbd.as_deref(), || sys_pcmk::sbd_pid().is_some());
+            check_watchdog_timeout(value, sbd.as_deref(), || sys_pacemaker_daemon::sbd_pid().is_some());
         self.log(level, "pcmk__valid_sbd_timeout", &text);
         if !can_continue {
             // immediately, without carrying out further actions
@@ -265,7 +269,7 @@ impl Service for Daemon {
         let socket = socket.checked_sub(1)?;
         let mut executor = self.executor.borrow_mut();
         let relay = executor.relay()?;
-        let is_admitted = relay.admits(socket) || (relay.admits_sbd(socket) && sys_pcmk::is_sbd(pid));
+        let is_admitted = relay.admits(socket) || (relay.admits_sbd(socket) && sys_pacemaker_daemon::is_sbd(pid));
         (!is_admitted).then_some(Errno::EREMOTEIO)
     }
 
@@ -298,7 +302,7 @@ impl Service for Daemon {
         if self.executor.borrow_mut().relay().is_some_and(|relay| relay.is_sbd(from)) {
             let (message, now) = (request.message.as_ref().ok(), self.connections.clock().now());
             return self.with_relay(|relay| {
-                relay.handle_sbd_request(from, request.awaited_id(), message, sys_pcmk::release(), now);
+                relay.handle_sbd_request(from, request.awaited_id(), message, sys_pacemaker_daemon::release(), now);
             });
         }
         if self.relayed.borrow().contains(&from) {

@@ -10,7 +10,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::rc::Rc;
 use std::time::Duration;
-use sys_pcmk::{CallError, FencerClient, Logger};
+use sys_pacemaker_daemon::{CallError, FencerClient, Logger};
 use tokio::sync::Mutex;
 use tokio::task::spawn_local;
 

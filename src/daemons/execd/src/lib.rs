@@ -25,7 +25,7 @@ use daemon::Daemon;
 use std::os::unix::fs::DirBuilderExt;
 use std::process::ExitCode;
 use std::rc::Rc;
-use sys_pcmk::{Environment, Logger, Service, exit};
+use sys_pacemaker_daemon::{Environment, Logger, Service, exit};
 use sys_process::Spawner;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::spawn_local;
@@ -62,7 +62,7 @@ fn start(kind: Kind, options: Options) -> u8 {
     // before any file is opened: agents do not inherit descriptors that are open now
     let spawner = Spawner::new(agent_environment(&name, &environment));
     let logger = Rc::new(Logger::open(kind.name(), &environment, &options.log_files, options.verbose));
-    sys_pcmk::enter_core_dump_dir(&logger);
+    sys_pacemaker_daemon::enter_core_dump_dir(&logger);
     let code = match spawner {
         Ok(spawner) => serve(kind, options.port, environment, spawner, &logger),
         Err(errno) => {
@@ -77,7 +77,7 @@ fn start(kind: Kind, options: Options) -> u8 {
 /// Returns the changes to the environment for all agents. They set the log for agents' shell functions, and remove what makes a
 /// server believe that systemd started it.
 fn agent_environment(name: &str, environment: &Environment) -> Vec<(String, Option<String>)> {
-    let mut changed = sys_pcmk::log_variables(name, &sys_pcmk::option);
+    let mut changed = sys_pacemaker_daemon::log_variables(name, &sys_pacemaker_daemon::option);
     let file = changed.iter().find(|(name, _)| name == "HA_LOGFILE").filter(|_| environment.debug);
     let debug_log = file.map(|(_, file)| ("HA_DEBUGLOG".to_owned(), file.clone()));
     changed.extend(debug_log);
@@ -103,7 +103,7 @@ fn serve(kind: Kind, port: Option<String>, environment: Environment, spawner: Sp
     let relayed = RELAYED_SOCKETS.iter().map(|(name, _)| *name).filter(|_| kind == Kind::Remote);
     let names: Vec<&str> = [executor::NAME].into_iter().chain(relayed).collect();
     let code = tokio::task::LocalSet::new().block_on(&runtime, async {
-        let sockets = match sys_pcmk::bind(&names, &environment) {
+        let sockets = match sys_pacemaker_daemon::bind(&names, &environment) {
             Ok(sockets) => sockets,
             Err(error) => {
                 let text = format!("Could not start {} IPC server: {error}", executor::NAME);
@@ -127,7 +127,7 @@ fn serve(kind: Kind, port: Option<String>, environment: Environment, spawner: Sp
         let daemon = Rc::new(Daemon::new(kind, environment, spawner, logger.clone()));
         daemon.inherit_work();
         spawn_local(daemon.clone().run_events());
-        sys_pcmk::serve(&daemon, sockets);
+        sys_pacemaker_daemon::serve(&daemon, sockets);
         if let Some(port) = port {
             spawn_local(port.serve(daemon.clone()));
         }

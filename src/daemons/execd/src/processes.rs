@@ -8,7 +8,7 @@ use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::rc::Rc;
-use sys_pcmk::{Logger, Processes, USER};
+use sys_pacemaker_daemon::{Logger, Processes, USER};
 use sys_process::{Input, Program};
 
 /// Starts an agent with its secrets, and returns its process id. If the daemon is root, an unprivileged agent runs as

@@ -15,7 +15,7 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::Duration;
-use sys_pcmk::Logger;
+use sys_pacemaker_daemon::Logger;
 use sys_poll::Readable;
 use sys_process::{Orphan, ProcessIdentity};
 use tokio::task::spawn_local;

@@ -11,7 +11,7 @@ use std::collections::HashMap;
 use std::os::fd::AsFd;
 use std::rc::Rc;
 use std::time::Duration;
-use sys_pcmk::Logger;
+use sys_pacemaker_daemon::Logger;
 use sys_poll::Readable;
 use sys_systemd::{Bus, Received, Reply, TIMEOUT, no_reply};
 use tokio::sync::oneshot;

@@ -1,7 +1,7 @@
 //! What only `pacemaker-remoted` does, on a virtual host. capi/pacemaker/lrmd compares whole sessions with the reference's daemon.
 
+use core_ipc::{StreamDecoder, encode_remote};
 use core_messages::executor::{self, ProxyMessage, ProxyOperation, ProxyRequest, Welcome, payload_of, set_remote_id};
-use core_pcmk_ipc::{StreamDecoder, encode_remote};
 use core_types::Release;
 use core_xml::{Document, Form, Limits};
 use nix::{

@@ -3,7 +3,7 @@
 use clap::Args;
 use core_types::Change;
 use std::{ffi::OsString, path::PathBuf};
-use sys_pcmk::arguments::{self, Command};
+use sys_pacemaker_daemon::arguments::{self, Command};
 
 /// Turns off or restarts nodes that the cluster has lost
 ///
@@ -35,7 +35,7 @@ pub(crate) struct Options {
 /// Reads the arguments. The last one of `-s` and `-c` counts.
 pub(crate) fn parse(words: impl Iterator<Item = OsString>) -> Command<Options> {
     arguments::parse("pacemaker-fenced", words, |own: Arguments, line| {
-        let release = sys_pcmk::nearest_release();
+        let release = sys_pacemaker_daemon::nearest_release();
         if line.has_operand("metadata") {
             return Command::Print(core_fencer::metadata(release));
         }
@@ -64,7 +64,10 @@ mod tests {
         assert_eq!(parsed(&["-s"]), Command::Run(alone));
         let tested = Options { ignores_cib: true, log_files: vec!["/a".into()], verbose: 1, ..Options::default() };
         assert_eq!(parsed(&["-c", "-V", "-l", "/a"]), Command::Run(tested));
-        assert_eq!(parsed(&["Metadata"]), Command::Print(core_fencer::metadata(sys_pcmk::nearest_release())));
+        assert_eq!(
+            parsed(&["Metadata"]),
+            Command::Print(core_fencer::metadata(sys_pacemaker_daemon::nearest_release()))
+        );
         assert!(matches!(parsed(&["other"]), Command::Refuse(_)));
         assert!(matches!(parsed(&["-x"]), Command::Refuse(_)));
     }

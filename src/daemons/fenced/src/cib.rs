@@ -8,8 +8,8 @@ use core_messages::{
 use core_types::Level;
 use std::rc::Rc;
 use std::time::Duration;
-use sys_pcmk::Cib;
-use sys_pcmk::Service;
+use sys_pacemaker_daemon::Cib;
+use sys_pacemaker_daemon::Service;
 
 /// Delay before another attempt to read the CIB.
 const RETRY_DELAY: Duration = Duration::from_secs(1);

@@ -1,15 +1,15 @@
 //! The state that all tasks share, and the execution of the fencer's actions.
 
 use core_fencer::{Action, Address, Agent, AgentExit, ClientIdentity, Fencer, Now, RunId, Settings};
+use core_ipc::ClientId;
 use core_messages::fencer::{NACK, without_output};
-use core_pcmk_ipc::ClientId;
 use core_types::Level;
 use core_xml::{Document, Limits};
 use std::cell::RefCell;
 use std::collections::{HashMap, VecDeque};
 use std::path::Path;
 use std::rc::Rc;
-use sys_pcmk::{
+use sys_pacemaker_daemon::{
     Cluster, ClusterEvent, Connections, Delivery, Environment, Logger, Peer, Processes, Request, Service, reset_host,
 };
 use sys_process::{Input, Program, Spawner};
@@ -69,7 +69,7 @@ impl Daemon {
             is_alone: cluster.is_none(),
             follows_cib,
             sbd_timeout: std::env::var("SBD_WATCHDOG_TIMEOUT").ok(),
-            release: sys_pcmk::release(),
+            release: sys_pacemaker_daemon::release(),
         };
         Daemon {
             fencer: RefCell::new(Fencer::new(settings)),
@@ -128,7 +128,7 @@ impl Daemon {
                 }
                 Action::Send { node, message } => {
                     if let Some(cluster) = &self.cluster {
-                        cluster.send(node.as_deref(), &sys_pcmk::message_text(&message));
+                        cluster.send(node.as_deref(), &sys_pacemaker_daemon::message_text(&message));
                     }
                 }
                 Action::Run(run, agent) => self.start_agent(run, &agent),

@@ -14,7 +14,7 @@ use core_peers::Kind;
 use core_types::Level;
 use daemon::Daemon;
 use std::{io::ErrorKind, process::ExitCode, rc::Rc};
-use sys_pcmk::{Cluster, Environment, Logger, Service, exit};
+use sys_pacemaker_daemon::{Cluster, Environment, Logger, Service, exit};
 use sys_process::Spawner;
 use sys_qb::Server;
 use tokio::signal::unix::{SignalKind, signal};
@@ -32,9 +32,9 @@ fn main() -> ExitCode {
 fn run(options: Options) -> u8 {
     let environment = Environment::read("pacemaker-fenced");
     // before any file is opened: agents do not inherit descriptors that are open now
-    let spawner = Spawner::new(sys_pcmk::log_variables("pacemaker-fenced", &sys_pcmk::option));
+    let spawner = Spawner::new(sys_pacemaker_daemon::log_variables("pacemaker-fenced", &sys_pacemaker_daemon::option));
     let logger = Rc::new(Logger::open(NAME, &environment, &options.log_files, options.verbose));
-    sys_pcmk::enter_core_dump_dir(&logger);
+    sys_pacemaker_daemon::enter_core_dump_dir(&logger);
     let code = match spawner {
         Ok(spawner) => serve(&options, environment, spawner, &logger),
         Err(errno) => {
@@ -81,7 +81,7 @@ fn serve(options: &Options, environment: Environment, spawner: Spawner, logger: 
         };
         let daemon = Rc::new(Daemon::new(environment, spawner, cluster, follows_cib, logger.clone()));
         spawn_local(daemon.clone().handle_exits());
-        sys_pcmk::serve(&daemon, sockets);
+        sys_pacemaker_daemon::serve(&daemon, sockets);
         log(Level::Notice, "Pacemaker fencer successfully started and accepting connections");
         run_until_terminated(&daemon, follows_cib).await
     });
@@ -92,7 +92,7 @@ fn serve(options: &Options, environment: Environment, spawner: Spawner, logger: 
 
 /// Opens the socket. Returns the exit code if this fails.
 fn bind(environment: &Environment, logger: &Logger) -> Result<Vec<Server>, u8> {
-    sys_pcmk::bind(&[fencer::NAME], environment).map_err(|error| {
+    sys_pacemaker_daemon::bind(&[fencer::NAME], environment).map_err(|error| {
         if error.kind() == ErrorKind::AddrInUse {
             logger.log(Level::Error, "main", "pacemaker-fenced is already active, aborting startup");
             return exit::OK;

@@ -1,9 +1,9 @@
 //! The socket for clients. Each connection has a task, so a client that floods or does not read delays nobody else.
 
 use crate::{disk::Disk, failure::Failure};
-use core_hb_engine::Input;
-use core_hb_message::{Compression, Message, decode, encode, frame, kind, paths};
-use core_hb_messaging::{ClientId, Credentials, is_sequenced};
+use core_heartbeat_engine::Input;
+use core_heartbeat_message::{Compression, Message, decode, encode, frame, kind, paths};
+use core_heartbeat_messaging::{ClientId, Credentials, is_sequenced};
 use core_types::Level;
 use nix::sys::signal::Signal;
 use nix::sys::stat::{Mode, umask};

@@ -1,9 +1,9 @@
 //! Reads the configuration and resolves its names, and keeps the node's identity on disk.
 
 use crate::{arguments::Arguments, children::Command, failure::Failure, media::Plan};
-use core_hb_config::{Config, GenerationSource, Manager, Problem, Resources, UuidSource, parse_authkeys};
-use core_hb_message::{Keys, NodeName, Uuid, paths};
-use core_hb_messaging::{Identity, Permitted};
+use core_heartbeat_config::{Config, GenerationSource, Manager, Problem, Resources, UuidSource, parse_authkeys};
+use core_heartbeat_message::{Keys, NodeName, Uuid, paths};
+use core_heartbeat_messaging::{Identity, Permitted};
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::MetadataExt;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -83,7 +83,7 @@ impl Files {
     pub(crate) fn next_identity(&self) -> Result<Identity, Failure> {
         let uuid = match self.config.uuidfrom {
             UuidSource::File => stored_uuid()?,
-            UuidSource::NodeName => sys_hb_daemon::uuid_from_name(self.node.as_str()),
+            UuidSource::NodeName => sys_heartbeat_daemon::uuid_from_name(self.node.as_str()),
         };
         Ok(Identity { name: self.node.clone(), uuid, generation: next_generation(self.config.hbgenmethod)? })
     }
@@ -104,7 +104,7 @@ fn read_resources(config: &Config) -> Result<Option<Resources>, Failure> {
     let path = path_of("haresources");
     let resources = Resources::parse(&path, &read(&path)?, config)?;
     match resources.groups() {
-        _ if core_hb_engine::manages_resources(config) => Ok(Some(resources)),
+        _ if core_heartbeat_engine::manages_resources(config) => Ok(Some(resources)),
         [] => Ok(None),
         [first, ..] => {
             Err(resources.problem(first, "groups are safe with at most two nodes; see heartbeat-convert(8)").into())

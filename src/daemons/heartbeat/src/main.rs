@@ -1,4 +1,4 @@
-//! Heartbeat's daemon. It passes media, clients, scripts and signals to `core_hb_engine`, and carries out its actions.
+//! Heartbeat's daemon. It passes media, clients, scripts and signals to `core_heartbeat_engine`, and carries out its actions.
 //! Counterpart: all processes of `heartbeat` (3.0.6).
 #![forbid(unsafe_code)]
 

@@ -1,12 +1,12 @@
 //! Runs a serial line. It is far slower than UDP, so it drops messages rather than delay heartbeats. Peers request them again.
 
 use crate::disk::{Disk, Health};
-use core_hb_engine::Input;
-use core_hb_message::{TextStream, kind};
-use core_hb_messaging::Packet;
+use core_heartbeat_engine::Input;
+use core_heartbeat_message::{TextStream, kind};
+use core_heartbeat_messaging::Packet;
 use std::time::{Duration, Instant};
 use std::{convert::Infallible, io, rc::Rc};
-use sys_hb_daemon::SerialLine;
+use sys_heartbeat_daemon::SerialLine;
 use sys_poll::Readable;
 use tokio::sync::mpsc::{Sender, UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::time::sleep;

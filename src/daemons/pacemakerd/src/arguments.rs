@@ -3,7 +3,7 @@
 use crate::features;
 use clap::Args;
 use std::ffi::OsString;
-use sys_pcmk::arguments::{self, Command};
+use sys_pacemaker_daemon::arguments::{self, Command};
 
 /// Starts, watches and stops the daemons that manage resources on this node
 #[derive(Args)]
@@ -47,9 +47,9 @@ pub(crate) fn parse(words: impl Iterator<Item = OsString>) -> Command<Options> {
             Command::Run(Options { verbose: line.verbose, stops: own.shutdown, is_standby: own.standby })
         } else if own.output_as == "xml" {
             let request = format!("pacemakerd {}", words.join(" ".as_ref()).display());
-            Command::Print(features::xml(&request, sys_pcmk::nearest_release()))
+            Command::Print(features::xml(&request, sys_pacemaker_daemon::nearest_release()))
         } else {
-            Command::Print(features::text(sys_pcmk::nearest_release()))
+            Command::Print(features::text(sys_pacemaker_daemon::nearest_release()))
         }
     })
 }

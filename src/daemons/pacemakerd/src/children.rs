@@ -1,11 +1,11 @@
 //! The daemons' processes and sockets.
 
+use core_ipc::BUFFER_DEFAULT;
 use core_launcher::{CHECK_TIMEOUT, Daemon, Liveness, ProcessExit, Signal};
-use core_pcmk_ipc::BUFFER_DEFAULT;
 use core_types::paths::{DAEMON_PROGRAMS, RUNTIME};
 use core_values::is_true;
 use std::time::Instant;
-use sys_pcmk::USER;
+use sys_pacemaker_daemon::USER;
 use sys_process::{Exit, Watched};
 use sys_qb::Client;
 use tokio::task::spawn_blocking;
@@ -42,7 +42,7 @@ pub(crate) fn start(daemon: Daemon, environment: &[(String, String)]) -> std::io
         None => return Err(std::io::Error::other(format!("there is no user {USER}"))),
     };
     let path = format!("{DAEMON_PROGRAMS}/{}", definition.name);
-    let valgrind = valgrind_command(definition.name, sys_pcmk::option);
+    let valgrind = valgrind_command(definition.name, sys_pacemaker_daemon::option);
     let program: Vec<&str> = valgrind.iter().chain([&path]).map(String::as_str).collect();
     Watched::start(&program, environment, user)
 }

@@ -4,8 +4,8 @@ use core_cfg::wire::shutdown;
 use core_types::{CsError, Level};
 use core_values::is_true;
 use std::{rc::Rc, sync::Arc, time::Duration};
-use sys_client::{Dispatch, cfg::Cfg, cmap::Cmap, cpg::Cpg};
-use sys_pcmk::{GROUP, Logger};
+use sys_corosync::{Dispatch, cfg::Cfg, cmap::Cmap, cpg::Cpg};
+use sys_pacemaker_daemon::{GROUP, Logger};
 use sys_poll::Readable;
 use tokio::{
     task::spawn_blocking,

@@ -1,12 +1,12 @@
 //! The daemon: carries out what the launcher decides, and answers clients.
 
 use crate::{children, corosync};
+use core_ipc::ClientId;
 use core_launcher::{Action, DAEMONS, Daemon as Child, Launcher, Liveness, Now, Settings};
 use core_messages::{
     cib::Acknowledgement,
     launcher::{ACK, ACK_INVALID, ACK_PENDING, NACK, Request, pong, stopping},
 };
-use core_pcmk_ipc::ClientId;
 use core_types::Level;
 use core_values::{is_true, parse_millis};
 use std::{
@@ -15,7 +15,7 @@ use std::{
     rc::Rc,
     time::Duration,
 };
-use sys_pcmk::{Clock, Connections, Delivery, Environment, Logger, Peer, Service, exit, option, sbd_pid};
+use sys_pacemaker_daemon::{Clock, Connections, Delivery, Environment, Logger, Peer, Service, exit, option, sbd_pid};
 use sys_poll::Readable;
 use sys_process::Watched;
 use tokio::{sync::Notify, task::spawn_local};
@@ -100,7 +100,10 @@ impl Daemon {
             Action::Start(child) => {
                 let mut variables = self.variables.clone();
                 // a daemon that restarts after an upgrade of the packages must agree with the others
-                variables.push((sys_pcmk::RELEASE_VARIABLE.to_owned(), sys_pcmk::release().to_string()));
+                variables.push((
+                    sys_pacemaker_daemon::RELEASE_VARIABLE.to_owned(),
+                    sys_pacemaker_daemon::release().to_string(),
+                ));
                 if self.launcher.borrow().is_restarting() {
                     variables.push(("PCMK_respawned".to_owned(), "true".to_owned()));
                 }
@@ -120,7 +123,7 @@ impl Daemon {
             Action::Check(child) => self.check(child),
             Action::Adopt(child, pid) => drop(self.adopt(child, pid)),
             Action::StopCorosync => self.stops_corosync.set(true),
-            Action::Reset(origin) => sys_pcmk::reset_host(origin, &self.logger),
+            Action::Reset(origin) => sys_pacemaker_daemon::reset_host(origin, &self.logger),
             Action::Exit(code) => self.exit_code.set(self.exit_code.get().or(Some(code))),
             Action::Log(line) => self.log(line.level, line.function, &line.text),
         }
@@ -176,7 +179,7 @@ impl Daemon {
     pub(crate) async fn adopt_running(self: &Rc<Daemon>) -> Result<(), u8> {
         for child in DAEMONS {
             let (liveness, server) = children::check_liveness(child, None).await;
-            match (liveness, server.or_else(|| sys_pcmk::find_process(child.definition().name))) {
+            match (liveness, server.or_else(|| sys_pacemaker_daemon::find_process(child.definition().name))) {
                 (Liveness::Foreign, _) => {
                     let text = format!("The socket of {} belongs to another program", child.definition().name);
                     self.log(Level::Critical, "find_and_track_existing_processes", &text);
@@ -254,7 +257,7 @@ impl Service for Daemon {
         self.with_launcher(|launcher, _| launcher.client_left(peer.pid));
     }
 
-    fn handle_request(self: &Rc<Daemon>, request: sys_pcmk::Request) {
+    fn handle_request(self: &Rc<Daemon>, request: sys_pacemaker_daemon::Request) {
         const FUNCTION: &str = "pcmk_ipc_dispatch";
         let from = request.client;
         let Some(client) = self.connections.peer(from) else { return };
@@ -273,7 +276,7 @@ impl Service for Daemon {
                     self.connections.send(
                         from,
                         Delivery::Event,
-                        &pong(&message, state.name(), last_success, sys_pcmk::release()),
+                        &pong(&message, state.name(), last_success, sys_pacemaker_daemon::release()),
                     );
                 }
             }
@@ -282,7 +285,7 @@ impl Service for Daemon {
                 self.connections.send(
                     from,
                     Delivery::Event,
-                    &stopping(&message, client.is_privileged, sys_pcmk::release()),
+                    &stopping(&message, client.is_privileged, sys_pacemaker_daemon::release()),
                 );
                 let text = format!("Shutting down in response to IPC request from process {}", client.pid);
                 if client.is_privileged {

@@ -7,7 +7,7 @@ use std::{
     io,
     os::unix::fs::{DirBuilderExt, chown},
 };
-use sys_pcmk::{Logger, USER};
+use sys_pacemaker_daemon::{Logger, USER};
 
 const FOLDERS: [&str; 6] =
     [paths::RUNTIME, paths::STATE, paths::CORES, paths::BLACKBOXES, paths::SCHEDULER_INPUTS, paths::CIB];

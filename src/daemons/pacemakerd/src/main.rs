@@ -17,7 +17,7 @@ use core_messages::launcher;
 use core_types::Level;
 use daemon::Daemon;
 use std::{process::ExitCode, rc::Rc};
-use sys_pcmk::{Environment, Logger, exit};
+use sys_pacemaker_daemon::{Environment, Logger, exit};
 use tokio::signal::unix::{SignalKind, signal};
 
 /// Name of the program.
@@ -60,12 +60,12 @@ async fn serve(environment: Environment, logger: &Rc<Logger>, options: &Options)
         return exit::FATAL;
     }
     let Some(debug) = corosync::read_settings(logger).await else { return exit::UNAVAILABLE };
-    log(Level::Notice, &format!("Starting Pacemaker {}", sys_pcmk::release().version()));
+    log(Level::Notice, &format!("Starting Pacemaker {}", sys_pacemaker_daemon::release().version()));
     if let Err(error) = folders::create(logger) {
         log(Level::Error, &error);
         return exit::NO_USER;
     }
-    let sockets = match sys_pcmk::bind(&[launcher::NAME], &environment) {
+    let sockets = match sys_pacemaker_daemon::bind(&[launcher::NAME], &environment) {
         Ok(sockets) => sockets,
         Err(error) => {
             log(Level::Critical, &format!("Could not start {} IPC server: {error}", launcher::NAME));
@@ -79,7 +79,7 @@ async fn serve(environment: Environment, logger: &Rc<Logger>, options: &Options)
         return exit::FATAL;
     };
     let daemon = Rc::new(Daemon::new(environment, logger.clone(), options.is_standby, debug));
-    sys_pcmk::serve(&daemon, sockets);
+    sys_pacemaker_daemon::serve(&daemon, sockets);
     if let Err(code) = daemon.adopt_running().await {
         return code;
     }
@@ -98,7 +98,7 @@ async fn serve(environment: Environment, logger: &Rc<Logger>, options: &Options)
             _ = terminate.recv() => daemon.stop(),
             _ = interrupt.recv() => daemon.stop(),
             _ = hangup.recv() => log(Level::Info, "Ignoring signal Hangup (1)"),
-            _ = quit.recv() => sys_pcmk::reset_host("pcmk_sigquit", logger),
+            _ = quit.recv() => sys_pacemaker_daemon::reset_host("pcmk_sigquit", logger),
         }
     }
 }

@@ -1,10 +1,10 @@
 //! The instance of pacemakerd that may already run.
 
+use core_ipc::BUFFER_DEFAULT;
 use core_messages::launcher;
-use core_pcmk_ipc::BUFFER_DEFAULT;
 use core_xml::Document;
 use std::time::Duration;
-use sys_pcmk::{Connection, exit};
+use sys_pacemaker_daemon::{Connection, exit};
 use tokio::{sync::Notify, time::timeout};
 
 /// Time in which the running instance must acknowledge a request.
@@ -21,7 +21,7 @@ fn request(task: &str) -> Document {
     for (name, value) in [
         ("origin", "do_pacemakerd_api_call"),
         ("t", "crmd"),
-        ("version", &sys_pcmk::release().feature_set().to_string()),
+        ("version", &sys_pacemaker_daemon::release().feature_set().to_string()),
         ("subt", "request"),
         ("reference", &reference),
         ("crm_task", task),

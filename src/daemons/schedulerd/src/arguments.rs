@@ -2,7 +2,7 @@
 
 use clap::Args;
 use std::ffi::OsString;
-use sys_pcmk::arguments::{self, Command};
+use sys_pacemaker_daemon::arguments::{self, Command};
 
 /// Plans the actions that bring the cluster to its configured state
 ///
@@ -14,7 +14,7 @@ struct Arguments;
 pub(crate) fn parse(words: impl Iterator<Item = OsString>) -> Command<u8> {
     arguments::parse("pacemaker-schedulerd", words, |Arguments, line| {
         if line.has_operand("metadata") {
-            return Command::Print(core_status::metadata(sys_pcmk::nearest_release()));
+            return Command::Print(core_status::metadata(sys_pacemaker_daemon::nearest_release()));
         }
         line.run_without_operands(line.verbose)
     })
@@ -31,7 +31,7 @@ mod tests {
     #[test]
     fn the_manual_page_has_each_cluster_option_with_its_default() {
         let page = include_str!("../../../../man/pacemaker-schedulerd.7").replace('\\', "");
-        let metadata = core_status::metadata(sys_pcmk::nearest_release());
+        let metadata = core_status::metadata(sys_pacemaker_daemon::nearest_release());
         let parameters: Vec<&str> = metadata.split("<parameter name=\"").skip(1).collect();
         assert!(!parameters.is_empty());
         for parameter in parameters {

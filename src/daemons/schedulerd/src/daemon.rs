@@ -1,8 +1,8 @@
 //! The state that all clients share, and the handling of their requests.
 
 use crate::inputs::{ERRORS, Inputs, OTHERS, Unsaved, WARNINGS};
+use core_ipc::ClientId;
 use core_messages::scheduler::{ACK, ACK_INVALID, NACK, Request, is_follow_up, reply};
-use core_pcmk_ipc::ClientId;
 use core_scheduler::{Settings, first_transition, schedule};
 use core_schema::{Acceptance, Schemas};
 use core_status::{Input, Options, Status};
@@ -13,7 +13,7 @@ use std::{
     collections::HashSet,
     rc::Rc,
 };
-use sys_pcmk::{Connections, Delivery, Environment, Logger, Service};
+use sys_pacemaker_daemon::{Connections, Delivery, Environment, Logger, Service};
 use sys_xml::Folder;
 
 /// The reference's function that plans transitions.
@@ -35,7 +35,7 @@ pub(crate) struct Daemon {
 
 impl Daemon {
     pub(crate) fn new(environment: Environment, logger: Rc<Logger>) -> Daemon {
-        let release = sys_pcmk::release();
+        let release = sys_pacemaker_daemon::release();
         let schemas = Folder::of_host(|reason| logger.log(Level::Error, "crm_schema_init", &reason));
         Daemon {
             connections: Connections::new(environment, logger.clone()),
@@ -58,7 +58,7 @@ impl Daemon {
             (false, false) => (OTHERS, Level::Notice, ""),
         };
         let limit = outcome.options.as_ref().and_then(|options| options.text(series.option));
-        let time = sys_pcmk::time_of_day().as_secs();
+        let time = sys_pacemaker_daemon::time_of_day().as_secs();
         let mut inputs = self.inputs.borrow_mut();
         let is_calm = is_follow_up(request) && outcome.graph.first_child(outcome.graph.root()).is_none();
         let slot = if is_calm { Err(inputs.skip()) } else { inputs.reserve(&cib, series, limit) };
@@ -178,7 +178,7 @@ impl Service for Daemon {
         self.longest_message.get()
     }
 
-    fn handle_request(self: &Rc<Daemon>, received: sys_pcmk::Request) {
+    fn handle_request(self: &Rc<Daemon>, received: sys_pacemaker_daemon::Request) {
         let (from, message) = (received.client, &received.message);
         let request = message.as_ref().map(Request::of);
         let ack = match request {

@@ -12,7 +12,7 @@ use core_messages::scheduler;
 use core_types::{Level, paths};
 use daemon::Daemon;
 use std::{process::ExitCode, rc::Rc};
-use sys_pcmk::{Environment, Logger, exit};
+use sys_pacemaker_daemon::{Environment, Logger, exit};
 use tokio::signal::unix::{SignalKind, signal};
 
 /// Name of the daemon.
@@ -28,7 +28,7 @@ fn run(verbose: u8) -> u8 {
     sys_os::limit_malloc_retention();
     let environment = Environment::read("pacemaker-schedulerd");
     let logger = Rc::new(Logger::open(NAME, &environment, &[], verbose));
-    sys_pcmk::enter_core_dump_dir(&logger);
+    sys_pacemaker_daemon::enter_core_dump_dir(&logger);
     let code = serve(environment, &logger);
     logger.log(Level::Info, "crm_exit", &format!("Exiting pacemaker-schedulerd | with status {code}"));
     code
@@ -50,7 +50,7 @@ fn serve(environment: Environment, logger: &Rc<Logger>) -> u8 {
         }
     };
     tokio::task::LocalSet::new().block_on(&runtime, async {
-        let sockets = match sys_pcmk::bind(&[scheduler::NAME], &environment) {
+        let sockets = match sys_pacemaker_daemon::bind(&[scheduler::NAME], &environment) {
             Ok(sockets) => sockets,
             Err(error) => {
                 log(Level::Error, &format!("Could not start {} IPC server: {error}", scheduler::NAME));
@@ -62,7 +62,7 @@ fn serve(environment: Environment, logger: &Rc<Logger>) -> u8 {
             log(Level::Error, "Could not install signal handlers");
             return exit::FATAL;
         };
-        sys_pcmk::serve(&Rc::new(Daemon::new(environment, logger.clone())), sockets);
+        sys_pacemaker_daemon::serve(&Rc::new(Daemon::new(environment, logger.clone())), sockets);
         log(Level::Notice, "Pacemaker scheduler successfully started and accepting connections");
         terminate.recv().await;
         let number = nix::sys::signal::Signal::SIGTERM as i32;

@@ -1,7 +1,7 @@
 //! Sends the same CIBs to Systole's daemon and the reference's on virtual hosts, and compares their replies. Skipped without root
 //! or Debian's packages.
 
-use core_pcmk_ipc::{Flags, TEXT_MAX, decode, encode};
+use core_ipc::{Flags, TEXT_MAX, decode, encode};
 use core_xml::{Document, Form, Limits};
 use std::{
     fs,

@@ -6,8 +6,8 @@ use crate::{
     events::Input,
     part::Part,
 };
+use core_ipc::ClientId;
 use core_launcher::Launcher;
-use core_pcmk_ipc::ClientId;
 use core_types::Release;
 use core_xml::Document;
 use scenario::{Resource, Role};

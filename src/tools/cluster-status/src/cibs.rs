@@ -6,7 +6,7 @@ use core_types::leading_integer;
 use core_values::DateTime;
 use core_xml::Document;
 use std::{path::Path, time::Duration};
-use sys_pcmk::Cib;
+use sys_pacemaker_daemon::Cib;
 use sys_xml::Folder;
 use tokio::time::timeout;
 
@@ -23,7 +23,7 @@ pub(crate) const HANGING: &str = "Pacemaker's CIB manager on this node does not 
 /// Returns the scheduler's input for the host's release, or for the cluster's if that is newer.
 pub(crate) fn input_of(cib: Document, now: DateTime) -> Input {
     let feature_set = cib.attribute(cib.root(), "crm_feature_set").unwrap_or_default();
-    let release = sys_pcmk::nearest_release().for_feature_set(feature_set);
+    let release = sys_pacemaker_daemon::nearest_release().for_feature_set(feature_set);
     Input::new(cib, now, release)
 }
 

@@ -3,7 +3,7 @@
 use core_diagnosis::{NetworkFault, Votes};
 use core_types::{INTERFACE_MAX, mar::track};
 use std::time::{Duration, Instant};
-use sys_client::{
+use sys_corosync::{
     cfg::Cfg,
     cmap::Cmap,
     quorum::{Membership, Model, Quorum},

@@ -3,7 +3,7 @@
 use crate::cibs::{BUFFER, NAME};
 use core_messages::fencer::{self, Call, Details, Event, HistoryEntry, Notification, Options, Request};
 use std::time::Duration;
-use sys_pcmk::FencerClient;
+use sys_pacemaker_daemon::FencerClient;
 use tokio::{sync::Notify, time::timeout};
 
 /// The number of the message that asks for the history. Lower ones are for the registration and the subscriptions.

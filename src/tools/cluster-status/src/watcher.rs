@@ -31,7 +31,7 @@ use std::{
     time::{Duration, Instant},
 };
 use sys_os::thread_time;
-use sys_pcmk::Cib;
+use sys_pacemaker_daemon::Cib;
 use tokio::{
     sync::{Notify, broadcast, mpsc, oneshot, watch},
     time::{sleep, timeout},

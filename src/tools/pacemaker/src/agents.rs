@@ -20,8 +20,8 @@ use std::{
     time::Duration,
 };
 use sys_agents::{Catalogue, plugins};
-use sys_pcmk_client::RequestError;
-use sys_pcmk_client::nearest_release;
+use sys_pacemaker_client::RequestError;
+use sys_pacemaker_client::nearest_release;
 use sys_process::{Child, Exit, Input, OUTPUT_MAX, Program, SpawnError, Spawner, Stream};
 
 /// Time limit for metadata, and for an answer of systemd.

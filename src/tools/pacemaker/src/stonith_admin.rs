@@ -21,7 +21,7 @@ use std::{
     time::{Duration, Instant},
 };
 use sys_agents::plugins;
-use sys_pcmk_client::RequestError;
+use sys_pacemaker_client::RequestError;
 
 /// Time limit for a connection. A request to fence also waits that long for a fencer that starts.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(18);

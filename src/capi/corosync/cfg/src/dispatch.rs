@@ -5,7 +5,7 @@ use capi_ffi::{Events, Frame};
 use core_types::CsError;
 use std::os::fd::RawFd;
 use std::sync::Arc;
-use sys_client::{Dispatch, Flow};
+use sys_corosync::{Dispatch, Flow};
 
 /// The events of this library.
 struct CfgEvents;

@@ -8,8 +8,8 @@ use core_types::mar::NAME_MAX;
 use std::ffi::c_char;
 use std::os::fd::RawFd;
 use std::sync::Arc;
-use sys_client::cmap::EventValue;
-use sys_client::{Dispatch, Flow};
+use sys_corosync::cmap::EventValue;
+use sys_corosync::{Dispatch, Flow};
 
 /// The events of this library.
 struct CmapEvents;

@@ -6,7 +6,7 @@ use core_types::CsError;
 use core_types::mar::NAME_MAX;
 use std::ffi::{c_char, c_int, c_void};
 use std::sync::Arc;
-use sys_client::cmap::Cmap;
+use sys_corosync::cmap::Cmap;
 
 /// The connection of a `cmap_handle_t`.
 pub(crate) struct Connection {

@@ -8,8 +8,8 @@ use core_types::{CsError, RingId};
 use std::ffi::c_void;
 use std::os::fd::RawFd;
 use std::sync::Arc;
-use sys_client::cpg::{Bytes, Event};
-use sys_client::{Dispatch, Flow};
+use sys_corosync::cpg::{Bytes, Event};
+use sys_corosync::{Dispatch, Flow};
 
 /// The events of this library.
 struct CpgEvents;

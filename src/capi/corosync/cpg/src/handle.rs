@@ -8,7 +8,7 @@ use core_types::CsError;
 use std::collections::BTreeMap;
 use std::ffi::{c_int, c_void};
 use std::sync::{Arc, Mutex, PoisonError};
-use sys_client::cpg::{ATOMIC_MAX, Cpg};
+use sys_corosync::cpg::{ATOMIC_MAX, Cpg};
 
 /// `CPG_MODEL_V1`, the only supported model.
 const MODEL_V1: u32 = 1;

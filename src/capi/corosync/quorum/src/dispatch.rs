@@ -6,8 +6,8 @@ use capi_ffi::{CRingId, Events, Frame};
 use core_types::CsError;
 use std::os::fd::RawFd;
 use std::sync::Arc;
-use sys_client::quorum::Event;
-use sys_client::{Dispatch, Flow};
+use sys_corosync::quorum::Event;
+use sys_corosync::{Dispatch, Flow};
 
 /// The events of this library.
 struct QuorumEvents;

@@ -5,7 +5,7 @@ use capi_ffi::{HandleState, Handles};
 use core_types::CsError;
 use std::ffi::{c_int, c_void};
 use std::sync::Arc;
-use sys_client::quorum::{Model, Quorum};
+use sys_corosync::quorum::{Model, Quorum};
 
 /// The connection of a `quorum_handle_t`.
 pub(crate) struct Connection {

@@ -4,7 +4,7 @@ use crate::state::Recovery;
 use core_types::CsError;
 use std::ffi::c_int;
 use std::time::{SystemTime, UNIX_EPOCH};
-use sys_client::cmap::Cmap;
+use sys_corosync::cmap::Cmap;
 
 /// `CMAP_VALUETYPE_UINT64`.
 const UINT64: u8 = 8;

@@ -4,7 +4,7 @@ use core_quorum::wire::track;
 use core_types::CsError;
 use std::os::fd::BorrowedFd;
 use std::sync::atomic::{AtomicBool, Ordering};
-use sys_client::{
+use sys_corosync::{
     Dispatch,
     quorum::{Event, Model, Quorum as Service},
 };

@@ -7,8 +7,8 @@ use core_types::CsError;
 use core_votequorum::wire::ipc::ListedNode;
 use std::os::fd::RawFd;
 use std::sync::Arc;
-use sys_client::votequorum::Event;
-use sys_client::{Dispatch, Flow};
+use sys_corosync::votequorum::Event;
+use sys_corosync::{Dispatch, Flow};
 
 /// The events of this library.
 struct VotequorumEvents;

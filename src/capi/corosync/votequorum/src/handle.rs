@@ -5,7 +5,7 @@ use capi_ffi::{HandleState, Handles};
 use core_types::CsError;
 use std::ffi::{c_int, c_void};
 use std::sync::Arc;
-use sys_client::votequorum::Votequorum;
+use sys_corosync::votequorum::Votequorum;
 
 /// The connection of a `votequorum_handle_t`.
 pub(crate) struct Connection {

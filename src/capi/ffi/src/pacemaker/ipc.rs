@@ -3,14 +3,14 @@
 //! Counterpart: `lib/common/ipc_client.c` (2.1.5). Each request has an id. A reply with another id is a late one and is dropped.
 //! After a timeout, no request is sent until the late reply has arrived.
 
-use core_pcmk_ipc::{DecodeError, Flags, Format, Message, TEXT_MAX, decode};
+use core_ipc::{DecodeError, Flags, Format, Message, TEXT_MAX, decode};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use std::cell::RefCell;
 use std::ffi::CStr;
 use std::os::fd::{BorrowedFd, RawFd};
 use std::time::{Duration, Instant};
-use sys_pcmk_client::{ConnectError, ReplyError, encode_request, receive_reply};
+use sys_pacemaker_client::{ConnectError, ReplyError, encode_request, receive_reply};
 use sys_qb::Client;
 
 const SEND: &CStr = c"crm_ipc_send";
@@ -57,7 +57,7 @@ impl Ipc {
     /// # Errors
     /// An errno if the service can't be reached. `ECONNABORTED` if it is not a daemon of pacemaker.
     pub fn connect(service: &str, least: usize) -> Result<Ipc, Errno> {
-        let client = sys_pcmk_client::connect(service, least).map_err(|error| match error {
+        let client = sys_pacemaker_client::connect(service, least).map_err(|error| match error {
             ConnectError::System(errno) => {
                 let number = errno as i32;
                 crate::log!(
@@ -170,7 +170,7 @@ impl Ipc {
             Errno::EMSGSIZE
         })?;
         let limit = timeout.map(|timeout| Instant::now() + timeout + Duration::from_secs(1));
-        sys_pcmk_client::send_request(&self.client, &bytes, limit)?;
+        sys_pacemaker_client::send_request(&self.client, &bytes, limit)?;
         Ok(self.last_id)
     }
 

@@ -1,10 +1,10 @@
 //! The state behind a token.
 
 use crate::membership::Delivery;
-use core_ccm_client::Tracker;
+use core_heartbeat_client::ccm::Tracker;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::{ffi::c_void, io, os::fd::RawFd, time::Instant};
-use sys_ccm::{Connection, FIRST_TIMEOUT};
+use sys_heartbeat_client::ccm::{Connection, FIRST_TIMEOUT};
 
 /// A pointer to an `oc_ev_callback_t`.
 pub(crate) type Callback =

@@ -2,10 +2,10 @@
 
 use crate::tracking::{Listener, Scope};
 use crate::types::{CCallbacks, Error};
-use core_ccm_client::{EventKind, Snapshot, Tracker};
+use core_heartbeat_client::ccm::{EventKind, Snapshot, Tracker};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::{os::fd::RawFd, time::Instant};
-use sys_ccm::{Connection, FIRST_TIMEOUT};
+use sys_heartbeat_client::ccm::{Connection, FIRST_TIMEOUT};
 
 /// The membership that any handle has read last, for the function that takes no handle.
 static LATEST: Mutex<Option<Arc<Snapshot>>> = Mutex::new(None);

@@ -1,7 +1,7 @@
 //! libplumb's `IPC_Channel`, as `clplumbing/ipc.h` declares it. The structures here end after the last field that is used.
 
 use crate::message::{HA_OK, HaMsg};
-use core_hb_message::paths;
+use core_heartbeat_message::paths;
 use glib_sys::{GHashTable, gboolean};
 use std::{
     ffi::{CString, c_char, c_int, c_uint, c_void},
@@ -9,7 +9,7 @@ use std::{
     os::fd::{BorrowedFd, RawFd},
     ptr::{NonNull, null_mut},
 };
-use sys_hb_client::Transport;
+use sys_heartbeat_client::Transport;
 
 const IPC_OK: c_int = 0;
 const IPC_INTR: c_int = 3;

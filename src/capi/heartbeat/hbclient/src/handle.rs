@@ -9,8 +9,8 @@ use crate::{
     message::{HaMsg, Owned},
     text::{LAST_ERROR, invalid, lasting},
 };
-use core_hb_client::{Numbering, Settings};
-use core_hb_message::{Message, api::Request, field};
+use core_heartbeat_client::{Numbering, Settings};
+use core_heartbeat_message::{Message, api::Request, field};
 use std::{
     cell::{Cell, RefCell, RefMut},
     ffi::c_void,
@@ -19,7 +19,7 @@ use std::{
     rc::Rc,
     str::FromStr,
 };
-use sys_hb_client::{Client, Transport};
+use sys_heartbeat_client::{Client, Transport};
 
 /// The number of signals that end a blocking read. Programs for the reference survive a single one, such as `SIGCHLD`.
 const SIGNALS_MAX: usize = 2;

@@ -1,6 +1,6 @@
 //! The C strings that cross the library's border.
 
-use core_hb_message::NodeName;
+use core_heartbeat_message::NodeName;
 use std::{
     cell::Cell,
     collections::BTreeSet,

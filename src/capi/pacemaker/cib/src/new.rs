@@ -12,7 +12,7 @@ use std::ffi::{CStr, OsStr, c_char};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::ptr::null_mut;
-use sys_pcmk_client::Address;
+use sys_pacemaker_client::Address;
 
 /// Creates the `cib_t` that the environment selects: a shadow CIB, a file, another host's manager, or by default this host's
 /// manager.

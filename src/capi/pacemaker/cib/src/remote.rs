@@ -23,7 +23,7 @@ use std::ffi::{CStr, CString, c_char, c_int, c_uint};
 use std::ptr::null_mut;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
-use sys_pcmk_client::Address;
+use sys_pacemaker_client::Address;
 use sys_xml::node::XmlNode;
 
 /// Timeout for the reply to a login.

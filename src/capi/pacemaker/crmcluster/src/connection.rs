@@ -16,7 +16,7 @@ use std::{
     ptr::without_provenance_mut,
     sync::atomic::{AtomicUsize, Ordering},
 };
-use sys_cluster::{ATTEMPTS, retry_while_busy};
+use sys_pacemaker_client::cluster::{ATTEMPTS, retry_while_busy};
 
 /// `G_PRIORITY_MEDIUM`.
 const PRIORITY: c_int = glib_sys::G_PRIORITY_HIGH / 2;

@@ -7,7 +7,7 @@ use std::{
     ffi::c_int,
     ptr::{null, null_mut},
 };
-use sys_cluster::retry_while_busy;
+use sys_pacemaker_client::cluster::retry_while_busy;
 
 /// A handle of libcpg that is finalized on drop.
 #[derive(Debug)]

@@ -5,7 +5,7 @@ use std::ffi::{CStr, c_int, c_uint};
 use std::ptr::NonNull;
 use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
-use sys_pcmk_client::{KeyLocation, key_locations, read_key};
+use sys_pacemaker_client::{KeyLocation, key_locations, read_key};
 
 /// How long a key is used before its file is read again.
 const CACHE_LIFETIME: Duration = Duration::from_secs(60);

@@ -22,7 +22,7 @@ use std::rc::Rc;
 use std::sync::Once;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::{Duration, Instant};
-use sys_pcmk_client::{Connect, connect_tcp, nearest_release};
+use sys_pacemaker_client::{Connect, connect_tcp, nearest_release};
 use sys_tls::{Certificates, Identity};
 
 /// The TLS identity of this client (`DEFAULT_REMOTE_USERNAME`).

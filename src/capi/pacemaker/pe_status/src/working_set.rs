@@ -27,7 +27,7 @@ const FEATURE_SET_OF_3: &str = "3.20.0";
 
 /// Returns the host's release, but none that is older than the library's generation.
 pub(crate) fn release() -> Release {
-    let release = sys_pcmk_client::nearest_release();
+    let release = sys_pacemaker_client::nearest_release();
     if cfg!(pacemaker_3) { release.for_feature_set(FEATURE_SET_OF_3) } else { release }
 }
 

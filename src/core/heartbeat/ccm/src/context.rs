@@ -4,8 +4,8 @@ use crate::message::{Body, PeerMessage, Stamp};
 use crate::nodes::{Node, NodeSet, Roster};
 use crate::view::{Cookie, View, ViewId};
 use crate::wire;
-use core_ccm_client::Membership;
-use core_hb_message::Message;
+use core_heartbeat_client::ccm::Membership;
+use core_heartbeat_message::Message;
 use core_types::Level;
 use std::{collections::BTreeMap, time::Duration};
 

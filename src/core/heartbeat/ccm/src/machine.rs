@@ -8,7 +8,7 @@ use crate::nodes::{Node, NodeSet, Roster};
 use crate::seeking::Seeking;
 use crate::settled::Settled;
 use crate::wire::{self, Input};
-use core_hb_message::Message;
+use core_heartbeat_message::Message;
 use core_types::{Level, Now};
 use std::{collections::BTreeMap, time::Duration};
 

@@ -1,6 +1,6 @@
 //! The configured nodes, and sets of them. Messages and clients identify a node by its position in the order of the names.
 
-use core_ccm_client::{NAME_MAX, NODES_MAX, NodeList};
+use core_heartbeat_client::ccm::{NAME_MAX, NODES_MAX, NodeList};
 use std::ops::{BitAnd, Sub};
 
 /// A node's position in the [`Roster`].

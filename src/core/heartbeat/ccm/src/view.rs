@@ -1,7 +1,7 @@
 //! A view: one agreed list of members, with its name and its leader.
 
 use crate::nodes::{Node, NodeSet};
-use core_ccm_client::{Member, Membership};
+use core_heartbeat_client::ccm::{Member, Membership};
 use std::{cmp::Reverse, collections::BTreeMap};
 
 /// The unique name of a view.

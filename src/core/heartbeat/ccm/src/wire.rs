@@ -7,9 +7,9 @@ use crate::message::{Body, PeerMessage, Stamp};
 use crate::nodes::{Node, NodeSet, Roster};
 use crate::view::{Cookie, View, ViewId};
 use base64::{Engine, engine::general_purpose::STANDARD};
-use core_ccm_client::NODES_MAX;
-use core_hb_client::Event;
-use core_hb_message::{Message, NodeStatus, Value, field};
+use core_heartbeat_client::Event;
+use core_heartbeat_client::ccm::NODES_MAX;
+use core_heartbeat_message::{Message, NodeStatus, Value, field};
 
 /// The name with which the daemons sign on to Heartbeat.
 pub const CLIENT_NAME: &str = "ccm";

@@ -1,6 +1,6 @@
 //! The messages with which Heartbeat reports a change.
 
-use core_hb_message::{Message, field, kind};
+use core_heartbeat_message::{Message, field, kind};
 
 /// A new status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@
 //! begins with the first number that it sees.
 
 use crate::event::Event;
-use core_hb_message::{Message, NodeName, field, kind};
+use core_heartbeat_message::{Message, NodeName, field, kind};
 use std::{
     collections::{BTreeMap, VecDeque},
     mem,

@@ -1,6 +1,6 @@
 //! The numbers that a client gives to its ordered messages.
 
-use core_hb_message::NodeName;
+use core_heartbeat_message::NodeName;
 use std::collections::BTreeMap;
 
 /// The counts of sent messages: one for each node, and one for messages to all nodes (`None`).

@@ -1,6 +1,6 @@
 //! The daemon's replies to requests.
 
-use core_hb_message::{
+use core_heartbeat_message::{
     Message, NodeName,
     api::{self, Request, filter},
     field, kind,

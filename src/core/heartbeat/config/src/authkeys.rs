@@ -2,7 +2,7 @@
 //! nothing from the file, because a secret may be anywhere in a wrong line.
 
 use crate::{lines, problem::Problem};
-use core_hb_message::{Key, Keys, Method};
+use core_heartbeat_message::{Key, Keys, Method};
 use std::collections::BTreeMap;
 
 /// The highest number of a key.

@@ -1,7 +1,7 @@
 //! The values of ha.cf. The module `hacf` reads them.
 
 use crate::{medium::Medium, problem::Problem};
-use core_hb_message::{Compression, NodeName};
+use core_heartbeat_message::{Compression, NodeName};
 use core_log::Facility;
 use std::collections::BTreeMap;
 use std::fmt;

@@ -1,7 +1,7 @@
 //! Writes the corosync.conf that corresponds to a ha.cf, for `pacemaker on` and for the converter.
 
 use crate::{config::Config, node_ids::NodeIds};
-use core_hb_message::NodeName;
+use core_heartbeat_message::NodeName;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 

@@ -3,7 +3,7 @@
 use crate::config::Config;
 use crate::lines::{Continuation, Statement, split_word, statements};
 use crate::problem::Problem;
-use core_hb_message::NodeName;
+use core_heartbeat_message::NodeName;
 use core_types::text::{from_bytes, to_bytes};
 use std::collections::BTreeMap;
 use std::fmt;

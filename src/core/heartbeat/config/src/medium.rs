@@ -1,6 +1,6 @@
 //! The media of ha.cf: ways to other nodes, and ping nodes.
 
-use core_hb_message::NodeName;
+use core_heartbeat_message::NodeName;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
 /// UDP to one host.

@@ -4,7 +4,7 @@
 //! gets the lowest free id, in the order of the names, because the order in ha.cf may differ between nodes.
 
 use crate::hacf::NAME_MAX;
-use core_hb_message::NodeName;
+use core_heartbeat_message::NodeName;
 use std::fmt;
 
 /// Number of claims from which those of nodes that are not in ha.cf are forgotten. They must fit into a heartbeat.

@@ -1,7 +1,7 @@
 //! Reads the three files. The samples follow published configurations, with other names.
 
-use core_hb_config::{Config, Failback, Medium, Resources, StonithParameters, parse_authkeys};
-use core_hb_message::{Key, Keys, Message, Method, NodeName};
+use core_heartbeat_config::{Config, Failback, Medium, Resources, StonithParameters, parse_authkeys};
+use core_heartbeat_message::{Key, Keys, Message, Method, NodeName};
 use std::fs;
 
 const PAIR: &str = "node ash elm\nbcast eth0\nauto_failback on\n";

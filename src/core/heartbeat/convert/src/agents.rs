@@ -5,7 +5,7 @@
 
 use crate::input::{Options, Script, System};
 use crate::primitive::{Agent, Group, Parameters, Primitive, check_text, parameters};
-use core_hb_config::{Problem, Resource, Resources};
+use core_heartbeat_config::{Problem, Resource, Resources};
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 

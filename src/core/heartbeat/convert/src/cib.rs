@@ -5,8 +5,8 @@
 
 use crate::leftovers::ping_hosts;
 use crate::primitive::{Agent, Device, Group, Primitive, parameters};
-use core_hb_config::{Config, Failback};
-use core_hb_message::NodeName;
+use core_heartbeat_config::{Config, Failback};
+use core_heartbeat_message::NodeName;
 use core_xml::{Document, Element, Form};
 
 /// A schema that pacemaker 2 and 3 accept.

@@ -2,7 +2,7 @@
 
 use crate::input::System;
 use crate::primitive::{Agent, Device, Parameters, Primitive, check_text};
-use core_hb_config::{Config, Problem, Stonith};
+use core_heartbeat_config::{Config, Problem, Stonith};
 
 /// The longest random delay before fencing, so that the nodes of a split pair do not reset each other at once.
 const DELAY_MAX: &str = "5s";

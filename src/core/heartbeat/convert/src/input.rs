@@ -1,6 +1,6 @@
 //! What a conversion needs beside the two files: the operator's options and facts about the node.
 
-use core_hb_message::NodeName;
+use core_heartbeat_message::NodeName;
 use std::net::IpAddr;
 use std::path::Path;
 use std::str::FromStr;

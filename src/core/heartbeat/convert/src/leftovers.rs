@@ -1,6 +1,6 @@
 //! Lists the parts of ha.cf that have no counterpart. A directive is listed unless it is known to be converted.
 
-use core_hb_config::{Child, Config, Medium, Problem};
+use core_heartbeat_config::{Child, Config, Medium, Problem};
 
 /// Directives that are converted, or that have notes of their own.
 const HANDLED: &str = "auto_failback autojoin bcast cluster deadtime failfast initdead logfacility mcast mcast6 node \

@@ -15,7 +15,7 @@ mod primitive;
 
 pub use input::{Address, Options, Script, System};
 
-use core_hb_config::{Config, CorosyncLinks, Manager, NodeIds, Problem, Resources};
+use core_heartbeat_config::{Config, CorosyncLinks, Manager, NodeIds, Problem, Resources};
 
 /// The new configuration.
 pub struct Conversion {

@@ -2,8 +2,8 @@
 //! possible addresses, and never uses one that moves with a group.
 
 use crate::input::{Address, System};
-use core_hb_config::{Config, Group, Medium, Problem, Resources};
-use core_hb_message::NodeName;
+use core_heartbeat_config::{Config, Group, Medium, Problem, Resources};
+use core_heartbeat_message::NodeName;
 use core_types::INTERFACE_MAX;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;

@@ -1,6 +1,6 @@
 //! Pacemaker's resources, before they become XML.
 
-use core_hb_message::NodeName;
+use core_heartbeat_message::NodeName;
 use core_types::text::to_bytes;
 
 /// A resource agent.

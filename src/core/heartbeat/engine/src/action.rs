@@ -1,9 +1,9 @@
 //! What the engine asks of its daemon.
 
-use core_hb_config::NodeIds;
-use core_hb_message::{Message, NodeName};
-use core_hb_messaging::{ClientId, Packet};
-use core_hb_resources::{DeviceCommand, Holding, Script};
+use core_heartbeat_config::NodeIds;
+use core_heartbeat_message::{Message, NodeName};
+use core_heartbeat_messaging::{ClientId, Packet};
+use core_heartbeat_resources::{DeviceCommand, Holding, Script};
 use core_types::Level;
 use std::rc::Rc;
 

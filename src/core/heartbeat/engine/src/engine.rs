@@ -2,10 +2,10 @@
 
 use crate::action::{Action, Ending};
 use crate::children::{ChildExit, Children, Program};
-use core_hb_config::{Config, Group, Manager, NodeIds, TOTEM_FRAME};
-use core_hb_message::{Keys, Message, NodeStatus, decode, kind};
-use core_hb_messaging::{ClientAction, ClientId, Clients, Cluster, Credentials, Event, Identity, Permitted};
-use core_hb_resources::{Holding, Pair, PairAction};
+use core_heartbeat_config::{Config, Group, Manager, NodeIds, TOTEM_FRAME};
+use core_heartbeat_message::{Keys, Message, NodeStatus, decode, kind};
+use core_heartbeat_messaging::{ClientAction, ClientId, Clients, Cluster, Credentials, Event, Identity, Permitted};
+use core_heartbeat_resources::{Holding, Pair, PairAction};
 use core_types::{Level, Now};
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 

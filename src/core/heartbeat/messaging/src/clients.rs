@@ -1,9 +1,9 @@
 //! The programs that are connected to this node's daemon: who may sign on, their requests, and which messages each gets.
 
 use crate::{cluster::Cluster, queries};
-use core_hb_config::Config;
-use core_hb_message::api::{self, Request, filter};
-use core_hb_message::{Message, NodeName, NodeStatus, field, kind};
+use core_heartbeat_config::Config;
+use core_heartbeat_message::api::{self, Request, filter};
+use core_heartbeat_message::{Message, NodeName, NodeStatus, field, kind};
 use core_types::Level;
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;

@@ -1,7 +1,7 @@
 //! What the messaging layer reports and requests.
 
-use core_hb_config::NodeIds;
-use core_hb_message::{Message, NodeName};
+use core_heartbeat_config::NodeIds;
+use core_heartbeat_message::{Message, NodeName};
 use core_types::Level;
 use std::rc::Rc;
 

@@ -1,6 +1,6 @@
 //! What is known about nodes beyond ha.cf, and its file `hostcache`: one line with name, UUID, weight and site for each node.
 
-use core_hb_message::{NodeName, Uuid};
+use core_heartbeat_message::{NodeName, Uuid};
 use std::collections::BTreeMap;
 
 /// Maximum length of a site's name, in bytes.

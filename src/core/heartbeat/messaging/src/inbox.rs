@@ -1,7 +1,7 @@
 //! Puts one sender's messages in order, and decides when to request and to acknowledge them.
 
 use crate::outbox::{ACK_INTERVAL, HISTORY};
-use core_hb_message::{Message, kind};
+use core_heartbeat_message::{Message, kind};
 use std::{collections::BTreeMap, ops::RangeInclusive, time::Duration};
 
 /// Maximum number of gaps that are requested at a time.

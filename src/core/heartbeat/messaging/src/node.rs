@@ -4,8 +4,8 @@
 
 use crate::event::{Event, PeerChange};
 use crate::inbox::{Arrival, Inbox};
-use core_hb_config::Timers;
-use core_hb_message::{Message, NodeName, NodeStatus, api::filter, field, kind};
+use core_heartbeat_config::Timers;
+use core_heartbeat_message::{Message, NodeName, NodeStatus, api::filter, field, kind};
 use core_types::{Level, Now};
 use std::time::Duration;
 

@@ -1,8 +1,10 @@
 //! Numbers and signs this node's messages, and keeps them for retransmission.
 
 use crate::event::Packet;
-use core_hb_config::{Config, Medium, TOTEM_FRAME};
-use core_hb_message::{Compression, Error, Keys, Message, NodeName, TextStream, UNPACKED_MAX, Uuid, field, kind};
+use core_heartbeat_config::{Config, Medium, TOTEM_FRAME};
+use core_heartbeat_message::{
+    Compression, Error, Keys, Message, NodeName, TextStream, UNPACKED_MAX, Uuid, field, kind,
+};
 use core_types::Now;
 use std::{collections::VecDeque, ops::RangeInclusive, rc::Rc, time::Duration};
 

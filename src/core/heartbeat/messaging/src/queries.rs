@@ -2,7 +2,7 @@
 
 use crate::cluster::Cluster;
 use crate::node::{Node, Role};
-use core_hb_message::{Message, api::Request, field};
+use core_heartbeat_message::{Message, api::Request, field};
 
 fn type_of(node: &Node) -> &'static str {
     if node.role() == Role::Ping { "ping" } else { "normal" }

@@ -2,7 +2,7 @@
 
 use crate::holding::Holding;
 use crate::protocol::{Activity, Report};
-use core_hb_message::Message;
+use core_heartbeat_message::Message;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Presence {

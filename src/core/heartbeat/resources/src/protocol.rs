@@ -1,7 +1,7 @@
 //! The messages with which two nodes share their groups.
 
 use crate::holding::Holding;
-use core_hb_message::{Message, NodeName, NodeStatus, field, kind};
+use core_heartbeat_message::{Message, NodeName, NodeStatus, field, kind};
 
 pub(crate) const QUERY: &str = "starting";
 pub(crate) const REPORT: &str = "resource";
@@ -106,7 +106,7 @@ pub(crate) fn own_grant(node: &NodeName, key: &str) -> Message {
 
 /// Adds a group's key, with the bytes that haresources has.
 pub(crate) fn with_group(message: Message, key: &str) -> Message {
-    message.with_value(GROUP, core_hb_message::Value::Text(core_types::text::to_bytes(key).to_vec()))
+    message.with_value(GROUP, core_heartbeat_message::Value::Text(core_types::text::to_bytes(key).to_vec()))
 }
 
 /// Returns the message that all groups are stopped. The reference does not say whether it restarts.

@@ -2,8 +2,8 @@
 
 use crate::holding::Holding;
 use crate::protocol::{self, GROUP, GROUP_REQUEST};
-use core_hb_config::Group;
-use core_hb_message::{Message, NodeName, Value};
+use core_heartbeat_config::Group;
+use core_heartbeat_message::{Message, NodeName, Value};
 use std::{collections::VecDeque, fmt, time::Duration};
 
 /// Number of waiting steps from which messages run no more hooks.

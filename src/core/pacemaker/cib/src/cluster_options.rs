@@ -80,6 +80,6 @@ mod tests {
             let parameter = metadata.split("<parameter ").find(|text| text.contains(option.name)).unwrap();
             assert!(parameter.contains(&format!("default=\"{default}\"")), "{parameter}");
         }
-        assert_eq!(IPC_LIMIT.default.to_str().unwrap(), core_pcmk_ipc::QUEUE_MAX.to_string());
+        assert_eq!(IPC_LIMIT.default.to_str().unwrap(), core_ipc::QUEUE_MAX.to_string());
     }
 }

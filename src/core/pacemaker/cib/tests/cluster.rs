@@ -6,7 +6,7 @@
 
 use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, Now, Setup, System};
 use core_cib::{CallOptions, Cib, Operation, Origin, Request, Versioning, stored};
-use core_pcmk_ipc::{Flags, TEXT_MAX, decode};
+use core_ipc::{Flags, TEXT_MAX, decode};
 use core_values::DateTime;
 use core_xml::{Document, Escapes, Form, Limits, Version, cib_digest};
 use proptest::{collection::vec, prelude::*};

@@ -2,7 +2,7 @@
 
 use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Manager, Now, Setup, System};
 use core_cib::{Cib, CibError};
-use core_pcmk_ipc::{Flags, StreamDecoder, TEXT_MAX, decode};
+use core_ipc::{Flags, StreamDecoder, TEXT_MAX, decode};
 use core_values::DateTime;
 use core_xml::{Document, Limits};
 use std::time::Duration;

@@ -2,7 +2,7 @@
 
 use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, Now, Setup, System};
 use core_cib::{CallOptions, Cib};
-use core_pcmk_ipc::{Flags, TEXT_MAX, decode};
+use core_ipc::{Flags, TEXT_MAX, decode};
 use core_types::Level;
 use core_values::DateTime;
 use core_xml::{Document, Limits};

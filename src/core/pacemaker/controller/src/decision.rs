@@ -10,8 +10,8 @@ use crate::{
     timers::Timer,
     transition::{FencingOrder, Maintenance, Next},
 };
-use core_graph::Action as GraphAction;
 use core_messages::cib::Command;
+use core_transition::graph::Action as GraphAction;
 use core_xml::Document;
 use std::time::Duration;
 

@@ -19,9 +19,9 @@ use crate::{
     transition::{add_inputs, is_probe, resource_of},
 };
 use core_agents::{ExecStatus, ocf};
-use core_history::Record;
 use core_messages::cib::CallOptions;
 use core_status::{Task, operation_key, without_instance};
+use core_transition::history::Record;
 use core_types::Level;
 use core_xml::{Document, Element};
 use std::collections::{BTreeMap, BTreeSet};

@@ -7,6 +7,7 @@
 //! - sbd alone reaches the socket of pacemakerd. Its other connections always lead through the newest controller.
 
 use crate::sbd::Guard;
+use core_ipc::{ClientId, Flags};
 use core_messages::{
     attributes,
     cib::socket,
@@ -14,7 +15,6 @@ use core_messages::{
     executor::{ClientMessage, ProxyMessage, payload_of},
     fencer, launcher,
 };
-use core_pcmk_ipc::{ClientId, Flags};
 use core_types::{Level, LogLine, Now, Release};
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};

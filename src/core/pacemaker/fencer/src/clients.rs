@@ -1,7 +1,7 @@
 //! The clients of this node's fencer: their names, what they may do, which events they want, and which of them wait for a reply.
 
+use core_ipc::ClientId;
 use core_messages::fencer::{Event, Options, call_in};
-use core_pcmk_ipc::ClientId;
 use core_xml::Document;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -10,11 +10,11 @@ use crate::nodes::Nodes;
 use crate::owner::{Owner, Watchdog};
 use core_agents::{ExecStatus, Outcome};
 use core_cib::{Follower, Update};
+use core_ipc::{ClientId, Flags};
 use core_messages::fencer::{
     ACK, Event, FenceResult, NACK, Operation, Options, Report, call_in, client_name, client_of, code, device_change,
     identify_client, is_reply, node_to_forget, options_in, poke, reply_to, welcome,
 };
-use core_pcmk_ipc::{ClientId, Flags};
 use core_peers::Host;
 use core_types::{Level, LogLine, Now, Release};
 use core_values::DateTime;
@@ -53,7 +53,7 @@ pub struct Settings {
 /// A client registers a device. The fencer runs its agent to learn what the device can do.
 /// ```
 /// use core_fencer::{Action, ClientIdentity, Fencer, Now, Settings};
-/// use core_pcmk_ipc::{ClientId, Flags};
+/// use core_ipc::{ClientId, Flags};
 /// use core_xml::{Document, Limits};
 ///
 /// let mut fencer = Fencer::new(Settings { node: "n1".into(), is_alone: true, ..Settings::default() });

@@ -4,7 +4,7 @@
 //! Both ends of a connection use these definitions: the daemons' state machines (`core_cib`, `core_executor`) and the client
 //! libraries (libcib, liblrmd). Replaces the names in `crm/msg_xml.h`, `crm/lrmd.h` and `crm/{cib,fencing}/internal.h` (2.1.5).
 //!
-//! Left to others: headers, compression and streams (`core_pcmk_ipc`, `core_peers`).
+//! Left to others: headers, compression and streams (`core_ipc`, `core_peers`).
 #![forbid(unsafe_code)]
 
 use core_xml::{Document, Element};

@@ -1,6 +1,6 @@
 //! Encodes and decodes messages: a header and XML text with a NUL byte at its end. Long text is compressed.
 
-use core_pcmk_ipc::{TEXT_MAX, as_c_text, pack, unpack};
+use core_ipc::{TEXT_MAX, as_c_text, pack, unpack};
 use core_types::{CsError, mar::ResponseHeader};
 use std::mem::offset_of;
 use zerocopy::{FromBytes, Immutable, IntoBytes, KnownLayout};
@@ -133,7 +133,7 @@ pub enum DecodeError {
     },
     /// The text is invalid.
     #[error(transparent)]
-    Text(#[from] core_pcmk_ipc::DecodeError),
+    Text(#[from] core_ipc::DecodeError),
 }
 
 /// Decodes a message from node `sender`. Returns `None` if it is not for the node `own`.
@@ -186,7 +186,7 @@ fn text_of(header: &Header, rest: &[u8]) -> Result<String, DecodeError> {
     }
     let length = header.size as usize;
     if length > TEXT_MAX {
-        return Err(core_pcmk_ipc::DecodeError::TooLong(TEXT_MAX).into());
+        return Err(core_ipc::DecodeError::TooLong(TEXT_MAX).into());
     }
     let text = if is_packed { unpack(rest, length)? } else { rest.to_vec() };
     Ok(as_c_text(text)?)

@@ -1,12 +1,12 @@
 //! Authenticates remote clients (`cib_remote_auth()`, `authenticate_user()`).
 
 use core_cib::manager::remote::{LOGIN_MAX, LOGIN_WITHIN};
+use core_ipc::StreamDecoder;
 use core_messages::cib::{Login, sanitize_for_log};
-use core_pcmk_ipc::StreamDecoder;
 use core_types::{Level, LogLine};
 use std::sync::Arc;
+use sys_pacemaker_daemon::{Ended, GROUP, RemoteLink};
 use sys_pam::Pam;
-use sys_pcmk::{Ended, GROUP, RemoteLink};
 use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
@@ -89,7 +89,7 @@ pub(super) async fn await_login(link: &RemoteLink, incoming: &mut StreamDecoder)
 #[cfg(test)]
 mod tests {
     use super::*;
-    use core_pcmk_ipc::{REMOTE_HEADER_SIZE, encode_remote};
+    use core_ipc::{REMOTE_HEADER_SIZE, encode_remote};
     use std::io::{Read, Write};
     use std::net::TcpStream;
     use sys_tls::Server;

@@ -8,7 +8,7 @@ mod security;
 
 use crate::daemon::Daemon;
 use core_cib::manager::remote::{PORTS, port};
-use core_pcmk_ipc::{ClientId, StreamDecoder, TEXT_MAX};
+use core_ipc::{ClientId, StreamDecoder, TEXT_MAX};
 use core_types::{Level, LogLine};
 use login::{Authenticator, await_login};
 use nix::errno::Errno;
@@ -17,8 +17,8 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
+use sys_pacemaker_daemon::{REMOTE_CONNECTIONS_MAX, RemoteClient, RemoteLink, Service};
 use sys_pam::Pam;
-use sys_pcmk::{REMOTE_CONNECTIONS_MAX, RemoteClient, RemoteLink, Service};
 use sys_tls::Server;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};

@@ -3,13 +3,13 @@
 use crate::daemon::Daemon;
 use core_types::{Change, Level, paths::CIB_CLIENT_KEYS};
 use std::{fs, io, os::unix::fs::MetadataExt};
-use sys_pcmk::Service;
+use sys_pacemaker_daemon::Service;
 use sys_tls::{Certificates, Server};
 
 /// Returns the settings of the port. Returns an error if configured files can't be used, because anonymous sessions would admit
 /// more clients than the administrator wants.
 pub(super) fn create_server(daemon: &Daemon) -> Result<Server, String> {
-    let (release, priorities) = (sys_pcmk::release(), sys_tls::priorities());
+    let (release, priorities) = (sys_pacemaker_daemon::release(), sys_tls::priorities());
     if let Some(files) = Certificates::from_environment().filter(|_| release.has(Change::Certificates)) {
         return Server::with_certificate(&priorities, &files).map_err(|error| error.to_string());
     }

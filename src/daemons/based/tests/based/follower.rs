@@ -1,10 +1,10 @@
-//! Another daemon reads the CIB and learns about changes (`sys_pcmk::Cib`).
+//! Another daemon reads the CIB and learns about changes (`sys_pacemaker_daemon::Cib`).
 
 use super::{START, host, put, start_systole};
 use core_messages::cib::{CallOptions, CibError, Command, Notification, Operation};
 use core_xml::{Document, Form, Limits};
 use std::cell::RefCell;
-use sys_pcmk::Cib;
+use sys_pacemaker_daemon::Cib;
 use testkit::host::Outcome;
 
 /// Variable that makes this program the client.

@@ -1,7 +1,7 @@
 //! Clients of pacemaker 3.0.1 and later, whose messages have another header and come in parts.
 
 use super::{SYSTOLE, host};
-use core_pcmk_ipc::{Flags, Format, TEXT_MAX, decode, encode};
+use core_ipc::{Flags, Format, TEXT_MAX, decode, encode};
 use nix::errno::Errno;
 use sys_qb::Client;
 use testkit::{

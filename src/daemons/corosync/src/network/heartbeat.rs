@@ -4,12 +4,12 @@
 //! delivered twice, which totem expects of datagrams.
 
 use core_engine::Destination;
-use core_hb_config::{TOTEM_CLIENT, TOTEM_FRAME};
-use core_hb_message::{Message, field};
+use core_heartbeat_config::{TOTEM_CLIENT, TOTEM_FRAME};
+use core_heartbeat_message::{Message, field};
 use core_types::NodeId;
 use std::io;
 use std::os::fd::{AsFd, BorrowedFd};
-use sys_hb_client::Client;
+use sys_heartbeat_client::Client;
 use sys_knet::Received;
 
 /// The field with the frame.

@@ -9,7 +9,7 @@ use core_engine::pace;
 use core_types::CsError;
 use nix::sys::signal::Signal;
 use std::time::{Duration, Instant};
-use sys_client::{Dispatch, cpg::Cpg};
+use sys_corosync::{Dispatch, cpg::Cpg};
 use sys_qb::Errno;
 
 /// The size of each message in bytes. Only one fits a client's ring buffer for events.

@@ -14,7 +14,7 @@ use nix::{
     unistd::Pid,
 };
 use std::{env, fs, io, os::unix::process::CommandExt, process::Command};
-use sys_pcmk::exit;
+use sys_pacemaker_daemon::exit;
 
 /// With `full`, another process does the work of the first one. With `vars`, it only reads the settings.
 const MODE: &str = "PCMK_remote_pid1";

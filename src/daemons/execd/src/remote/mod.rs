@@ -7,11 +7,11 @@ mod strangers;
 
 pub(crate) use port::Port;
 
+use core_ipc::{ClientId, encode_remote};
 use core_messages::executor::mark_remote;
-use core_pcmk_ipc::{ClientId, encode_remote};
 use core_xml::Document;
 use std::{cell::Cell, rc::Rc};
-use sys_pcmk::{Delivery, Logger, Remotes, message_text};
+use sys_pacemaker_daemon::{Delivery, Logger, Remotes, message_text};
 use tokio::sync::Notify;
 
 /// The connections from other hosts, and the work that the relay starts.

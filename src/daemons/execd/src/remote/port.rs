@@ -2,8 +2,8 @@
 
 use super::{schemas, strangers::Strangers};
 use crate::daemon::Daemon;
+use core_ipc::{ClientId, StreamDecoder};
 use core_messages::executor::{REMOTE_ID, REMOTE_PORT};
-use core_pcmk_ipc::{ClientId, StreamDecoder};
 use core_types::{Change, Level};
 use core_xml::{Document, Limits};
 use nix::sys::socket::{setsockopt, sockopt};
@@ -14,8 +14,8 @@ use std::{
     rc::Rc,
     time::Duration,
 };
-use sys_pcmk::{Logger, RemoteLink, Service};
-use sys_pcmk_client::find_key;
+use sys_pacemaker_client::find_key;
+use sys_pacemaker_daemon::{Logger, RemoteLink, Service};
 use sys_tls::{Certificates, Server};
 use tokio::{
     net::{TcpListener, TcpSocket},
@@ -36,7 +36,7 @@ impl Port {
     /// Listens as the environment says, or on the port of the command line.
     pub(crate) fn open(number: Option<String>, logger: &Logger) -> Result<Port, String> {
         let server = create_server(logger)?;
-        let number = number.or_else(|| sys_pcmk::option("remote_port")).map_or(REMOTE_PORT, |text| {
+        let number = number.or_else(|| sys_pacemaker_daemon::option("remote_port")).map_or(REMOTE_PORT, |text| {
             let Ok(number) = text.trim().parse::<NonZeroU16>() else {
                 let text = format!(
                     "Environment variable PCMK_remote_port has invalid value '{text}', using {REMOTE_PORT} instead"
@@ -46,7 +46,7 @@ impl Port {
             };
             number.get()
         });
-        let name = sys_pcmk::option("remote_address").filter(|name| !name.is_empty());
+        let name = sys_pacemaker_daemon::option("remote_address").filter(|name| !name.is_empty());
         let mut addresses = name.as_ref().map_or_else(
             || vec![Ipv6Addr::UNSPECIFIED.into(), Ipv4Addr::UNSPECIFIED.into()],
             |name| sys_os::resolve(name, sys_os::Family::Any),
@@ -93,7 +93,9 @@ impl Port {
 /// Returns the settings for TLS: certificates if they are configured, or else the cluster's key.
 fn create_server(logger: &Logger) -> Result<Server, String> {
     let priorities = sys_tls::priorities();
-    if let Some(files) = Certificates::from_environment().filter(|_| sys_pcmk::release().has(Change::Certificates)) {
+    if let Some(files) =
+        Certificates::from_environment().filter(|_| sys_pacemaker_daemon::release().has(Change::Certificates))
+    {
         return Server::with_certificate(&priorities, &files).map_err(|error| error.to_string());
     }
     if let Err(reason) = find_key() {

@@ -6,8 +6,8 @@ use core_schema::files_in;
 use core_types::Level;
 use core_xml::Document;
 use std::{error::Error, fs, os::unix::fs::PermissionsExt, rc::Rc};
-use sys_pcmk::Service;
-use sys_pcmk_client::CibManager;
+use sys_pacemaker_client::CibManager;
+use sys_pacemaker_daemon::Service;
 use sys_xml::{Folder, fetched_schema_folder, schema_folder};
 
 /// Fetches the schemas whenever the relay asks for it, one time after another.

@@ -16,7 +16,7 @@ use std::{
     task::Poll,
     time::Duration,
 };
-use sys_pcmk::{RemoteLink, Service};
+use sys_pacemaker_daemon::{RemoteLink, Service};
 use sys_poll::AdmissionGate;
 use sys_tls::Server;
 use tokio::{

@@ -1,7 +1,7 @@
 //! Clients that send invalid messages, and many resources at the same time.
 
 use super::TestClient;
-use core_pcmk_ipc::{Flags, encode};
+use core_ipc::{Flags, encode};
 
 /// Number of resources that run at the same time.
 const RESOURCES: usize = 100;

@@ -4,7 +4,7 @@ pub(crate) mod crowd;
 pub(crate) mod session;
 pub(crate) mod units;
 
-use core_pcmk_ipc::{Flags, TEXT_MAX, decode, encode};
+use core_ipc::{Flags, TEXT_MAX, decode, encode};
 use core_xml::{Document, Element, Limits};
 use sys_qb::Client;
 

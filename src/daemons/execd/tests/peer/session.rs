@@ -1,7 +1,7 @@
 //! Operations of the client, the same with both daemons. It runs on their host and prints all messages that it receives.
 
 use super::TestClient;
-use core_pcmk_ipc::Flags;
+use core_ipc::Flags;
 use std::fs;
 
 /// Waits until an agent reports that it is running.

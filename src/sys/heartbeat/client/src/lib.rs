@@ -4,6 +4,7 @@
 //! Then wait until the descriptor is readable, or writable while [`Transport::has_unsent`] is true. `receive` also sends those bytes.
 #![forbid(unsafe_code)]
 
+pub mod ccm;
 mod client;
 mod stream;
 #[cfg(test)]
@@ -11,6 +12,6 @@ mod tests;
 mod transport;
 
 pub use client::Client;
-pub use core_hb_client::{Event, Settings};
+pub use core_heartbeat_client::{Event, Settings};
 pub use stream::Stream;
 pub use transport::Transport;

@@ -4,8 +4,8 @@ use crate::{
     CIB_BUFFER_MIN, ConnectError, connect_until,
     request::{ReplyError, TIMEOUT, encode_request, message_text, receive, send_request},
 };
+use core_ipc::Flags;
 use core_messages::results::Code;
-use core_pcmk_ipc::Flags;
 use core_xml::{Document, Limits};
 use nix::errno::Errno;
 use std::{

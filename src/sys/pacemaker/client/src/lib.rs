@@ -6,6 +6,7 @@
 
 mod address;
 mod cib;
+pub mod cluster;
 mod daemon;
 mod release;
 mod remote;
@@ -21,8 +22,8 @@ pub use remote::{Connect, Log, Remote, RemoteError, Security, connect_tcp};
 pub use remote_key::{KeyLocation, find_key, key_locations, read_key};
 pub use request::{ReplyError, encode_request, message_text, receive_reply, send_request};
 
+use core_ipc::buffer_size;
 use core_messages::{DAEMON_GROUP, DAEMON_USER};
-use core_pcmk_ipc::buffer_size;
 use nix::errno::Errno;
 use std::time::Instant;
 use sys_qb::Client;

@@ -2,7 +2,7 @@
 //!
 //! Counterpart: the client's part of `lib/common/remote.c` (2.1.5).
 
-use core_pcmk_ipc::{REMOTE_HEADER_SIZE, StreamDecoder, encode_remote};
+use core_ipc::{REMOTE_HEADER_SIZE, StreamDecoder, encode_remote};
 use core_types::{Level, LogLine};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};

@@ -1,7 +1,7 @@
 //! Sends a request to a daemon and waits for its reply. Both steps block.
 
 use crate::nearest_release;
-use core_pcmk_ipc::{DecodeError, EncodeError, Flags, Format, Message, TEXT_MAX, decode, encode};
+use core_ipc::{DecodeError, EncodeError, Flags, Format, Message, TEXT_MAX, decode, encode};
 use core_xml::{Document, Escapes, Form};
 use nix::errno::Errno;
 use std::sync::LazyLock;

@@ -10,7 +10,7 @@ use std::{
     collections::{BTreeMap, VecDeque},
     rc::Rc,
 };
-use sys_pcmk_client::CIB_BUFFER_MIN;
+use sys_pacemaker_client::CIB_BUFFER_MIN;
 use tokio::sync::Notify;
 
 /// A connection to the CIB manager. Clones share it.

@@ -1,7 +1,7 @@
 //! The connected clients: their identities, the replies and events for them, and events that they have not received yet.
 
 use crate::{Clock, Environment, Logger};
-use core_pcmk_ipc::{ClientId, EncodeError, EventQueue, Flags, Flushed, Format, HEADER_SIZE, Sent, encode};
+use core_ipc::{ClientId, EncodeError, EventQueue, Flags, Flushed, Format, HEADER_SIZE, Sent, encode};
 use core_types::Level;
 use core_xml::Document;
 use std::cell::{Cell, RefCell};

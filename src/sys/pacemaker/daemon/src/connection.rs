@@ -1,6 +1,6 @@
 //! Connections to other daemons of the same node. They never block the event loop: calls run on separate threads.
 
-use core_pcmk_ipc::{EncodeError, Flags, Format, TEXT_MAX, decode};
+use core_ipc::{EncodeError, Flags, Format, TEXT_MAX, decode};
 use core_xml::{Document, Limits};
 use nix::errno::Errno;
 use std::{
@@ -10,7 +10,7 @@ use std::{
     },
     time::{Duration, Instant},
 };
-use sys_pcmk_client::{connect, encode_request, receive_reply, send_request};
+use sys_pacemaker_client::{connect, encode_request, receive_reply, send_request};
 use sys_poll::Readable;
 use sys_qb::Client;
 use tokio::task::spawn_blocking;

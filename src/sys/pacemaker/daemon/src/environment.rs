@@ -3,7 +3,7 @@
 use core_log::{Facility, Trace};
 use core_types::{Level, paths};
 use std::path::PathBuf;
-use sys_pcmk_client::settings::{applies_to, option, parse_level};
+use sys_pacemaker_client::settings::{applies_to, option, parse_level};
 use sys_qb::TransportType;
 
 /// A daemon's settings.
@@ -72,7 +72,7 @@ impl Environment {
             trace: Trace::new(variable),
             blackbox: enabled("blackbox"),
             transport,
-            buffer: core_pcmk_ipc::buffer_size(variable("ipc_buffer").as_deref()),
+            buffer: core_ipc::buffer_size(variable("ipc_buffer").as_deref()),
             unknown,
         }
     }

@@ -1,7 +1,7 @@
 //! The IPC sockets: their permissions, and one task for each connection.
 
 use crate::{Connections, Environment, GROUP, Peer, Request, USER};
-use core_pcmk_ipc::{ClientId, HEADER_SIZE};
+use core_ipc::{ClientId, HEADER_SIZE};
 use core_types::Level;
 use core_xml::Limits;
 use nix::errno::Errno;

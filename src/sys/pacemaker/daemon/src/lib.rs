@@ -40,8 +40,8 @@ pub use remote::{Ended, RemoteLink};
 pub use remote_clients::{REMOTE_CONNECTIONS_MAX, RemoteClient, Remotes};
 pub use request::{Request, Unreadable};
 pub use reset::{find_process, is_sbd, reset_host, sbd_pid};
-pub use sys_pcmk_client::settings::option;
-pub use sys_pcmk_client::{RELEASE_VARIABLE, message_text, nearest_release};
+pub use sys_pacemaker_client::settings::option;
+pub use sys_pacemaker_client::{RELEASE_VARIABLE, message_text, nearest_release};
 
 use core_types::{Level, Release, paths::CORES};
 
@@ -52,7 +52,7 @@ const UMASK: u32 = 0o026;
 /// [`arguments::Command::execute`] checks this before a daemon runs.
 #[must_use]
 pub fn release() -> Release {
-    sys_pcmk_client::find_release().unwrap_or_else(|error| {
+    sys_pacemaker_client::find_release().unwrap_or_else(|error| {
         sys_os::print_error(format_args!("Cannot start: {error}\n"));
         std::process::exit(exit::FATAL.into())
     })

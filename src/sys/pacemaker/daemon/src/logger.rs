@@ -11,7 +11,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use sys_os::Syslog;
-use sys_pcmk_client::settings::{LOG_MODE, share_log_file};
+use sys_pacemaker_client::settings::{LOG_MODE, share_log_file};
 
 /// The daemon's log.
 pub struct Logger {

@@ -1,6 +1,6 @@
 //! A connection to another host, for tasks of the event loop.
 
-use core_pcmk_ipc::{REMOTE_HEADER_SIZE, RemoteError, StreamDecoder};
+use core_ipc::{REMOTE_HEADER_SIZE, RemoteError, StreamDecoder};
 use nix::sys::socket::{setsockopt, sockopt};
 use std::cell::RefCell;
 use std::io::{self, Read, Write};

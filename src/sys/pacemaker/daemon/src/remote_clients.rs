@@ -1,7 +1,7 @@
 //! Remote clients that have logged in, with their output queues.
 
 use crate::{Logger, RemoteLink};
-use core_pcmk_ipc::{ClientId, EventQueue, Flushed};
+use core_ipc::{ClientId, EventQueue, Flushed};
 use core_types::Level;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -151,7 +151,7 @@ impl Remotes {
 mod tests {
     use super::*;
     use crate::Environment;
-    use core_pcmk_ipc::{StreamDecoder, encode_remote};
+    use core_ipc::{StreamDecoder, encode_remote};
     use std::io::Read;
     use tokio::net::TcpListener;
 

@@ -1,6 +1,6 @@
 //! Reads a client's request: its header, its compression and its XML (`pcmk__client_data2xml()`).
 
-use core_pcmk_ipc::{ClientId, DecodeError, Flags, Message, TEXT_MAX, decode};
+use core_ipc::{ClientId, DecodeError, Flags, Message, TEXT_MAX, decode};
 use core_xml::{Document, Limits, ParseError};
 
 /// The reason why a request has no XML.
@@ -50,7 +50,7 @@ impl Request {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use core_pcmk_ipc::encode;
+    use core_ipc::encode;
 
     fn read(text: &str, flags: Flags) -> Request {
         Request::read(ClientId(1), &encode(text, 7, flags, 1 << 16).unwrap(), Limits::default())

@@ -211,7 +211,7 @@ pub(super) fn remove_node(cluster: &mut Cluster, node: usize, removed: usize) {
     request.set_attribute(request.root(), "uname", &name);
     call_controller(cluster, node, request.clone());
     if let Some(client) = cluster.connect_to_fencer(node, Part::Tools) {
-        let input = Input::Request(client, 2, core_pcmk_ipc::Flags::empty(), Rc::new(request));
+        let input = Input::Request(client, 2, core_ipc::Flags::empty(), Rc::new(request));
         cluster.queue_input(Some(Part::Tools), node, Part::Fencer, Duration::ZERO, input);
     }
     cluster.send_attribute_request(node, &attributes::command(Task::RemovePeer, Some(&name)));

@@ -5,8 +5,8 @@ use crate::{Cluster, corosync::Delivery, events::Input, mutation::Mutation, part
 use core_attributes::{
     Action, Attributes as Machine, Backup, Recovered, delete_own_values, status_queries, values_in_backup,
 };
+use core_ipc::ClientId;
 use core_messages::cib::{CallOptions, CibError, Command, Kind, Notification};
-use core_pcmk_ipc::ClientId;
 use core_types::Now;
 use core_xml::Document;
 use std::{collections::BTreeMap, rc::Rc, time::Duration};

@@ -12,8 +12,8 @@ use core_cib::{
     manager::{Action, Channel, ClientIdentity, Envelope, Host, Manager, Setup, System},
     stored,
 };
+use core_ipc::{ClientId, Flags, TEXT_MAX, decode};
 use core_messages::cib::{self, CallOptions, Command, Notification, Subscription};
-use core_pcmk_ipc::{ClientId, Flags, TEXT_MAX, decode};
 use core_types::Release;
 use core_values::DateTime;
 use core_xml::{Document, Limits};

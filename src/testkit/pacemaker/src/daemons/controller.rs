@@ -11,6 +11,7 @@ use crate::{
     part::Part,
 };
 use core_controller::{Action, Controller as Machine, Load, Now, Settings};
+use core_ipc::{ClientId, Flags};
 use core_messages::{
     attributes::changes_in,
     cib::{Kind, Notification},
@@ -18,7 +19,6 @@ use core_messages::{
     executor::{Command, Operation, Request as ExecutorRequest},
     fencer::Request,
 };
-use core_pcmk_ipc::{ClientId, Flags};
 use core_peers::Host;
 use core_xml::Document;
 use std::{

@@ -10,8 +10,8 @@ use core_executor::{
     Action, ClientIdentity, Executor as Machine, Now, OperationId, RelayAction, Work, Worker, decode_result,
     decode_sync_reply, no_connection,
 };
+use core_ipc::ClientId;
 use core_messages::{executor, fencer::Call};
-use core_pcmk_ipc::ClientId;
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 
 /// Maximum number of further attempts to connect to the fencer, and the pause between them.

@@ -2,11 +2,11 @@
 
 use crate::{Cluster, corosync::Delivery, events::Input, part::Part};
 use core_fencer::{Action, Address, AgentExit, ClientIdentity, Fencer as Machine, Now, Settings};
+use core_ipc::{ClientId, Flags};
 use core_messages::{
     cib::{self, CallOptions, Command, Notification, Operation},
     fencer::{self, Call, FenceResult},
 };
-use core_pcmk_ipc::{ClientId, Flags};
 use core_xml::Document;
 use std::{collections::BTreeMap, rc::Rc};
 

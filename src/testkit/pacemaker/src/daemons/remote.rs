@@ -8,8 +8,8 @@ use crate::{
     part::Part,
 };
 use core_controller::{ConnectFailure, RemoteAction};
+use core_ipc::{ClientId, Flags};
 use core_messages::executor::Command;
-use core_pcmk_ipc::{ClientId, Flags};
 use core_xml::Document;
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 

@@ -12,8 +12,8 @@ use crate::{
 };
 use core_agents::ProcessExit;
 use core_fencer::{Action, Agent, AgentExit, ClientIdentity, Fencer, Now, RunId, Settings};
+use core_ipc::{ClientId, Flags};
 use core_messages::fencer::{self, Call, Event as Subject, HistoryEntry, Notification, Operation, Options};
-use core_pcmk_ipc::{ClientId, Flags};
 use core_peers::Host;
 use core_values::DateTime;
 use core_xml::Document;

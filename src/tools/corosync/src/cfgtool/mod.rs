@@ -12,7 +12,7 @@ use core_config::RELOAD_ERROR;
 use core_types::CsError;
 use links::Links;
 use std::num::NonZeroU32;
-use sys_client::{cfg::Cfg, cmap::Cmap};
+use sys_corosync::{cfg::Cfg, cmap::Cmap};
 
 /// Of these options, the last one counts.
 const COMMANDS: [&str; 7] = ["status", "nodes", "reload", "reopen", "kill", "address", "shutdown"];

@@ -20,7 +20,7 @@ use std::{
     io::{self, BufRead},
     process, thread,
 };
-use sys_client::{
+use sys_corosync::{
     Dispatch,
     cmap::{Cmap, Event},
 };

@@ -11,7 +11,7 @@ use core_types::{COROSYNC_VERSION, mar::track};
 use core_votequorum::wire::ipc::info;
 use report::{Member, Style};
 use std::num::NonZeroU32;
-use sys_client::{
+use sys_corosync::{
     cfg::Cfg,
     cmap::Cmap,
     quorum::{Membership, Model, Quorum},

@@ -8,7 +8,7 @@ use core_votequorum::wire::{
     ipc::{InfoReply, info},
 };
 use std::net::IpAddr;
-use sys_client::quorum::Membership;
+use sys_corosync::quorum::Membership;
 
 /// How members are shown.
 #[derive(Debug, Args)]

@@ -2,7 +2,7 @@
 
 use core_messages::exit;
 use std::fmt::Display;
-use sys_pcmk_client::RequestError;
+use sys_pacemaker_client::RequestError;
 
 pub(crate) type Outcome<T = ()> = Result<T, Failure>;
 

@@ -14,7 +14,7 @@ use std::{
     fs::File,
     io::{self, ErrorKind, Write},
 };
-use sys_pcmk_client::Log;
+use sys_pacemaker_client::Log;
 
 /// The exit code of a program that SIGPIPE has ended.
 const READER_IS_GONE: u8 = 141;

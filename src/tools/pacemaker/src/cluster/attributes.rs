@@ -19,7 +19,7 @@ use std::{
     thread,
     time::{Duration, Instant},
 };
-use sys_pcmk_client::{Daemon, RequestError};
+use sys_pacemaker_client::{Daemon, RequestError};
 
 /// The name that stands for the daemon's own node in a query.
 pub(crate) const LOCAL: &str = "localhost";

@@ -16,7 +16,7 @@ use std::{
     path::{Path, PathBuf},
 };
 use sys_cib::{CibFile, FileError};
-use sys_pcmk_client::{CibManager, Log, RequestError};
+use sys_pacemaker_client::{CibManager, Log, RequestError};
 use sys_xml::Folder;
 
 /// What a failure to open the CIB begins with.

@@ -11,7 +11,7 @@ use core_types::Release;
 use core_xml::Document;
 use nix::errno::Errno;
 use std::time::{Duration, Instant};
-use sys_pcmk_client::{Daemon, RequestError};
+use sys_pacemaker_client::{Daemon, RequestError};
 
 /// Time that the fencer gets beyond a request's timeout, so that it can report that itself.
 const MARGIN: Duration = Duration::from_secs(60);

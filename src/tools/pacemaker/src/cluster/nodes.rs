@@ -12,9 +12,9 @@ use core_values::Notation;
 use core_xml::Document;
 use nix::errno::Errno;
 use std::time::Duration;
-use sys_pcmk_client::{Daemon, RequestError};
+use sys_pacemaker_client::{Daemon, RequestError};
 
-pub(crate) use sys_pcmk_client::settings::{attribute_owner, node_of_agent as of_agent};
+pub(crate) use sys_pacemaker_client::settings::{attribute_owner, node_of_agent as of_agent};
 
 /// Sends a request to the controller, and returns the connection once it is acknowledged.
 pub(crate) fn send(request: &Document) -> Outcome<Daemon> {

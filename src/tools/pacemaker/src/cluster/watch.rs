@@ -5,7 +5,7 @@ use core_cib::{Follower, Update};
 use core_xml::Document;
 use nix::errno::Errno;
 use std::time::Duration;
-use sys_pcmk_client::RequestError;
+use sys_pacemaker_client::RequestError;
 
 /// Maximum number of changes that are read at once, so that a busy cluster cannot keep a tool from its other work.
 const CHANGES_MAX: usize = 10_000;

@@ -32,7 +32,7 @@ use std::{
     time::{Duration, Instant},
 };
 use sys_os::{LockError, LockFile};
-use sys_pcmk_client::RequestError;
+use sys_pacemaker_client::RequestError;
 
 /// Milliseconds for which changes are collected into one report.
 const TICK: u16 = 500;

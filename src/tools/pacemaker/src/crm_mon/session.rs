@@ -22,7 +22,7 @@ use core_types::{
 };
 use nix::errno::Errno;
 use std::{path::PathBuf, time::Duration};
-use sys_pcmk_client::{Address, RequestError};
+use sys_pacemaker_client::{Address, RequestError};
 
 /// Time limit for a daemon that the report can do without.
 pub(super) const OPTIONAL_DAEMON_TIMEOUT: Duration = Duration::from_secs(5);

@@ -13,7 +13,7 @@ use core_messages::{
 use core_status::{NodeIndex, RscId};
 use core_xml::Document;
 use std::{collections::HashSet, time::Duration};
-use sys_pcmk_client::{Address, Daemon};
+use sys_pacemaker_client::{Address, Daemon};
 
 /// Maximum number of requests whose replies are not read yet. A controller drops a client that has too many.
 const UNREAD_MAX: usize = 100;

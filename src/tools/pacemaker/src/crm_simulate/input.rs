@@ -13,7 +13,7 @@ use std::{
     path::{Path, PathBuf},
 };
 use sys_cib::{FileError, selected_file};
-use sys_pcmk_client::{CibManager, RequestError};
+use sys_pacemaker_client::{CibManager, RequestError};
 use sys_xml::Folder;
 
 /// Where the CIB comes from.

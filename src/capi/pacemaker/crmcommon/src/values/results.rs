@@ -4,7 +4,7 @@ use crate::xml::constant;
 use capi_ffi::{functions, pacemaker::results, set};
 use core_messages::exit;
 use std::ffi::{c_char, c_int, c_uint};
-use sys_pcmk_client::nearest_release;
+use sys_pacemaker_client::nearest_release;
 
 /// The values of `enum pcmk_result_type`.
 const LEGACY: c_uint = 0;

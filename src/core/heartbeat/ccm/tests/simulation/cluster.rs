@@ -3,8 +3,8 @@
 //! The model is harsher than Heartbeat: messages between live nodes can be lost for good, or arrive twice.
 
 use core_ccm::{Action, CLIENT_NAME, Ccm, Roster, Timing};
-use core_ccm_client::Membership;
-use core_hb_message::{Message, field, kind};
+use core_heartbeat_client::ccm::Membership;
+use core_heartbeat_message::{Message, field, kind};
 use core_types::Now;
 use std::{collections::BTreeMap, time::Duration};
 use testkit::random::Random;
@@ -215,7 +215,7 @@ impl Cluster {
 
     fn deliver(&mut self, to: usize, message: &Message) {
         if self.is_traced {
-            let text = String::from_utf8_lossy(&core_hb_message::encode(message)).replace(['\n', '\0'], " ");
+            let text = String::from_utf8_lossy(&core_heartbeat_message::encode(message)).replace(['\n', '\0'], " ");
             println!("{:?} {} gets {text}", self.now, name(to));
         }
         self.call(to, |daemon, now| daemon.handle_message(message, now));

@@ -3,7 +3,7 @@
 mod cluster;
 
 use cluster::{Cluster, Conditions};
-use core_ccm_client::{Membership, NODES_MAX};
+use core_heartbeat_client::ccm::{Membership, NODES_MAX};
 use std::collections::BTreeSet;
 use testkit::random::{Random, seeds};
 

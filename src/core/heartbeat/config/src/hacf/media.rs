@@ -4,7 +4,7 @@ use super::directives::{Directive, Directives};
 use super::values::{self, Parsed, checked, list, number};
 use crate::medium::{Medium, Multicast, Unicast};
 use crate::problem::Problem;
-use core_hb_message::NodeName;
+use core_heartbeat_message::NodeName;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::str::FromStr;

@@ -4,7 +4,7 @@ use super::directives::{Directive, Directives};
 use super::values::list;
 use crate::config::{Access, Child, Manager, OnExit, Stonith, StonithParameters};
 use crate::{corosync::TOTEM_CLIENT, lines::split_word, problem::Problem};
-use core_hb_message::NodeName;
+use core_heartbeat_message::NodeName;
 use core_types::text::to_path;
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
 //! Parses the values of directives. An error is a description of the valid values.
 
 use crate::config::{Failback, GenerationSource, Manager, UuidSource};
-use core_hb_message::Compression;
+use core_heartbeat_message::Compression;
 use core_log::Facility;
 use std::fmt::Display;
 use std::ops::RangeInclusive;

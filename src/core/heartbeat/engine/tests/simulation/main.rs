@@ -4,8 +4,8 @@ mod cases;
 mod processes;
 mod world;
 
-use core_hb_engine::{Engine, Input};
-use core_hb_message::{Message, field};
+use core_heartbeat_engine::{Engine, Input};
+use core_heartbeat_message::{Message, field};
 use processes::{CLIENT, COROSYNC, PACEMAKERD};
 use world::{Faults, GROUPS, World, seconds, standby};
 

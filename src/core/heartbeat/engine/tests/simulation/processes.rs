@@ -1,8 +1,8 @@
 //! The programs of a host with `pacemaker on`, and the service that pacemaker runs there. All outlive Heartbeat's daemon.
 
 use crate::world::seconds;
-use core_hb_config::OnExit;
-use core_hb_engine::{Program, Role};
+use core_heartbeat_config::OnExit;
+use core_heartbeat_engine::{Program, Role};
 use std::time::Duration;
 
 pub(crate) const COROSYNC: usize = 0;

@@ -6,7 +6,7 @@ use super::{Caller, Channel, Manager, Now, System, diff_log, messages, options::
 use crate::{
     Access, Answer, CallOptions, Change, Cib, CibError, Operation, Upgraded, Versioning, change::Failure, section,
 };
-use core_pcmk_ipc::Flags;
+use core_ipc::Flags;
 use core_types::{Level, Release};
 use core_xml::{
     Document, Element, Escapes, Form, cib_digest, patch_versions, patched_digest, v1_changes_configuration,

@@ -20,9 +20,9 @@ mod sender;
 mod transaction;
 
 use crate::{Cib, CibError, Schemas};
+pub use core_ipc::ClientId;
+use core_ipc::Flags;
 use core_messages::cib as messages;
-pub use core_pcmk_ipc::ClientId;
-use core_pcmk_ipc::Flags;
 pub use core_types::Now;
 use core_types::{Level, LogLine, Release};
 use core_values::DateTime;
@@ -176,7 +176,7 @@ struct Caller {
 /// ```
 /// use core_cib::Cib;
 /// use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Manager, Now, Setup, System};
-/// use core_pcmk_ipc::Flags;
+/// use core_ipc::Flags;
 /// use core_values::DateTime;
 /// use core_xml::{Document, Limits};
 /// # use test_doubles::AnySchema;
@@ -428,7 +428,7 @@ impl Manager {
             return;
         }
         let id = self.next_event_id();
-        match core_pcmk_ipc::encode(&text, id, Flags::SERVER_EVENT, buffer) {
+        match core_ipc::encode(&text, id, Flags::SERVER_EVENT, buffer) {
             Ok(bytes) => {
                 let bytes: Rc<[u8]> = bytes.into();
                 self.actions.extend(to.into_iter().map(|to| Action::Event(to, bytes.clone())));

@@ -4,7 +4,7 @@
 //! differences: its messages arrive over a stream, have no flags, and cannot name another node.
 
 use super::{Action, ClientId, Envelope, Manager, System, messages};
-use core_pcmk_ipc::{Flags, encode_remote};
+use core_ipc::{Flags, encode_remote};
 use core_types::leading_digits;
 use core_xml::Document;
 use std::rc::Rc;

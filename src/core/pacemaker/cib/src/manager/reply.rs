@@ -1,8 +1,8 @@
 //! Encodes replies. Compression takes a second for 10 MB, and other clients must not wait for that.
 
 use super::{Action, Channel, ClientId, Manager, sender};
+use core_ipc::{EncodeError, Flags, HEADER_SIZE, encode};
 use core_messages::cib::{CibError, error};
-use core_pcmk_ipc::{EncodeError, Flags, HEADER_SIZE, encode};
 use core_types::{Level, LogLine};
 use core_xml::Document;
 

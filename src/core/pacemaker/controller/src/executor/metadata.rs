@@ -7,8 +7,8 @@ use super::{
     operation::{Agent, Finished, Operation},
 };
 use crate::{Action, Context};
-use core_history::AgentMetadata;
 use core_status::Task;
+use core_transition::history::AgentMetadata;
 use core_types::Level;
 use std::{collections::BTreeMap, rc::Rc};
 

@@ -13,8 +13,8 @@ use crate::{
     transition::{FencingOrder, Next},
 };
 use core_agents::{ExecStatus, Outcome};
-use core_graph::Action as GraphAction;
 use core_messages::fencer::{Call, Event, FenceResult, Notification, Options, Request, code, history_in};
+use core_transition::graph::Action as GraphAction;
 use core_types::Level;
 use core_xml::Document;
 use std::{

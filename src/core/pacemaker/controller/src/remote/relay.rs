@@ -3,6 +3,7 @@
 
 use super::{RemoteAction, Remotes};
 use crate::{Action, Context, Decision, stop};
+use core_ipc::Flags;
 use core_messages::{
     attributes,
     cib::{ACL_USER, socket},
@@ -10,7 +11,6 @@ use core_messages::{
     executor::{PROXY_USER, ProxyMessage, ProxyOperation, ProxyRequest, RELAYED_ROLE, lacks_node, payload_of},
     fencer,
 };
-use core_pcmk_ipc::Flags;
 use core_types::Level;
 use core_xml::Document;
 use std::collections::BTreeMap;

@@ -11,13 +11,13 @@ use crate::{
     timers::Timer,
 };
 use core_agents::{ExecStatus, ocf};
-use core_graph::{Action, ActionKind};
-use core_history::{Record, Run as Details};
 use core_messages::{
     cib::CallOptions,
     controller::{TRANSITION_KEY, TransitionKey, part, task},
 };
 use core_status::Task;
+use core_transition::graph::{Action, ActionKind};
+use core_transition::history::{Record, Run as Details};
 use core_types::Level;
 use core_values::pairs_in;
 use core_xml::{Document, Element};

@@ -12,12 +12,12 @@ use crate::{
     peers::Progress,
 };
 use core_agents::{ExecStatus, ocf};
-use core_graph::Action;
 use core_messages::{
     cib::{OPERATION, Operation},
     controller::{TRANSITION_KEY, TransitionKey, data_in},
 };
 use core_status::{Task, operation_key, split_operation_key};
+use core_transition::graph::Action;
 use core_types::Level;
 use core_values::{INFINITY, format_score};
 use core_xml::{Document, Element};

@@ -10,9 +10,9 @@ use crate::{
     Context, Decision, JoinDecision, State, cib::append, cib::task_of, in_flight::Holds, load::Jobs, peers::Progress,
     timers::Timer,
 };
-use core_graph::{Action, ActionKind, Counts, End, Transition};
 use core_messages::exit;
 use core_status::Task;
+use core_transition::graph::{Action, ActionKind, Counts, End, Transition};
 use core_types::{Level, leading_integer};
 use core_values::{parse_interval, parse_score};
 use core_xml::{Document, Element};
@@ -350,7 +350,8 @@ impl Run {
     pub(crate) fn finish_action(&mut self, number: i64, has_failed: bool, context: &mut Context) -> Option<Action> {
         let action = self.active.remove(&number)?;
         context.stop_timer(Timer::Action(number));
-        let outcome = if has_failed { core_graph::Outcome::Failed } else { core_graph::Outcome::Done };
+        let outcome =
+            if has_failed { core_transition::graph::Outcome::Failed } else { core_transition::graph::Outcome::Done };
         if let Some(graph) = &mut self.graph {
             graph.transition.finish(&action, outcome);
         }

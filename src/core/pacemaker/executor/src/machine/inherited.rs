@@ -9,8 +9,8 @@
 use super::operation::unsigned_millis;
 use super::{Action, Executor, Now, OperationId, notify::millis};
 use core_agents::{ExecStatus, ocf};
+use core_ipc::ClientId;
 use core_messages::executor::{self as messages, Registration, ResultNotice};
-use core_pcmk_ipc::ClientId;
 use core_types::Level;
 use std::{collections::BTreeMap, time::Duration};
 

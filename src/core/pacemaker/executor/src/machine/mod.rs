@@ -15,9 +15,9 @@ mod unit;
 use crate::Relay;
 use alert::Alert;
 use core_agents::{ActionQueues, Invocation};
+use core_ipc::ClientId;
 use core_messages::executor::{new_client, options::DROP_RECURRING_BIT};
 use core_messages::fencer::Call;
-use core_pcmk_ipc::ClientId;
 use core_types::{Level, LogLine, Now, Release};
 use core_xml::Document;
 use fence::Device;
@@ -130,7 +130,7 @@ impl Resource {
 /// A client signs on, registers a resource and starts it.
 /// ```
 /// use core_executor::{Action, ClientIdentity, Executor, Now};
-/// use core_pcmk_ipc::ClientId;
+/// use core_ipc::ClientId;
 /// use core_xml::{Document, Limits};
 ///
 /// let (client, now) = (ClientId(1), Now::default());

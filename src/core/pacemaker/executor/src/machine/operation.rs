@@ -2,8 +2,8 @@
 
 use super::OperationId;
 use core_agents::{Class, ExecStatus, Invocation, UnitAction, ocf};
+use core_ipc::ClientId;
 use core_messages::executor::Request;
-use core_pcmk_ipc::ClientId;
 use core_xml::Document;
 use std::collections::BTreeMap;
 use std::time::Duration;

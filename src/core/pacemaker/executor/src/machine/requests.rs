@@ -3,8 +3,8 @@
 use super::fence::Device;
 use super::operation::{Operation, State, unsigned_millis};
 use super::{Action, Executor, Now, OperationId, Resource};
+use core_ipc::ClientId;
 use core_messages::executor::{self as messages, Operation as Requested, Registration, Request};
-use core_pcmk_ipc::ClientId;
 use core_types::{Change, Level};
 use core_xml::Document;
 use std::collections::VecDeque;

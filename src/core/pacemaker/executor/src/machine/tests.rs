@@ -11,8 +11,8 @@ mod units;
 
 use super::{Action, ClientIdentity, Executor, Now, OperationId, UnitRequest, Work, Worker};
 use core_agents::{Invocation, ProcessExit, StartError};
+use core_ipc::ClientId;
 use core_messages::fencer::Call;
-use core_pcmk_ipc::ClientId;
 use core_xml::{Document, Form, Limits};
 use std::collections::BTreeMap;
 use std::time::Duration;

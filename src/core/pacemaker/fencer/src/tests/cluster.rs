@@ -3,10 +3,10 @@
 use super::METADATA;
 use crate::{Action, Agent, AgentExit, ClientIdentity, Fencer, Now, RunId, Settings};
 use core_agents::{ExecStatus, Outcome, ProcessExit};
+use core_ipc::{ClientId, Flags};
 use core_messages::fencer::{
     Call, Device, FenceResult, Fencing, Level, Notification, Options, Report, Request, Target,
 };
-use core_pcmk_ipc::{ClientId, Flags};
 use core_peers::Host;
 use core_xml::Document;
 use proptest::prelude::*;

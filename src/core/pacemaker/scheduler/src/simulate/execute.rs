@@ -7,10 +7,10 @@ use super::{
 };
 use crate::Plan;
 use core_agents::ExecStatus;
-use core_graph::{Action, ActionKind, End, Outcome, Transition};
-use core_history::Record;
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
 use core_status::{Status, operation_key};
+use core_transition::graph::{Action, ActionKind, End, Outcome, Transition};
+use core_transition::history::Record;
 use core_types::leading_integer;
 use core_values::INFINITY;
 use core_xml::{Document, Element};

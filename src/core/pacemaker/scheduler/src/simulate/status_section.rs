@@ -2,7 +2,7 @@
 
 use super::ORIGIN;
 use core_agents::Class;
-use core_history::Record;
+use core_transition::history::Record;
 use core_types::{Change, Release};
 use core_values::evaluate_increment;
 use core_xml::{Document, Element};

@@ -2,7 +2,7 @@
 
 use crate::runtime::{fail_with, log};
 use capi_ffi::pacemaker::{HEADER_SIZE, Ipc, c_string, c_text, functions, log, parse};
-use core_pcmk_ipc::{Flags, Message};
+use core_ipc::{Flags, Message};
 use core_types::text::to_bytes;
 use core_xml::Document;
 use libc::{gid_t, pid_t, uid_t};
@@ -16,7 +16,7 @@ use std::os::fd::{BorrowedFd, RawFd};
 use std::ptr::{NonNull, null, null_mut};
 use std::rc::Rc;
 use std::time::Duration;
-use sys_pcmk_client::{default_buffer_size, is_trusted, message_text};
+use sys_pacemaker_client::{default_buffer_size, is_trusted, message_text};
 use sys_xml::node::{self, XmlNode};
 
 /// The time for a request if the caller names none.

@@ -7,7 +7,7 @@ use core_messages::controller::{add_data, empty_reply, task};
 use core_xml::Document;
 use std::ffi::c_char;
 use std::ptr::{NonNull, null_mut};
-use sys_pcmk_client::nearest_release;
+use sys_pacemaker_client::nearest_release;
 use sys_xml::node::{self, XmlNode};
 
 fn to_element(message: &Document) -> *mut XmlNode {

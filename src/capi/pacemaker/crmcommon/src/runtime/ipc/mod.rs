@@ -15,7 +15,7 @@ use core_messages::client::{self, Call};
 use core_xml::Document;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::time::UNIX_EPOCH;
-use sys_pcmk_client::nearest_release;
+use sys_pacemaker_client::nearest_release;
 
 /// Returns the name by which the daemons know the program.
 fn client_name() -> String {

@@ -10,7 +10,7 @@ use std::cell::Cell;
 use std::ffi::{CStr, OsStr};
 use std::fs::OpenOptions;
 use std::os::unix::ffi::OsStrExt;
-use sys_pcmk_client::settings::{LOG_MODE, option, share_log_file};
+use sys_pacemaker_client::settings::{LOG_MODE, option, share_log_file};
 
 const FUNCTION: &CStr = c"pcmk__add_logfile";
 /// Maximum length of a line in a file, in bytes.

@@ -8,7 +8,7 @@ use glib_sys::{GFALSE, g_quark_from_string, g_quark_to_string, gboolean};
 use std::ffi::{CStr, c_char};
 use std::sync::atomic::{AtomicU8, Ordering::Relaxed};
 use std::sync::{LazyLock, OnceLock};
-use sys_pcmk_client::settings::option;
+use sys_pacemaker_client::settings::option;
 
 /// The least severe level that goes to syslog.
 pub(super) static SYSLOG_LEVEL: AtomicU8 = AtomicU8::new(Level::Notice as u8);

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::ffi::{CStr, c_char, c_uint, c_void};
 use std::os::fd::RawFd;
 use std::ptr::null_mut;
-use sys_pcmk_client::{default_buffer_size, settings::option};
+use sys_pacemaker_client::{default_buffer_size, settings::option};
 
 /// `qb_ipcs_service_t`.
 type Service = c_void;

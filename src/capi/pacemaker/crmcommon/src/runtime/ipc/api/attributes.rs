@@ -12,7 +12,7 @@ use nix::errno::Errno;
 use std::ffi::{c_char, c_int, c_uint};
 use std::ptr::{null, null_mut};
 use std::time::Duration;
-use sys_pcmk_client::{nearest_release, settings::attribute_owner};
+use sys_pacemaker_client::{nearest_release, settings::attribute_owner};
 
 /// `enum pcmk__node_attr_opts`.
 const IS_REMOTE: u32 = 1;

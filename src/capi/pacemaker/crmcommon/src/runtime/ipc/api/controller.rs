@@ -11,7 +11,7 @@ use core_types::leading_integer;
 use core_xml::Document;
 use glib_sys::GList;
 use std::ffi::{c_char, c_int, c_uint};
-use sys_pcmk_client::nearest_release;
+use sys_pacemaker_client::nearest_release;
 use sys_xml::node::XmlNode;
 
 /// The version of the protocol between a client and the controller.

@@ -1,7 +1,6 @@
 //! Records results of operations in a CIB (`lrm_rsc_op`), where the scheduler and users find them.
 //!
 //! Replaces `pcmk__create_history_xml()` in `lib/pacemaker/pcmk_sched_actions.c` (2.1.5). core/pacemaker/status reads the history.
-#![forbid(unsafe_code)]
 
 mod agent;
 

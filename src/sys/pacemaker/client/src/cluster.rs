@@ -1,12 +1,11 @@
 //! Asks corosync whether it runs, and which nodes it has. Pacemaker's daemons and libcrmcluster share this.
 //!
 //! Counterpart: `lib/cluster/corosync.c` (2.1.5). Each question uses a connection of its own, and blocks.
-#![forbid(unsafe_code)]
 
 use core_peers::Host;
 use core_types::{CsError, Level, LogLine};
 use std::{thread::sleep, time::Duration};
-use sys_client::cmap::{Cmap, GET_MAX};
+use sys_corosync::cmap::{Cmap, GET_MAX};
 
 /// Maximum number of attempts to join a group while corosync is busy.
 pub const ATTEMPTS: u32 = 30;

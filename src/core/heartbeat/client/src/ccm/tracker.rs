@@ -1,6 +1,6 @@
 //! Turns the daemon's notices into a client's events, with the changes since the last membership that this client was given.
 
-use crate::notice::{InvalidNotice, Member, Membership, NodeList, Notice};
+use crate::ccm::notice::{InvalidNotice, Member, Membership, NodeList, Notice};
 use std::sync::Arc;
 
 /// A present or former member.

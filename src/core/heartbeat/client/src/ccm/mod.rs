@@ -2,7 +2,6 @@
 //!
 //! Counterparts in Heartbeat 3.0.6: `ccmlib.h` and `ccmlib_memapi.c`. Clients only listen. For each membership they get
 //! [`Notice::Nodes`] and [`Notice::Membership`], each in one of Heartbeat's frames.
-#![forbid(unsafe_code)]
 
 mod notice;
 mod tracker;

@@ -5,7 +5,6 @@
 //! order.
 //!
 //! Left to others: carrying out actions, timeouts, and the decision which actions may run at the same time.
-#![forbid(unsafe_code)]
 
 use core_types::leading_integer;
 use core_values::INFINITY;
@@ -106,7 +105,7 @@ type Place = (u32, usize);
 /// # Example
 /// A start waits for a stop.
 /// ```
-/// use core_graph::{End, Outcome, Transition};
+/// use core_transition::graph::{End, Outcome, Transition};
 /// use core_xml::{Document, Limits};
 ///
 /// let graph = r#"<transition_graph>
