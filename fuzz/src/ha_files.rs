@@ -1,7 +1,7 @@
 //! The target for Heartbeat's three files and their conversion. An input is ha.cf, haresources and authkeys, with `~`
 //! between them.
 
-use core_heartbeat_config::{Config, CorosyncLinks, NodeIndices, Resources, parse_authkeys};
+use core_heartbeat_config::{Config, CorosyncLinks, NodeIds, Resources, parse_authkeys};
 use core_heartbeat_convert::{Options, Script, System, convert};
 use core_xml::{Document, Limits};
 use std::{net::IpAddr, path::Path};
@@ -38,7 +38,7 @@ pub fn run(input: &[u8]) {
     let _ignored = parse_authkeys("authkeys", authkeys); // only panics matter
     let Ok(config) = Config::parse("ha.cf", ha_cf) else { return };
     let corosync =
-        files(config.corosync_conf(&NodeIndices::first(&config.nodes), CorosyncLinks::Heartbeat).as_bytes(), b"");
+        files(config.corosync_conf(&NodeIds::first(&config.nodes), CorosyncLinks::Heartbeat).as_bytes(), b"");
     core_config::parse(&corosync, &FakeSystemInfo, &mut core_icmap::Map::new()).expect("a valid corosync.conf");
 
     let Ok(resources) = Resources::parse("haresources", haresources, &config) else { return };
