@@ -35,6 +35,7 @@ mod debootstrap;
 mod declarations;
 mod demo;
 mod drill;
+mod everything;
 mod families;
 mod fencing;
 mod flight;
@@ -105,6 +106,12 @@ enum Task {
         #[arg(long, default_value = "")]
         only: String,
     },
+    /// Runs all suites, and goes on where an earlier run has ended.
+    Everything {
+        /// Run only the suites whose commands contain this text.
+        #[arg(long, default_value = "")]
+        only: String,
+    },
     /// Runs only the C programs and Debian's tools, on the staged files.
     Compare {
         /// Run only the programs of this folder of capi-tests, without tools and headers.
@@ -131,7 +138,7 @@ enum Task {
         /// for Systole's executor, b for Systole's CIB manager, s for Systole's scheduler, a for all of Systole's daemons, t for Debian 13, m for Debian 13
         /// with Systole's CIB manager. Or `shells`: crm, pcs and access rules on one node. Or `tools`: pacemaker's own tests of its
         /// tools. Or `migration`: to Systole's Debian packages and back. Or a service: `paf` or `booth`, also with other
-        /// members, as in `paf-rra`. The head of the Makefile lists further parts.
+        /// members, as in `paf-rra`. `make help` lists further parts.
         #[arg(long, default_value = "")]
         only: String,
         /// Use the staged files without building them again.
@@ -193,6 +200,7 @@ fn main() -> ExitCode {
         Task::Uninstall(layout) => install::uninstall(&layout),
         Task::Demo => demo::demo(),
         Task::Check { only } => check::check(&only),
+        Task::Everything { only } => everything::everything(&only),
         Task::Compare { only } => check::compare_only(only.as_deref()),
         Task::Fuzz { target, seconds, keep } => {
             fuzz::fuzz(Some(target.as_str()).filter(|target| !target.is_empty()), seconds, keep)

@@ -81,6 +81,9 @@ const TRIALS: [(&str, &str, &[Step]); 56] = [
     ("ro", DEVICE, &QDEVICE),
 ];
 
+/// The name that selects all of these clusters.
+const STACKS: &str = "stacks";
+
 /// The name of the tests that `make check` leaves out. They need no release build.
 const LONG: &str = "long";
 
@@ -135,7 +138,7 @@ fn select_trials(only: &str) -> Vec<Trial<'_>> {
     let settings = NetworkSettings { crypto: true, ..NetworkSettings::KNET };
     let mut trials = Vec::new();
     for (members, quorum, steps) in TRIALS {
-        if only.is_empty() || members == only {
+        if ["", STACKS, members].contains(&only) {
             trials.push(Trial { name: members.to_owned(), members, settings, quorum, steps });
         }
     }
