@@ -1,7 +1,7 @@
 #!/bin/sh
 # A fence agent that fences nothing. Its parameter `mode` selects what it does: fail, slow, once (fails the first time) or
 # print (shows its parameters). The link by which it was started selects its meta-data.
-action=off mode= delay= list='t1 t2'
+action=off mode='' delay='' list='t1 t2'
 input=
 while read -r line; do
 	input="$input$line;"

@@ -18,38 +18,7 @@ const PRIVATE: [&str; 5] = ["/dev/shm", "/run", "/etc/corosync", "/var/lib/coros
 /// The script of the host's first process: changes to the host's system if that is not this machine's, sets the name, mounts the
 /// private folders, hides the file that resets this machine, starts the loopback device, then reaps orphans. Folders on the host's disk get the owners and modes of the
 /// system's.
-const INIT: &str = "set -e
-if [ \"$SYSTEM\" ]; then
-  mount --bind \"$SYSTEM\" \"$SYSTEM\"
-  cd \"$SYSTEM\"
-  mount -t proc proc proc
-  mount -t tmpfs tmpfs tmp
-  mount --rbind /dev dev
-  mount --rbind /sys sys
-  mkdir -p \".$SHARED\"
-  mount --bind \"$SHARED\" \".$SHARED\"
-  mount -o remount,bind,ro \"$SYSTEM\"
-  pivot_root . mnt
-  cd /
-  umount -l /mnt
-fi
-hostname $NAME
-for folder in $PRIVATE $KEPT; do
-  [ -d $folder ] || { echo \"$folder is missing: install the package that has it\" >&2; exit 1; }
-done
-for folder in $KEPT; do
-  find $folder -type d | while read each; do
-    [ -d \"$DISK$each\" ] || { mkdir -p \"$DISK$each\"; chown --reference=$each \"$DISK$each\"; chmod --reference=$each \"$DISK$each\"; }
-  done
-  mount --bind \"$DISK$folder\" $folder
-done
-for folder in $PRIVATE; do mount -t tmpfs -o mode=755 tmpfs $folder; done
-chmod 1777 /dev/shm
-mkdir -p /etc/corosync/uidgid.d /run/lock
-[ ! -e /proc/sysrq-trigger ] || mount --bind /dev/null /proc/sysrq-trigger
-ip link set lo up
-echo ready
-while :; do sleep 3600 & wait $!; done";
+const INIT: &str = include_str!("scripts/host-init.sh");
 
 /// Seconds between SIGTERM and SIGKILL for a program that exceeds its time limit.
 const GRACE: &str = "2";

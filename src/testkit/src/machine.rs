@@ -19,52 +19,13 @@ const START_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Runs on the host: gives the system a control group, which systemd needs, and stores the id of its first process.
-const START: &str = r#"set -e
-all=$(findmnt --noheadings --types cgroup2 --output TARGET | head -n 1)
-groups=$(mktemp --directory "$all/systole-$(hostname)-XXXXXX")
-chmod 755 "$groups"
-echo $$ > "$groups/cgroup.procs"
-unshare --mount --pid --cgroup --fork --kill-child sh -ec "$0" "$1" &
-until first=$(cat /proc/$!/task/$!/children) && [ -n "$first" ]; do sleep 0.05; done
-echo $first > /run/machine
-wait || true
-echo $$ > "$all/cgroup.procs"
-find "$groups" -depth -type d -exec rmdir {} \;"#;
+const START: &str = include_str!("scripts/machine-start.sh");
 
 /// Runs on the host: forgets the changes of an earlier system.
-const PREPARE: &str = "
-! mountpoint -q /run/system || umount /run/system
-mkdir -p /run/system
-mount -t tmpfs tmpfs /run/system
-cd /run/system
-mkdir changes work root";
+const PREPARE: &str = include_str!("scripts/machine-prepare.sh");
 
 /// Builds the system's root folder over `$0` and starts systemd. The kernel's settings stay read-only, because they are this machine's.
-const BOOT: &str = "
-cd /run/system
-mount -t overlay overlay -o lowerdir=\"$0\",upperdir=changes,workdir=work root
-cd root
-mount -t proc proc proc
-mount --bind proc/sys proc/sys
-mount -o remount,ro,bind proc/sys
-mount -t sysfs -o ro sysfs sys
-mount -t cgroup2 cgroup2 sys/fs/cgroup || { mount -t tmpfs tmpfs sys/fs/cgroup; mount -t cgroup2 cgroup2 sys/fs/cgroup; }
-for folder in dev run tmp; do mount -t tmpfs -o mode=755 tmpfs $folder; done
-chmod 1777 tmp
-for device in null zero full random urandom tty; do touch dev/$device; mount --bind /dev/$device dev/$device; done
-mkdir -m 1777 dev/shm
-mkdir dev/pts
-mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
-ln -s pts/ptmx dev/ptmx
-if mkdir ../booted; then
-  hostname > etc/hostname
-  rm -f etc/systemd/system/*.wants/* etc/systemd/system/*.requires/*
-  find var/lib/corosync var/lib/pacemaker var/log/pacemaker -type f -delete
-  cp -a /etc/corosync/. etc/corosync
-fi
-pivot_root . mnt
-umount --lazy /mnt
-exec env -i container=systole /sbin/init";
+const BOOT: &str = include_str!("scripts/machine-boot.sh");
 
 /// A running system. Dropping it ends all of its processes.
 #[derive(Debug)]

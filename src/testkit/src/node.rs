@@ -8,14 +8,7 @@ use std::{fs, path::Path, process::Stdio};
 
 const COROSYNC: &str = "/usr/sbin/corosync";
 /// Creates a CIB with a resource. The node becomes the DC after a second.
-const CIB: &str = r#"set -e
-cibadmin --empty > /run/empty.xml
-settings='<cluster_property_set id="o"><nvpair id="o1" name="dc-deadtime" value="1s"/><nvpair id="o2" name="stonith-enabled" value="false"/></cluster_property_set>'
-resource='<primitive id="r" class="ocf" provider="pacemaker" type="Dummy"><operations><op id="m" name="monitor" interval="60s"/></operations></primitive>'
-sed -e "s|<crm_config/>|<crm_config>$settings</crm_config>|" -e "s|<resources/>|<resources>$resource</resources>|" \
-  -e 's/ epoch="0"/ epoch="1"/' /run/empty.xml > /var/lib/pacemaker/cib/cib.xml
-chown hacluster:haclient /var/lib/pacemaker/cib/cib.xml
-chmod 600 /var/lib/pacemaker/cib/cib.xml"#;
+const CIB: &str = include_str!("scripts/node-cib.sh");
 const AWAIT_RESOURCE: &str =
     "for try in $(seq 300); do crm_mon -1 2>/dev/null | grep -q 'Started n1' && exit 0; sleep 0.2; done; exit 1";
 

@@ -29,24 +29,9 @@ const VOLATILE: [&str; 7] = [
     "/var/log/pacemaker",
 ];
 /// Creates the folders that packages and systemd create on a real host.
-const FOLDERS: &str = "set -e
-for folder in cib cores pengine blackbox; do
-  install -d -o hacluster -g haclient -m 750 /var/lib/pacemaker/$folder
-done
-install -d -o hacluster -g haclient -m 750 /run/crm
-chown hacluster:haclient /var/log/pacemaker";
+const FOLDERS: &str = include_str!("scripts/pacemaker-folders.sh");
 /// Creates a CIB with ports, and a password: the hash of `secret`.
-const PORTS: &str = r#"set -e
-cibadmin --empty > /run/empty.xml
-sed 's/<cib /<cib remote-clear-port="1234" remote-tls-port="1235" /' /run/empty.xml > /var/lib/pacemaker/cib/cib.xml
-chown hacluster:haclient /var/lib/pacemaker/cib/cib.xml
-chmod 600 /var/lib/pacemaker/cib/cib.xml
-cp -p /etc/shadow /run/shadow
-sed -i '/^hacluster:/d' /run/shadow
-hash='$6$systole$FlNCakoeh9.z2BEtFUySpqCf7Pin1UfTCCJeTB71QW3jB7jAagNnYT8cORGtVQa3AJYhFZgsPvURmHOy4Mf2T1'
-echo "hacluster:$hash:19000:0:99999:7:::" >> /run/shadow
-mount --bind /run/shadow /etc/shadow
-"#;
+const PORTS: &str = include_str!("scripts/pacemaker-ports.sh");
 /// The beginning of a command that runs as the cluster's user.
 pub const AS_CLUSTER_USER: [&str; 6] = ["setpriv", "--reuid", "hacluster", "--regid", "haclient", "--init-groups"];
 /// The beginning of a command that runs like one of the cluster's daemons.

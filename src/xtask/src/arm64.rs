@@ -14,10 +14,7 @@ const LIBRARIES: [&str; 3] = [
 ];
 
 /// Unpacks the packages, and lets their links lead to files of the same folder.
-const UNPACK: &str = "for package in var/cache/apt/archives/*.deb; do dpkg -x \"$package\" .; done
-find usr/lib/aarch64-linux-gnu -maxdepth 1 -lname '/*' | while read -r link; do
-  ln -sfr \".$(readlink \"$link\")\" \"$link\"
-done";
+const UNPACK: &str = include_str!("scripts/arm64-unpack.sh");
 
 /// Builds with clang and LLD, which can make programs for every processor.
 pub(crate) fn build() -> Result<()> {

@@ -41,8 +41,9 @@ const PACKAGES: &str = "Debian packages";
 pub(crate) fn check(only: &str) -> Result<()> {
     let (mut tally, mut parts) = (Tally::default(), Parts::new(only));
     install_reference()?;
-    if parts.begin("format") {
+    if parts.begin("format, and shell scripts") {
         tally.record("cargo fmt", run::run(run::cargo().args(["fmt", "--all", "--check"])));
+        check_scripts(&mut tally);
     }
     let programs = if parts.begin("build of the Rust tests") { build_tests(&mut tally) } else { Vec::new() };
     if parts.begin("examples in the documentation") {
@@ -110,6 +111,16 @@ fn install_reference() -> Result<()> {
         );
     }
     Ok(())
+}
+
+/// Runs shellcheck on all shell scripts.
+fn check_scripts(tally: &mut Tally) {
+    let mut shell = Command::new("sh");
+    shell.args(["-c", include_str!("scripts/check-shellcheck.sh")]).current_dir(layout::root());
+    match run::output(&mut shell) {
+        Ok(_) => tally.pass("shellcheck"),
+        Err(reason) => count_not_run(tally, &format!("shellcheck: {reason}")),
+    }
 }
 
 /// Runs clippy and builds the crates' documentation, with the lowest priority and with warnings denied.

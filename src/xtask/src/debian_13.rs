@@ -6,19 +6,7 @@ use testkit::host::System;
 
 /// Installs the packages `$@` in the system `$0`, without starting their daemons. Also unpacks `pacemaker-remoted`, whose package
 /// can't be installed beside pacemaker, and pacemaker's headers.
-const ADD: &str = r##"
-mount -t proc proc "$0/proc"
-mount --rbind /dev "$0/dev"
-exec chroot "$0" sh -ec '
-printf "#!/bin/sh\nexit 101\n" > /usr/sbin/policy-rc.d
-chmod 755 /usr/sbin/policy-rc.d
-apt-get update
-apt-get install -y --no-install-recommends "$@"
-cd /var/cache/apt/archives
-apt-get download pacemaker-remote pacemaker-dev
-dpkg-deb --fsys-tarfile pacemaker-remote_*.deb | tar -xC / ./usr/sbin/pacemaker-remoted
-dpkg-deb --fsys-tarfile pacemaker-dev_*.deb | tar -xC / ./usr/include
-apt-get clean' sh "$@""##;
+const ADD: &str = include_str!("scripts/debian-13-add.sh");
 
 /// The packages that a cluster's host needs beside pacemaker.
 const FOR_HOSTS: &str = "cluster-glue corosync-notifyd crmsh faketime iproute2 iputils-ping kmod libxml2-utils pacemaker-cts pcs \

@@ -120,11 +120,7 @@ pub(crate) fn pacemaker_source_of((version, suite): (&str, &str)) -> Result<Path
 }
 
 /// Runs `$0 $@` so that packages can't start their daemons: the tools that they use for this do nothing.
-const WITHOUT_DAEMON_STARTS: &str = "set -e
-for tool in /usr/sbin/invoke-rc.d /usr/bin/deb-systemd-invoke; do
-  [ ! -e $tool ] || mount --bind /bin/true $tool
-done
-exec \"$0\" \"$@\"";
+const WITHOUT_DAEMON_STARTS: &str = include_str!("scripts/packages-without-daemon-starts.sh");
 
 /// Installs missing packages with apt, without starting their daemons. Without root, returns an error that names them.
 /// Without apt, only prints a note.

@@ -37,7 +37,7 @@ pub(crate) const DEB: [Requirement; 3] =
     [require("dpkg-shlibdeps", "dpkg-dev"), require("strip", "binutils"), require("libplumb.so.2", "libplumb2")];
 
 /// What tests and benchmarks need.
-pub(crate) const CHECK: [Requirement; 32] = [
+pub(crate) const CHECK: [Requirement; 34] = [
     require("init", "systemd-sysv"),
     require("corosync", "corosync"),
     require("ip", "iproute2"),
@@ -61,6 +61,8 @@ pub(crate) const CHECK: [Requirement; 32] = [
     require("/usr/bin/dbus-daemon", "dbus-daemon"),
     require("/usr/include/stdio.h", "libc6-dev"),
     require("lintian", "lintian"),
+    require("shellcheck", "shellcheck"),
+    require("promtool", "prometheus"),
     require("pgrep", "procps"),
     require("openssl", "openssl"),
     require("valgrind", "valgrind"),

@@ -8,22 +8,7 @@ use std::{fs, process::Command};
 
 /// Writes the commit's files to the folder `$0`, with the crates in `vendor`, and packs them. `$1` is the time of all files. A
 /// commit always gives the same bytes.
-const PACK: &str = "
-git archive HEAD | tar --extract --directory \"$0\"
-cd \"$0\"
-\"${CARGO:-cargo}\" vendor --quiet --locked --versioned-dirs vendor
-mkdir .cargo
-cat > .cargo/config.toml <<END
-[source.crates-io]
-replace-with = \"vendor\"
-
-[source.vendor]
-directory = \"vendor\"
-END
-cd ..
-name=$(basename \"$0\")
-tar --create --sort=name --mtime=\"@$1\" --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX \"$name\" | xz --threads=2 > \"$name.tar.xz\"
-rm -r \"$name\"";
+const PACK: &str = include_str!("scripts/tarball-pack.sh");
 
 /// Packs the sources in the target folder.
 pub(crate) fn tarball() -> Result<()> {

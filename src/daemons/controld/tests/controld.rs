@@ -8,11 +8,7 @@ const SYSTOLE: &str = env!("CARGO_BIN_EXE_pacemaker-controld");
 const REFERENCE: &str = "/usr/lib/pacemaker/pacemaker-controld";
 const SESSION: &str = include_str!("session.sh");
 /// Terminates the controller, which stops the resource first. Prints what is left when pacemakerd has started the next one.
-const TERMINATE: &str = r#"pid=$(pgrep -f '^/usr/lib/pacemaker/pacemaker-controld')
-kill "$pid"
-for try in $(seq 300); do [ -d "/proc/$pid" ] || break; sleep 0.1; done
-for try in $(seq 300); do [ -e /run/Dummy-r.state ] && echo 'the resource runs' && break; sleep 0.1; done
-attrd_updater --query --name shutdown"#;
+const TERMINATE: &str = include_str!("scripts/controld-terminate.sh");
 
 #[test]
 fn tools_and_histories_are_the_same_as_with_the_reference() {
@@ -48,15 +44,7 @@ fn a_controller_that_was_terminated_alone_runs_resources_again() {
 }
 
 /// Adds a remote node whose port accepts connections but never answers. Prints the entry of the failed start.
-const SILENT_REMOTE: &str = r#"
-head --bytes=4096 /dev/urandom > /run/key
-install --group=haclient --mode=640 /run/key /etc/pacemaker/authkey
-python3 -c 'import socket, time; server = socket.create_server(("127.0.0.1", 3121)); time.sleep(90)' > /dev/null 2>&1 &
-for try in $(seq 100); do ss --no-header --listening --tcp 'sport = 3121' | grep -q . && break; sleep 0.1; done
-cibadmin --create --scope resources --xml-text '<primitive id="far" class="ocf" provider="pacemaker" type="remote">
-  <instance_attributes id="i"><nvpair id="s" name="server" value="127.0.0.1"/></instance_attributes>
-  <operations><op id="t" name="start" interval="0" timeout="15s"/></operations></primitive>'
-for try in $(seq 200); do cibadmin --query --xpath '//lrm_rsc_op[@id="far_last_failure_0"]' && break; sleep 0.3; done"#;
+const SILENT_REMOTE: &str = include_str!("scripts/controld-silent-remote.sh");
 
 #[test]
 fn a_remote_node_without_a_handshake_causes_a_timeout_and_not_a_wrong_key() {

@@ -337,14 +337,7 @@ mod tests {
     }
 
     /// Makes an authority, certificates of it for `server`, `client` and `revoked`, one that has signed itself, and a list.
-    const MAKE_CERTIFICATES: &str = "mkdir $0; cd $0
-        new() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=$1 -keyout $1.key -out \"$@\"; }
-        for name in authority stranger; do new $name; done
-        for name in server client revoked; do new $name -CA authority -CAkey authority.key; done
-        printf '[ca]\ndefault_ca=own\n[own]\ndatabase=index\ndefault_md=sha256\ndefault_crl_days=1\n' > settings
-        touch index
-        openssl ca -config settings -cert authority -keyfile authority.key -revoke revoked
-        openssl ca -config settings -cert authority -keyfile authority.key -gencrl -out list";
+    const MAKE_CERTIFICATES: &str = include_str!("scripts/make-certificates.sh");
 
     #[test]
     fn both_ends_need_a_valid_certificate() {

@@ -417,10 +417,7 @@ fn fill_disk(cluster: &mut Cluster) -> Result<(), String> {
 }
 
 /// Replaces the state directory's disk by a small one with the same content, and fills it.
-const FILL_DISK: &str = "mkdir /run/kept && cp -a /var/lib/corosync/. /run/kept
-    mount -t tmpfs -o size=64k full /var/lib/corosync && cp -a /run/kept/. /var/lib/corosync
-    cat /dev/zero > /var/lib/corosync/filler 2>/dev/null
-    test -s /var/lib/corosync/filler";
+const FILL_DISK: &str = include_str!("scripts/faults-fill-disk.sh");
 
 /// Reverts [`FILL_DISK`] and keeps what was stored since.
 const RESTORE_DISK: &str = "cp -a /var/lib/corosync/. /run/kept && umount -l /var/lib/corosync &&

@@ -34,12 +34,7 @@ const TAIL_LINES: usize = 8;
 
 /// Prepares a host for pacemaker: makes the folders that systemd-tmpfiles makes on a real host, and adds the test's fence agent and
 /// its stand-in for podman to Debian's programs.
-const PREPARE: &str = "set -e
-cd \"$0\"
-mkdir -p /run/crm /run/resource-agents /run/home
-chown hacluster:haclient /run/crm
-chmod 750 /run/crm
-mount -t overlay overlay -o lowerdir=agents:/usr/sbin /usr/sbin";
+const PREPARE: &str = include_str!("scripts/prepare.sh");
 
 /// Locks a mutex, even if a thread panicked while it held the lock, so that tests can go on and report.
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

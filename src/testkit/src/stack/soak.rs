@@ -49,13 +49,7 @@ const START_TIMEOUT: u64 = 120;
 const DAEMONS: [&str; 3] = ["corosync", "pacemaker-based", "pacemaker-execd"];
 
 /// What each member does in a round. `$0` is its name, `$1` the round's number.
-const ROUND: &str = "attrd_updater -n soak-$0 -U $1
-crm_attribute -t crm_config -n soak-$0 -v $1
-cibadmin -Q
-corosync-cmapctl
-corosync-quorumtool -s
-corosync-cpgtool
-corosync-cfgtool -s";
+const ROUND: &str = include_str!("scripts/soak-round.sh");
 
 /// Keeps corosync's log lines out of its memory. They fill 8 MiB in about half an hour, which would hide a leak.
 const NO_BLACKBOX: &str = "logging {\n\tblackbox: off\n";

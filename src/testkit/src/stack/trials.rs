@@ -270,12 +270,7 @@ fn await_address_holder(stack: &Stack) -> Result<usize, String> {
 }
 
 /// Replaces systemctl, which crmsh asks whether corosync runs: no systemd runs on a virtual host.
-const SYSTEMCTL: &str = "mkdir /run/tools; cat > /run/tools/systemctl <<'end'
-#!/bin/sh
-for unit; do :; done
-pidof ${unit%.service} > /dev/null && echo active
-end
-chmod 755 /run/tools/systemctl";
+const SYSTEMCTL: &str = include_str!("scripts/trials-systemctl.sh");
 
 /// Runs `crm_mon`, `crm`, `pcs` and `corosync-cfgtool` on the first host. Each must print its expected status text.
 fn check_status_tools(stack: &mut Stack) -> Result<(), String> {

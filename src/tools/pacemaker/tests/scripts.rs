@@ -11,22 +11,12 @@ const SCRIPTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scripts");
 const AGENTS: &str = "/usr/lib/ocf/resource.d/pacemaker";
 
 /// Stands in for `ssh`: the node n2 is a folder, and others are down.
-const SSH: &str = r#"#!/bin/bash
-[[ " $* " = *" n2 "* ]] || exit 255
-mkdir -p /run/n2
-exec unshare --mount sh -c 'mount --bind /run/n2 /var/lib/pacemaker; exec bash -c "$0"' "${@: -1}""#;
+const SSH: &str = include_str!("scripts/scripts-ssh.sh");
 
 /// Stands in for the tools that need a cluster, whose members are in `/run/members`.
 const CRM_NODE: &str = "#!/bin/sh\nif [ $1 = --name ]; then echo n1; else cat /run/members; fi";
 
-const CIB: &str = r#"export CIB_file=/run/cib.xml PATH=/run/bin:$PATH
-cibadmin --empty > $CIB_file
-for id in 1 2 3; do cibadmin -C -o nodes -X "<node id='$id' uname='n$id'/>"; done
-cibadmin -C -o resources -X '<primitive id="db" class="ocf" provider="pacemaker" type="Dummy"/>'
-crm_resource -r db -p passwd -v 'very secret' > /dev/null
-echo n1 n2 > /run/members
-run() { "$@" 2> /run/errors; echo "= $?"; }
-"#;
+const CIB: &str = include_str!("scripts/scripts-cib.sh");
 
 fn host() -> Option<Host> {
     let host = pacemaker::host("scripts", &["/usr/sbin/fence_legacy", "/usr/sbin/cibadmin"], &[])?;

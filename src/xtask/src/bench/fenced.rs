@@ -16,10 +16,7 @@ const ROUNDS: usize = 3;
 const TIMEOUT: u32 = 60;
 
 /// Puts the agent beside Debian's.
-const ADD_AGENT: &str = "set -e
-mkdir /run/agents
-cp \"$0\" /run/agents/fence_bench
-mount -t overlay overlay -o lowerdir=/run/agents:/usr/sbin /usr/sbin";
+const ADD_AGENT: &str = include_str!("scripts/fenced-add-agent.sh");
 
 /// Measures both implementations, prints the table and saves it.
 pub(super) fn measure(seconds: u32) -> Result<()> {

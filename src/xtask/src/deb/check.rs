@@ -29,13 +29,7 @@ use testkit::{
 const CHANGED: [&str; 3] = ["/etc", "/usr", "/var"];
 
 /// Keeps changes of these folders in memory, so that this machine's do not change.
-const OVERLAY: &str = "
-for folder in etc usr var; do
-  mkdir -p /run/overlay/$folder/changes /run/overlay/$folder/work
-  mount -t overlay overlay -o lowerdir=/$folder,upperdir=/run/overlay/$folder/changes,workdir=/run/overlay/$folder/work /$folder
-done
-find /etc/corosync /var/lib/corosync /var/lib/pacemaker -type f -delete
-install -d -o hacluster -g haclient -m 750 /run/crm";
+const OVERLAY: &str = include_str!("scripts/check-overlay.sh");
 
 /// Files that may differ after the packages were installed and removed: those of dpkg, apt and the loader's cache, and those of
 /// the cluster that ran.
@@ -52,17 +46,10 @@ const MAY_CHANGE: [&str; 9] = [
 ];
 
 /// Prints what dpkg finds wrong with the reference's packages and Systole's. Conffiles may be changed.
-const FAULTS: &str = "
-dpkg --audit
-packages=$(dpkg-query --show --showformat '${db:Status-Abbrev}${source:Package} ${binary:Package}\n' |
-  sed -nE 's/^ii +(corosync|pacemaker|heartbeat|systole) //p')
-dpkg --verify $packages | grep -v ' c /' || true";
+const FAULTS: &str = include_str!("scripts/check-faults.sh");
 
 /// Prints the packages, diversions and libraries of the host.
-const STATE: &str = "
-dpkg-query --show --showformat '${binary:Package} ${Version} ${Status}\n'
-dpkg-divert --list
-ldconfig --print-cache";
+const STATE: &str = include_str!("scripts/check-state.sh");
 
 /// Installs packages. The host has no network.
 const INSTALL: &str = "apt-get install -qy -o DPkg::Options::=--path-include='*' \"$0\" \"$@\"";
@@ -71,54 +58,19 @@ const INSTALL: &str = "apt-get install -qy -o DPkg::Options::=--path-include='*'
 const REPLACE: &str = "dpkg --install \"$0\" \"$@\"";
 
 /// Writes the packages `$@` with a higher version to the folder `$0`.
-const RAISE_VERSION: &str = "
-mkdir \"$0\"
-for package in \"$@\"; do
-  dpkg-deb --raw-extract \"$package\" \"$0/tree\"
-  sed -i 's/^Version: .*/&.1/; s/(= [^)]*/&.1/' \"$0/tree/DEBIAN/control\"
-  dpkg-deb -Znone --root-owner-group --build \"$0/tree\" \"$0/$(basename \"$package\")\"
-  rm -r \"$0/tree\"
-done";
+const RAISE_VERSION: &str = include_str!("scripts/check-raise-version.sh");
 
 /// Tries to install a daemon's package without its end. dpkg fails after the package's first script.
-const INSTALL_DAMAGED: &str = "
-for package in \"$0\" \"$@\"; do
-  case \"$package\" in *-libs_* | *-dev_*) continue ;; esac
-  dpkg-deb --raw-extract \"$package\" /run/tree
-  dpkg-deb -Znone --root-owner-group --build /run/tree /run/damaged.deb
-  truncate --size=-100000 /run/damaged.deb
-  ! dpkg --install /run/damaged.deb
-  rm -r /run/tree
-done";
+const INSTALL_DAMAGED: &str = include_str!("scripts/check-install-damaged.sh");
 
 /// Uses corosync and the CIB, and prints where the loader finds libraries.
-const TOOLS: &str = "
-corosync-quorumtool -s
-corosync-cpgtool
-corosync-cmapctl totem.cluster_name
-cibadmin --query
-ldconfig --print-cache";
+const TOOLS: &str = include_str!("scripts/check-tools.sh");
 
 /// Removes all of Systole's packages. Fails if one of the programs `$0` and `$@` is missing at any moment, or if the journal stays.
-const PURGE: &str = "
-mkdir -p /var/lib/cluster-status
-(until [ -e /run/purged ]; do
-  for program in \"$0\" \"$@\"; do [ -x $program ] || echo $program is missing; done
-  sleep 0.01
-done) > /run/gaps &
-apt-get purge -qy 'systole-*' || echo the purge has failed > /run/failure
-touch /run/purged
-wait
-! sort -u /run/gaps | grep . >&2 && [ ! -e /run/failure ] && [ ! -e /var/lib/cluster-status ]";
+const PURGE: &str = include_str!("scripts/check-purge.sh");
 
 /// Makes the removal of the tools fail after their script has put back Debian's. Systole's must be in place afterwards.
-const ABORT_REMOVAL: &str = "
-script=/var/lib/dpkg/info/systole-pacemaker-tools.prerm
-echo false >> $script
-dpkg --remove systole-pacemaker-tools && exit 1
-sed -i '$d' $script
-[ /usr/sbin/crm_attribute -ef /usr/sbin/crm_mon ]
-[ -x /usr/sbin/crm_attribute.debian ]";
+const ABORT_REMOVAL: &str = include_str!("scripts/check-abort-removal.sh");
 
 /// Fails unless the files exist that the guides name.
 const HAS_NAMED_FILES: &str = "
@@ -126,11 +78,7 @@ zgrep -q 'MIGRATION BACK' /usr/share/man/man7/systole-migration.7.gz
 grep -q CLUSTER_STATUS_OPTIONS /etc/default/cluster-status";
 
 /// Fails unless the standalone packages in the folder `$0` have what `corosync-blackbox` needs, and the library that DLM loads.
-const STANDALONE_IS_COMPLETE: &str = "
-dpkg-deb --field $0/systole-standalone-corosync_*.deb Depends | grep -qw libqb-tools
-dpkg-deb --extract $0/systole-standalone-clients_*.deb $0/clients
-nm -D $0/clients/usr/lib/*/libstonithd.so.26 | grep -qw stonith_api_kick
-rm -r $0/clients";
+const STANDALONE_IS_COMPLETE: &str = include_str!("scripts/check-standalone-is-complete.sh");
 
 /// Packs the staged files twice. The packages must have the same bytes, pass lintian, and work on a virtual host.
 pub(crate) fn check(tally: &mut Tally, stage: &Stage) {

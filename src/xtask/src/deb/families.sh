@@ -40,6 +40,7 @@ await /run/user
 timeout 120 /usr/libexec/heartbeat/heartbeat -k
 umount --lazy /etc/ha.d /var/lib/heartbeat
 
+# shellcheck disable=SC2091 # the command of the unit
 $(sed -n 's/^ExecStart=\([^$]*\).*/\1/p' /lib/systemd/system/aisd.service) > /run/aisd.log 2>&1 &
 for service in Amf:B:1 Ckpt:B:1 Clm:B:1 Evt:B:1 Lck:B:3 Msg:B:3 Tmr:A:1; do
   set -- $(echo $service | tr : ' ')

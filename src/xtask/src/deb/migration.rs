@@ -40,47 +40,24 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const TOLERANCE: u32 = 10;
 
 /// Creates the address on a new cluster.
-const CONFIGURE: &str = "
-crm_attribute --name stonith-enabled --update false
-crm configure primitive address ocf:heartbeat:IPaddr2 params ip=$0 cidr_netmask=24 op monitor interval=5s
-crm_resource --wait";
+const CONFIGURE: &str = include_str!("scripts/migration-configure.sh");
 
 /// Starts the cluster on a node. An error has the end of the log.
 const START: &str = "systemctl start corosync pacemaker || { journalctl --no-pager --lines 20 >&2; exit 1; }";
 
 /// Moves the resources away and restarts everything, as the manual page says.
-const RESTART: &str = "
-crm_standby --update on
-crm_resource --wait
-systemctl restart corosync";
+const RESTART: &str = include_str!("scripts/migration-restart.sh");
 
 /// Fails unless all members are online. An error has the status and the end of the log.
 const ARE_ONLINE: &str = "
 crm_mon --one-shot | grep -F 'Online: [ n1 n2 n3 ]' || { crm_mon --one-shot || :; journalctl --no-pager --lines 40; exit 1; } >&2";
 
 /// Fails unless these daemons run from the files that are installed now.
-const ARE_CURRENT: &str = "
-for daemon in \"$0\" \"$@\"; do
-  # the last one is the oldest: Debian's CIB manager has a child while it writes the CIB
-  pids=$(pidof $daemon)
-  cmp /proc/${pids##* }/exe $daemon
-done";
+const ARE_CURRENT: &str = include_str!("scripts/migration-are-current.sh");
 
 /// Changes an attribute of the node and an option of the cluster each second until standard input ends. Prints the last value. Each
 /// change has the cluster plan again: with more of them, `crm_resource --wait` would never end.
-const CHANGE: &str = "
-rm -f /run/load-end
-number=0
-while [ ! -e /run/load-end ]; do
-  number=$((number + 1))
-  until attrd_updater --name load --update $number; do sleep 0.1; done
-  until crm_attribute --type crm_config --name load --update $number; do sleep 0.1; done
-  echo $number > /run/load
-  sleep 1
-done > /dev/null 2>&1 &
-read end || touch /run/load-end
-wait
-cat /run/load";
+const CHANGE: &str = include_str!("scripts/migration-change.sh");
 
 /// Fails unless this node knows the last value `$1` of the attribute of node `$0`, and of the option.
 const HAS_LAST: &str = "
@@ -96,16 +73,10 @@ dpkg-query --show libcrmcommon34 || rm -f $0/systole-pacemaker-libs_*
 apt-get install -qy $0/*.deb";
 
 /// Moves the resources away, and removes Systole's packages.
-const PURGE: &str = "
-crm_standby --update on
-crm_resource --wait
-apt-get purge -qy 'systole-*'";
+const PURGE: &str = include_str!("scripts/migration-purge.sh");
 
 /// Stops a node before its system is upgraded.
-const STOP: &str = "
-crm_standby --update on
-crm_resource --wait
-systemctl stop pacemaker corosync";
+const STOP: &str = include_str!("scripts/migration-stop.sh");
 
 /// What the cluster's daemons have stored on a node, relative to the root.
 const STORED: [&str; 2] = ["var/lib/corosync", "var/lib/pacemaker"];

@@ -14,11 +14,7 @@ const SUITES: [&str; 3] = ["cts-exec", "cts-exec --pacemaker-remote", "cts-fenci
 
 /// Runs the suite `$0`, and leaves its status to the comparison. First mends two faults of the suites: Debian has removed a setting
 /// that `cts-exec` reads, and they crash if a process ends just before they kill it.
-const RUN: &str = "cd /tmp
-sed -i 's/BuildOptions._BUILD_DIR/None/' /usr/share/pacemaker/tests/${0%% *}
-sed -i 's/proc.kill()/subprocess.run([\"kill\", \"-9\", str(proc.pid)])/' \\
-  /usr/lib/python3/dist-packages/pacemaker/_cts/process.py
-/usr/share/pacemaker/tests/$0 2>&1 || true";
+const RUN: &str = include_str!("scripts/regression-run.sh");
 
 /// Runs all suites. Each test that passes with Debian's daemons must pass with Systole's. The outputs stay in the target folder.
 pub(crate) fn run() -> Result<()> {

@@ -24,4 +24,4 @@ check "the disk is shown as primary" \
   'metrics | grep "drbd_resources{disk_state=\"uptodate\",resource=\"data\",role=\"Primary\",volume=\"0\"} 1"'
 check "the copy is shown as complete" 'metrics | grep "drbd_connections_sync{.*resource=\"data\",volume=\"0\"} 100$"'
 check "the page works" 'python3 -c "import urllib.request; urllib.request.urlopen(\"http://127.0.0.1:9665/\").read()"'
-echo done
+echo 'done'

@@ -38,4 +38,4 @@ drbdadm connect data
 check "the handler lifts the ban after the resync" 'cibadmin -Q -o constraints > /run/left && ! grep drbd-fence /run/left'
 crm_resource -r mirror --ban --promoted --node n1
 check "n2 takes over" 'drbdadm role data | grep Secondary/Primary'
-echo done
+echo 'done'

@@ -84,4 +84,4 @@ case $boots in
     check "Systole's daemon takes its place" 'is_systole && is_settled'
     ;;
 esac
-echo done
+echo 'done'

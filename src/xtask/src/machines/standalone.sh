@@ -79,7 +79,7 @@ if [ $boots = 1 ]; then
   ip link set $device down
   sleep 200
   echo "failed: the watchdog has not reset the node"
-  echo done
+  echo 'done'
   exit
 fi
 
@@ -96,4 +96,4 @@ check "the configuration is as before" '[ "$(md5sum < /etc/corosync/corosync.con
 systemctl restart corosync pacemaker
 check "Debian's packages run again" 'online && ! pacemakerd --version | grep Systole && crm_resource -r dummy --locate | grep n1'
 check "sbd runs on Debian's libraries" 'sbd_uses lib'
-echo done
+echo 'done'

@@ -29,4 +29,4 @@ check "it starts again" online
 echo y | apt purge 'systole-*' > /run/apt 2>&1 || echo "failed: apt purge: $(tail -n 3 /run/apt)"
 systemctl restart corosync
 check "Debian's cluster runs after a purge" 'online && ! crm_mon -1 | grep -i systole'
-echo done
+echo 'done'

@@ -33,4 +33,4 @@ check "n3 has started again" 'online && crm_resource -r dummy --locate | grep n3
 check "n3 loses contact" '! online'
 check "its resource runs elsewhere" 'crm_resource -r dummy --locate | grep "n[12]"'
 check "n3 has started again" online
-echo done
+echo 'done'

@@ -10,29 +10,11 @@ use testkit::library::skipped;
 
 const SESSION: &str = concat!(include_str!("session_tools.sh"), include_str!("session.sh"));
 /// Creates the same CIB in several encodings and with a document type.
-const ENCODINGS: &str = r#"cd "$1" || exit 1
-primitive() { echo "<primitive id=\"$1\" class=\"ocf\" provider=\"heartbeat\" type=\"Dummy\" description=\"$2\"/>"; }
-cibadmin --empty | sed "s#<resources/>#<resources>$(primitive web 'für alle')</resources>#" >utf-8.xml
-{ echo '<?xml version="1.0" encoding="ISO-8859-1"?>'; cat utf-8.xml; } | iconv -f UTF-8 -t LATIN1 >latin-1.xml
-{ echo '<?xml version="1.0" encoding="UTF-16"?>'; cat utf-8.xml; } | iconv -f UTF-8 -t UTF-16 >utf-16.xml
-{ echo '<!DOCTYPE cib SYSTEM "crm-1.0.dtd">'; cat utf-8.xml; } >document-type.xml
-iconv -f UTF-8 -t LATIN1 utf-8.xml >undeclared.xml
-"#;
+const ENCODINGS: &str = include_str!("scripts/file-encodings.sh");
 /// Queries and changes each of these files.
-const CHANGES: &str = r#"for name in latin-1 utf-16 document-type undeclared; do
-  echo "== $name"
-  export CIB_file=$1/$name.xml
-  cibadmin --query --scope resources 2>&1 | cat -v; echo "= ${PIPESTATUS[0]}"
-  cibadmin --create --scope resources --xml-text "$(primitive other)" 2>&1; echo "= $?"
-  grep -c primitive $name.xml
-done"#;
+const CHANGES: &str = include_str!("scripts/file-changes.sh");
 /// Replaces a CIB with each of these files. No character may be lost, which would leave U+FFFD.
-const REPLACEMENTS: &str = r#"for name in latin-1 utf-16 document-type undeclared; do
-  echo "== $name"
-  cibadmin --empty >replaced.xml
-  CIB_file=$1/replaced.xml cibadmin --replace --xml-file $name.xml 2>&1; echo "= $?"
-  echo "kept: $(grep -c 'für alle' replaced.xml), lost: $(grep -c $'\xef\xbf\xbd' replaced.xml)"
-done"#;
+const REPLACEMENTS: &str = include_str!("scripts/file-replacements.sh");
 const REFERENCE: &str = "/usr/lib/x86_64-linux-gnu/libcib.so.27";
 
 /// Returns the output of a script that runs the tools.

@@ -24,15 +24,9 @@ const TLS: [(&str, &str); 2] = [("CIB_port", "1235"), ("CIB_encrypted", "true")]
 const CLEAR: [(&str, &str); 2] = [("CIB_port", "1234"), ("CIB_encrypted", "false")];
 
 /// Changes hacluster's password to "süß" in Latin-1. The file is mounted, so that it must not be replaced.
-const LATIN_1_PASSWORD: &str = "set -e
-hash=$(printf 's\\374\\337' | openssl passwd -6 -stdin)
-sed \"s#^hacluster:[^:]*#hacluster:$hash#\" /run/shadow >/run/shadow.new
-cat /run/shadow.new >/run/shadow";
+const LATIN_1_PASSWORD: &str = include_str!("scripts/remote-latin-1-password.sh");
 /// Logs in with this password and with a part of it.
-const LOGINS: &str = "export CIB_server=127.0.0.1 CIB_user=hacluster CIB_port=1234 CIB_encrypted=false
-for password in $'s\\374\\337' $'s\\374'; do
-  CIB_passwd=$password timeout 60 cibadmin --query --scope nodes 2>&1 && echo accepted || echo refused
-done";
+const LOGINS: &str = include_str!("scripts/remote-logins.sh");
 
 /// Returns the output of the session and the program on their own cluster. `libraries` takes precedence over Debian's libraries,
 /// and `manager` replaces Debian's manager.

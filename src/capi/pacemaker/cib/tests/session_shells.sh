@@ -40,7 +40,7 @@ run crm configure property maintenance-mode=true
 run crm configure delete e
 run crm configure delete nosuch
 run crm configure rename a aa
-cat > more << 'END'
+cat > ./more << 'END'
 primitive f ocf:pacemaker:Dummy params fake=1
 location l3 f -inf: n2
 END
@@ -91,7 +91,7 @@ run pcs resource update z fake=9
 run pcs resource meta z is-managed=false
 run pcs resource disable x
 run pcs resource delete f
-run pcs constraint order start x then z-clone
+run pcs constraint order start x 'then' z-clone
 run pcs constraint colocation add x with z-clone 30
 run pcs constraint location x rule score=3 '#uname' eq n1
 run pcs constraint ticket add T x loss-policy=stop

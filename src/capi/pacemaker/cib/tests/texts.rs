@@ -21,10 +21,7 @@ use testkit::{
 
 const COUNT: usize = 60;
 /// Creates each node, then prints all nodes.
-const SCRIPT: &str = "for file in $1/*.xml; do
-  cibadmin --create --scope nodes --xml-file $file || echo \"$file: $?\" >&2
-done
-cibadmin --query --scope nodes";
+const SCRIPT: &str = include_str!("scripts/texts-script.sh");
 
 /// Returns a node whose description and attribute contain a text.
 fn node(number: usize, text: &[u8]) -> Vec<u8> {

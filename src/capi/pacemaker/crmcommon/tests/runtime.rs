@@ -13,17 +13,7 @@ const COROSYNC: &str = "/usr/sbin/corosync";
 const VALGRIND: [&str; 5] =
     ["valgrind", "-q", "--error-exitcode=99", "--leak-check=full", "--errors-for-leak-kinds=definite"];
 /// Creates a CIB with which the node becomes the DC after a second, and a process that pacemakerd takes for sbd.
-const PREPARE: &str = r#"set -e
-settings='<cluster_property_set id="o"><nvpair id="o1" name="dc-deadtime" value="1s"/></cluster_property_set>'
-cibadmin --empty | sed "s|<crm_config/>|<crm_config>$settings</crm_config>|" > /var/lib/pacemaker/cib/cib.xml
-chown hacluster:haclient /var/lib/pacemaker/cib/cib.xml
-mkdir /run/sbin
-cp /usr/sbin/pacemakerd /run/sbin
-cp /bin/sleep /run/sbin/sbd
-mount --bind /run/sbin /usr/sbin
-/usr/sbin/sbd 600 > /dev/null 2>&1 &
-echo $! > /run/sbd.pid
-until [ /proc/$!/exe -ef /usr/sbin/sbd ]; do sleep 0.1; done"#;
+const PREPARE: &str = include_str!("scripts/runtime-prepare.sh");
 
 fn source(name: &str) -> PathBuf {
     PathBuf::from(format!("{}/tests/programs/{name}.c", env!("CARGO_MANIFEST_DIR")))

@@ -57,18 +57,7 @@ fn a_session_with_a_remote_executor_is_the_same_with_both_libraries() {
 }
 
 /// Commands that run on the remote node, with Debian's libraries, until they stop its executor.
-const CLIENTS: &str = "unset LD_LIBRARY_PATH; exec >/run/said 2>&1
-there() { nsenter -t $(pgrep -x pacemaker-remot) -n -- timeout 60 \"$@\"; end=$?; echo \"$1: $end\"; return $end; }
-there cibadmin -Q -o nodes
-there cibadmin -C -o resources -X '<primitive id=\"a\" class=\"ocf\" provider=\"heartbeat\" type=\"Dummy\"/>'
-there cibadmin -C -o resources -X '<primitive id=\"a\" class=\"ocf\" provider=\"heartbeat\" type=\"Dummy\"/>'
-there cibadmin -Q -o resources
-there crm_attribute -n x -v y
-there crm_attribute -n x -q -G
-there cibadmin -D -o resources -X '<primitive id=\"a\"/>'
-# the controller isn't running; crmadmin notices this sooner or later
-there crmadmin -S n1 >/dev/null 2>&1 || echo crmadmin failed
-kill $(pgrep -x pacemaker-remot)";
+const CLIENTS: &str = include_str!("scripts/remote-clients.sh");
 
 /// Returns the output of the proxy and of the remote node's clients.
 fn proxy_session(program: &Path, executor: &Path, answer: &str, library: Option<&Folder>) -> Option<String> {

@@ -17,11 +17,7 @@ use testkit::{
 const COUNT: usize = 60;
 const AGENTS: &str = "/usr/lib/ocf/resource.d/test";
 /// Prints its exit reason and fails. Writes the parameter that it received to a file.
-const AGENT: &str = "#!/bin/sh
-printf %s \"$OCF_RESKEY_text\" >/run/state/got-$OCF_RESKEY_number
-{ printf ocf-exit-reason:; cat /usr/lib/ocf/resource.d/test/reason-$OCF_RESKEY_number; echo; } >&2
-exit 1
-";
+const AGENT: &str = include_str!("scripts/texts-agent.sh");
 
 /// Returns the bytes in a field of the program's line, with stand-ins resolved.
 fn field(line: &str, name: &str) -> Vec<u8> {

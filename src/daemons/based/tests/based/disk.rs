@@ -7,9 +7,7 @@ use testkit::pacemaker::{self, shell};
 
 const LOG: &str = "/run/manager.log";
 /// Mounts a small disk for the CIB's folder.
-const OWN: &str = "set -e
-user=$(id -u hacluster) group=$(getent group haclient | cut -d: -f3)
-mount -t tmpfs -o size=128k,mode=750,uid=$user,gid=$group cib /var/lib/pacemaker/cib";
+const OWN: &str = include_str!("scripts/disk-own.sh");
 const GET: &str = "cibadmin --query --xpath '//nvpair[@name=\"value\"]'";
 const SET: &str = "crm_attribute --name value --update";
 /// First words of log messages about files.

@@ -275,12 +275,7 @@ fn failed_starts_have_the_reference_s_exit_codes() {
 }
 
 /// Connects a client that stays connected. Prints the size of the largest reply buffer.
-const BUFFERS: &str = "set -e
-sleeps='exec(open(\"/run/primary.py\").read()); import time; print(\"on\", flush=True); time.sleep(600)'
-mkfifo /run/on-$0
-python3 -c \"$sleeps\" 2> /dev/null > /run/on-$0 &
-read on < /run/on-$0
-stat -c %s /dev/shm/qb-*/qb-response-cib_*-data | sort -n | tail -1";
+const BUFFERS: &str = include_str!("scripts/buffers.sh");
 
 #[test]
 fn clients_of_a_large_cib_get_larger_buffers() {

@@ -9,13 +9,7 @@ use std::thread;
 
 /// Edits that each host makes at the same time as the others. `$0` is its name. It sets properties, creates elements and
 /// deletes some of them again. Each command must succeed.
-const EDITS: &str = "for i in 1 2 3 4 5 6 7 8; do
-crm_attribute -t crm_config -n edits-$0 -v $i
-cibadmin --create -o constraints -X \"<rsc_location id='edit-$0-$i' rsc='dummy' node='$0' score='$i'/>\"
-cibadmin --modify -o constraints -X \"<rsc_location id='edit-$0-$i' score='1$i'/>\"
-[ $i -gt 4 ] || cibadmin --delete -o constraints -X \"<rsc_location id='edit-$0-$i'/>\"
-done
-cibadmin --delete --xpath \"//rsc_location[@id='edit-$0-5']\"";
+const EDITS: &str = include_str!("scripts/cib-manager-edits.sh");
 
 /// Runs [`EDITS`] on all members at the same time, then adds a constraint with crmsh on each. All must end with the
 /// same CIB, which must have each member's last edits.
@@ -96,18 +90,7 @@ pub(super) fn await_same_cib_of(stack: &Stack, hosts: &[usize]) -> Result<String
 
 /// Queries of the host `$0` to the hosts `$1`. Their resources must equal its own. It then asks for an upgrade, which one of
 /// them decides and all carry out.
-const QUERY_OTHERS: &str = "own=$(cibadmin --query --local -o resources)
-for other in $1; do
-[ \"$(cibadmin --node $other --query -o resources)\" = \"$own\" ]
-done
-cibadmin --modify -X '<cib validate-with=\"pacemaker-3.8\"/>'
-cibadmin --query --no-children | grep -q 'validate-with=\"pacemaker-3.8\"'
-cibadmin --upgrade --force
-for try in $(seq 100); do
-cibadmin --query --no-children | grep -q 'validate-with=\"pacemaker-3.8\"' || break
-sleep 0.1
-done
-cibadmin --upgrade --force 2>&1 || true";
+const QUERY_OTHERS: &str = include_str!("scripts/cib-manager-query-others.sh");
 
 /// Runs [`QUERY_OTHERS`] on each member: it must read the same resources from all, and its schema upgrade must reach
 /// all.
@@ -126,11 +109,7 @@ pub(super) fn query_others(stack: &mut Stack) -> Result<(), String> {
 
 /// Changes only one host's status section, which no tool does by itself. After the next change of the configuration all hosts
 /// have the same version. They compare digests then and must find the difference.
-const DIVERGE: &str = "state=$(cibadmin --query --xpath \"//node_state[@uname='$0']\" --no-children)
-id=$(echo \"$state\" | sed 's/.* id=\"\\([^\"]*\\)\".*/\\1/')
-cibadmin --node $0 --modify -o status -X \"<node_state id='$id' diverged='yes'/>\"
-cibadmin --query --local | grep -q diverged=
-crm_attribute -t crm_config -n diverged-$0 -v $$";
+const DIVERGE: &str = include_str!("scripts/cib-manager-diverge.sh");
 
 /// Changes the status section on one member at a time, except the DC. The CIBs must become equal again, without the
 /// change.

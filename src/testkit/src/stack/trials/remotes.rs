@@ -236,11 +236,7 @@ location {RESOURCE}-inside {RESOURCE} inf: {GUEST}
 }
 
 /// Lets a host find the members by name: a container has the address of its host.
-const NAME_HOSTS: &str = "cat /etc/hosts - > /run/hosts <<end
-10.77.0.1 n1
-10.77.0.2 n2
-end
-mount --bind /run/hosts /etc/hosts";
+const NAME_HOSTS: &str = include_str!("scripts/remotes-name-hosts.sh");
 
 /// Adds a bundle with one container, moves it to each member and removes it. Its resource must start anew with each
 /// move and stop at the end. The remote host stands for the container's inside.

@@ -23,11 +23,7 @@ pub const REPLICATION: [Step; 5] = [
 ];
 
 /// Mounts a host's empty storage, which is in the shared folder `$0`.
-const MOUNT: &str = "storage=$0/$(uname -n).database
-rm -rf $storage
-install -d -o postgres -m 700 $storage /run/database
-install -d -o postgres /run/postgresql
-mount --bind $storage /run/database";
+const MOUNT: &str = include_str!("scripts/replication-mount.sh");
 
 /// Creates the first copy. The loss of a disk's write cache is not simulated, so `fsync` would only take time.
 const CREATE: &str = "runuser -u postgres -- /usr/lib/postgresql/15/bin/initdb --no-sync -A trust -D /run/database/data

@@ -5,18 +5,7 @@ use std::fs;
 
 /// Prepares a host: mounts the database's folder from the shared folder `$0`, and configures a web server whose page names the
 /// host.
-const PREPARE: &str = "mkdir -p /run/database /run/site
-install -d -o postgres /run/postgresql
-mount --bind $0/database /run/database
-cat > /run/site/nginx.conf <<end
-pid /run/nginx.pid;
-error_log /run/site/error.log;
-events {}
-http {
-  access_log off;
-  server { listen 80; location / { return 200 \"page of $(uname -n)\\n\"; } }
-}
-end";
+const PREPARE: &str = include_str!("scripts/servers-prepare.sh");
 /// Creates the database on one of the hosts.
 const CREATE: &str = "chown postgres: /run/database
 runuser -u postgres -- /usr/lib/postgresql/15/bin/initdb -D /run/database/data >/dev/null";

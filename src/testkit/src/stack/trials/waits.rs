@@ -13,27 +13,9 @@ pub const WAITS: [Step; 3] = [
 ];
 
 /// Makes a resource fail on the only node that may run it, and lets it return.
-const CLEAN_UP: &str = r#"
-crm_resource -Q -r $resource --fail -N $node
-until crm_resource -r $resource -W 2>&1 | grep -q NOT; do sleep 0.05; done
-crm_resource -Q -r $resource --cleanup
-crm_resource --wait
-crm_mon -1 | grep "$resource.*Started $node" || { crm_mon -1rf >&2; exit 1; }
-"#;
+const CLEAN_UP: &str = include_str!("scripts/waits-clean-up.sh");
 
-const MOVE: &str = r#"
-crm_resource -r vip --meta -p resource-stickiness -v 100
-for node in n1 n2 n3 n1; do
-  [ "$(crm_resource -QW -r vip)" = $node ] || crm_resource -r vip --move --temporary -N $node
-  crm_resource --wait
-  [ "$(crm_resource -QW -r vip)" = $node ]
-  [ "$(cibadmin -Q | grep -c 'id="cli-')" = 0 ]
-done
-crm configure location home vip 500: n1
-crm_resource --wait
-if crm_resource -r vip --move --temporary -N n2; then exit 1; fi
-[ "$(crm_resource -QW -r vip)" = n1 ]
-"#;
+const MOVE: &str = include_str!("scripts/waits-move.sh");
 
 fn clean_up_and_wait(stack: &mut Stack) -> Result<(), String> {
     for node in 1..=stack.size() {
@@ -42,7 +24,7 @@ fn clean_up_and_wait(stack: &mut Stack) -> Result<(), String> {
     }
     run_script(stack, 0, "crm_resource --wait")?;
     let mut nodes = (1..=stack.size()).cycle().take(100);
-    nodes.try_for_each(|node| run_script(stack, 0, &format!("resource=on{node} node=n{node}{CLEAN_UP}")))
+    nodes.try_for_each(|node| run_script(stack, 0, &format!("resource=on{node} node=n{node}\n{CLEAN_UP}")))
 }
 
 fn move_temporarily(stack: &mut Stack) -> Result<(), String> {

@@ -19,14 +19,7 @@ const SCRIPTS: &str = "/etc/init.d";
 const AGENT: &str = include_str!("../../../../../daemons/execd/tests/agent.sh");
 const SESSION: &str = include_str!("../session.h");
 /// Prepares good and bad agents, the pipes that they wait for, and an alert agent that writes its variables to a pipe.
-const PREPARE: &str = "set -e
-cd /usr/lib/ocf/resource.d/test
-chmod 755 Agent; cp Agent Plain; chmod 644 Plain; cp Agent Other
-printf '#!/no/such/interpreter\\n' >Interpreter; chmod 755 Interpreter
-cp Agent /etc/init.d/script
-mkdir -m 755 /run/state; mkfifo /run/state/gate /run/state/begun /run/state/told; chmod 666 /run/state/told
-printf '#!/bin/sh\nenv | grep CRM_ | sort >/run/state/told\nexit 0\n' >/run/alert
-chmod 755 /run/alert";
+const PREPARE: &str = include_str!("scripts/prepare.sh");
 
 /// Returns a host with agents, or `None` with a message if this machine cannot run one.
 pub(crate) fn host(test: &str) -> Option<Host> {

@@ -1,0 +1,32 @@
+set -e
+if [ "$SYSTEM" ]; then
+  mount --bind "$SYSTEM" "$SYSTEM"
+  cd "$SYSTEM"
+  mount -t proc proc proc
+  mount -t tmpfs tmpfs tmp
+  mount --rbind /dev dev
+  mount --rbind /sys sys
+  mkdir -p ".$SHARED"
+  mount --bind "$SHARED" ".$SHARED"
+  mount -o remount,bind,ro "$SYSTEM"
+  pivot_root . mnt
+  cd /
+  umount -l /mnt
+fi
+hostname $NAME
+for folder in $PRIVATE $KEPT; do
+  [ -d $folder ] || { echo "$folder is missing: install the package that has it" >&2; exit 1; }
+done
+for folder in $KEPT; do
+  find $folder -type d | while read each; do
+    [ -d "$DISK$each" ] || { mkdir -p "$DISK$each"; chown --reference=$each "$DISK$each"; chmod --reference=$each "$DISK$each"; }
+  done
+  mount --bind "$DISK$folder" $folder
+done
+for folder in $PRIVATE; do mount -t tmpfs -o mode=755 tmpfs $folder; done
+chmod 1777 /dev/shm
+mkdir -p /etc/corosync/uidgid.d /run/lock
+[ ! -e /proc/sysrq-trigger ] || mount --bind /dev/null /proc/sysrq-trigger
+ip link set lo up
+echo ready
+while :; do sleep 3600 & wait $!; done

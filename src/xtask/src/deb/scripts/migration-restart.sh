@@ -1,0 +1,3 @@
+crm_standby --update on
+crm_resource --wait
+systemctl restart corosync

@@ -1,0 +1,20 @@
+set -e
+mknod /dev/loop-control c 10 237
+device=$(losetup --find | cut -d' ' -f1)
+mknod -m 660 $device b 7 ${device#/dev/loop}
+chgrp disk $device
+truncate -s 4M /run/disk
+losetup $device /run/disk
+# shellcheck disable=SC2064 # the value of this moment is meant
+trap "losetup -d $device" EXIT
+sbd -d $device -1 7 -4 14 create
+echo SBD_DEVICE=$device > /etc/default/sbd
+echo 'CLUSTER_STATUS_OPTIONS="--socket /run/cluster-status/page"' > /etc/default/cluster-status
+mkdir /etc/systemd/system/cluster-status.service.d
+printf '[Service]\nExecStartPre=/bin/sh -c "! dd of=%s count=0 conv=notrunc"\n' $device > /etc/systemd/system/cluster-status.service.d/try.conf
+systemctl daemon-reload
+systemctl start cluster-status
+get() { curl -sS --noproxy '*' --retry 20 --retry-delay 1 --retry-all-errors --unix-socket /run/cluster-status/page http://localhost$1; }
+get /metrics | grep 'sbd_timeouts{.*type="watchdog"} 7'
+get /metrics | grep -x 'ha_cluster_journal_stored 1'
+get / | grep -q 'does not run on this node'
