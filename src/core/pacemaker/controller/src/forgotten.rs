@@ -12,7 +12,7 @@
 use crate::{
     Context,
     cib::{AS_DC, STATUS, descendants, elements_at, is_online, modify, task_of},
-    executor::{Agent, REPEATED, is_last_failure, status_for},
+    executor::{Agent, is_last_failure, status_for},
     in_flight::InFlight,
     node_entries::{is_remote, read_entry},
     peers::Entry,
@@ -21,7 +21,7 @@ use crate::{
 use core_agents::{ExecStatus, ocf};
 use core_messages::cib::CallOptions;
 use core_status::{Task, operation_key, without_instance};
-use core_transition::history::Record;
+use core_transition::history::{REPEATED, Record};
 use core_types::Level;
 use core_xml::{Document, Element};
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,7 +3,7 @@
 use super::{
     Executor, Pending,
     cancel::delete_history_entry,
-    history::{History, REPEATED, is_last_failure},
+    history::{History, is_last_failure},
     operation::{Agent, Finished, Operation},
 };
 use crate::{
@@ -16,6 +16,7 @@ use core_messages::{
     executor::{rc_of, recurring_in},
 };
 use core_status::{Task, operation_key, split_operation_key};
+use core_transition::history::REPEATED;
 use core_xml::{Document, Element};
 use std::{collections::BTreeMap, rc::Rc};
 

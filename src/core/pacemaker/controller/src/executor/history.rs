@@ -12,12 +12,9 @@ use crate::{
 };
 use core_agents::{ExecStatus, ocf};
 use core_status::Task;
-use core_transition::history::{Record, Run};
+use core_transition::history::{REPEATED, Record, Run};
 use core_xml::{Document, Element};
 use std::collections::{BTreeMap, BTreeSet};
-
-/// Origin of entries that repeat former results. A DC does not count their failures again.
-pub(crate) const REPEATED: &str = "build_active_RAs";
 
 /// The last results of a resource's operations.
 #[derive(Clone, Debug, Default)]

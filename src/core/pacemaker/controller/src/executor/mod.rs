@@ -17,7 +17,7 @@ pub use operation::Agent;
 
 pub(crate) use adoption::Known;
 pub(crate) use deletion::{handle_deletion_notice, update_last_refresh};
-pub(crate) use history::{REPEATED, is_last_failure, status_for};
+pub(crate) use history::{is_last_failure, status_for};
 pub(crate) use operation::{Finished, Operation};
 
 use crate::{Context, timers::Timer};

@@ -8,7 +8,7 @@ use crate::{
     Context, JoinDecision,
     attributes::INCREMENT,
     cib::{ORIGIN, task_of},
-    executor::{REPEATED, STORED},
+    executor::STORED,
     peers::Progress,
 };
 use core_agents::{ExecStatus, ocf};
@@ -17,7 +17,7 @@ use core_messages::{
     controller::{TRANSITION_KEY, TransitionKey, data_in},
 };
 use core_status::{Task, operation_key, split_operation_key};
-use core_transition::graph::Action;
+use core_transition::{graph::Action, history::REPEATED};
 use core_types::Level;
 use core_values::{INFINITY, format_score};
 use core_xml::{Document, Element};

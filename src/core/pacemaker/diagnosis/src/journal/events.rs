@@ -7,6 +7,7 @@ use super::{Operation, Presence};
 use core_agents::ocf;
 use core_messages::controller::TransitionKey;
 use core_status::Task;
+use core_transition::history::REPEATED;
 use core_values::{is_controller_online, is_member, is_true};
 use core_xml::{Document, Element};
 use std::{
@@ -131,16 +132,23 @@ impl Finder {
     /// If patchsets were missed, it can take their place.
     pub fn events_in(&mut self, patchset: &Document, cib: &Document) -> Vec<Event> {
         let (mut events, mut past, mut operations) = (Vec::new(), Vec::new(), Vec::new());
+        let mut renewals = BTreeMap::new();
         self.compare_states(cib, &mut events);
         for (entry, path, holder) in entries_in(patchset) {
             let node = node_name(cib, holder);
-            if let Some(own) = self.nodes.get_mut(node).filter(|own| own.state != Some(Presence::Lost)) {
-                own.has_old_history = false;
-            }
-            if self.seen.insert(identity(patchset, entry)) {
+            let is_new = self.seen.insert(identity(patchset, entry));
+            // a whole CIB also has the entries from before a node's loss
+            *renewals.entry(node).or_insert(true) &=
+                is_new || patchset.attribute(entry, "crm-debug-origin") == Some(REPEATED);
+            if is_new {
                 let is_current =
                     path.contains("/lrm_resources") || self.nodes.get(node).is_some_and(|own| own.has_history);
                 operations.extend(Operation::read(patchset, entry, node).map(|operation| (operation, is_current)));
+            }
+        }
+        for (node, is_renewed) in renewals {
+            if let Some(own) = self.nodes.get_mut(node).filter(|own| own.state != Some(Presence::Lost)) {
+                own.has_old_history &= !is_renewed;
             }
         }
         operations.sort_by_key(|(operation, _)| (operation.code.is_none(), operation.call < 0, operation.call));

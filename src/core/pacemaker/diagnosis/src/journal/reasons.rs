@@ -10,7 +10,8 @@ use core_status::{RscId, Status};
 use core_xml::Document;
 use std::{cell::OnceCell, collections::BTreeMap, rc::Rc};
 
-/// Maximum number of CIBs that are kept for a plan. Of a series of changes, the first ones count.
+/// Number of CIBs that are kept for a plan. Of a series of changes, the first ones count, and the last one of the
+/// membership.
 const EARLIER_MAX: usize = 3;
 /// Time after which another series of changes begins.
 const SERIES_MAX: Millis = 3000;
@@ -81,12 +82,13 @@ impl Reasons {
     }
 
     /// Keeps a CIB on which the DC may have planned the next transition.
-    pub(super) fn keep(&mut self, cib: &Document, now: Millis) {
+    pub(super) fn keep(&mut self, cib: &Document, changes_membership: bool, now: Millis) {
         let kept = &mut self.earlier[0];
         if kept.first().is_some_and(|first| first.at.abs_diff(now) > SERIES_MAX.unsigned_abs()) {
             kept.clear();
         }
-        if kept.len() < EARLIER_MAX {
+        if kept.len() < EARLIER_MAX || changes_membership {
+            kept.truncate(EARLIER_MAX);
             kept.push(Rc::new(Earlier { cib: cib.clone(), at: now, plan: OnceCell::new() }));
         }
     }

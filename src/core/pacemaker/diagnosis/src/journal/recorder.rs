@@ -212,7 +212,7 @@ impl Recorder {
             self.reasons.plan(operation.key, cib, moment);
         }
         if disturbs_plan(patchset) {
-            self.reasons.keep(cib, moment.now);
+            self.reasons.keep(cib, changes_membership(patchset), moment.now);
         }
     }
 

@@ -12,6 +12,9 @@ use core_status::{digested_parameters, operation_key, parameters_digest};
 use core_xml::{Document, Element, Escapes};
 use std::collections::BTreeMap;
 
+/// Origin of entries that repeat former results. A DC does not count their failures again.
+pub const REPEATED: &str = "build_active_RAs";
+
 /// Stands for a controller in the keys of transitions that no controller ran.
 const NO_CONTROLLER: &str = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
 
