@@ -161,6 +161,10 @@ impl Recorder {
         let client = client
             .filter(|name| !matches!(*name, "pacemaker-controld" | "crmd" | "pacemaker-fenced" | "stonith-ng"))
             .map(shorten);
+        // the DC may be lost before it has recorded that. A node that is online may have started its resources since
+        if details.result.is_success() && self.finder.presence(&node) == Some(Presence::Stopped) {
+            self.record_losses(Some(&node), moment);
+        }
         self.record(Fact::Fencing { node, failure: (!details.result.is_success()).then(reason), client }, moment);
     }
 
@@ -238,9 +242,9 @@ impl Recorder {
         let has_guests = |cib| self.instances.working().any(|place| is_remote(cib, &place.node));
         if has_membership_changed || events.iter().any(|event| matches!(event, Event::Membership(..))) {
             self.joins_end = Some(moment.now + JOIN_TIME);
-            self.record_losses(moment);
+            self.record_losses(None, moment);
         } else if has_outage && self.cib().is_some_and(has_guests) {
-            self.record_losses(moment);
+            self.record_losses(None, moment);
         }
     }
 
@@ -420,8 +424,8 @@ impl Recorder {
         }
     }
 
-    /// Records the instances that have vanished with their nodes.
-    fn record_losses(&mut self, moment: Moment<'_>) {
+    /// Records the instances that have vanished with their nodes. The CIB does not say yet that the node `fenced` is gone.
+    fn record_losses(&mut self, fenced: Option<&str>, moment: Moment<'_>) {
         let Some(status) = self.read_status(moment) else { return };
         let active = active_instances(&status);
         let mut places: Vec<(Place, NodeIndex)> = self
@@ -433,8 +437,8 @@ impl Recorder {
         places.sort_by_key(|(_, node)| status.is_guest_or_remote(*node));
         for (place, node) in places {
             let is_left_running = !status[node].online && active.get(&place).is_some_and(Option::is_some);
-            if let Some((cause, unnoticed)) = self.find_loss(&status, node, &place, moment).filter(|_| !is_left_running)
-            {
+            let loss = self.find_loss(&status, node, &place, fenced == Some(&place.node), moment);
+            if let Some((cause, unnoticed)) = loss.filter(|_| !is_left_running) {
                 self.presume_fall(&place, cause, unnoticed, moment);
             }
         }
@@ -448,6 +452,7 @@ impl Recorder {
         status: &Status,
         node: NodeIndex,
         place: &Place,
+        is_fenced: bool,
         moment: Moment<'_>,
     ) -> Option<(Cause, Option<Millis>)> {
         let (own, is_remote) = (&status[node], status.is_guest_or_remote(node));
@@ -461,7 +466,7 @@ impl Recorder {
                 is_recorded_down(&status.input.cib, &own.id) || (own.unclean && !own.online && !own.unseen)
             }
         };
-        let is_gone = is_down || self.finder.presence(&own.name) == Some(Presence::Lost);
+        let is_gone = is_down || is_fenced || self.finder.presence(&own.name) == Some(Presence::Lost);
         let unnoticed = moment.detection.filter(|_| !is_remote && !self.finder.was_erased(&own.name));
         let carrier = container.or(own.connection.and_then(outage_of).filter(|fall| !fall.is_own_failure()));
         is_gone.then(|| match (self.doomed.get(&own.name), carrier) {
