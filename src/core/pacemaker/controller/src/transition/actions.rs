@@ -129,8 +129,11 @@ impl Run {
                 "execute_rsc_action",
                 format!("Action {} is scheduled for {host} (offline)", action.id),
             );
-            // the plan knows of the loss, or is aborted by it. Another abort would keep the other actions from ever running
             self.finish_action(action.id, true, context);
+            // only an abort stops what waits for the action. Nothing needs a notification, and the next plan would have it again
+            if Task::of(&name) != Task::Notify {
+                self.abort_transition("Node failure", context);
+            }
             return;
         }
         let (task, to) = if is_operation { (task::INVOKE, part::EXECUTOR) } else { (name.as_str(), part::CONTROLLER) };
