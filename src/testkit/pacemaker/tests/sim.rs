@@ -75,7 +75,7 @@ const FIXED_ON_MODEL: [u64; 16] = [
 ];
 
 /// The same with an administrator.
-const FIXED_ADMINISTERED: [u64; 33] = [
+const FIXED_ADMINISTERED: [u64; 35] = [
     101_345, // a join removed the entry of an interrupted migration before the stop on its target
     200_268, // a machine restarted for ever after a migration between two DCs, with a wrong clock
     210_065, // a failure during a long join did not count
@@ -109,6 +109,8 @@ const FIXED_ADMINISTERED: [u64; 33] = [
     268_891, // the scenario ended maintenance without the node that had begun it
     275_157, // a restored CIB said that a remote node was unfenced, although it had rebooted since
     280_710, // a join during a migration dropped the recovery from an old failure, and the machine restarted
+    291_189, // a change overtook the CIB that a join sent to all nodes, and only its sender kept the change
+    292_917, // a replaced list of nodes discarded the history of a remote node, whose loss then restarted an unrelated resource
 ];
 
 /// The same with a prediction of `cluster-status check`.

@@ -341,6 +341,9 @@ impl Manager {
                 if failure.error == CibError::DiffResync {
                     failure.error = self.handle_missed_patch();
                 }
+                if is_whole && messages::is_true(context.request, messages::UPDATE) {
+                    self.resend_overtaken_cib(context.request, context.origin);
+                }
                 self.log_failure(&failure);
                 self.notify_refusal(context, &failure, request.data);
                 self.refusal_outcome(failure, access.as_ref())

@@ -81,6 +81,23 @@ impl Manager {
         Ok(())
     }
 
+    /// Sends the local CIB to all nodes again if a change of the configuration has overtaken the copy in `message`, which this node
+    /// has sent to all. Nodes whose CIBs were older take that copy, and so lose the change.
+    pub(super) fn resend_overtaken_cib(&mut self, message: &Document, origin: &str) {
+        let Some(copy) = messages::call_data(message).map(|cib| Version::of(message, cib, Version::default())) else {
+            return;
+        };
+        let own = Version::of(self.cib.document(), self.cib.document().root(), Version::default());
+        let is_own_to_all = origin == self.setup.host && message.attribute(message.root(), messages::HOST).is_none();
+        if is_own_to_all && own > copy && !has_only_more_updates(own, copy) {
+            let mut request = messages::to_peers("sync-again", Operation::SyncToAll);
+            let root = request.root();
+            request.set_attribute(root, messages::ORIGIN, origin);
+            // fails only without peers
+            let _ignored = self.send_cib(&request, true);
+        }
+    }
+
     /// Requests the CIB of all nodes. The newest one is used.
     pub(super) fn request_cib(&mut self) {
         self.log(Level::Info, "send_sync_request", "Requesting re-sync from all peers".to_owned());

@@ -23,7 +23,7 @@ use crate::{
 };
 use core_messages::{
     attributes::FEATURE_SET_ATTRIBUTE,
-    cib::{CallOptions, CibError, Command, Operation, may_have_lost_states},
+    cib::{CallOptions, CibError, Command, Operation, changes_status},
 };
 use core_types::Level;
 use core_xml::Document;
@@ -313,7 +313,7 @@ impl DcJoin {
 /// A node that is joining starts over: its CIB may have taken a replacement that the newer ones of the others have refused.
 pub(crate) fn handle_replaced(notification: &Document, context: &mut Context) {
     // any node may be the DC of the next join
-    if is_replaced_by_user(notification) && may_have_lost_states(notification) {
+    if is_replaced_by_user(notification) && changes_status(notification) {
         context.remote_nodes.are_histories_replaced = true;
     }
     if context.leads && context.state != State::Stopping && are_nodes_replaced(notification, context.settings.release) {

@@ -28,8 +28,11 @@ const TRUSTED_CLIENTS: [&str; 21] = [
     "tengine",
 ];
 
-/// The parents and names of the sections with nodes and with their states.
-const NODE_SECTIONS: [(&str, &str); 2] = [("/cib/configuration", "nodes"), ("/cib", "status")];
+/// The path of a section's parent, and its name.
+type Section = (&'static str, &'static str);
+
+const NODES: Section = ("/cib/configuration", "nodes");
+const STATUS: Section = ("/cib", "status");
 
 /// Returns whether a notification reports a patch that may have removed what daemons wrote about nodes. That is a change of `nodes`
 /// or `status` by an unknown client, or by any replacement, which includes a CIB from another node.
@@ -40,21 +43,30 @@ pub fn may_have_lost_states(notification: &Document) -> bool {
     if is_trusted && attribute(OPERATION).and_then(Operation::named) != Some(Operation::Replace) {
         return false;
     }
-    let holder = notification.child(notification.root(), Some(UPDATE_RESULT));
-    let patch = holder.and_then(|holder| notification.child(holder, None));
-    patch.is_some_and(|patch| notification.elements(patch).any(|change| is_about_nodes(notification, change)))
+    changes(notification, NODES) || changes_status(notification)
 }
 
-/// Returns whether a change in a patch is within one of [`NODE_SECTIONS`], or creates it.
-fn is_about_nodes(notification: &Document, change: Element) -> bool {
-    let path = notification.attribute(change, "path").unwrap_or_default();
-    let is_creation = notification.attribute(change, "operation") == Some("create");
-    let created = notification.child(change, None).filter(|_| is_creation).and_then(|new| notification.name(new));
-    NODE_SECTIONS.into_iter().any(|(parent, name)| match path.strip_prefix(parent) {
-        Some("") => created == Some(name),
-        Some(rest) => rest.split('/').nth(1) == Some(name),
-        None => false,
-    })
+/// Returns whether a notification reports a patch that changes the status.
+#[must_use]
+pub fn changes_status(notification: &Document) -> bool {
+    changes(notification, STATUS)
+}
+
+/// Returns whether a change in a notification's patch is within a section, or creates it.
+fn changes(notification: &Document, (parent, name): Section) -> bool {
+    let is_within = |change: Element| {
+        let path = notification.attribute(change, "path").unwrap_or_default();
+        let is_creation = notification.attribute(change, "operation") == Some("create");
+        let created = notification.child(change, None).filter(|_| is_creation).and_then(|new| notification.name(new));
+        match path.strip_prefix(parent) {
+            Some("") => created == Some(name),
+            Some(rest) => rest.split('/').nth(1) == Some(name),
+            None => false,
+        }
+    };
+    let holder = notification.child(notification.root(), Some(UPDATE_RESULT));
+    let patch = holder.and_then(|holder| notification.child(holder, None));
+    patch.is_some_and(|patch| notification.elements(patch).any(is_within))
 }
 
 #[cfg(test)]
@@ -81,6 +93,7 @@ mod tests {
             );
             let notification = Document::parse(&text, Limits::default()).unwrap();
             assert_eq!(may_have_lost_states(&notification), expected, "{text}");
+            assert_eq!(changes_status(&notification), change == deleted, "{text}");
         }
     }
 }
