@@ -29,6 +29,8 @@ ONLY ?=
 FIGURE ?=
 FIGURES ?=
 MINUTES ?= 30
+TEST_BUILD ?=
+BUILD = $(if $(TEST_BUILD),--test-build)
 
 CARGO ?= cargo
 PROFILE = dev
@@ -45,8 +47,11 @@ help:
 	@sed -n '/^#/!q; s/^# \?//p' Makefile; echo; cat src/xtask/suites.txt
 
 demo: PROFILE = demo
-demo clusters deb tarball:
+demo deb tarball:
 	$(XTASK) $@
+
+browser clusters:
+	$(XTASK) $@ $(BUILD)
 
 # With a test among its targets, cargo gives xtask's dependencies the features that all tests need, and builds them only once.
 check pacemaker: RUN = $(CARGO) build --bin xtask --test manual && "$(TARGET_FOLDER)/debug/xtask"
@@ -56,13 +61,16 @@ check:
 	$(XTASK) check --only "$(ONLY)"
 
 soak:
-	$(XTASK) clusters --only soak --soak-minutes "$(MINUTES)"
+	$(XTASK) clusters $(BUILD) --only soak --soak-minutes "$(MINUTES)"
 
 compare:
 	$(XTASK) compare $(if $(ONLY),--only "$(ONLY)")
 
-everything fencing lab machines moments pacemaker traps:
+everything fencing machines moments traps:
 	$(XTASK) $@ --only "$(ONLY)"
+
+lab pacemaker:
+	$(XTASK) $@ $(BUILD) --only "$(ONLY)"
 
 bench:
 	$(XTASK) bench $(if $(ONLY),--only "$(ONLY)") --figure "$(FIGURE)"
@@ -70,14 +78,11 @@ bench:
 fuzz:
 	$(XTASK) fuzz --target "$(TARGET)" --seconds "$(SECONDS)"
 
-browser:
-	$(XTASK) browser
-
 repeats:
-	$(XTASK) repeats $(if $(ONLY),--only "$(ONLY)") $(if $(ROUNDS),--rounds "$(ROUNDS)")
+	$(XTASK) repeats $(BUILD) $(if $(ONLY),--only "$(ONLY)") $(if $(ROUNDS),--rounds "$(ROUNDS)")
 
 drill:
-	$(XTASK) drill --from "$(FROM)" $(if $(SEEDS),--seeds "$(SEEDS)") $(if $(MEMBERS),--members "$(MEMBERS)") \
+	$(XTASK) drill $(BUILD) --from "$(FROM)" $(if $(SEEDS),--seeds "$(SEEDS)") $(if $(MEMBERS),--members "$(MEMBERS)") \
 		$(if $(SCRIPT),--script "$(SCRIPT)")
 
 sim:

@@ -2,6 +2,7 @@
 //! and daemons. Systole's libraries must print what the reference's print, with the reference's daemons and with Systole's.
 
 use crate::{
+    cluster::trials::{CIB_MANAGER_PATH, EXECUTOR_PATH, FENCER_PATH},
     compile::{self, Program},
     differential::{difference, is_same_outcome, needs_fresh_daemon},
     generation::Generation,
@@ -9,7 +10,6 @@ use crate::{
     library::{build, daemon, profile_folder},
     needs,
     service::{Daemons, Service, has_daemon},
-    stack::trials::{CIB_MANAGER_PATH, EXECUTOR_PATH, FENCER_PATH},
 };
 use std::{
     collections::BTreeMap,

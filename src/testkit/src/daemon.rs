@@ -1,14 +1,16 @@
 //! A corosync daemon, the reference's or Systole's, on its own virtual host.
 
-use crate::host::Host;
+use crate::{
+    host::Host,
+    waiting::{poll, tail},
+};
 use std::{
     ffi::OsStr,
     fs::{self, File},
     io,
     path::{Path, PathBuf},
     process::Child,
-    thread,
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 /// Time limit until a daemon serves clients and is quorate.
@@ -95,17 +97,12 @@ impl Daemon {
     /// Waits until the daemon serves clients and is quorate. Fails with the end of its log if it exits or exceeds
     /// [`START_TIMEOUT`].
     fn await_service(&mut self) -> io::Result<()> {
-        let until = Instant::now() + START_TIMEOUT;
-        while !self.is_serving()? {
-            if !self.alive() {
-                return Err(io::Error::other(format!("it ended at once:\n{}", self.log_tail())));
-            }
-            if Instant::now() > until {
-                return Err(io::Error::other(format!("not serving after {START_TIMEOUT:?}:\n{}", self.log_tail())));
-            }
-            thread::sleep(Duration::from_millis(50));
-        }
-        Ok(())
+        let is_serving = poll(START_TIMEOUT, || {
+            let is_serving = self.is_serving().unwrap_or(false);
+            (is_serving || !self.alive()).then_some(is_serving)
+        });
+        let reason = if is_serving.is_some() { "it ended at once" } else { "it does not serve" };
+        if is_serving == Some(true) { Ok(()) } else { Err(io::Error::other(format!("{reason}:\n{}", self.log_tail()))) }
     }
 
     /// Returns whether all sockets exist and this single host is quorate, which ends the first membership change.
@@ -121,9 +118,7 @@ impl Daemon {
     /// Returns the last lines of the daemon's log.
     #[must_use]
     pub fn log_tail(&self) -> String {
-        let text = fs::read_to_string(&self.log).unwrap_or_default();
-        let lines: Vec<&str> = text.lines().collect();
-        lines[lines.len().saturating_sub(LOG_TAIL)..].join("\n")
+        tail(&fs::read_to_string(&self.log).unwrap_or_default(), LOG_TAIL)
     }
 }
 

@@ -42,7 +42,9 @@ impl Generation {
         self.version.starts_with('3')
     }
 
-    pub(crate) fn headers(&self) -> PathBuf {
+    /// Returns the folder with the reference's headers.
+    #[must_use]
+    pub fn headers(&self) -> PathBuf {
         self.root.join("usr/include/pacemaker")
     }
 
@@ -83,6 +85,12 @@ impl Generation {
     pub fn compile_with_own_headers(&self, source: &Path, libraries: &[&str]) -> Program {
         let folder = if self.is_3() { "../../include/pacemaker-3" } else { "../../include/pacemaker" };
         self.compile_with(&Path::new(env!("CARGO_MANIFEST_DIR")).join(folder), source, libraries)
+    }
+
+    /// Returns a program that was compiled elsewhere. `libraries` are all of pacemaker's that it loads.
+    #[must_use]
+    pub fn adopt(&self, path: PathBuf, libraries: &[&str]) -> Program {
+        Program { generation: self.clone(), path, folder: self.systole(libraries) }
     }
 
     fn compile_with(&self, headers: &Path, source: &Path, libraries: &[&str]) -> Program {

@@ -16,6 +16,7 @@ pub mod network_conditions;
 pub mod node;
 pub mod pacemaker;
 pub mod random;
+pub mod rings;
 pub mod rogue;
 pub mod scheduler_cases;
 pub mod service;
@@ -23,7 +24,6 @@ pub mod service_meter;
 pub mod sickness;
 #[cfg(feature = "sim")]
 pub mod sim;
-pub mod stack;
 pub mod switch;
 pub mod texts;
 pub mod tools;

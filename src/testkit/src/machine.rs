@@ -2,21 +2,16 @@
 //!
 //! It has its own processes, mounts and services, and the host's name and network. Only units that a test starts run there.
 
-use crate::host::Host;
+use crate::{
+    host::Host,
+    waiting::{TIMEOUT, poll},
+};
 use std::{
     ffi::OsStr,
     io,
     path::Path,
     process::{Child, Command, Stdio},
-    thread,
-    time::{Duration, Instant},
 };
-
-/// Time limit for the start of systemd.
-const START_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// Interval between checks of its state.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Runs on the host: gives the system a control group, which systemd needs, and stores the id of its first process.
 const START: &str = include_str!("scripts/machine-start.sh");
@@ -58,13 +53,8 @@ impl<'a> Machine<'a> {
         let mut command = host.command("sh");
         command.args(["-c", START, BOOT]).arg(root).stdout(Stdio::null()).stderr(Stdio::null());
         let machine = Machine { host, process: command.spawn()? };
-        let until = Instant::now() + START_TIMEOUT;
-        while !machine.is_ready()? {
-            if Instant::now() > until {
-                return Err(io::Error::other("systemd does not start on a virtual host"));
-            }
-            thread::sleep(POLL_INTERVAL);
-        }
+        let is_ready = poll(TIMEOUT, || machine.is_ready().ok().filter(|is_ready| *is_ready));
+        is_ready.ok_or_else(|| io::Error::other("systemd does not start on a virtual host"))?;
         Ok(machine)
     }
 

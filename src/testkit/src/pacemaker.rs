@@ -4,14 +4,14 @@ use crate::{
     daemon::Transport,
     host::{Host, Outcome, System},
     needs,
+    waiting::poll,
 };
 use std::{
     io,
     path::Path,
     process::{Child, Command, Stdio},
     sync::LazyLock,
-    thread,
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 /// The reason for skipping TLS tests between the reference and Systole on some machines.
@@ -190,17 +190,12 @@ impl Running {
 
     /// Waits until the daemon serves a socket. Fails if the daemon ends or exceeds the time limit.
     pub fn try_await_socket(&mut self, host: &Host, name: &str) -> io::Result<()> {
-        let until = Instant::now() + TIMEOUT;
-        while !host.listening()?.iter().any(|socket| socket == name) {
-            if !self.is_running() {
-                return Err(io::Error::other(format!("the daemon ended before it served {name}")));
-            }
-            if Instant::now() > until {
-                return Err(io::Error::other(format!("{name} is not served after {TIMEOUT:?}")));
-            }
-            thread::sleep(POLL_INTERVAL);
-        }
-        Ok(())
+        let is_served = poll(TIMEOUT, || {
+            let is_served = host.listening().is_ok_and(|sockets| sockets.iter().any(|socket| socket == name));
+            (is_served || !self.is_running()).then_some(is_served)
+        });
+        let reason = if is_served.is_some() { "the daemon has ended" } else { "the time is up" };
+        if is_served == Some(true) { Ok(()) } else { Err(io::Error::other(format!("{name} is not served: {reason}"))) }
     }
 
     /// Returns whether the daemon runs.

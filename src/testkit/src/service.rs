@@ -1,10 +1,10 @@
 //! What a folder's programs in capi-tests run on: a host, and the daemon for the folder's library.
 
 use crate::{
+    cluster::trials::{CIB_MANAGER_PATH, EXECUTOR_PATH, FENCER_PATH},
     daemon::Daemon,
     host::{Host, Outcome, System},
     pacemaker::{self, Running},
-    stack::trials::{CIB_MANAGER_PATH, EXECUTOR_PATH, FENCER_PATH},
 };
 use std::{
     io,

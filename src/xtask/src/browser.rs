@@ -6,11 +6,13 @@ use crate::{
     demo::failover::ADDRESS,
     hosts,
     layout::{self, VIEWER},
-    packages, repeats,
-    stage::{self, Stage},
+    packages, repeats, stage,
 };
 use std::{collections::BTreeSet, fs};
-use testkit::{cluster::conf::NetworkSettings, lan, stack::Stack};
+use testkit::{
+    cluster::{Cluster, Member, conf::NetworkSettings},
+    lan,
+};
 
 /// The browser.
 const CHROMIUM: &str = "/usr/bin/chromium";
@@ -26,11 +28,11 @@ const TIMEOUT: u64 = 60;
 
 /// Opens the page, cuts the power of the node with the cluster's address, and waits until the open page shows that. The
 /// other nodes must report the same incident ids. Writes screenshots to the target folder.
-pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
+pub(crate) fn browser(members: &[Member], build: &stage::Choice) -> Result<()> {
     if members.len() < 2 {
-        return Err(format!("--members {members}: the trial needs at least two nodes, such as `aa`"));
+        return Err("the trial needs at least two members, such as `systole,systole`".to_owned());
     }
-    let stage = if staged { Stage::for_release()? } else { stage::build_and_stage()? };
+    let stage = build.stage()?;
     if let Some(reason) = packages::for_pacemaker().err().or_else(lan::skip_reason) {
         println!("skipped: {reason}");
         return Ok(());
@@ -41,67 +43,62 @@ pub(crate) fn browser(members: &str, staged: bool) -> Result<()> {
     }
     let folder = layout::target()?.join("browser");
     let quorum = if members.len() == 2 { "\ttwo_node: 1\n\twait_for_all: 0\n" } else { "" };
-    let mut stack = hosts::start_hosts_in(
-        &folder,
-        members,
-        NetworkSettings { crypto: true, ..NetworkSettings::KNET },
-        quorum,
-        &stage,
-    )?;
-    stack.start_all()?;
-    repeats::configure_fencing_and_address(&stack, "pcmk_delay_max=0")?;
-    let lost = stack.holders(ADDRESS).first().copied().unwrap_or_default();
-    let others: Vec<usize> = (0..stack.size()).filter(|host| *host != lost).collect();
+    let mut cluster =
+        hosts::start(&folder, members, NetworkSettings { crypto: true, ..NetworkSettings::KNET }, quorum, &stage)?;
+    cluster.start_all()?;
+    repeats::configure_fencing_and_address(&cluster, "pcmk_delay_max=0")?;
+    let lost = cluster.holders(ADDRESS).first().copied().unwrap_or_default();
+    let others: Vec<usize> = (0..cluster.size()).filter(|host| *host != lost).collect();
     let own = others[0];
     let program = stage.program(VIEWER).to_string_lossy().into_owned();
     for host in &others {
-        stack.spawn_background(*host, EVENTS, &[&program, "--follow", "--json"])?;
-        stack.spawn_background(*host, VIEWER, &[&program, "--serve", "--journal=/run/journal"])?;
+        cluster.spawn_background(*host, EVENTS, &[&program, "--follow", "--json"])?;
+        cluster.spawn_background(*host, VIEWER, &[&program, "--serve", "--journal=/run/journal"])?;
     }
-    stack.wait_until(TIMEOUT, "the page", |stack| {
-        stack.run(own, 5, &["curl", "-s", PAGE]).is_ok_and(|output| output.stdout.contains("/resource/vip"))
+    cluster.wait_until(TIMEOUT, "the page", |cluster| {
+        cluster.run(own, 5, &["curl", "-s", PAGE]).is_ok_and(|output| output.stdout.contains("/resource/vip"))
     })?;
-    stack.wait_until(TIMEOUT, "the check", |stack| {
-        let page = stack.run(own, 5, &["curl", "-s", &format!("{PAGE}check")]);
+    cluster.wait_until(TIMEOUT, "the check", |cluster| {
+        let page = cluster.run(own, 5, &["curl", "-s", &format!("{PAGE}check")]);
         page.is_ok_and(|output| output.stdout.contains("does not work"))
     })?;
-    save_screenshots(&stack, own, "before", "")?;
-    save_screenshots(&stack, own, "check", "check")?;
+    save_screenshots(&cluster, own, "before", "")?;
+    save_screenshots(&cluster, own, "check", "check")?;
     let change =
         "crm_shadow --batch --force --create next && CIB_shadow=next crm_resource -r vip -p cidr_netmask -v 32";
-    stack.run_checked(own, 30, &["sh", "-c", change])?;
-    save_screenshots(&stack, own, "preview", "preview/next")?;
+    cluster.run_checked(own, 30, &["sh", "-c", change])?;
+    save_screenshots(&cluster, own, "preview", "preview/next")?;
     let debugging = "--remote-debugging-port=9222";
-    stack.spawn_background(own, "chromium", &[&[CHROMIUM], &OPTIONS[..], &[debugging, PAGE]].concat())?;
-    await_title(&stack, own, "\"title\": \"clusters\"")?;
+    cluster.spawn_background(own, "chromium", &[&[CHROMIUM], &OPTIONS[..], &[debugging, PAGE]].concat())?;
+    await_title(&cluster, own, "\"title\": \"clusters\"")?;
     println!("the open page shows a cluster that is well");
-    stack.power_off(lost);
-    await_title(&stack, own, &format!("{} is ", lan::host_name(lost)))?;
+    cluster.power_off(lost);
+    await_title(&cluster, own, &format!("{} is ", lan::host_name(lost)))?;
     println!("the open page shows that {} is lost", lan::host_name(lost));
-    stack.wait_until(TIMEOUT, "the address on another node", |stack| {
-        stack.holders(ADDRESS).first().is_some_and(|holder| others.contains(holder))
+    cluster.wait_until(TIMEOUT, "the address on another node", |cluster| {
+        cluster.holders(ADDRESS).first().is_some_and(|holder| others.contains(holder))
     })?;
-    save_screenshots(&stack, own, "after", "")?;
+    save_screenshots(&cluster, own, "after", "")?;
     for host in &others {
-        save_screenshots(&stack, *host, &format!("why-{}", lan::host_name(*host)), "why/vip")?;
+        save_screenshots(&cluster, *host, &format!("why-{}", lan::host_name(*host)), "why/vip")?;
     }
-    show_timeline(&stack, own, lost)?;
-    let ids: Vec<BTreeSet<String>> = others.iter().map(|host| incident_ids(&stack.output(*host, EVENTS))).collect();
+    show_timeline(&cluster, own, lost)?;
+    let ids: Vec<BTreeSet<String>> = others.iter().map(|host| incident_ids(&cluster.output(*host, EVENTS))).collect();
     if ids[0].is_empty() || ids.iter().any(|other| *other != ids[0]) {
         return Err(format!("the nodes name the incidents {ids:?}"));
     }
     println!("{} nodes name the incident {:?}", others.len(), ids[0]);
     println!("pictures are in {}", folder.display());
-    others.get(1).map_or(Ok(()), |other| stop_cleanly(&stack, *other, own))
+    others.get(1).map_or(Ok(()), |other| stop_cleanly(&cluster, *other, own))
 }
 
 /// Checks the timeline of the last incident as a browser has built it, and saves screenshots.
-fn show_timeline(stack: &Stack, host: usize, lost: usize) -> Result<()> {
-    let list = stack.run_checked(host, 5, &["curl", "-s", &format!("{PAGE}incidents?json")])?;
+fn show_timeline(cluster: &Cluster, host: usize, lost: usize) -> Result<()> {
+    let list = cluster.run_checked(host, 5, &["curl", "-s", &format!("{PAGE}incidents?json")])?;
     let id = events(&list).find_map(|list| list["incidents"].as_array()?.last()?["id"].as_i64());
     let route = format!("incidents/{}", id.ok_or(format!("no incident in {list}"))?);
     let own = ["--user-data-dir=/run/home/pictures", "--dump-dom", &format!("{PAGE}{route}")];
-    let page = stack.run_checked(host, 30, &[&[CHROMIUM], &OPTIONS[..4], &own[..]].concat())?;
+    let page = cluster.run_checked(host, 30, &[&[CHROMIUM], &OPTIONS[..4], &own[..]].concat())?;
     let timeline =
         page.split("class=\"timeline\"").nth(1).and_then(|rest| rest.split("</div>").next()).unwrap_or_default();
     let lanes = [format!("<strong>{}</strong>", lan::host_name(lost)), ">vip</a>".to_owned()];
@@ -109,18 +106,18 @@ fn show_timeline(stack: &Stack, host: usize, lost: usize) -> Result<()> {
     if let Some(missing) = lanes.iter().chain(&phases).find(|part| !timeline.contains(*part)) {
         return Err(format!("the timeline lacks {missing}: {page}"));
     }
-    save_screenshots(stack, host, "incidents", "incidents")?;
-    save_screenshots(stack, host, "timeline", &route)
+    save_screenshots(cluster, host, "incidents", "incidents")?;
+    save_screenshots(cluster, host, "timeline", &route)
 }
 
 /// Stops the cluster on a host. The events of the `witness` must say once that it is stopped, and never that it is lost.
-fn stop_cleanly(stack: &Stack, host: usize, witness: usize) -> Result<()> {
+fn stop_cleanly(cluster: &Cluster, host: usize, witness: usize) -> Result<()> {
     let stop = "pkill -x pacemakerd; while pgrep -x -r R,S,D pacemakerd; do sleep 0.2; done; corosync-cfgtool -H";
-    stack.run_checked(host, TIMEOUT as u32, &["sh", "-c", stop])?;
-    stack.wait_until(TIMEOUT, "the loss of quorum in the events", |stack| {
-        events(&stack.output(witness, EVENTS)).any(|event| event["event"] == "quorum" && event["quorate"] == false)
+    cluster.run_checked(host, TIMEOUT as u32, &["sh", "-c", stop])?;
+    cluster.wait_until(TIMEOUT, "the loss of quorum in the events", |cluster| {
+        events(&cluster.output(witness, EVENTS)).any(|event| event["event"] == "quorum" && event["quorate"] == false)
     })?;
-    let (name, log) = (lan::host_name(host), stack.output(witness, EVENTS));
+    let (name, log) = (lan::host_name(host), cluster.output(witness, EVENTS));
     let changes = events(&log).filter(|event| event["event"] == "membership" && event["node"] == name);
     match changes.map(|event| event["state"].clone()).collect::<Vec<_>>() {
         states if states == ["stopped"] => Ok(()),
@@ -144,7 +141,7 @@ const OPTIONS: [&str; 5] =
 
 /// Loads a route of the page in new browsers on a host, and saves screenshots beside the cluster's logs: at desktop and at phone
 /// width, in light and dark.
-fn save_screenshots(stack: &Stack, host: usize, name: &str, route: &str) -> Result<()> {
+fn save_screenshots(cluster: &Cluster, host: usize, name: &str, route: &str) -> Result<()> {
     let devices = [("desktop", "1200,1250"), ("phone", "500,1600")].into_iter();
     for ((device, size), (suffix, scheme)) in devices.flat_map(|device| [(device, ("", 1)), (device, ("-dark", 0))]) {
         let path = layout::target()?.join("browser").join(format!("{name}-{device}{suffix}.png"));
@@ -153,15 +150,15 @@ fn save_screenshots(stack: &Stack, host: usize, name: &str, route: &str) -> Resu
         // the stream of updates never ends
         let own =
             ["--timeout=3000", "--user-data-dir=/run/home/pictures", &file, &size, &scheme, &format!("{PAGE}{route}")];
-        stack.run_checked(host, 30, &[&[CHROMIUM], &OPTIONS[..4], &own[..]].concat())?;
+        cluster.run_checked(host, 30, &[&[CHROMIUM], &OPTIONS[..4], &own[..]].concat())?;
     }
     Ok(())
 }
 
 /// Waits until the title of the open page contains a text.
-fn await_title(stack: &Stack, host: usize, text: &str) -> Result<()> {
-    stack.wait_until(TIMEOUT, &format!("{text} in the title of the page"), |stack| {
-        let pages = stack.run(host, 5, &["curl", "-s", "http://127.0.0.1:9222/json/list"]);
+fn await_title(cluster: &Cluster, host: usize, text: &str) -> Result<()> {
+    cluster.wait_until(TIMEOUT, &format!("{text} in the title of the page"), |cluster| {
+        let pages = cluster.run(host, 5, &["curl", "-s", "http://127.0.0.1:9222/json/list"]);
         pages.is_ok_and(|pages| pages.stdout.contains(text))
     })
 }

@@ -13,9 +13,9 @@ use crate::{
 };
 use std::{cmp::Reverse, path::Path, process::Command, thread, time::Duration};
 use testkit::{
-    cluster::trials::{self, Step},
     differential::{self, Line, Verdict},
     lan,
+    rings::trials::{self, Step},
     scheduler_cases::DEBIAN,
 };
 

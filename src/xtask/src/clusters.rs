@@ -1,7 +1,9 @@
-//! `make clusters`: runs the daemons of the reference and of Systole in one ring, with faults. See `testkit::cluster`.
+//! `make clusters`: runs the daemons of the reference and of Systole in one ring, with faults. See `testkit::rings`.
 
 use crate::{
-    Result, arm64, builds, combinations, layout, packages, pool,
+    Result, arm64, hosts,
+    layout::{self, VIEWER},
+    packages, pool,
     stage::{self, Stage},
 };
 use clap::Args;
@@ -11,16 +13,16 @@ use std::{
     time::{Duration, Instant},
 };
 use testkit::{
-    cluster::trials::{self, Step, Trial},
+    cluster::{SYSTOLE, conf::NetworkSettings, soak, trials::TWO_NODES},
     compile::{self, Against},
     lan,
-    stack::soak,
+    rings::trials::{self, Step, Trial},
 };
 
 /// The clusters to run.
 #[derive(Args)]
 pub(crate) struct Choice {
-    /// Run only clusters whose name contains this text, such as `roo knet`.
+    /// Run only clusters whose name contains this text, such as `debian,debian knet`.
     #[arg(long, default_value = "")]
     only: String,
     /// Run only faults whose name contains this text.
@@ -32,9 +34,8 @@ pub(crate) struct Choice {
     /// Run the selection of `make check`.
     #[arg(long)]
     short: bool,
-    /// Use the staged files without building them again.
-    #[arg(long)]
-    staged: bool,
+    #[command(flatten)]
+    build: stage::Choice,
     /// Length of the soak test in minutes; 0 leaves it out. `--only soak` runs it alone.
     #[arg(long, default_value_t = 30)]
     soak_minutes: u64,
@@ -70,14 +71,15 @@ impl Choice {
 /// Returns an error if any step failed.
 pub(crate) fn clusters(choice: &Choice) -> Result<()> {
     packages::for_check()?;
-    let stage = if choice.staged { Stage::for_release()? } else { stage::build_and_stage()? };
+    packages::for_pacemaker()?;
+    let stage = choice.build.stage()?;
     if let Some(reason) = lan::skip_reason() {
         return Err(format!("no clusters: {reason}"));
     }
     let (mut trials, seed) = (choice.trials(), choice.seed);
     let (mut passed, mut failed, before) = (0, 0, trials.len());
     trials.retain(|trial| {
-        let missing = builds::skip_reason(trial.hosts);
+        let missing = hosts::skip_reason(trial.hosts);
         missing.inspect(|reason| println!("skipped: {}: {reason}", trial.name())).is_none()
     });
     let skipped = before - trials.len();
@@ -113,10 +115,11 @@ pub(crate) fn clusters(choice: &Choice) -> Result<()> {
 /// Runs the soak test with the staged daemons and prints its figures. Returns an error if they exceed the test's
 /// limits.
 fn run_soak(length: Duration, stage: &Stage) -> Result<()> {
-    let daemons = combinations::staged_daemons(stage);
     let folder = layout::target()?.join(SOAK);
     println!("{SOAK}: {} minutes; logs and samples: {}", length.as_secs() / 60, folder.display());
-    let figures = soak::run(&daemons, length, &folder)?;
+    let network = NetworkSettings { crypto: true, token: 4000, ..NetworkSettings::KNET };
+    let cluster = hosts::start(&folder, &[SYSTOLE; 2], network, TWO_NODES, stage)?;
+    let figures = soak::run(cluster, &stage.program(VIEWER), length)?;
     println!("{figures}");
     figures.check_limits()
 }
@@ -147,7 +150,7 @@ pub(crate) fn run_trials(
             let mut report = report.lock().unwrap_or_else(PoisonError::into_inner);
             (*report)(step, seconds);
         };
-        match builds::for_hosts(trial.hosts, stage) {
+        match hosts::builds(trial.hosts, stage) {
             Ok(builds) => trials::run(&trial, &builds, seed, &program, &folder, &mut report),
             Err(reason) => report(Step { name: trial.name(), outcome: Err(reason) }, 0),
         }

@@ -3,10 +3,10 @@
 use crate::{Result, layout, pool, stage::Stage};
 use std::path::Path;
 use testkit::{
+    cluster::trials::{CIB_MANAGER_PATH, EXECUTOR_PATH, FENCER_PATH},
     compile::{self, Against, Program},
     differential::Combination,
     service::Daemons,
-    stack::trials::{CIB_MANAGER_PATH, EXECUTOR_PATH, FENCER_PATH},
 };
 
 /// The reference's daemon.
@@ -108,7 +108,7 @@ fn list_combinations(stage: &Stage, reference_folder: &Path, systole_folder: &Pa
 }
 
 /// Returns the staged daemons, and the reference's fencer if none is staged.
-pub(crate) fn staged_daemons(stage: &Stage) -> Daemons {
+fn staged_daemons(stage: &Stage) -> Daemons {
     Daemons {
         corosync: stage.program("corosync"),
         executor: stage.program("pacemaker-execd"),

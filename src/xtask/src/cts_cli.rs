@@ -1,9 +1,10 @@
 //! Runs pacemaker's own tests of its command-line tools (`cts/cts-cli`): with Debian's tools on Systole's libraries, and with
 //! Systole's tools on Debian 12 and 13. Each test must pass, and print what pacemaker's sources expect.
 
-use crate::{Result, builds::DAEMONS, debian_13, layout, packages, stage::Stage};
+use crate::{Result, debian_13, layout, packages, stage::Stage};
 use std::{fs, io, path::Path};
 use testkit::{
+    cluster,
     host::{Host, System},
     pacemaker,
     scheduler_cases::DEBIAN,
@@ -51,7 +52,7 @@ pub(crate) fn run(stage: &Stage) -> Result<()> {
 fn start_host(part: Part, system: Option<&System>, stage: &Stage) -> io::Result<Host> {
     let host = pacemaker::boot_system(system, &[])?;
     let programs = match part {
-        Part::Libraries => DAEMONS.map(|(_, name, _)| name).to_vec(),
+        Part::Libraries => cluster::Part::OF_PACEMAKER.map(cluster::Part::program).to_vec(),
         Part::Tools => [layout::links("pacemaker-tools"), &["crm_simulate"]].concat(),
     };
     for name in programs {

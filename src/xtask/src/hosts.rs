@@ -1,51 +1,53 @@
-//! Starts the virtual hosts of a trial, each with the daemons that its letter selects.
+//! Finds the files of a cluster's members in the stage, and starts the virtual hosts.
 
 use crate::{
-    Result,
-    builds::{DAEMONS, for_hosts},
+    Result, debian_13,
     layout::{Layout, REMOTE_DAEMON, TOOLS, links},
     stage::Stage,
 };
-use std::path::Path;
-use testkit::{cluster::conf::NetworkSettings, stack::Stack};
+use std::path::{Path, PathBuf};
+use testkit::cluster::{Build, Cluster, Member, Part, conf::NetworkSettings};
 
-/// Starts a host for each letter of `members`, with logs in `folder`. `quorum` has additional lines
-/// for the quorum section. No daemon runs yet. The remote node has the daemon and the tools of the first member.
-pub(crate) fn start_hosts_in(
+/// Starts a host for each member, with logs in `folder`. `quorum` has additional lines for the quorum section. No daemon runs
+/// yet. The remote node has the daemon and the tools of the first member.
+pub(crate) fn start(
     folder: &Path,
-    members: &str,
+    members: &[Member],
     settings: NetworkSettings,
     quorum: &str,
     stage: &Stage,
-) -> Result<Stack> {
-    let builds = for_hosts(members, stage)?;
-    let mut stack = Stack::start(&builds, settings, quorum, folder).map_err(|error| error.to_string())?;
-    for (host, letter) in members.chars().enumerate() {
-        replace_daemons(&mut stack, host, letter, stage)?;
+) -> Result<Cluster> {
+    let mut cluster = Cluster::start(&builds(members, stage)?, settings, quorum, folder)?;
+    if members.first().is_some_and(|member| member.is_systole()) {
+        let daemon = (stage.program(REMOTE_DAEMON), cluster.remote_daemon()?.display().to_string());
+        tools(stage).chain([daemon]).try_for_each(|(new, old)| cluster.replace(cluster.remote(), &new, &old))?;
     }
-    if members.starts_with(['a', 'A']) {
-        let (remote, old) = (stack.remote(), stack.remote_daemon()?);
-        let replaced = stack.replace_tool(remote, &stage.program(REMOTE_DAEMON), &old.to_string_lossy());
-        replaced.map_err(|error| format!("{}: {error}", old.display()))?;
-        replace_tools(&mut stack, remote, stage)?;
-    }
-    Ok(stack)
+    Ok(cluster)
 }
 
-/// Replaces Debian's pacemaker daemons on a host by the staged ones that its letter selects in [`DAEMONS`]. `a` selects
-/// all of them, and the tools.
-pub(crate) fn replace_daemons(stack: &mut Stack, host: usize, letter: char, stage: &Stage) -> Result<()> {
-    let letter = letter.to_ascii_lowercase();
-    for (_, name, path) in DAEMONS.into_iter().filter(|(own, ..)| ['a', *own].contains(&letter)) {
-        stack.replace(host, &stage.program(name), path).map_err(|error| error.to_string())?;
-    }
-    if letter == 'a' { replace_tools(stack, host, stage) } else { Ok(()) }
+/// Returns the files of each member.
+pub(crate) fn builds(members: &[Member], stage: &Stage) -> Result<Vec<Build>> {
+    let of = |&member: &Member| {
+        let mut build =
+            Build { member, system: member.is_debian_13.then(debian_13::system).transpose()?, ..Build::debian() };
+        if member.has(Part::COROSYNC) {
+            build.daemon = stage.program(Part::COROSYNC.program());
+            build.libraries = Some(stage.corosync_libraries()?);
+        }
+        let daemons = Part::OF_PACEMAKER.into_iter().filter(|part| member.has(*part));
+        build.programs.extend(daemons.map(|part| (stage.program(part.program()), part.path.to_owned())));
+        build.programs.extend(tools(stage).filter(|_| member.is_systole()));
+        Ok(build)
+    };
+    members.iter().map(of).collect()
 }
 
-/// Replaces Debian's tools on a host. `crm_simulate` stays, so that another scheduler judges the results.
-fn replace_tools(stack: &mut Stack, host: usize, stage: &Stage) -> Result<()> {
-    TOOLS.into_iter().flat_map(links).try_for_each(|name| {
-        let old = Layout::default().program(name);
-        stack.replace_tool(host, &stage.program(name), &old).map_err(|error| format!("{old}: {error}"))
-    })
+/// Returns the staged tools, each with the path of Debian's. `crm_simulate` is left out, so that another scheduler judges results.
+pub(crate) fn tools(stage: &Stage) -> impl Iterator<Item = (PathBuf, String)> {
+    TOOLS.into_iter().flat_map(links).map(|name| (stage.program(name), Layout::default().program(name)))
+}
+
+/// Returns why a cluster with these members can't run, or `None` if it can. Makes the Debian 13 system if it is needed.
+pub(crate) fn skip_reason(members: &[Member]) -> Option<String> {
+    if members.iter().any(|member| member.is_debian_13) { debian_13::system().err() } else { None }
 }

@@ -23,11 +23,11 @@ mod arm64;
 mod bench;
 mod browser;
 mod build;
-mod builds;
 mod check;
 mod clusters;
 mod combinations;
 mod crates;
+mod crmsh;
 mod cts_cli;
 mod deb;
 mod debian_13;
@@ -38,7 +38,6 @@ mod drill;
 mod everything;
 mod families;
 mod fencing;
-mod flight;
 mod forecasts;
 mod former;
 mod fuzz;
@@ -67,7 +66,6 @@ mod tarball;
 mod test_counts;
 mod test_programs;
 mod traps;
-mod trial;
 mod version;
 
 use clap::{Parser, Subcommand};
@@ -132,18 +130,13 @@ enum Task {
     },
     /// Runs clusters of the reference's and Systole's daemons, with all faults.
     Clusters(clusters::Choice),
-    /// Runs Debian's pacemaker and quorum device on clusters of Systole's corosync and mixed ones, with faults.
+    /// Runs whole clusters through their trials, and the suites of other projects.
     Pacemaker {
-        /// Run only the cluster with these members, such as `roo`: r for a node with the reference, o for Systole's corosync, e
-        /// for Systole's executor, b for Systole's CIB manager, s for Systole's scheduler, a for all of Systole's daemons, t for Debian 13, m for Debian 13
-        /// with Systole's CIB manager. Or `shells`: crm, pcs and access rules on one node. Or `tools`: pacemaker's own tests of its
-        /// tools. Or `migration`: to Systole's Debian packages and back. Or a service: `paf` or `booth`, also with other
-        /// members, as in `paf-rra`. `make help` lists further parts.
+        /// Run only these suites and trials, with spaces between them. `make help` lists them.
         #[arg(long, default_value = "")]
         only: String,
-        /// Use the staged files without building them again.
-        #[arg(long)]
-        staged: bool,
+        #[command(flatten)]
+        build: stage::Choice,
     },
     /// Runs random administration and faults on clusters of real daemons.
     Drill(drill::Choice),
@@ -165,12 +158,11 @@ enum Task {
     Bench(bench::Choice),
     /// Opens the page of cluster-status in Chromium while a node loses its power.
     Browser {
-        /// The nodes, as for `pacemaker`.
-        #[arg(long, default_value = "aaa")]
-        members: String,
-        /// Use the staged files without building them again.
-        #[arg(long)]
-        staged: bool,
+        /// The members, such as `systole,debian`.
+        #[arg(long, default_value = "systole,systole,systole")]
+        members: testkit::cluster::Members,
+        #[command(flatten)]
+        build: stage::Choice,
     },
     /// Repeats a fault on clusters of two nodes.
     Repeats(repeats::Choice),
@@ -206,7 +198,7 @@ fn main() -> ExitCode {
             fuzz::fuzz(Some(target.as_str()).filter(|target| !target.is_empty()), seconds, keep)
         }
         Task::Clusters(choice) => clusters::clusters(&choice),
-        Task::Pacemaker { only, staged } => pacemaker::pacemaker(&only, staged),
+        Task::Pacemaker { only, build } => pacemaker::pacemaker(&only, &build),
         Task::Drill(choice) => drill::drill(&choice),
         Task::Machines { only } => machines::machines(&only),
         Task::Fencing { only } => fencing::fencing(&only),
@@ -215,7 +207,7 @@ fn main() -> ExitCode {
         Task::Sim(seeds) => sim::sim(&seeds),
         Task::Moments { only } => sim::moments(&only),
         Task::Traps { only } => traps::traps(&only),
-        Task::Browser { members, staged } => browser::browser(&members, staged),
+        Task::Browser { members, build } => browser::browser(&members, &build),
         Task::Repeats(choice) => repeats::repeats(&choice),
     };
     match outcome {

@@ -1,94 +1,45 @@
-//! `make pacemaker`: runs Debian's pacemaker and quorum device on clusters of Systole's corosync and mixed ones, with faults.
+//! `make pacemaker`: runs whole clusters through their trials, and the suites of other projects.
 
 use crate::{
-    Result, check, cts_cli,
+    Result, check, crmsh, cts_cli,
     deb::{guide, migration, regression, viewer},
-    flight, forecasts, packages, run,
+    forecasts, hosts, layout, packages, pool, run,
     stage::{self, Stage},
     tally::Tally,
-    trial::{Trial, run_trial},
 };
+use std::time::Instant;
 use testkit::{
-    cluster::conf::NetworkSettings,
-    lan,
-    stack::trials::{
-        ATTRIBUTES, CIB_MANAGER, DEVICE, EITHER_DC, EXECUTOR, FENCING, LAST_UPGRADE, PACEMAKER, QDEVICE, RELEASES,
-        REMOTES, REPLICATION, SCHEDULER, SESSIONS, SITES, Step, TWO_NODES, WAITS, WATCHDOG, WHOLE,
+    cluster::{
+        Members, describe,
+        trials::{Trial, all_trials},
     },
+    lan,
 };
-
-/// The members of each cluster, additional lines of the quorum section, and the steps. Each letter is a host: `o` with Systole's
-/// corosync, `r` with the reference's, `a` with all of Systole's daemons, `t` with Debian 13. The other letters have one of
-/// Systole's daemons on the reference's corosync ([`crate::builds::DAEMONS`]). A capital letter has the same parts of Systole on Debian 13. `rrt` and
-/// `ttt` are the controls for the other clusters with Debian 13.
-const TRIALS: [(&str, &str, &[Step]); 56] = [
-    ("ooo", "", &PACEMAKER),
-    ("roo", "", &PACEMAKER),
-    ("rro", "", &PACEMAKER),
-    ("eee", "", &EXECUTOR),
-    ("rre", "", &EXECUTOR),
-    ("bbb", "", &CIB_MANAGER),
-    ("rrb", "", &CIB_MANAGER),
-    ("sss", "", &SCHEDULER),
-    ("rsr", "", &SCHEDULER),
-    ("ppp", "", &PACEMAKER),
-    ("rpr", "", &PACEMAKER),
-    ("fff", "", &PACEMAKER),
-    ("rfr", "", &PACEMAKER),
-    ("rrf", "", &FENCING),
-    ("ffr", "", &FENCING),
-    ("nnn", "", &ATTRIBUTES),
-    ("rnr", "", &ATTRIBUTES),
-    ("ccc", "", &PACEMAKER),
-    ("rcr", "", &PACEMAKER),
-    ("aaa", "", &WHOLE),
-    ("aaa", "", &ATTRIBUTES),
-    ("ffa", "", &FENCING),
-    ("rr", TWO_NODES, &REMOTES),
-    ("ra", TWO_NODES, &REMOTES),
-    ("aa", TWO_NODES, &REMOTES),
-    ("ar", TWO_NODES, &REMOTES),
-    ("rrt", "", &RELEASES),
-    ("rot", "", &RELEASES),
-    ("rat", "", &RELEASES),
-    ("aat", "", &RELEASES),
-    ("tto", "", &LAST_UPGRADE),
-    ("BBB", "", &CIB_MANAGER),
-    ("rbB", "", &RELEASES),
-    ("ttt", "", &EITHER_DC),
-    ("AtA", "", &EITHER_DC),
-    ("OtO", "", &EITHER_DC),
-    ("PtP", "", &EITHER_DC),
-    ("BtB", "", &EITHER_DC),
-    ("EtE", "", &EITHER_DC),
-    ("FtF", "", &EITHER_DC),
-    ("NtN", "", &EITHER_DC),
-    ("StS", "", &EITHER_DC),
-    ("CtC", "", &EITHER_DC),
-    ("ttt", "", &SESSIONS),
-    ("AAA", "", &SESSIONS),
-    ("AAA", "", &WHOLE),
-    ("AAt", "", &ATTRIBUTES),
-    ("FFt", "", &FENCING),
-    ("aaA", "", &RELEASES),
-    ("AA", TWO_NODES, &REMOTES),
-    ("tA", TWO_NODES, &REMOTES),
-    ("At", TWO_NODES, &REMOTES),
-    // without faults: if the older node is away, it cannot join again
-    ("aA", TWO_NODES, REMOTES.split_at(4).0),
-    ("Aa", TWO_NODES, REMOTES.split_at(4).0),
-    ("oo", DEVICE, &QDEVICE),
-    ("ro", DEVICE, &QDEVICE),
-];
-
-/// The name that selects all of these clusters.
-const STACKS: &str = "stacks";
 
 /// The name of the tests that `make check` leaves out. They need no release build.
 const LONG: &str = "long";
 
-/// The name that selects only the administrators' sessions.
-const SHELLS: &str = "shells";
+/// Number of trials that run at the same time. They mostly wait.
+const WIDTH: usize = 3;
+
+/// A part that is no trial: its name, and what runs it.
+type Suite = (&'static str, fn(&Stage) -> Result<()>);
+
+/// They run one after another. `make help` says what each is for.
+const SUITES: [Suite; 12] = [
+    ("shells", |_| test_shells()),
+    ("tools", cts_cli::run),
+    ("crmsh", crmsh::run),
+    ("migration", migration::migrate),
+    ("upgrade", migration::upgrade),
+    ("regression-exec", |stage| regression::run("cts-exec", stage)),
+    ("regression-remote", |stage| regression::run("cts-exec --pacemaker-remote", stage)),
+    ("regression-fencing", |stage| regression::run("cts-fencing", stage)),
+    ("guide", guide::follow),
+    ("service", viewer::run),
+    ("forecasts", forecasts::run),
+    ("incidents", forecasts::run_incidents),
+];
 
 /// Tests crm, pcs and users with access rules, on one node.
 fn test_shells() -> Result<()> {
@@ -96,107 +47,97 @@ fn test_shells() -> Result<()> {
     run::run(cargo.args(["test", "--package", "capi-cib", "--test", "native", "--", "--ignored", "--nocapture"]))
 }
 
-/// The name of the part that runs pacemaker's own tests of its tools.
-const TOOLS: &str = "tools";
-
-/// The name of the part that migrates a cluster to Systole's packages and back.
-const MIGRATION: &str = "migration";
-
-/// The name of the part that upgrades a cluster with Systole's packages from Debian 12 to 13.
-const UPGRADE: &str = "upgrade";
-
-/// The name of the part that runs Debian 13's tests of single daemons on Systole's packages.
-const REGRESSION: &str = "regression";
-
-/// The name of the part that follows the guides to the first cluster and to the libraries.
-const GUIDE: &str = "guide";
-
-/// The name of the part that compares the answers of `cluster-status` with real clusters.
-const FORECASTS: &str = "forecasts";
-
-/// The name of the part that compares the journal of `cluster-status` with real incidents.
-const INCIDENTS: &str = "incidents";
-
-/// The name of the part that runs the unit of `cluster-status`.
-const SERVICE: &str = "service";
-
-/// Trials of real services and tools: the name, the members unless others are asked for, and the steps.
-const SERVICES: [(&str, &str, &[Step]); 5] = [
-    ("paf", "aaa", &REPLICATION),
-    ("booth", "aaaa", &SITES),
-    ("waits", "aaa", &WAITS),
-    ("sessions", "aaa", &SESSIONS),
-    ("sbd", "aaa", &WATCHDOG),
-];
-
-/// The token timeout of clusters with real services, in milliseconds. The services keep the machine busy.
-const SERVICE_TOKEN: u32 = 5000;
-
-/// Returns the trials that `only` selects: all if it is empty, those with these members, or a service. `paf-rra` selects
-/// a service with other members, which must be as many as its own.
-fn select_trials(only: &str) -> Vec<Trial<'_>> {
-    let settings = NetworkSettings { crypto: true, ..NetworkSettings::KNET };
-    let mut trials = Vec::new();
-    for (members, quorum, steps) in TRIALS {
-        if ["", STACKS, members].contains(&only) {
-            trials.push(Trial { name: members.to_owned(), members, settings, quorum, steps });
-        }
-    }
-    for (service, usual, steps) in SERVICES {
-        let (wanted, members) = only.split_once('-').unwrap_or((only, usual));
-        if only.is_empty() || (wanted == service && members.len() == usual.len()) {
-            let settings = NetworkSettings { token: SERVICE_TOKEN, ..settings };
-            trials.push(Trial { name: format!("{service}-{members}"), members, settings, quorum: "", steps });
-        }
-    }
-    trials
+/// Returns whether `start` is empty, or has the first words of a name.
+fn is_named(name: &str, start: &str) -> bool {
+    start.is_empty() || name.strip_prefix(start).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
 }
 
-/// Runs the parts and trials that `only` selects; see [`select_trials`]. Skips trials with a message if this machine can't
-/// run them.
-pub(crate) fn pacemaker(only: &str, staged: bool) -> Result<()> {
-    let mut tally = Tally::default();
-    if only.is_empty() || only == LONG {
+/// Returns the trials that a word selects, each with one cluster. After a name, the word may have other members, as in
+/// `paf-debian,debian,systole`. Members alone select the stacks that have them.
+fn select_trials(word: &str) -> Vec<(Trial, Members)> {
+    let named = |start: &str| -> Vec<(Trial, Members)> {
+        let trials = all_trials().into_iter().filter(|trial| is_named(trial.name, start));
+        trials
+            .flat_map(|trial| trial.clusters.clone().into_iter().map(move |all| (trial.clone(), Members(all))))
+            .collect()
+    };
+    let (start, last) = word.rsplit_once('-').unwrap_or(("stacks", word));
+    let Some(members) = last.parse::<Members>().ok().filter(|_| named(word).is_empty()) else { return named(word) };
+    let mut trials = named(start);
+    trials.retain(|(_, usual)| *usual == members || (word != last && usual.len() == members.len()));
+    // some trials have fewer steps for certain members
+    trials.sort_by_key(|(trial, usual)| (trial.name, *usual != members));
+    trials.dedup_by_key(|(trial, _)| trial.name);
+    trials.into_iter().map(|(trial, _)| (trial, members.clone())).collect()
+}
+
+/// Starts a trial's hosts, and runs and counts its steps. A failed step skips the rest.
+fn run_trial(trial: &Trial, members: &Members, stage: &Stage) -> Tally {
+    let (name, mut tally) = (format!("{}-{}", trial.name, describe(members)), Tally::default());
+    if let Some(reason) = hosts::skip_reason(members) {
+        tally.skip(&format!("{name}: {reason}"));
+        return tally;
+    }
+    let start = |folder: std::path::PathBuf| hosts::start(&folder, members, trial.settings, trial.quorum, stage);
+    let started = layout::target().and_then(|target| start(target.join("pacemaker").join(name.replace(',', "_"))));
+    let Ok(mut cluster) = started.inspect_err(|reason| tally.fail(&format!("{name}: {reason}"))) else { return tally };
+    for step in &trial.steps {
+        let begin = Instant::now();
+        if tally.failed == 0 {
+            let outcome = (step.act)(&mut cluster);
+            tally.record(&format!("{name}: {} ({} s)", step.name, begin.elapsed().as_secs()), outcome);
+        } else {
+            tally.skip(&format!("{name}: {}: an earlier step failed", step.name));
+        }
+    }
+    tally
+}
+
+/// Runs the suites and trials that the words of `only` select, or all. Skips them with a message if this machine can't run them.
+pub(crate) fn pacemaker(only: &str, build: &stage::Choice) -> Result<()> {
+    let (words, mut tally): (Vec<&str>, _) = (only.split(' ').collect(), Tally::default());
+    let is_suite = |word: &str| word == LONG || SUITES.iter().any(|(name, _)| is_named(name, word));
+    if let Some(word) = words.iter().find(|word| !is_suite(word) && select_trials(word).is_empty()) {
+        return Err(format!("no suite or trial has the name or the members `{word}`; make help lists them"));
+    }
+    let is_wanted = |name| words.iter().any(|word| is_named(name, word));
+    if is_wanted(LONG) {
         check::run_long_tests(&mut tally)?;
     }
     if only == LONG {
         return tally.print_summary();
     }
-    let stage = if staged { Stage::for_release()? } else { stage::build_and_stage()? };
-    let is_flight = only.split('-').next() == Some(flight::NAME);
-    if only.is_empty() || is_flight {
-        flight::run(only, &stage, &mut tally)?;
-    }
-    if is_flight {
-        return tally.print_summary();
-    }
+    let stage = build.stage()?;
     if let Some(reason) = packages::for_pacemaker().err().or_else(lan::skip_reason) {
         tally.skip(&format!("all trials: {reason}"));
         return tally.print_summary();
     }
-    let alone: [(&str, &dyn Fn() -> Result<()>); 7] = [
-        (SHELLS, &test_shells),
-        (TOOLS, &|| cts_cli::run(&stage)),
-        (MIGRATION, &migration::migrate),
-        (UPGRADE, &migration::upgrade),
-        (REGRESSION, &regression::run),
-        (GUIDE, &|| guide::follow(&stage)),
-        (SERVICE, &|| viewer::run(&stage)),
-    ];
-    for (name, run) in alone.into_iter().filter(|(name, _)| only.is_empty() || *name == only) {
-        tally.record(name, run());
+    println!("logs are in {}", layout::target()?.join("pacemaker").display());
+    for (name, run) in SUITES.into_iter().filter(|(name, _)| is_wanted(name)) {
+        let (begin, outcome) = (Instant::now(), run(&stage));
+        tally.record(&format!("{name} ({} s)", begin.elapsed().as_secs()), outcome);
     }
-    if only.is_empty() || only == FORECASTS {
-        forecasts::run(&stage, &mut tally);
-    }
-    if only.is_empty() || only == INCIDENTS {
-        forecasts::run_incidents(&stage, &mut tally);
-    }
-    for trial in select_trials(only) {
-        run_trial(&trial, &stage, &mut tally)?;
-    }
-    if tally.passed + tally.failed + tally.skipped == 0 {
-        return Err(format!("no trial has the members or the name `{only}`"));
-    }
+    let trials =
+        words.iter().filter(|word| word.is_empty() || !is_suite(word)).flat_map(|word| select_trials(word)).collect();
+    pool::run(trials, WIDTH, |(trial, members)| run_trial(&trial, &members, &stage), |own| tally.add(&own));
     tally.print_summary()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn names(word: &str) -> Vec<String> {
+        select_trials(word).iter().map(|(trial, members)| format!("{}-{}", trial.name, describe(members))).collect()
+    }
+
+    #[test]
+    fn a_word_selects_by_name_and_by_members() {
+        assert_eq!(names("stacks").len(), 56);
+        assert_eq!(names("ffa"), ["stacks-devices-debian+fencer,debian+fencer,systole"]);
+        assert_eq!(names("paf-rra"), names("paf-debian,debian,systole"));
+        assert_eq!(names("flight-start-rrr"), ["flight-start-debian,debian,debian"]);
+        assert_eq!(select_trials("flight-start-ara")[0].0.steps.len(), 2);
+        assert_eq!([names("flight-nothing"), names("paf-rr")].concat(), [""; 0]);
+    }
 }

@@ -1,8 +1,8 @@
 //! Installs the Debian packages that building and testing need.
 
 use crate::requirements::{
-    APT, ARM64, BUILD, CHECK, CLUSTER_SOFTWARE, DEB, DEBOOTSTRAP, DRILL, FENCING, FLIGHT, LAB, MACHINES, Requirement,
-    STACK, UNPACKED, missing_packages,
+    APT, ARM64, BUILD, CHECK, CLUSTER_SOFTWARE, DEB, DEBOOTSTRAP, DRILL, FENCING, LAB, MACHINES, Requirement, STACK,
+    UNPACKED, missing_packages,
 };
 use crate::{Result, layout, run};
 use std::{path::PathBuf, process::Command};
@@ -37,13 +37,6 @@ pub(crate) fn for_pacemaker() -> Result<()> {
 pub(crate) fn for_drill() -> Result<()> {
     for_demo()?;
     ensure_installed(&DRILL)?;
-    unpack(&UNPACKED)
-}
-
-/// Installs the missing packages for the trials with operations in flight; see [`ensure_installed`]. Also unpacks
-/// `pacemaker-remoted`.
-pub(crate) fn for_flight() -> Result<()> {
-    ensure_installed(&FLIGHT)?;
     unpack(&UNPACKED)
 }
 

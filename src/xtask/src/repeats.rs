@@ -12,9 +12,8 @@ use std::{
     time::{Duration, Instant, SystemTime},
 };
 use testkit::{
-    cluster::conf::NetworkSettings,
+    cluster::{Cluster, Members, Program, conf::NetworkSettings, describe, power::AGENT},
     lan::{self, host_name},
-    stack::{Stack, power::AGENT},
 };
 
 /// Time limit for everything that must happen after a fault, in seconds.
@@ -42,9 +41,9 @@ pub(crate) struct Choice {
     /// The fault.
     #[arg(long, value_enum, default_value_t = Fault::Split)]
     only: Fault,
-    /// The nodes, as for `make pacemaker`: `aa` for Systole's daemons, `rr` for the reference's.
-    #[arg(long, default_value = "aa")]
-    members: String,
+    /// The members, such as `debian,debian` for the reference.
+    #[arg(long, default_value = "systole,systole")]
+    members: Members,
     /// Number of faults.
     #[arg(long, default_value_t = 50)]
     rounds: u32,
@@ -57,9 +56,8 @@ pub(crate) struct Choice {
     /// Number of dummy resources beside the address. All must run again after each fault.
     #[arg(long, default_value_t = 0)]
     resources: usize,
-    /// Use the staged files without building them again.
-    #[arg(long)]
-    staged: bool,
+    #[command(flatten)]
+    build: stage::Choice,
 }
 
 /// A fault that is repeated.
@@ -79,9 +77,9 @@ enum Fault {
 /// if a round fails. Only [`Fault::RandomSplit`] may end with both nodes fenced.
 pub(crate) fn repeats(choice: &Choice) -> Result<()> {
     if matches!(choice.only, Fault::Split | Fault::RandomSplit) && choice.members.len() != 2 {
-        return Err(format!("--members {}: a split needs exactly two nodes, such as `aa`", choice.members));
+        return Err("a split needs exactly two members, such as `systole,systole`".to_owned());
     }
-    let stage = if choice.staged { Stage::for_release()? } else { stage::build_and_stage()? };
+    let stage = choice.build.stage()?;
     if let Some(reason) = packages::for_pacemaker().err().or_else(lan::skip_reason) {
         println!("skipped: {reason}");
         return Ok(());
@@ -104,7 +102,7 @@ pub(crate) fn repeats(choice: &Choice) -> Result<()> {
     let [first, middle, last] = [first, middle, last].map(|time| time.as_secs_f64());
     println!(
         "{}, {:?}: {} of {} rounds are good; {first:.2} s at least, median {middle:.2} s, {last:.2} s at most",
-        choice.members,
+        describe(&choice.members),
         choice.only,
         times.len(),
         choice.rounds
@@ -118,28 +116,28 @@ fn repeat_on_cluster(choice: &Choice, number: u32, rounds: u32, stage: &Stage) -
     let folder = layout::target()?.join("repeats").join(number.to_string());
     let settings = NetworkSettings { crypto: true, token: choice.token, ..NetworkSettings::KNET };
     let quorum = if choice.members.len() == 2 { "\ttwo_node: 1\n\twait_for_all: 0\n" } else { "" };
-    let mut stack = hosts::start_hosts_in(&folder, &choice.members, settings, quorum, stage)?;
-    stack.start_all()?;
+    let mut cluster = hosts::start(&folder, &choice.members, settings, quorum, stage)?;
+    cluster.start_all()?;
     configure_fencing_and_address(
-        &stack,
+        &cluster,
         if choice.only == Fault::RandomSplit { "pcmk_delay_max=4s" } else { "pcmk_delay_base=n1:2s;n2:0s" },
     )?;
-    add_resources(&stack, choice.resources)?;
-    let client = stack.client();
+    add_resources(&cluster, choice.resources)?;
+    let client = cluster.client();
     let ping = ["ping", "-n", "-D", "-i", "0.02", ADDRESS];
-    let _ping = stack.spawn(client, "ping", &ping).map_err(|error| format!("ping: {error}"))?;
-    let all: Vec<usize> = (0..stack.size()).collect();
+    let _ping = cluster.spawn(client, "ping", &ping)?;
+    let all: Vec<usize> = (0..cluster.size()).collect();
     let mut times = Vec::new();
     for round in 1..=rounds {
         let time = match choice.only {
-            Fault::Split | Fault::RandomSplit => split_cluster(&mut stack),
-            Fault::Failover => fail_over(&mut stack),
-            Fault::Busy => stay_busy(&stack),
+            Fault::Split | Fault::RandomSplit => split_cluster(&mut cluster),
+            Fault::Failover => fail_over(&mut cluster),
+            Fault::Busy => stay_busy(&cluster),
         };
         let place = format!("cluster {number}, round {round}");
         match time.map_err(|reason| format!("{place}: {reason}"))? {
             Some(time) => {
-                await_resources(&stack, choice.resources)?;
+                await_resources(&cluster, choice.resources)?;
                 println!("{place} of {rounds}: {:.2} s", time.as_secs_f64());
                 times.push(time);
             }
@@ -149,118 +147,117 @@ fn repeat_on_cluster(choice: &Choice, number: u32, rounds: u32, stage: &Stage) -
         if choice.resources > 0 {
             println!(
                 "{place}: pacemaker's daemons use {} KiB on {}",
-                pacemaker_memory_kib(&stack)?,
-                host_name(survivor(&stack))
+                pacemaker_memory_kib(&cluster)?,
+                host_name(survivor(&cluster))
             );
         }
-        stack.lan().heal_all();
-        for lost in all.iter().copied().filter(|host| !stack.has_power(*host)).collect::<Vec<_>>() {
-            stack.power_on(lost).map_err(|error| error.to_string())?;
+        cluster.lan().heal_all();
+        for lost in all.iter().copied().filter(|host| !cluster.has_power(*host)).collect::<Vec<_>>() {
+            cluster.power_on(lost)?;
         }
-        stack.await_online(&all)?;
+        cluster.await_online(&all)?;
     }
     Ok(times)
 }
 
 /// Configures the fence device and the cluster's address, and waits until one node has the address. `delay` is a
 /// parameter of the device, such as `pcmk_delay_max=4s`.
-pub(crate) fn configure_fencing_and_address(stack: &Stack, delay: &str) -> Result<()> {
-    let (ip, port) = (format!("ip={}", stack.power.address.ip()), format!("ipport={}", stack.power.address.port()));
-    let names: Vec<String> = (0..stack.size()).map(host_name).collect();
+pub(crate) fn configure_fencing_and_address(cluster: &Cluster, delay: &str) -> Result<()> {
+    let (ip, port) = (format!("ip={}", cluster.power.address.ip()), format!("ipport={}", cluster.power.address.port()));
+    let names: Vec<String> = (0..cluster.size()).map(host_name).collect();
     let names = format!("pcmk_host_list={}", names.join(" "));
     let agent = format!("stonith:{AGENT}");
     let parameters = ["params", &ip, &port, &names, delay];
-    stack.run_checked(0, 30, &[&["crm", "configure", "primitive", "power", &agent], &parameters[..]].concat())?;
+    cluster.run_checked(0, 30, &[&["crm", "configure", "primitive", "power", &agent], &parameters[..]].concat())?;
     let address = format!("ip={ADDRESS}");
     let vip = ["crm", "configure", "primitive", "vip", "ocf:heartbeat:IPaddr2", "params", &address, "cidr_netmask=24"];
-    stack.run_checked(0, 30, &vip)?;
-    stack.wait_until(TIMEOUT, "the address on a node", |stack| stack.holders(ADDRESS).len() == 1)
+    cluster.run_checked(0, 30, &vip)?;
+    cluster.wait_until(TIMEOUT, "the address on a node", |cluster| cluster.holders(ADDRESS).len() == 1)
 }
 
 /// Adds dummy resources with a monitor, and waits until they run.
-fn add_resources(stack: &Stack, count: usize) -> Result<()> {
+fn add_resources(cluster: &Cluster, count: usize) -> Result<()> {
     let add = "{ echo '<resources>'; for i in $(seq $0); do
             echo \"<primitive id='r$i' class='ocf' provider='pacemaker' type='Dummy'>\"
             echo \"<operations><op id='r$i-monitor' name='monitor' interval='60s'/></operations></primitive>\"
         done; echo '</resources>'; } | cibadmin --modify --allow-create --scope resources --xml-pipe";
     if count > 0 {
-        stack.run_checked(0, 30, &["sh", "-c", add, &count.to_string()])?;
+        cluster.run_checked(0, 30, &["sh", "-c", add, &count.to_string()])?;
     }
-    await_resources(stack, count)
+    await_resources(cluster, count)
 }
 
 /// Returns the first node that has power, or 0 if none has.
-fn survivor(stack: &Stack) -> usize {
-    (0..stack.size()).find(|host| stack.has_power(*host)).unwrap_or_default()
+fn survivor(cluster: &Cluster) -> usize {
+    (0..cluster.size()).find(|host| cluster.has_power(*host)).unwrap_or_default()
 }
 
 /// Waits until `crm_mon` shows exactly `count` started dummy resources. Fails after [`START_TIMEOUT`] seconds.
-fn await_resources(stack: &Stack, count: usize) -> Result<()> {
-    let run = |stack: &Stack| {
-        let Ok(output) = stack.run(survivor(stack), 30, &["crm_mon", "-1"]) else { return false };
+fn await_resources(cluster: &Cluster, count: usize) -> Result<()> {
+    let run = |cluster: &Cluster| {
+        let Ok(output) = cluster.run(survivor(cluster), 30, &["crm_mon", "-1"]) else { return false };
         output.stdout.lines().filter(|line| line.contains(":Dummy") && line.contains("Started")).count() == count
     };
-    stack.wait_until(START_TIMEOUT, "all resources running", run)
+    cluster.wait_until(START_TIMEOUT, "all resources running", run)
 }
 
 /// Returns the resident memory of all of pacemaker's daemons on the first node with power, in KiB.
-fn pacemaker_memory_kib(stack: &Stack) -> Result<u64> {
+fn pacemaker_memory_kib(cluster: &Cluster) -> Result<u64> {
     let read = "for pid in $(pgrep pacemaker); do grep VmRSS /proc/$pid/status; done";
-    let lines = stack.run_checked(survivor(stack), 30, &["sh", "-c", read])?;
+    let lines = cluster.run_checked(survivor(cluster), 30, &["sh", "-c", read])?;
     Ok(lines.split_whitespace().filter_map(|word| word.parse::<u64>().ok()).sum())
 }
 
 /// Cuts the network between two nodes until one has fenced the other. The survivor must have the address. Returns the
 /// time until the fencing, or `None` if both were fenced.
-fn split_cluster(stack: &mut Stack) -> Result<Option<Duration>> {
+fn split_cluster(cluster: &mut Cluster) -> Result<Option<Duration>> {
     let begin = Instant::now();
-    (0..2).for_each(|node| stack.lan().cut_direction(0, node, 1 - node));
-    let is_on = |stack: &Stack| [0, 1].map(|host| stack.has_power(host));
-    stack.wait_until(TIMEOUT, "a node without power", |stack| is_on(stack) != [true, true])?;
+    (0..2).for_each(|node| cluster.lan().cut_direction(0, node, 1 - node));
+    let is_on = |cluster: &Cluster| [0, 1].map(|host| cluster.has_power(host));
+    cluster.wait_until(TIMEOUT, "a node without power", |cluster| is_on(cluster) != [true, true])?;
     let time = begin.elapsed();
     thread::sleep(SURVIVAL);
-    if is_on(stack) == [false, false] {
+    if is_on(cluster) == [false, false] {
         return Ok(None);
     }
-    stack.wait_until(TIMEOUT, "the address on the survivor", |stack| stack.holders(ADDRESS).len() == 1)?;
+    cluster.wait_until(TIMEOUT, "the address on the survivor", |cluster| cluster.holders(ADDRESS).len() == 1)?;
     Ok(Some(time))
 }
 
 /// Keeps the processors busy for a minute. Returns for how long, or an error if a node was fenced or the ring has
 /// changed.
-fn stay_busy(stack: &Stack) -> Result<Option<Duration>> {
-    let changes = |host| stack.output(host, "corosync").matches("A new membership").count();
-    let before: Vec<usize> = (0..stack.size()).map(changes).collect();
+fn stay_busy(cluster: &Cluster) -> Result<Option<Duration>> {
+    let changes = |host| cluster.output(host, "corosync").matches("A new membership").count();
+    let before: Vec<usize> = (0..cluster.size()).map(changes).collect();
     let work = ["timeout", BUSY, "sh", "-c", "while :; do :; done"];
     let begin = Instant::now();
     let mut busy = (0..BUSY_PROCESSES)
-        .map(|number| stack.spawn(stack.client(), &format!("busy-{number}"), &work))
-        .collect::<std::io::Result<Vec<_>>>()
-        .map_err(|error| error.to_string())?;
-    while busy.iter_mut().any(testkit::cluster::ring::Program::is_alive) {
+        .map(|number| cluster.spawn(cluster.client(), &format!("busy-{number}"), &work))
+        .collect::<Result<Vec<_>>>()?;
+    while busy.iter_mut().any(Program::is_alive) {
         thread::sleep(SURVIVAL);
     }
-    let after: Vec<usize> = (0..stack.size()).map(changes).collect();
-    if after != before || !stack.power.power_cuts().is_empty() {
+    let after: Vec<usize> = (0..cluster.size()).map(changes).collect();
+    if after != before || !cluster.power.power_cuts().is_empty() {
         return Err("a node lost contact".to_owned());
     }
     Ok(Some(begin.elapsed()))
 }
 
 /// Cuts the power of the node with the address. Returns the time until the address answers again.
-fn fail_over(stack: &mut Stack) -> Result<Option<Duration>> {
+fn fail_over(cluster: &mut Cluster) -> Result<Option<Duration>> {
     // the returned node is probed for each resource, and may take the address or the fence device
     thread::sleep(SURVIVAL);
-    stack.wait_until(START_TIMEOUT, "the cluster has settled", |stack| {
-        stack.run_checked(0, 60, &["crm_resource", "--wait"]).is_ok()
+    cluster.wait_until(START_TIMEOUT, "the cluster has settled", |cluster| {
+        cluster.run_checked(0, 60, &["crm_resource", "--wait"]).is_ok()
     })?;
-    stack.wait_until(TIMEOUT, "the address on a node", |stack| stack.holders(ADDRESS).len() == 1)?;
-    let lost = stack.holders(ADDRESS).first().copied().unwrap_or_default();
+    cluster.wait_until(TIMEOUT, "the address on a node", |cluster| cluster.holders(ADDRESS).len() == 1)?;
+    let lost = cluster.holders(ADDRESS).first().copied().unwrap_or_default();
     let begin = SystemTime::now();
-    stack.power_off(lost);
+    cluster.power_off(lost);
     // an answer may have been on its way
-    let answered = await_ping_reply(stack, SystemTime::now() + IN_FLIGHT, RETURN_TIMEOUT)?;
-    if stack.holders(ADDRESS).contains(&lost) {
+    let answered = await_ping_reply(cluster, SystemTime::now() + IN_FLIGHT, RETURN_TIMEOUT)?;
+    if cluster.holders(ADDRESS).contains(&lost) {
         return Err(format!("{} still has the address", host_name(lost)));
     }
     Ok(Some(answered.duration_since(begin).unwrap_or_default()))

@@ -37,7 +37,8 @@ pub(crate) const DEB: [Requirement; 3] =
     [require("dpkg-shlibdeps", "dpkg-dev"), require("strip", "binutils"), require("libplumb.so.2", "libplumb2")];
 
 /// What tests and benchmarks need.
-pub(crate) const CHECK: [Requirement; 34] = [
+pub(crate) const CHECK: [Requirement; 35] = [
+    require("/usr/include/cmocka.h", "libcmocka-dev"),
     require("init", "systemd-sysv"),
     require("corosync", "corosync"),
     require("ip", "iproute2"),
@@ -90,7 +91,12 @@ pub(crate) const STACK: [Requirement; 9] = [
 ];
 
 /// Other software that runs on clusters.
-pub(crate) const CLUSTER_SOFTWARE: [Requirement; 12] = [
+pub(crate) const CLUSTER_SOFTWARE: [Requirement; 17] = [
+    require("/usr/lib/ocf/resource.d/pacemaker/Stateful", "pacemaker-resource-agents"),
+    require("pgrep", "procps"),
+    require("python3", "python3"),
+    require("init", "systemd-sysv"),
+    require("/lib/systemd/system/dbus.service", "dbus"),
     require("sbd", "sbd"),
     require("curl", "curl"),
     require("xmllint", "libxml2-utils"),
@@ -103,20 +109,6 @@ pub(crate) const CLUSTER_SOFTWARE: [Requirement; 12] = [
     require("/usr/lib/postgresql/15/bin/postgres", "postgresql-15"),
     require("/usr/lib/ocf/resource.d/heartbeat/pgsqlms", "resource-agents-paf"),
     require("/usr/lib/ocf/resource.d/pacemaker/booth-site", "booth-pacemaker"),
-];
-
-/// What the trials with operations in flight need.
-pub(crate) const FLIGHT: [Requirement; 10] = [
-    require("corosync", "corosync"),
-    require("ip", "iproute2"),
-    require("unshare", "util-linux"),
-    require("pacemakerd", "pacemaker"),
-    require("crm_mon", "pacemaker-cli-utils"),
-    require("/usr/lib/ocf/resource.d/pacemaker/Stateful", "pacemaker-resource-agents"),
-    require("pgrep", "procps"),
-    require("python3", "python3"),
-    require("init", "systemd-sysv"),
-    require("/lib/systemd/system/dbus.service", "dbus"),
 ];
 
 /// What pacemaker's tests of its fencer need, beside [`BUILD`].

@@ -3,12 +3,37 @@
 use crate::{
     Result, build, install,
     layout::{self, LIBRARIES, Layout},
+    test_programs,
 };
 use std::{
     fs,
     os::unix::fs::symlink,
     path::{Path, PathBuf},
 };
+
+/// The build that a suite runs.
+#[derive(clap::Args)]
+#[group(skip)]
+pub(crate) struct Choice {
+    /// Use the staged files without building them again.
+    #[arg(long)]
+    staged: bool,
+    /// Use the build of `make check` instead of that for release.
+    #[arg(long)]
+    test_build: bool,
+}
+
+impl Choice {
+    /// Returns the stage, after building and filling it unless that was declined.
+    pub(crate) fn stage(&self) -> Result<Stage> {
+        match (self.staged, self.test_build) {
+            (true, true) => Stage::for_tests(),
+            (true, false) => Stage::for_release(),
+            (false, true) => test_programs::build().and_then(|_| stage_for_tests()),
+            (false, false) => build_and_stage(),
+        }
+    }
+}
 
 /// A staged installation with prefix `/usr`.
 #[derive(Debug, Clone)]

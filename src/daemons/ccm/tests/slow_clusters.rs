@@ -3,7 +3,7 @@
 
 use Origin::{Debian, Systole};
 use std::{cmp::Reverse, thread, time::Duration};
-use test_heartbeat::{CCM, Cluster, LOG, Origin, ha_cf};
+use test_heartbeat::{CCM, HeartbeatHosts, LOG, Origin, ha_cf};
 use testkit::library::build_library;
 use testkit::waiting::wait_until;
 
@@ -49,14 +49,14 @@ fn all_but(host: usize) -> Vec<usize> {
 }
 
 struct Trial {
-    cluster: Cluster,
+    cluster: HeartbeatHosts,
     heartbeats: [Origin; 3],
 }
 
 impl Trial {
     /// Boots hosts on which Heartbeat will start these daemons of CCM.
     fn boot(heartbeats: [Origin; 3], daemons: [Origin; 3]) -> Option<Trial> {
-        let cluster = Cluster::boot(3, 1)?;
+        let cluster = HeartbeatHosts::boot(3, 1)?;
         let debug = u8::from(is_traced());
         let settings = "bcast e0\nkeepalive 500ms\ndeadtime 4\ninitdead 8\npacemaker ccm-only";
         cluster.configure(&format!("{}{settings}\ndebug {debug}\ndebugfile {LOG}\n", ha_cf(3)), "");

@@ -3,7 +3,8 @@
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 use testkit::host::Host;
-use testkit::pacemaker::{self, POLL_INTERVAL, Running, TIMEOUT, shell};
+use testkit::pacemaker::{self, Running, TIMEOUT, shell};
+use testkit::waiting::{poll, wait_until};
 
 const SYSTOLE: &str = env!("CARGO_BIN_EXE_pacemakerd");
 const COROSYNC: &str = "/usr/sbin/corosync";
@@ -37,13 +38,9 @@ fn pids(host: &Host) -> Vec<Option<u32>> {
     DAEMONS.iter().map(|daemon| pid(host, daemon)).collect()
 }
 
-fn wait_until(host: &Host, what: &str, limit: Duration, holds: impl Fn() -> bool) {
-    let until = Instant::now() + limit;
-    while !holds() {
-        let log = std::fs::read_to_string(host.path("/run/log")).unwrap_or_default();
-        assert!(Instant::now() < until, "{what}: {log}");
-        std::thread::sleep(POLL_INTERVAL);
-    }
+fn await_state(host: &Host, what: &str, holds: impl Fn() -> bool) {
+    let log = || std::fs::read_to_string(host.path("/run/log")).unwrap_or_default();
+    assert!(poll(TIMEOUT, || holds().then_some(())).is_some(), "{what}: {}", log());
 }
 
 fn state(host: &Host) -> String {
@@ -58,7 +55,7 @@ fn all_run(host: &Host) -> bool {
 fn daemons_are_started_again_adopted_and_stopped() {
     let Some((host, _corosync)) = host("pacemakerd") else { return };
     let pacemakerd = start(&host);
-    wait_until(&host, "all daemons run", TIMEOUT, || all_run(&host));
+    await_state(&host, "all daemons run", || all_run(&host));
     let users = shell(&host, "ps -o user= -p $(pgrep -f '^/usr/lib/pacemaker/pacemaker-based')");
     assert_eq!(users.stdout.trim(), "hacluster");
     let environment = shell(&host, &format!("cat /proc/{}/environ", pid(&host, "execd").expect("a process"))).stdout;
@@ -69,9 +66,7 @@ fn daemons_are_started_again_adopted_and_stopped() {
     let ipc_folder = host.path(&format!("/dev/shm/qb-{}-1-9-client", old.expect("a process")));
     std::fs::create_dir(&ipc_folder).expect("a folder");
     assert!(shell(&host, "pkill -9 -f '^/usr/lib/pacemaker/pacemaker-schedulerd'").success());
-    wait_until(&host, "the scheduler runs again", TIMEOUT, || {
-        pid(&host, "schedulerd").is_some_and(|new| Some(new) != old)
-    });
+    await_state(&host, "the scheduler runs again", || pid(&host, "schedulerd").is_some_and(|new| Some(new) != old));
     assert!(!ipc_folder.exists(), "the IPC files of the dead daemon are removed");
 
     // the program's own folder may be closed to other users
@@ -84,10 +79,10 @@ fn daemons_are_started_again_adopted_and_stopped() {
     assert!(shell(&host, "pkill -9 -x pacemakerd").success());
     let _ignored = pacemakerd.end(); // its exit code is not what is tested
     let pacemakerd = start(&host);
-    wait_until(&host, "the state", TIMEOUT, || all_run(&host));
+    await_state(&host, "the state", || all_run(&host));
     assert_eq!(pids(&host), before);
     assert!(shell(&host, "pkill -9 -f '^/usr/lib/pacemaker/pacemaker-schedulerd'").success());
-    wait_until(&host, "an adopted daemon runs again", TIMEOUT, || {
+    await_state(&host, "an adopted daemon runs again", || {
         pid(&host, "schedulerd").is_some_and(|new| Some(new) != before[4])
     });
 
@@ -106,12 +101,12 @@ fn daemons_are_started_again_adopted_and_stopped() {
 fn daemons_that_are_still_starting_are_adopted() {
     let Some((host, _corosync)) = host("starting daemons") else { return };
     let pacemakerd = start(&host);
-    wait_until(&host, "the controller starts", TIMEOUT, || pid(&host, "controld").is_some());
+    await_state(&host, "the controller starts", || pid(&host, "controld").is_some());
     assert!(shell(&host, "pkill -9 -x pacemakerd").success());
     let started = pids(&host);
     let _ignored = pacemakerd.end(); // its exit code is not what is tested
     let _pacemakerd = start(&host);
-    wait_until(&host, "the state", TIMEOUT, || all_run(&host));
+    await_state(&host, "the state", || all_run(&host));
     assert_eq!(pids(&host), started);
     assert_eq!(shell(&host, "pgrep -c -f ^/usr/lib/pacemaker/pacemaker-").stdout.trim(), "6");
 }
@@ -126,8 +121,8 @@ fn valgrind_runs_a_daemon_and_the_end_is_delayed() {
     let settings = ["PCMK_valgrind_enabled=pacemaker-schedulerd", "PCMK_shutdown_delay=100ms"];
     let pacemakerd = start_with(&host, &settings);
     let find = "pgrep -f '^[^ ]*valgrind[^ ]* /usr/lib/pacemaker/pacemaker-schedulerd'";
-    wait_until(&host, "the scheduler in valgrind", TIMEOUT, || shell(&host, find).success());
-    wait_until(&host, "the other daemons", TIMEOUT, || pid(&host, "controld").is_some());
+    await_state(&host, "the scheduler in valgrind", || shell(&host, find).success());
+    await_state(&host, "the other daemons", || pid(&host, "controld").is_some());
     let stopped = shell(&host, &format!("{SYSTOLE} --shutdown"));
     assert!(stopped.success(), "{stopped:?}");
     let _ignored = pacemakerd.end(); // its exit code is not what is tested
@@ -143,18 +138,14 @@ fn corosync_stops_after_a_fatal_error() {
     assert!(shell(&host, &format!("chmod 755 /run/fatal; mount --bind /run/fatal {scheduler}")).success());
     let end = start(&host).end();
     assert_eq!(end.status, "exit 100");
-    let until = Instant::now() + TIMEOUT;
-    while corosync.is_running() {
-        assert!(Instant::now() < until, "corosync runs on");
-        std::thread::sleep(POLL_INTERVAL);
-    }
+    wait_until("corosync has ended", || !corosync.is_running());
 }
 
 #[test]
 fn corosync_does_not_stop_below_running_daemons() {
     let Some((host, mut corosync)) = host("corosync below pacemakerd") else { return };
     let _pacemakerd = start(&host);
-    wait_until(&host, "all daemons run", TIMEOUT, || all_run(&host));
+    await_state(&host, "all daemons run", || all_run(&host));
     let refused = shell(&host, "exec 2>&1; corosync-cfgtool -H");
     assert!(refused.stdout.contains("Could not shutdown") && corosync.is_running(), "{refused:?}");
 }
@@ -163,11 +154,11 @@ fn corosync_does_not_stop_below_running_daemons() {
 fn the_check_of_a_frozen_daemon_fails() {
     let Some((host, _corosync)) = host("a frozen daemon") else { return };
     let _pacemakerd = start(&host);
-    wait_until(&host, "the scheduler serves", TIMEOUT, || shell(&host, "grep -q @pengine /proc/net/unix").success());
+    await_state(&host, "the scheduler serves", || shell(&host, "grep -q @pengine /proc/net/unix").success());
     let scheduler = pid(&host, "schedulerd").expect("a process");
     assert!(shell(&host, &format!("kill -STOP {scheduler}")).success());
     let line = format!("pacemaker-schedulerd[{scheduler}] is unresponsive to ipc");
-    wait_until(&host, "a failed check", TIMEOUT, || shell(&host, &format!("grep -qF '{line}' /run/log")).success());
+    await_state(&host, "a failed check", || shell(&host, &format!("grep -qF '{line}' /run/log")).success());
 }
 
 #[test]

@@ -7,4 +7,4 @@ mod build;
 mod cluster;
 
 pub use build::{Build, LIBRARIES, project_file};
-pub use cluster::{Cluster, Corosync, can_run};
+pub use cluster::{Ais, Corosync, can_run};

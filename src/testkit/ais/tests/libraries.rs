@@ -3,7 +3,7 @@
 //! `SYSTOLE_VALGRIND=1` runs the programs under valgrind.
 
 use std::{collections::BTreeSet, env, fs, path::Path, thread};
-use test_ais::{Build, Cluster, Corosync, LIBRARIES, can_run, project_file};
+use test_ais::{Ais, Build, Corosync, LIBRARIES, can_run, project_file};
 
 /// The programs in their order, with their arguments for the shell, in which `$1` is the resource agent.
 const PROGRAMS: [(&str, &str); 10] = [
@@ -64,7 +64,7 @@ fn all_121_functions_work_on_both_corosyncs() {
     let agent = build.aisd().with_file_name("amf");
     let checker = env::var_os("SYSTOLE_VALGRIND").map_or("", |_| VALGRIND);
     let run_all = |corosync: Corosync| {
-        let cluster = Cluster::start(1, &corosync.program(), build.aisd());
+        let cluster = Ais::start(1, &corosync.program(), build.aisd());
         for (program, (source, arguments)) in programs.iter().zip(PROGRAMS) {
             // longjmp out of a callback leaks
             let script = format!(r#"exec {} "$0" {arguments}"#, if source == "unwind.cc" { "" } else { checker });

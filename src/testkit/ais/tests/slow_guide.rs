@@ -1,7 +1,7 @@
 //! Builds the counter of `docs/guide/ais.md` with the page's command, and cuts the power of its node.
 
 use std::{fs, path::Path};
-use test_ais::{Build, Cluster, Corosync, can_run, project_file};
+use test_ais::{Ais, Build, Corosync, can_run, project_file};
 use testkit::waiting::wait_until;
 
 /// Returns the first block of a language in a page.
@@ -27,7 +27,7 @@ fn the_standby_continues_the_count_after_a_power_loss() {
     build.shell(code_block(&page, "sh"), &[]);
     let counter = build.folder().join("counter");
 
-    let mut cluster = Cluster::start(3, &Corosync::Systole.program(), build.aisd());
+    let mut cluster = Ais::start(3, &Corosync::Systole.program(), build.aisd());
     let await_numbers = |log: &Path, count| {
         wait_until("a counter prints", || counted(log).is_some_and(|numbers| numbers.len() >= count));
         counted(log).expect("numbers")
@@ -38,7 +38,7 @@ fn the_standby_continues_the_count_after_a_power_loss() {
     assert_eq!(await_numbers(&active, 3)[..3], [1, 2, 3]);
     assert_eq!(await_numbers(&standby, 0), []);
 
-    cluster.lan.power_off(0);
+    cluster.hosts.power_off(0);
     let after = await_numbers(&standby, 2);
     let last = await_numbers(&active, 3).pop().expect("a number");
     // the power may go during a write, or between it and its line

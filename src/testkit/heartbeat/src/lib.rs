@@ -30,7 +30,7 @@ pub const CCM: &str = "/usr/libexec/heartbeat/ccm";
 /// A host's log. Every user may append to it.
 pub const LOG: &str = "/var/lib/heartbeat/log";
 
-/// The keys that [`Cluster::configure`] writes.
+/// The keys that [`HeartbeatHosts::configure`] writes.
 pub const AUTHKEYS: &str = "auth 1\n1 sha1 key-of-the-tests\n";
 
 /// Time limit for a command, in seconds.
@@ -61,15 +61,15 @@ pub fn ha_cf(nodes: usize) -> String {
 
 /// Hosts for Heartbeat. Dropping it ends all of their processes.
 #[derive(Debug)]
-pub struct Cluster {
+pub struct HeartbeatHosts {
     lan: Lan,
     folder: Folder,
 }
 
-impl Cluster {
+impl HeartbeatHosts {
     /// Boots hosts on `networks` networks. Returns `None`, and reports the test as skipped, if rights or packages are missing.
     #[must_use]
-    pub fn boot(hosts: usize, networks: usize) -> Option<Cluster> {
+    pub fn boot(hosts: usize, networks: usize) -> Option<HeartbeatHosts> {
         if !needs::has_files(&[HEARTBEAT, "/etc/corosync"], "heartbeat corosync") {
             return None;
         }
@@ -79,7 +79,7 @@ impl Cluster {
         }
         let folder = Folder::new("heartbeat");
         let lan = Lan::start(hosts, networks, 1, &folder.0.join("disks")).expect("the virtual hosts start");
-        let cluster = Cluster { lan, folder };
+        let cluster = HeartbeatHosts { lan, folder };
         (0..hosts).for_each(|host| cluster.mount_folders(host));
         Some(cluster)
     }
@@ -261,7 +261,7 @@ impl Cluster {
     }
 }
 
-impl Drop for Cluster {
+impl Drop for HeartbeatHosts {
     fn drop(&mut self) {
         if !thread::panicking() {
             return;

@@ -1,11 +1,11 @@
 //! The virtual hosts, with Debian's Heartbeat.
 
 use std::path::Path;
-use test_heartbeat::{Cluster, Origin, ha_cf};
+use test_heartbeat::{HeartbeatHosts, Origin, ha_cf};
 
 #[test]
 fn host_keeps_its_own_files_and_rejoins_after_a_power_loss() {
-    let Some(mut cluster) = Cluster::boot(2, 1) else { return };
+    let Some(mut cluster) = HeartbeatHosts::boot(2, 1) else { return };
     let program = "/usr/sbin/only-on-n2";
     cluster.write(1, program, "#!/bin/sh\nhostname\n", 0o755);
     cluster.configure(&(ha_cf(2) + "bcast e0\nkeepalive 200ms\ndeadtime 5\ninitdead 30\nauto_failback off\n"), "");

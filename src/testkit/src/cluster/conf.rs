@@ -28,6 +28,10 @@ pub struct NetworkSettings {
     pub token: u32,
     /// `token_coefficient`, unless it has its default.
     pub token_coefficient: Option<u32>,
+    /// Whether the hosts are on the kernel's bridges: fast, but without faults of the network.
+    pub is_bridged: bool,
+    /// Determines the network's random faults.
+    pub seed: u64,
 }
 
 impl NetworkSettings {
@@ -40,17 +44,11 @@ impl NetworkSettings {
         ipv6: false,
         token: 1000,
         token_coefficient: None,
+        is_bridged: false,
+        seed: 0,
     };
 
-    /// Returns the corosync.conf of a cluster: node ids from 1, one vote each, a short token timeout. Quorum needs a majority.
-    /// In larger clusters, a node that was stopped in order no longer counts.
-    #[must_use]
-    pub fn configuration(self, hosts: usize) -> String {
-        self.configuration_with(hosts, if hosts > 2 { "\tallow_downscale: 1\n" } else { "" })
-    }
-
-    /// Returns the same as [`NetworkSettings::configuration`], but with the lines `quorum` in the `quorum` section instead of
-    /// `allow_downscale`.
+    /// Returns the corosync.conf of a cluster: node ids from 1, one vote each, and the further lines `quorum` in that section.
     #[must_use]
     pub fn configuration_with(self, hosts: usize, quorum: &str) -> String {
         self.configuration_of((0..hosts).zip(1..), quorum)

@@ -1,11 +1,11 @@
 //! Runs Debian's tools and Systole's with the same command lines, below Debian's corosync on virtual hosts.
 
-use std::{path::Path, process::Stdio};
+use std::path::Path;
 use testkit::{
+    cluster::{Build, Cluster, conf::NetworkSettings},
     host::Host,
-    lan::{self, Lan},
-    needs,
-    pacemaker::{Running, prepare},
+    lan, needs,
+    pacemaker::prepare,
     tools::session,
 };
 
@@ -14,21 +14,19 @@ const COROSYNC: &str = "/usr/sbin/corosync";
 const LINKS: &str = "/run/systole";
 
 /// Two hosts with two networks, whose configuration has a third one.
-struct Cluster {
-    daemons: Vec<Running>,
-    lan: Lan,
-}
+struct Comparison(Cluster);
 
-impl Cluster {
-    fn boot(test: &str) -> Option<Cluster> {
+impl Comparison {
+    fn boot(test: &str) -> Option<Comparison> {
         if let Some(reason) = lan::skip_reason() {
             println!("skipped: {reason}");
             return None;
         }
         needs::has_files(&[COROSYNC, "/usr/include/corosync/votequorum.h"], "corosync libvotequorum-dev")
             .then_some(())?;
-        let disks = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("corosync-tools-{test}"));
-        let lan = Lan::start(2, 2, 0, &disks).expect("two hosts");
+        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("corosync-tools-{test}"));
+        let network = NetworkSettings { links: 2, ..NetworkSettings::KNET };
+        let cluster = Cluster::start(&[Build::debian(), Build::debian()], network, "", &folder).expect("two hosts");
         let script = format!(
             "mkdir {LINKS}
              for tool in cfgtool cmapctl cpgtool keygen quorumtool; do ln -s {} {LINKS}/corosync-$tool; done
@@ -40,12 +38,12 @@ impl Cluster {
             lan::address(1, 1),
             env!("CARGO_MANIFEST_DIR"),
         );
-        prepare(lan.host(0).expect("a host"), &script).expect("the links and the client");
-        Some(Cluster { daemons: Vec::new(), lan })
+        prepare(&cluster.host(0).expect("a host"), &script).expect("the links and the client");
+        Some(Comparison(cluster))
     }
 
-    fn first(&self) -> &Host {
-        self.lan.host(0).expect("a host")
+    fn first(&self) -> Host {
+        self.0.host(0).expect("a host")
     }
 
     /// Starts corosync on both hosts, with these lines in the section `quorum`, and waits for `condition` on the first.
@@ -61,17 +59,15 @@ impl Cluster {
              system {{\nmove_to_root_cgroup: no\nsched_rr: no\n}}\nnodelist {{\n{}}}\n",
             (0..3).map(node).collect::<String>()
         );
-        for host in [0, 1].map(|host| self.lan.host(host).expect("a host")) {
-            host.write("/etc/corosync/corosync.conf", &text).expect("the configuration");
-            self.daemons.push(Running::spawn(host, COROSYNC, &["-f"], Stdio::null()).expect("corosync"));
-        }
+        self.0.set_configuration(text).expect("the configuration");
+        (0..2).for_each(|host| self.0.start_corosync(host).expect("corosync"));
         let wait = format!("for try in $(seq 300); do {condition} && exit; sleep 0.1; done; exit 1");
-        prepare(self.first(), &wait).expect("a cluster");
+        prepare(&self.first(), &wait).expect("a cluster");
     }
 
     /// Returns what a script prints with the tools in a folder. It may use the functions of `session.sh`.
     fn printed(&self, folder: &str, script: &str) -> String {
-        session(self.first(), folder, &format!("{}\n{script}", include_str!("session.sh")))
+        session(&self.first(), folder, &format!("{}\n{script}", include_str!("session.sh")))
     }
 
     /// Asserts that a script prints the same with both tools, and that this contains a text.
@@ -89,7 +85,7 @@ const SETTLED: &str = "corosync-quorumtool -s && [ $(corosync-cfgtool -n | grep 
 
 #[test]
 fn all_tools_print_what_the_reference_prints() {
-    let Some(mut cluster) = Cluster::boot("same") else { return };
+    let Some(mut cluster) = Comparison::boot("same") else { return };
     cluster.compare("no_daemon", "Cannot initialize CMAP service");
     cluster.compare("keygen", "400 4096");
     cluster.start("knet", VOTES, SETTLED);
@@ -100,7 +96,7 @@ fn all_tools_print_what_the_reference_prints() {
 
 #[test]
 fn groups_a_quorum_device_and_udpu_are_shown_as_by_the_reference() {
-    let Some(mut cluster) = Cluster::boot("device") else { return };
+    let Some(mut cluster) = Comparison::boot("device") else { return };
     cluster.start(
         "udpu",
         &format!("{VOTES}\nwait_for_all: 1\ndevice {{\nvotes: 1\n}}"),
@@ -113,7 +109,7 @@ fn groups_a_quorum_device_and_udpu_are_shown_as_by_the_reference() {
 
 #[test]
 fn faults_of_the_reference_are_not_copied() {
-    let Some(mut cluster) = Cluster::boot("faults") else { return };
+    let Some(mut cluster) = Comparison::boot("faults") else { return };
     cluster.start("knet", VOTES, "corosync-quorumtool -s");
     let script = r"
         corosync-quorumtool -v 2 -n 2; await 'corosync-quorumtool -s | grep -q Total.*3'
@@ -144,7 +140,7 @@ Killing node 2
 
 #[test]
 fn a_cluster_without_a_quorum_provider_has_a_status() {
-    let Some(mut cluster) = Cluster::boot("free") else { return };
+    let Some(mut cluster) = Comparison::boot("free") else { return };
     cluster.start("knet", "", "corosync-cpgtool");
     cluster
         .compare("for options in -f '-e 1' '-v 1'; do run corosync-quorumtool $options; done", "not using votequorum");

@@ -3,7 +3,7 @@
 use super::table::{self, Figure};
 use crate::{Result, layout};
 use std::path::Path;
-use test_ais::{Build, Cluster, Corosync};
+use test_ais::{Ais, Build, Corosync};
 
 /// Sizes of the rings. On one node, the ring costs almost nothing, and the figures show the way through aisd.
 const NODES: [usize; 2] = [3, 1];
@@ -24,7 +24,7 @@ pub(super) fn measure(seconds: u32, built: &Path) -> Result<()> {
     for nodes in NODES {
         for (name, corosync) in [("Systole", built.join("corosync")), ("reference", Corosync::Debian.program())] {
             println!("AIS on a ring of {nodes}; corosync: {name}");
-            let mut cluster = Cluster::start_bridged(nodes, &corosync, build.aisd());
+            let mut cluster = Ais::start_bridged(nodes, &corosync, build.aisd());
             for host in 1..nodes {
                 cluster.spawn(host, &program, &["member"]);
             }

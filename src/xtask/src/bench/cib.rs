@@ -2,13 +2,12 @@
 //! daemons.
 
 use super::table::{self, Figure};
-use crate::{Result, builds, layout, stage::Stage};
+use crate::{Result, layout, stage::Stage};
 use std::path::Path;
 use testkit::{
-    cluster::conf::NetworkSettings,
+    cluster::{Build, Cluster, conf::NetworkSettings, trials::CIB_MANAGER_PATH},
     lan,
     pacemaker::{self, AS_CLUSTER_USER},
-    stack::{Stack, trials::CIB_MANAGER_PATH},
 };
 
 /// Number of nodes.
@@ -66,35 +65,35 @@ fn measure_one(
     seconds: u32,
     figures: &mut Figures,
 ) -> Result<()> {
-    let mut stack = Stack::start(&vec![builds::reference(); HOSTS], NetworkSettings::KNET, "", folder)
-        .map_err(|error| format!("virtual hosts: {error}"))?;
+    let mut cluster = Cluster::start(&vec![Build::debian(); HOSTS], NetworkSettings::KNET, "", folder)?;
     let members: Vec<usize> = (0..HOSTS).collect();
     for host in &members {
         if let Some((replacement, _)) = replacement {
-            stack.replace(*host, replacement, CIB_MANAGER_PATH).map_err(|error| error.to_string())?;
+            cluster.replace(*host, replacement, CIB_MANAGER_PATH)?;
         }
-        let allowed = stack.lan().host(*host).and_then(pacemaker::allow_cluster_user);
-        allowed.and_then(|()| stack.start_corosync(*host)).map_err(|error| error.to_string())?;
+        let allowed = cluster.lan().host(*host).and_then(pacemaker::allow_cluster_user);
+        allowed.map_err(|error| error.to_string())?;
+        cluster.start_corosync(*host)?;
     }
-    stack.await_ring(&members)?;
+    cluster.await_ring(&members)?;
     for host in &members {
-        let cluster = ["env", "HA_cluster_type=corosync", "PCMK_logfacility=none", CIB_MANAGER_PATH];
-        stack.spawn_background(*host, "based", &[&AS_CLUSTER_USER[..], &cluster[..]].concat())?;
+        let manager = ["env", "HA_cluster_type=corosync", "PCMK_logfacility=none", CIB_MANAGER_PATH];
+        cluster.spawn_background(*host, "based", &[&AS_CLUSTER_USER[..], &manager[..]].concat())?;
     }
-    stack.wait_until(START_TIMEOUT, "a CIB manager on every host", |stack| {
-        let serves = |host: &usize| stack.run(*host, 5, &["cibadmin", "--query", "--local"]);
+    cluster.wait_until(START_TIMEOUT, "a CIB manager on every host", |cluster| {
+        let serves = |host: &usize| cluster.run(*host, 5, &["cibadmin", "--query", "--local"]);
         members.iter().all(|host| serves(host).is_ok_and(|output| output.success()))
     })?;
     for count in RESOURCES {
         let command = [&*program.to_string_lossy(), &seconds.to_string(), &count.to_string()];
-        let output = stack.run_checked(0, TIMEOUT * seconds.max(1), &command)?;
+        let output = cluster.run_checked(0, TIMEOUT * seconds.max(1), &command)?;
         figures.with_debian_libcib.extend(output.lines().filter_map(Figure::parse_line));
-        let output = stack.run_checked(0, 5, &["sh", "-c", &super::resident_memory_script("pacemaker-based")])?;
+        let output = cluster.run_checked(0, 5, &["sh", "-c", &super::resident_memory_script("pacemaker-based")])?;
         figures.with_debian_libcib.push(super::parse_resident_memory(count.into(), &output)?);
         if let Some((_, stage)) = replacement {
             let systole = format!("LD_LIBRARY_PATH={}", stage.libdir.display());
             let output =
-                stack.run_checked(0, TIMEOUT * seconds.max(1), &[&["env", &systole], &command[..]].concat())?;
+                cluster.run_checked(0, TIMEOUT * seconds.max(1), &[&["env", &systole], &command[..]].concat())?;
             figures.with_systole_libcib.extend(output.lines().filter_map(Figure::parse_line));
         }
     }

@@ -8,7 +8,7 @@ use std::{
     path::{Path, PathBuf},
     process::Command,
 };
-use testkit::{host::Outcome, pacemaker, stack::trials::EXECUTOR_PATH};
+use testkit::{cluster::trials::EXECUTOR_PATH, host::Outcome, pacemaker};
 
 /// The folder of OCF agents.
 const AGENTS: &str = "/usr/lib/ocf/resource.d";

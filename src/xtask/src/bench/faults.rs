@@ -1,26 +1,24 @@
 //! The service of five nodes during faults that last, and the time that a large ring needs after a power loss.
 
 use super::table;
-use crate::{Result, builds, clusters, layout, pool, stage::Stage};
+use crate::{Result, clusters, hosts, layout, pool, stage::Stage};
 use core_types::{MILLIS, Nanos};
 use std::{fmt::Write, path::Path};
 use testkit::{
-    cluster::{
-        conf::NetworkSettings,
-        measure::{BenchmarkHosts, Programs},
-        ring::Cluster,
-        sick::{self, Ailment, Course},
-    },
+    cluster::{DEBIAN, Member, OUR_COROSYNC, conf::NetworkSettings},
     lan,
+    rings::{
+        measure::{MeasuredRing, Programs},
+        sick::{self, Ailment, Course},
+        witnessed::WitnessedRing,
+    },
     service_meter::HostMeter,
 };
 
 /// corosync's default timers.
-const SETTINGS: NetworkSettings = NetworkSettings { token: 3000, ..NetworkSettings::KNET };
-/// The rings of one kind: `r` is a node with the reference, `o` a node with Systole.
-const PURE: [&str; 2] = ["rrrrr", "ooooo"];
-/// The rings with one node of the reference in each position.
-const MIXED: [&str; 5] = ["roooo", "orooo", "ooroo", "oooro", "oooor"];
+const SETTINGS: NetworkSettings = NetworkSettings { token: 3000, seed: 1, ..NetworkSettings::KNET };
+/// Number of nodes in a ring with a fault.
+const NODES: usize = 5;
 /// Number of rings that run at the same time for each processor. They are idle for most of the time.
 const RINGS_PER_PROCESSOR: usize = 4;
 /// Number of nodes in the large ring.
@@ -62,9 +60,11 @@ pub(super) fn measure(figure: &str, stage: &Stage) -> Result<()> {
     if let Some(reason) = lan::skip_reason() {
         return Err(format!("no rings with faults: {reason}"));
     }
+    let with_reference = |at| std::array::from_fn(|node| if node == at { DEBIAN } else { OUR_COROSYNC });
+    let mixed: [_; NODES] = std::array::from_fn(with_reference);
     let (part, text) = match figure {
-        "" => ("faults", measure_rings(&PURE, stage)?),
-        "mixed" => ("faults-mixed", measure_rings(&MIXED, stage)?),
+        "" => ("faults", measure_rings(&[[DEBIAN; NODES], [OUR_COROSYNC; NODES]], "the reference / Systole", stage)?),
+        "mixed" => ("faults-mixed", measure_rings(&mixed, "the reference as node 1 / 2 / 3 / 4 / 5", stage)?),
         "large" => ("faults-large", measure_large_ring(stage)?),
         _ => return Err(format!("the faults have no figure `{figure}`: use mixed or large")),
     };
@@ -73,31 +73,32 @@ pub(super) fn measure(figure: &str, stage: &Stage) -> Result<()> {
 }
 
 /// Runs each fault on each ring, and returns the table. Each cell has a figure for each ring.
-fn measure_rings(rings: &[&'static str], stage: &Stage) -> Result<String> {
+fn measure_rings(rings: &[[Member; NODES]], names: &str, stage: &Stage) -> Result<String> {
     let (witness, folder) = (clusters::compile_witness()?, layout::target()?.join("bench/faults"));
     // the longest runs come first
     let faults = Ailment::ALL.into_iter().enumerate().rev();
-    let runs: Vec<_> = faults.flat_map(|fault| rings.iter().map(move |hosts| (fault, *hosts))).collect();
+    let runs: Vec<_> = faults.flat_map(|fault| (0..rings.len()).map(move |ring| (fault, ring))).collect();
     let (count, mut results) = (runs.len(), Vec::new());
-    let run = |((number, ailment), hosts): ((usize, Ailment), &'static str)| {
-        (ailment, hosts, measure_ring(hosts, ailment, stage, &witness, &folder.join(format!("{number}-{hosts}"))))
+    let run = |((number, ailment), ring): ((usize, Ailment), usize)| {
+        (ailment, ring, measure_ring(&rings[ring], ailment, stage, &witness, &folder.join(format!("{number}-{ring}"))))
     };
     pool::run(runs, RINGS_PER_PROCESSOR * pool::processors(), run, |result| {
-        println!("{} of {count}: {}, {}", results.len() + 1, result.1, result.0.name());
+        println!("{} of {count}: {}", results.len() + 1, result.0.name());
         results.push(result);
     });
     let mut text = format!(
-        "Each cell has the rings {}.\n\n| fault | healthy nodes without service, s per minute | healthy nodes excluded | \
-         stale quorum, s | new rings |\n|---|--:|--:|--:|--:|\n",
-        rings.join(" / ")
+        "Each cell has {names}.\n\n| fault | healthy nodes without service, s per minute | healthy nodes excluded | \
+         stale quorum, s | new rings |\n|---|--:|--:|--:|--:|\n"
     );
     for ailment in Ailment::ALL {
         let mut row = Vec::new();
-        for ring in rings {
-            let result =
-                results.iter().find(|(own, hosts, _)| *own == ailment && hosts == ring).map(|result| &result.2);
+        for ring in 0..rings.len() {
+            let result = results.iter().find(|result| (result.0, result.1) == (ailment, ring)).map(|result| &result.2);
             let course = result.ok_or("a run is missing")?.as_ref();
-            row.push(Figures::of(ailment, course.map_err(|reason| format!("{ring}, {}: {reason}", ailment.name()))?));
+            row.push(Figures::of(
+                ailment,
+                course.map_err(|reason| format!("ring {ring}, {}: {reason}", ailment.name()))?,
+            ));
         }
         let cell = |of: fn(&Figures) -> String| row.iter().map(of).collect::<Vec<_>>().join(" / ");
         let cells = [
@@ -112,19 +113,16 @@ fn measure_rings(rings: &[&'static str], stage: &Stage) -> Result<String> {
 }
 
 /// Starts a ring with its logs in `folder`, and measures it during a fault.
-fn measure_ring(hosts: &str, ailment: Ailment, stage: &Stage, witness: &Path, folder: &Path) -> Result<Course> {
-    let builds = builds::for_hosts(hosts, stage)?;
-    let mut cluster = Cluster::start(&builds, SETTINGS, 1, witness, folder).map_err(|error| error.to_string())?;
-    sick::measure(&mut cluster, ailment)
+fn measure_ring(members: &[Member], ailment: Ailment, stage: &Stage, witness: &Path, folder: &Path) -> Result<Course> {
+    sick::measure(&mut WitnessedRing::start(&hosts::builds(members, stage)?, SETTINGS, witness, folder)?, ailment)
 }
 
 /// Returns the table with the times of a large ring of Systole, with `token_coefficient: 0`.
 fn measure_large_ring(stage: &Stage) -> Result<String> {
     let programs = Programs { ring: super::compile_program("ring")?, watch: super::compile_program("watch")? };
     let folder = layout::target()?.join("bench/faults/large");
-    let mut hosts = BenchmarkHosts::start(LARGE, programs, &folder).map_err(|error| error.to_string())?;
     let settings = NetworkSettings { token_coefficient: Some(0), ..SETTINGS };
-    let mut ring = hosts.run(&vec![builds::systole(stage)?; LARGE], settings)?;
+    let mut ring = MeasuredRing::start(&hosts::builds(&[OUR_COROSYNC; LARGE], stage)?, settings, &programs, &folder)?;
     let mut text =
         format!("| {LARGE} nodes | s |\n|---|--:|\n| all are quorate | {:.1} |\n", ring.formed.as_secs_f64());
     for host in [0, LARGE / 2, LARGE - 1] {

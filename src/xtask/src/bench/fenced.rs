@@ -7,7 +7,7 @@ use std::{
     path::{Path, PathBuf},
     process::Command,
 };
-use testkit::{pacemaker, stack::trials::FENCER_PATH};
+use testkit::{cluster::trials::FENCER_PATH, pacemaker};
 
 /// Number of rounds. The table has the medians.
 const ROUNDS: usize = 3;

@@ -3,7 +3,7 @@
 use super::table::{self, Figure};
 use crate::{Result, layout, run};
 use std::{fs, path::Path, process::Command, time::SystemTime};
-use test_heartbeat::{Cluster, HEARTBEAT, ha_cf};
+use test_heartbeat::{HEARTBEAT, HeartbeatHosts, ha_cf};
 use testkit::waiting::wait_until;
 
 /// Number of rounds. The table has the medians.
@@ -35,7 +35,7 @@ pub(super) fn measure(built: &Path) -> Result<()> {
 }
 
 fn measure_one(daemon: &Path, client: &Path) -> Result<Vec<Figure>> {
-    let cluster = Cluster::boot(2, 1).ok_or("no virtual hosts")?;
+    let cluster = HeartbeatHosts::boot(2, 1).ok_or("no virtual hosts")?;
     cluster.configure(&(ha_cf(2) + SETTINGS), &format!("n1 Mark::{MARK}\n"));
     for host in 0..2 {
         cluster.write(host, "/etc/ha.d/resource.d/Mark", AGENT, 0o755);
@@ -55,7 +55,7 @@ fn measure_one(daemon: &Path, client: &Path) -> Result<Vec<Figure>> {
 }
 
 /// Returns the seconds from a step until the resource runs on a host.
-fn time_start(cluster: &Cluster, host: usize, step: impl FnOnce()) -> Result<f64> {
+fn time_start(cluster: &HeartbeatHosts, host: usize, step: impl FnOnce()) -> Result<f64> {
     let (mark, begin) = (cluster.lan().disk(host, MARK), SystemTime::now());
     step();
     wait_until("the resource starts", || mark.exists());

@@ -1,15 +1,12 @@
 //! Rings of several nodes: the reference's, Systole's and mixed ones, in turns on the same virtual hosts.
 
 use super::table::{self, Figure, format_size, format_value, median, rows, sorted_values, spread};
-use crate::{Result, builds, layout, stage::Stage};
+use crate::{Result, hosts, layout, stage::Stage};
 use std::{fmt::Write, time::Instant};
 use testkit::{
-    cluster::{
-        conf::NetworkSettings,
-        measure::{BenchmarkHosts, Phase, Programs, Running},
-        ring::Build,
-    },
+    cluster::{DEBIAN, Member, OUR_COROSYNC, conf::NetworkSettings},
     lan,
+    rings::measure::{MeasuredRing, Phase, Programs},
 };
 
 /// Number of nodes in the largest ring.
@@ -32,8 +29,8 @@ const ATTEMPTS: usize = 3;
 /// it forms new rings.
 const DEATHS: usize = 3;
 
-/// Rings that carry messages: `r` is a node with the reference, `o` a node with Systole.
-const CARRIERS: [(&str, &str); 3] = [("reference", "rrr"), ("Systole", "ooo"), ("mixed", "ror")];
+/// Rings that carry messages: the reference, Systole, and a mixed one.
+const CARRIERS: [[Member; 3]; 3] = [[DEBIAN; 3], [OUR_COROSYNC; 3], [DEBIAN, OUR_COROSYNC, DEBIAN]];
 
 /// Time limit for a ring's messages: seconds for each second of a figure.
 const TIMEOUT: u32 = 120;
@@ -49,10 +46,10 @@ const PARTS: [Part; 4] = [
     ("encrypted", |bench| measure_messages(bench, NetworkSettings { crypto: true, ..NetworkSettings::KNET })),
 ];
 
-/// The hosts, and all figures so far.
+/// The programs, and all figures so far.
 struct Bench {
-    track: BenchmarkHosts,
-    builds: (Build, Build),
+    programs: Programs,
+    stage: Stage,
     /// Duration of a figure of messages.
     seconds: f64,
     /// In the order of [`CARRIERS`].
@@ -66,16 +63,9 @@ pub(super) fn measure(seconds: u32, only: &str, stage: &Stage) -> Result<()> {
         return Err(format!("no rings of several hosts: {reason}"));
     }
     let programs = Programs { ring: super::compile_program("ring")?, watch: super::compile_program("watch")? };
-    let track = BenchmarkHosts::start(HOSTS, programs, &layout::target()?.join("bench/rings"))
-        .map_err(|error| error.to_string())?;
     let seconds = f64::from(seconds) / 4.0;
-    let mut bench = Bench {
-        track,
-        builds: (builds::reference(), builds::systole(stage)?),
-        seconds,
-        figures: Default::default(),
-        began: Instant::now(),
-    };
+    let mut bench =
+        Bench { programs, stage: stage.clone(), seconds, figures: Default::default(), began: Instant::now() };
     let wanted: Vec<&Part> = PARTS.iter().filter(|part| part.0.contains(only)).collect();
     wanted.iter().try_for_each(|part| part.1(&mut bench))?;
     let rows = bench.table();
@@ -91,31 +81,27 @@ pub(super) fn measure(seconds: u32, only: &str, stage: &Stage) -> Result<()> {
 }
 
 impl Bench {
-    /// Returns a build for each letter: the reference for `r`, Systole for any other.
-    fn builds(&self, hosts: &str) -> Vec<Build> {
-        hosts.chars().map(|host| if host == 'r' { &self.builds.0 } else { &self.builds.1 }).cloned().collect()
-    }
-
     /// Prints a line with the seconds since the measurements began.
     fn log_progress(&self, text: &str) {
         println!("{:4} s: {text}", self.began.elapsed().as_secs());
     }
 
-    /// Starts a ring with a node for each letter of `hosts` and calls `measure` on it. Returns the last error after
+    /// Starts a ring with these members and calls `measure` on it. Returns the last error after
     /// [`ATTEMPTS`] failures.
     fn measure_ring<T>(
-        &mut self,
-        hosts: &str,
+        &self,
+        members: &[Member],
         settings: NetworkSettings,
-        measure: impl Fn(&mut Running<'_>) -> Result<T>,
+        measure: impl Fn(&mut MeasuredRing) -> Result<T>,
     ) -> Result<T> {
-        let builds = self.builds(hosts);
+        let (builds, folder) = (hosts::builds(members, &self.stage)?, layout::target()?.join("bench/rings"));
         let mut attempt = 1;
         loop {
-            let measured = self.track.run(&builds, settings).and_then(|mut ring| measure(&mut ring));
+            let measured =
+                MeasuredRing::start(&builds, settings, &self.programs, &folder).and_then(|mut ring| measure(&mut ring));
             match measured {
                 Err(reason) if attempt < ATTEMPTS => {
-                    self.log_progress(&format!("{hosts} failed, trying again: {reason}"));
+                    self.log_progress(&format!("a ring failed, trying again: {reason}"));
                 }
                 measured => return measured,
             }
@@ -158,9 +144,10 @@ fn measure_starts(bench: &mut Bench) -> Result<()> {
             bench.log_progress(&format!(
                 "start of {hosts} hosts, round {round} of {ROUNDS}: the reference, then Systole"
             ));
-            for (kind, letter) in ["r", "o"].into_iter().enumerate() {
-                let formed = bench
-                    .measure_ring(&letter.repeat(hosts), NetworkSettings::KNET, |ring| Ok(ring.formed.as_secs_f64()))?;
+            for (kind, member) in [DEBIAN, OUR_COROSYNC].into_iter().enumerate() {
+                let formed = bench.measure_ring(&[member].repeat(hosts), NetworkSettings::KNET, |ring| {
+                    Ok(ring.formed.as_secs_f64())
+                })?;
                 bench.add_figure(kind, &format!("{hosts} hosts start: s until all are quorate"), 0, formed);
             }
         }
@@ -174,11 +161,11 @@ fn measure_power_loss(bench: &mut Bench) -> Result<()> {
         bench.log_progress(&format!(
             "power loss in a ring of three, round {round} of {DEATH_ROUNDS}: the reference, then Systole"
         ));
-        for (kind, letter) in ["r", "o"].into_iter().enumerate() {
-            let deaths = |ring: &mut Running<'_>| {
+        for (kind, member) in [DEBIAN, OUR_COROSYNC].into_iter().enumerate() {
+            let deaths = |ring: &mut MeasuredRing| {
                 (0..DEATHS).map(|host| ring.measure_power_loss(host)).collect::<Result<Vec<_>>>()
             };
-            let times = bench.measure_ring(&letter.repeat(DEATHS), NetworkSettings::KNET, deaths)?;
+            let times = bench.measure_ring(&[member].repeat(DEATHS), NetworkSettings::KNET, deaths)?;
             for time in times {
                 bench.add_figure(kind, "a host of 3 loses its power: s until the others' ring", 0, time.as_secs_f64());
             }
@@ -196,9 +183,9 @@ fn measure_messages(bench: &mut Bench, settings: NetworkSettings) -> Result<()> 
         bench.log_progress(&format!(
             "messages over {settings}, round {round} of {ROUNDS}: the reference, Systole, mixed"
         ));
-        for (kind, (_, hosts)) in CARRIERS.into_iter().enumerate() {
+        for (kind, members) in CARRIERS.into_iter().enumerate() {
             let seconds = bench.seconds;
-            let seen = bench.measure_ring(hosts, settings, |ring| ring.measure_throughput(seconds, timeout))?;
+            let seen = bench.measure_ring(&members, settings, |ring| ring.measure_throughput(seconds, timeout))?;
             let Some(phases) = seen.first().map(Vec::len) else { continue };
             for at in 0..phases {
                 let of_all: Vec<&Phase> = seen.iter().filter_map(|host| host.get(at)).collect();

@@ -3,7 +3,7 @@
 
 use super::{
     compile_program,
-    scheduler::inputs::{Cluster, Kind, Situation},
+    scheduler::inputs::{Kind, Shape, Situation},
     table::{self, Figure},
 };
 use crate::{Result, layout, run, stage::Stage};
@@ -14,10 +14,10 @@ use std::{
     process::{Command, Stdio},
     time::Instant,
 };
-use testkit::{node::Node, pacemaker, stack::trials::CONTROLLER_PATH};
+use testkit::{cluster::trials::CONTROLLER_PATH, node::Node, pacemaker};
 
-const SMALL: Cluster = Cluster { kind: Kind::Primitives, resources: 10, nodes: 3, situation: Situation::Settled };
-const LARGE: Cluster = Cluster { resources: 1000, nodes: 16, ..SMALL };
+const SMALL: Shape = Shape { kind: Kind::Primitives, resources: 10, nodes: 3, situation: Situation::Settled };
+const LARGE: Shape = Shape { resources: 1000, nodes: 16, ..SMALL };
 
 /// Numbers of calls of a command that takes milliseconds, and of one that takes seconds. The table has the medians.
 const MANY: usize = 101;
@@ -91,7 +91,7 @@ impl Comparison<'_> {
     }
 
     /// Saves a cluster's CIB in a file, and measures the tools on it.
-    fn on_file(&mut self, file: &Path, cluster: Cluster, calls: usize) -> Result<()> {
+    fn on_file(&mut self, file: &Path, cluster: Shape, calls: usize) -> Result<()> {
         // a CIB manager takes only a CIB that is newer than its own
         let cib = cluster.cib(Release::default()).replacen(r#"admin_epoch="0""#, r#"admin_epoch="1000""#, 1);
         fs::write(file, cib).map_err(|error| format!("{}: {error}", file.display()))?;

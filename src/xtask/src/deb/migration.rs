@@ -12,8 +12,7 @@ use std::{
     io::{self, Write},
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
-    thread,
-    time::{Duration, Instant},
+    time::Instant,
 };
 use testkit::{
     cluster::conf::NetworkSettings,
@@ -21,6 +20,7 @@ use testkit::{
     lan::{Lan, host_name},
     machine::Machine,
     scheduler_cases::DEBIAN,
+    waiting::{TIMEOUT, poll},
 };
 
 /// The cluster's members. The next host pings.
@@ -28,12 +28,6 @@ const MEMBERS: usize = 3;
 
 /// The address that the cluster manages.
 const ADDRESS: &str = "10.77.0.100";
-
-/// Time limit for each step.
-const TIMEOUT: Duration = Duration::from_secs(120);
-
-/// Interval between checks of a condition.
-const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// More pings than with Debian's own daemons that a migration may lose: those of one second, as a busy machine moves the address
 /// more slowly.
@@ -89,8 +83,8 @@ cibadmin --query | head -n 1 | grep -F \"crm_feature_set=\\\"$0\\\"\"
 /// Restarts a cluster node by node three times: unchanged, with Systole's packages, and after purging them. Attribute
 /// changes must reach each restarted node. A migration may lose at most [`TOLERANCE`] pings more than the plain
 /// restart.
-pub(crate) fn migrate() -> Result<()> {
-    with_cluster("migration", |cluster, packages| {
+pub(crate) fn migrate(stage: &Stage) -> Result<()> {
+    with_cluster("migration", stage, |cluster, packages| {
         let reference = cluster.restart_each("restart with Debian's daemons", |_| Ok(()))?;
         let lost = cluster.restart_each("migration to Systole", |machine| install(machine, packages))?;
         compare_losses(lost, reference)?;
@@ -101,11 +95,11 @@ pub(crate) fn migrate() -> Result<()> {
 
 /// Upgrades a cluster with Systole's packages from Debian 12 to 13, node by node, and then removes the packages. A node's new system
 /// gets what its old one has stored. The CIB must keep the feature set of 2.1.5 until the last node of that release has left.
-pub(crate) fn upgrade() -> Result<()> {
+pub(crate) fn upgrade(stage: &Stage) -> Result<()> {
     let system = debian_13::system()?;
     let [older, newer] = DEBIAN.map(|(version, _)| version.parse::<Release>().map_err(|error| error.to_string()));
     let feature_sets = [older?, newer?].map(|release| PathBuf::from(release.feature_set().to_string()));
-    with_cluster("upgrade", |cluster, packages| {
+    with_cluster("upgrade", stage, |cluster, packages| {
         let reference = cluster.restart_each("migration to Systole", |machine| install(machine, packages))?;
         let lost = cluster.change_each("upgrade to Debian 13", |old| {
             run_on(&old, HAS_FEATURE_SET, &feature_sets[..1])?;
@@ -136,10 +130,10 @@ fn compare_losses(lost: u32, reference: u32) -> Result<()> {
 }
 
 /// Starts a cluster of Debian's daemons with the address. `test` gets it, and the folder with Systole's packages.
-fn with_cluster(name: &str, test: impl FnOnce(&mut Cluster, &Path) -> Result<()>) -> Result<()> {
+fn with_cluster(name: &str, stage: &Stage, test: impl FnOnce(&mut Machines, &Path) -> Result<()>) -> Result<()> {
     let folder = layout::target()?.join(name);
     let packages = folder.join("packages");
-    pack(&Stage::for_release()?, &packages, QUICK)?;
+    pack(stage, &packages, QUICK)?;
     let lan = Lan::start(MEMBERS + 1, 1, 0, &folder.join("disks")).map_err(to_text)?;
     let hosts: Vec<&Host> = (0..=MEMBERS).map(|host| lan.host(host)).collect::<io::Result<_>>().map_err(to_text)?;
     let [members @ .., client] = hosts.as_slice() else { return Err("there are no hosts".to_owned()) };
@@ -152,17 +146,17 @@ fn with_cluster(name: &str, test: impl FnOnce(&mut Cluster, &Path) -> Result<()>
     }
     await_online(&machines)?;
     run_on(&machines[0], CONFIGURE, &[ADDRESS.into()])?;
-    test(&mut Cluster { machines, client }, &packages)
+    test(&mut Machines { machines, client }, &packages)
 }
 
 /// The members, and the host that pings.
-struct Cluster<'a> {
+struct Machines<'a> {
     machines: Vec<Machine<'a>>,
     client: &'a Host,
 }
 
-impl<'a> Cluster<'a> {
-    /// Prepares and restarts one node after another; see [`Cluster::change_each`].
+impl<'a> Machines<'a> {
+    /// Prepares and restarts one node after another; see [`Machines::change_each`].
     fn restart_each(&mut self, name: &str, prepare: impl Fn(&Machine) -> Result<()>) -> Result<u32> {
         self.change_each(name, |machine| {
             prepare(&machine)?;
@@ -229,14 +223,7 @@ fn await_online(machines: &[Machine]) -> Result<()> {
 
 /// Repeats a step until it succeeds. Returns its last error after [`TIMEOUT`].
 pub(super) fn retry_until_ok<T>(step: impl Fn() -> Result<T>) -> Result<()> {
-    let end = Instant::now() + TIMEOUT;
-    loop {
-        match step() {
-            Ok(_) => return Ok(()),
-            Err(reason) if Instant::now() > end => return Err(reason),
-            Err(_) => thread::sleep(POLL_INTERVAL),
-        }
-    }
+    poll(TIMEOUT, || step().ok()).map_or_else(step, Ok).map(drop)
 }
 
 /// Runs a shell script on a machine and returns its output. The first argument is `$0`.

@@ -9,37 +9,31 @@ use crate::{Result, debian_13, layout, stage::Stage};
 use std::{fs, path::Path, thread};
 use testkit::{lan::Lan, machine::Machine};
 
-/// The programs of the package pacemaker-cts that test both executors and the fencer.
-const SUITES: [&str; 3] = ["cts-exec", "cts-exec --pacemaker-remote", "cts-fencing"];
-
 /// Runs the suite `$0`, and leaves its status to the comparison. First mends two faults of the suites: Debian has removed a setting
 /// that `cts-exec` reads, and they crash if a process ends just before they kill it.
 const RUN: &str = include_str!("scripts/regression-run.sh");
 
-/// Runs all suites. Each test that passes with Debian's daemons must pass with Systole's. The outputs stay in the target folder.
-pub(crate) fn run() -> Result<()> {
-    let (system, folder) = (debian_13::system()?, layout::target()?.join("regression"));
+/// Runs a program of the package pacemaker-cts. Each test that passes with Debian's daemons must pass with Systole's. The outputs
+/// stay in the target folder.
+pub(crate) fn run(suite: &str, stage: &Stage) -> Result<()> {
+    let (system, folder) = (debian_13::system()?, layout::target()?.join("regression").join(suite.replace(' ', "")));
     let packages = folder.join("packages");
-    pack(&Stage::for_release()?, &packages, QUICK)?;
-    let lan = Lan::start(2 * SUITES.len(), 1, 0, &folder.join("disks")).map_err(to_text)?;
-    let run = |host: usize, suite: &str, packages: Option<&Path>| {
+    pack(stage, &packages, QUICK)?;
+    let lan = Lan::start(2, 1, 0, &folder.join("disks")).map_err(to_text)?;
+    let run = |host: usize, packages: Option<&Path>| -> Result<String> {
         let machine = lan.host(host).and_then(|host| Machine::boot_from(host, &system.root)).map_err(to_text)?;
         packages.map_or(Ok(()), |packages| install(&machine, packages))?;
         let output = run_on(&machine, RUN, &[suite.into()])?;
-        let log = folder.join(format!("{suite}.{}.log", if packages.is_some() { "systole" } else { "debian" }));
-        fs::write(log, &output).map_err(to_text)?;
+        fs::write(folder.join(if packages.is_some() { "systole.log" } else { "debian.log" }), &output)
+            .map_err(to_text)?;
         Ok(output)
     };
-    let outputs: Vec<Result<String>> = thread::scope(|scope| {
-        let runs = SUITES.into_iter().flat_map(|suite| [(suite, None), (suite, Some(packages.as_path()))]);
-        let threads: Vec<_> =
-            runs.enumerate().map(|(host, (suite, packages))| scope.spawn(move || run(host, suite, packages))).collect();
-        threads.into_iter().map(|thread| thread.join().expect("the thread does not panic")).collect()
+    let (reference, systole) = thread::scope(|scope| {
+        let reference = scope.spawn(|| run(0, None));
+        let systole = run(1, Some(&packages));
+        (reference.join().expect("the thread does not panic"), systole)
     });
-    let outputs = outputs.into_iter().collect::<Result<Vec<_>>>()?;
-    let results = SUITES.iter().zip(outputs.chunks(2)).map(|(suite, pair)| compare(suite, &pair[0], &pair[1]));
-    let failures: Vec<String> = results.filter_map(Result::err).collect();
-    if failures.is_empty() { Ok(()) } else { Err(format!("{}\nsee {}", failures.join("\n"), folder.display())) }
+    compare(suite, &reference?, &systole?).map_err(|reason| format!("{reason}\nsee {}", folder.display()))
 }
 
 /// Returns the names of the tests that a suite reports as passed.

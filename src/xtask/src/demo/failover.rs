@@ -4,8 +4,8 @@ use super::{MEMBERS, show_command};
 use crate::Result;
 use std::time::{Duration, Instant, SystemTime};
 use testkit::{
+    cluster::{Cluster, power::AGENT},
     lan::host_name,
-    stack::{Stack, power::AGENT},
 };
 
 /// The cluster's virtual address.
@@ -54,54 +54,59 @@ const LOG_EVENTS: [LogEvent; 5] = [
 ];
 
 /// Starts pacemaker, cuts a host's power and prints a timeline. Returns an error if the address does not come back.
-pub(super) fn show(stack: &mut Stack) -> Result<()> {
+pub(super) fn show(cluster: &mut Cluster) -> Result<()> {
     println!(
         "\n7. Starting pacemaker on both hosts: pacemakerd, and the six daemons that it watches. All of them are Systole's"
     );
     let begin = Instant::now();
-    MEMBERS.iter().try_for_each(|host| stack.start_pacemaker(*host)).map_err(|error| format!("pacemaker: {error}"))?;
-    stack.await_online(&MEMBERS)?;
+    MEMBERS.iter().try_for_each(|host| cluster.start_pacemaker(*host))?;
+    cluster.await_online(&MEMBERS)?;
     println!("both hosts are online after {:.1} seconds", begin.elapsed().as_secs_f64());
-    configure_fencing_and_address(stack)?;
+    configure_fencing_and_address(cluster)?;
     let started = "the power switch in use by pacemaker";
-    stack.wait_until(TIMEOUT, started, |stack| {
-        let output = stack.run(0, 5, &["crm_mon", "-1"]);
+    cluster.wait_until(TIMEOUT, started, |cluster| {
+        let output = cluster.run(0, 5, &["crm_mon", "-1"]);
         output.is_ok_and(|output| output.stdout.lines().any(|line| line.contains(AGENT) && line.contains("Started")))
     })?;
-    let (left, lost) = await_address_holder(stack)?;
-    show_command(stack, left, &["crm_mon", "-1"], "Pacemaker's view: both hosts online, the address on one of them.")?;
-    let client = stack.client();
+    let (left, lost) = await_address_holder(cluster)?;
+    show_command(
+        cluster,
+        left,
+        &["crm_mon", "-1"],
+        "Pacemaker's view: both hosts online, the address on one of them.",
+    )?;
+    let client = cluster.client();
     println!("\n8. {} is not in the cluster. It is a client that pings {ADDRESS} all the time", host_name(client));
     let ping = ["ping", "-n", "-D", "-i", PING, ADDRESS];
-    let _ping = stack.spawn(client, "ping", &ping).map_err(|error| format!("ping: {error}"))?;
-    await_ping_reply(stack, SystemTime::now(), TIMEOUT)?;
+    let _ping = cluster.spawn(client, "ping", &ping)?;
+    await_ping_reply(cluster, SystemTime::now(), TIMEOUT)?;
     println!("{} answers. Now {0} loses its power: all its processes end at once.", host_name(lost));
     let begin = SystemTime::now();
-    stack.power_off(lost);
+    cluster.power_off(lost);
     let off = SystemTime::now();
-    let answered = await_ping_reply(stack, off, TIMEOUT)?;
-    if stack.holders(ADDRESS) != [left] {
+    let answered = await_ping_reply(cluster, off, TIMEOUT)?;
+    if cluster.holders(ADDRESS) != [left] {
         return Err(format!("{ADDRESS} answers, but {} does not have it", host_name(left)));
     }
-    print_timeline(stack, (left, lost), begin, answered);
-    show_command(stack, left, &["crm_mon", "-1"], "Pacemaker's view now.")
+    print_timeline(cluster, (left, lost), begin, answered);
+    show_command(cluster, left, &["crm_mon", "-1"], "Pacemaker's view now.")
 }
 
 /// Configures the fence device and the address with `crm`, and prints the commands with explanations.
-fn configure_fencing_and_address(stack: &Stack) -> Result<()> {
+fn configure_fencing_and_address(cluster: &Cluster) -> Result<()> {
     println!("\nA host may take over the address only when the other one is off: clients can't work if both use it.");
     println!(
         "These hosts therefore have a power switch, a program outside of them. The fence agent {AGENT} calls it over"
     );
     println!("the network. The switch confirms only when no process of the host is left.");
-    let (ip, port) = (format!("ip={}", stack.power.address.ip()), format!("ipport={}", stack.power.address.port()));
+    let (ip, port) = (format!("ip={}", cluster.power.address.ip()), format!("ipport={}", cluster.power.address.port()));
     let agent = format!("stonith:{AGENT}");
     let power = ["crm", "configure", "primitive", "power", &agent, "params", &ip, &port, "pcmk_host_list=n1 n2"];
-    show_command(stack, 0, &power, "The power switch.")?;
+    show_command(cluster, 0, &power, "The power switch.")?;
     let address = format!("ip={ADDRESS}");
     let vip = ["crm", "configure", "primitive", "vip", "ocf:heartbeat:IPaddr2", "params", &address, "cidr_netmask=24"];
     show_command(
-        stack,
+        cluster,
         0,
         &[&vip[..], &["op", "monitor", "interval=5s"]].concat(),
         "The address, managed by Debian's agent.",
@@ -109,20 +114,20 @@ fn configure_fencing_and_address(stack: &Stack) -> Result<()> {
 }
 
 /// Waits until one host has the address. Returns the other host, and the one with the address.
-fn await_address_holder(stack: &Stack) -> Result<(usize, usize)> {
-    stack.wait_until(TIMEOUT, &format!("{ADDRESS} on one host"), |stack| stack.holders(ADDRESS).len() == 1)?;
-    let lost = stack.holders(ADDRESS).first().copied().unwrap_or_default();
+fn await_address_holder(cluster: &Cluster) -> Result<(usize, usize)> {
+    cluster.wait_until(TIMEOUT, &format!("{ADDRESS} on one host"), |cluster| cluster.holders(ADDRESS).len() == 1)?;
+    let lost = cluster.holders(ADDRESS).first().copied().unwrap_or_default();
     Ok((MEMBERS.into_iter().find(|host| *host != lost).unwrap_or_default(), lost))
 }
 
 /// Waits for the first reply to the client's ping after `after` and returns its time. `timeout` is in seconds.
-pub(crate) fn await_ping_reply(stack: &Stack, after: SystemTime, timeout: u64) -> Result<SystemTime> {
-    let client = stack.client();
+pub(crate) fn await_ping_reply(cluster: &Cluster, after: SystemTime, timeout: u64) -> Result<SystemTime> {
+    let client = cluster.client();
     let answers =
-        |stack: &Stack| stack.output(client, "ping").lines().filter_map(parse_reply_time).find(|at| *at > after);
+        |cluster: &Cluster| cluster.output(client, "ping").lines().filter_map(parse_reply_time).find(|at| *at > after);
     let text = format!("an answer from {ADDRESS} to the client: the address did not come back");
-    stack.wait_until(timeout, &text, |stack| answers(stack).is_some())?;
-    answers(stack).ok_or(text)
+    cluster.wait_until(timeout, &text, |cluster| answers(cluster).is_some())?;
+    answers(cluster).ok_or(text)
 }
 
 /// Returns the time of an answer such as `[1795402550.232118] 64 bytes from ...`. `None` for other lines.
@@ -133,17 +138,17 @@ fn parse_reply_time(line: &str) -> Option<SystemTime> {
 }
 
 /// Prints the events from all logs, in seconds since the power loss.
-fn print_timeline(stack: &Stack, (left, lost): (usize, usize), begin: SystemTime, answered: SystemTime) {
+fn print_timeline(cluster: &Cluster, (left, lost): (usize, usize), begin: SystemTime, answered: SystemTime) {
     let since = |at: SystemTime| at.duration_since(begin).unwrap_or_default().as_secs_f64();
     let name = |text: &str| text.replace("{left}", &host_name(left)).replace("{lost}", &host_name(lost));
     let mut events = vec![(0.0, name("{lost}, which has the address, loses its power"))];
     for event in LOG_EVENTS {
-        let log = if event.log == "corosync" { stack.output(left, "corosync") } else { stack.pacemaker_log(left) };
+        let log = if event.log == "corosync" { cluster.output(left, "corosync") } else { cluster.pacemaker_log(left) };
         let line = name(event.line);
         let at = log.lines().filter(|text| text.contains(&line)).find_map(|text| seconds_since(text, begin));
         events.extend(at.map(|at| (at, name(event.meaning))));
     }
-    for power_cut in stack.power.power_cuts().iter().filter(|power_cut| power_cut.host == host_name(lost)) {
+    for power_cut in cluster.power.power_cuts().iter().filter(|power_cut| power_cut.host == host_name(lost)) {
         let state = if power_cut.was_on { "it was still on" } else { "it had no power" };
         events
             .push((since(power_cut.at), format!("the power switch confirms that {} is off ({state})", power_cut.host)));

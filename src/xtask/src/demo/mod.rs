@@ -4,16 +4,16 @@
 pub(crate) mod failover;
 
 use crate::{
-    Result, builds, hosts,
+    Result, hosts,
     layout::{self, Layout},
     packages, run,
     stage::{self, Stage},
 };
 use std::{path::PathBuf, process::Command};
 use testkit::{
-    cluster::conf::NetworkSettings,
+    cluster::{Cluster, SYSTOLE, conf::NetworkSettings, trials::TWO_NODES},
     lan,
-    stack::{Stack, trials::TWO_NODES},
+    waiting::tail,
 };
 
 /// Time limit of a program in the demo, in seconds.
@@ -54,12 +54,12 @@ pub(crate) fn demo() -> Result<()> {
     println!(
         "   corosync, encrypted with aes256 and sha256. This machine's own network, services and files do not change."
     );
-    let mut stack = start_cluster(&stage)?;
+    let mut cluster = start_cluster(&stage)?;
     println!("\n5. Running the program on both hosts. Both copies receive all lines in the same order");
-    run_chat(&stack, &chat)?;
+    run_chat(&cluster, &chat)?;
     println!("\n6. More tools, with the options and the output of Debian's");
-    TOOLS.iter().try_for_each(|(command, explanation)| show_command(&stack, 0, command, explanation))?;
-    failover::show(&mut stack)?;
+    TOOLS.iter().try_for_each(|(command, explanation)| show_command(&cluster, 0, command, explanation))?;
+    failover::show(&mut cluster)?;
     println!(
         "\nThe daemons, the tools and corosync's libraries were Systole's. crm and the agents were Debian's. The virtual hosts end now and \
          leave nothing behind."
@@ -69,21 +69,14 @@ pub(crate) fn demo() -> Result<()> {
 
 /// Starts two hosts with Systole's corosync, waits for their ring and prints the end of a log. Pacemaker does not run
 /// yet.
-fn start_cluster(stage: &Stage) -> Result<Stack> {
-    let build = builds::systole(stage)?;
+fn start_cluster(stage: &Stage) -> Result<Cluster> {
     let folder = layout::target()?.join("demo-hosts");
-    let stack = Stack::start(&[build.clone(), build], WIRE, TWO_NODES, &folder);
-    let mut stack = stack.map_err(|error| format!("no virtual hosts: {error}"))?;
-    for host in MEMBERS {
-        hosts::replace_daemons(&mut stack, host, 'a', stage)?;
-        stack.start_corosync(host).map_err(|error| format!("Systole's corosync: {error}"))?;
-    }
-    stack.await_ring(&MEMBERS)?;
+    let mut cluster = Cluster::start(&hosts::builds(&[SYSTOLE; 2], stage)?, WIRE, TWO_NODES, &folder)?;
+    MEMBERS.into_iter().try_for_each(|host| cluster.start_corosync(host))?;
+    cluster.await_ring(&MEMBERS)?;
     println!("both hosts are in one ring; the last lines of n1's log:\n");
-    let log = stack.output(0, "corosync");
-    let lines: Vec<&str> = log.lines().collect();
-    lines[lines.len().saturating_sub(4)..].iter().for_each(|line| println!("    {line}"));
-    Ok(stack)
+    println!("{}", tail(&cluster.output(0, "corosync"), 4).trim_end());
+    Ok(cluster)
 }
 
 /// Runs `cc chat.c $(pkg-config --cflags --libs libcpg libquorum)` with the staged files.
@@ -105,15 +98,15 @@ fn build_chat(stage: &Stage) -> Result<PathBuf> {
 }
 
 /// Runs the program as Alice and Bob at the same time, and cpgtool meanwhile, which shows both.
-fn run_chat(stack: &Stack, chat: &std::path::Path) -> Result<()> {
+fn run_chat(cluster: &Cluster, chat: &std::path::Path) -> Result<()> {
     let start = |(host, name): (usize, &'static str)| {
-        let mut command = stack.command(host, "timeout").map_err(|error| error.to_string())?;
+        let mut command = cluster.command(host, "timeout").map_err(|error| error.to_string())?;
         command.arg(SECONDS.to_string()).arg(chat).arg(name).stdout(std::process::Stdio::piped());
         command.spawn().map(|child| (name, child)).map_err(|error| format!("chat: {error}"))
     };
     let children = [(0, "alice"), (1, "bob")].map(start);
     std::thread::sleep(std::time::Duration::from_secs(1));
-    show_command(stack, 0, GROUPS.0, GROUPS.1)?;
+    show_command(cluster, 0, GROUPS.0, GROUPS.1)?;
     for child in children {
         let (name, child) = child?;
         let output = child.wait_with_output().map_err(|error| format!("{name}: {error}"))?;
@@ -127,9 +120,9 @@ fn run_chat(stack: &Stack, chat: &std::path::Path) -> Result<()> {
 }
 
 /// Runs a command on a host, and prints it with an explanation and its output.
-fn show_command(stack: &Stack, host: usize, command: &[&str], explanation: &str) -> Result<()> {
+fn show_command(cluster: &Cluster, host: usize, command: &[&str], explanation: &str) -> Result<()> {
     println!("\n{}$ {}\n  ({explanation})", lan::host_name(host), command.join(" "));
-    let output = stack.run_checked(host, SECONDS, command)?;
+    let output = cluster.run_checked(host, SECONDS, command)?;
     output.lines().filter(|line| !line.trim().is_empty()).for_each(|line| println!("    {line}"));
     Ok(())
 }

@@ -11,7 +11,7 @@ use std::{
     path::Path,
     time::Duration,
 };
-use testkit::{lan, stack::Stack};
+use testkit::{cluster::Cluster, lan};
 
 /// The scripts in each host's `/usr/sbin`.
 const SCRIPTS: [(&str, &str); 3] = [
@@ -24,7 +24,7 @@ const ROLES: [Role; 3] = [Role::Stopped, Role::Started, Role::Promoted];
 /// Name of the file with the events.
 const EVENTS: &str = "events";
 
-/// Returns the index of a host in its [`Stack`], where a client comes before the remote host.
+/// Returns the index of a host in its [`Cluster`], where a client comes before the remote host.
 pub(super) fn index_of(host: Host) -> usize {
     host.0 + usize::from(host == Host::REMOTE)
 }
@@ -117,10 +117,10 @@ pub(super) struct Events {
 
 impl Events {
     /// Installs the scripts for the next boot of each host, and creates the file in `folder`.
-    pub(super) fn install(stack: &Stack, folder: &Path) -> io::Result<Events> {
-        SCRIPTS.into_iter().try_for_each(|(name, script)| stack.add_script(name, script))?;
+    pub(super) fn install(cluster: &Cluster, folder: &Path) -> io::Result<Events> {
+        SCRIPTS.into_iter().try_for_each(|(name, script)| cluster.add_script(name, script))?;
         let path = folder.join(EVENTS);
-        stack.power.report_to(File::options().create(true).append(true).open(&path)?);
+        cluster.power.report_to(File::options().create(true).append(true).open(&path)?);
         Ok(Events { file: BufReader::new(File::open(path)?), line: String::new() })
     }
 

@@ -12,9 +12,9 @@ use std::{
     process::{Child, Command},
 };
 use testkit::{
+    cluster::Cluster,
     cluster::conf::NetworkSettings,
     lan::{self, Disk},
-    stack::Stack,
 };
 
 /// The network. Its token lasts long enough for a loaded machine.
@@ -39,7 +39,7 @@ pub(super) struct Programs {
 
 /// The hosts. Dropping them ends all of their processes.
 pub(super) struct Hosts {
-    stack: Stack,
+    cluster: Cluster,
     programs: Programs,
     folder: PathBuf,
     /// Offsets in seconds, for the hosts whose clock the script moves.
@@ -51,10 +51,10 @@ pub(super) struct Hosts {
 }
 
 impl Hosts {
-    /// Takes the hosts of a stack with logs in `folder`. Each one must be booted before it is used.
-    pub(super) fn new(stack: Stack, programs: Programs, folder: &Path, script: &Script) -> Hosts {
+    /// Takes the hosts of a cluster with logs in `folder`. Each one must be booted before it is used.
+    pub(super) fn new(cluster: Cluster, programs: Programs, folder: &Path, script: &Script) -> Hosts {
         Hosts {
-            stack,
+            cluster,
             programs,
             folder: folder.to_owned(),
             clocks: Host::ALL.into_iter().filter(|host| script.steps_clock(*host)).map(|host| (host, 0)).collect(),
@@ -65,12 +65,12 @@ impl Hosts {
 
     /// Returns whether a host has power, and has not reset itself.
     pub(super) fn is_alive(&self, host: Host) -> bool {
-        self.stack.lan().host(index_of(host)).is_ok_and(testkit::host::Host::is_alive)
+        self.cluster.lan().host(index_of(host)).is_ok_and(testkit::host::Host::is_alive)
     }
 
     /// Cuts a host's power. Returns when its processes have ended.
     pub(super) fn power_off(&mut self, host: Host) {
-        self.stack.power_off(index_of(host));
+        self.cluster.power_off(index_of(host));
         self.services.retain_mut(|service| matches!(service.try_wait(), Ok(None)));
     }
 
@@ -79,15 +79,15 @@ impl Hosts {
         if disk == Disk::Wiped {
             self.save_disk(host)?;
         }
-        self.stack.boot(index_of(host), disk)?;
-        self.write(host, "/run/drill/settings", &write_settings(host, &self.folder, self.stack.power.address))?;
+        self.cluster.boot(index_of(host), disk)?;
+        self.write(host, "/run/drill/settings", &write_settings(host, &self.folder, self.cluster.power.address))?;
         self.step_clock(host, 0)?;
         self.set_up(host, "prepare")
     }
 
     /// Replaces a file on a host at once, and creates its folder.
     fn write(&self, host: Host, path: &str, text: &str) -> io::Result<()> {
-        let path = self.stack.lan().host(index_of(host))?.path(path);
+        let path = self.cluster.lan().host(index_of(host))?.path(path);
         path.parent().map_or(Ok(()), fs::create_dir_all)?;
         fs::write(path.with_extension("new"), text)?;
         fs::rename(path.with_extension("new"), path)
@@ -95,7 +95,7 @@ impl Hosts {
 
     /// Runs a part of `drill-service` that ends at once.
     pub(super) fn set_up(&self, host: Host, part: &str) -> io::Result<()> {
-        self.stack.run_checked(index_of(host), 60, &["drill-service", part]).map(drop).map_err(io::Error::other)
+        self.cluster.run_checked(index_of(host), 60, &["drill-service", part]).map(drop).map_err(io::Error::other)
     }
 
     /// Moves a host's time of day. The change outlasts a reboot.
@@ -112,11 +112,11 @@ impl Hosts {
     /// Returns a shell on a host that runs `text`, with the host's clock. Its output goes to the log `name`.
     pub(super) fn shell(&self, host: Host, name: &str, text: &str) -> io::Result<Command> {
         // nsenter runs outside of the host, so only `env` may load libfaketime
-        let mut command = self.stack.command(index_of(host), "env")?;
+        let mut command = self.cluster.command(index_of(host), "env")?;
         if self.clocks.contains_key(&host) {
             command.args(FAKE_TIME.map(|(name, value)| format!("{name}={value}")));
         }
-        let log = self.stack.open_log(index_of(host), name)?;
+        let log = self.cluster.open_log(index_of(host), name)?;
         command.args(["sh", "-c", text]).env("SHARED", &self.folder).stdout(log.try_clone()?).stderr(log);
         Ok(command)
     }
@@ -142,7 +142,7 @@ impl Hosts {
 
     /// Waits until all members are in one ring.
     pub(super) fn await_ring(&self) -> crate::Result<()> {
-        self.stack.await_ring(&Host::MEMBERS.map(index_of))
+        self.cluster.await_ring(&Host::MEMBERS.map(index_of))
     }
 
     /// Gives a member a node id in the corosync.conf of all hosts, or removes it there.
@@ -150,12 +150,12 @@ impl Hosts {
         self.node_ids.remove(&host);
         self.node_ids.extend(id.map(|id| (host, id)));
         let nodes = self.node_ids.iter().map(|(host, id)| (index_of(*host), *id));
-        self.stack.set_configuration(NETWORK.configuration_of(nodes, ""))
+        self.cluster.set_configuration(NETWORK.configuration_of(nodes, ""))
     }
 
     /// Cuts a host off from all others, but not from the power switch.
     pub(super) fn split(&self, host: Host) {
-        let lan = self.stack.lan();
+        let lan = self.cluster.lan();
         for other in Host::ALL.into_iter().filter(|other| *other != host) {
             lan.cut_direction(0, index_of(host), index_of(other));
             lan.cut_direction(0, index_of(other), index_of(host));
@@ -164,7 +164,7 @@ impl Hosts {
 
     /// Ends all splits.
     pub(super) fn heal(&self) {
-        self.stack.lan().heal_all();
+        self.cluster.lan().heal_all();
     }
 
     /// Copies a host's logs, CIB and inputs of the scheduler to a new folder, such as `n1.disk0`.
@@ -172,7 +172,7 @@ impl Hosts {
         let name = lan::host_name(index_of(host));
         let mut copies = (0..u8::MAX).map(|number| self.folder.join(format!("{name}.disk{number}")));
         let copy = copies.find(|copy| !copy.exists()).ok_or_else(|| io::Error::other("too many disks"))?;
-        let disk = self.stack.lan().disk(index_of(host), "/var");
+        let disk = self.cluster.lan().disk(index_of(host), "/var");
         Command::new("cp").arg("-r").arg(disk).arg(copy).output().map(drop)
     }
 }

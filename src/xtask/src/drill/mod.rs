@@ -15,9 +15,7 @@ mod status;
 mod watch;
 
 use crate::{
-    Result, builds,
-    hosts::start_hosts_in,
-    layout, packages, pool,
+    Result, layout, packages, pool,
     stage::{self, Stage},
     tally::Tally,
 };
@@ -33,11 +31,12 @@ use std::{
     thread::{Scope, ScopedJoinHandle},
     time::Instant,
 };
-use testkit::lan;
+use testkit::{
+    cluster::{Member, Members, SYSTOLE, describe},
+    lan,
+};
 use watch::{Watch, describe_error};
 
-/// The members if all daemons are Systole's.
-const SYSTOLE: &str = "aaa";
 /// The seeds of `make check`. Each takes about three minutes.
 const CHECK_SEEDS: [u64; 2] = [0, 2];
 /// Name of the script in the folder of the logs.
@@ -55,12 +54,11 @@ pub(crate) struct Choice {
     /// Run this script instead of seeds, and keep the logs. A seed that fails leaves its script.
     #[arg(long)]
     script: Option<PathBuf>,
-    /// The three members, as for `pacemaker`: a for all of Systole's daemons, r for the reference, A and t for these on Debian 13.
-    #[arg(long, default_value = SYSTOLE)]
-    members: String,
-    /// Use the staged files without building them again.
-    #[arg(long)]
-    staged: bool,
+    /// The three members, such as `systole,debian,systole13`.
+    #[arg(long, default_value = "systole,systole,systole")]
+    members: Members,
+    #[command(flatten)]
+    build: stage::Choice,
     /// The number of clusters that run at the same time.
     #[arg(long, default_value_t = 4, value_parser = clap::value_parser!(u8).range(1..))]
     at_once: u8,
@@ -68,16 +66,16 @@ pub(crate) struct Choice {
 
 /// Runs the chosen seeds or script. Fails if one of them fails, or if this machine can't run them.
 pub(crate) fn drill(choice: &Choice) -> Result<()> {
-    let members = choice.members.as_str();
+    let members = &choice.members[..];
     if members.len() != Host::MEMBERS.len() {
-        return Err(format!("the drill needs three members, not `{members}`"));
+        return Err(format!("the drill needs three members, not {}", members.len()));
     }
     let script = choice.script.as_deref().map(Script::read).transpose()?;
     packages::for_drill()?;
-    lan::skip_reason().or_else(|| builds::skip_reason(members)).map_or(Ok(()), Err)?;
-    let stage = if choice.staged { Stage::for_release()? } else { stage::build_and_stage()? };
+    lan::skip_reason().or_else(|| crate::hosts::skip_reason(members)).map_or(Ok(()), Err)?;
+    let stage = choice.build.stage()?;
     if let Some(script) = script {
-        let folder = layout::target()?.join(format!("drill/{members}-{}-script", script.seed));
+        let folder = folder_of(members, &format!("{}-script", script.seed))?;
         println!("logs in {}", folder.display());
         return run_script(&script, members, &stage, &folder).map(|()| println!("ok"));
     }
@@ -101,7 +99,7 @@ type Running<'scope> = Result<[ScopedJoinHandle<'scope, Result<String>>; CHECK_S
 /// Starts the seeds of `make check`, unless rights or packages are missing.
 pub(crate) fn start_for_check<'scope>(scope: &'scope Scope<'scope, '_>, stage: &'scope Stage) -> Running<'scope> {
     lan::skip_reason().map_or_else(packages::for_drill, Err)?;
-    Ok(CHECK_SEEDS.map(|seed| scope.spawn(move || run_seed(seed, SYSTOLE, stage))))
+    Ok(CHECK_SEEDS.map(|seed| scope.spawn(move || run_seed(seed, &[SYSTOLE; 3], stage))))
 }
 
 /// Waits for the seeds of `make check`, and counts them.
@@ -118,12 +116,17 @@ pub(crate) fn count_for_check(tally: &mut Tally, running: Running<'_>) {
     }
 }
 
+/// Returns the folder for the logs of a run.
+fn folder_of(members: &[Member], run: &str) -> Result<PathBuf> {
+    Ok(layout::target()?.join(format!("drill/{}-{run}", describe(members).replace(',', "_"))))
+}
+
 /// Runs a seed, and returns its name with its duration. If it fails, its logs stay, and the error has its script.
-fn run_seed(seed: u64, members: &str, stage: &Stage) -> Result<String> {
-    let folder = layout::target()?.join(format!("drill/{members}-{seed}"));
+fn run_seed(seed: u64, members: &[Member], stage: &Stage) -> Result<String> {
+    let folder = folder_of(members, &seed.to_string())?;
     let (script, begin) = (Script::of_seed(seed), Instant::now());
     let outcome = run_script(&script, members, stage, &folder);
-    let name = format!("seed {seed} on {members} ({} s)", begin.elapsed().as_secs());
+    let name = format!("seed {seed} on {} ({} s)", describe(members), begin.elapsed().as_secs());
     if let Err(violation) = outcome {
         return Err(format!("{name}: {violation}\nlogs and {SCRIPT} in {}\n{}", folder.display(), script.text));
     }
@@ -132,20 +135,20 @@ fn run_seed(seed: u64, members: &str, stage: &Stage) -> Result<String> {
 }
 
 /// Runs a script on a new cluster, with logs in `folder`.
-fn run_script(script: &Script, members: &str, stage: &Stage, folder: &Path) -> Result<()> {
+fn run_script(script: &Script, members: &[Member], stage: &Stage, folder: &Path) -> Result<()> {
     let configuration = Scenario::new(script.seed).configuration;
     let mut judge = Judge::new(&configuration);
-    if !members.eq_ignore_ascii_case(SYSTOLE) {
+    if !members.iter().all(|member| member.is_systole()) {
         judge.accept_kills();
     }
-    let stack = start_hosts_in(folder, members, NETWORK, "", stage).map_err(describe_error)?;
+    let cluster = crate::hosts::start(folder, members, NETWORK, "", stage)?;
     let programs = Programs {
-        corosync: builds::for_hosts(members, stage)?.into_iter().map(|build| build.daemon).collect(),
-        remoted: stack.remote_daemon()?,
+        corosync: cluster.builds().iter().map(|build| build.daemon.clone()).collect(),
+        remoted: cluster.remote_daemon()?,
     };
     fs::write(folder.join(SCRIPT), &script.text).map_err(describe_error)?;
-    let events = Events::install(&stack, folder).map_err(describe_error)?;
-    let hosts = Hosts::new(stack, programs, folder, script);
+    let events = Events::install(&cluster, folder).map_err(describe_error)?;
+    let hosts = Hosts::new(cluster, programs, folder, script);
     let mut drill = Drill::new(Watch::new(hosts, judge, events, folder).map_err(describe_error)?, folder);
     let outcome = drill.start(&configuration).and_then(|()| drill.run(&folder.join(SCRIPT)));
     drill.save_disks();

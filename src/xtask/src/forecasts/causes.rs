@@ -2,6 +2,7 @@
 
 use super::{Lab, TIMEOUT};
 use crate::{Result, stage::Stage};
+use testkit::cluster::{DEBIAN, SYSTOLE};
 use testkit::lan::host_name;
 
 const CONFIGURATION: &str = "primitive power POWER pcmk_host_list='n1 n2 n3'
@@ -64,7 +65,7 @@ const CAUSES: [(&str, &str, &[&str]); 10] = [
 ];
 
 pub(super) fn compare(stage: &Stage) -> Result<()> {
-    let mut lab = Lab::start("causes", ("rar", ""), CONFIGURATION, stage)?;
+    let mut lab = Lab::start("causes", (&[DEBIAN, SYSTOLE, DEBIAN], ""), CONFIGURATION, stage)?;
     let find = |lab: &Lab, test: &str| {
         (0..3).find(|host| lab.shell(*host, test).is_ok()).ok_or(format!("no node passes {test}"))
     };
@@ -75,11 +76,11 @@ pub(super) fn compare(stage: &Stage) -> Result<()> {
         let there = (here + 1) % 3;
         let fill = |text: &str| text.replace("THERE", &host_name(there)).replace("HERE", &host_name(here));
         if cause.is_empty() {
-            lab.stack.power_off(here);
+            lab.cluster.power_off(here);
         } else {
             lab.shell(here, &fill(cause)).map(drop)?;
         }
-        lab.stack.wait_until(TIMEOUT.into(), &format!("a move after `{cause}`"), |_| {
+        lab.cluster.wait_until(TIMEOUT.into(), &format!("a move after `{cause}`"), |_| {
             find(&lab, has_web).is_ok_and(|host| host != here)
         })?;
         lab.settle(there)?;
@@ -89,7 +90,7 @@ pub(super) fn compare(stage: &Stage) -> Result<()> {
         if !expected.iter().all(|part| text.contains(&fill(part))) || text.contains("Another node") {
             differences.push(format!("after `{}`: {text}", fill(cause)));
         }
-        let other = (0..3).find(|host| *host != dc && lab.stack.has_power(*host)).unwrap_or_default();
+        let other = (0..3).find(|host| *host != dc && lab.cluster.has_power(*host)).unwrap_or_default();
         let answer = lab.ask(other, "why web")?;
         if answer["ask"][0] != host_name(dc) {
             differences.push(format!("{} does not name the DC: {answer}", host_name(other)));

@@ -4,6 +4,7 @@ use super::{Lab, items};
 use crate::{Result, stage::Stage};
 use serde_json::Value;
 use std::fs;
+use testkit::cluster::DEBIAN;
 
 /// The intervals are so long that each monitor only runs once.
 const CONFIGURATION: &str = "primitive power POWER pcmk_host_list='n1 n2 n3'
@@ -50,7 +51,7 @@ const CHANGES: [(&str, &str); 20] = [
 ];
 
 pub(super) fn compare(stage: &Stage) -> Result<()> {
-    let lab = Lab::start("changes", ("rrr", ""), CONFIGURATION, stage)?;
+    let lab = Lab::start("changes", (&[DEBIAN; 3], ""), CONFIGURATION, stage)?;
     let mut differences = Vec::new();
     for (change, cause) in CHANGES {
         lab.shell(

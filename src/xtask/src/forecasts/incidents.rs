@@ -6,6 +6,7 @@ use std::{
     fs,
     time::{SystemTime, UNIX_EPOCH},
 };
+use testkit::cluster::Member;
 use testkit::lan::host_name;
 
 const CONFIGURATION: &str =
@@ -99,7 +100,7 @@ impl Lab {
     /// Starts the service on a host, and waits until it sees the cluster.
     fn serve(&mut self, host: usize) -> Result<()> {
         let (viewer, journal) = (self.viewer.clone(), self.journal(host));
-        self.stack.spawn_background(host, "cluster-status", &[&viewer, "--serve", &journal])?;
+        self.cluster.spawn_background(host, "cluster-status", &[&viewer, "--serve", &journal])?;
         self.await_journal(host)
     }
 
@@ -147,24 +148,24 @@ impl Lab {
                 // the node may be fenced before the script has ended
                 self.shell(here, &fill(script))
                     .map(drop)
-                    .or_else(|error| if self.stack.has_power(here) { Err(error) } else { Ok(()) })
+                    .or_else(|error| if self.cluster.has_power(here) { Err(error) } else { Ok(()) })
             }
             Fault::Shutdown => self
                 .shell(here, "pkill -x pacemakerd; while pgrep -x -r R,S,D pacemakerd; do sleep 0.2; done")
                 .map(drop),
             Fault::LossOfDc => {
-                self.stack.power_off(here);
+                self.cluster.power_off(here);
                 Ok(())
             }
             Fault::LossWithoutFencing => {
-                self.stack.power.set_broken(true);
-                self.stack.power_off(here);
+                self.cluster.power.set_broken(true);
+                self.cluster.power_off(here);
                 let awaited = fill("HERE was lost, and its fencing has failed");
-                let result = self.stack.wait_until(TIMEOUT.into(), &awaited, |_| {
+                let result = self.cluster.wait_until(TIMEOUT.into(), &awaited, |_| {
                     let text = self.why(there, "web").map(|answer| answer["text"].to_string()).unwrap_or_default();
                     text.contains("web has been down since") && text.contains(&awaited)
                 });
-                self.stack.power.set_broken(false);
+                self.cluster.power.set_broken(false);
                 result
             }
         }
@@ -175,20 +176,21 @@ impl Lab {
         let gaps = |lab: &Lab| {
             Ok::<_, String>(items(&lab.ask(host, &format!("incidents '{}'", lab.journal(host)))?["gaps"]).len())
         };
-        if self.stack.has_power(host) {
-            self.stack.start_pacemaker(host).map_err(|error| error.to_string())?;
+        if self.cluster.has_power(host) {
+            self.cluster.start_pacemaker(host)?;
         } else {
-            self.stack.power_on(host).map_err(|error| error.to_string())?;
+            self.cluster.power_on(host)?;
             self.serve(host)?;
         }
-        self.stack.await_online(&[0, 1, 2])?;
-        self.stack.wait_until(TIMEOUT.into(), "a gap in the journal", |_| gaps(self).is_ok_and(|gaps| gaps > 1))
+        self.cluster.await_online(&[0, 1, 2])?;
+        self.cluster.wait_until(TIMEOUT.into(), "a gap in the journal", |_| gaps(self).is_ok_and(|gaps| gaps > 1))
     }
 }
 
 /// Runs the incidents on a cluster with these members.
-pub(super) fn compare(members: &str, stage: &Stage) -> Result<()> {
-    let mut lab = Lab::start(&format!("incidents-{members}"), (members, ""), CONFIGURATION, stage)?;
+pub(super) fn compare(members: &[Member], stage: &Stage) -> Result<()> {
+    let kind = members[0];
+    let mut lab = Lab::start(&format!("incidents-{kind}"), (members, ""), CONFIGURATION, stage)?;
     (0..3).try_for_each(|host| lab.serve(host))?;
     let mut differences = Vec::new();
     for (resource, fault, expected) in &INCIDENTS {
@@ -207,11 +209,11 @@ pub(super) fn compare(members: &str, stage: &Stage) -> Result<()> {
         let there = (here + 1) % 3;
         let fill = |text: &str| text.replace("THERE", &host_name(there)).replace("HERE", &host_name(here));
         lab.inject(fault, here, &fill)?;
-        lab.stack.wait_until(TIMEOUT.into(), &format!("{resource} works again"), |_| {
+        lab.cluster.wait_until(TIMEOUT.into(), &format!("{resource} works again"), |_| {
             lab.true_times(resource, begin).1.is_some()
         })?;
         lab.settle(there)?;
-        let is_gone = !lab.stack.has_power(here) || matches!(fault, Fault::Shutdown);
+        let is_gone = !lab.cluster.has_power(here) || matches!(fault, Fault::Shutdown);
         let (fall, rise) = lab.true_times(resource, begin);
         let downtime = rise.unwrap_or_default() - fall.unwrap_or(begin);
         let mut stories = Vec::new();
@@ -225,7 +227,7 @@ pub(super) fn compare(members: &str, stage: &Stage) -> Result<()> {
                 differences.push(format!("{} after {downtime:.1} s of downtime: {text}", host_name(host)));
             }
             if stories.is_empty() {
-                println!("{members}, down for {downtime:.1} s: {}", text.replace('\n', " "));
+                println!("{kind}, down for {downtime:.1} s: {}", text.replace('\n', " "));
             }
             stories.push(answer["story"].clone());
         }

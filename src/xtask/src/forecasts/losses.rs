@@ -4,7 +4,10 @@ use super::{Lab, TIMEOUT, items};
 use crate::{Result, stage::Stage};
 use serde_json::Value;
 use std::{collections::BTreeSet, thread, time::Duration};
-use testkit::{lan::host_name, stack::trials::TWO_NODES};
+use testkit::{
+    cluster::{DEBIAN, Member, SYSTOLE, trials::TWO_NODES},
+    lan::host_name,
+};
 
 /// Time for which the predicted state must last. The cluster has noticed the loss and acted on it by then.
 const HOLD: Duration = Duration::from_secs(12);
@@ -20,31 +23,31 @@ const SIZED: &str = "property placement-strategy=utilization\nprimitive a NOTED 
     node 1: n1 utilization memory=4\nnode 2: n2 utilization memory=4";
 
 /// A cluster, and what the check must find.
-pub(super) struct Cluster {
+pub(super) struct Case {
     pub(super) name: &'static str,
-    pub(super) members: &'static str,
+    pub(super) members: &'static [Member],
     quorum: &'static str,
     configuration: &'static [&'static str],
     /// A part of the finding about its hidden weakness. Empty if it survives each loss.
     weakness: &'static str,
 }
 
-const fn cluster(
+const fn case(
     name: &'static str,
-    members: &'static str,
+    members: &'static [Member],
     configuration: &'static [&'static str],
     weakness: &'static str,
-) -> Cluster {
-    Cluster { name, members, quorum: "", configuration, weakness }
+) -> Case {
+    Case { name, members, quorum: "", configuration, weakness }
 }
 
-pub(super) const CLUSTERS: [Cluster; 10] = [
-    cluster("colocation", "rrr", &[POWER, SHOP], ""),
-    Cluster { quorum: TWO_NODES, ..cluster("two nodes", "aa", &[POWER, SHOP], "") },
-    cluster("promotion", "rar", &[POWER, REPLICATED], ""),
-    cluster(
+pub(super) const CASES: [Case; 10] = [
+    case("colocation", &[DEBIAN; 3], &[POWER, SHOP], ""),
+    Case { quorum: TWO_NODES, ..case("two nodes", &[SYSTOLE; 2], &[POWER, SHOP], "") },
+    case("promotion", &[DEBIAN, SYSTOLE, DEBIAN], &[POWER, REPLICATED], ""),
+    case(
         "groups and clones",
-        "aaa",
+        &[SYSTOLE; 3],
         &[
             POWER,
             "primitive a NOTED\nprimitive b NOTED\ngroup g a b\nprimitive fs NOTED\nclone all fs
@@ -52,32 +55,32 @@ pub(super) const CLUSTERS: [Cluster; 10] = [
         ],
         "",
     ),
-    Cluster {
+    Case {
         quorum: TWO_NODES,
-        ..cluster(
+        ..case(
             "levels",
-            "rr",
+            &[DEBIAN; 2],
             &[POWER, SHOP, "primitive other POWER pcmk_host_list=n9\nfencing_topology other power"],
             "",
         )
     },
-    cluster("capacity", "rrr", &[POWER, SIZED, "node 3: n3 utilization memory=4"], "short of capacity"),
-    cluster(
+    case("capacity", &[DEBIAN; 3], &[POWER, SIZED, "node 3: n3 utilization memory=4"], "short of capacity"),
+    case(
         "forgotten bans",
-        "ara",
+        &[SYSTOLE, DEBIAN, SYSTOLE],
         &[POWER, SHOP, "location old-1 db -inf: n2\nlocation old-2 web -inf: n3\nlocation home db 10: n1"],
         "old-",
     ),
-    cluster("no two_node", "rr", &[POWER, SHOP], "no quorum"),
-    cluster(
+    case("no two_node", &[DEBIAN; 2], &[POWER, SHOP], "no quorum"),
+    case(
         "misspelled node",
-        "aaa",
+        &[SYSTOLE; 3],
         &["primitive power POWER pcmk_host_list='nl n2 n3'", SHOP, "location home db 10: n1"],
         "can fence n1",
     ),
-    cluster(
+    case(
         "pinned promotion",
-        "rrr",
+        &[DEBIAN; 3],
         &[POWER, REPLICATED, "location pin dbs rule $role=Promoted -inf: #uname ne n1"],
         "pin",
     ),
@@ -89,7 +92,7 @@ type Placement = BTreeSet<(String, String, bool)>;
 /// Returns what runs on the hosts with power, according to the agents' own files.
 fn observe(lab: &Lab) -> Placement {
     let mut found = Placement::new();
-    for host in 0..lab.stack.size() {
+    for host in 0..lab.cluster.size() {
         let files = lab.shell(host, "cd /run/resource-agents; grep -sH . noted-* || true").unwrap_or_default();
         let states = files.lines().filter_map(|line| line.strip_prefix("noted-")?.split_once(':'));
         found.extend(states.map(|(id, state)| (id.to_owned(), host_name(host), state == "true")));
@@ -108,7 +111,7 @@ fn predict(mut placement: Placement, fault: &Value) -> Placement {
     placement
 }
 
-impl Cluster {
+impl Case {
     /// Starts the cluster anew, checks it, and cuts the power of one node.
     pub(super) fn compare(&self, host: usize, stage: &Stage) -> Result<()> {
         let lines: Vec<&str> = self.configuration.iter().flat_map(|part| part.lines()).map(str::trim).collect();
@@ -129,12 +132,12 @@ impl Cluster {
         }
         let predicted = (predict(before, fault), fault["fenced"].clone());
         let _ignored = std::fs::remove_file(&lab.calls); // the agents create it again
-        lab.stack.power_off(host);
+        lab.cluster.power_off(host);
         let state = || {
-            let fenced: BTreeSet<String> = lab.stack.power.power_cuts().into_iter().map(|cut| cut.host).collect();
+            let fenced: BTreeSet<String> = lab.cluster.power.power_cuts().into_iter().map(|cut| cut.host).collect();
             (observe(&lab), fenced.into_iter().collect::<Value>())
         };
-        let _ignored = lab.stack.wait_until(TIMEOUT.into(), "", |_| state() == predicted); // compared below
+        let _ignored = lab.cluster.wait_until(TIMEOUT.into(), "", |_| state() == predicted); // compared below
         thread::sleep(HOLD);
         let (actual, calls) = (state(), std::fs::read_to_string(&lab.calls).unwrap_or_default());
         let restarts = |(id, node, _): &&(String, String, bool)| calls.contains(&format!("stop {id} {node} "));

@@ -15,9 +15,8 @@ use crate::{
 use serde_json::Value;
 use std::{fs, os::unix::fs::PermissionsExt, path::PathBuf, thread, time::Duration};
 use testkit::{
-    cluster::conf::NetworkSettings,
+    cluster::{Cluster, DEBIAN, Member, SYSTOLE, conf::NetworkSettings, power::AGENT},
     lan::host_name,
-    stack::{Stack, power::AGENT},
 };
 
 /// The agent of Debian's that the trials' own replaces.
@@ -29,7 +28,7 @@ const WIDTH: usize = 3;
 
 /// A running cluster whose agents note their calls.
 struct Lab {
-    stack: Stack,
+    cluster: Cluster,
     /// The path of `cluster-status`.
     viewer: String,
     calls: PathBuf,
@@ -38,17 +37,17 @@ struct Lab {
 impl Lab {
     /// Starts a cluster, and loads a configuration in the syntax of crmsh. In it, `NOTED` stands for the agent, and `POWER` for
     /// the fence agent with the switch's address.
-    fn start(name: &str, (members, quorum): (&str, &str), configuration: &str, stage: &Stage) -> Result<Lab> {
+    fn start(name: &str, (members, quorum): (&[Member], &str), configuration: &str, stage: &Stage) -> Result<Lab> {
         let folder = layout::target()?.join("pacemaker/forecasts").join(name.replace(' ', "-"));
         let settings = NetworkSettings { token: 2000, ..NetworkSettings::KNET };
-        let mut stack = hosts::start_hosts_in(&folder, members, settings, quorum, stage)?;
+        let mut cluster = hosts::start(&folder, members, settings, quorum, stage)?;
         let (agent, calls) = (folder.join("agent"), folder.join("calls"));
         fs::write(&agent, include_str!("agent").replace("@CALLS@", &calls.to_string_lossy()))
             .and_then(|()| fs::set_permissions(&agent, fs::Permissions::from_mode(0o755)))
-            .and_then(|()| (0..members.len()).try_for_each(|host| stack.replace(host, &agent, AGENT_PATH)))
             .map_err(|error| format!("{}: {error}", agent.display()))?;
-        stack.start_all()?;
-        let lab = Lab { stack, viewer: stage.program(VIEWER).to_string_lossy().into_owned(), calls };
+        (0..members.len()).try_for_each(|host| cluster.replace(host, &agent, AGENT_PATH))?;
+        cluster.start_all()?;
+        let lab = Lab { cluster, viewer: stage.program(VIEWER).to_string_lossy().into_owned(), calls };
         lab.shell(0, &format!("crm --force configure load update - <<'END'\n{configuration}\nEND"))?;
         lab.settle(0)?;
         Ok(lab)
@@ -56,10 +55,10 @@ impl Lab {
 
     /// Runs a script on a host, with the same abbreviations as in configurations.
     fn shell(&self, host: usize, script: &str) -> Result<String> {
-        let switch = self.stack.power.address;
+        let switch = self.cluster.power.address;
         let power = format!("stonith:{AGENT} params ip={} ipport={}", switch.ip(), switch.port());
         let script = script.replace("NOTED", "ocf:pacemaker:Stateful").replace("POWER", &power);
-        self.stack.run_checked(host, TIMEOUT, &["sh", "-ec", &script])
+        self.cluster.run_checked(host, TIMEOUT, &["sh", "-ec", &script])
     }
 
     /// Waits until the cluster has nothing to do.
@@ -86,25 +85,27 @@ fn items(value: &Value) -> &[Value] {
 }
 
 /// Compares the journal with ten incidents, on Systole's daemons and on Debian's.
-pub(crate) fn run_incidents(stage: &Stage, tally: &mut Tally) {
-    let job = |members: &'static str| {
-        (format!("the journal has ten incidents of {members}"), incidents::compare(members, stage))
-    };
-    pool::run(vec!["aaa", "rrr"], WIDTH, job, |(name, outcome)| tally.record(&name, outcome));
+pub(crate) fn run_incidents(stage: &Stage) -> Result<()> {
+    let job = |member| (format!("the journal has ten incidents of {member}"), incidents::compare(&[member; 3], stage));
+    let mut tally = Tally::default();
+    pool::run(vec![SYSTOLE, DEBIAN], WIDTH, job, |(name, outcome)| tally.record(&name, outcome));
+    tally.print_summary()
 }
 
 /// Runs all comparisons, and counts each cluster as a test.
-pub(crate) fn run(stage: &Stage, tally: &mut Tally) {
+pub(crate) fn run(stage: &Stage) -> Result<()> {
     type Job<'a> = Box<dyn FnOnce() -> (String, Result<()>) + Send + 'a>;
     let mut jobs: Vec<Job<'_>> = vec![
         Box::new(|| ("preview lists the calls that follow".to_owned(), changes::compare(stage))),
         Box::new(|| ("why names the causes".to_owned(), causes::compare(stage))),
     ];
-    for cluster in &losses::CLUSTERS {
-        for host in 0..cluster.members.len() {
-            let name = format!("check: {} without {}", cluster.name, host_name(host));
-            jobs.push(Box::new(move || (name, cluster.compare(host, stage))));
+    for case in &losses::CASES {
+        for host in 0..case.members.len() {
+            let name = format!("check: {} without {}", case.name, host_name(host));
+            jobs.push(Box::new(move || (name, case.compare(host, stage))));
         }
     }
+    let mut tally = Tally::default();
     pool::run(jobs, WIDTH, |job| job(), |(name, outcome)| tally.record(&name, outcome));
+    tally.print_summary()
 }

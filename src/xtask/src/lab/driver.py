@@ -61,7 +61,7 @@ class Judge(Logger):
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("test", help="the test; ComponentFail is followed by a hyphen and the daemon to kill")
-    parser.add_argument("members", help="a letter for each node: a for Systole, r for the reference")
+    parser.add_argument("members", help="systole or debian for each node, with commas between them")
     parser.add_argument("seed")
     parser.add_argument("switch", help="address and port of the power switch")
     return parser.parse_args()
@@ -104,7 +104,7 @@ def run_test(scenario: Sequence, test: CTSTest, daemon: str, members: str) -> bo
     node = next(filter(manager.is_node_dc, NODES)) if daemon == "pacemaker-schedulerd" else manager.Env.RandomNode()
     manager.Env.RandomNode = lambda: node
     if daemon:
-        choose_daemon(test, daemon, members[NODES.index(node)] == "a")
+        choose_daemon(test, daemon, members.split(",")[NODES.index(node)] == "systole")
     rounds = ROUNDS.get(test.name, 1)
     for number in range(rounds):
         scenario.run_test(test, number + 1)

@@ -18,9 +18,8 @@ use std::{
     time::{Duration, Instant, SystemTime},
 };
 use testkit::{
-    cluster::{conf::NetworkSettings, ring::Build},
+    cluster::{Cluster, DEBIAN, Member, Members, SYSTOLE, conf::NetworkSettings, describe},
     lan,
-    stack::Stack,
 };
 
 /// The lab's tests, the slow ones first. `ComponentFail` runs once for each daemon.
@@ -81,18 +80,17 @@ pub(crate) struct Choice {
     /// Run only the tests whose names begin with one of these texts, such as `Remote,Flip`.
     #[arg(long, default_value = "")]
     only: String,
-    /// The three nodes: `a` with all of Systole's daemons, `r` with the reference.
-    #[arg(long, default_value = "aaa")]
-    members: String,
+    /// The three members, each `systole` or `debian`.
+    #[arg(long, default_value = "systole,systole,systole")]
+    members: Members,
     /// Determines the lab's random choices: nodes, resources and fencing levels. By default, each run has another seed.
     #[arg(long)]
     seed: Option<u64>,
     /// Number of clusters that run at the same time; by default, three for two processors.
     #[arg(long)]
     clusters: Option<usize>,
-    /// Use the staged files without building them again.
-    #[arg(long)]
-    staged: bool,
+    #[command(flatten)]
+    build: stage::Choice,
 }
 
 /// The result of a test.
@@ -107,8 +105,7 @@ enum Verdict {
 /// What all tests of a run share.
 struct Lab<'a> {
     stage: Stage,
-    members: &'a str,
-    builds: Vec<Build>,
+    members: &'a [Member],
     seed: u64,
     /// The folder with the lab's modules and programs, and with a folder of logs for each test.
     folder: PathBuf,
@@ -122,7 +119,7 @@ pub(crate) fn lab(choice: &Choice) -> Result<()> {
         return Err(format!("no test's name begins with `{}`; there are {}", choice.only, TESTS.join(", ")));
     }
     let lab = Lab::prepare(choice)?;
-    println!("{}: seed {}, logs in {}", lab.members, lab.seed, lab.folder.display());
+    println!("{}: seed {}, logs in {}", describe(lab.members), lab.seed, lab.folder.display());
     let (mut passed, mut failed, mut skipped) = (0, 0, 0);
     let clusters = choice.clusters.unwrap_or(pool::processors() * 3 / 2).max(1);
     let run_timed = |test| {
@@ -159,44 +156,43 @@ fn node_name(host: usize) -> String {
 }
 
 /// Returns the folder of a host's first process in `/proc`.
-fn process_folder(stack: &Stack, host: usize) -> io::Result<PathBuf> {
-    Ok(stack.lan().host(host)?.path("").with_file_name(""))
+fn process_folder(cluster: &Cluster, host: usize) -> io::Result<PathBuf> {
+    Ok(cluster.lan().host(host)?.path("").with_file_name(""))
 }
 
 impl Lab<'_> {
     /// Installs the packages, builds Systole, and makes the lab from pacemaker's sources.
     fn prepare(choice: &Choice) -> Result<Lab<'_>> {
-        let members = choice.members.as_str();
-        if members.len() != 3 || members.contains(|letter| !"ar".contains(letter)) {
-            return Err(format!("--members {members}: expected three letters, each `a` or `r`"));
+        let members = &choice.members[..];
+        if members.len() != 3 || members.iter().any(|member| ![SYSTOLE, DEBIAN].contains(member)) {
+            return Err("the lab needs three members, each `systole` or `debian`".to_owned());
         }
         packages::for_lab()?;
         if let Some(reason) = lan::skip_reason() {
             return Err(reason);
         }
-        let stage = if choice.staged { Stage::for_release()? } else { stage::build_and_stage()? };
-        let builds = crate::builds::for_hosts(members, &stage)?;
+        let stage = choice.build.stage()?;
         let target = layout::target()?;
-        let folder = target.join("lab").join(members);
+        let folder = target.join("lab").join(describe(members).replace(',', "_"));
         let mut prepare = Command::new("sh");
         prepare.arg(scripts().join("prepare.sh")).arg(packages::pacemaker_source()?);
         run::run(prepare.arg(target.join("debian")).arg(folder.join("tools")))?;
         let seed = choice.seed.unwrap_or_else(|| SystemTime::UNIX_EPOCH.elapsed().map_or(0, |time| time.as_secs()));
-        Ok(Lab { stage, members, builds, seed, folder })
+        Ok(Lab { stage, members, seed, folder })
     }
 
     /// Runs a test on a new cluster. Fails if the cluster can't be set up.
     fn run_test(&self, test: &str) -> Result<Verdict> {
         let folder = self.folder.join(test);
-        let mut stack = hosts::start_hosts_in(&folder, self.members, NETWORK, "", &self.stage)?;
-        self.install(&mut stack, &folder).map_err(|error| format!("can't install the lab: {error}"))?;
-        (0..stack.size()).try_for_each(|host| self.boot(&mut stack, host, &folder))?;
-        let mut driver = self.start_driver(&stack, test, &folder).map_err(|error| format!("driver.py: {error}"))?;
-        let status = self.supervise(&mut stack, &mut driver, &folder);
+        let mut cluster = hosts::start(&folder, self.members, NETWORK, "", &self.stage)?;
+        self.install(&mut cluster, &folder).map_err(|error| format!("can't install the lab: {error}"))?;
+        (0..cluster.size()).try_for_each(|host| self.boot(&mut cluster, host, &folder))?;
+        let mut driver = self.start_driver(&cluster, test, &folder).map_err(|error| format!("driver.py: {error}"))?;
+        let status = self.supervise(&mut cluster, &mut driver, &folder);
         let _ignored = driver.kill(); // it has usually ended
         let _ignored = driver.wait(); // its status is known, or of no use
         let problems = fs::read_to_string(folder.join("problems")).unwrap_or_default();
-        let cuts = stack.power.power_cuts().into_iter().filter(|cut| cut.was_on);
+        let cuts = cluster.power.power_cuts().into_iter().filter(|cut| cut.was_on);
         Ok(match status.map(|status| status.code()) {
             Ok(Some(0)) => Verdict::Passed(cuts.map(|cut| cut.host.replace('n', "node")).collect()),
             Ok(Some(SKIPPED)) => Verdict::Skipped,
@@ -207,60 +203,60 @@ impl Lab<'_> {
 
     /// Writes a cluster's `hosts` file, and adds the lab's programs to the members' `/usr/sbin`. They have the first member's
     /// `pacemaker-remoted`. Leaves the members off.
-    fn install(&self, stack: &mut Stack, folder: &Path) -> io::Result<()> {
-        let client = stack.client();
+    fn install(&self, cluster: &mut Cluster, folder: &Path) -> io::Result<()> {
+        let client = cluster.client();
         let mut names = format!("127.0.0.1 localhost\n{} {}\n", lan::address(client, 0), lan::host_name(client));
-        for host in 0..stack.size() {
-            stack.power_off(host);
+        for host in 0..cluster.size() {
+            cluster.power_off(host);
             let _ignored = writeln!(names, "{} {}", lan::address(host, 0), node_name(host)); // can't fail
         }
         for program in fs::read_dir(self.folder.join("tools/sbin"))? {
             let program = program?;
             fs::copy(program.path(), folder.join("agents").join(program.file_name()))?;
         }
-        if self.members.starts_with('a') {
+        if self.members.starts_with(&[SYSTOLE]) {
             fs::copy(self.stage.program(layout::REMOTE_DAEMON), folder.join("agents").join(layout::REMOTE_DAEMON))?;
         }
         fs::write(folder.join("hosts"), names)
     }
 
     /// Boots a member without starting its cluster software, and makes it known to `enter`.
-    fn boot(&self, stack: &mut Stack, host: usize, folder: &Path) -> Result<()> {
+    fn boot(&self, cluster: &mut Cluster, host: usize, folder: &Path) -> Result<()> {
         let name = node_name(host);
-        let describe = |error: io::Error| format!("can't boot {name}: {error}");
-        stack.restore_power(host).map_err(describe)?;
-        let paths = [&scripts().join("boot.sh"), folder, &self.folder.join("tools"), &self.builds[host].daemon];
-        let [script, cluster, tools, corosync] = paths.map(|path| path.display().to_string());
-        stack.run_checked(host, BOOT_TIMEOUT, &["sh", &script, &name, &cluster, &tools, &corosync])?;
-        let process = process_folder(stack, host).map_err(describe)?;
-        fs::write(folder.join(format!("{name}.process")), format!("{}\n", process.display())).map_err(describe)
+        let failed = |error: io::Error| format!("can't boot {name}: {error}");
+        cluster.restore_power(host)?;
+        let paths = [&scripts().join("boot.sh"), folder, &self.folder.join("tools"), &cluster.builds()[host].daemon];
+        let [script, logs, tools, corosync] = paths.map(|path| path.display().to_string());
+        cluster.run_checked(host, BOOT_TIMEOUT, &["sh", &script, &name, &logs, &tools, &corosync])?;
+        let process = process_folder(cluster, host).map_err(failed)?;
+        fs::write(folder.join(format!("{name}.process")), format!("{}\n", process.display())).map_err(failed)
     }
 
     /// Starts the driver in the client's network. It keeps this machine's processes, through which it enters the members.
-    fn start_driver(&self, stack: &Stack, test: &str, folder: &Path) -> io::Result<Child> {
-        let client = process_folder(stack, stack.client())?;
+    fn start_driver(&self, cluster: &Cluster, test: &str, folder: &Path) -> io::Result<Child> {
+        let client = process_folder(cluster, cluster.client())?;
         let problems = File::create(folder.join("problems"))?;
         let mut command = Command::new("nsenter");
         command.args(["net", "uts"].map(|kind| format!("--{kind}={}", client.join("ns").join(kind).display())));
         command.args(["unshare", "--mount", "sh", "-c", WITH_HOST_NAMES]).arg(folder.join("hosts"));
         command.args(["/usr/bin/python3", "-B"]).arg(scripts().join("driver.py"));
-        command.args([test, self.members, &self.seed.to_string(), &stack.power.address.to_string()]);
+        command.args([test, &describe(self.members), &self.seed.to_string(), &cluster.power.address.to_string()]);
         command.env("PYTHONPATH", self.folder.join("tools")).env("TZ", "UTC").current_dir(folder);
         command.stdin(Stdio::null()).stdout(problems.try_clone()?).stderr(problems).spawn()
     }
 
     /// Waits for the driver's end, and boots fenced members meanwhile. Fails after [`TIMEOUT`].
-    fn supervise(&self, stack: &mut Stack, driver: &mut Child, folder: &Path) -> Result<ExitStatus> {
+    fn supervise(&self, cluster: &mut Cluster, driver: &mut Child, folder: &Path) -> Result<ExitStatus> {
         let until = Instant::now() + TIMEOUT;
         while Instant::now() < until {
             if let Some(status) = driver.try_wait().map_err(|error| error.to_string())? {
                 return Ok(status);
             }
-            if let Some(host) = (0..stack.size()).find(|host| !stack.has_power(*host)) {
+            if let Some(host) = (0..cluster.size()).find(|host| !cluster.has_power(*host)) {
                 thread::sleep(BOOT_TIME);
-                let booted = self.boot(stack, host, folder);
+                let booted = self.boot(cluster, host, folder);
                 // it may have been fenced again while it booted
-                if stack.has_power(host) {
+                if cluster.has_power(host) {
                     booted?;
                 }
             }

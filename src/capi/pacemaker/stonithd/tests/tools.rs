@@ -3,10 +3,10 @@
 
 use std::{ffi::OsStr, os::unix::fs::symlink, path::Path, process::Stdio, thread};
 use testkit::{
+    cluster::trials::{CIB_MANAGER_PATH, FENCER_PATH},
     host::Host,
     library::{Folder, assert_same_lines, build_library, compile},
     pacemaker::{self, Running},
-    stack::trials::{CIB_MANAGER_PATH, FENCER_PATH},
 };
 
 const SESSION: &str = include_str!("session.sh");
@@ -16,20 +16,20 @@ const TOOLS: [&str; 5] =
 const AGENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../../capi-tests/stonithd/host.sh");
 
 /// A host with a fencer and what it needs.
-struct Cluster {
+struct FencerHost {
     host: Host,
     _daemons: [Running; 3],
 }
 
 /// Starts a host, or returns `None` with a message if this machine cannot run one.
-fn cluster(test: &str) -> Option<Cluster> {
+fn cluster(test: &str) -> Option<FencerHost> {
     let host = pacemaker::host(test, &TOOLS, &[])?;
     pacemaker::prepare(&host, &format!("sh {AGENTS}")).expect("agents");
     let corosync = pacemaker::corosync(&host, "/usr/sbin/corosync").expect("corosync");
     let manager = pacemaker::cib_manager(&host, CIB_MANAGER_PATH, Stdio::null()).expect("a CIB manager");
     pacemaker::await_changes(&host).expect("changes of the CIB");
     let fencer = pacemaker::fencer(&host, FENCER_PATH, &[]).expect("a fencer");
-    Some(Cluster { host, _daemons: [corosync, manager, fencer] })
+    Some(FencerHost { host, _daemons: [corosync, manager, fencer] })
 }
 
 fn run(host: &Host, libraries: Option<&Folder>, command: &[&str]) -> String {

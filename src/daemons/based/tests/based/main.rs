@@ -11,7 +11,8 @@ use std::fs;
 use std::process::Stdio;
 use std::time::Instant;
 use testkit::host::Host;
-use testkit::pacemaker::{self, POLL_INTERVAL, Running, TIMEOUT, shell};
+use testkit::pacemaker::{self, Running, TIMEOUT, shell};
+use testkit::waiting::poll;
 
 const SYSTOLE: &str = env!("CARGO_BIN_EXE_pacemaker-based");
 const REFERENCE: &str = "/usr/lib/pacemaker/pacemaker-based";
@@ -77,12 +78,8 @@ fn session(host: &Host) -> String {
 
 /// Waits until a file of the host has a text.
 fn await_text(host: &Host, path: &str, text: &str) {
-    let until = Instant::now() + TIMEOUT;
     let content = || fs::read_to_string(host.path(path)).unwrap_or_default();
-    while !content().contains(text) {
-        assert!(Instant::now() < until, "{path} has no {text}: {}", content());
-        std::thread::sleep(POLL_INTERVAL);
-    }
+    assert!(poll(TIMEOUT, || content().contains(text).then_some(())).is_some(), "{path} has no {text}: {}", content());
 }
 
 /// Waits for the last CIB of the session, which is empty, and returns it from the disk.

@@ -1,11 +1,11 @@
 //! The C programs beside this file print the same with Debian's libraries and headers as with Systole's.
 
 use std::{path::Path, process::Command};
-use test_heartbeat::{Cluster, Origin};
+use test_heartbeat::{HeartbeatHosts, Origin};
 use testkit::{library::assert_same_lines, needs};
 
 /// Compiles the program of a library, and returns its path.
-fn compile(cluster: &Cluster, library: &str, headers: Origin) -> String {
+fn compile(cluster: &HeartbeatHosts, library: &str, headers: Origin) -> String {
     let package = Path::new(env!("CARGO_MANIFEST_DIR"));
     let program = cluster.shared().join(format!("{library}-{headers:?}"));
     let mut cc = Command::new("cc");
@@ -23,7 +23,7 @@ fn compare(library: &str, expected: &str) {
     if !needs::has_files(&["/usr/include/ocf/oc_event.h"], "libheartbeat2-dev") {
         return;
     }
-    let Some(cluster) = Cluster::boot(1, 1) else { return };
+    let Some(cluster) = HeartbeatHosts::boot(1, 1) else { return };
     let programs = [Origin::Debian, Origin::Systole].map(|headers| compile(&cluster, library, headers));
     let reference = cluster.output(0, &programs[0]);
     assert!(reference.contains(expected), "{reference}");

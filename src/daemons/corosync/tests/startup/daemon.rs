@@ -5,7 +5,9 @@ use nix::unistd::Pid;
 use std::fs::File;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use testkit::waiting::poll;
+pub(crate) use testkit::waiting::wait_until;
 
 pub(crate) const BINARY: &str = env!("CARGO_BIN_EXE_corosync");
 pub(crate) const CONF: &str = "/etc/corosync/corosync.conf";
@@ -14,7 +16,6 @@ pub(crate) const READY: &str = "Completed service synchronization, ready to prov
 
 /// Maximum duration of one step, on a busy host too.
 const TIMEOUT: Duration = Duration::from_secs(10);
-const PAUSE: Duration = Duration::from_millis(20);
 
 /// The configuration of a one-node cluster, with lines added to its sections.
 #[derive(Clone, Copy, Default)]
@@ -91,12 +92,10 @@ impl Daemon {
     /// Waits until the output contains `message`. Panics if the daemon ends before.
     #[track_caller]
     pub(crate) fn wait_for(&mut self, message: &str) {
-        let since = Instant::now();
-        while !self.output().contains(message) {
-            let ended = self.child.try_wait().expect("its state");
-            assert!(ended.is_none() && since.elapsed() < TIMEOUT, "no {message:?} ({ended:?}):\n{}", self.output());
-            std::thread::sleep(PAUSE);
-        }
+        poll(TIMEOUT, || {
+            (self.output().contains(message) || self.child.try_wait().expect("its state").is_some()).then_some(())
+        });
+        assert!(self.output().contains(message), "no {message:?} ({:?}):\n{}", self.child.try_wait(), self.output());
     }
 
     #[track_caller]
@@ -123,22 +122,4 @@ pub(crate) fn run(arguments: &[&str]) -> Outcome {
 
 pub(crate) fn send(pid: u32, signal: Signal) {
     kill(Pid::from_raw(pid.try_into().expect("a pid")), signal).expect("a signal sent");
-}
-
-#[track_caller]
-pub(crate) fn wait_until(what: &str, mut done: impl FnMut() -> bool) {
-    let since = Instant::now();
-    while !done() {
-        assert!(since.elapsed() < TIMEOUT, "waited too long for {what}");
-        std::thread::sleep(PAUSE);
-    }
-}
-
-/// Returns the names in a directory, sorted.
-pub(crate) fn names(directory: &str) -> Vec<String> {
-    let entries = std::fs::read_dir(directory).expect("a directory");
-    let mut names: Vec<_> =
-        entries.map(|entry| entry.expect("an entry").file_name().to_string_lossy().into_owned()).collect();
-    names.sort();
-    names
 }

@@ -1,7 +1,7 @@
 //! The daemon as administrators handle it: its files, reloads, child programs and crashes.
 
 use crate::pair::{CALLS, HOME, ON_N2, Pair, TIMES, for_each};
-use test_heartbeat::{Cluster, HEARTBEAT, LOG, Origin, ha_cf};
+use test_heartbeat::{HEARTBEAT, HeartbeatHosts, LOG, Origin, ha_cf};
 use testkit::waiting::wait_until;
 
 const SETTINGS: &str = "bcast e0\nauto_failback on";
@@ -60,7 +60,7 @@ fn reloads_in_quick_succession_move_no_group_and_lose_no_stop() {
 fn a_stop_at_the_last_moment_of_a_reload_is_carried_out() {
     // The daemon finds the signal and the end of its last child at once. Chance decides which it handles first.
     for_each(0..4, |_| {
-        let Some(cluster) = Cluster::boot(1, 1) else { return };
+        let Some(cluster) = HeartbeatHosts::boot(1, 1) else { return };
         let child = "#!/bin/sh\ntrap 'mkdir /run/once && kill -STOP $PPID; exit' TERM\nsleep 1000 & wait\n";
         cluster.write(0, "/usr/bin/freezer", child, 0o755);
         cluster.configure(&format!("{}{SETTINGS}\nrespawn root /usr/bin/freezer\n", ha_cf(1)), "");
@@ -105,7 +105,7 @@ fn a_mistake_in_the_files_is_named_with_its_line() {
 }
 
 /// Starts a daemon with further lines in ha.cf. Returns whether it runs, or else has refused them.
-fn accepts(cluster: &Cluster, host: usize, origin: Origin, lines: &str) -> bool {
+fn accepts(cluster: &HeartbeatHosts, host: usize, origin: Origin, lines: &str) -> bool {
     let ha_cf = format!("{}{TIMES}{SETTINGS}\n{lines}\n", ha_cf(2));
     cluster.write(host, "/etc/ha.d/ha.cf", &ha_cf, 0o644);
     cluster.select_program(host, HEARTBEAT, origin);

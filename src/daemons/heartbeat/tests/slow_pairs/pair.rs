@@ -1,6 +1,6 @@
 //! Two hosts whose groups consist of recording agents: `a1 a2` prefers n1, and `b1` prefers n2.
 
-use test_heartbeat::{Cluster, Origin, ha_cf};
+use test_heartbeat::{HeartbeatHosts, Origin, ha_cf};
 use testkit::waiting::wait_until;
 
 pub(crate) const HARESOURCES: &str = "n1 Record::a1 Record::a2\nn2 Record::b1\n";
@@ -14,14 +14,14 @@ pub(crate) const ON_N1: Placement = ["a1 a2 b1", ""];
 pub(crate) const ON_N2: Placement = ["", "a1 a2 b1"];
 
 pub(crate) struct Pair {
-    pub(crate) cluster: Cluster,
+    pub(crate) cluster: HeartbeatHosts,
     pub(crate) origins: Vec<Origin>,
 }
 
 impl Pair {
     /// Boots hosts such as `ro`, with further lines for ha.cf. Returns `None` if the test must be skipped.
     pub(crate) fn boot(letters: &str, settings: &str) -> Option<Pair> {
-        let cluster = Cluster::boot(2, 2)?;
+        let cluster = HeartbeatHosts::boot(2, 2)?;
         let settings = settings.replace("SHARED", &cluster.shared().to_string_lossy());
         cluster.configure(&format!("{}{TIMES}{settings}\n", ha_cf(2)), HARESOURCES);
         for host in 0..2 {

@@ -5,7 +5,7 @@ use ais_sim::requests::name;
 use core_ais_messages::amf::{self, ClusterRequest, HaState};
 use core_ais_messages::{Reply, Request};
 use std::fs;
-use test_ais::{Build, Cluster};
+use test_ais::{Ais, Build};
 use testkit::pacemaker::{prepare, shell};
 use testkit::waiting::wait_until;
 
@@ -33,13 +33,13 @@ fn promotable(primitive: &str) -> String {
 }
 
 /// Runs cibadmin with these options and this XML.
-fn change(cluster: &Cluster, options: &str, xml: &str) {
+fn change(cluster: &Ais, options: &str, xml: &str) {
     cluster.host(0).write("/run/cib.xml", xml).unwrap();
     let command = format!("cibadmin {options} --xml-file /run/cib.xml");
-    wait_until("the CIB is changed", || shell(cluster.host(0), &command).success());
+    wait_until("the CIB is changed", || shell(&cluster.host(0), &command).success());
 }
 
-fn callbacks(cluster: &Cluster, host: usize) -> String {
+fn callbacks(cluster: &Ais, host: usize) -> String {
     fs::read_to_string(cluster.host(host).path(CALLBACKS)).unwrap_or_default()
 }
 
@@ -52,7 +52,7 @@ fn ask(request: ClusterRequest) -> Request {
 }
 
 /// Waits until one of the hosts is active and the others are standby. Returns the active one, and removes it from the list.
-fn take_active(cluster: &Cluster, hosts: &mut Vec<usize>) -> usize {
+fn take_active(cluster: &Ais, hosts: &mut Vec<usize>) -> usize {
     let mut session = Session::open(cluster, hosts[0], &[]);
     let mut has_state = |host, state| {
         session.call(ask(ClusterRequest::HaState { component: name(&component(host)), csi: name("safCsi=app") }))
@@ -65,7 +65,7 @@ fn take_active(cluster: &Cluster, hosts: &mut Vec<usize>) -> usize {
     hosts.remove(0)
 }
 
-pub(crate) fn trial(cluster: &mut Cluster, build: &Build) {
+pub(crate) fn trial(cluster: &mut Ais, build: &Build) {
     // The agent is slow to report a failure, so that pacemaker first acts on all else that it has changed.
     let program = build.aisd().with_file_name("amf");
     let agent = format!("#!/bin/sh\n'{}' \"$@\"\ncode=$?\n[ $code != 9 ] || sleep 3\nexit $code\n", program.display());
@@ -73,7 +73,7 @@ pub(crate) fn trial(cluster: &mut Cluster, build: &Build) {
     let mut hosts = vec![0, 1, 2];
     for &host in &hosts {
         cluster.host(host).write("/run/amf", &agent).unwrap();
-        prepare(cluster.host(host), install).unwrap();
+        prepare(&cluster.host(host), install).unwrap();
         cluster.spawn(host, "env".as_ref(), &["PCMK_stderr=yes", PACEMAKER]);
     }
     let app = primitive(compile(build, "component").to_str().unwrap());
@@ -81,14 +81,14 @@ pub(crate) fn trial(cluster: &mut Cluster, build: &Build) {
     change(cluster, "--modify", &start);
 
     // The instance that ran before there was a clone must become a candidate, too.
-    wait_until("the component runs", || shell(cluster.host(0), "crm_resource -QW -r app | grep n").success());
+    wait_until("the component runs", || shell(&cluster.host(0), "crm_resource -QW -r app | grep n").success());
     change(cluster, "--replace -o resources", &format!("<resources>{}</resources>", promotable(&app)));
     let first = take_active(cluster, &mut hosts);
     assert!(callbacks(cluster, first).contains("standby\nactive\n"));
     let count_scores = "[ $(attrd_updater -QAn master-app | grep -cE 'value=\"(5|10)\"') = 3 ]";
-    wait_until("each instance has a score", || shell(cluster.host(0), count_scores).success());
+    wait_until("each instance has a score", || shell(&cluster.host(0), count_scores).success());
 
-    cluster.lan.power_off(first);
+    cluster.hosts.power_off(first);
     let second = take_active(cluster, &mut hosts);
     assert!(callbacks(cluster, second).contains("standby\nactive\n"));
 

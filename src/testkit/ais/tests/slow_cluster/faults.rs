@@ -6,7 +6,7 @@ use core_ais_messages::{Change, Error, Event, Mode, Outcome, Reply, Request, TIM
 use std::path::Path;
 use std::sync::Arc;
 use std::thread;
-use test_ais::{Build, Cluster};
+use test_ais::{Ais, Build};
 use testkit::waiting::wait_until;
 
 const GRANTED: Outcome = Ok(Reply::Lock(lck::Status::Granted));
@@ -17,7 +17,7 @@ fn repeats() -> u32 {
 }
 
 /// Runs a program on the first hosts at once, each with its own arguments.
-fn run_together(cluster: &Cluster, program: &Path, arguments: &[&[&str]]) {
+fn run_together(cluster: &Ais, program: &Path, arguments: &[&[&str]]) {
     thread::scope(|scope| {
         for (host, arguments) in arguments.iter().enumerate() {
             scope.spawn(move || cluster.run(host, program, arguments));
@@ -25,7 +25,7 @@ fn run_together(cluster: &Cluster, program: &Path, arguments: &[&[&str]]) {
     });
 }
 
-fn track_nodes(cluster: &Cluster) -> Session {
+fn track_nodes(cluster: &Ais) -> Session {
     Session::open(cluster, 1, &[Request::Clm(clm::Request::Track(CHANGES))])
 }
 
@@ -41,7 +41,7 @@ fn await_change(tracker: &mut Session, wanted: Change) {
     );
 }
 
-pub(crate) fn objects_are_shared(cluster: &Cluster) {
+pub(crate) fn objects_are_shared(cluster: &Ais) {
     for (text, other, errors) in
         [("equal", ROOMY, &[][..]), ("unequal", ckpt::Attributes { max_sections: 9, ..ROOMY }, &[Error::Exist])]
     {
@@ -55,14 +55,14 @@ pub(crate) fn objects_are_shared(cluster: &Cluster) {
     assert_eq!(Session::open(cluster, 2, &[]).call(open_queue(HANDLE, "busy", 9, 0)), Err(Error::Busy));
 }
 
-pub(crate) fn writes_precede_later_cpg_messages(cluster: &Cluster, build: &Build) {
+pub(crate) fn writes_precede_later_cpg_messages(cluster: &Ais, build: &Build) {
     let program = compile(build, "order");
     for _ in 0..repeats() {
         run_together(cluster, &program, &[&["writer", "1000"], &["reader", "1000"]]);
     }
 }
 
-pub(crate) fn killed_holders_cause_no_double_grant(cluster: &Cluster, build: &Build) {
+pub(crate) fn killed_holders_cause_no_double_grant(cluster: &Ais, build: &Build) {
     let program = compile(build, "holders");
     for part in 0..repeats() {
         let counters = build.folder().join(format!("counters{part}"));
@@ -71,7 +71,7 @@ pub(crate) fn killed_holders_cause_no_double_grant(cluster: &Cluster, build: &Bu
 }
 
 /// The minority has the lowest node id and the latest write. On a busy machine, the majority's ring may break, too.
-pub(crate) fn the_majority_wins(cluster: &Cluster) {
+pub(crate) fn the_majority_wins(cluster: &Ais) {
     let opens = [open_checkpoint("split", Some(ROOMY)), open_resource(HANDLE, "split")];
     let [mut holder, mut neighbour, mut majority, mut third] =
         [0, 0, 1, 2].map(|host| Session::open(cluster, host, &opens));
@@ -80,7 +80,7 @@ pub(crate) fn the_majority_wins(cluster: &Cluster) {
     assert_eq!(holder.call(lock(1, EXCLUSIVE)), GRANTED);
     neighbour.begin(Mode::Wait, lock(1, EXCLUSIVE)).unwrap();
 
-    cluster.lan.split(&[0]);
+    cluster.hosts.lan().split(&[0]);
     wait_until("the majority has the lock", || majority.call(lock(1, EXCLUSIVE)) == GRANTED);
     assert_eq!(neighbour.finish(), Err(Error::TryAgain));
     assert_eq!(holder.call(unlock(1)), Err(Error::BadHandle));
@@ -91,7 +91,7 @@ pub(crate) fn the_majority_wins(cluster: &Cluster) {
     holder.call(overwrite("s", "minority")).unwrap();
     Session::open(cluster, 0, &[open_checkpoint("aside", Some(ROOMY)), create_section("s", "kept")]);
 
-    cluster.lan.heal_all();
+    cluster.hosts.lan().heal_all();
     for session in [&mut holder, &mut majority, &mut third] {
         wait_until("each node has the majority's value", || session.read("s") == b"majority");
     }
@@ -104,17 +104,17 @@ pub(crate) fn the_majority_wins(cluster: &Cluster) {
     }
 }
 
-pub(crate) fn a_power_loss_closes_handles(cluster: &mut Cluster) {
+pub(crate) fn a_power_loss_closes_handles(cluster: &mut Ais) {
     let _user =
         Session::open(cluster, 0, &[open_checkpoint("brief", Some(ckpt::Attributes { retention: 0, ..ROOMY }))]);
     Session::open(cluster, 1, &[open_checkpoint("brief", None), Request::Finalize]);
     let mut tracker = track_nodes(cluster);
-    cluster.lan.power_off(0);
+    cluster.hosts.power_off(0);
     await_change(&mut tracker, Change::Removed);
     assert_eq!(tracker.call(open_checkpoint("brief", None)), Err(Error::NotExist));
 }
 
-pub(crate) fn a_joiner_gets_16_mb_while_writers_go_on(cluster: &mut Cluster) {
+pub(crate) fn a_joiner_gets_16_mb_while_writers_go_on(cluster: &mut Ais) {
     let large: Vec<u8> = (0..2_u64 << 20).flat_map(u64::to_le_bytes).collect();
     Session::open(cluster, 1, &[open_checkpoint("large", Some(ROOMY)), create_section("large", large.clone())]);
     let mut tracker = track_nodes(cluster);
@@ -125,10 +125,9 @@ pub(crate) fn a_joiner_gets_16_mb_while_writers_go_on(cluster: &mut Cluster) {
         let write = move |number| session.call(create_section(&format!("{host}-{number}"), "data")).unwrap();
         thread::spawn(move || (0..u32::MAX).map(write).take_while(|_| joining.strong_count() > 0).count() + 1)
     });
-    cluster.lan.power_on(0, testkit::lan::Disk::Kept).unwrap();
-    cluster.start_corosync(0);
+    cluster.hosts.restore_power(0).unwrap();
+    cluster.hosts.start_corosync(0).unwrap();
     await_change(&mut tracker, Change::Added);
-    cluster.await_members(0, 3);
     cluster.start_aisd(0);
     // timeout 0 waits for the transfer
     let mut joiner = Session::open(cluster, 0, &[open_checkpoint("large", None)]);

@@ -6,7 +6,7 @@ mod faults;
 mod session;
 
 use std::path::Path;
-use test_ais::{Build, Cluster, Corosync, can_run};
+use test_ais::{Ais, Build, Corosync, can_run};
 
 /// Runs a trial on both corosyncs at once, because most of its time is spent waiting. It gets the path of corosync.
 fn on_both_corosyncs(trial: impl Fn(&Path, &Build) + Copy + Send) {
@@ -25,7 +25,7 @@ fn on_both_corosyncs(trial: impl Fn(&Path, &Build) + Copy + Send) {
 #[test]
 fn three_nodes_agree_through_kills_a_split_a_power_loss_and_a_join() {
     on_both_corosyncs(|corosync, build| {
-        let cluster = &mut Cluster::start_patient(3, corosync, build.aisd());
+        let cluster = &mut Ais::start_patient(3, corosync, build.aisd());
         faults::objects_are_shared(cluster);
         faults::writes_precede_later_cpg_messages(cluster, build);
         faults::killed_holders_cause_no_double_grant(cluster, build);
@@ -38,14 +38,14 @@ fn three_nodes_agree_through_kills_a_split_a_power_loss_and_a_join() {
 #[test]
 fn a_standby_becomes_active_after_a_power_loss() {
     if testkit::needs::has_files(&[failover::PACEMAKER, "/usr/sbin/crm_attribute"], "pacemaker pacemaker-cli-utils") {
-        on_both_corosyncs(|corosync, build| failover::trial(&mut Cluster::start(3, corosync, build.aisd()), build));
+        on_both_corosyncs(|corosync, build| failover::trial(&mut Ais::start(3, corosync, build.aisd()), build));
     }
 }
 
 #[test]
 fn only_permitted_and_orderly_clients_are_served() {
     on_both_corosyncs(|corosync, build| {
-        let cluster = &Cluster::start(1, corosync, build.aisd());
+        let cluster = &Ais::start(1, corosync, build.aisd());
         clients::only_root_and_listed_users_get_in(cluster, build);
         clients::bad_clients_lose_only_their_own_session(cluster);
         clients::the_daemon_runs_once_and_ends_with_corosync(cluster, build);

@@ -8,7 +8,7 @@ use core_ais_messages::{
 use std::io::{Read, Write};
 use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
-use test_ais::{Build, Cluster, project_file};
+use test_ais::{Ais, Build, project_file};
 use testkit::waiting::wait_until;
 
 pub(crate) fn compile(build: &Build, name: &str) -> PathBuf {
@@ -22,7 +22,7 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    pub(crate) fn greet(cluster: &Cluster, host: usize, hello: Hello) -> (Session, Welcome) {
+    pub(crate) fn greet(cluster: &Ais, host: usize, hello: Hello) -> (Session, Welcome) {
         let mut stream = UnixStream::connect(cluster.host(host).path(SOCKET)).unwrap();
         stream.set_read_timeout(Some(ANSWER_GRACE)).unwrap();
         stream.write_all(&frame::encode(&hello)).unwrap();
@@ -33,7 +33,7 @@ impl Session {
 
     /// Opens a session, and makes requests that must succeed.
     #[track_caller]
-    pub(crate) fn open(cluster: &Cluster, host: usize, requests: &[Request]) -> Session {
+    pub(crate) fn open(cluster: &Ais, host: usize, requests: &[Request]) -> Session {
         let (mut session, welcome) = Session::greet(cluster, host, Hello { version: VERSION, role: Role::Calls });
         welcome.unwrap();
         for request in requests {

@@ -1,11 +1,11 @@
 //! Compares the values that the conversion starts from with those of Debian's daemon.
 
 use core_heartbeat_config::Config;
-use test_heartbeat::{Cluster, HEARTBEAT};
+use test_heartbeat::{HEARTBEAT, HeartbeatHosts};
 
 #[test]
 fn parameters_equal_those_of_debians_daemon() {
-    let Some(cluster) = Cluster::boot(1, 1) else { return };
+    let Some(cluster) = HeartbeatHosts::boot(1, 1) else { return };
     for more in [
         "",
         "deadtime 7\nlogfacility local0\nnice_failback on\n",

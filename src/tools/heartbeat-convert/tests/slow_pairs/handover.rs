@@ -3,7 +3,7 @@
 use crate::hosts::{self, ADDRESS, CLIENT, await_address};
 use std::collections::BTreeSet;
 use std::path::Path;
-use test_heartbeat::{Cluster, HEARTBEAT, Origin, ha_cf};
+use test_heartbeat::{HEARTBEAT, HeartbeatHosts, Origin, ha_cf};
 use testkit::waiting::wait_until;
 
 const CALLS: &str = "/var/lib/heartbeat/calls";
@@ -26,7 +26,7 @@ fn manual() -> (&'static str, &'static str) {
 }
 
 /// Returns the commands in a part of the manual, in order.
-fn steps(cluster: &Cluster, page: &str) -> Vec<Step> {
+fn steps(cluster: &HeartbeatHosts, page: &str) -> Vec<Step> {
     let page = page.replace("\\e\n", "").replace("\\-", "-").replace("\\(aq", "'").replace("\\(ha", "^");
     let prelude = format!("DISK_OF_N2='{}'\n{}", cluster.lan().disk(1, "/").display(), include_str!("commands.sh"));
     let step = |line: &str| match line.split_once("# ")? {
@@ -38,7 +38,7 @@ fn steps(cluster: &Cluster, page: &str) -> Vec<Step> {
 }
 
 /// Starts a pair with a group on each node.
-fn start_pair(cluster: &Cluster) {
+fn start_pair(cluster: &HeartbeatHosts) {
     let groups =
         format!("n1 disk::r0 Filesystem::tmpfs::/run/data::tmpfs Delay::0::0 {ADDRESS}/24/e0 service\nn2 disk::r1\n");
     cluster.configure(&(ha_cf(2) + HA_CF), &groups);
@@ -61,20 +61,20 @@ fn start_pair(cluster: &Cluster) {
 }
 
 /// Returns the numbers of the client's pings that were answered.
-fn replies(cluster: &Cluster) -> BTreeSet<usize> {
+fn replies(cluster: &HeartbeatHosts) -> BTreeSet<usize> {
     let number = |line: &str| line.split_once(&format!("from {ADDRESS}: icmp_seq="))?.1.split_once(' ')?.0.parse().ok();
     cluster.read(CLIENT, PINGS).lines().filter_map(number).collect()
 }
 
 /// Moves n2's group while n2 can no longer stop it. n1, which still has its haresources, must not start it.
-fn interfere(cluster: &Cluster) {
+fn interfere(cluster: &HeartbeatHosts) {
     cluster.output(1, "/usr/share/heartbeat/hb_standby");
     cluster.await_success(0, "cl_status rscstatus | grep -x all");
     assert!(!cluster.run(0, "test -e /run/disk-r1").success(), "a group runs twice");
 }
 
 /// Runs the steps, and checks on the way that their guards refuse an unsafe pair.
-fn hand_over(cluster: &Cluster) {
+fn hand_over(cluster: &HeartbeatHosts) {
     let steps = steps(cluster, manual().0);
     let position = |text| steps.iter().position(|step| step.script.contains(text)).expect(text);
     let [lock, release, stop, plan] =

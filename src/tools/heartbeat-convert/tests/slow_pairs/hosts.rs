@@ -1,6 +1,6 @@
 //! What both tests need on their hosts.
 
-use test_heartbeat::Cluster;
+use test_heartbeat::HeartbeatHosts;
 use testkit::{library, needs};
 
 /// The address that moves.
@@ -9,13 +9,14 @@ pub(crate) const ADDRESS: &str = "10.77.0.100";
 pub(crate) const CLIENT: usize = 2;
 
 /// Boots two nodes and the client, on two networks. Returns `None` if the test is skipped.
-pub(crate) fn boot() -> Option<Cluster> {
+pub(crate) fn boot() -> Option<HeartbeatHosts> {
     let files = ["/usr/sbin/pacemakerd", "/usr/sbin/crm_mon", "/usr/bin/ping", "/usr/sbin/ifconfig"];
-    needs::has_files(&files, "pacemaker pacemaker-cli-utils iputils-ping net-tools").then(|| Cluster::boot(3, 2))?
+    needs::has_files(&files, "pacemaker pacemaker-cli-utils iputils-ping net-tools")
+        .then(|| HeartbeatHosts::boot(3, 2))?
 }
 
 /// Replaces Debian's daemons of corosync and pacemaker with Systole's.
-pub(crate) fn install_systole(cluster: &Cluster, host: usize) {
+pub(crate) fn install_systole(cluster: &HeartbeatHosts, host: usize) {
     for name in ["corosync", "pacemakerd"] {
         cluster.install(host, &library::daemon(name), &format!("/usr/sbin/{name}"), 0o755);
     }
@@ -31,7 +32,7 @@ pub(crate) fn has_address() -> String {
 }
 
 /// Waits until a host has the address, and the client reaches it.
-pub(crate) fn await_address(cluster: &Cluster, host: usize) {
+pub(crate) fn await_address(cluster: &HeartbeatHosts, host: usize) {
     cluster.await_success(host, &has_address());
     cluster.await_success(CLIENT, &format!("ping -c1 -W1 {ADDRESS}"));
 }

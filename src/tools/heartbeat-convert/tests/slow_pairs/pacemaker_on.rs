@@ -1,7 +1,7 @@
 //! Runs pacemaker over Heartbeat's media, configured only by ha.cf.
 
 use crate::hosts::{self, ADDRESS, await_address, has_address};
-use test_heartbeat::{Cluster, HEARTBEAT, Origin, ha_cf};
+use test_heartbeat::{HEARTBEAT, HeartbeatHosts, Origin, ha_cf};
 
 const HA_CF: &str = "keepalive 500ms\ndeadtime 5\ninitdead 30\npacemaker on\n\
     ucast e0 10.77.0.1\nucast e0 10.77.0.2\nmcast e1 239.0.0.7 694 1 0\n";
@@ -21,14 +21,14 @@ fn configuration() -> String {
 }
 
 /// Waits until the same membership of pacemaker has both nodes.
-fn await_pair(cluster: &Cluster) {
+fn await_pair(cluster: &HeartbeatHosts) {
     for host in [0, 1] {
         cluster.await_success(host, "crm_mon -1 | grep -F 'Online: [ n1 n2 ]'");
     }
 }
 
 /// Checks that corosync runs without a socket that could send a packet.
-fn assert_only_heartbeat_has_network_sockets(cluster: &Cluster, host: usize) {
+fn assert_only_heartbeat_has_network_sockets(cluster: &HeartbeatHosts, host: usize) {
     let network = cluster.output(host, "ss --all --numeric --processes --udp --tcp --raw --packet");
     assert!(network.contains("\"heartbeat\"") && !network.contains("\"corosync\""), "{network}");
     assert!(cluster.output(host, "ss --all --processes --unix").contains("\"corosync\""));
@@ -65,7 +65,7 @@ fn address_survives_a_split_a_clean_stop_and_a_power_loss() {
 }
 
 /// Starts n1 and n2 with the address on n1.
-fn start_pair(cluster: &Cluster) {
+fn start_pair(cluster: &HeartbeatHosts) {
     (0..2).for_each(|host| hosts::install_systole(cluster, host));
     (0..2).for_each(|host| cluster.start(host, Origin::Systole));
     await_pair(cluster);

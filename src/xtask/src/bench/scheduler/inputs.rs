@@ -33,14 +33,14 @@ pub(crate) enum Kind {
 
 /// A generated cluster.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Cluster {
+pub(crate) struct Shape {
     pub(crate) kind: Kind,
     pub(crate) resources: usize,
     pub(crate) nodes: usize,
     pub(crate) situation: Situation,
 }
 
-impl Cluster {
+impl Shape {
     /// Returns the cluster's CIB.
     pub(crate) fn cib(&self, release: core_types::Release) -> String {
         let mut random = Random::new((self.resources * 1000 + self.nodes) as u64);
@@ -132,7 +132,7 @@ fn resource_history_xml(index: usize, node: usize, is_active: bool) -> String {
 
 /// The parts of the configuration that describe resources.
 struct Writer {
-    cluster: Cluster,
+    cluster: Shape,
     resources: String,
     constraints: String,
 }

@@ -5,7 +5,7 @@ pub(super) mod inputs;
 use super::table::{self, Figure};
 use crate::{Result, debian_13, layout, packages, run};
 use core_types::Release;
-use inputs::{Cluster, Kind, Situation};
+use inputs::{Kind, Shape, Situation};
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -19,12 +19,12 @@ const REFERENCE: &str = "/usr/sbin/crm_simulate";
 /// Number of rounds. The table has the lowest figures: the programs do the same work each time, and other load only adds to it.
 const ROUNDS: usize = 5;
 
-const fn cluster(kind: Kind, resources: usize, nodes: usize, situation: Situation) -> Cluster {
-    Cluster { kind, resources, nodes, situation }
+const fn cluster(kind: Kind, resources: usize, nodes: usize, situation: Situation) -> Shape {
+    Shape { kind, resources, nodes, situation }
 }
 
 /// What is measured. The sizes of the first two pairs show how the cost grows.
-const CASES: [(&str, Cluster); 9] = [
+const CASES: [(&str, Shape); 9] = [
     ("32 nodes, cold start", cluster(Kind::Primitives, 200, 32, Situation::Cold)),
     ("32 nodes, settled", cluster(Kind::Primitives, 200, 32, Situation::Settled)),
     ("32 nodes, settled", cluster(Kind::Primitives, 2000, 32, Situation::Settled)),
@@ -37,7 +37,7 @@ const CASES: [(&str, Cluster); 9] = [
 ];
 
 /// Cases for which the reference needs minutes. They are only measured on request, once.
-const SLOW_CASES: [(&str, Cluster); 2] = [
+const SLOW_CASES: [(&str, Shape); 2] = [
     ("3 nodes, 24 layers of colocations", cluster(Kind::Layers, 48, 3, Situation::Cold)),
     ("32 nodes, cold start", cluster(Kind::Primitives, 2000, 32, Situation::Cold)),
 ];

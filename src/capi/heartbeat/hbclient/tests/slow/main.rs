@@ -2,7 +2,7 @@
 
 use std::{path::Path, process::Command, thread};
 use test_heartbeat::{
-    Cluster,
+    HeartbeatHosts,
     Origin::{self, Debian, Systole},
     ha_cf,
 };
@@ -15,9 +15,9 @@ const PING: &str = "ping 10.77.1.3\ndeadping 4\n";
 const HAS_ADDRESS: &str = "ip -o address | grep -q 10.77.0.100";
 
 /// Starts a pair with Systole's library, and waits until n1 holds the address. `more` are further lines of `ha.cf`.
-fn start_pair(daemons: [Origin; 2], more: &str) -> Option<Cluster> {
+fn start_pair(daemons: [Origin; 2], more: &str) -> Option<HeartbeatHosts> {
     needs::has_files(&["/usr/include/heartbeat/ha_msg.h"], "cluster-glue-dev").then_some(())?;
-    let cluster = Cluster::boot(3, 2)?;
+    let cluster = HeartbeatHosts::boot(3, 2)?;
     let clients = ["test", "lost", "plain", "ordered"].map(|name| format!("apiauth {name} uid=root\n")).concat();
     let settings = "keepalive 100ms\ndeadtime 30\ninitdead 60\nauto_failback on\nbcast e0\n";
     cluster.configure(&[&ha_cf(2), settings, &clients, more].concat(), "n1 IPaddr2::10.77.0.100/24/e0\n");
@@ -31,7 +31,7 @@ fn start_pair(daemons: [Origin; 2], more: &str) -> Option<Cluster> {
 }
 
 /// Compiles one of the C programs with Systole's header. Returns its path.
-fn compile(cluster: &Cluster, name: &str) -> String {
+fn compile(cluster: &HeartbeatHosts, name: &str) -> String {
     let program = cluster.shared().join(name);
     let script = r#"cc -Wall -o "$0" "tests/slow/$1.c" -I../../../../include/heartbeat -I/usr/include/heartbeat \
         -l:libhbclient.so.1 -lplumb $(pkg-config --cflags --libs glib-2.0)"#;
@@ -138,7 +138,7 @@ fn debians_dopd_outdates_the_peers_disk() {
 }
 
 /// Waits until a client has signed on at both nodes.
-fn await_client(cluster: &Cluster, name: &str) {
+fn await_client(cluster: &HeartbeatHosts, name: &str) {
     for host in 0..2 {
         cluster.await_success(host, &format!("cl_status clientstatus $(hostname) {name} | grep -qx online"));
     }

@@ -1,0 +1,10 @@
+# Runs crmsh's regression tests. Keeps the differences from the expected output in the new folder $0, and prints how many cases pass.
+mkdir "$0"
+cp -r /usr/share/crmsh/tests /run/home
+cd /run/home || exit
+tests/regression.sh -m buildbot
+for difference in crmtestout/*.diff; do
+  # without the names of temporary files, and the heads of the hunks
+  sed -E '/^(---|\+\+\+|@@)/d; s|/tmp/[^ ]*|FILE|g' "$difference" > "$0/${difference##*/}"
+done
+grep -c PASS crmtestout/crm.out
