@@ -25,7 +25,7 @@ mod source {
 }
 
 fn host(node: u32) -> Host {
-    Host { node, name: format!("n{node}") }
+    Host { node, name: format!("n{node}").into() }
 }
 
 /// Sends messages to the daemon of node n1. The member n2 joins and leaves: `arg` is the number of members. Checks that each message

@@ -49,7 +49,7 @@ pub(crate) fn ipc_seeds() -> Vec<Vec<u8>> {
 }
 
 fn peer(node: u32, name: &str) -> Host {
-    Host { node, name: name.to_owned() }
+    Host { node, name: name.into() }
 }
 
 /// Reads a message of another host. A valid one that is meant for this host must stay the same when it is written again.
@@ -76,12 +76,8 @@ const REQUEST_MAX: usize = 8 << 10;
 /// Sends messages of another host, three local clients and a remote one to the CIB manager. `selector` is the sender's number,
 /// and `arg` the flags of a local client. Checks that each message of the manager can be read and has an existing recipient.
 pub fn manager(input: &[u8]) {
-    let setup = Setup {
-        host: "n1".to_owned(),
-        alone: false,
-        user: "hacluster".to_owned(),
-        release: core_types::Release::OLDEST,
-    };
+    let setup =
+        Setup { host: "n1".into(), alone: false, user: "hacluster".to_owned(), release: core_types::Release::OLDEST };
     let mut manager = Manager::new(Cib::empty("none", 0, core_types::Release::OLDEST), None, setup, &DateTime::EPOCH);
     for (number, (user, trusted, writer)) in (0..).zip(CLIENTS) {
         let identity = ClientIdentity {

@@ -74,7 +74,7 @@ impl Controllers {
         match action {
             Action::Send(to, message) => {
                 check(&message);
-                for other in (0..2).filter(|other| to.as_ref().is_none_or(|to| *to == host(*other).name)) {
+                for other in (0..2).filter(|other| to.as_ref().is_none_or(|to| host(*other).name == *to)) {
                     wire.send((Sender::Peer(node), other), message.clone());
                 }
             }

@@ -6,7 +6,7 @@ use crate::edit::{check, parse};
 use core_fencer::{Action, AgentExit, ClientIdentity, Fencer, Now, RunId, Settings};
 use core_ipc::{ClientId, Flags};
 use core_messages::fencer::{self, Call, Device, Event, Level, Options, Request, Target};
-use core_values::DateTime;
+use core_values::{DateTime, NodeName};
 use core_xml::Document;
 use std::{collections::BTreeSet, time::Duration};
 
@@ -67,7 +67,7 @@ impl Fencers {
         match action {
             Action::Send { node: to, message } => {
                 check(&message);
-                for other in (0..2).filter(|other| to.as_ref().is_none_or(|to| *to == host(*other).name)) {
+                for other in (0..2).filter(|other| to.as_ref().is_none_or(|to| host(*other).name == *to)) {
                     wire.send((Sender::Peer(node), other), message.clone());
                 }
             }
@@ -81,7 +81,7 @@ impl Fencers {
                 if let (Event::Fence, Some(fencer::Notification::Event(_, details))) =
                     (event, fencer::Notification::of(&message))
                 {
-                    self.fenced.extend(details.target.filter(|_| details.result.is_success()));
+                    self.fenced.extend(details.target.filter(|_| details.result.is_success()).map(String::from));
                 }
             }
             Action::Run(run, agent) => {
@@ -102,7 +102,7 @@ fn cib() -> Document {
 
 /// Returns a request to fence a node.
 fn fence(target: &str, action: &str, options: Options) -> Call {
-    let request = Request::Fence { target: target.to_owned(), action: action.to_owned(), tolerance: 0, delay: 0 };
+    let request = Request::Fence { target: target.into(), action: action.to_owned(), tolerance: 0, delay: 0 };
     Call { request, options, timeout: 60 }
 }
 
@@ -129,9 +129,13 @@ fn other_requests() -> Vec<Request> {
         Request::RemoveLevel(level(Target::Name("n3".to_owned()))),
         Request::RemoveDevice("listing".to_owned()),
         Request::Execute { device: "fixed".to_owned(), action: "monitor".to_owned(), target: None },
-        Request::Execute { device: "listing".to_owned(), action: "status".to_owned(), target: target() },
-        Request::Query { target: target() },
-        Request::History { target: target() },
+        Request::Execute {
+            device: "listing".to_owned(),
+            action: "status".to_owned(),
+            target: target().map(NodeName::from),
+        },
+        Request::Query { target: target().map(NodeName::from) },
+        Request::History { target: target().map(NodeName::from) },
     ]
 }
 

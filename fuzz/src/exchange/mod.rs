@@ -177,7 +177,7 @@ impl<D: Daemons> Exchange<D> {
 
 /// Returns the node with this index: `n1` for 0.
 fn host(index: usize) -> Host {
-    Host { node: index as u32 + 1, name: format!("n{}", index + 1) }
+    Host { node: index as u32 + 1, name: format!("n{}", index + 1).into() }
 }
 
 /// Returns the first `count` nodes.

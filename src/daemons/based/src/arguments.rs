@@ -30,7 +30,7 @@ pub(crate) struct Options {
     pub(crate) verbose: u8,
 }
 
-/// Reads the arguments. Ignores other operands than `metadata`, as the reference does.
+/// Reads the arguments. Ignores all operands except `metadata`, as the reference does.
 pub(crate) fn parse(words: impl Iterator<Item = OsString>) -> Command<Options> {
     arguments::parse("pacemaker-based", words, |Arguments { stand_alone, disk_writes, cib_root }, line| {
         if line.has_operand("metadata") {

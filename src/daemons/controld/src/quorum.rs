@@ -2,6 +2,7 @@
 
 use crate::machine::Machine;
 use core_peers::Host;
+use core_values::NodeName;
 use sys_corosync::{
     Dispatch,
     quorum::{Event, Model, Quorum},
@@ -48,7 +49,7 @@ pub(crate) async fn follow(machine: &Machine, quorum: Quorum) {
             before = members;
             let host = |node: &u32| {
                 let listed = configured.iter().find(|host| host.node == *node).cloned();
-                listed.unwrap_or(Host { node: *node, name: String::new() })
+                listed.unwrap_or(Host { node: *node, name: NodeName::default() })
             };
             let members: Vec<Host> = before.iter().map(host).collect();
             machine.handle(|controller, now| controller.handle_quorum(&members, quorate != 0, now));

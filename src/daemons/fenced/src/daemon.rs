@@ -65,7 +65,7 @@ impl Daemon {
             ended.add(run, AgentExit { pid, exit: Ok(exit) });
         });
         let settings = Settings {
-            node: cluster.as_ref().map_or_else(|| ALONE.to_owned(), Cluster::own_name),
+            node: cluster.as_ref().map_or_else(|| ALONE.to_owned(), Cluster::own_name).into(),
             is_alone: cluster.is_none(),
             follows_cib,
             sbd_timeout: std::env::var("SBD_WATCHDOG_TIMEOUT").ok(),

@@ -1,7 +1,6 @@
 //! Runs Systole's pacemakerd with Debian's daemons and tools on a virtual host. Skipped without root or Debian's packages.
 
 use std::process::Stdio;
-use std::time::{Duration, Instant};
 use testkit::host::Host;
 use testkit::pacemaker::{self, Running, TIMEOUT, shell};
 use testkit::waiting::{poll, wait_until};

@@ -145,7 +145,7 @@ impl Cluster {
 
     /// Returns the node id and name of the node with this index.
     pub(crate) fn host(&self, node: usize) -> Host {
-        Host { node: self.nodes[node].id, name: self.nodes[node].name.clone() }
+        Host { node: self.nodes[node].id, name: self.nodes[node].name.as_str().into() }
     }
 
     /// Runs corosync and all events up to the virtual time `until`. Fails at the first violation of a rule.

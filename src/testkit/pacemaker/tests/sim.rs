@@ -75,7 +75,7 @@ const FIXED_ON_MODEL: [u64; 16] = [
 ];
 
 /// The same with an administrator.
-const FIXED_ADMINISTERED: [u64; 35] = [
+const FIXED_ADMINISTERED: [u64; 37] = [
     101_345, // a join removed the entry of an interrupted migration before the stop on its target
     200_268, // a machine restarted for ever after a migration between two DCs, with a wrong clock
     210_065, // a failure during a long join did not count
@@ -111,6 +111,8 @@ const FIXED_ADMINISTERED: [u64; 35] = [
     280_710, // a join during a migration dropped the recovery from an old failure, and the machine restarted
     291_189, // a change overtook the CIB that a join sent to all nodes, and only its sender kept the change
     292_917, // a replaced list of nodes discarded the history of a remote node, whose loss then restarted an unrelated resource
+    295_239, // a restored CIB said that a node had stopped, just as it was lost, so that it was not fenced
+    298_574, // without quorum, a machine that had half migrated only stopped on its source, and a join then hid the migration
 ];
 
 /// The same with a prediction of `cluster-status check`.

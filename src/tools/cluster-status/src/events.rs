@@ -81,7 +81,7 @@ pub(crate) fn fencing_event(details: &Details) -> Event {
     new_event(
         "fencing",
         json!({
-            "node": details.target,
+            "node": details.target.as_deref(),
             "task": details.action,
             "result": if is_success { "ok" } else { "failed" },
             "reason": reason,

@@ -111,7 +111,7 @@ pub(crate) fn state(report: &Report) -> Value {
     );
     let fencing = list(&report.fencing, |entry| {
         let time = Some(entry.ended.0).filter(|time| *time > 0);
-        json!({ "node": entry.target, "task": entry.action, "result": fencing_result(entry), "by": entry.delegate, "time": time })
+        json!({ "node": entry.target.as_str(), "task": entry.action, "result": fencing_result(entry), "by": entry.delegate, "time": time })
     });
     let cluster = json!({
         "name": report.name,

@@ -322,7 +322,7 @@ fn read_resources(status: &Status, shown: &Document) -> Vec<Resource> {
                 let nodes: Vec<String> =
                     shown.elements(element).map(|node| attribute_text(shown, node, "name")).collect();
                 for node in if nodes.is_empty() { vec![String::new()] } else { nodes } {
-                    let is_unclean = status.nodes.find(&node).is_some_and(|node| status[node].unclean);
+                    let is_unclean = status.nodes.find(&node).is_some_and(|node| status[node].is_unclean());
                     let resource = Resource { node, is_unclean, ..resource.clone() };
                     if seen.insert(resource.clone()) {
                         found.push(resource);

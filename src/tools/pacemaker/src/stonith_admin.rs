@@ -14,7 +14,7 @@ use core_messages::{
 };
 use core_status::Markup;
 use core_types::Release;
-use core_values::{Notation, counted};
+use core_values::{NodeName, Notation, counted};
 use nix::errno::Errno;
 use std::{
     thread,
@@ -163,7 +163,8 @@ impl Tool for Arguments {
             Arguments { reboot: Some(node), .. } => self.fence(node, "reboot"),
             Arguments { unfence: Some(node), .. } => self.fence(node, "on"),
             Arguments { confirm: Some(node), .. } => {
-                let request = Request::Fence { target: node.clone(), action: "off".to_owned(), tolerance: 0, delay: 0 };
+                let request =
+                    Request::Fence { target: node.as_str().into(), action: "off".to_owned(), tolerance: 0, delay: 0 };
                 self.connect()?
                     .call(request, Options::CONFIRMED, 0)
                     .map(drop)
@@ -172,8 +173,11 @@ impl Tool for Arguments {
             Arguments { history: Some(node), .. } => self.show_history(node, output, release),
             Arguments { last: Some(node), .. } => self.show_last(node, output, release),
             Arguments { list: Some(_), .. } | Arguments { list_registered: true, .. } => {
-                let reply =
-                    self.connect()?.call(Request::Query { target: self.list.clone() }, Options::empty(), self.timeout);
+                let reply = self.connect()?.call(
+                    Request::Query { target: self.list.as_deref().map(NodeName::from) },
+                    Options::empty(),
+                    self.timeout,
+                );
                 let offers = Offers::of(&reply.or_fail("Failed to list registered devices")?);
                 let ids: Vec<String> =
                     offers.into_iter().flat_map(|offers| offers.devices).map(|device| device.id).collect();
@@ -184,7 +188,12 @@ impl Tool for Arguments {
             }
             Arguments { list_targets: Some(device), .. } => {
                 let list = self.execute(&mut self.connect()?, device, "list").or_fail("Couldn't list targets")?;
-                show_list("fence targets", None, &targets_in(&list), output)
+                show_list(
+                    "fence targets",
+                    None,
+                    &targets_in(&list).into_iter().map(String::from).collect::<Vec<_>>(),
+                    output,
+                )
             }
             Arguments { query: Some(device), .. } => {
                 let mut fencer = self.connect()?;

@@ -52,7 +52,7 @@ fn name_of(node: u32) -> Option<String> {
 /// Returns a group in which only this process is known.
 fn alone_in(group: &GroupName, node: u32) -> Members {
     let name = group.value.iter().take(group.length as usize).copied().take_while(|byte| *byte != 0);
-    let own = Host { node, name: name_of(node).unwrap_or_default() };
+    let own = Host { node, name: name_of(node).unwrap_or_default().into() };
     Members::new(&from_bytes(&name.collect::<Vec<_>>()), own, process::id())
 }
 

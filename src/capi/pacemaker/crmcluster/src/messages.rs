@@ -75,7 +75,8 @@ fn open(bytes: &[u8], handle: Handle, sender: u32) -> Result<Option<PeerMessage>
     if handle == 0 {
         return decode_any(bytes).map(Some);
     }
-    let own = Host { node: local_id(handle).unwrap_or(0), name: from_bytes(local_name().to_bytes()).into_owned() };
+    let own =
+        Host { node: local_id(handle).unwrap_or(0), name: from_bytes(local_name().to_bytes()).into_owned().into() };
     decode(bytes, sender, &own)
 }
 
@@ -89,7 +90,7 @@ functions! {
         }
         // SAFETY: null or a node, and null or a string
         let (to, content) = unsafe { (Peer::of(node), c_str(content).unwrap_or_default()) };
-        let to = to.map(|peer| Host { node: peer.get().id, name: peer.name().unwrap_or_default() });
+        let to = to.map(|peer| Host { node: peer.get().id, name: peer.name().unwrap_or_default().into() });
         let envelope = Envelope {
             to: to.as_ref(),
             to_kind: kind,

@@ -70,8 +70,8 @@ pub(crate) unsafe fn fill(
         let public = NodeDetails {
             online: node.online.into(),
             pending: node.pending.into(),
-            unclean: node.unclean.into(),
-            shutdown: node.shutdown.into(),
+            unclean: node.is_unclean().into(),
+            shutdown: node.is_leaving().into(),
             maintenance: node.maintenance.into(),
             running_rsc: snapshot.resource_list(&node.running),
         };

@@ -9,6 +9,7 @@ use crate::types::{Event, History};
 use capi_ffi::pacemaker::{free, functions, malloc_text, text};
 use core_agents::{ExecStatus, Outcome, targets_in};
 use core_messages::fencer::{Details, Wording};
+use core_values::NodeName;
 use glib_sys::{GList, gpointer};
 use std::ffi::{CStr, c_char, c_uint};
 use std::ptr::{null, null_mut};
@@ -69,9 +70,9 @@ functions! {
                 };
                 let details = Details {
                     fencing: read(fields.id),
-                    target: read(fields.target),
+                    target: read(fields.target).map(NodeName::from),
                     action: read(fields.action).or(operation),
-                    origin: read(fields.origin),
+                    origin: read(fields.origin).map(NodeName::from),
                     delegate: read(fields.executioner),
                     client_name: read(fields.client),
                     ..Details::new(Outcome { code: exit, status, reason }.into())

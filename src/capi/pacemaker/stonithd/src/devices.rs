@@ -6,6 +6,7 @@ use crate::lists::pairs;
 use crate::types::Stonith;
 use capi_ffi::pacemaker::{Builder, KeyValue, c_text, functions, malloc_text, text};
 use core_messages::fencer::{Device, Offers, Request};
+use core_values::NodeName;
 use std::ffi::{c_char, c_int, c_uint};
 use std::ptr::{null, null_mut};
 use sys_xml::node::{self, XmlNode};
@@ -48,7 +49,11 @@ unsafe fn execute(
     let (Some(client), Some(device), target) = (unsafe { (Client::of(st), text(id), text(target)) }) else {
         return Err(EINVAL);
     };
-    client.request(Request::Execute { device, action: action.to_owned(), target }, options, timeout)
+    client.request(
+        Request::Execute { device, action: action.to_owned(), target: target.map(NodeName::from) },
+        options,
+        timeout,
+    )
 }
 
 functions! {
@@ -132,7 +137,7 @@ functions! {
         if devices.is_null() {
             return EINVAL;
         }
-        let answer = match client.request(Request::Query { target }, options, timeout) {
+        let answer = match client.request(Request::Query { target: target.map(NodeName::from) }, options, timeout) {
             Ok(answer) if answer.code() >= 0 => answer,
             Ok(answer) => return answer.code(),
             Err(code) => return code,

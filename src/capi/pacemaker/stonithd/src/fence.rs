@@ -31,7 +31,7 @@ functions! {
         // SAFETY: the caller's contract, passed on
         let (client, target, action) = unsafe { (Client::of(st), text(target), text(action)) };
         let (Some(client), Some(target), Some(action)) = (client, target, action) else { return EINVAL };
-        send(&client, Request::Fence { target, action, tolerance, delay }, options, timeout)
+        send(&client, Request::Fence { target: target.into(), action, tolerance, delay }, options, timeout)
     }
 
     /// Reports to the fencer that a person has turned `target` off, so that it counts as fenced.

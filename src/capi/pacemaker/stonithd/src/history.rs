@@ -7,6 +7,7 @@ use crate::types::{History, Stonith};
 use capi_ffi::pacemaker::{Builder, allocate, free, functions, malloc_text, text};
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{HistoryEntry, Options, Request, State, history_in, sort_history};
+use core_values::NodeName;
 use std::ffi::{c_char, c_int, c_void};
 use std::ptr::{null, null_mut};
 
@@ -62,9 +63,9 @@ pub(crate) unsafe fn to_entry(history: &History) -> HistoryEntry {
     let read = |field: *mut c_char| unsafe { text(field) };
     HistoryEntry {
         id: None,
-        target: read(history.target).unwrap_or_default(),
+        target: read(history.target).unwrap_or_default().into(),
         action: read(history.action).unwrap_or_default(),
-        origin: read(history.origin),
+        origin: read(history.origin).map(NodeName::from),
         delegate: read(history.delegate),
         client_name: read(history.client),
         ended: (history.completed, history.nanoseconds),
@@ -105,7 +106,7 @@ functions! {
         // SAFETY: the caller's contract, passed on
         let (Some(client), target) = (unsafe { (Client::of(st), text(target)) }) else { return EINVAL };
         let options = options | Options::SYNCHRONOUS.bits();
-        let answer = match client.request(Request::History { target }, options, timeout) {
+        let answer = match client.request(Request::History { target: target.map(NodeName::from) }, options, timeout) {
             Ok(answer) => answer,
             Err(code) => return code,
         };

@@ -92,7 +92,7 @@ fn kick(node: &Node, timeout: c_int, action: &str) -> c_int {
         }
     };
     let (target, options) = node.target();
-    let request = Request::Fence { target, action: action.to_owned(), tolerance: 0, delay: 0 };
+    let request = Request::Fence { target: target.into(), action: action.to_owned(), tolerance: 0, delay: 0 };
     let answer = session.client.request(request, (options | Options::ALLOW_SELF).bits(), timeout);
     let code = answer.map_or_else(|code| code, |answer| answer.code());
     if code == 0 {
@@ -109,7 +109,8 @@ fn kick(node: &Node, timeout: c_int, action: &str) -> c_int {
 fn last_fenced(node: &Node, in_progress: bool) -> Result<i64, c_int> {
     let session = Session::open()?;
     let (target, options) = node.target();
-    let answer = session.client.request(Request::History { target: Some(target) }, options.bits(), HISTORY_TIMEOUT)?;
+    let answer =
+        session.client.request(Request::History { target: Some(target.into()) }, options.bits(), HISTORY_TIMEOUT)?;
     let Answer::Done(result, reply) = &answer else { return Err(ENOTCONN) };
     if !result.is_success() {
         return Err(answer.code());

@@ -161,8 +161,9 @@ impl Places {
     #[must_use]
     pub fn of(status: &Status, rsc: RscId) -> Places {
         let resource = &status[rsc];
-        let counts =
-            |node: &NodeIndex| resource.is(RscFlags::NEEDS_FENCING) || (status[*node].online && !status[*node].unclean);
+        let counts = |node: &NodeIndex| {
+            resource.is(RscFlags::NEEDS_FENCING) || (status[*node].online && !status[*node].is_unclean())
+        };
         let promoted =
             resource.children.iter().filter(|instance| status.resources.role(**instance, true) == Role::Promoted);
         let distinct = |mut nodes: Vec<NodeIndex>| {

@@ -1,5 +1,6 @@
 //! Fence agents: their parameters, and the names in their output (`st_actions.c`, `stonith__parse_targets()`, `agents.c`).
 
+use core_values::NodeName;
 use std::collections::BTreeMap;
 
 /// Beginning of their names.
@@ -109,7 +110,7 @@ fn is_for_agent(name: &str) -> bool {
 /// Lines end at a newline or at the two characters `\n`. Lines that complain about invalid options or variables are left out, as
 /// are the words `on` and `off`. A name ends at the first character that is unusual in names of nodes.
 #[must_use]
-pub fn targets_in(text: &str) -> Vec<String> {
+pub fn targets_in(text: &str) -> Vec<NodeName> {
     let lines = text.split('\n').flat_map(|line| line.split("\\n"));
     let lines = lines.filter(|line| !line.contains("invalid") && !line.contains("variable"));
     let is_separator = |character: char| character.is_ascii_whitespace() || ",;\u{b}".contains(character);
@@ -118,7 +119,7 @@ pub fn targets_in(text: &str) -> Vec<String> {
         .flat_map(|line| line.split(is_separator))
         .map(|word| &word[..word.find(|character| !is_usual(character)).unwrap_or(word.len())])
         .filter(|name| !name.is_empty() && !["on", "off"].iter().any(|state| name.eq_ignore_ascii_case(state)))
-        .map(str::to_owned)
+        .map(NodeName::from)
         .collect()
 }
 
@@ -200,7 +201,7 @@ mod tests {
             ("a/b c:d /e ä f", "a c f"),
             ("n-1.x_2", "n-1.x_2"),
         ] {
-            assert_eq!(targets_in(text).join(" "), names, "{text:?}");
+            assert_eq!(targets_in(text).iter().map(NodeName::as_str).collect::<Vec<_>>().join(" "), names, "{text:?}");
         }
     }
 }

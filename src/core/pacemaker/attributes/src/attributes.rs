@@ -18,6 +18,7 @@ use core_peers::{
     election::{Election, Standing},
 };
 use core_types::{Level, LogLine, Now, Release};
+use core_values::NodeName;
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
@@ -127,7 +128,7 @@ pub struct Attributes {
     pub(crate) sent: BTreeMap<(String, String), (usize, Option<String>)>,
     pub(crate) election: Election,
     /// Name of the member that writes to the CIB, or will probably do so.
-    pub(crate) writer: Option<String>,
+    pub(crate) writer: Option<NodeName>,
     /// When the writer must have sent its table.
     pub(crate) writer_due: Option<Duration>,
     pub(crate) outbox: Outbox,
@@ -191,7 +192,7 @@ impl Attributes {
             task: Some(Task::Update),
             name: Some(PROTOCOL_ATTRIBUTE.to_owned()),
             value: Some(attributes::protocol(self.release).to_owned()),
-            host: Some(self.own.name.clone()),
+            host: Some(self.own.name.to_string()),
             host_id: Some(self.own.node),
             is_private: true,
             ..Change::default()
@@ -225,7 +226,7 @@ impl Attributes {
 
     /// Returns whether `host` is the name of this node, ignoring case.
     pub(crate) fn is_local_node(&self, host: &str) -> bool {
-        host.eq_ignore_ascii_case(&self.own.name)
+        self.own.name == host
     }
 
     /// Returns whether this daemon writes to the CIB.
@@ -318,12 +319,12 @@ impl Attributes {
     /// Removes the values of members that left, and starts an election if the writer was among them. The writer sends
     /// its table to new members. A member with another name or id than before counts as a new one.
     pub fn handle_members(&mut self, members: &[Host], now: Now) {
-        let is_same = |one: &Host, other: &Host| one.node == other.node && one.name.eq_ignore_ascii_case(&other.name);
+        let is_same = |one: &Host, other: &Host| one.node == other.node && one.name == other.name;
         let before = self.nodes.set_members(members);
         let mut has_lost_writer = false;
         let has_left = |host: &&Host| !host.name.is_empty() && members.iter().all(|member| !is_same(member, host));
         for host in before.iter().filter(has_left) {
-            has_lost_writer |= self.writer.as_ref().is_some_and(|writer| writer.eq_ignore_ascii_case(&host.name));
+            has_lost_writer |= self.writer.as_ref().is_some_and(|writer| *writer == host.name);
             let text = format!("Removing all {} attributes for peer loss", host.name);
             self.log(Level::Notice, "attrd_peer_remove", text);
             self.waits.remove_member(&host.name);

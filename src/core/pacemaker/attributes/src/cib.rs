@@ -10,6 +10,7 @@ use core_messages::{
 };
 use core_peers::Host;
 use core_types::Release;
+use core_values::NodeName;
 use core_xml::{Document, Element, sanitize_id};
 use std::collections::BTreeMap;
 
@@ -91,7 +92,7 @@ pub(crate) fn nodes_in(nodes: &Document) -> BTreeMap<String, Node> {
             attribute("crmd").map(core_values::is_controller_online)
         };
         let name = attribute("uname").map(str::to_owned);
-        Some((attribute("id")?.to_owned(), Node { name, is_online, is_remote }))
+        Some((attribute("id")?.to_owned(), Node { name: name.map(NodeName::from), is_online, is_remote }))
     };
     found_in(nodes, NODE_STATE).into_iter().filter_map(node).collect()
 }
@@ -292,9 +293,9 @@ pub(crate) fn names_written_by_client(notification: &Document) -> Vec<&str> {
 }
 
 /// Returns whether a notification reports a change by the attribute daemon of another node than `own`.
-pub(crate) fn is_written_by_peer(notification: &Document, own: &str) -> bool {
+pub(crate) fn is_written_by_peer(notification: &Document, own: &NodeName) -> bool {
     let field = |name| notification.attribute(notification.root(), name);
-    field(CLIENT_NAME) == Some(NAME) && field(ORIGIN).is_some_and(|origin| !origin.eq_ignore_ascii_case(own))
+    field(CLIENT_NAME) == Some(NAME) && field(ORIGIN).is_some_and(|origin| own != origin)
 }
 
 /// Returns the ids of the cluster nodes from which a notification's request has deleted all attributes.

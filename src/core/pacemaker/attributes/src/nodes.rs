@@ -5,13 +5,14 @@
 
 use crate::table::key;
 use core_peers::Host;
+use core_values::NodeName;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A `node_state`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Node {
     /// `None` if only attributes were written so far.
-    pub(crate) name: Option<String>,
+    pub(crate) name: Option<NodeName>,
     /// `None` if the CIB does not say it, as after a restart of the CIB manager.
     pub(crate) is_online: Option<bool>,
     /// Whether the node runs pacemaker_remote.
@@ -23,7 +24,7 @@ pub(crate) struct Node {
 pub(crate) struct Target {
     pub(crate) id: String,
     /// Name of the node if the CIB does not have it.
-    pub(crate) new_name: Option<String>,
+    pub(crate) new_name: Option<NodeName>,
 }
 
 /// The members of the group, and the nodes in the CIB.
@@ -54,7 +55,7 @@ impl Nodes {
     /// Sets the CIB's nodes.
     pub(crate) fn set_states(&mut self, states: BTreeMap<String, Node>) {
         let remotes = states.iter().filter(|(_, node)| node.is_remote);
-        self.remote_ids = remotes.map(|(id, node)| (key(node.name.as_ref().unwrap_or(id)), id.clone())).collect();
+        self.remote_ids = remotes.map(|(id, node)| (key(node.name.as_deref().unwrap_or(id)), id.clone())).collect();
         self.states = states;
         self.stopped = self.stopped.iter().copied().filter(|id| !self.is_lost(*id)).collect();
     }
@@ -71,7 +72,7 @@ impl Nodes {
 
     /// Returns the member with this name, ignoring case.
     pub(crate) fn member(&self, host: &str) -> Option<&Host> {
-        self.members.iter().find(|member| !host.is_empty() && member.name.eq_ignore_ascii_case(host))
+        self.members.iter().find(|member| !host.is_empty() && member.name == host)
     }
 
     /// Returns the name of the cluster node with an id: that of the member, or else the one in the CIB.
@@ -102,7 +103,7 @@ impl Nodes {
         }
         let new_name = self.member(host).map(|member| member.name.clone());
         // the DC replaces the state with the former id. Until then, the name must not be there twice
-        let has_name = |node: &Node| node.name.as_ref().is_some_and(|name| name.eq_ignore_ascii_case(host));
+        let has_name = |node: &Node| node.name.as_ref().is_some_and(|name| name == host);
         (new_name.is_none() || !self.states.values().any(has_name)).then_some(Target { id, new_name })
     }
 

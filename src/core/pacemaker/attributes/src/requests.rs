@@ -204,7 +204,8 @@ impl Attributes {
     fn complete_change(&self, mut change: Change) -> Change {
         let name = change.name.clone().unwrap_or_default();
         if change.host.is_none() {
-            (change.host, change.host_id) = (Some(self.own.name.clone()), Some(self.own.node));
+            change.host = Some(self.own.name.to_string());
+            change.host_id = Some(self.own.node);
         }
         let host = change.host.as_deref().unwrap_or_default();
         let old = match self.sent.get(&(name.clone(), key(host))) {

@@ -33,7 +33,7 @@ impl Attributes {
             }
             Some(Step::Concede(host, vote)) => {
                 let message = vote.document(Some(&host.name), self.release);
-                self.add_action(Action::Send(Some(host.name), message));
+                self.add_action(Action::Send(Some(host.name.into()), message));
                 self.writer = self.election.better_member().map(|better| better.name.clone());
                 self.writer_due = Some(now.monotonic + WRITER_TIMEOUT);
                 self.outbox.clear();
@@ -78,8 +78,8 @@ impl Attributes {
             self.apply_election_step(Some(step), now);
         } else if self.election.standing() != Standing::Voting {
             self.writer_due = None;
-            if !self.writer.as_ref().is_some_and(|writer| writer.eq_ignore_ascii_case(from)) {
-                let before = self.writer.replace(from.to_owned());
+            if self.writer.as_ref().is_none_or(|writer| writer != from) {
+                let before = self.writer.replace(from.into());
                 let text =
                     format!("Recorded new attribute writer: {from} (was {})", before.as_deref().unwrap_or("unset"));
                 self.log(Level::Notice, FUNCTION, text);

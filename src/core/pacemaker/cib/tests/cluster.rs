@@ -235,8 +235,12 @@ impl SimulatedCluster {
         self.deliver_all();
         let mut cib = parse(&self.disks[host]);
         stored::prepare_for_start(&mut cib, true);
-        let setup =
-            Setup { host: name(host), alone: false, user: "root".to_owned(), release: core_types::Release::OLDEST };
+        let setup = Setup {
+            host: name(host).into(),
+            alone: false,
+            user: "root".to_owned(),
+            release: core_types::Release::OLDEST,
+        };
         let mut manager = Manager::new(Cib::new(cib).expect("a CIB"), None, setup, &DateTime::EPOCH);
         let who = ClientIdentity {
             uuid: format!("c-{host}"),

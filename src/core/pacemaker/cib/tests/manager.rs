@@ -24,7 +24,7 @@ const RESPONSE: Flags = Flags::CLIENT_RESPONSE;
 impl Table {
     fn new() -> Table {
         let setup = Setup {
-            host: "localhost".to_owned(),
+            host: "localhost".into(),
             alone: true,
             user: "hacluster".to_owned(),
             release: core_types::Release::OLDEST,
@@ -352,8 +352,7 @@ fn replies_longer_than_the_client_s_buffer_become_errors() {
 
 #[test]
 fn a_broken_cib_is_returned_and_not_changed() {
-    let setup =
-        Setup { host: "h".to_owned(), alone: true, user: "root".to_owned(), release: core_types::Release::OLDEST };
+    let setup = Setup { host: "h".into(), alone: true, user: "root".to_owned(), release: core_types::Release::OLDEST };
     let manager = Manager::new(
         Cib::empty("none", 0, core_types::Release::OLDEST),
         Some(CibError::Schema),

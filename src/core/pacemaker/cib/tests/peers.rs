@@ -24,7 +24,7 @@ fn manager() -> Manager {
 
 fn manager_of(cib: Cib) -> Manager {
     let setup =
-        Setup { host: "n1".to_owned(), alone: false, user: "root".to_owned(), release: core_types::Release::OLDEST };
+        Setup { host: "n1".into(), alone: false, user: "root".to_owned(), release: core_types::Release::OLDEST };
     let mut manager = Manager::new(cib, None, setup, &DateTime::EPOCH);
     let identity = ClientIdentity {
         uuid: "c-1".to_owned(),

@@ -23,8 +23,7 @@ fn parse(text: &str) -> Document {
 
 /// Returns the messages that a manager on Debian 13 sends after a peer's message.
 fn sent_after(message: &str) -> String {
-    let setup =
-        Setup { host: "n1".to_owned(), alone: false, user: "root".to_owned(), release: "3.0.0".parse().unwrap() };
+    let setup = Setup { host: "n1".into(), alone: false, user: "root".to_owned(), release: "3.0.0".parse().unwrap() };
     let mut manager = Manager::new(Cib::new(parse(&file())).unwrap(), None, setup, &DateTime::EPOCH);
     let now = Now::at(Duration::from_secs(0));
     manager.receive_from_peer(

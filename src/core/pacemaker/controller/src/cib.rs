@@ -10,7 +10,7 @@ use bitflags::bitflags;
 use core_messages::cib::{CallOptions, Command, Operation};
 use core_status::Task;
 use core_types::{Change, Release};
-use core_values::{is_controller_online, is_member, is_true};
+use core_values::{NodeName, is_controller_online, is_member, is_true};
 use core_xml::{Document, Element, compare_versions};
 use std::{collections::BTreeMap, time::Duration};
 
@@ -81,7 +81,7 @@ pub(crate) enum Call {
     /// To learn the version of the local CIB for the join with this number.
     Version(i32),
     /// To send the newest CIB, which is this node's, to all.
-    Synchronize(String),
+    Synchronize(NodeName),
     /// To store the history of a node that joins.
     Join(String),
     /// To read this node's attribute `standby` for `PCMK_node_start_state`.

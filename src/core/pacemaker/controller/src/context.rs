@@ -52,7 +52,7 @@ pub(crate) struct Context<'a> {
 impl Context<'_> {
     /// Returns whether `host` is the name of this node, ignoring case.
     pub(crate) fn is_local_node(&self, host: &str) -> bool {
-        host.eq_ignore_ascii_case(&self.own.name)
+        self.own.name == host
     }
 
     /// Returns the feature set of this controller.

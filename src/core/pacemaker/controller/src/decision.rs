@@ -12,6 +12,7 @@ use crate::{
 };
 use core_messages::cib::Command;
 use core_transition::graph::Action as GraphAction;
+use core_values::NodeName;
 use core_xml::Document;
 use std::time::Duration;
 
@@ -74,9 +75,9 @@ pub(crate) enum Decision {
     RepeatLoadReport,
 
     /// Notify the parts that the controller on the node with this name has joined the group.
-    AddController(String),
+    AddController(NodeName),
     /// Notify the parts that it has left the group.
-    RemoveController(String),
+    RemoveController(NodeName),
     /// Count the controller on the node with this id as lost, although it is in the group.
     GiveUpController(u32),
     /// Record the loss of the node with this id, as the DC.
@@ -102,9 +103,9 @@ pub(crate) enum Decision {
     /// Replace the operations under way on some nodes with those that this member reports, as the DC.
     ReplaceInFlight { member: String, reports: Vec<Report> },
     /// Forget the operations under way on the node with this name.
-    ForgetInFlight(String),
+    ForgetInFlight(NodeName),
     /// Have the resources probed that may have migrated from the fenced node with this name.
-    ForgetArrivals(String),
+    ForgetArrivals(NodeName),
 
     /// Carry out a decision about fencing.
     Fencing(FencingDecision),
@@ -137,7 +138,7 @@ pub(crate) enum JoinDecision {
     /// Start the next phase of the join if no answer is missing.
     Continue,
     /// Start a new round if the node with this name was sending its CIB to all.
-    RestartIfSourceLost(String),
+    RestartIfSourceLost(NodeName),
     /// Have the node with this id join again if its join would overwrite its new result.
     RepeatIfOutdated(u32),
     /// Go on to the first transition, because all nodes have joined.

@@ -18,6 +18,7 @@ use core_peers::{
     election::{Election, Standing, Step},
 };
 use core_types::{Level, Release};
+use core_values::NodeName;
 use core_xml::Document;
 use std::{sync::Arc, time::Duration};
 
@@ -29,19 +30,19 @@ const ANSWER_GRACE: Duration = Duration::from_millis(500);
 /// The DC, as a member knows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Dc {
-    pub(crate) name: String,
+    pub(crate) name: NodeName,
     pub(crate) feature_set: String,
 }
 
 impl Dc {
     /// Returns the sender of a message.
     pub(crate) fn of(header: &Header<'_>) -> Dc {
-        Dc { name: header.sender.to_owned(), feature_set: header.version.to_owned() }
+        Dc { name: header.sender.into(), feature_set: header.version.to_owned() }
     }
 
     /// Returns whether the DC has this name, ignoring case.
     pub(crate) fn is_named(&self, name: &str) -> bool {
-        self.name.eq_ignore_ascii_case(name)
+        self.name == name
     }
 }
 
@@ -172,7 +173,7 @@ impl Leadership {
     pub(crate) fn accept_leader(&mut self, dc: &Dc, context: &mut Context) -> bool {
         let Dc { name, feature_set } = dc;
         let known = if self.leads { Some(&context.own.name) } else { self.dc.as_ref().map(|known| &known.name) };
-        if let Some(known) = known.filter(|known| !known.eq_ignore_ascii_case(name)) {
+        if let Some(known) = known.filter(|known| **known != name) {
             context.log(Level::Warning, "update_dc", format!("New DC {name} is not {known}"));
             return false;
         }
@@ -217,7 +218,7 @@ impl Leadership {
             }
             Some(Step::Concede(host, vote)) => {
                 let message = vote.document(Some(&host.name), context.settings.release);
-                context.add_action(Action::Send(Some(host.name), message));
+                context.add_action(Action::Send(Some(host.name.into()), message));
                 if context.state == State::Starting {
                     return;
                 }

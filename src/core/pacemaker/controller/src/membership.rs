@@ -24,7 +24,7 @@ pub(crate) const READY_TIMEOUT: Duration = Duration::from_secs(15);
 /// Records that a controller is in the group. Returns whether it or its name is new. If it returned after a crash, fails
 /// its node's running actions.
 pub(crate) fn add_controller(host: &Host, context: &mut Context) -> bool {
-    let has_this_name = context.peers.get(host.node).is_some_and(|peer| peer.name() == host.name);
+    let has_this_name = context.peers.get(host.node).is_some_and(|peer| peer.name().as_str() == host.name.as_str());
     let peer = context.peers.learn(host);
     if peer.health() == Health::Stalled {
         return false;

@@ -6,7 +6,7 @@
 use crate::{
     Context, JoinDecision,
     cib::{AS_DC, Fields, IS_REMOTE, NODE_STATE, STATUS, append, append_state, elements_at, is_online, modify},
-    peers::{Entry, Peer, Progress},
+    peers::{Entry, Expected, Peer, Progress},
 };
 use core_messages::cib::CallOptions;
 use core_types::Level;
@@ -17,7 +17,7 @@ const NODES: [&str; 2] = ["configuration", "nodes"];
 
 /// Reads a `node` or `node_state` element. Returns `None` without an id or a name.
 pub(crate) fn read_entry(cib: &Document, element: Element) -> Option<Entry> {
-    Some(Entry { id: cib.id(element)?.to_owned(), name: cib.attribute(element, "uname")?.to_owned() })
+    Some(Entry { id: cib.id(element)?.to_owned(), name: cib.attribute(element, "uname")?.into() })
 }
 
 /// Returns whether a `node` or `node_state` element is that of a remote node.
@@ -150,11 +150,19 @@ pub(crate) fn mark_unaccounted_nodes(cib: &mut Document, context: &mut Context) 
         let Some(state) = find_state(cib, id) else { continue };
         if cib.attribute(state, "in_ccm").is_some() && cib.attribute(state, "expected").is_none() {
             cib.set_attribute(state, "expected", "member");
-            let mut status = Document::new(STATUS);
-            let root = status.root();
-            append(&mut status, root, NODE_STATE, &[("id", &id.to_string()), ("expected", "member")]);
-            context.write_cib("the state of a lost node", modify(STATUS, status, AS_DC));
+            expect_member(id, context);
         }
+    }
+}
+
+/// Records that resources may run on a node whose controller this one has seen, unless it knows that the node is down. Only a node's
+/// own shutdown or its fencing show that, and a restored CIB does not.
+pub(crate) fn expect_member(id: u32, context: &mut Context) {
+    if context.peers.get(id).is_some_and(|peer| peer.is_unaccounted() || peer.expected() == Expected::Member) {
+        let mut status = Document::new(STATUS);
+        let root = status.root();
+        append(&mut status, root, NODE_STATE, &[("id", &id.to_string()), ("expected", "member")]);
+        context.write_cib("the state of a lost node", modify(STATUS, status, AS_DC));
     }
 }
 

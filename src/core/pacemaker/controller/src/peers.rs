@@ -1,6 +1,7 @@
 //! The nodes that this controller knows. It remembers those that left.
 
 use core_peers::{Host, Node, Nodes};
+use core_values::NodeName;
 use std::ops::{Deref, DerefMut};
 
 /// Stands for a time of joining that is unknown or does not count. `node-pending-timeout` does not apply to it.
@@ -247,7 +248,7 @@ impl Peer {
 pub(crate) struct Entry {
     /// Its id. Only that of a node from corosync is a number.
     pub(crate) id: String,
-    pub(crate) name: String,
+    pub(crate) name: NodeName,
 }
 
 impl Entry {
@@ -363,14 +364,14 @@ impl Peers {
     pub(crate) fn entry_of(&self, name: &str) -> Option<Entry> {
         // an entry with the id of another node is out of date
         let mut entries = self.entries.iter().filter(|entry| self.name_of(&entry.id).is_none());
-        let by_id = || Some(Entry { id: name.to_owned(), name: self.name_of(name)?.to_owned() });
-        let in_cib = || entries.find(|entry| entry.name.eq_ignore_ascii_case(name)).cloned();
+        let by_id = || Some(Entry { id: name.to_owned(), name: self.name_of(name)?.into() });
+        let in_cib = || entries.find(|entry| entry.name == name).cloned();
         self.find(name).map(Entry::of).or_else(in_cib).or_else(by_id)
     }
 
     /// Returns the name of the node whose id in the CIB is `id`; `None` if it is unknown.
     pub(crate) fn name_of(&self, id: &str) -> Option<&str> {
-        Some(self.get(id.parse().ok()?)?.name()).filter(|name| !name.is_empty())
+        Some(self.get(id.parse().ok()?)?.name().as_str()).filter(|name| !name.is_empty())
     }
 
     /// Returns the ids of the nodes that match `is_meant`.
@@ -379,13 +380,13 @@ impl Peers {
     }
 
     /// Returns the names of the nodes that match `is_meant`. Leaves out nodes without a name.
-    pub(crate) fn names(&self, is_meant: impl Fn(&Node<Peer>) -> bool) -> Vec<String> {
+    pub(crate) fn names(&self, is_meant: impl Fn(&Node<Peer>) -> bool) -> Vec<NodeName> {
         let meant = self.iter().filter(|peer| !peer.name().is_empty() && is_meant(peer));
-        meant.map(|peer| peer.name().to_owned()).collect()
+        meant.map(|peer| peer.name().clone()).collect()
     }
 
     /// Moves all nodes in one phase of the join to another. Returns their names.
-    pub(crate) fn advance(&mut self, from: Progress, to: Progress) -> Vec<String> {
+    pub(crate) fn advance(&mut self, from: Progress, to: Progress) -> Vec<NodeName> {
         let names = self.names(|peer| peer.progress == from);
         self.iter_mut().filter(|peer| peer.progress == from).for_each(|peer| peer.progress = to);
         names

@@ -84,7 +84,7 @@ pub(crate) fn answer_node_info(request: &Document, quorum: &Quorum, context: &mu
         attributes.extend(values.map(|(name, value)| (name, value.to_owned())));
     } else if let Some(peer) = found {
         let id = peer.id().to_string();
-        attributes.extend([("id", id.clone()), ("uuid", id), ("uname", peer.name().to_owned())]);
+        attributes.extend([("id", id.clone()), ("uuid", id), ("uname", peer.name().to_string())]);
         attributes.extend([("crmd", peer.state_name().to_owned()), ("remote_node", "false".to_owned())]);
     }
     for (name, value) in attributes {

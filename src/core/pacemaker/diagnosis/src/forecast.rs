@@ -61,7 +61,8 @@ fn services(status: &Status) -> Services {
     let mut found = Services::new();
     for rsc in status.resources.ids().filter(|rsc| status[*rsc].is_primitive() && !status[*rsc].is(RscFlags::FAILED)) {
         let Some(name) = service_of(status, rsc) else { continue };
-        for node in status[rsc].running_on.iter().map(|node| &status[*node]).filter(|node| node.online && !node.unclean)
+        for node in
+            status[rsc].running_on.iter().map(|node| &status[*node]).filter(|node| node.online && !node.is_unclean())
         {
             let instance = Instance { node: node.name.clone(), is_promoted: status[rsc].role == Role::Promoted };
             found.entry(name.to_owned()).or_default().push(instance);
@@ -74,7 +75,7 @@ fn services(status: &Status) -> Services {
 /// Returns the names of the cluster nodes that can run fence devices.
 pub(crate) fn delegates(status: &Status) -> Vec<&str> {
     let members = status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node)).map(|node| &status[node]);
-    members.filter(|node| node.online && !node.unclean).map(|node| node.name.as_str()).collect()
+    members.filter(|node| node.online && !node.is_unclean()).map(|node| node.name.as_str()).collect()
 }
 
 /// Returns the input for another CIB of the same cluster at the same time.

@@ -135,9 +135,9 @@ impl Inquiry {
             inquiry.answer.is_known = true;
             inquiry.trail = find_trail(&status, rsc, local_node).filter(|trail| trail.elsewhere.at <= until);
             let lost =
-                status.resources.active_nodes(rsc).into_iter().map(|node| &status[node]).find(|node| node.unclean);
+                status.resources.active_nodes(rsc).into_iter().map(|node| &status[node]).find(|node| node.is_unclean());
             let lost = lost.filter(|_| until >= status.input.now.timestamp()).map(|node| node.name.clone());
-            let is_partial = status.resources.active_nodes(rsc).into_iter().any(|node| !status[node].unclean);
+            let is_partial = status.resources.active_nodes(rsc).into_iter().any(|node| !status[node].is_unclean());
             inquiry.answer.failures = failed_actions(&status, rsc, until);
             let story = plan(status).0.story(rsc);
             inquiry.next = Some(story.end().happening.clone());

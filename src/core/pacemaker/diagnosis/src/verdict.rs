@@ -195,13 +195,13 @@ fn of_node(status: &Status, id: NodeIndex) -> Option<Finding> {
     let is_red =
         |(name, value): (&String, &String)| name.starts_with("#health") && ["red", "yellow"].contains(&value.as_str());
     let state = match node.state() {
-        _ if status.is_bundle_node(id) && !node.unclean => return None,
-        "online" if node.shutdown => "shutting down",
+        _ if status.is_bundle_node(id) && !node.is_unclean() => return None,
+        "online" if node.is_leaving() => "shutting down",
         "online" if node.attributes.iter().any(is_red) => "not healthy",
         "online" => return None,
         state => state,
     };
-    let severity = if node.unclean { Severity::Critical } else { Severity::Warning };
+    let severity = if node.is_unclean() { Severity::Critical } else { Severity::Warning };
     Some(Finding::new(severity, "node", &node.name, format!("{} is {state}", node.name)))
 }
 
@@ -210,7 +210,7 @@ fn of_fencing(status: &Status, entry: &HistoryEntry, later: &[HistoryEntry]) -> 
     let HistoryEntry { target, action, .. } = entry;
     let is_repeated =
         |state| later.iter().any(|other| other.target == *target && other.action == *action && other.state == state);
-    let is_unclean = status.nodes.find(target).is_some_and(|node| status[node].unclean);
+    let is_unclean = status.nodes.find(target).is_some_and(|node| status[node].is_unclean());
     let reason = entry.result.outcome.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
     let (severity, end) = match entry.state {
         State::Done | State::Duplicate => return None,
@@ -271,7 +271,7 @@ fn of_state(status: &Status, rsc: RscId) -> Option<Symptom> {
     let (resource, name) = (&status[rsc], status.resources.printable_id(rsc));
     let nodes: Vec<&str> = resource.running_on.iter().map(|node| status[*node].name.as_str()).collect();
     let place = if nodes.is_empty() { String::new() } else { format!(" on {}", enumerate(&nodes)) };
-    let is_lost = resource.running_on.iter().any(|node| status[*node].unclean);
+    let is_lost = resource.running_on.iter().any(|node| status[*node].is_unclean());
     let is_unmanaged = !resource.is(RscFlags::MANAGED) && !status.options.maintenance_mode;
     let cause = if resource.is(RscFlags::FAILED) { " after a failure" } else { "" };
     [

@@ -10,7 +10,7 @@ use core_peers::Host;
 use core_placement::{Locations, apply_criteria, is_in_effect};
 use core_status::{Input, NodeIndex, Role, RscId, Status};
 use core_types::{Level as Priority, LogLine, Release};
-use core_values::{DateTime, format_score, watchdog_timeout};
+use core_values::{DateTime, NodeName, format_score, watchdog_timeout};
 use core_xml::Document;
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ pub(crate) struct Configuration {
 }
 
 /// Returns the CIB without its status. `local_node` is in it, even if the cluster has not added it yet.
-fn without_status(cib: &Document, local_node: Option<&str>) -> Document {
+fn without_status(cib: &Document, local_node: Option<&NodeName>) -> Document {
     let mut copy = Document::new("cib");
     let root = copy.root();
     for attribute in cib.attributes(cib.root()) {
@@ -38,7 +38,7 @@ fn without_status(cib: &Document, local_node: Option<&str>) -> Document {
     let configuration = copy.insert_copy(root, None, cib, old);
     let Some(local_node) = local_node else { return copy };
     let nodes = copy.child(configuration, Some("nodes"));
-    let is_local = |name: &str| name.eq_ignore_ascii_case(local_node);
+    let is_local = |name: &str| local_node == name;
     let is_known =
         nodes.is_some_and(|nodes| copy.elements(nodes).any(|node| copy.attribute(node, "uname").is_some_and(is_local)));
     if !is_known {
@@ -51,7 +51,7 @@ fn without_status(cib: &Document, local_node: Option<&str>) -> Document {
 }
 
 /// Returns the configured nodes and resources, with the scores that say where each resource may run.
-pub(crate) fn placed_status(cib: &Document, local_node: Option<&str>, now: DateTime, release: Release) -> Status {
+pub(crate) fn placed_status(cib: &Document, local_node: Option<&NodeName>, now: DateTime, release: Release) -> Status {
     let mut status = Status::read(Input::new(without_status(cib, local_node), now, release));
     let mut locations = Locations::default();
     locations.add_health(&mut status);
@@ -92,7 +92,9 @@ impl Configuration {
             nodes: status
                 .nodes
                 .ids()
-                .filter_map(|node| Some(Host { node: status[node].id.parse().ok()?, name: status[node].name.clone() }))
+                .filter_map(|node| {
+                    Some(Host { node: status[node].id.parse().ok()?, name: status[node].name.as_str().into() })
+                })
                 .collect(),
             watchdog_timeout: Duration::from_millis(u64::try_from(timeout).unwrap_or(0)),
         }
@@ -243,7 +245,7 @@ mod tests {
         let (found, _) = read("<nvpair id='w' name='stonith-watchdog-timeout' value='-1'/>", "", "");
         assert_eq!(found.watchdog_timeout, Duration::from_secs(10));
         assert_eq!(found.levels.len(), 1);
-        assert_eq!(found.nodes, [(1, "n1"), (2, "n2")].map(|(node, name)| Host { node, name: name.to_owned() }));
+        assert_eq!(found.nodes, [(1, "n1"), (2, "n2")].map(|(node, name)| Host { node, name: name.into() }));
         assert_eq!(found.attributes["n2"].get("rack").map(String::as_str), Some("2"));
         assert_eq!(read("", "", "").0.watchdog_timeout, Duration::ZERO);
     }
@@ -261,7 +263,7 @@ mod tests {
     }
 
     fn settings(node: &str) -> Settings {
-        Settings { node: node.to_owned(), sbd_timeout: Some("5".to_owned()), ..Settings::default() }
+        Settings { node: node.into(), sbd_timeout: Some("5".to_owned()), ..Settings::default() }
     }
 
     #[test]

@@ -8,6 +8,7 @@ use crate::{
 };
 use core_agents::targets_in;
 use core_status::Input;
+use core_values::NodeName;
 use std::{collections::BTreeMap, time::Duration};
 
 /// The fence devices of all nodes, with the levels and the watchdog. A device whose agent decides which nodes it can fence
@@ -20,7 +21,7 @@ pub struct Coverage {
     configured: Vec<Device>,
     levels: Levels,
     /// The nodes that fence themselves by their watchdog. An empty list means all nodes, and `None` means no node.
-    watchdog_nodes: Option<Vec<String>>,
+    watchdog_nodes: Option<Vec<NodeName>>,
 }
 
 /// A device that can fence a node.
@@ -54,7 +55,7 @@ impl Coverage {
             Coverage { devices: BTreeMap::new(), configured, levels: Levels::default(), watchdog_nodes: None };
         for node in status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node)) {
             let (node, sbd_timeout) = (status[node].name.clone(), sbd_timeout.map(str::to_owned));
-            let settings = Settings { node, sbd_timeout, release: input.release, ..Settings::default() };
+            let settings = Settings { node: node.into(), sbd_timeout, release: input.release, ..Settings::default() };
             let configuration = Configuration::of(&status, &settings, &mut Vec::new());
             let (watchdogs, devices): (Vec<_>, Vec<_>) =
                 configuration.devices.into_iter().partition(|device| device.id == WATCHDOG_DEVICE);
@@ -64,7 +65,7 @@ impl Coverage {
             coverage.levels.configure(configuration.levels, &mut Output::default());
             coverage.levels.set_attributes(configuration.attributes);
             let devices = devices.into_iter().map(|device| Device::new(device, input.release, &mut Vec::new()));
-            coverage.devices.insert(settings.node, devices.collect());
+            coverage.devices.insert(settings.node.into(), devices.collect());
         }
         coverage
     }
@@ -80,7 +81,7 @@ impl Coverage {
     #[must_use]
     pub fn unusable(&self, target: &str, delegates: &[&str]) -> Vec<&str> {
         let (levels, usable) = (self.levels.of(target, &mut Output::default()), self.means(target, delegates));
-        let task = Task { action: "off", target, local_node: "", allows_self: false };
+        let task = Task { action: "off", target, local_node: &NodeName::default(), allows_self: false };
         let fitting =
             self.configured.iter().filter(|device| !matches!(device.can_fence(task, Duration::ZERO), Answer::No(_)));
         let ids = fitting.map(|device| device.definition.id.as_str()).filter(|id| *id != WATCHDOG_DEVICE);
@@ -92,7 +93,7 @@ impl Coverage {
     /// Returns whether a node fences itself by its watchdog.
     #[must_use]
     pub fn has_watchdog(&self, target: &str) -> bool {
-        let is_listed = |nodes: &Vec<String>| nodes.iter().any(|node| node.eq_ignore_ascii_case(target));
+        let is_listed = |nodes: &Vec<NodeName>| nodes.iter().any(|node| node == target);
         self.watchdog_nodes.as_ref().is_some_and(|nodes| nodes.is_empty() || is_listed(nodes))
     }
 
@@ -109,7 +110,7 @@ impl Coverage {
         let mut found = Vec::new();
         for local_node in delegates {
             for device in self.devices.get(*local_node).into_iter().flatten().filter(is_used) {
-                let task = Task { action: "off", target, local_node, allows_self };
+                let task = Task { action: "off", target, local_node: &NodeName::from(*local_node), allows_self };
                 let is_assumed = match device.can_fence(task, Duration::ZERO) {
                     Answer::No(_) => continue,
                     answer => matches!(answer, Answer::Ask(_)),

@@ -17,7 +17,7 @@ use core_messages::fencer::{
 };
 use core_peers::Host;
 use core_types::{Level, LogLine, Now, Release};
-use core_values::DateTime;
+use core_values::{DateTime, NodeName};
 use core_xml::Document;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -26,7 +26,7 @@ use std::time::Duration;
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
     /// Name of this node.
-    pub node: String,
+    pub node: NodeName,
     /// Whether there are no other fencers. Clients' requests are then carried out at once.
     pub is_alone: bool,
     /// Whether there is a CIB. Requests then wait until the fencer has a current copy of it.
@@ -161,7 +161,7 @@ impl Fencer {
         self.change_nodes(|nodes| nodes.set_members(members));
         // a node that has a new id is another machine: the old one has left
         let is_rebuilt = |host: &Host| self.members.iter().any(|old| old.name == host.name && old.node != host.node);
-        let names = |is_wanted: &dyn Fn(&Host) -> bool| -> BTreeSet<String> {
+        let names = |is_wanted: &dyn Fn(&Host) -> bool| -> BTreeSet<NodeName> {
             let named = members.iter().filter(|host| !host.name.is_empty() && is_wanted(host));
             named.map(|host| host.name.clone()).collect()
         };
@@ -181,7 +181,7 @@ impl Fencer {
     /// Handles a message of the fencer of a node, also of this one.
     pub fn receive_from_peer(&mut self, peer: &str, message: &Document, now: Now) {
         // a node may write its own name in another case than this node's corosync.conf
-        let member = self.members.iter().find(|member| member.name.eq_ignore_ascii_case(peer));
+        let member = self.members.iter().find(|member| member.name == peer);
         let peer = member.map_or(peer, |member| &member.name).to_owned();
         if let Some((id, name)) = node_to_forget(message) {
             self.change_nodes(|nodes| nodes.forget(id, name));

@@ -4,6 +4,7 @@
 //! older or newer than that. Members count first, then what was learned last, by the rules of [`core_peers::Nodes`].
 
 use core_peers::{Host, Node};
+use core_values::NodeName;
 
 /// The nodes that a fencer knows.
 #[derive(Clone, Debug)]
@@ -18,7 +19,7 @@ pub(crate) struct Nodes {
 impl Default for Nodes {
     fn default() -> Nodes {
         // the local node is learned as a member; no node has the id 0
-        let known = core_peers::Nodes::new(Host { node: 0, name: String::new() }, ());
+        let known = core_peers::Nodes::new(Host { node: 0, name: NodeName::default() }, ());
         Nodes { known, members: Vec::new(), configured: Vec::new() }
     }
 }
@@ -64,7 +65,7 @@ impl Nodes {
 
     /// Returns the name of the node with this id.
     pub(crate) fn name(&self, id: u32) -> Option<&str> {
-        self.known.get(id).map(Node::name).filter(|name| !name.is_empty())
+        self.known.get(id).map(|node| node.name().as_str()).filter(|name| !name.is_empty())
     }
 
     /// Returns the id of the node with this name, ignoring case.
@@ -78,7 +79,7 @@ mod tests {
     use super::*;
 
     fn hosts(pairs: &[(u32, &str)]) -> Vec<Host> {
-        pairs.iter().map(|(node, name)| Host { node: *node, name: (*name).to_owned() }).collect()
+        pairs.iter().map(|(node, name)| Host { node: *node, name: (*name).into() }).collect()
     }
 
     #[test]

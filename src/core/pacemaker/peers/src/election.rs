@@ -61,7 +61,7 @@ pub enum Step {
 /// use core_types::{Now, Release};
 /// use std::time::Duration;
 ///
-/// let hosts = [1, 2].map(|node| Host { node, name: format!("n{node}") });
+/// let hosts = [1, 2].map(|node| Host { node, name: format!("n{node}").into() });
 /// let [old, young] = [9, 1].map(|seconds| Now { cpu_time: Duration::from_secs(seconds), ..Now::default() });
 /// let [mut first, mut second] = hosts.clone().map(|host| Election::new(host, Release::OLDEST));
 /// first.set_members(&hosts, old);
@@ -178,7 +178,7 @@ impl Election {
     /// Handles a vote or no-vote. Returns a new vote if the local node beats the sender, a no-vote if it loses or has
     /// just lost, and `Won` once it has all votes. Ignores unknown members.
     pub fn receive(&mut self, from: &str, vote: &Vote, now: Now) -> Option<Step> {
-        let voter = self.members.iter().find(|member| member.name.eq_ignore_ascii_case(from))?.clone();
+        let voter = self.members.iter().find(|member| member.name == from)?.clone();
         if voter.node == self.own.node || vote.age.is_none() {
             let is_current = vote.round == self.round && vote.owner == self.own.node.to_string();
             if self.standing != Standing::Voting || !is_current {

@@ -74,19 +74,19 @@ impl Members {
     /// Returns the node with a name. Its id is 0 if the name is unknown.
     #[must_use]
     pub fn host(&self, name: &str) -> Host {
-        Host { node: self.peers.find(name).map_or(0, Node::id), name: name.to_owned() }
+        Host { node: self.peers.find(name).map_or(0, Node::id), name: name.into() }
     }
 
     /// Returns the name of a node, if known.
     #[must_use]
     pub fn name(&self, node: u32) -> Option<&str> {
-        Some(self.peers.get(node)?.name()).filter(|name| !name.is_empty())
+        Some(self.peers.get(node)?.name().as_str()).filter(|name| !name.is_empty())
     }
 
     /// Stores the name of a known node. What a node says about itself replaces the name from corosync's configuration. Returns
     /// whether the name has changed.
     pub fn set_name(&mut self, node: u32, name: &str) -> bool {
-        self.peers.get(node).is_some() && self.peers.learn(&Host { node, name: name.to_owned() }).has_changed
+        self.peers.get(node).is_some() && self.peers.learn(&Host { node, name: name.into() }).has_changed
     }
 
     /// Returns the members without the nodes on which a change brings a new process, or `None` if there is no such node.
@@ -217,7 +217,7 @@ mod tests {
     use super::*;
 
     fn members() -> Members {
-        Members::new("cib", Host { node: 1, name: "n1".to_owned() }, 11)
+        Members::new("cib", Host { node: 1, name: "n1".into() }, 11)
     }
 
     fn at(node: u32) -> Address {
@@ -250,7 +250,7 @@ mod tests {
             ]
         );
         assert_eq!(members.active_count(), 2);
-        assert_eq!(members.hosts()[1], Host { node: 2, name: "n2".to_owned() });
+        assert_eq!(members.hosts()[1], Host { node: 2, name: "n2".into() });
         assert_eq!(members.host("N2").node, 2);
         assert_eq!(members.host("n3").node, 0);
         let process = Address::new(2, 12, reason::PROCDOWN);

@@ -2,6 +2,7 @@
 
 use core_ipc::{TEXT_MAX, as_c_text, pack, unpack};
 use core_types::{CsError, mar::ResponseHeader};
+use core_values::NodeName;
 use std::mem::offset_of;
 use zerocopy::{FromBytes, Immutable, IntoBytes, KnownLayout};
 
@@ -70,7 +71,7 @@ pub struct Host {
     /// Node id in corosync; 0 if unknown.
     pub node: u32,
     /// Name of the node; empty if unknown.
-    pub name: String,
+    pub name: NodeName,
 }
 
 impl Host {
@@ -148,7 +149,7 @@ pub fn decode(bytes: &[u8], sender: u32, own: &Host) -> Result<Option<PeerMessag
     if header.to.node != 0 && header.to.node != own.node {
         return Ok(None);
     }
-    if header.to.name()?.is_some_and(|name| !name.eq_ignore_ascii_case(&own.name)) {
+    if header.to.name()?.is_some_and(|name| own.name != name) {
         return Ok(None);
     }
     decode_any(bytes).map(Some)
@@ -220,9 +221,9 @@ impl Envelope<'_> {
     /// Encodes a message with a text that has no NUL byte. `id` is the sender's count.
     #[must_use]
     pub fn encode(&self, text: &[u8], id: u32) -> Vec<u8> {
-        let all = Host { node: 0, name: String::new() };
+        let all = Host { node: 0, name: NodeName::default() };
         let to = WireHost { local: self.is_local.into(), ..self.to.unwrap_or(&all).to_wire(self.to_kind, 0) };
-        let from = Host { node: 0, name: self.from.to_owned() }.to_wire(self.from_kind, self.pid);
+        let from = Host { node: 0, name: self.from.into() }.to_wire(self.from_kind, self.pid);
         let length = text.len() + 1;
         let mut header =
             Header { qb: ResponseHeader::default(), id, is_packed: 0, to, from, size: length as u32, packed_size: 0 };
@@ -248,7 +249,7 @@ mod tests {
     use proptest::prelude::*;
 
     fn host(node: u32, name: &str) -> Host {
-        Host { node, name: name.to_owned() }
+        Host { node, name: name.into() }
     }
 
     fn to_n2(text: &str) -> Vec<u8> {

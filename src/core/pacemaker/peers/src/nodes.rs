@@ -4,6 +4,7 @@
 //! it. The latest report counts. Names ignore case, and no two nodes have the same one.
 
 use crate::Host;
+use core_values::NodeName;
 use std::{
     collections::BTreeMap,
     ops::{Deref, DerefMut},
@@ -25,7 +26,7 @@ impl<T> Node<T> {
 
     /// Returns the node's name; empty if it is unknown.
     #[must_use]
-    pub fn name(&self) -> &str {
+    pub fn name(&self) -> &NodeName {
         &self.host.name
     }
 
@@ -38,7 +39,7 @@ impl<T> Node<T> {
     /// Returns whether this is the node's name. A node without a name has none.
     #[must_use]
     pub fn is_named(&self, name: &str) -> bool {
-        !name.is_empty() && self.host.name.eq_ignore_ascii_case(name)
+        !name.is_empty() && self.host.name == name
     }
 }
 
@@ -62,7 +63,7 @@ pub struct Learned {
     /// Whether the node's name is new, or is spelled differently.
     pub has_changed: bool,
     /// The name of another node that had this id before.
-    pub former_name: Option<String>,
+    pub former_name: Option<NodeName>,
     /// The id that had this name before. It has no name now.
     pub former_id: Option<u32>,
 }
@@ -83,22 +84,24 @@ impl<T: Default> Nodes<T> {
 
     /// Returns the node with an id. Adds it without a name if it is new.
     pub fn get_or_add(&mut self, id: u32) -> &mut Node<T> {
-        self.all.entry(id).or_insert_with(|| Node { host: Host { node: id, name: String::new() }, state: T::default() })
+        self.all
+            .entry(id)
+            .or_insert_with(|| Node { host: Host { node: id, name: NodeName::default() }, state: T::default() })
     }
 
     /// Adds a node if it is new, and gives it its name. An empty name changes no name.
     pub fn learn(&mut self, host: &Host) -> Learned {
-        let is_known = self.get_or_add(host.node).name() == host.name;
+        let is_known = self.get_or_add(host.node).name().as_str() == host.name.as_str();
         if is_known || host.name.is_empty() || host.node == self.own || self.all[&self.own].is_named(&host.name) {
             return Learned::default();
         }
         let namesake = self.all.values_mut().find(|node| node.id() != host.node && node.is_named(&host.name));
         let former_id = namesake.map(|node| {
-            node.host.name.clear();
+            node.host.name = NodeName::default();
             node.id()
         });
         let before = std::mem::replace(&mut self.get_or_add(host.node).host.name, host.name.clone());
-        let former_name = Some(before).filter(|before| !before.is_empty() && !before.eq_ignore_ascii_case(&host.name));
+        let former_name = Some(before).filter(|before| !before.is_empty() && *before != host.name);
         Learned { has_changed: true, former_name, former_id }
     }
 
@@ -145,7 +148,7 @@ mod tests {
     use super::*;
 
     fn host(node: u32, name: &str) -> Host {
-        Host { node, name: name.to_owned() }
+        Host { node, name: name.into() }
     }
 
     fn nodes() -> Nodes<()> {
@@ -159,7 +162,7 @@ mod tests {
         let mut nodes = nodes();
         assert_eq!(nodes.learn(&host(7, "N3")), Learned { has_changed: true, former_name: None, former_id: Some(3) });
         assert_eq!(nodes.find("n3").map(Node::id), Some(7));
-        assert_eq!(nodes.get(3).map(Node::name), Some(""));
+        assert_eq!(nodes.get(3).map(|node| node.name().as_str()), Some(""));
         assert!(nodes.find("").is_none());
     }
 
@@ -170,7 +173,7 @@ mod tests {
         assert_eq!(nodes.learn(&host(3, "n4")).former_name.as_deref(), Some("N3"));
         assert!(nodes.find("n3").is_none());
         assert_eq!(nodes.learn(&host(3, "")), Learned::default());
-        assert_eq!(nodes.get(3).map(Node::name), Some("n4"));
+        assert_eq!(nodes.get(3).map(|node| node.name().as_str()), Some("n4"));
     }
 
     #[test]

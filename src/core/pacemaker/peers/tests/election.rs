@@ -35,7 +35,7 @@ struct Group {
 
 impl Group {
     fn new(ages: &[u64], random: u64) -> Group {
-        let host = |index: usize| Host { node: index as u32 + 1, name: format!("n{}", index + 1) };
+        let host = |index: usize| Host { node: index as u32 + 1, name: format!("n{}", index + 1).into() };
         let member = |(index, age): (usize, &u64)| Member {
             host: host(index),
             election: Election::new(host(index), Release::OLDEST),
@@ -72,12 +72,14 @@ impl Group {
             Some(Step::Vote(vote)) => {
                 self.votes += 1;
                 for member in &mut self.members {
-                    member.inbox.push_back(Event::Vote(from.clone(), vote.clone()));
+                    member.inbox.push_back(Event::Vote(from.to_string(), vote.clone()));
                 }
             }
             Some(Step::Concede(to, vote)) => {
                 let receiver = self.members.iter_mut().find(|member| member.host == to);
-                receiver.into_iter().for_each(|member| member.inbox.push_back(Event::Vote(from.clone(), vote.clone())));
+                receiver
+                    .into_iter()
+                    .for_each(|member| member.inbox.push_back(Event::Vote(from.to_string(), vote.clone())));
             }
             Some(Step::Won) | None => {}
         }

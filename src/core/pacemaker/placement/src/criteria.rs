@@ -74,7 +74,7 @@ fn add_stickiness(status: &mut Status, rsc: RscId) {
     let resource = &status[rsc];
     let node = match (&resource.running_on[..], resource.partial_migration) {
         ([node], _) => *node,
-        (_, Some((_, target))) if status.has(Change::GuestsOutliveAbortedMigrations) => target,
+        (_, Some((_, target))) if status.has(Change::InterruptedMigrationsEndCleanly) => target,
         _ => return,
     };
     if resource.is(RscFlags::MANAGED)
@@ -147,7 +147,7 @@ fn lock_to_node(status: &mut Status, rsc: RscId) {
     match (status[rsc].lock, &status[rsc].running_on[..]) {
         (None, [node]) => {
             let node = *node;
-            if status[node].shutdown && !status[node].unclean {
+            if status[node].is_leaving() && !status[node].is_unclean() {
                 let time = status[node].attribute("shutdown").and_then(leading_integer).map(|(time, _)| time);
                 let time = time.filter(|time| *time != 0).unwrap_or_else(|| status.input.now.timestamp());
                 status[rsc].lock = Some((node, time));

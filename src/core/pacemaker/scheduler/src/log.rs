@@ -41,10 +41,10 @@ fn describe_blocked_shutdowns(draft: &Draft) -> Vec<LogLine> {
         .filter(|action| action.task == Task::Stop && action.is_required() && !action.is_runnable());
     let describe = |action: &Action| {
         let (rsc, node) = (&draft.status[action.rsc?], &draft.status[action.node?]);
-        if !node.shutdown || rsc.is(RscFlags::MAINTENANCE) {
+        if !node.is_leaving() || rsc.is(RscFlags::MAINTENANCE) {
             return None;
         }
-        let effect = if node.unclean { "fence" } else { "shut down" };
+        let effect = if node.is_unclean() { "fence" } else { "shut down" };
         let state = if rsc.is(RscFlags::MANAGED) { "blocked" } else { "unmanaged" };
         let failure = if rsc.is(RscFlags::FAILED) { " failed" } else { "" };
         let (node, id, key) = (&node.name, &rsc.id, action.key.text(&rsc.id));

@@ -10,7 +10,7 @@ use crate::{
     graph, link, log, summary,
 };
 use core_placement::Locations;
-use core_status::{Markup, Outline, RscId, Status, Task};
+use core_status::{Markup, Outline, RscFlags, RscId, Status, Task};
 use core_types::{Change, Level, LogLine, Release};
 use core_xml::Document;
 
@@ -65,7 +65,27 @@ pub fn first_transition(release: Release) -> u32 {
 
 /// Plans the transition from a cluster's state to the desired one.
 #[must_use]
-pub fn schedule(status: Status, settings: Settings) -> Plan {
+pub fn schedule(mut status: Status, settings: Settings) -> Plan {
+    // only a whole plan shows whether a migration that has begun can end
+    let can_go_on = |status: &Status, rsc: RscId| {
+        status[rsc].partial_migration.is_some() && status[rsc].is(RscFlags::ALLOW_MIGRATE)
+    };
+    while status.has(Change::InterruptedMigrationsEndCleanly)
+        && status.resources.ids().any(|rsc| can_go_on(&status, rsc))
+    {
+        let plan = plan_once(status.clone(), settings);
+        let is_abandoned =
+            |rsc: &RscId| can_go_on(plan.status(), *rsc) && link::stops_without_arrival(&plan.draft, *rsc);
+        let abandoned: Vec<RscId> = status.resources.ids().filter(is_abandoned).collect();
+        if abandoned.is_empty() {
+            return plan;
+        }
+        abandoned.into_iter().for_each(|rsc| status[rsc].flags.remove(RscFlags::ALLOW_MIGRATE));
+    }
+    plan_once(status, settings)
+}
+
+fn plan_once(status: Status, settings: Settings) -> Plan {
     let mut trace = Trace::new(&status, settings);
     let mut draft = Draft::new(status, settings);
     draft.add_demanded();

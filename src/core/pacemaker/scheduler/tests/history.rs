@@ -144,7 +144,7 @@ fn a_stop_on_the_target_of_a_failed_migration_is_repeated_with_the_source_unless
 }
 
 #[test]
-fn an_interrupted_migration_to_a_remote_node_is_continued_there() {
+fn an_interrupted_migration_to_a_remote_node_is_continued_or_stopped_there() {
     let far = "id='far' class='ocf' provider='pacemaker' type='remote'";
     let nodes = format!("{ONCE} migrate_source='n1' migrate_target='far'");
     let states = [
@@ -156,6 +156,14 @@ fn an_interrupted_migration_to_a_remote_node_is_continued_there() {
     let resources = format!("<primitive {WEB}>{options}</primitive><primitive {far}/>");
     let summary = actions_with("symmetric-cluster", &resources, &states);
     assert!(summary.lines().any(|line| line.contains("web") && line.contains("far")), "{summary}");
+    // without quorum it cannot arrive, and must not stay there
+    let cib = cib_with("symmetric-cluster", &resources, &states).replace("have-quorum='1'", "have-quorum='0'");
+    let graph = plan(&cib).write_graph(0);
+    let graph = graph.text(graph.root(), Form::Compact);
+    assert!(
+        ["n1", "far"].iter().all(|node| graph.contains(&format!(r#"operation_key="web_stop_0" on_node="{node}""#))),
+        "{graph}"
+    );
 }
 
 #[test]

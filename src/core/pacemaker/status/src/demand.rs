@@ -185,8 +185,8 @@ impl Status {
         let runs_on_dc = *task == Task::DeleteHistory;
         let is_guest = self.is_guest(node);
         let state = &self[node];
-        if !runs_on_dc && !state.online && (!is_guest || state.requires_reset) {
-            let must_fence = is_real && *task == Task::Stop && !state.unclean && self[rsc].is(RscFlags::MANAGED);
+        if !runs_on_dc && !state.online && (!is_guest || state.remote.requires_reset) {
+            let must_fence = is_real && *task == Task::Stop && !state.is_unclean() && self[rsc].is(RscFlags::MANAGED);
             return Runnability { must_fence, obstacle: Some("offline"), ..verdict(false) };
         }
         if !runs_on_dc && state.pending {
@@ -231,7 +231,7 @@ impl Status {
             self.note(level, "pe_fence_node", |_| text);
         }
         if matches!(method, Fencing::Guest(_) | Fencing::Remote) {
-            self[node].requires_reset = true;
+            self[node].remote.requires_reset = true;
         }
         match method {
             Fencing::Underway | Fencing::UnmanagedGuest(_) => {}
@@ -239,7 +239,7 @@ impl Status {
                 self[rsc].flags |= RscFlags::FAILED | RscFlags::NEEDS_STOP;
             }
             Fencing::Member | Fencing::Remote | Fencing::RemoteAgain | Fencing::UnmanagedRemote => {
-                self[node].unclean = true;
+                self[node].trust = self[node].trust.condemned();
                 let has_delay = has_delay && method == Fencing::Member;
                 self.demands.push(RequiredAction::Fence { node, reason: reason.to_owned(), has_delay });
             }
@@ -277,9 +277,9 @@ impl Fencing {
             (Some(container), _) => Fencing::UnmanagedGuest(container),
             (_, Some(rsc)) if status[rsc].is(RscFlags::ORPHAN_IN_CONTAINER) => Fencing::OrphanedGuest(rsc),
             (_, Some(rsc)) if is_remote && !status[rsc].is(RscFlags::MANAGED) => Fencing::UnmanagedRemote,
-            _ if is_remote && status[node].requires_reset => Fencing::RemoteAgain,
+            _ if is_remote && status[node].remote.requires_reset => Fencing::RemoteAgain,
             _ if is_remote => Fencing::Remote,
-            _ if status[node].unclean => Fencing::Underway,
+            _ if status[node].is_unclean() => Fencing::Underway,
             _ => Fencing::Member,
         }
     }

@@ -44,7 +44,7 @@ pub use ids::{DefinitionId, NodeIndex, RscId};
 pub use input::Input;
 pub use log::Log;
 pub use metadata::{metadata, option_descriptions};
-pub use node::{Node, NodeKind, Nodes};
+pub use node::{Intent, Node, NodeKind, Nodes, RemoteState, Standby, Trust};
 pub use operation::{OnFail, Operations, Settings, is_probe, parse_at_least};
 pub use options::{
     HealthStrategy, KnownOption, NoQuorumPolicy, Options, PlacementStrategy, default_option, find_option,

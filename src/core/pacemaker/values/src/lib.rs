@@ -13,6 +13,7 @@ mod duration;
 mod fraction;
 mod metadata;
 mod names;
+mod node_name;
 mod node_state;
 mod pairs;
 mod pattern;
@@ -26,6 +27,7 @@ pub use duration::{format_millis, format_millis_with, parse_interval, parse_mill
 pub use fraction::expand_fraction;
 pub use metadata::{Description, metadata};
 pub use names::{compare_names, hash_name, meta_parameter, promotion_attribute};
+pub use node_name::NodeName;
 pub use node_state::{is_controller_online, is_member};
 pub use pairs::{append_pairs, pairs_in};
 pub use pattern::{Matcher, Pattern, PatternError};

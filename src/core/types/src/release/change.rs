@@ -151,6 +151,8 @@ changes! {
     GuestsOutliveAbortedMigrations;
     /// A failed action does not expire before the stop or the fencing that it calls for.
     FailuresAwaitRecovery;
+    /// An interrupted migration either ends on its target, or the resource stops on both nodes.
+    InterruptedMigrationsEndCleanly;
 
     // the scheduler: placement
 
@@ -284,6 +286,7 @@ impl Change {
                 | Change::TransitionsDoNotWaitForThemselves
                 | Change::GuestsOutliveAbortedMigrations
                 | Change::FailuresAwaitRecovery
+                | Change::InterruptedMigrationsEndCleanly
         )
     }
 }

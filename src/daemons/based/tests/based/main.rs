@@ -9,7 +9,6 @@ mod texts;
 
 use std::fs;
 use std::process::Stdio;
-use std::time::Instant;
 use testkit::host::Host;
 use testkit::pacemaker::{self, Running, TIMEOUT, shell};
 use testkit::waiting::poll;

@@ -123,3 +123,12 @@ pub(crate) fn run(arguments: &[&str]) -> Outcome {
 pub(crate) fn send(pid: u32, signal: Signal) {
     kill(Pid::from_raw(pid.try_into().expect("a pid")), signal).expect("a signal sent");
 }
+
+/// Returns the names in a directory, sorted.
+pub(crate) fn names(directory: &str) -> Vec<String> {
+    let entries = std::fs::read_dir(directory).expect("a directory");
+    let mut names: Vec<_> =
+        entries.map(|entry| entry.expect("an entry").file_name().to_string_lossy().into_owned()).collect();
+    names.sort();
+    names
+}

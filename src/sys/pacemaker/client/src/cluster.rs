@@ -70,7 +70,7 @@ fn read_node_list(map: &Cmap<()>) -> Vec<Host> {
     let node = |index| {
         let text = |what: &str| read_string(map, &format!("nodelist.node.{index}.{what}"));
         let name = text("name").or_else(|| text("ring0_addr").filter(|name| !is_address(name)));
-        Some(Host { node: number(index)?, name: name.unwrap_or_default() })
+        Some(Host { node: number(index)?, name: name.unwrap_or_default().into() })
     };
     (0..NODES_MAX).map_while(node).collect()
 }
@@ -97,7 +97,7 @@ pub fn node_name(node: u32, log: Log<'_>) -> Option<String> {
     if name.is_none() {
         log(LogLine::new(Level::Info, "pcmk__corosync_name", format!("Unable to get node name for nodeid {node}")));
     }
-    name
+    name.map(String::from)
 }
 
 /// Returns whether a host is given by its address: four parts that start with a digit, or a colon.

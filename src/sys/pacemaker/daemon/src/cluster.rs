@@ -91,7 +91,7 @@ impl Cluster {
             logger.log(Level::Notice, "get_node_name", text);
             sys_os::node_name()
         })?;
-        let members = Members::new(group, Host { node, name }, std::process::id());
+        let members = Members::new(group, Host { node, name: name.into() }, std::process::id());
         logger.log_all(&members.describe_own_join());
         Some(Cluster {
             cpg,
@@ -114,7 +114,7 @@ impl Cluster {
     /// Returns the local node's name.
     #[must_use]
     pub fn own_name(&self) -> String {
-        self.members.borrow().own().name.clone()
+        self.members.borrow().own().name.to_string()
     }
 
     /// Returns the number of nodes that have a member of the group.

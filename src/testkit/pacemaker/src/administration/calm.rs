@@ -22,7 +22,7 @@ fn actions_in(graph: &Document) -> Vec<String> {
 fn take_snapshot(status: Status) -> Snapshot {
     let mut snapshot = Snapshot::default();
     let online =
-        status.nodes.ids().filter(|node| status[*node].online && !status[*node].pending && !status[*node].unclean);
+        status.nodes.ids().filter(|node| status[*node].online && !status[*node].pending && !status[*node].is_unclean());
     snapshot.online.extend(online.filter_map(|node| Host::named(&status[node].name)));
     for rsc in status.resources.ids().filter(|rsc| status[*rsc].is_primitive()) {
         let Some(resource) = Resource::named(&status.resources.definition(rsc).id) else { continue };

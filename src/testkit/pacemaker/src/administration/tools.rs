@@ -304,12 +304,8 @@ impl Tools {
     fn fence(&mut self, cluster: &mut Cluster, node: usize, host: Host, is_confirmed: bool) {
         let Some(client) = cluster.connect_to_fencer(node, Part::Tools) else { return };
         let (action, option) = if is_confirmed { ("off", Options::CONFIRMED) } else { ("reboot", Options::ALLOW_SELF) };
-        let request = fencer::Request::Fence {
-            target: host.name().to_owned(),
-            action: action.to_owned(),
-            tolerance: 0,
-            delay: 0,
-        };
+        let request =
+            fencer::Request::Fence { target: host.name().into(), action: action.to_owned(), tolerance: 0, delay: 0 };
         self.last_call += 1;
         let call = Call { request, options: Options::SYNCHRONOUS | option, timeout: 120 };
         cluster.call_fencer(node, Part::Tools, client, self.last_call, &call);

@@ -7,6 +7,7 @@ use crate::{node::node_id, part::Part};
 use core_cpg::wire::Address;
 use core_peers::{Change, Host, Members};
 use core_types::{Nanos, NodeId};
+use core_values::NodeName;
 use core_xml::Form;
 use std::{collections::BTreeMap, time::Duration};
 use testkit::sim::{
@@ -83,7 +84,7 @@ impl Engines {
             return Some(connection.process);
         }
         let process = self.call_cluster(|cluster| cluster.start_process(node, part as u8))??;
-        let members = Members::new("group", Host { node: process.node.0, name: String::new() }, process.pid);
+        let members = Members::new("group", Host { node: process.node.0, name: NodeName::default() }, process.pid);
         self.connections.insert((node, part), Connection { process, members });
         Some(process)
     }

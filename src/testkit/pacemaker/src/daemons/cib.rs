@@ -76,7 +76,7 @@ impl Cluster {
         stored::prepare_for_start(&mut document, true);
         let cib = core_cib::Cib::new(document).expect("a CIB");
         let setup = Setup {
-            host: self.nodes[node].name.clone(),
+            host: self.nodes[node].name.as_str().into(),
             alone: false,
             user: "hacluster".to_owned(),
             release: self.nodes[node].release,

@@ -142,7 +142,10 @@ impl Cluster {
 
     /// Returns the nodes in `corosync.conf`.
     fn listed_hosts(&self) -> Vec<Host> {
-        self.nodes.iter().filter_map(|node| Some(Host { node: node.listed_id?, name: node.name.clone() })).collect()
+        self.nodes
+            .iter()
+            .filter_map(|node| Some(Host { node: node.listed_id?, name: node.name.as_str().into() }))
+            .collect()
     }
 
     /// Sends the controller's next queued request to the executor, unless an earlier one still waits for its reply.

@@ -28,7 +28,7 @@ impl Cluster {
     pub(super) fn start_fencer(&mut self, node: usize) {
         let cib = self.connect_to_cib(node, Part::Fencer, &[Notification::Diff]);
         let settings = Settings {
-            node: self.nodes[node].name.clone(),
+            node: self.nodes[node].name.as_str().into(),
             follows_cib: true,
             release: self.nodes[node].release,
             ..Settings::default()

@@ -223,7 +223,8 @@ impl Cluster {
         if own.fencer.is_some() || !own.has_power {
             return;
         }
-        own.fencer = Some(Fencer::new(Settings { node: own.name.clone(), follows_cib: true, ..Settings::default() }));
+        own.fencer =
+            Some(Fencer::new(Settings { node: own.name.as_str().into(), follows_cib: true, ..Settings::default() }));
         self.changed = self.queue.now;
         let uuid = format!("{}-{}", own.name, own.life);
         self.drive_fencer(node, |fencer, now| {
@@ -270,7 +271,7 @@ impl Cluster {
             Input::Corosync(Delivery::Members(members)) => {
                 let host = |node: &usize| Host {
                     node: u32::try_from(*node + 1).expect("few nodes"),
-                    name: self.nodes[*node].name.clone(),
+                    name: self.nodes[*node].name.as_str().into(),
                 };
                 let hosts: Vec<Host> = members.iter().map(host).collect();
                 if self.mutation == Some(Mutation::UnnoticedDeaths) && hosts.len() < self.nodes.len() {
@@ -467,7 +468,7 @@ impl Cluster {
             let (now, life) = (self.queue.now, self.nodes[node].life);
             self.trace(&format!("call {call} on {}: {action} of {target}, {options:?}", self.nodes[node].name));
             let since = self.judge.fencing_start_time(target, now).unwrap_or(now);
-            let request = Request { node, life, target: target.clone(), options, since, at: now, result: None };
+            let request = Request { node, life, target: target.to_string(), options, since, at: now, result: None };
             self.judge.requests.insert(call, request);
         }
         if !self.is_hit_by(Mutation::LostRequests) {

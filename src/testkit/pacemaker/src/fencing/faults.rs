@@ -63,7 +63,7 @@ impl Cluster {
                 1..10 => Options::empty(),
                 _ => Options::ALLOW_SELF,
             };
-            self.send_request(node, Request::Fence { target, action, tolerance: 0, delay: 0 }, options);
+            self.send_request(node, Request::Fence { target: target.into(), action, tolerance: 0, delay: 0 }, options);
         }
         let delay = self.random_delay(REQUESTS);
         self.queue.add(delay, Event::Request);

@@ -109,7 +109,7 @@ fn check_idle(cluster: &Cluster) -> Result<(), (Rule, String)> {
 
 /// Requests the fencing of [`SPARE`] on a node. Fails unless it succeeds exactly if the devices and levels allow it.
 fn check_spare_fencing(cluster: &mut Cluster, node: usize) -> Result<(), (Rule, String)> {
-    let request = Request::Fence { target: SPARE.to_owned(), action: "off".to_owned(), tolerance: 0, delay: 0 };
+    let request = Request::Fence { target: SPARE.into(), action: "off".to_owned(), tolerance: 0, delay: 0 };
     cluster.send_request(node, request, Options::ALLOW_SELF);
     run_for(cluster, QUIET_TIME)?;
     let topology = &cluster.topology;

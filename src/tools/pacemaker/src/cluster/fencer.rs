@@ -8,6 +8,7 @@ use core_messages::{
     results::Code,
 };
 use core_types::Release;
+use core_values::NodeName;
 use core_xml::Document;
 use nix::errno::Errno;
 use std::time::{Duration, Instant};
@@ -60,7 +61,7 @@ impl Fencer {
         options: Options,
         release: Release,
     ) -> Result<FenceHistory, RequestError> {
-        let reply = self.call(Request::History { target: target.map(str::to_owned) }, options, 0)?;
+        let reply = self.call(Request::History { target: target.map(NodeName::from) }, options, 0)?;
         Ok(FenceHistory::new(fencer::history_in(&reply), TIMES, release))
     }
 
@@ -81,7 +82,7 @@ impl Fencer {
         [timeout, tolerance, delay]: [i32; 3],
     ) -> Result<Outcome, RequestError> {
         self.subscribe(Event::Fence)?;
-        let request = Request::Fence { target: target.to_owned(), action: action.to_owned(), tolerance, delay };
+        let request = Request::Fence { target: target.into(), action: action.to_owned(), tolerance, delay };
         let message = self.message(request, Options::empty(), timeout);
         self.daemon.send(&message)?;
         let mut deadline = Instant::now() + with_margin(timeout.saturating_add(delay.max(0)));

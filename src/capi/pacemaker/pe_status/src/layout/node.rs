@@ -5,7 +5,7 @@ use crate::attributes::{free_table, new_table};
 use crate::snapshot::Snapshot;
 use capi_ffi::pacemaker::{free, malloc_text, table};
 use capi_scheduling::string_table;
-use core_status::{Entry, NodeIndex, NodeKind};
+use core_status::{Entry, Intent, NodeIndex, NodeKind, Standby};
 use glib_sys::{GHashTable, g_list_free};
 use std::ffi::{c_char, c_int};
 use std::ptr::null_mut;
@@ -42,7 +42,7 @@ fn scored(snapshot: &Snapshot, id: NodeIndex, entry: Entry, is_fixed: bool) -> N
 /// Returns a node with its own score. That is fixed for a cluster node whose state says that it is offline or shutting down.
 pub(super) fn with_own_score(snapshot: &Snapshot, id: NodeIndex) -> Node {
     let node = &snapshot.status[id];
-    let is_fixed = node.kind != NodeKind::Remote && !node.unseen && (!node.online || node.shutdown);
+    let is_fixed = node.kind != NodeKind::Remote && !node.is_unseen() && (!node.online || node.is_leaving());
     scored(snapshot, id, snapshot.status.default_entry(id), is_fixed)
 }
 
@@ -79,19 +79,19 @@ pub(super) unsafe fn fill(Source { set, snapshot, .. }: Source<'_>, id: NodeInde
             NodeKind::Remote => 2,
         },
         online: node.online.into(),
-        standby: node.standby.into(),
-        standby_onfail: node.standby_on_fail.into(),
+        standby: node.is_standby().into(),
+        standby_onfail: (node.standby == Standby::OnFail).into(),
         pending: node.pending.into(),
-        unclean: node.unclean.into(),
-        unseen: node.unseen.into(),
-        shutdown: node.shutdown.into(),
-        expected_up: node.expected_up.into(),
+        unclean: node.is_unclean().into(),
+        unseen: node.is_unseen().into(),
+        shutdown: node.is_leaving().into(),
+        expected_up: (node.intent == Intent::Stay).into(),
         is_dc: node.is_dc.into(),
         maintenance: node.maintenance.into(),
         rsc_discovery_enabled: node.probes_enabled.into(),
-        remote_requires_reset: node.requires_reset.into(),
-        remote_was_fenced: node.was_fenced.into(),
-        remote_maintenance: node.knows_maintenance.into(),
+        remote_requires_reset: node.remote.requires_reset.into(),
+        remote_was_fenced: node.remote.was_fenced.into(),
+        remote_maintenance: node.remote.knows_maintenance.into(),
         unpacked: node.is_history_read.into(),
         num_resources: 0,
         remote_rsc: snapshot.resource(node.connection),

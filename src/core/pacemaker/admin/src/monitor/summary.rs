@@ -195,8 +195,8 @@ pub fn one_line(status: &Status) -> Result<String, String> {
     if warnings.iter().any(Option::is_some) {
         return Err(format!("CLUSTER WARN: {}", warnings.into_iter().flatten().collect::<Vec<_>>().join(", ")));
     }
-    let standby = online.iter().filter(|node| node.standby).count();
-    let maintenance = online.iter().filter(|node| node.maintenance && !node.standby).count();
+    let standby = online.iter().filter(|node| node.is_standby()).count();
+    let maintenance = online.iter().filter(|node| node.maintenance && !node.is_standby()).count();
     let mut parts = vec![counted(online.len() - standby - maintenance, "node") + " online"];
     for (count, kind) in [(standby, "standby node"), (maintenance, "maintenance node")] {
         parts.extend((count > 0).then(|| counted(count, kind)));

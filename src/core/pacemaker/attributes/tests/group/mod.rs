@@ -82,7 +82,7 @@ impl Group {
             failures: 0,
         };
         for (index, release) in releases.iter().enumerate() {
-            let host = Host { node: index as u32 + 1, name: format!("n{}", index + 1) };
+            let host = Host { node: index as u32 + 1, name: format!("n{}", index + 1).into() };
             let state = format!("<node_state id='{}' uname='{}' crmd='online'/>", host.node, host.name);
             group.create_state(&state);
             let member = Member {
@@ -176,7 +176,7 @@ impl Group {
 
     /// Gives a node whose daemon does not run another id and name.
     pub(crate) fn rebuild(&mut self, index: usize, node: u32, name: &str) {
-        self.members[index].host = Host { node, name: name.to_owned() };
+        self.members[index].host = Host { node, name: name.into() };
     }
 
     pub(crate) fn freeze(&mut self, index: usize, is_frozen: bool) {
@@ -290,10 +290,10 @@ impl Group {
         self.messages.push(message.text(message.root(), Form::Compact));
         let (name, partition) = (self.members[from].host.name.clone(), self.members[from].partition);
         let is_receiver = |member: &&mut Member| {
-            member.daemon.is_some() && member.partition == partition && to.is_none_or(|to| to == member.host.name)
+            member.daemon.is_some() && member.partition == partition && to.is_none_or(|to| member.host.name == to)
         };
         for member in self.members.iter_mut().filter(is_receiver) {
-            member.inbox.push_back(Event::Message(name.clone(), message.clone()));
+            member.inbox.push_back(Event::Message(name.to_string(), message.clone()));
         }
     }
 
@@ -418,7 +418,7 @@ impl Group {
 
     /// Removes a node's attributes from the CIB, as the DC does when the node's controller ends.
     pub(crate) fn remove_attributes(&mut self, host: &str) {
-        self.change_cib(&delete_own_values(&Host { node: 0, name: host.to_owned() }));
+        self.change_cib(&delete_own_values(&Host { node: 0, name: host.into() }));
     }
 
     /// Changes a node's state in the CIB, as the DC does.

@@ -100,7 +100,7 @@ impl Manager {
         self.log(Level::Error, "cib_get_operation_id", format!("Operation {name} is not valid"));
         let reason = "Pre-processing of command failed: Invalid argument".to_owned();
         self.log(Level::Error, "cib_process_request", reason);
-        let is_local = of_request(messages::HOST).is_some_and(|host| host.eq_ignore_ascii_case(&self.setup.host));
+        let is_local = of_request(messages::HOST).is_some_and(|host| self.setup.host == host);
         match (from, of_request(messages::ORIGIN)) {
             (Some(caller), _) => self.answer_error(caller, request, CibError::Invalid),
             (None, Some(origin)) if is_local && of_request(messages::REPLY_TO).is_none() => {
@@ -193,7 +193,7 @@ impl Manager {
         };
         let text = format!("Rejecting upgrade request from {origin}: {error} | rc={} peer={origin}", error.rc());
         self.log(Level::Info, "cib_process_upgrade_server", text);
-        if !origin.eq_ignore_ascii_case(&self.setup.host) {
+        if self.setup.host != origin {
             self.send_to_peers(Some(origin), messages::upgrade(context.request, origin, Err(error)));
         }
         let access = self.access(context);
@@ -236,7 +236,7 @@ impl Manager {
             Operation::Ping => self.answer_ping(context),
             Operation::SyncToAll | Operation::SyncToOne => {
                 // a node that missed a patch requests all CIBs, also its own
-                let is_own = context.operation == Operation::SyncToOne && context.origin == self.setup.host;
+                let is_own = context.operation == Operation::SyncToOne && self.setup.host == context.origin;
                 if is_own && !self.setup.alone {
                     return Ok(()).into();
                 }
@@ -277,7 +277,7 @@ impl Manager {
         let (pong, digest) = messages::pong(self.cib.document(), sequence, self.setup.release);
         let text = format!("Reporting our current digest to {}: {digest} for {}", context.origin, self.version());
         self.log(Level::Info, "cib_process_ping", text);
-        self.peers.pinged_by = Some(context.origin.to_owned());
+        self.peers.pinged_by = Some(context.origin.into());
         Outcome { output: Some(Output::whole(pong)), ..Ok(()).into() }
     }
 

@@ -25,7 +25,7 @@ use core_ipc::Flags;
 use core_messages::cib as messages;
 pub use core_types::Now;
 use core_types::{Level, LogLine, Release};
-use core_values::DateTime;
+use core_values::{DateTime, NodeName};
 use core_xml::{Document, Escapes, Form, Limits};
 pub use diff_log::{lines as patch_lines, lines_for as patch_lines_for};
 use messages::{Notification, Subscription};
@@ -133,7 +133,7 @@ pub enum Exit {
 #[derive(Clone, Debug)]
 pub struct Setup {
     /// Name of the node.
-    pub host: String,
+    pub host: NodeName,
     /// Whether there is no cluster. The manager is then primary and its own only peer.
     pub alone: bool,
     /// The user that the daemon runs as.

@@ -3,6 +3,7 @@
 use super::{Action, Exit, Manager, Now, System, messages};
 use crate::{CibError, Operation};
 use core_types::Level;
+use core_values::NodeName;
 use core_xml::{Document, Version, cib_digest, is_cib_digest};
 
 /// Time after the last change at which the primary requests the peers' digests, in seconds.
@@ -26,7 +27,7 @@ pub(super) struct Peers {
     /// Whether the CIB may have changed since the last ping, so that its replies are useless.
     changed: bool,
     /// Name of the node that last requested the digest of the local CIB; `None` if the CIB may have changed since.
-    pub(super) pinged_by: Option<String>,
+    pub(super) pinged_by: Option<NodeName>,
     /// Time at which a shutdown ends without an acknowledgement, in seconds.
     shutdown_deadline: Option<u64>,
     /// Whether [`Action::Exit`] was queued. The other peers' acknowledgements may still arrive.
@@ -88,7 +89,7 @@ impl Manager {
             return;
         };
         let own = Version::of(self.cib.document(), self.cib.document().root(), Version::default());
-        let is_own_to_all = origin == self.setup.host && message.attribute(message.root(), messages::HOST).is_none();
+        let is_own_to_all = self.setup.host == origin && message.attribute(message.root(), messages::HOST).is_none();
         if is_own_to_all && own > copy && !has_only_more_updates(own, copy) {
             let mut request = messages::to_peers("sync-again", Operation::SyncToAll);
             let root = request.root();

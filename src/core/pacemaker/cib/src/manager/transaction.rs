@@ -61,7 +61,7 @@ impl Manager {
         let cib = self.cib.document();
         let feature_set = cib.attribute(cib.root(), "crm_feature_set").unwrap_or_default();
         let is_old = compare_versions(feature_set, FIRST_FEATURE_SET) == Ordering::Less;
-        if is_old && !self.setup.alone && context.origin == self.setup.host {
+        if is_old && !self.setup.alone && self.setup.host == context.origin {
             // cannot fail: there is an origin and a cluster
             let _ignored = self.send_cib(context.request, true);
         }

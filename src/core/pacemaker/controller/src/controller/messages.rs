@@ -60,7 +60,7 @@ impl Controller {
     pub(super) fn send(&mut self, message: Message) {
         let mut message = self.add_reference(message);
         let host = Header::of(&message).and_then(|header| header.host).map(str::to_owned);
-        if host.as_ref().is_some_and(|host| host.eq_ignore_ascii_case(&self.own.name)) {
+        if host.as_ref().is_some_and(|host| self.own.name == host) {
             set_sender(&mut message, &self.own.name);
             self.inbox.push_back(message);
         } else {

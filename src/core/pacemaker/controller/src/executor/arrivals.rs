@@ -6,6 +6,7 @@ use super::Executor;
 use crate::{Context, cib::descendants};
 use core_agents::ExecStatus;
 use core_status::{Task, operation_key, split_operation_key};
+use core_values::NodeName;
 use core_xml::Document;
 use std::collections::BTreeMap;
 
@@ -15,8 +16,8 @@ const IS_STOPPED: &str = "(@operation='stop' and @rc-code='0') or (@operation='m
 /// The nodes of a resource's latest migration.
 #[derive(Clone, Debug)]
 pub(super) struct Route {
-    source: String,
-    target: String,
+    source: NodeName,
+    target: NodeName,
 }
 
 impl Executor {
@@ -29,14 +30,14 @@ impl Executor {
                 && Task::of(task) == Task::MigrateTo
                 && notification.integer(entry, "op-status") == Some(ExecStatus::Pending as i32)
             {
-                self.routes.insert(resource.to_owned(), Route { source: source.to_owned(), target: target.to_owned() });
+                self.routes.insert(resource.to_owned(), Route { source: source.into(), target: target.into() });
             }
         }
     }
 
     /// Empties the histories that show a resource as inactive although it may have arrived from a fenced node. It is then probed.
     pub(crate) fn forget_arrivals(&mut self, source: &str, context: &mut Context) {
-        let is_from_there = |(_, route): &(String, Route)| route.source.eq_ignore_ascii_case(source);
+        let is_from_there = |(_, route): &(String, Route)| route.source == source;
         let routes: BTreeMap<_, _>;
         (routes, self.routes) = std::mem::take(&mut self.routes).into_iter().partition(is_from_there);
         for (resource, Route { target, .. }) in routes {

@@ -180,7 +180,7 @@ impl Executor {
 
     /// Returns the resources that may still run on this node.
     pub(crate) fn active_resources(&self, context: &Context) -> Vec<&str> {
-        let own = self.histories.get(&context.own.name).into_iter().flatten();
+        let own = self.histories.get(context.own.name.as_str()).into_iter().flatten();
         let active = own.filter(|(_, history)| history.is_active());
         active.map(|(id, _)| id.as_str()).collect()
     }

@@ -272,7 +272,7 @@ fn send_resource_alert(finished: &Finished, context: &mut Context) {
 fn empty_status(operation: &Operation, context: &Context) -> (Document, core_xml::Element) {
     let is_local = context.is_local_node(&operation.node);
     let id = if is_local { context.own.node.to_string() } else { operation.node.clone() };
-    let node = Entry { id, name: operation.node.clone() };
+    let node = Entry { id, name: operation.node.as_str().into() };
     let (mut status, resource) = status_for(&node, &operation.resource, &operation.agent);
     if let Some(state) = status.child(status.root(), Some(NODE_STATE)) {
         status.set_attribute(state, ORIGIN, STORED);

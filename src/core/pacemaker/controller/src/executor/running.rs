@@ -76,7 +76,7 @@ impl Executor {
             let time_left = time_left.unwrap_or(duration(operation.timeout) + context.options.network_delay);
             Some(Running { resource: operation.resource.clone(), key: operation.key.clone()?, time_left })
         });
-        Report { operations: operations.collect(), node }
+        Report { operations: operations.collect(), node: node.into() }
     }
 
     /// Records a timeout for a pending operation. Its agent may run on, as one that cannot be killed does.

@@ -19,6 +19,7 @@ use core_messages::{
     fencer::{Details, errno},
 };
 use core_types::Level;
+use core_values::NodeName;
 use core_xml::Document;
 use requests::{HISTORY_DELAY, Requests};
 use std::{collections::BTreeMap, time::Duration};
@@ -50,7 +51,7 @@ pub(crate) struct Fencing {
     /// Failures by the node's name in lower case.
     failures: BTreeMap<String, Failures>,
     /// Former DCs that were fenced. The next DC records it.
-    former_leaders: Vec<String>,
+    former_leaders: Vec<NodeName>,
     /// Time until the fencer is asked again which nodes fence themselves.
     watchdog_interval: Duration,
     /// Whether there has ever been a connection to the fencer.
@@ -75,7 +76,7 @@ impl Fencing {
     /// Handles a controller that has joined the group. If it was a fenced DC, it is not recorded as down later. The DC schedules
     /// an exchange of the fencers' histories. Open requests for its node are outdated.
     pub(crate) fn handle_new_fencing_peer(&mut self, host: &str, context: &mut Context) {
-        self.former_leaders.retain(|name| !name.eq_ignore_ascii_case(host));
+        self.former_leaders.retain(|name| name != host);
         if context.leads {
             context.start_timer(Timer::Fencing(FencingTimer::History), HISTORY_DELAY);
         }
@@ -93,26 +94,25 @@ impl Fencing {
     /// DC.
     fn handle_fencing_notification(&mut self, details: &Details, leadership: &Leadership, context: &mut Context) {
         const FUNCTION: &str = "handle_fence_notification";
-        let text = |text: &Option<String>, default: &str| text.clone().unwrap_or_else(|| default.to_owned());
-        let (target, action) = (text(&details.target, ""), text(&details.action, ""));
+        let (target, action) =
+            (details.target.as_deref().unwrap_or_default(), details.action.as_deref().unwrap_or_default());
         // users may spell a name differently, or name a node by its id
-        let target = context
-            .remote_name(&target)
-            .map(str::to_owned)
-            .or_else(|| Some(context.peers.entry_of(&target)?.name))
-            .unwrap_or(target);
-        let (delegate, client) = (text(&details.delegate, "the cluster"), text(&details.client_name, "a client"));
-        let origin = text(&details.origin, "an unknown node");
+        let known =
+            context.remote_name(target).map(NodeName::from).or_else(|| Some(context.peers.entry_of(target)?.name));
+        let target = known.unwrap_or_else(|| target.into());
+        let delegate = details.delegate.as_deref().unwrap_or("the cluster");
+        let client = details.client_name.as_deref().unwrap_or("a client");
+        let origin = details.origin.as_deref().unwrap_or("an unknown node");
         let is_done = details.result.is_success();
         let outcome = &details.result.outcome;
         let result = if is_done { "OK".to_owned() } else { outcome.status.name().to_owned() };
         let reason = outcome.reason.as_ref().map(|reason| format!(" ({reason})")).unwrap_or_default();
         let description = format!(
             "Operation {action} of {target} by {delegate} for {client}@{origin}: {result}{reason} (ref={})",
-            text(&details.fencing, "")
+            details.fencing.as_deref().unwrap_or_default()
         );
         let rc = -errno::of(outcome);
-        context.add_action(Action::Alert(Alert::Fencing { host: target.clone(), description, rc }));
+        context.add_action(Action::Alert(Alert::Fencing { host: target.to_string(), description, rc }));
         if action.eq_ignore_ascii_case("on") {
             let verb = if is_done { "was" } else { "could not be" };
             let text = format!("{target} {verb} unfenced by {delegate} at the request of {client}@{origin}{reason}");
@@ -141,10 +141,10 @@ impl Fencing {
         context.log(Level::Notice, FUNCTION, text);
         if is_done {
             self.forget_failures(&target);
-            context.decide(RemoteDecision::FailConnection(target.clone()));
+            context.decide(RemoteDecision::FailConnection(target.to_string()));
         }
         if context.leads {
-            let is_own = client == context.settings.fencer_client && context.is_local_node(&origin);
+            let is_own = client == context.settings.fencer_client && context.is_local_node(origin);
             let is_recorded = is_own && self.requests.covers_notification(&target);
             let has_returned = details.was_absent
                 && context.peers.find(&target).is_some_and(|peer| peer.progress() == Progress::Confirmed);
@@ -211,7 +211,7 @@ fn look_for_own_fencing(context: &mut Context) {
 /// to a node that was joining. Returns false if the node is unknown.
 fn record_fenced(host: &str, context: &mut Context) -> bool {
     const ORIGIN: &str = "send_stonith_update";
-    context.decide(Decision::ForgetInFlight(host.to_owned()));
+    context.decide(Decision::ForgetInFlight(host.into()));
     if let Some(node) = context.remote_name(host).map(str::to_owned) {
         record_fenced_remote(&node, context);
         return true;

@@ -72,9 +72,8 @@ pub(super) struct Requests {
 impl Requests {
     /// Returns the numbers of the requests to turn off or reboot a node that are in one of these phases.
     fn numbers(&self, target: &str, phases: &[Phase]) -> Vec<u32> {
-        let is_meant = |open: &Open| {
-            phases.contains(&open.phase) && !open.order.is_unfencing() && open.order.target.eq_ignore_ascii_case(target)
-        };
+        let is_meant =
+            |open: &Open| phases.contains(&open.phase) && !open.order.is_unfencing() && open.order.target == target;
         self.open.iter().filter(|(_, open)| is_meant(open)).map(|(number, _)| *number).collect()
     }
 
@@ -244,7 +243,7 @@ impl Fencing {
     /// Marks the requests for a node as outdated, because its controller has left or joined the group.
     pub(crate) fn outdate_fencing_requests(&mut self, target: &str) {
         let all = self.requests.open.values_mut();
-        all.for_each(|open| open.is_outdated |= open.order.target.eq_ignore_ascii_case(target));
+        all.for_each(|open| open.is_outdated |= open.order.target == target);
     }
 
     /// Fails the requests that were not sent yet, because they were planned with quorum.
@@ -287,7 +286,7 @@ impl Fencing {
         context.log(Level::Info, FUNCTION, format!("Fence operation {number} for {target} succeeded"));
         self.forget_failures(target);
         if order.is_unfencing() {
-            context.decide(FencingDecision::RecordUnfenced { host: target.clone(), action });
+            context.decide(FencingDecision::RecordUnfenced { host: target.to_string(), action });
         } else {
             self.requests.recorded.insert(target.to_ascii_lowercase());
             record_fenced(target, context);

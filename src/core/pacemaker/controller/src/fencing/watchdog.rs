@@ -54,9 +54,7 @@ fn watchdog_problem(context: &Context) -> Option<String> {
 /// node is one and cannot, it stops its resources and leaves. Remote nodes check themselves.
 pub(super) fn handle_watchdog_nodes(result: &FenceResult, remotes: &Remotes, context: &mut Context) {
     let listed = targets_in(result.output.as_deref().unwrap_or_default());
-    let is_listed = |node: &str| {
-        result.is_success() && (listed.is_empty() || listed.iter().any(|name| name.eq_ignore_ascii_case(node)))
-    };
+    let is_listed = |node: &str| result.is_success() && (listed.is_empty() || listed.iter().any(|name| name == node));
     for node in remotes.nodes_with_own_watchdog().into_iter().filter(|node| is_listed(node)) {
         context.decide(RemoteDecision::CheckWatchdog(node));
     }

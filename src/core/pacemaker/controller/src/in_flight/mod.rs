@@ -20,6 +20,7 @@ use crate::{
 use core_agents::ExecStatus;
 use core_messages::controller::{TRANSITION_KEY, task};
 use core_types::Level;
+use core_values::NodeName;
 use core_xml::Document;
 use std::time::Duration;
 
@@ -43,7 +44,7 @@ pub(crate) struct Running {
 /// All operations under way on a member, or on one of its remote nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Report {
-    pub(crate) node: String,
+    pub(crate) node: NodeName,
     pub(crate) operations: Vec<Running>,
 }
 
@@ -61,7 +62,7 @@ impl Report {
         lists
             .filter_map(|list| {
                 let operations = message.elements(list).filter_map(read).collect();
-                Some(Report { node: message.id(list)?.to_owned(), operations })
+                Some(Report { node: message.id(list)?.into(), operations })
             })
             .collect()
     }
@@ -87,8 +88,8 @@ impl Report {
 #[derive(Clone, Debug)]
 struct Entry {
     /// Name of the member that has reported it.
-    member: String,
-    node: String,
+    member: NodeName,
+    node: NodeName,
     resource: String,
     key: String,
     deadline: Duration,
@@ -106,7 +107,7 @@ impl InFlight {
 
     /// Returns whether an operation of a resource is under way on a node.
     pub(crate) fn has(&self, node: &str, resource: &str) -> bool {
-        self.0.iter().any(|entry| entry.resource == resource && entry.node.eq_ignore_ascii_case(node))
+        self.0.iter().any(|entry| entry.resource == resource && entry.node == node)
     }
 
     /// Replaces what is known about the nodes in a member's reports, as the DC.
@@ -120,7 +121,7 @@ impl InFlight {
                 let text = format!("Waiting up to {}s for an operation of {resource} on {node}", time_left.as_secs());
                 context.log(Level::Notice, "do_dc_join_ack", text);
                 let deadline = context.now.monotonic + time_left + GRACE;
-                self.0.push(Entry { member: member.to_owned(), node: node.clone(), resource, key, deadline });
+                self.0.push(Entry { member: member.into(), node: node.clone(), resource, key, deadline });
                 self.plan_again(context);
             }
         }
@@ -139,7 +140,7 @@ impl InFlight {
 
     /// Forgets the operations on a node. If it is lost, the scheduler has it fenced.
     pub(crate) fn forget_node(&mut self, node: &str, context: &mut Context) {
-        self.remove(|entry| entry.node.eq_ignore_ascii_case(node), context);
+        self.remove(|entry| entry.node == node, context);
     }
 
     /// Has the members join again whose results are overdue. They then report anew, or count as lost.

@@ -4,7 +4,7 @@ use super::{
     can_join,
     messages::{Answer, CibVersion, Confirmation, JoinRequest, Offer, Reported, Round, Verdict},
     own_states,
-    replaced::{are_nodes_replaced, is_replaced_by_user},
+    replaced::{are_nodes_replaced, declared_down, is_replaced_by_user},
 };
 use crate::{
     Context, Decision, JoinDecision, State,
@@ -14,7 +14,7 @@ use crate::{
     forgotten::{Keep, arrivals_path, former_history_path},
     leadership::IS_NEW,
     membership::READY_TIMEOUT,
-    node_entries::{write_nodes, write_states},
+    node_entries::{expect_member, write_nodes, write_states},
     peers::{Expected, Health, Progress},
     remote::Remotes,
     stop,
@@ -26,6 +26,7 @@ use core_messages::{
     cib::{CallOptions, CibError, Command, Operation, changes_status},
 };
 use core_types::Level;
+use core_values::NodeName;
 use core_xml::Document;
 
 /// Number of times that a DC asks for another node's CIB although its own CIB manager refuses that as older.
@@ -36,7 +37,7 @@ const REFUSALS_MAX: u8 = 3;
 struct Candidate {
     version: CibVersion,
     /// Name of the node.
-    node: String,
+    node: NodeName,
 }
 
 /// The DC's last join round. [`crate::peers::Progress`] says how far each node has got in it.
@@ -86,7 +87,7 @@ impl DcJoin {
         // this node's CIB takes part in each comparison
         let own = context.own.name.clone();
         self.send_join_offer(&own, context);
-        for name in names.iter().filter(|name| !name.eq_ignore_ascii_case(&own)) {
+        for name in names.iter().filter(|name| **name != own) {
             self.send_join_offer(name, context);
         }
     }
@@ -129,7 +130,7 @@ impl DcJoin {
                 let is_readable = cib.feature_set.is_none_or(|written_by| can_join(&written_by, &own));
                 let is_better =
                     |best: &Candidate| cib.version > best.version || (cib.version == best.version && is_own);
-                let candidate = Candidate { version: cib.version, node: sender };
+                let candidate = Candidate { version: cib.version, node: sender.into() };
                 if !is_readable {
                     self.unreadable.push(candidate);
                 } else if self.newest.as_ref().is_none_or(is_better) {
@@ -199,7 +200,7 @@ impl DcJoin {
         context.log(Level::Info, "do_dc_join_finalize", text);
         let command = Command {
             operation: Operation::SyncToAll.name().to_owned(),
-            host: Some(newest.clone()),
+            host: Some(newest.to_string()),
             options: CallOptions::QUORUM_OVERRIDE,
             ..Command::default()
         };
@@ -210,7 +211,7 @@ impl DcJoin {
 
     /// Starts a new join round if `lost` is the node whose CIB is being sent to all nodes.
     pub(crate) fn restart_join_if_source_lost(&mut self, lost: &str, context: &mut Context) {
-        if context.calls.has(|call| matches!(call, Call::Synchronize(from) if from.eq_ignore_ascii_case(lost))) {
+        if context.calls.has(|call| matches!(call, Call::Synchronize(from) if from == lost)) {
             self.handle_synchronized(lost, Err(0), context);
         }
     }
@@ -282,7 +283,7 @@ impl DcJoin {
         let is_own = context.is_local_node(&sender);
         let (status, reports) = if is_own { own_states(executor, remotes, context) } else { (status, reports) };
         // the reference's controller reports nothing
-        context.decide(Decision::ForgetInFlight(sender.clone()));
+        context.decide(Decision::ForgetInFlight(sender.as_str().into()));
         context.decide(Decision::ReplaceInFlight { member: sender.clone(), reports });
         for remote in status.elements(status.root()).skip(1).filter_map(|state| status.id(state)) {
             let old = former_history_path(&context.state_path(remote), Keep::Locked, context);
@@ -315,6 +316,7 @@ pub(crate) fn handle_replaced(notification: &Document, context: &mut Context) {
     // any node may be the DC of the next join
     if is_replaced_by_user(notification) && changes_status(notification) {
         context.remote_nodes.are_histories_replaced = true;
+        declared_down(notification).into_iter().for_each(|id| expect_member(id, context));
     }
     if context.leads && context.state != State::Stopping && are_nodes_replaced(notification, context.settings.release) {
         handle_replaced_status(context);

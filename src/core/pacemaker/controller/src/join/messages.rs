@@ -234,7 +234,7 @@ mod tests {
     }
 
     fn dc() -> Dc {
-        Dc { name: "n2".to_owned(), feature_set: "3.16.1".to_owned() }
+        Dc { name: "n2".into(), feature_set: "3.16.1".to_owned() }
     }
 
     #[test]

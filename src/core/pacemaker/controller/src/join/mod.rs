@@ -22,6 +22,7 @@ use crate::{
     remote::Remotes,
 };
 use core_types::leading_integer;
+use core_values::NodeName;
 use core_xml::Document;
 
 /// Returns whether a controller with the feature set `member` can join a DC with the feature set `leader`.
@@ -45,8 +46,8 @@ fn own_states(executor: &Executor, remotes: &Remotes, context: &Context) -> (Doc
     let resources = append_history(&mut status, state, &entry.id);
     executor.append_histories(&context.own.name, &mut status, resources, context);
     remotes.append_remote_states(&mut status, ORIGIN, executor, context);
-    let nodes = [context.own.name.clone()].into_iter().chain(remotes.connected_nodes());
-    (status, nodes.map(|node| executor.report_running(node, context)).collect())
+    let nodes = [context.own.name.clone()].into_iter().chain(remotes.connected_nodes().into_iter().map(NodeName::from));
+    (status, nodes.map(|node| executor.report_running(node.into(), context)).collect())
 }
 
 #[cfg(test)]

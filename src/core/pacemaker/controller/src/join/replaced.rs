@@ -2,6 +2,7 @@
 //!
 //! Up to 2.1.6, the CIB manager has a notification for that. Later, the controller infers it from each patch (`do_cib_updated()`).
 
+use crate::cib::descendants;
 use core_messages::cib::{CLIENT_NAME, Notification, OPERATION, Operation, SECTIONS, SUBTYPE, may_have_lost_states};
 use core_types::{Change, Release};
 use core_xml::Document;
@@ -24,4 +25,15 @@ pub(super) fn are_nodes_replaced(notification: &Document, release: Release) -> b
     }
     let sections = notification.integer(root, "cib_change_section").unwrap_or(-1).cast_unsigned();
     is_replacement && SECTIONS.iter().any(|(name, bit)| RELEVANT.contains(name) && sections & bit != 0)
+}
+
+/// Returns the ids of the nodes that a notification's patch turns into ones that have stopped.
+pub(super) fn declared_down(notification: &Document) -> Vec<u32> {
+    let text = |element, name| notification.attribute(element, name);
+    let is_down = |change| text(change, "name") == Some("expected") && text(change, "value") == Some("down");
+    let changes = descendants(notification, notification.root(), "change");
+    let changes = changes.filter(|change| descendants(notification, *change, "change-attr").any(is_down));
+    let id_of =
+        |change| text(change, "path")?.strip_prefix("/cib/status/node_state[@id='")?.strip_suffix("']")?.parse().ok();
+    changes.filter_map(id_of).collect()
 }

@@ -1,5 +1,6 @@
 //! The remote nodes that this controller knows, including those that other controllers are connected to.
 
+use core_values::NodeName;
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
@@ -9,7 +10,7 @@ pub(super) const IS_MEMBER: &str = "in_ccm";
 /// The cluster node that has announced a remote node as up.
 #[derive(Clone, Debug)]
 struct ConnectionHost {
-    name: String,
+    name: NodeName,
     /// The monotonic time at which its controller was first lost after that.
     lost_at: Option<Duration>,
 }
@@ -17,7 +18,7 @@ struct ConnectionHost {
 /// Known remote nodes, with whether they are up.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RemoteNodes {
-    nodes: BTreeMap<String, bool>,
+    nodes: BTreeMap<NodeName, bool>,
     /// By the name of the remote node.
     hosts: BTreeMap<String, ConnectionHost>,
     /// Whether a user has replaced the status since the last join. Their histories may then be old.
@@ -25,10 +26,9 @@ pub(crate) struct RemoteNodes {
 }
 
 impl RemoteNodes {
-    /// Returns a node's name and whether the node is up. Names ignore case.
+    /// Returns a node's name and whether the node is up.
     pub(crate) fn find(&self, name: &str) -> Option<(&str, bool)> {
-        let found = self.nodes.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
-        found.map(|(known, is_up)| (known.as_str(), *is_up))
+        self.nodes.get_key_value(&name.into()).map(|(known, is_up)| (known.as_str(), *is_up))
     }
 
     /// Returns the number of known nodes.
@@ -38,30 +38,30 @@ impl RemoteNodes {
 
     /// Adds a node as down, unless it is known.
     pub(super) fn add(&mut self, name: &str) {
-        self.nodes.entry(name.to_owned()).or_default();
+        self.nodes.entry(name.into()).or_default();
     }
 
     /// Forgets a node.
     pub(super) fn remove(&mut self, name: &str) {
-        self.nodes.remove(name);
+        self.nodes.remove(&name.into());
     }
 
     /// Stores whether a node is up. Returns whether that is a change; an unknown node was down.
     pub(super) fn set_up(&mut self, name: &str, is_up: bool) -> bool {
-        self.nodes.insert(name.to_owned(), is_up).unwrap_or_default() != is_up
+        self.nodes.insert(name.into(), is_up).unwrap_or_default() != is_up
     }
 
     /// Stores the cluster node that is connected to a remote node, or that there is none.
     pub(super) fn set_host(&mut self, node: &str, host: Option<&str>) {
         match host {
-            Some(name) => self.hosts.insert(node.to_owned(), ConnectionHost { name: name.to_owned(), lost_at: None }),
+            Some(name) => self.hosts.insert(node.to_owned(), ConnectionHost { name: name.into(), lost_at: None }),
             None => self.hosts.remove(node),
         };
     }
 
     /// Records when the controller of a cluster node was lost, and its connections with it.
     pub(crate) fn record_lost_host(&mut self, name: &str, now: Duration) {
-        for host in self.hosts.values_mut().filter(|host| host.name.eq_ignore_ascii_case(name)) {
+        for host in self.hosts.values_mut().filter(|host| host.name == name) {
             host.lost_at.get_or_insert(now);
         }
     }
@@ -75,9 +75,9 @@ impl RemoteNodes {
     /// their state.
     pub(crate) fn update_from_cib(&mut self, cib: &Document) {
         let found: Vec<_> = core_peers::remote_nodes(cib).collect();
-        self.nodes.retain(|name, _| found.iter().any(|node| node.name == name));
+        self.nodes.retain(|name, _| found.iter().any(|node| name == node.name));
         for node in found {
-            self.nodes.entry(node.name.to_owned()).or_insert(node.is_member == Some(true));
+            self.nodes.entry(node.name.into()).or_insert(node.is_member == Some(true));
         }
     }
 }

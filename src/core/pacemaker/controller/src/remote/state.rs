@@ -121,7 +121,11 @@ pub(super) fn record_remote_up(node: &str, greeting: &Greeting, context: &mut Co
     // the attribute daemon learns from this that the node is a remote one
     context.set_node_attribute(node, "probe_complete", None);
     let host = Some(context.own.name.clone());
-    context.decide(RemoteDecision::Report(RemoteState { node: node.to_owned(), is_up: true, host }));
+    context.decide(RemoteDecision::Report(RemoteState {
+        node: node.to_owned(),
+        is_up: true,
+        host: host.map(String::from),
+    }));
     write_remote_state(node, &UP, "remote_node_up", context);
 }
 
@@ -135,7 +139,7 @@ pub(super) fn record_remote_down(node: &str, context: &mut Context) {
 
 /// Records a guest as down that was fenced with its host, and deletes its attributes and its history.
 pub(crate) fn record_fenced_guest(node: &str, context: &mut Context) {
-    context.decide(Decision::ForgetInFlight(node.to_owned()));
+    context.decide(Decision::ForgetInFlight(node.into()));
     forget_attributes(node, context);
     delete_state(node, Keep::Locked, context.history_options(), context);
     announce_down(node, context);
@@ -189,7 +193,7 @@ fn set_remote_state(node: &str, is_up: bool, run: &Run, context: &mut Context) {
     }
     let state = if is_up { "member" } else { "lost" };
     context.log(Level::Info, FUNCTION, format!("Remote node {node} is now {state}"));
-    context.add_action(Action::Alert(Alert::Node { host: Host { node: 0, name: node.to_owned() }, state }));
+    context.add_action(Action::Alert(Alert::Node { host: Host { node: 0, name: node.into() }, state }));
     if !context.leads {
         return;
     }

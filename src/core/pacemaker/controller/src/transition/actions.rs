@@ -19,7 +19,7 @@ use core_status::Task;
 use core_transition::graph::{Action, ActionKind};
 use core_transition::history::{Record, Run as Details};
 use core_types::Level;
-use core_values::pairs_in;
+use core_values::{NodeName, pairs_in};
 use core_xml::{Document, Element};
 use std::{collections::BTreeMap, time::Duration};
 
@@ -97,7 +97,7 @@ impl Run {
         let (name, operation_key, host) = (text("operation"), text("operation_key"), text("on_node"));
         let only_history = name == task::DELETE && graph.attribute(action, "mode") == Some("cib");
         let router = graph.attribute(action, "router_node").map(str::to_owned);
-        let router = router.unwrap_or_else(|| if only_history { context.own.name.clone() } else { host.clone() });
+        let router = router.unwrap_or_else(|| if only_history { context.own.name.to_string() } else { host.clone() });
         let parameters = graph.parameters(action);
         let timeout = graph.timeout(&parameters);
         let mut data = graph.document.extract(action.element);
@@ -180,7 +180,7 @@ impl Run {
             return;
         };
         let host = text("on_node");
-        let node = Entry { id: text("on_node_uuid").to_owned(), name: host.to_owned() };
+        let node = Entry { id: text("on_node_uuid").to_owned(), name: host.into() };
         let (mut status, resource) = status_for(&node, id, &agent);
         let interval = parameters.get("CRM_meta_interval").and_then(|text| text.parse().ok()).unwrap_or(0);
         let transition = key.to_string();
@@ -213,10 +213,10 @@ impl Run {
     /// the transition if there were any.
     pub(crate) fn fail_actions_on(&mut self, id: &str, reason: &str, context: &mut Context) {
         let Some(graph) = &self.graph else { return };
-        let name = context.peers.name_of(id).unwrap_or(id).to_owned();
+        let name = NodeName::from(context.peers.name_of(id).unwrap_or(id));
         let is_there = |action: &&Action| {
             let router = graph.attribute(action, "router_node");
-            let is_routed = router.is_some_and(|router| router.eq_ignore_ascii_case(&name));
+            let is_routed = router.is_some_and(|router| name == router);
             action.kind != ActionKind::Fencing && (is_routed || graph.attribute(action, "on_node_uuid") == Some(id))
         };
         let lost: Vec<i64> = self.active.values().filter(is_there).map(|action| action.id).collect();
@@ -239,7 +239,7 @@ impl Run {
         let parameters = graph.parameters(action);
         let delay = parameters.get("CRM_meta_priority_fencing_delay").and_then(|text| text.parse().ok());
         Some(FencingOrder {
-            target: graph.attribute(action, "on_node")?.to_owned(),
+            target: graph.attribute(action, "on_node")?.into(),
             action: parameters.get("CRM_meta_stonith_action")?.clone(),
             timeout: i32::try_from(graph.fencing_timeout.as_secs()).unwrap_or(i32::MAX),
             delay: delay.unwrap_or(0),
@@ -279,7 +279,7 @@ impl Maintenance {
 /// What the fencer is to do.
 #[derive(Clone, Debug)]
 pub(crate) struct FencingOrder {
-    pub(crate) target: String,
+    pub(crate) target: NodeName,
     /// `off`, `reboot` or `on`.
     pub(crate) action: String,
     /// Timeout in seconds.

@@ -234,7 +234,7 @@ fn a_node_that_cannot_fence_itself_stops_its_resources_and_stays_down() {
         cluster.answer_fencer_call(3, &failure(ExecStatus::NoFenceDevice), &[]);
         cluster.pass_seconds(1);
         cluster.answer_fencer_call(3, &listing(listed), &[]);
-        assert_eq!(cluster.planned_node(3).shutdown, must_stop, "{timeout} {listed:?}");
+        assert_eq!(cluster.planned_node(3).is_leaving(), must_stop, "{timeout} {listed:?}");
         assert_eq!((&cluster.exits[..], &cluster.stops[..]), (&[][..], &[][..]));
         if must_stop {
             cluster.run(&["<crm_event id='ID' operation='do_shutdown' on_node='n3' on_node_uuid='3'/>".to_owned()]);

@@ -8,7 +8,7 @@ use core_controller::State;
 use core_peers::Host;
 
 fn host(node: u32, name: &str) -> Host {
-    Host { node, name: name.to_owned() }
+    Host { node, name: name.into() }
 }
 
 /// Reports to the DC that corosync has this node beside nodes 1 and 2. No controller runs there.
@@ -88,7 +88,7 @@ fn fencing_counts_for_a_node_whose_name_only_the_cib_knows() {
 #[test]
 fn a_member_whose_name_only_the_cib_knows_is_not_fenced() {
     let mut cluster = Cluster::new();
-    cluster.settings.nodes[2].name.clear();
+    cluster.settings.nodes[2].name = "".into();
     let mut cluster = cluster.with_nodes(&[1, 2]);
     report_third(&mut cluster, host(3, ""));
     cluster.configure("nodes", "<node id='3' uname='n3'/>");
@@ -127,7 +127,7 @@ fn the_start_state_changes_the_pair_that_a_user_has_made() {
     cluster.settings.start_state = Some("Standby".to_owned());
     let cluster = cluster.with_nodes(&ALL);
     assert_eq!(cluster.read("//node[@id='2']//nvpair", "id").as_deref(), Some("own"));
-    assert!(ALL.into_iter().all(|node| cluster.planned_node(node).standby));
+    assert!(ALL.into_iter().all(|node| cluster.planned_node(node).is_standby()));
 }
 
 #[test]
@@ -140,7 +140,7 @@ fn a_restarted_controller_sets_the_start_state_only_if_its_node_has_not_joined_y
     cluster.report_members(&ALL);
     cluster.report_controllers(&ALL);
     assert_eq!(cluster.state(3), State::Member);
-    assert!(!cluster.planned_node(2).standby && cluster.planned_node(3).standby);
+    assert!(!cluster.planned_node(2).is_standby() && cluster.planned_node(3).is_standby());
 }
 
 #[test]

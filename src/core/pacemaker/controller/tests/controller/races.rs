@@ -190,8 +190,8 @@ fn a_request_to_stop_only_counts_for_the_controller_that_made_it() {
     cluster.report_group_to(3, &[2, 3]);
     cluster.report_group_to(3, &ALL);
     cluster.run_until_idle();
-    assert!(cluster.planned_node(2).shutdown);
-    assert!(!cluster.planned_node(3).shutdown);
+    assert!(cluster.planned_node(2).is_leaving());
+    assert!(!cluster.planned_node(3).is_leaving());
 }
 
 #[test]
@@ -221,7 +221,7 @@ fn a_controller_that_dies_while_it_stops_has_time_to_return_and_its_successor_to
     cluster.report_members(&ALL);
     cluster.report_controllers(&ALL);
     assert_eq!(cluster.stops, []);
-    assert!(cluster.planned_node(3).shutdown && !cluster.is_unclean(3));
+    assert!(cluster.planned_node(3).is_leaving() && !cluster.is_unclean(3));
 }
 
 #[test]

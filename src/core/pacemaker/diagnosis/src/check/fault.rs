@@ -160,7 +160,8 @@ impl Bench {
     pub(super) fn faults(&self) -> Vec<Fault> {
         let status = &self.status;
         let nodes = status.nodes.ids().filter(|node| !status.is_guest(*node)).map(|node| &status[node]);
-        let nodes: Vec<&String> = nodes.filter(|node| node.online && !node.unclean).map(|node| &node.name).collect();
+        let nodes: Vec<&String> =
+            nodes.filter(|node| node.online && !node.is_unclean()).map(|node| &node.name).collect();
         let mut faults: Vec<Fault> = nodes.iter().map(|node| Fault::Loss { node: (*node).clone() }).collect();
         let delegates = delegates(status);
         for node in nodes.into_iter().filter(|_| status.options.fencing_enabled) {
@@ -221,8 +222,9 @@ impl Bench {
         let forecast = Forecast::of(after(&self.status, &self.events(&fault).unwrap_or_default()), &can_fence);
         let status = forecast.last.status();
         let is_unfenced =
-            |node: &NodeIndex| status[*node].unclean && !status.is_guest(*node) && status.options.fencing_enabled;
-        let was_clean = |name: &String| self.status.nodes.find(name).is_some_and(|node| !self.status[node].unclean);
+            |node: &NodeIndex| status[*node].is_unclean() && !status.is_guest(*node) && status.options.fencing_enabled;
+        let was_clean =
+            |name: &String| self.status.nodes.find(name).is_some_and(|node| !self.status[node].is_unclean());
         let stopped =
             forecast.calls.iter().filter(|call| call.task == "stop" && self.services.contains_key(&call.resource));
         let runs_on = |name: &String, node: &String| {

@@ -39,7 +39,7 @@ impl Present {
 
     /// Returns whether a node waits for its fencing.
     fn is_unclean(&self, node: &str) -> bool {
-        self.status.nodes.find(node).is_some_and(|node| self.status[node].unclean)
+        self.status.nodes.find(node).is_some_and(|node| self.status[node].is_unclean())
     }
 
     /// Returns what the cluster intends to do with the resource.

@@ -49,7 +49,7 @@ pub(super) fn active_instances(status: &Status) -> BTreeMap<Place, Option<Level>
         let is_acting = own.pending.as_ref().is_some_and(|(task, _)| *task != Task::Monitor);
         for node in own.running_on.iter().map(|node| &status[*node]) {
             // a node that stops in maintenance leaves its resources running
-            let is_trusted = !node.unclean && ((node.online && !node.pending) || !own.is(RscFlags::MANAGED));
+            let is_trusted = !node.is_unclean() && ((node.online && !node.pending) || !own.is(RscFlags::MANAGED));
             let place = Place { resource: status.resources.printable_id(rsc).to_owned(), node: node.name.clone() };
             found.insert(place, (is_trusted && !own.is(RscFlags::FAILED) && !is_acting).then_some(level));
         }

@@ -10,8 +10,8 @@ use core_status::{RscId, Status};
 use core_xml::Document;
 use std::{cell::OnceCell, collections::BTreeMap, rc::Rc};
 
-/// Number of CIBs that are kept for a plan. Of a series of changes, the first ones count, and the last one of the
-/// membership.
+/// Number of earlier CIBs that are kept to explain a plan: those before the first changes of a series, and the one before the last
+/// change of the membership.
 const EARLIER_MAX: usize = 3;
 /// Time after which another series of changes begins.
 const SERIES_MAX: Millis = 3000;

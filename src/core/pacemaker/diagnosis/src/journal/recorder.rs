@@ -165,7 +165,10 @@ impl Recorder {
         if details.result.is_success() && self.finder.presence(&node) == Some(Presence::Stopped) {
             self.record_losses(Some(&node), moment);
         }
-        self.record(Fact::Fencing { node, failure: (!details.result.is_success()).then(reason), client }, moment);
+        self.record(
+            Fact::Fencing { node: node.into(), failure: (!details.result.is_success()).then(reason), client },
+            moment,
+        );
     }
 
     fn record(&mut self, fact: Fact, moment: Moment<'_>) {
@@ -381,8 +384,9 @@ impl Recorder {
         let unnoticed = is_bounded.then_some(Millis::from(operation.interval) + operation.took);
         self.lower(&operation.place(), to, cause.clone(), unnoticed, moment);
         let may_doom = operation.task == Task::Stop || self.cib().is_some_and(fences_after_failures);
-        let is_doomed =
-            |status: Status| status.nodes.find(node).is_some_and(|node| status[node].online && status[node].unclean);
+        let is_doomed = |status: Status| {
+            status.nodes.find(node).is_some_and(|node| status[node].online && status[node].is_unclean())
+        };
         if may_doom && !self.doomed.contains_key(node) && self.read_status(moment).is_some_and(is_doomed) {
             self.doomed.insert(node.clone(), Cause { origin: Origin::Fencing, ..cause.clone() });
         }
@@ -412,7 +416,7 @@ impl Recorder {
 
     /// Records the instances that work, although no result has said so.
     fn record_found(&mut self, status: &Status, moment: Moment<'_>) {
-        self.doomed.retain(|node, _| status.nodes.find(node).is_some_and(|node| status[node].unclean));
+        self.doomed.retain(|node, _| status.nodes.find(node).is_some_and(|node| status[node].is_unclean()));
         for (place, level) in active_instances(status) {
             let instance = self.instances.at(&place);
             match level {
@@ -463,7 +467,7 @@ impl Recorder {
             // it works on while nobody is connected to it
             (false, true) => !self.remotes_down.contains(&own.name) && is_recorded_down(&status.input.cib, &own.name),
             (false, false) => {
-                is_recorded_down(&status.input.cib, &own.id) || (own.unclean && !own.online && !own.unseen)
+                is_recorded_down(&status.input.cib, &own.id) || (own.is_unclean() && !own.online && !own.is_unseen())
             }
         };
         let is_gone = is_down || is_fenced || self.finder.presence(&own.name) == Some(Presence::Lost);

@@ -61,7 +61,7 @@ fn a_clone_needs_one_instance_and_one_promoted() {
 fn failed_fencing_counts_until_a_later_attempt_succeeds() {
     let entry = |state| HistoryEntry {
         id: None,
-        target: "n3".to_owned(),
+        target: "n3".into(),
         action: "reboot".to_owned(),
         origin: None,
         delegate: None,

@@ -8,6 +8,7 @@ use crate::device::{Device, is_fencing};
 use core_agents::{Class, Ended, ExecStatus, Outcome, ProcessExit, StartError, output_lines};
 use core_messages::fencer::{FenceResult, code};
 use core_types::{Level, LogLine, Now};
+use core_values::NodeName;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -27,7 +28,7 @@ const KILL_TIMEOUT: Duration = Duration::from_secs(5);
 pub(super) struct Command {
     pub(super) job: Job,
     pub(super) action: String,
-    pub(super) target: Option<String>,
+    pub(super) target: Option<NodeName>,
     /// Id of the device.
     pub(super) device: String,
     /// Timeout in seconds.
@@ -91,7 +92,7 @@ impl Command {
 
     /// Records that a node has joined, which matters if the action has started for it.
     pub(super) fn handle_join(&mut self, node: &str) {
-        let is_target = self.target.as_ref().is_some_and(|target| target.eq_ignore_ascii_case(node));
+        let is_target = self.target.as_ref().is_some_and(|target| target == node);
         self.is_outdated |= is_target && matches!(self.state, State::Running(_));
     }
 
@@ -146,7 +147,7 @@ impl Delegate {
         let mut command = Command {
             job,
             action: action.to_owned(),
-            target: target.map(str::to_owned),
+            target: target.map(NodeName::from),
             device: device.to_owned(),
             timeout: own.filter(|own| *own > 0).unwrap_or(timeout),
             state: State::Queued { not_before: None },

@@ -18,6 +18,7 @@ use crate::device::Device;
 use crate::nodes::Nodes;
 use command::Command;
 use core_types::{Now, Release};
+use core_values::NodeName;
 use core_xml::Document;
 use metadata::Metadata;
 use search::Search;
@@ -29,7 +30,7 @@ use std::time::Duration;
 struct RequestContext {
     request: Document,
     /// Name of the node whose fencer sent it, or `None` for a client of this node.
-    peer: Option<String>,
+    peer: Option<NodeName>,
     /// Ids of the devices in the target's levels.
     level_devices: Vec<String>,
     /// Whether the request has waited for metadata before.
@@ -39,7 +40,7 @@ struct RequestContext {
 /// The devices of this node and everything that runs or waits there.
 #[derive(Clone, Debug)]
 pub(crate) struct Delegate {
-    local_node: String,
+    local_node: NodeName,
     /// Whether there are no other fencers, so that clients' requests are carried out at once.
     is_alone: bool,
     release: Release,
@@ -55,16 +56,16 @@ pub(crate) struct Delegate {
     failures: BTreeMap<String, Duration>,
     nodes: Nodes,
     /// Names of all nodes whose fencers can receive messages.
-    members: BTreeSet<String>,
+    members: BTreeSet<NodeName>,
     /// Nodes that fence themselves by their watchdog. An empty list means all nodes, and `None` means no node.
-    watchdog_nodes: Option<Vec<String>>,
+    watchdog_nodes: Option<Vec<NodeName>>,
     last_id: u64,
     output: Output,
 }
 
 impl Delegate {
     /// Creates the half for the node with this name.
-    pub(crate) fn new(local_node: String, is_alone: bool, release: Release) -> Delegate {
+    pub(crate) fn new(local_node: NodeName, is_alone: bool, release: Release) -> Delegate {
         Delegate {
             local_node,
             is_alone,
@@ -90,7 +91,7 @@ impl Delegate {
 
     /// Sets the names of all nodes whose fencers can receive messages. The results of agents that already run for a node
     /// that joins are not shared with later requests.
-    pub(crate) fn set_members(&mut self, members: BTreeSet<String>) {
+    pub(crate) fn set_members(&mut self, members: BTreeSet<NodeName>) {
         for joined in members.difference(&self.members) {
             self.commands.values_mut().for_each(|command| command.handle_join(joined));
         }

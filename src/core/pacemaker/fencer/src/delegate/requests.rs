@@ -29,7 +29,7 @@ impl Delegate {
     /// Handles a request of a node's fencer. `level_devices` has the devices in the target's levels.
     pub(crate) fn receive_from(&mut self, peer: &str, request: &Document, level_devices: Vec<String>, now: Now) {
         self.handle_request(
-            RequestContext { request: request.clone(), peer: Some(peer.to_owned()), level_devices, was_held: false },
+            RequestContext { request: request.clone(), peer: Some(peer.into()), level_devices, was_held: false },
             now,
         );
     }

@@ -11,6 +11,7 @@ use core_messages::fencer::{
     Event, FenceResult, Fencing, Operation, Options, Report, client_of, fenced, notification, options_in,
 };
 use core_types::{Level, Now};
+use core_values::NodeName;
 use core_xml::Document;
 use std::collections::VecDeque;
 
@@ -18,7 +19,7 @@ impl Delegate {
     /// Sends a message to the peer or the local client that a request came from.
     pub(super) fn send_reply(&mut self, context: &RequestContext, message: Document) {
         self.output.push(match &context.peer {
-            Some(node) => Action::Send { node: Some(node.clone()), message },
+            Some(node) => Action::Send { node: Some(node.to_string()), message },
             None => Action::Reply {
                 client: client_of(&context.request).unwrap_or_default().to_owned(),
                 options: options_in(&context.request),
@@ -95,7 +96,7 @@ impl Delegate {
         let Order { context, operation, .. } = order;
         let fencing = Fencing { device: device.map(str::to_owned), ..order.fencing.clone() };
         // An owner that was fenced or is gone cannot tell the others. With a topology, only the owner knows what else is needed.
-        let is_lost = |owner: &String| owner.eq_ignore_ascii_case(&fencing.target) || !self.members.contains(owner);
+        let is_lost = |owner: &NodeName| *owner == fencing.target || !self.members.contains(owner);
         let is_final = context.peer.as_ref().is_some_and(is_lost)
             && result.is_success()
             && is_fencing(&fencing.action)
@@ -108,7 +109,7 @@ impl Delegate {
             self.send_reply(context, message);
         }
         if self.is_alone {
-            let report = Report { delegate: Some(self.local_node.clone()), ..report };
+            let report = Report { delegate: Some(self.local_node.to_string()), ..report };
             self.output.push(Action::Notify(Event::Fence, fenced(&report)));
             let changed = notification(Event::History, &FenceResult::success(), None);
             self.output.push(Action::Notify(Event::History, changed));

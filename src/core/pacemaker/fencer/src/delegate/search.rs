@@ -6,6 +6,7 @@ use crate::device::{Answer, Task};
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{FenceResult, Offers, Options, Supports, code, options_in};
 use core_types::{Level, Now};
+use core_values::NodeName;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -47,7 +48,7 @@ pub(super) struct Search {
     goal: Goal,
     action: String,
     /// Name of the node to fence, or `None` to find all devices.
-    target: Option<String>,
+    target: Option<NodeName>,
     /// Timeout in seconds for each agent that is asked.
     timeout: i32,
     allows_self: bool,
@@ -167,7 +168,7 @@ impl Delegate {
         let search = Search {
             goal,
             action: action.to_owned(),
-            target: target.map(str::to_owned),
+            target: target.map(NodeName::from),
             timeout,
             allows_self,
             open: questions.len(),

@@ -9,6 +9,7 @@ use core_agents::targets_in;
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{Device as Definition, FenceResult, code};
 use core_types::{Level, Now};
+use core_values::NodeName;
 
 /// Agents of the device. The second one is for internal use in the reference.
 const AGENTS: [&str; 2] = ["fence_watchdog", "fence_watchdog_internal"];
@@ -37,18 +38,18 @@ impl Delegate {
     }
 
     /// Returns the names of nodes that fence themselves by their watchdog. An empty list means all nodes, and `None` means no node.
-    pub(crate) fn watchdog_nodes(&self) -> Option<&[String]> {
+    pub(crate) fn watchdog_nodes(&self) -> Option<&[NodeName]> {
         self.watchdog_nodes.as_deref()
     }
 
     /// Returns the device if this node fences itself by its watchdog.
     fn own_watchdog(&self) -> Option<Definition> {
         let nodes = self.watchdog_nodes()?;
-        let is_own = |node: &String| node.eq_ignore_ascii_case(&self.local_node);
+        let is_own = |node: &NodeName| self.local_node == node;
         (nodes.is_empty() || nodes.iter().any(is_own)).then(|| Definition {
             id: ID.to_owned(),
             agent: AGENTS[0].to_owned(),
-            parameters: [(HOST_LIST.to_owned(), self.local_node.clone())].into(),
+            parameters: [(HOST_LIST.to_owned(), self.local_node.to_string())].into(),
             ..Definition::default()
         })
     }
@@ -89,7 +90,7 @@ impl Delegate {
     /// Carries out an action of the watchdog: resets this node if it is the target.
     pub(super) fn run_watchdog(&mut self, id: RunId, now: Now) {
         let Some(Command { action, target, .. }) = self.commands.get(&id) else { return };
-        let is_own = target.as_ref().is_some_and(|target| target.eq_ignore_ascii_case(&self.local_node));
+        let is_own = target.as_ref().is_some_and(|target| self.local_node == target);
         let result = match action.as_str() {
             action if is_fencing(action) && is_own => return self.output.push(Action::Panic),
             // a node that answers is on

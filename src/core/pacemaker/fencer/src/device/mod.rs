@@ -5,6 +5,7 @@ mod parameters;
 mod targets;
 
 use core_agents::{NO_HOST_ARGUMENT, targets_in};
+use core_values::NodeName;
 pub(crate) use metadata::Features;
 pub(crate) use parameters::{HostCheck, Parameters, is_fencing};
 
@@ -25,7 +26,7 @@ pub(crate) struct Task<'a> {
     /// Name of the node to fence.
     pub(crate) target: &'a str,
     /// Name of this node.
-    pub(crate) local_node: &'a str,
+    pub(crate) local_node: &'a NodeName,
     /// Whether the target may fence itself.
     pub(crate) allows_self: bool,
 }
@@ -52,11 +53,11 @@ pub(crate) struct Device {
     pub(crate) features: Features,
     release: Release,
     /// Names in `pcmk_host_list`.
-    targets: Vec<String>,
+    targets: Vec<NodeName>,
     /// Nodes and ports in `pcmk_host_map`.
-    ports: Vec<(String, String)>,
+    ports: Vec<(NodeName, String)>,
     /// Names that the agent listed, and when.
-    listed: Option<(Duration, Vec<String>)>,
+    listed: Option<(Duration, Vec<NodeName>)>,
     /// Whether the agent's action `list` failed and never worked.
     has_no_list: bool,
     /// Whether it is in the CIB, and this node may use it.
@@ -132,7 +133,7 @@ impl Device {
     /// Returns the port of a node in `pcmk_host_map`. The last entry for the node counts.
     pub(crate) fn port(&self, target: &str) -> Option<&str> {
         let mut ports = self.ports.iter().rev();
-        ports.find(|(name, _)| name.eq_ignore_ascii_case(target)).map(|(_, port)| port.as_str())
+        ports.find(|(name, _)| name == target).map(|(_, port)| port.as_str())
     }
 
     /// Returns whether an action must run on this device even if another one succeeds. Only `on` can be required, for
@@ -156,7 +157,7 @@ impl Device {
 
     /// Returns whether this node may run an action (`localhost_is_eligible()`).
     fn may_run(&self, task: Task<'_>) -> bool {
-        let is_own = task.target.eq_ignore_ascii_case(task.local_node);
+        let is_own = task.local_node == task.target;
         let only_on_target = self.features.on_target.iter().any(|action| action == task.action);
         if only_on_target { is_own } else { !is_own || task.allows_self }
     }

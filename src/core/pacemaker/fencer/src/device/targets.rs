@@ -1,8 +1,10 @@
 //! Nodes that a device can fence, as `pcmk_host_map` names them. `core_agents` reads the other lists.
 
+use core_values::NodeName;
+
 /// Returns the nodes in a map with their ports (`build_port_aliases()`): `n1:1;n2:2,3`. A backslash makes a separator part of a
 /// port.
-pub(super) fn parse_ports(text: &str) -> Vec<(String, String)> {
+pub(super) fn parse_ports(text: &str) -> Vec<(NodeName, String)> {
     let (mut ports, mut name, mut word) = (Vec::new(), None, String::new());
     let mut letters = text.chars();
     loop {
@@ -12,7 +14,7 @@ pub(super) fn parse_ports(text: &str) -> Vec<(String, String)> {
             Some('=' | ':') => {
                 let before = std::mem::take(&mut word);
                 if !before.is_empty() {
-                    name = Some(before);
+                    name = Some(before.into());
                 }
             }
             None | Some(';' | ' ' | '\t') => {
@@ -28,15 +30,15 @@ pub(super) fn parse_ports(text: &str) -> Vec<(String, String)> {
 }
 
 /// Returns the nodes in a map without escapes. A name ends at its first `:` or `=`. Leaves out entries without a name or a port.
-pub(super) fn parse_plain_ports(text: &str) -> Vec<(String, String)> {
+pub(super) fn parse_plain_ports(text: &str) -> Vec<(NodeName, String)> {
     let entries = text.trim().split([';', ' ', '\t']).filter_map(|entry| entry.split_once([':', '=']));
     let complete = entries.filter(|(name, port)| !name.is_empty() && !port.is_empty());
-    complete.map(|(name, port)| (name.to_owned(), port.to_owned())).collect()
+    complete.map(|(name, port)| (name.into(), port.to_owned())).collect()
 }
 
-/// Returns whether a list has a name. Case does not matter.
-pub(super) fn has_name(names: &[String], name: &str) -> bool {
-    names.iter().any(|other| other.eq_ignore_ascii_case(name))
+/// Returns whether a list has a name.
+pub(super) fn has_name(names: &[NodeName], name: &str) -> bool {
+    names.iter().any(|other| other == name)
 }
 
 #[cfg(test)]
@@ -53,7 +55,8 @@ mod tests {
             ("n1:", vec![("n1", "")]),
             ("\\", vec![]),
         ] {
-            let expected: Vec<_> = expected.iter().map(|(name, port)| (name.to_string(), port.to_string())).collect();
+            let expected: Vec<_> =
+                expected.iter().map(|(name, port)| (NodeName::from(*name), port.to_string())).collect();
             assert_eq!(parse_ports(text), expected, "{text:?}");
         }
     }

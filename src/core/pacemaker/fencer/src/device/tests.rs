@@ -6,7 +6,7 @@ use super::*;
 const NOW: Duration = Duration::from_secs(1000);
 
 fn task<'a>(action: &'a str, target: &'a str) -> Task<'a> {
-    Task { action, target, local_node: "me", allows_self: false }
+    Task { action, target, local_node: Box::leak(Box::new("me".into())), allows_self: false }
 }
 
 fn can_fence(device: &Device, task: Task<'_>) -> Option<bool> {

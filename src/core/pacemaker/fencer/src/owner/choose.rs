@@ -3,6 +3,7 @@
 use super::phase::Phase;
 use super::timeouts::Times;
 use core_messages::fencer::{ActionSettings, Offer, Supports};
+use core_values::NodeName;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +18,7 @@ pub(super) struct Requirement<'a> {
     pub(super) phase: Phase,
     /// The action in this phase.
     pub(super) action: &'a str,
-    pub(super) target: &'a str,
+    pub(super) target: &'a NodeName,
 }
 
 /// A device of one fencer.
@@ -51,7 +52,7 @@ impl Candidate {
 
 #[derive(Clone, Debug)]
 struct Peer {
-    name: String,
+    name: NodeName,
     devices: Vec<Candidate>,
 }
 
@@ -83,7 +84,7 @@ impl Offers {
         }
         let by_id: BTreeMap<String, Offer> = offers.into_iter().map(|offer| (offer.id.clone(), offer)).collect();
         let devices = by_id.into_values().take(DEVICES_MAX).map(|offer| Candidate { offer, ordered: Vec::new() });
-        self.peers.push(Peer { name: name.to_owned(), devices: devices.collect() });
+        self.peers.push(Peer { name: name.into(), devices: devices.collect() });
         self.peers.sort_by_key(|peer| Reverse(peer.devices.len()));
     }
 
@@ -106,19 +107,19 @@ impl Offers {
     pub(super) fn choose(&self, wanted: &Requirement, is_querying: bool) -> Option<String> {
         let find = |is_target: bool, is_verified: bool| {
             let is_suitable = |peer: &&Peer| {
-                peer.name.eq_ignore_ascii_case(wanted.target) == is_target
+                (peer.name == wanted.target) == is_target
                     && peer.usable_offers(wanted).any(|offer| offer.verified || !is_verified)
             };
             self.peers.iter().find(is_suitable)
         };
         let unverified = || if is_querying { None } else { find(false, false) };
         let target = || if is_querying || wanted.phase == Phase::On { None } else { find(true, false) };
-        find(false, true).or_else(unverified).or_else(target).map(|peer| peer.name.clone())
+        find(false, true).or_else(unverified).or_else(target).map(|peer| peer.name.to_string())
     }
 
     /// Returns whether a fencer other than the target offers the device.
     pub(super) fn has_other_than_target(&self, wanted: &Requirement) -> bool {
-        let others = self.peers.iter().filter(|peer| !peer.name.eq_ignore_ascii_case(wanted.target));
+        let others = self.peers.iter().filter(|peer| peer.name != wanted.target);
         others.flat_map(|peer| peer.usable_offers(wanted)).next().is_some()
     }
 

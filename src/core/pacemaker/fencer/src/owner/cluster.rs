@@ -2,6 +2,7 @@
 
 use crate::nodes::Nodes;
 use core_types::Release;
+use core_values::NodeName;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -11,17 +12,17 @@ pub(crate) struct Watchdog {
     /// Time after which such a node counts as fenced (`stonith-watchdog-timeout`); 0 if no node does this.
     pub(crate) timeout: Duration,
     /// Names of these nodes. `None` means all nodes.
-    pub(crate) nodes: Option<BTreeSet<String>>,
+    pub(crate) nodes: Option<BTreeSet<NodeName>>,
 }
 
 /// This node, its peers and the configuration.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cluster {
     /// Name of this node.
-    pub(super) node: String,
+    pub(super) node: NodeName,
     pub(super) release: Release,
     /// Names of all nodes with a fencer that this one can reach, itself included.
-    pub(super) members: BTreeSet<String>,
+    pub(super) members: BTreeSet<NodeName>,
     pub(super) nodes: Nodes,
     pub(super) watchdog: Watchdog,
     /// Local devices that are configured to leave nodes off.
@@ -31,19 +32,19 @@ pub(super) struct Cluster {
 impl Cluster {
     /// Returns whether `node` is the name of this node, ignoring case.
     pub(super) fn is_local(&self, node: &str) -> bool {
-        self.node.eq_ignore_ascii_case(node)
+        self.node == node
     }
 
-    /// Returns whether a node's fencer is in the group. Names ignore case.
+    /// Returns whether a node's fencer is in the group.
     pub(super) fn is_member(&self, node: &str) -> bool {
-        self.members.iter().any(|member| member.eq_ignore_ascii_case(node))
+        self.members.contains(&node.into())
     }
 
     /// Returns the time after which a node counts as fenced by its watchdog. Returns `None` if it has none, and for `on`: only the
     /// node itself can tell that it is on.
     pub(super) fn watchdog_time(&self, node: &str, action: &str) -> Option<Duration> {
         let Watchdog { timeout, nodes } = &self.watchdog;
-        let is_listed = nodes.as_ref().is_none_or(|nodes| nodes.iter().any(|name| name.eq_ignore_ascii_case(node)));
+        let is_listed = nodes.as_ref().is_none_or(|nodes| nodes.iter().any(|name| name == node));
         (is_listed && !timeout.is_zero() && action != "on").then_some(*timeout)
     }
 }

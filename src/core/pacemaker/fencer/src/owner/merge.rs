@@ -9,6 +9,7 @@ use crate::{Action, Now};
 use core_agents::ExecStatus;
 use core_messages::fencer::{Event, FenceResult, Fencing, Options, notification, timeout_update, total_timeout};
 use core_types::Level;
+use core_values::NodeName;
 use std::time::Duration;
 
 /// Time after a merged request's own timeout in which another fencer's operation must end. Clients wait twice as long.
@@ -26,7 +27,7 @@ impl Owner {
             return self.merge_duplicate(id, &original, now);
         }
         if self.cluster.is_local(&operation.fencing.target) && operation.caller.is_some() {
-            let is_other = |peer: &&String| !self.cluster.is_local(peer);
+            let is_other = |peer: &&NodeName| !self.cluster.is_local(peer);
             match self.cluster.members.iter().find(is_other).cloned().filter(|_| can_forward) {
                 Some(peer) => return self.forward_request(id, peer, now),
                 None => {
@@ -96,7 +97,7 @@ impl Owner {
     }
 
     /// Lets the fencer of another node carry out a request whose target is this node.
-    fn forward_request(&mut self, id: &str, peer: String, now: Now) {
+    fn forward_request(&mut self, id: &str, peer: NodeName, now: Now) {
         let Some(operation) = self.history.get_mut(id) else { return };
         self.output.log(Level::Notice, "check_alternate_host", format!("Forwarding self-fencing request to {peer}"));
         let until = now.monotonic + duration(with_margin(operation.fencing.timeout.into()));

@@ -33,6 +33,7 @@ use cluster::Cluster;
 use context::Context;
 use core_messages::fencer::{Fencing, Level, Options};
 use core_types::Release;
+use core_values::NodeName;
 use core_xml::Document;
 use history::History;
 use op::Stage;
@@ -54,8 +55,8 @@ impl Owner {
     /// Creates the owner's half of the fencer of a node. It is the only member until [`Owner::set_members`].
     #[must_use]
     pub(crate) fn new(node: &str, release: Release) -> Owner {
-        let members = BTreeSet::from([node.to_owned()]);
-        let cluster = Cluster { node: node.to_owned(), release, members, ..Cluster::default() };
+        let members = BTreeSet::from([node.into()]);
+        let cluster = Cluster { node: node.into(), release, members, ..Cluster::default() };
         Owner { cluster, levels: Levels::default(), history: History::default(), output: Output::default() }
     }
 
@@ -82,16 +83,16 @@ impl Owner {
 
     /// Sets the names of all nodes whose fencers are in the group, this one included. Must be called for each change, in order with
     /// the group's messages.
-    pub(crate) fn set_members(&mut self, members: BTreeSet<String>, now: Now) {
+    pub(crate) fn set_members(&mut self, members: BTreeSet<NodeName>, now: Now) {
         let old = std::mem::replace(&mut self.cluster.members, members);
-        let left: Vec<String> = old.difference(&self.cluster.members).cloned().collect();
+        let left: Vec<NodeName> = old.difference(&self.cluster.members).cloned().collect();
         for peer in left {
             for id in self.history.ids(|operation| matches!(operation.stage, Stage::Active(_))) {
                 self.run_step(&id, now, |work, context| work.peer_left(&peer, context));
             }
             self.owner_left(&peer, now);
         }
-        let joined: Vec<String> = self.cluster.members.difference(&old).cloned().collect();
+        let joined: Vec<NodeName> = self.cluster.members.difference(&old).cloned().collect();
         for peer in joined {
             self.target_joined(&peer, now);
         }

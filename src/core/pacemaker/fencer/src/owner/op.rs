@@ -4,6 +4,7 @@ use super::work::ActiveOperation;
 use crate::{Now, TEXT_MAX};
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{FenceResult, Fencing, HistoryEntry, Options, State, code};
+use core_values::NodeName;
 use core_xml::Document;
 use std::time::Duration;
 
@@ -38,7 +39,7 @@ pub(super) enum Stage {
     /// The target, which is this node, forwarded the request. The history does not show it.
     Forwarded {
         /// Name of the node whose fencer is to be the owner.
-        peer: String,
+        peer: NodeName,
         /// Id of the new owner's operation, once it is announced.
         successor: Option<String>,
         /// Time until which the operation must be announced.
@@ -181,12 +182,12 @@ impl Operation {
 
     /// Returns whether this is an operation on a node. Names ignore case.
     pub(super) fn has_target(&self, node: &str) -> bool {
-        self.fencing.target.eq_ignore_ascii_case(node)
+        self.fencing.target == node
     }
 
     /// Returns whether the fencer of a node is the owner. Names ignore case.
     pub(super) fn has_owner(&self, node: &str) -> bool {
-        self.fencing.origin.as_ref().is_some_and(|origin| origin.eq_ignore_ascii_case(node))
+        self.fencing.origin.as_ref().is_some_and(|origin| origin == node)
     }
 
     /// Returns whether a new request for the same action can get this operation's result. That is so until the result is
@@ -213,8 +214,8 @@ impl Operation {
 
     /// Returns `client@node` for the log.
     pub(crate) fn requester(&self) -> String {
-        let name = |name: &Option<String>| name.clone().unwrap_or_else(|| "unknown".to_owned());
-        format!("{}@{}", name(&self.fencing.client_name), name(&self.fencing.origin))
+        let names = [self.fencing.client_name.as_deref(), self.fencing.origin.as_deref()];
+        names.map(|name| name.unwrap_or("unknown")).join("@")
     }
 
     /// Returns the operation in the form for history messages.

@@ -42,14 +42,14 @@ impl Owner {
         {
             *successor = Some(fencing.id.clone());
         }
-        self.history.add(Fencing { origin: Some(peer.to_owned()), ..fencing });
+        self.history.add(Fencing { origin: Some(peer.into()), ..fencing });
         self.notify_history();
     }
 
     /// Passes the devices in a member's answer to the operation that sent the query.
     fn handle_query_reply(&mut self, peer: &str, message: &Document, now: Now) {
         let Some(Offers { fencing: Some(id), devices }) = Offers::of(message) else { return };
-        if self.cluster.members.contains(peer) {
+        if self.cluster.is_member(peer) {
             self.run_step(&id, now, |work, context| work.handle_offers(peer, devices, context));
         }
     }

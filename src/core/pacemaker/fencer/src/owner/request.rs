@@ -16,8 +16,9 @@ const PERSON: &str = "a human";
 /// Returns whether an operation has a target, and all its names are short enough to be stored.
 pub(super) fn has_valid_names(fencing: &Fencing) -> bool {
     let Fencing { id, target, action, origin, client, client_name, client_node, .. } = fencing;
-    let optional = [origin, client, client_name, client_node].into_iter().flatten();
-    !target.is_empty() && [id, target, action].into_iter().chain(optional).all(|name| name.len() <= TEXT_MAX)
+    let optional =
+        [origin.as_deref(), client.as_deref(), client_name.as_deref(), client_node.as_deref()].into_iter().flatten();
+    !target.is_empty() && [id, target.as_str(), action].into_iter().chain(optional).all(|name| name.len() <= TEXT_MAX)
 }
 
 impl Owner {
@@ -29,7 +30,7 @@ impl Owner {
         }
         match Request::of(request) {
             Some(Request::Fence { tolerance, .. }) => self.handle_fence_request(request, tolerance, now),
-            Some(Request::History { target }) => self.handle_history_request(request, target, now),
+            Some(Request::History { target }) => self.handle_history_request(request, target.map(String::from), now),
             Some(Request::AddLevel(level)) => {
                 let result = self.levels.add(&level, &mut self.output);
                 self.reply(request, &result);
@@ -72,7 +73,7 @@ impl Owner {
                 let outcome = Outcome::with_reason(code::ERROR, ExecStatus::NoFenceDevice, reason);
                 return self.reply(request, &outcome.into());
             };
-            fencing.target = name;
+            fencing.target = name.into();
         }
         let Fencing { target, action, .. } = &fencing;
         if !has_valid_names(&fencing) {

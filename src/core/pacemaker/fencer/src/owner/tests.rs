@@ -16,6 +16,7 @@ use core_messages::fencer::{
     Offers, Options, Report, Request, State, Supports, Target, history_in, identify_client, is_reply,
 };
 use core_types::Release;
+use core_values::NodeName;
 use core_xml::Document;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -153,7 +154,7 @@ impl Cluster {
     }
 
     fn update_members(&mut self) {
-        let members: BTreeSet<String> = self.nodes.keys().cloned().collect();
+        let members: BTreeSet<NodeName> = self.nodes.keys().map(|name| name.as_str().into()).collect();
         for name in members.clone() {
             let now = self.now();
             self.owner(&name).set_members(members.clone(), now);
@@ -165,7 +166,7 @@ impl Cluster {
     /// Tells a node's fencer that the CIB has the node `n3` with the id 3.
     fn add_n3_to_cib(&mut self, node: &str) {
         let mut nodes = crate::nodes::Nodes::default();
-        nodes.configure(vec![core_peers::Host { node: 3, name: "n3".to_owned() }]);
+        nodes.configure(vec![core_peers::Host { node: 3, name: "n3".into() }]);
         self.owner(node).set_nodes(nodes);
     }
 
@@ -194,7 +195,7 @@ impl Cluster {
         let mut request = call.document("token", self.call);
         identify_client(&mut request, client, client, node);
         if let (true, Request::Fence { target, .. }) = (call.options.contains(Options::CONFIRMED), &call.request) {
-            self.confirmed.push((self.seconds, target.clone()));
+            self.confirmed.push((self.seconds, target.to_string()));
         }
         let now = self.now();
         assert!(self.owner(node).receive_from_client(&request, now));
@@ -315,7 +316,7 @@ impl Cluster {
                     Behaviour::Hangs => return,
                 };
                 if result.is_success() {
-                    self.confirmed.push((time, fencing.target.clone()));
+                    self.confirmed.push((time, fencing.target.to_string()));
                 }
                 let report = Report { fencing, delegate: None, merged: false, is_final: false, result };
                 self.runs.push((time, reply_to(report.attempt())));
@@ -357,7 +358,7 @@ impl Cluster {
 
 /// Returns a request that does not wait for its reply.
 fn request(action: &str, target: &str, timeout: i32) -> Call {
-    let request = Request::Fence { target: target.to_owned(), action: action.to_owned(), tolerance: 0, delay: 0 };
+    let request = Request::Fence { target: target.into(), action: action.to_owned(), tolerance: 0, delay: 0 };
     Call { request, options: Options::ALLOW_SELF, timeout }
 }
 

@@ -10,6 +10,7 @@ use crate::WATCHDOG_DEVICE;
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{FenceResult, Fencing, Offer, Report, code};
 use core_types::{Change, Level};
+use core_values::NodeName;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -44,7 +45,7 @@ pub(super) struct ActiveOperation {
     plan: Option<Plan>,
     offers: Offers,
     /// Fencers that have not answered the query.
-    unanswered: BTreeSet<String>,
+    unanswered: BTreeSet<NodeName>,
     /// End of the query's timer. It matters until the end: failures after it are timeouts.
     query_until: Duration,
     /// End of the time for all attempts; `None` before the first.
@@ -129,7 +130,7 @@ impl ActiveOperation {
         devices: Vec<Offer>,
         context: &mut Context,
     ) -> Option<Conclusion> {
-        self.unanswered.remove(peer);
+        self.unanswered.remove(&peer.into());
         let Fencing { target, action, id, .. } = context.fencing;
         let (count, missing) = (devices.len(), self.unanswered.len());
         let text = format!("Query result from {peer} for {target}/{action} ({count} devices, {missing} missing) {id}");
@@ -141,7 +142,7 @@ impl ActiveOperation {
     /// Handles that a fencer left. Its attempt has failed, and the next one gets a total timeout of its own. A target that leaves while
     /// its watchdog's time runs does what is expected.
     pub(super) fn peer_left(&mut self, peer: &str, context: &mut Context) -> Option<Conclusion> {
-        self.unanswered.remove(peer);
+        self.unanswered.remove(&peer.into());
         self.offers.remove_peer(peer);
         match &self.attempt {
             Some(Attempt::Ordered { peer: ordered, .. }) if ordered == peer => {
@@ -418,7 +419,7 @@ impl ActiveOperation {
         context.output.log(Level::Notice, "request_peer_fencing", text);
         context.output.send(Some(peer), order.order());
         self.delay = self.delay.min(0);
-        let is_self_fencing = peer.eq_ignore_ascii_case(wanted.target) || wanted.device == Some(WATCHDOG_DEVICE);
+        let is_self_fencing = wanted.target == peer || wanted.device == Some(WATCHDOG_DEVICE);
         if !(is_self_fencing && self.wait_for_watchdog(Some(peer), context)) {
             let until = context.now + duration(seconds);
             self.delegate = Some(peer.to_owned());

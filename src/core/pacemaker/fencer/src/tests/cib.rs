@@ -79,7 +79,7 @@ fn nodes_with_a_watchdog_reset_themselves_only() {
         ("me", "reboot", Some("watchdog"), 2),
         ("me", "poweroff", None, 3),
     ] {
-        let request = Request::Fence { target: target.to_owned(), action: action.to_owned(), tolerance: 0, delay: 0 };
+        let request = Request::Fence { target: target.into(), action: action.to_owned(), tolerance: 0, delay: 0 };
         let mut message = Call { request, options: Options::empty(), timeout: 20 }.document("token", 900 + panics);
         if let Some(device) = device {
             let data = message.walk(message.root()).nodes().last().unwrap();

@@ -105,7 +105,7 @@ fn two_waiting_requests_of_one_client_get_their_own_replies() {
     sim.received.clear();
     let request = Request::Fence { target: "n1".into(), action: "off".into(), tolerance: 0, delay: 0 };
     let slow = sim.send(ONE, request, Options::SYNCHRONOUS, 20);
-    let quick = sim.send(ONE, Request::Query { target: Some("n2".to_owned()) }, Options::SYNCHRONOUS, 20);
+    let quick = sim.send(ONE, Request::Query { target: Some("n2".into()) }, Options::SYNCHRONOUS, 20);
     sim.end("a", 0);
     let requests: Vec<_> = sim.received.iter().map(|received| received.request).collect();
     assert_eq!(requests, [Some(quick), Some(slow)]);

@@ -65,7 +65,7 @@ impl Cluster {
             call: 0,
         };
         for name in names {
-            let mut fencer = Fencer::new(Settings { node: (*name).to_owned(), ..settings.clone() });
+            let mut fencer = Fencer::new(Settings { node: (*name).into(), ..settings.clone() });
             let uuid = format!("client-{name}");
             fencer.connect(CLIENT, ClientIdentity { uuid, pid: 7, is_privileged: true });
             cluster.fencers.insert((*name).to_owned(), fencer);
@@ -81,7 +81,7 @@ impl Cluster {
 
     fn change_members(&mut self) {
         let hosts: Vec<Host> =
-            self.fencers.keys().zip(1..).map(|(name, node)| Host { node, name: name.clone() }).collect();
+            self.fencers.keys().zip(1..).map(|(name, node)| Host { node, name: name.as_str().into() }).collect();
         for name in hosts.iter().map(|host| &host.name) {
             self.with(name, |fencer, now| fencer.set_members(&hosts, now));
         }
@@ -187,7 +187,7 @@ impl Cluster {
 
     fn fence(&mut self, node: &str, target: &str, action: &str) -> i32 {
         let (target, action) = (target.to_owned(), action.to_owned());
-        self.send(node, Request::Fence { target, action, tolerance: 0, delay: 0 })
+        self.send(node, Request::Fence { target: target.into(), action, tolerance: 0, delay: 0 })
     }
 
     fn result(&self, call: i32) -> Option<&FenceResult> {
@@ -316,7 +316,7 @@ fn a_delegate_does_not_share_a_run_from_before_the_target_s_return() {
 fn a_peer_may_write_its_name_in_another_case() {
     let mut cluster = Cluster::new(&["n1", "N2"]);
     cluster.add("N2", "d");
-    let hosts = [(1, "n2"), (2, "n1")].map(|(node, name)| Host { node, name: name.to_owned() });
+    let hosts = [(1, "n2"), (2, "n1")].map(|(node, name)| Host { node, name: name.into() });
     cluster.with("n1", |fencer, now| fencer.set_members(&hosts, now));
     let call = cluster.fence("n1", "n3", "off");
     cluster.end(0, Some(0));
@@ -328,7 +328,7 @@ fn a_delegate_that_returns_with_another_id_has_lost_its_orders() {
     let mut cluster = Cluster::new(&["n1", "n2"]);
     cluster.add("n2", "d");
     let call = cluster.fence("n1", "n3", "off");
-    let hosts = [(1, "n1"), (7, "n2")].map(|(node, name)| Host { node, name: name.to_owned() });
+    let hosts = [(1, "n1"), (7, "n2")].map(|(node, name)| Host { node, name: name.into() });
     cluster.with("n1", |fencer, now| fencer.set_members(&hosts, now));
     cluster.deliver();
     assert!(cluster.result(call).is_some_and(|result| !result.is_success()), "{:?}", cluster.log);
@@ -409,7 +409,7 @@ fn no_agent_starts_for_an_operation_that_has_failed() {
         let device = Device { id: "d".to_owned(), agent: "fence_x".to_owned(), ..Device::default() };
         cluster.send("n2", Request::AddDevice(device));
         let (id, target, action) = ("op".to_owned(), "n3".to_owned(), "off".to_owned());
-        let fencing = Fencing { id, target, action, timeout: 20, ..Fencing::default() };
+        let fencing = Fencing { id, target: target.into(), action, timeout: 20, ..Fencing::default() };
         cluster.with("n2", |fencer, now| fencer.receive_from_peer("n1", &fencing.order(), now));
         let run = cluster.processes.remove(0).run;
         before.into_iter().for_each(|(code, stdout)| cluster.ended("n2", run, Some(code), stdout));

@@ -59,7 +59,7 @@ struct Simulation {
 impl Simulation {
     fn new() -> Simulation {
         let mut sim = Simulation {
-            fencer: Fencer::new(Settings { node: "me".to_owned(), is_alone: true, ..Settings::default() }),
+            fencer: Fencer::new(Settings { node: "me".into(), is_alone: true, ..Settings::default() }),
             panics: 0,
             now: Duration::from_secs(100),
             random: 0,
@@ -157,7 +157,7 @@ impl Simulation {
 
     /// Requests an action that fences `target` within 20 seconds.
     fn fence(&mut self, client: ClientId, target: &str, action: &str) -> i32 {
-        let request = Request::Fence { target: target.to_owned(), action: action.to_owned(), tolerance: 0, delay: 0 };
+        let request = Request::Fence { target: target.into(), action: action.to_owned(), tolerance: 0, delay: 0 };
         self.send(client, request, Options::empty(), 20)
     }
 
@@ -169,7 +169,7 @@ impl Simulation {
 
     /// Returns the devices that can fence a target, once the fencer has answered.
     fn query(&mut self, target: &str) -> impl Fn(&Simulation) -> Option<Vec<String>> + use<> {
-        let call = self.send(ONE, Request::Query { target: Some(target.to_owned()) }, Options::SYNCHRONOUS, 20);
+        let call = self.send(ONE, Request::Query { target: Some(target.into()) }, Options::SYNCHRONOUS, 20);
         move |sim| {
             let answer = sim.received.iter().find(|received| received.request == Some(call))?;
             Some(Offers::of(&answer.message)?.devices.into_iter().map(|device| device.id).collect())

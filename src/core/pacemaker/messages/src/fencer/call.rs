@@ -6,6 +6,7 @@ use super::{
     Options, REGISTER, TARGET, TIMEOUT, TYPE, command_with_data, find_element, find_with_attribute, owned_attribute,
 };
 use crate::cib::Acknowledgement;
+use core_values::NodeName;
 use core_xml::Document;
 
 const TOLERANCE: &str = "st_tolerance";
@@ -78,17 +79,17 @@ pub enum Request {
         /// `monitor`, `list` or `status`.
         action: String,
         /// Node whose status is wanted.
-        target: Option<String>,
+        target: Option<NodeName>,
     },
     /// List the devices that can fence a node, or all devices.
     Query {
         /// Name of the node.
-        target: Option<String>,
+        target: Option<NodeName>,
     },
     /// Fence a node.
     Fence {
         /// Name of the node, or its id with [`Options::NODE_ID`].
-        target: String,
+        target: NodeName,
         /// `off`, `reboot` or `on`.
         action: String,
         /// Number of seconds for which an earlier success of the same action on the target satisfies this request.
@@ -99,7 +100,7 @@ pub enum Request {
     /// List the operations on a node, or all. [`Options::CLEANUP`] and [`Options::BROADCAST`] do more.
     History {
         /// Name of the node.
-        target: Option<String>,
+        target: Option<NodeName>,
     },
 }
 
@@ -122,7 +123,8 @@ impl Request {
     /// Reads a request. Returns `None` if it is incomplete, or not a client's.
     #[must_use]
     pub fn of(message: &Document) -> Option<Request> {
-        let target = find_with_attribute(message, TARGET).and_then(|node| owned_attribute(message, node, TARGET));
+        let target =
+            find_with_attribute(message, TARGET).and_then(|node| message.attribute(node, TARGET)).map(NodeName::from);
         let device = || find_element(message, DEVICE);
         let level = || Level::of(message, find_element(message, LEVEL)?);
         Some(match Operation::of(message)? {
@@ -261,10 +263,14 @@ mod tests {
             Request::AddDevice(device),
             Request::RemoveDevice("f".into()),
             Request::RemoveLevel(Level { devices: Vec::new(), ..levels[0].clone() }),
-            Request::Execute { device: "f".into(), action: "status".into(), target: target.clone() },
-            Request::Query { target: target.clone() },
+            Request::Execute {
+                device: "f".into(),
+                action: "status".into(),
+                target: target.as_deref().map(NodeName::from),
+            },
+            Request::Query { target: target.as_deref().map(NodeName::from) },
             Request::Query { target: None },
-            Request::History { target },
+            Request::History { target: target.map(NodeName::from) },
             Request::History { target: None },
             fence,
         ]

@@ -5,6 +5,7 @@ use super::{
     Operation, Options, REPLY, TARGET, TIMEOUT, TYPE, command, find_element, find_with_attribute, options_in,
     owned_attribute,
 };
+use core_values::NodeName;
 use core_xml::{Document, Element};
 
 /// Attribute with the id of the forwarding node's operation.
@@ -16,11 +17,11 @@ pub struct Fencing {
     /// Unique id of the operation; empty in a client's request.
     pub id: String,
     /// Name of the node to fence.
-    pub target: String,
+    pub target: NodeName,
     /// `off`, `reboot` or `on`.
     pub action: String,
     /// Name of the owner's node.
-    pub origin: Option<String>,
+    pub origin: Option<NodeName>,
     /// Id of the client that wants it.
     pub client: Option<String>,
     /// Name of that client.
@@ -106,9 +107,9 @@ impl Fencing {
         let is_forwarded = Operation::of(message) == Some(Operation::Relay);
         Some(Fencing {
             id: owned_attribute(message, node, FENCING_ID).unwrap_or_default(),
-            target: owned_attribute(message, node, TARGET).unwrap_or_default(),
+            target: owned_attribute(message, node, TARGET).unwrap_or_default().into(),
             action: owned_attribute(message, node, ACTION)?,
-            origin: owned_attribute(message, node, ORIGIN),
+            origin: owned_attribute(message, node, ORIGIN).map(NodeName::from),
             client: owned_attribute(message, root, CLIENT_ID),
             client_name: owned_attribute(message, root, CLIENT_NAME),
             client_node: owned_attribute(message, root, CLIENT_NODE),

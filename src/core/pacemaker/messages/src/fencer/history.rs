@@ -5,6 +5,7 @@ use super::{
     ORIGIN, Operation, Options, SUBTYPE, State, TARGET, TYPE, code, find_element, owned_attribute,
 };
 use core_agents::{ExecStatus, Outcome};
+use core_values::NodeName;
 use core_xml::{Document, Element};
 
 const LIST: &str = "st_history";
@@ -20,11 +21,11 @@ pub struct HistoryEntry {
     /// Unique id of the operation. Clients do not get it.
     pub id: Option<String>,
     /// Name of the node that was to be fenced.
-    pub target: String,
+    pub target: NodeName,
     /// `off`, `reboot` or `on`.
     pub action: String,
     /// Name of the owner's node.
-    pub origin: Option<String>,
+    pub origin: Option<NodeName>,
     /// Name of the node that ran the device.
     pub delegate: Option<String>,
     /// Name of the client that wanted it.
@@ -65,9 +66,9 @@ impl HistoryEntry {
         let unknown = || Outcome::new(code::INDETERMINATE, ExecStatus::Unknown).into();
         HistoryEntry {
             id: attribute(FENCING_ID),
-            target: attribute(TARGET).unwrap_or_default(),
+            target: attribute(TARGET).unwrap_or_default().into(),
             action: attribute(ACTION).unwrap_or_default(),
-            origin: attribute(ORIGIN),
+            origin: attribute(ORIGIN).map(NodeName::from),
             delegate: attribute(DELEGATE),
             client_name: attribute(CLIENT_NAME),
             ended: (number(DATE), number(NANOSECONDS)),

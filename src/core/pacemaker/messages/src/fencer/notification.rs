@@ -4,6 +4,7 @@ use super::{
     ACTION, CALL_DATA, CALL_ID, CLIENT_NAME, DELEGATE, DEVICE, FENCING_ID, FenceResult, NOTIFY, OPERATION, ORIGIN,
     Report, SUBTYPE, TARGET, TIMEOUT, TYPE, find_element, owned_attribute,
 };
+use core_values::NodeName;
 use core_xml::Document;
 
 const TOTAL_TIMEOUT: &str = "st-async-timeout-value";
@@ -123,11 +124,11 @@ pub struct Details {
     /// Id of the fencing operation.
     pub fencing: Option<String>,
     /// Name of the node that was to be fenced.
-    pub target: Option<String>,
+    pub target: Option<NodeName>,
     /// `off`, `reboot` or `on`.
     pub action: Option<String>,
     /// Name of the node whose fencer got the request.
-    pub origin: Option<String>,
+    pub origin: Option<NodeName>,
     /// Name of the node that ran the device.
     pub delegate: Option<String>,
     /// Id of the device.
@@ -172,9 +173,9 @@ impl Notification {
                 let details = Details {
                     result: FenceResult::of(message, root),
                     fencing: attribute(FENCING_ID),
-                    target: attribute(TARGET),
+                    target: attribute(TARGET).map(NodeName::from),
                     action: attribute(ACTION),
-                    origin: attribute(ORIGIN),
+                    origin: attribute(ORIGIN).map(NodeName::from),
                     delegate: attribute(DELEGATE),
                     device: attribute(DEVICE),
                     client_name: attribute(CLIENT_NAME),

@@ -5,6 +5,7 @@ use super::{
     FenceResult, Fencing, MERGED, NAME, NOTIFY, OPERATION, ORIGIN, Operation, REPLY, SUBTYPE, State, TARGET, TYPE,
     owned_attribute,
 };
+use core_values::NodeName;
 use core_xml::Document;
 
 /// Creates the reply to a request: the result, and the attributes by which the requester recognizes its call.
@@ -115,9 +116,9 @@ impl Report {
         Some(Report {
             fencing: Fencing {
                 id: attribute(FENCING_ID)?,
-                target: attribute(TARGET).unwrap_or_default(),
+                target: attribute(TARGET).unwrap_or_default().into(),
                 action: attribute(ACTION).unwrap_or_default(),
-                origin: attribute(ORIGIN),
+                origin: attribute(ORIGIN).map(NodeName::from),
                 client: attribute(CLIENT_ID),
                 client_name: attribute(CLIENT_NAME),
                 call: number(CALL_ID),

@@ -39,7 +39,7 @@ impl HistoryEntry {
     /// Returns whether both entries have the same target and action.
     #[must_use]
     pub fn has_same_aim(&self, other: &HistoryEntry) -> bool {
-        self.target.eq_ignore_ascii_case(&other.target) && self.action == other.action
+        self.target == other.target && self.action == other.action
     }
 
     /// Returns the place of an entry that succeeded later with the same aim. Prefers one of the same delegate.
@@ -68,7 +68,7 @@ impl HistoryEntry {
             State::Done => ("successful", None, None),
             _ => ("pending", None, None),
         };
-        let [client, origin] = [&self.client_name, &self.origin].map(|text| text.as_deref().unwrap_or_default());
+        let [client, origin] = [self.client_name.as_deref(), self.origin.as_deref()].map(Option::unwrap_or_default);
         let (delegate, time) = (self.end().and(self.delegate.as_deref()), self.end().map(|_| wording.time));
         let reason = framed(" (", reason, ")");
         let course = if wording.is_technical {
@@ -93,9 +93,9 @@ impl HistoryEntry {
         };
         [
             ("action", Some(self.action.clone())),
-            ("target", Some(self.target.clone())),
+            ("target", Some(self.target.to_string())),
             ("client", self.client_name.clone()),
-            ("origin", self.origin.clone()),
+            ("origin", self.origin.as_deref().map(str::to_owned)),
             ("status", Some(status.to_owned())),
             detail,
             ("delegate", self.delegate.clone()),

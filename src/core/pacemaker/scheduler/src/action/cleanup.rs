@@ -18,7 +18,7 @@ pub(super) fn cancel(draft: &mut Draft, rsc: RscId, task: &Task, interval: u32, 
 /// failed, or if the node is offline or unclean.
 pub(super) fn delete_from_executor(draft: &mut Draft, rsc: RscId, node: NodeIndex, is_optional: bool) {
     let state = &draft.status[node];
-    if draft.status[rsc].is(RscFlags::FAILED) || state.unclean || !state.online {
+    if draft.status[rsc].is(RscFlags::FAILED) || state.is_unclean() || !state.online {
         return;
     }
     draft.status.note(Level::Notice, "pcmk__schedule_cleanup", |status| {

@@ -25,11 +25,11 @@ impl Departure {
         let node = &status[id];
         let can_fence = may_fence && status.can_fence(id);
         if status.is_guest(id) {
-            (node.requires_reset && can_fence).then_some(Departure::ResetGuest)
-        } else if node.unclean && can_fence {
+            (node.remote.requires_reset && can_fence).then_some(Departure::ResetGuest)
+        } else if node.is_unclean() && can_fence {
             Some(Departure::Fence)
         } else {
-            (node.online && node.shutdown && !status.is_remote(id)).then_some(Departure::Shutdown)
+            (node.online && node.is_leaving() && !status.is_remote(id)).then_some(Departure::Shutdown)
         }
     }
 }
@@ -47,7 +47,7 @@ pub(super) fn schedule_departures(draft: &mut Draft) {
     let mut is_safe = true;
     for node in draft.status.nodes.to_vec() {
         let departure = Departure::of(&draft.status, node, may_fence);
-        if draft.status[node].unclean && !draft.status.is_guest(node) && departure != Some(Departure::Fence) {
+        if draft.status[node].is_unclean() && !draft.status.is_guest(node) && departure != Some(Departure::Fence) {
             is_safe = false;
             let text = format!("Node {} is unclean but cannot be fenced", draft.status[node].name);
             draft.status.log.report(Level::Warning, PLANNER, text);
@@ -209,7 +209,7 @@ impl Fencing<'_> {
     /// Makes a resource's demotions on the node pseudo-actions, unless it is a guest that can still run them.
     fn replace_demotions(&mut self, rsc: RscId) {
         let status = &self.draft.status;
-        let is_lost = !status[self.node].online || status[self.node].unclean || status[rsc].is(RscFlags::FAILED);
+        let is_lost = !status[self.node].online || status[self.node].is_unclean() || status[rsc].is(RscFlags::FAILED);
         let waits = self.is_awaited_by(rsc) && !status.resources.is_bundled(rsc);
         for demote in
             self.draft.actions.claim(rsc, &Key::once(Task::Demote), Some(self.node)).into_iter().filter(|_| is_lost)

@@ -112,7 +112,7 @@ fn is_unfencing_device(status: &Status, rsc: RscId) -> bool {
 }
 
 fn can_unfence(status: &Status, node: NodeIndex) -> bool {
-    status.options.unfencing && status[node].online && !status[node].unclean && !status[node].shutdown
+    status.options.unfencing && status[node].online && !status[node].is_unclean() && !status[node].is_leaving()
 }
 
 /// Requires unfencing because `rsc` has changed on a node, if it is a fence device. If that node cannot be unfenced, all others

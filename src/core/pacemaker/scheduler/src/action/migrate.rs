@@ -11,8 +11,8 @@ pub(super) fn is_possible(status: &Status, rsc: RscId, source: NodeIndex) -> boo
     let Some(target) = resource.assigned else { return false };
     resource.is(RscFlags::ALLOW_MIGRATE | RscFlags::MANAGED)
         && !resource.flags.intersects(RscFlags::FAILED | RscFlags::START_PENDING)
-        && !status[source].unclean
-        && !status[target].unclean
+        && !status[source].is_unclean()
+        && !status[target].is_unclean()
         && resource.partial_migration.is_none_or(|begun| begun == (source, target) && resource.running_on.len() == 2)
 }
 

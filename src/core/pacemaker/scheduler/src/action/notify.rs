@@ -142,7 +142,7 @@ type Entry = (RscId, Option<NodeIndex>);
 /// Returns the primitives of a clone for which a task will run, or will be done by fencing.
 fn planned(draft: &Draft, clone: RscId, task: &Task) -> Vec<Entry> {
     let will_happen = |action: &&Action| {
-        let is_fenced = |node: NodeIndex| *task == Task::Stop && draft.status[node].unclean;
+        let is_fenced = |node: NodeIndex| *task == Task::Stop && draft.status[node].is_unclean();
         action.task == *task
             && action.is_required()
             && action.node.is_some_and(|node| action.is_runnable() || is_fenced(node))
@@ -255,7 +255,7 @@ impl Notifier<'_> {
         let outlives_task = self.announcement.task == Task::Demote || stop.is_none_or(|stop| !stop.is_required());
         for node in self.draft.status[rsc].running_on.clone() {
             let state = &self.draft.status[node];
-            if !(is_fenced && (state.unclean || state.requires_reset)) {
+            if !(is_fenced && (state.is_unclean() || state.remote.requires_reset)) {
                 self.notify(rsc, node, true, outlives_task);
             }
         }

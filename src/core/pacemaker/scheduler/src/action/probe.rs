@@ -13,7 +13,7 @@ pub(super) fn schedule_probes(draft: &mut Draft) {
         let state = &draft.status[node];
         if !state.online && has_lost_connection(&draft.status, node) {
             draft.fence_node(node, "the connection is unrecoverable");
-        } else if !state.online || state.unclean || !state.probes_enabled {
+        } else if !state.online || state.is_unclean() || !state.probes_enabled {
             // nothing can be probed there
         } else if state.attribute("probe_complete").is_some_and(|value| !is_true(value))
             && !draft.status.has(Change::ProbeCompleteIsIgnored)
@@ -70,8 +70,9 @@ impl Guest {
     fn of(status: &Status, node: NodeIndex, container: RscId) -> Guest {
         let container = &status[container];
         let is_assigned_outside = |nodes: &[NodeIndex]| container.assigned.is_some_and(|host| !nodes.contains(&host));
-        let is_going_down =
-            status[node].requires_reset || container.is(RscFlags::FAILED) || container.next_role == Role::Stopped;
+        let is_going_down = status[node].remote.requires_reset
+            || container.is(RscFlags::FAILED)
+            || container.next_role == Role::Stopped;
         match container.role {
             Role::Stopped if is_assigned_outside(&container.known_on) => Guest::After(Task::Monitor),
             Role::Stopped => Guest::Stopped,

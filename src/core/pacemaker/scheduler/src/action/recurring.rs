@@ -75,7 +75,7 @@ impl Recurring {
     /// Creates the operation on a node. It is required unless it runs there already.
     fn create(&self, draft: &mut Draft, node: NodeIndex, is_running: bool) -> ActionId {
         let action = draft.ensure_action(self.rsc, self.key(), &self.task, Some(node), is_running);
-        if !draft.status[node].online || draft.status[node].unclean {
+        if !draft.status[node].online || draft.status[node].is_unclean() {
             draft[action].block();
         }
         action

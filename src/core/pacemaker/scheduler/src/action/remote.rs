@@ -27,13 +27,13 @@ impl Connection {
         let is_half_moved = resource.running_on.len() > 1 && resource.partial_migration.is_some();
         let will_be_retried = resource.next_role == Role::Stopped
             && resource.reconnect_interval > 0
-            && status[node].was_fenced
+            && status[node].remote.was_fenced
             && !status[node].requests_shutdown();
         match (will_run, status.current_node(connection).map(|host| &status[host])) {
             (true, None) => Connection::Unknown,
-            (true, Some(host)) if host.unclean || !host.online || is_half_moved => Connection::Resting,
+            (true, Some(host)) if host.is_unclean() || !host.online || is_half_moved => Connection::Resting,
             (true, Some(_)) => Connection::Alive,
-            (false, Some(host)) if host.unclean => Connection::Failed,
+            (false, Some(host)) if host.is_unclean() => Connection::Failed,
             (false, _) if !resource.is(RscFlags::FAILED) => Connection::Stopped,
             (false, _) if will_be_retried => Connection::Unknown,
             (false, _) => Connection::Failed,

@@ -2,7 +2,7 @@
 
 use super::{Placing, capacity::ban_full_nodes};
 use crate::Cause;
-use core_status::{NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Status};
+use core_status::{Intent, NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Status, Trust};
 use core_values::INFINITY;
 
 /// Assigns a primitive to a node or to none.
@@ -71,10 +71,10 @@ fn update_connected_node(status: &mut Status, connection: RscId) {
     let Some(node) = status.nodes.find(&status[connection].id) else { return };
     if status[connection].assigned.is_some() && status[connection].next_role != Role::Stopped {
         status[node].online = true;
-        if status[node].unseen {
-            status[node].unclean = false;
+        if status[node].trust == Trust::Suspect {
+            status[node].trust = Trust::Unseen;
         }
     } else {
-        status[node].shutdown = true;
+        status[node].intent = Intent::Leave;
     }
 }

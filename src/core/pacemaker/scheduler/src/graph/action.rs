@@ -107,7 +107,7 @@ fn present_fields<'a>(
 /// Returns the remote nodes and guests that enter or leave maintenance and do not know it yet.
 pub(super) fn nodes_with_changed_maintenance(status: &Status) -> Vec<NodeIndex> {
     let has_changed = |node: &NodeIndex| {
-        status.is_guest_or_remote(*node) && status[*node].maintenance != status[*node].knows_maintenance
+        status.is_guest_or_remote(*node) && status[*node].maintenance != status[*node].remote.knows_maintenance
     };
     status.nodes.ids().filter(has_changed).collect()
 }
@@ -194,7 +194,7 @@ fn write_primitive(draft: &Draft, graph: &mut Document, element: Element, id: Ac
     let action = &draft[id];
     let resource = &draft.status[rsc];
     if let Some((node, time)) = resource.lock.filter(|(node, _)| action.node == Some(*node))
-        && (!draft.status[node].shutdown || action.task == Task::Stop)
+        && (!draft.status[node].is_leaving() || action.task == Task::Stop)
     {
         graph.set_attribute(element, "shutdown-lock", &time.to_string());
     }

@@ -12,8 +12,8 @@ pub(crate) fn belongs_in_graph(status: &Status, action: &Action) -> bool {
     let only_watches = action.task == Task::Monitor || action.key.interval() > 0;
     let is_allowed = only_watches || action.rsc.is_none_or(|rsc| status[rsc].is(RscFlags::MANAGED));
     let is_reachable = action.node.is_some_and(|node| {
-        let will_come_up = status.is_guest(node) && !status[node].requires_reset;
-        will_come_up || (status[node].online && !status[node].unclean)
+        let will_come_up = status.is_guest(node) && !status[node].remote.requires_reset;
+        will_come_up || (status[node].online && !status[node].is_unclean())
     });
     let runs_on_dc =
         action.is(ActionFlags::PSEUDO) || matches!(action.task, Task::Fence | Task::Shutdown | Task::DeleteHistory);

@@ -14,6 +14,7 @@ pub(crate) use collective::Summaries;
 pub(crate) use store::{Link, LinkId, Links, OrderFlags};
 
 use crate::{Assignments, Colocations, Draft};
+use core_status::{RscId, Task};
 use core_types::Change;
 use propagate::Propagation;
 
@@ -28,4 +29,9 @@ pub(crate) fn link_all(draft: &mut Draft, colocations: &Colocations, assignments
     while draft.status.has(Change::TransitionsDoNotWaitForThemselves) && loops::break_loops(draft) {
         Propagation::new(draft, colocations, assignments).update_all();
     }
+}
+
+/// Returns whether a resource that migrates stops on its source, although it does not arrive on its target.
+pub(crate) fn stops_without_arrival(draft: &Draft, rsc: RscId) -> bool {
+    waits::planned(draft, rsc, Task::MigrateFrom).is_empty() && !waits::planned(draft, rsc, Task::Stop).is_empty()
 }

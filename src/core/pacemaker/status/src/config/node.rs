@@ -1,7 +1,7 @@
 //! Creates nodes from the configuration.
 
 use super::parse_utilization;
-use crate::{Node, NodeIndex, NodeKind, Status};
+use crate::{Node, NodeIndex, NodeKind, Status, Trust};
 use core_rules::sets_in;
 use core_types::Change;
 use core_values::parse_score;
@@ -45,8 +45,7 @@ pub(super) fn mark_unseen(status: &mut Status, node: NodeIndex) {
     if status[node].kind == NodeKind::Remote && status[node].connection.is_none() {
         return;
     }
-    status[node].unclean = status.options.startup_fencing;
-    status[node].unseen = true;
+    status[node].trust = if status.options.startup_fencing { Trust::Suspect } else { Trust::Unseen };
 }
 
 /// Adds the built-in attributes such as `#uname`, and the instance attributes in `element`, to a node. Keeps known instance attributes unless `overwrite` is set. Records the node as the DC if

@@ -78,7 +78,7 @@ fn ignores_timeout(status: &Status, rsc: RscId, entry: &HistoryEntry) -> bool {
         && status.options.fencing_enabled
         && entry.interval > 0
         && entry.task == Task::Monitor
-        && status.nodes.find(&status[rsc].id).is_some_and(|remote| !status[remote].was_fenced)
+        && status.nodes.find(&status[rsc].id).is_some_and(|remote| !status[remote].remote.was_fenced)
 }
 
 /// Returns whether a result is a failed action whose recovery has yet to begin. The resource may be active, however long ago that was.

@@ -117,8 +117,8 @@ impl<'a> Migration<'a> {
         let arrival = self.arrival().filter(|arrival| has_ended_with(arrival, ocf::OK));
         if self.may_be_active(&self.target, arrival) {
             let stop = self.only(&self.target, &Task::Stop, |stop| has_ended_with(stop, ocf::OK));
-            let is_recovered =
-                self.has_later_action(&self.source, self.entry, true) && self.status.has(Change::FailuresAwaitRecovery);
+            let is_recovered = self.has_later_action(&self.source, self.entry, true)
+                && self.status.has(Change::InterruptedMigrationsEndCleanly);
             let is_doubtful = stop.is_some_and(|stop| self.follows(stop, self.entry).is_none());
             match self.target.node {
                 Some(on) if !is_recovered => Aftermath::AlsoActive { on, has_failed: false },

@@ -125,7 +125,7 @@ impl Reader<'_> {
         let role_elsewhere = std::mem::take(&mut status[rsc].role);
         let on_fail = Replay::run(status, rsc, node, &history);
         keep_recurring_operations(status, rsc, node, &history);
-        self.containers_to_stop.extend(outcome::apply_outcome(status, rsc, node, on_fail));
+        self.containers_to_stop.extend(outcome::Outcome::apply(status, rsc, node, on_fail));
         let resource = &mut status[rsc];
         if let Some(limit) = resource.target_role
             && (resource.next_role == Role::Unknown || limit < resource.next_role)
@@ -148,7 +148,7 @@ impl Reader<'_> {
             if !status.is_guest_or_remote(node) {
                 continue;
             }
-            if let Some(connection) = status[node].connection.filter(|_| status[node].shutdown) {
+            if let Some(connection) = status[node].connection.filter(|_| status[node].is_leaving()) {
                 status[connection].next_role = Role::Stopped;
             }
             if !status[node].is_history_read {

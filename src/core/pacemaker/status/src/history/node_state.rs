@@ -1,7 +1,10 @@
 //! Reads the state of nodes: whether they are online, and whether they must be fenced.
 
 use super::presence::{Membership, Presence};
-use crate::{NoQuorumPolicy, NodeIndex, NodeKind, Role, RscFlags, Status, config::add_node_attributes, parse_at_least};
+use crate::{
+    Intent, NoQuorumPolicy, Node, NodeIndex, NodeKind, Role, RscFlags, Standby, Status, Trust,
+    config::add_node_attributes, parse_at_least,
+};
 use core_types::Level;
 use core_values::{INFINITY, is_true};
 use core_xml::Element;
@@ -10,26 +13,23 @@ use core_xml::Element;
 pub(super) fn read_state(status: &mut Status, id: NodeIndex, state: Element) {
     let input = status.input.clone();
     if status.is_guest_or_remote(id) {
-        status[id].was_fenced = parse_at_least(input.cib.attribute(state, "node_fenced"), 0) != 0;
+        status[id].remote.was_fenced = parse_at_least(input.cib.attribute(state, "node_fenced"), 0) != 0;
         return;
     }
     add_node_attributes(status, id, input.cib.child(state, Some("transient_attributes")), true);
     let membership = Membership::read(&input, state);
     let has_fencing = status.options.fencing_enabled;
     let node = &mut status[id];
-    node.standby |= node.is_set("standby");
-    node.maintenance |= node.is_set("maintenance");
-    node.unclean = false;
-    node.unseen = false;
-    node.shutdown = node.requests_shutdown();
-    node.expected_up = !node.shutdown && membership.is_expected_up();
-    let is_online = node.kind == NodeKind::Member && membership.is_online(has_fencing, node.shutdown);
+    node.trust = Trust::Clean;
+    node.intent = if membership.is_expected_up() { Intent::Stay } else { Intent::None };
+    obey_attributes(node);
+    let is_online = node.kind == NodeKind::Member && membership.is_online(has_fencing, node.is_leaving());
     let presence = match has_fencing {
-        _ if node.shutdown || node.kind == NodeKind::Ping => Presence::Settled,
+        _ if node.is_leaving() || node.kind == NodeKind::Ping => Presence::Settled,
         true => membership.with_fencing(node.attribute("terminate").is_some_and(is_request), input.release),
         false => membership.without_fencing(),
     };
-    if !is_online || node.shutdown {
+    if !is_online || node.is_leaving() {
         node.score = -INFINITY;
     }
     let timeout = status.options.node_pending_timeout;
@@ -41,19 +41,30 @@ pub(super) fn read_state(status: &mut Status, id: NodeIndex, state: Element) {
         }
         Presence::Joining => {
             deadline.into_iter().for_each(|deadline| status.recheck.add(deadline));
-            status[id].standby = true;
+            status[id].standby = status[id].standby.max(Standby::Yes);
             status[id].pending = true;
         }
         Presence::Lost => status.fence_node(id, "peer is no longer part of the cluster", true),
         Presence::Faulty(reason) => status.fence_node(id, reason, false),
     }
     status[id].online |= is_online;
-    if status[id].unclean {
+    if status[id].is_unclean() {
         status.log.report(Level::Warning, "determine_online_status", format!("{} is unclean", status[id].name));
     }
     let options = &status.options;
     if status[id].online && !options.has_quorum && options.no_quorum_policy == NoQuorumPolicy::Suicide {
         status.fence_node(id, "cluster does not have quorum", false);
+    }
+}
+
+/// Applies the attributes that put a node into standby or maintenance, or shut it down.
+fn obey_attributes(node: &mut Node) {
+    node.maintenance |= node.is_set("maintenance");
+    if node.is_set("standby") {
+        node.standby = node.standby.max(Standby::Yes);
+    }
+    if node.requests_shutdown() {
+        node.intent = Intent::Leave;
     }
 }
 
@@ -73,35 +84,35 @@ pub(super) fn follow_connection(status: &mut Status, id: NodeIndex) {
     let is_leaving = is_started && connection.next_role == Role::Stopped;
     let is_stopped =
         connection.role == Role::Stopped || container.is_some_and(|container| container.role == Role::Stopped);
-    let is_host_lost = matches!(connection.running_on[..], [host] if !status[host].online && status[host].unclean);
+    let is_host_lost = matches!(connection.running_on[..], [host] if !status[host].online && status[host].is_unclean());
     // what takes the node offline, the most important first, and whether it must then be reset
     let outages = [
         (container.is_some_and(|container| container.is(RscFlags::FAILED)), true),
-        (connection.is(RscFlags::FAILED), status[id].requires_reset),
+        (connection.is(RscFlags::FAILED), status[id].remote.requires_reset),
         (is_stopped, false),
         (container.is_some() && is_host_lost, true),
     ];
     let outage = outages.into_iter().find_map(|(applies, requires_reset)| applies.then_some(requires_reset));
     let node = &mut status[id];
-    node.shutdown |= is_leaving;
+    if is_leaving {
+        node.intent = Intent::Leave;
+    }
     node.online = (node.online || is_started) && outage.is_none();
-    node.requires_reset = outage.unwrap_or(node.requires_reset);
+    node.remote.requires_reset = outage.unwrap_or(node.remote.requires_reset);
 }
 
 /// Reads the attributes of a remote node or guest.
 pub(super) fn read_remote_attributes(status: &mut Status, node: NodeIndex, state: Element) {
     let input = status.input.clone();
     let cib = &input.cib;
-    status[node].knows_maintenance = parse_at_least(cib.attribute(state, "node_in_maintenance"), 0) != 0;
-    if !status[node].requires_reset {
-        status[node].unclean = false;
-        status[node].unseen = false;
+    status[node].remote.knows_maintenance = parse_at_least(cib.attribute(state, "node_in_maintenance"), 0) != 0;
+    if !status[node].remote.requires_reset {
+        status[node].trust = Trust::Clean;
     }
     add_node_attributes(status, node, cib.child(state, Some("transient_attributes")), true);
     let is_unmanaged = status[node].connection.is_some_and(|connection| !status[connection].is(RscFlags::MANAGED));
-    status[node].shutdown |= status[node].requests_shutdown();
-    status[node].standby |= status[node].is_set("standby");
-    status[node].maintenance |= status[node].is_set("maintenance") || is_unmanaged;
+    status[node].maintenance |= is_unmanaged;
+    obey_attributes(&mut status[node]);
     let disables_probes = status[node].attribute("resource-discovery-enabled").is_some_and(|value| !is_true(value));
     // without fencing, only a probe makes sure that a resource is not active on a remote node
     if disables_probes && (status.options.fencing_enabled || !status.is_remote(node)) {

@@ -1,7 +1,7 @@
 //! Finds the resource of a history entry, or creates one for what is not configured any more.
 
 use crate::config::{create_generated, create_instance, link_remote_node};
-use crate::{Definition, NodeIndex, RscFlags, RscId, Status, without_instance};
+use crate::{Definition, Intent, NodeIndex, RscFlags, RscId, Status, without_instance};
 use core_values::INFINITY;
 use core_xml::Element;
 use std::collections::BTreeMap;
@@ -65,7 +65,7 @@ fn find_anonymous_instance(status: &mut Status, node: NodeIndex, clone: RscId, i
         here.into_iter().find(|part| status[*part].running_on.is_empty())
     };
     let runs_everywhere = status[clone].clone_kind().is_some_and(|kind| kind.max as usize == status.nodes.count());
-    let is_lost = !status[node].online || status[node].unclean;
+    let is_lost = !status[node].online || status[node].is_unclean();
     let is_usable = |part: &RscId| {
         status[*part].is(RscFlags::NEEDS_FENCING) || !is_lost || status.is_guest(node) || runs_everywhere
     };
@@ -95,7 +95,7 @@ pub(super) fn create_orphan(status: &mut Status, id: &str, element: Element) -> 
         let node = status.nodes.find_or_add_remote(id);
         link_remote_node(status, rsc);
         if let Some(node) = node {
-            status[node].shutdown = true;
+            status[node].intent = Intent::Leave;
         }
     }
     let is_filler = field("container").is_some();

@@ -1,97 +1,146 @@
-//! Applies the result of a replay: the resource's role on the node, and the reaction to failures.
+//! What follows from a resource's history on one node, once it is replayed.
+//!
+//! What must hold afterwards:
+//! - A node that is offline with an active resource is fenced. On a node that will be fenced, no failure needs another reaction.
+//! - Each reaction to a failure has a [`Repair`] where the resource is, or restricts where it may run.
+//! - A resource is listed on the node exactly if it is active there. Otherwise it needs no stop there.
 
 use super::active::add_running;
-use crate::{NodeIndex, OnFail, RequiredAction, Role, RscFlags, RscId, Status, Task};
+use crate::{NodeIndex, OnFail, RequiredAction, Role, RscFlags, RscId, Standby, Status, Task, Trust};
 use core_values::INFINITY;
 
-/// Applies the `on-fail` reaction to an unresolved failure. Returns a bundle's container that must stop.
-fn react(status: &mut Status, rsc: RscId, node: NodeIndex, reaction: OnFail) -> Option<RscId> {
-    let is_active = status[rsc].role > Role::Stopped;
-    let container = status[rsc].container.filter(|_| reaction == OnFail::RestartContainer);
-    let restarts = match reaction {
-        OnFail::Recover => is_active,
-        OnFail::RestartContainer | OnFail::ResetRemote => true,
-        _ => false,
-    };
-    if restarts {
-        status[rsc].flags |= RscFlags::FAILED | RscFlags::NEEDS_STOP;
-    }
-    match reaction {
-        OnFail::Ignore | OnFail::Recover | OnFail::RestartContainer => {}
-        OnFail::Demote => {
-            status[rsc].flags |= RscFlags::FAILED;
-            status.require(rsc, Task::Demote, node);
+/// What brings a failed resource back to health where it is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Repair {
+    Demote,
+    Restart,
+    RestartContainer(RscId),
+}
+
+/// A resource on a node, and the reaction that is due there.
+#[derive(Clone, Copy)]
+pub(super) struct Outcome {
+    rsc: RscId,
+    node: NodeIndex,
+    is_active: bool,
+    reaction: OnFail,
+}
+
+impl Outcome {
+    /// Applies the role and the worst reaction to failures that a replay has left. Returns a bundle's container that must stop,
+    /// wherever it turns out to run.
+    pub(super) fn apply(status: &mut Status, rsc: RscId, node: NodeIndex, due: OnFail) -> Option<RscId> {
+        let is_active = status[rsc].role > Role::Stopped;
+        remember_known_state(status, rsc, node);
+        if is_active {
+            fence_lost_host(status, rsc, node);
         }
-        OnFail::ResetRemote => reset_remote_node(status, rsc),
-        OnFail::Migrate => status.add_location(rsc, Some(node), -INFINITY),
-        OnFail::Block => status[rsc].block(),
-        OnFail::Stop => status[rsc].next_role = Role::Stopped,
-        OnFail::Standby => {
-            status[node].standby = true;
-            status[node].standby_on_fail = true;
+        let outcome =
+            Outcome { rsc, node, is_active, reaction: if status[node].is_unclean() { OnFail::Ignore } else { due } };
+        let repair = outcome.repair(status);
+        let has_failed = repair.is_some() || status[rsc].is(RscFlags::FAILED);
+        status[rsc].flags |= outcome.damage(repair);
+        outcome.restrict(status);
+        if has_failed {
+            confirm_loss_of_remote_node(status, rsc);
         }
-        OnFail::Fence => status.fence_node(node, &format!("{} failed there", status[rsc].id), false),
+        let container = repair.and_then(|repair| outcome.demand(repair, status));
+        outcome.list(status, due != OnFail::Ignore);
+        container
     }
-    match container {
-        Some(_) if status.resources.is_bundled(rsc) => return container,
-        Some(container) => status.require(container, Task::Stop, node),
-        None if restarts && is_active => status.require(rsc, Task::Stop, node),
-        None => {}
+
+    /// Returns the repair that the reaction asks for. The more severe ones give the place up instead.
+    fn repair(self, status: &Status) -> Option<Repair> {
+        match (self.reaction, status[self.rsc].container) {
+            (OnFail::Demote, _) => Some(Repair::Demote),
+            (OnFail::RestartContainer, Some(container)) => Some(Repair::RestartContainer(container)),
+            (OnFail::RestartContainer | OnFail::ResetRemote, _) => Some(Repair::Restart),
+            (OnFail::Recover, _) if self.is_active => Some(Repair::Restart),
+            _ => None,
+        }
     }
-    None
+
+    /// Returns whether the resource counts as failed, and must stop before it can be healthy again.
+    fn damage(self, repair: Option<Repair>) -> RscFlags {
+        match self.reaction {
+            OnFail::Ignore => RscFlags::empty(),
+            _ if !self.is_active && repair.is_none() => RscFlags::empty(),
+            OnFail::Demote | OnFail::Block => RscFlags::FAILED,
+            _ => RscFlags::FAILED | RscFlags::NEEDS_STOP,
+        }
+    }
+
+    /// Requires the first action of a repair. Returns a bundle's container instead, whose node is not known yet.
+    fn demand(self, repair: Repair, status: &mut Status) -> Option<RscId> {
+        match repair {
+            Repair::RestartContainer(container) if status.resources.is_bundled(self.rsc) => return Some(container),
+            Repair::RestartContainer(container) => status.require(container, Task::Stop, self.node),
+            Repair::Restart if self.is_active => status.require(self.rsc, Task::Stop, self.node),
+            Repair::Restart => {}
+            Repair::Demote => status.require(self.rsc, Task::Demote, self.node),
+        }
+        None
+    }
+
+    /// Restricts the resource, its node, or the remote node that it connects to.
+    fn restrict(self, status: &mut Status) {
+        let Outcome { rsc, node, .. } = self;
+        match self.reaction {
+            OnFail::Ignore | OnFail::Demote | OnFail::Recover | OnFail::RestartContainer => {}
+            OnFail::ResetRemote => reset_remote_node(status, rsc),
+            OnFail::Migrate => status.add_location(rsc, Some(node), -INFINITY),
+            OnFail::Block => status[rsc].block(),
+            OnFail::Stop => status[rsc].next_role = Role::Stopped,
+            OnFail::Standby => status[node].standby = Standby::OnFail,
+            OnFail::Fence => status.fence_node(node, &format!("{} failed there", status[rsc].id), false),
+        }
+    }
+
+    /// Lists the resource on the node if it is active there.
+    fn list(self, status: &mut Status, has_failed: bool) {
+        let Outcome { rsc, node, .. } = self;
+        if self.is_active {
+            return add_running(status, rsc, node, has_failed);
+        }
+        if status[rsc].history_name.as_ref().is_some_and(|name| name.contains(':')) {
+            // an inactive instance is free for other nodes
+            status.resources.set_history_name(rsc, None);
+        } else {
+            status.demands.push(RequiredAction::DropStop(rsc, node));
+        }
+        // it has left this node halfway through a migration, and runs on the target
+        let resource = &mut status[rsc];
+        let has_left =
+            resource.role == Role::Stopped && resource.partial_migration.is_some_and(|(source, _)| source == node);
+        if has_left && !resource.running_on.is_empty() {
+            resource.role = Role::Started;
+        }
+    }
+}
+
+/// Returns the node that a resource is the connection to.
+fn connected_node(status: &Status, rsc: RscId) -> Option<NodeIndex> {
+    status[rsc].is_connection.then(|| status.nodes.find(&status[rsc].id))?
+}
+
+/// Makes the fencing of a remote node final if this failed resource is its connection, which cannot show that it is healthy.
+fn confirm_loss_of_remote_node(status: &mut Status, rsc: RscId) {
+    if let Some(remote) = connected_node(status, rsc).filter(|remote| status[*remote].is_unclean()) {
+        status[remote].trust = Trust::Unclean;
+    }
 }
 
 /// Fences the remote node of a failed connection. With a `reconnect_interval`, the connection stays stopped for now.
 fn reset_remote_node(status: &mut Status, connection: RscId) {
-    let remote = status.nodes.find(&status[connection].id).filter(|_| status[connection].is_connection);
-    if let Some(remote) = remote.filter(|remote| status.is_remote(*remote) && !status[*remote].was_fenced)
-        && status.options.fencing_enabled
-    {
+    let is_due = |remote: &NodeIndex| {
+        status.options.fencing_enabled && status.is_remote(*remote) && !status[*remote].remote.was_fenced
+    };
+    if let Some(remote) = connected_node(status, connection).filter(is_due) {
         status.fence_node(remote, "remote connection is unrecoverable", false);
     }
     if status[connection].reconnect_interval > 0 {
         status[connection].next_role = Role::Stopped;
     }
-}
-
-/// Applies the role and the worst reaction to failures that the history left.
-/// Returns a bundle's container that must stop, wherever it turns out to run.
-pub(super) fn apply_outcome(status: &mut Status, rsc: RscId, node: NodeIndex, on_fail: OnFail) -> Option<RscId> {
-    remember_known_state(status, rsc, node);
-    fence_lost_host(status, rsc, node);
-    // a node that will be fenced needs no other recovery
-    let reaction = if status[node].unclean { OnFail::Ignore } else { on_fail };
-    let container = react(status, rsc, node, reaction);
-    if status[rsc].is(RscFlags::FAILED)
-        && status[rsc].is_connection
-        && let Some(remote) = status.nodes.find(&status[rsc].id)
-        && status[remote].unclean
-    {
-        // a failed connection cannot show that its node is healthy
-        status[remote].unseen = false;
-    }
-    let has_colon = status[rsc].history_name.as_ref().is_some_and(|name| name.contains(':'));
-    if !matches!(status[rsc].role, Role::Stopped | Role::Unknown) {
-        add_running(status, rsc, node, on_fail != OnFail::Ignore);
-        status[rsc].flags |= match reaction {
-            OnFail::Ignore => RscFlags::empty(),
-            OnFail::Demote | OnFail::Block => RscFlags::FAILED,
-            _ => RscFlags::FAILED | RscFlags::NEEDS_STOP,
-        };
-    } else if has_colon {
-        // an inactive instance is free for other nodes
-        status.resources.set_history_name(rsc, None);
-    } else {
-        status.demands.push(RequiredAction::DropStop(rsc, node));
-    }
-    let resource = &status[rsc];
-    if resource.role == Role::Stopped
-        && resource.partial_migration.is_some_and(|(source, _)| source == node)
-        && !resource.running_on.is_empty()
-    {
-        status[rsc].role = Role::Started;
-    }
-    container
 }
 
 /// Records that the resource's state is known on the node. For anonymous instances, this holds for the whole clone.
@@ -110,7 +159,7 @@ fn remember_known_state(status: &mut Status, rsc: RscId, node: NodeIndex) {
 fn fence_lost_host(status: &mut Status, rsc: RscId, node: NodeIndex) {
     let state = &status[node];
     let is_lost = !state.online && !state.maintenance;
-    if status[rsc].role <= Role::Stopped || !is_lost || !status[rsc].is(RscFlags::MANAGED) {
+    if !is_lost || !status[rsc].is(RscFlags::MANAGED) {
         return;
     }
     let id = status[rsc].id.clone();
@@ -122,7 +171,7 @@ fn fence_lost_host(status: &mut Status, rsc: RscId, node: NodeIndex) {
     } else if status.is_remote(node)
         && status[node].connection.is_some_and(|connection| !status[connection].is(RscFlags::FAILED))
     {
-        status[node].unseen = true;
+        status[node].trust = status[node].trust.out_of_reach();
         reason = format!(
             "{id} is active there (fencing will be revoked if remote connection can be re-established elsewhere)"
         );

@@ -96,7 +96,7 @@ impl<'a> Replay<'a> {
             self.resource().role = Role::Unknown;
             return true;
         }
-        let can_repeat = entry.interval == 0 || (self.status[self.node].online && !self.status[self.node].unclean);
+        let can_repeat = entry.interval == 0 || (self.status[self.node].online && !self.status[self.node].is_unclean());
         if incident.code == entry.expected() || !can_repeat {
             return false;
         }
@@ -120,7 +120,7 @@ impl<'a> Replay<'a> {
                 self.resource().role = self.active_role();
             }
             Task::Promote => self.resource().role = Role::Promoted,
-            Task::MigrateTo if self.status[self.node].unclean => {
+            Task::MigrateTo if self.status[self.node].is_unclean() => {
                 let target = self.status.input.cib.attribute(entry.element, "migrate_target");
                 if let Some(target) = target.and_then(|target| self.status.nodes.find(target)) {
                     self.status.require(self.rsc, Task::Stop, target);

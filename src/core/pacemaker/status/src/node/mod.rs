@@ -1,7 +1,9 @@
 //! Nodes of the cluster: cluster nodes, remote nodes, and guests.
 
+mod states;
 mod table;
 
+pub use states::{Intent, RemoteState, Standby, Trust};
 pub use table::Nodes;
 
 use crate::{NodeIndex, RscId, Status, scores::Discovery};
@@ -33,33 +35,23 @@ pub struct Node {
     /// Whether the node is an active member, or its connection is established.
     pub online: bool,
     /// Whether the node must not run resources.
-    pub standby: bool,
-    /// Whether a failure with `on-fail="standby"` caused this.
-    pub standby_on_fail: bool,
+    pub standby: Standby,
     /// Whether the node is joining.
     pub pending: bool,
-    /// Whether the node's state is unsafe until it is fenced.
-    pub unclean: bool,
-    /// Whether the CIB has no state of the node.
-    pub unseen: bool,
+    /// Whether it must be fenced.
+    pub trust: Trust,
     /// Whether the histories of its resources were read. Those of a guest that does not run may be ignored.
     pub is_history_read: bool,
-    /// Whether the node is shutting down.
-    pub shutdown: bool,
-    /// Whether the node should be a member.
-    pub expected_up: bool,
+    /// Whether it stays or shuts down.
+    pub intent: Intent,
     /// Whether the node is the designated controller.
     pub is_dc: bool,
     /// Whether its resources are left alone.
     pub maintenance: bool,
     /// Whether resources are probed on the node.
     pub probes_enabled: bool,
-    /// For remote nodes and guests: whether the node must be restarted.
-    pub requires_reset: bool,
-    /// For remote nodes: whether the node was fenced.
-    pub was_fenced: bool,
-    /// For remote nodes: whether the node knows that it is in maintenance.
-    pub knows_maintenance: bool,
+    /// For remote nodes and guests: what has happened to them.
+    pub remote: RemoteState,
     /// Default score of all resources on the node.
     pub score: i32,
     /// Default of where resources are probed.
@@ -103,24 +95,48 @@ impl Node {
         self.attribute(name).is_some_and(is_true)
     }
 
+    /// Returns whether the node's state is unsafe until it is fenced.
+    #[must_use]
+    pub fn is_unclean(&self) -> bool {
+        matches!(self.trust, Trust::Suspect | Trust::Unclean)
+    }
+
+    /// Returns whether nothing was heard of the node.
+    #[must_use]
+    pub fn is_unseen(&self) -> bool {
+        matches!(self.trust, Trust::Unseen | Trust::Suspect)
+    }
+
+    /// Returns whether the node is in standby, for any reason.
+    #[must_use]
+    pub fn is_standby(&self) -> bool {
+        self.standby != Standby::No
+    }
+
+    /// Returns whether the node is shutting down.
+    #[must_use]
+    pub fn is_leaving(&self) -> bool {
+        self.intent == Intent::Leave
+    }
+
     /// Returns whether the node can run resources: it is online, clean, and not shutting down, in standby or in maintenance.
     #[must_use]
     pub fn is_usable(&self) -> bool {
-        self.online && !self.shutdown && !self.unclean && !self.standby && !self.maintenance
+        self.online && !self.is_leaving() && !self.is_unclean() && !self.is_standby() && !self.maintenance
     }
 
     /// Returns the state of a node as users read it, such as `online` or `UNCLEAN (offline)`.
     #[must_use]
     pub fn state(&self) -> &'static str {
-        match (self.online, self.unclean) {
+        match (self.online, self.is_unclean()) {
             (true, true) => "UNCLEAN (online)",
             (false, true) if self.pending => "UNCLEAN (pending)",
             (false, true) => "UNCLEAN (offline)",
             _ if self.pending => "pending",
-            (true, _) if self.standby_on_fail => "standby (on-fail)",
-            (true, _) if self.standby && !self.running.is_empty() => "standby (with active resources)",
-            (true, _) if self.standby => "standby",
-            (false, _) if self.standby => "OFFLINE (standby)",
+            (true, _) if self.standby == Standby::OnFail => "standby (on-fail)",
+            (true, _) if self.is_standby() && !self.running.is_empty() => "standby (with active resources)",
+            (true, _) if self.is_standby() => "standby",
+            (false, _) if self.is_standby() => "OFFLINE (standby)",
             (true, _) if self.maintenance => "maintenance",
             (false, _) if self.maintenance => "OFFLINE (maintenance)",
             (true, _) => "online",

@@ -160,7 +160,7 @@ fn instance_display(view: View<'_>, clone: RscId, instance: RscId) -> InstanceDi
         || status.resources.tree(instance).into_iter().any(|part| !status[part].is(RscFlags::MANAGED))
         || !status.is_active(instance, true);
     match status.resources.active_nodes(instance)[..] {
-        [node] if !is_unusual && (status[node].online || !status[node].unclean) => {
+        [node] if !is_unusual && (status[node].online || !status[node].is_unclean()) => {
             let is_promoted = status.resources.role(instance, true) > Role::Unpromoted;
             if is_promoted { InstanceDisplay::Promoted(node) } else { InstanceDisplay::Started(node) }
         }

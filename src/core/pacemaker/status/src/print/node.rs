@@ -1,7 +1,7 @@
 //! Shows nodes and their attributes.
 
 use super::{Details, Outline, View};
-use crate::{HealthStrategy, NodeIndex, RscId, Status};
+use crate::{HealthStrategy, Intent, NodeIndex, RscId, Standby, Status};
 use core_messages::attributes::FEATURE_SET_ATTRIBUTE;
 use core_types::{Change, leading_integer};
 
@@ -93,8 +93,8 @@ impl<'a> View<'a> {
         let (class, health) = match status.health(id) {
             Health::Red => ("health_red", " (health is RED)"),
             Health::Yellow => ("health_yellow", " (health is YELLOW)"),
-            Health::Green if !node.online || node.unclean => ("offline", ""),
-            Health::Green if node.standby => ("standby", ""),
+            Health::Green if !node.online || node.is_unclean() => ("offline", ""),
+            Health::Green if node.is_standby() => ("standby", ""),
             Health::Green => (if node.maintenance { "maint" } else { "online" }, ""),
         };
         let mut line = format!("{} {}: {}{health}", kind_name(status, id), self.node_name(id), node.state());
@@ -170,11 +170,11 @@ impl<'a> View<'a> {
 /// Returns whether a node is unclean, pending, in standby, in maintenance or not healthy.
 fn needs_own_line(status: &Status, id: NodeIndex) -> bool {
     let node = &status[id];
-    node.unclean
+    node.is_unclean()
         || node.pending
-        || node.standby
+        || node.is_standby()
         || node.maintenance
-        || (node.standby_on_fail && node.online)
+        || (node.standby == Standby::OnFail && node.online)
         || status.health(id) > Health::Green
 }
 
@@ -213,8 +213,9 @@ impl Status {
     #[must_use]
     pub fn feature_set(&self, id: NodeIndex) -> Option<&str> {
         let node = &self[id];
-        let is_known =
-            node.online && !self.is_guest_or_remote(id) && (node.expected_up || !self.has(Change::FeatureSetNeedsJoin));
+        let is_known = node.online
+            && !self.is_guest_or_remote(id)
+            && (node.intent == Intent::Stay || !self.has(Change::FeatureSetNeedsJoin));
         is_known.then(|| node.attribute(FEATURE_SET_ATTRIBUTE).unwrap_or(OLD_FEATURE_SET))
     }
 }

@@ -114,7 +114,7 @@ impl View<'_> {
         for rsc in self.counted(rscs) {
             let (all, nodes) = agents.entry(agent_name(status, rsc)).or_default();
             let counts = |node: &&NodeIndex| {
-                status[**node].online || status[**node].unclean || !status[rsc].is(RscFlags::MANAGED)
+                status[**node].online || status[**node].is_unclean() || !status[rsc].is(RscFlags::MANAGED)
             };
             *all += 1;
             nodes.extend(status[rsc].running_on.iter().filter(counts));
@@ -192,7 +192,7 @@ fn primitive_remarks(view: View<'_>, rsc: RscId, node: Option<NodeIndex>) -> Str
     };
     let is_monitored = matches!(resource.pending, Some((Task::Monitor, _))) && view.has(Details::PENDING);
     let mut remarks = Vec::new();
-    remarks.extend(node.filter(|node| !status[*node].online && status[*node].unclean).map(|_| "UNCLEAN"));
+    remarks.extend(node.filter(|node| !status[*node].online && status[*node].is_unclean()).map(|_| "UNCLEAN"));
     remarks.extend(node.filter(|node| resource.lock.is_some_and(|(lock, _)| lock == *node)).map(|_| "LOCKED"));
     remarks.extend(is_monitored.then_some("Monitoring"));
     remarks.extend(target_role.as_deref());

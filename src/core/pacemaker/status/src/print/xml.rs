@@ -5,7 +5,7 @@ use super::{
     collective::configured_role_name,
     resource::{pending_state, shown_role},
 };
-use crate::{Kind, NodeIndex, NodeKind, RscFlags, RscId, Task};
+use crate::{Intent, Kind, NodeIndex, NodeKind, RscFlags, RscId, Standby, Task};
 use core_types::Change;
 
 impl View<'_> {
@@ -27,19 +27,19 @@ impl View<'_> {
         markup.begin("node").attribute("name", &node.name).attribute("id", &node.id);
         for (name, value) in [
             ("online", node.online),
-            ("standby", node.standby),
-            ("standby_onfail", node.standby_on_fail),
+            ("standby", node.is_standby()),
+            ("standby_onfail", node.standby == Standby::OnFail),
             ("maintenance", node.maintenance),
             ("pending", node.pending),
-            ("unclean", node.unclean),
+            ("unclean", node.is_unclean()),
         ] {
             markup.attribute(name, value);
         }
         markup
             .attribute("health", status.health(id).name())
             .optional("feature_set", status.feature_set(id))
-            .attribute("shutdown", node.shutdown)
-            .attribute("expected_up", node.expected_up)
+            .attribute("shutdown", node.is_leaving())
+            .attribute("expected_up", node.intent == Intent::Stay)
             .attribute("is_dc", node.is_dc)
             .attribute("resources_running", node.running.len())
             .attribute("type", kind)

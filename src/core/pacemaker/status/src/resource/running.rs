@@ -21,7 +21,7 @@ impl Status {
     #[must_use]
     pub fn summarize_active(&self, rsc: RscId) -> ActiveSummary {
         let resource = &self[rsc];
-        let is_clean = |node: NodeIndex| self[node].online && !self[node].unclean;
+        let is_clean = |node: NodeIndex| self[node].online && !self[node].is_unclean();
         let mut active = ActiveSummary { all: resource.running_on.len(), ..ActiveSummary::default() };
         for node in resource.running_on.iter().copied() {
             active.clean += usize::from(is_clean(node));
@@ -61,7 +61,7 @@ impl Status {
         match &resource.kind {
             Kind::Primitive => resource.running_on.iter().any(|node| {
                 let node = &self[*node];
-                node.unclean || node.online || !resource.is(RscFlags::MANAGED)
+                node.is_unclean() || node.online || !resource.is(RscFlags::MANAGED)
             }),
             Kind::Group(_) if children.is_empty() => false,
             Kind::Group(_) | Kind::Clone(_) if all => children.iter().all(|child| self.is_active(*child, all)),

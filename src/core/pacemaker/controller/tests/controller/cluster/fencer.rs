@@ -3,6 +3,7 @@
 use super::{ALL, Cluster};
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{self, FenceResult, Fencing, HistoryEntry, Report, Request, State};
+use core_values::NodeName;
 
 impl Cluster {
     /// Returns the targets of the requests to fence a node so far.
@@ -20,7 +21,7 @@ impl Cluster {
         let mut reply = fencer::reply_to(&call.document("", *id), result);
         let entry = |state: &State| HistoryEntry {
             id: None,
-            target: "n3".to_owned(),
+            target: "n3".into(),
             action: "reboot".to_owned(),
             origin: None,
             delegate: None,
@@ -39,7 +40,13 @@ impl Cluster {
     pub(crate) fn report_fencing(&mut self, target: &str, client: &str, is_done: bool, was_absent: bool) {
         let (target, action) = (target.to_owned(), "reboot".to_owned());
         let (origin, client_name) = (Some("n1".to_owned()), Some(client.to_owned()));
-        let fencing = Fencing { target, action, origin, client_name, ..Fencing::default() };
+        let fencing = Fencing {
+            target: target.into(),
+            action,
+            origin: origin.map(NodeName::from),
+            client_name,
+            ..Fencing::default()
+        };
         let result = Outcome::new(i32::from(!is_done), ExecStatus::Done).into();
         let report = Report { fencing, delegate: None, merged: false, is_final: true, result };
         for node in ALL {

@@ -92,7 +92,7 @@ pub(crate) fn operation(key: &str, node: u32, more: &str) -> String {
 }
 
 pub(crate) fn hosts(nodes: &[u32]) -> Vec<Host> {
-    nodes.iter().map(|node| Host { node: *node, name: format!("n{node}") }).collect()
+    nodes.iter().map(|node| Host { node: *node, name: format!("n{node}").into() }).collect()
 }
 
 pub(crate) fn parse(text: &str) -> Document {
@@ -287,7 +287,7 @@ impl Cluster {
         for host in hosts(&ALL) {
             if !self.isolated.contains(&host.node)
                 && !self.isolated.contains(&from)
-                && to.is_none_or(|to| to == host.name)
+                && to.is_none_or(|to| host.name == to)
             {
                 self.with(host.node, |controller, now| {
                     controller.handle_peer_message(&format!("n{from}"), message.clone(), now);
@@ -482,7 +482,7 @@ impl Cluster {
 
     /// Returns whether the scheduler's last input makes it fence a node.
     pub(crate) fn is_unclean(&self, node: u32) -> bool {
-        self.planned_node(node).unclean
+        self.planned_node(node).is_unclean()
     }
 
     /// Returns a node as the scheduler reads it from its last input.

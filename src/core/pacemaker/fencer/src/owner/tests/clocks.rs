@@ -3,7 +3,7 @@
 use super::*;
 
 fn tolerant(tolerance: i32) -> Call {
-    let request = Request::Fence { target: "n3".to_owned(), action: "reboot".to_owned(), tolerance, delay: 0 };
+    let request = Request::Fence { target: "n3".into(), action: "reboot".to_owned(), tolerance, delay: 0 };
     Call { request, options: Options::empty(), timeout: 10 }
 }
 

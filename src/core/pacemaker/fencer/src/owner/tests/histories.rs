@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::owner::history::OPERATIONS_MAX;
+use core_values::NodeName;
 
 fn done(action: &str) -> (String, State) {
     (format!("{action} n3"), State::Done)
@@ -29,7 +30,7 @@ fn operations_of_an_earlier_process_have_failed() {
     let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![Device::new("a", Behaviour::Hangs)])]);
     cluster.fence("n1", "c", "off", "n3");
     // n1's fencer starts anew before n2 notices
-    let members: BTreeSet<String> = ["n1".to_owned(), "n2".to_owned()].into();
+    let members: BTreeSet<NodeName> = ["n1".into(), "n2".into()].into();
     let mut owner = Owner::new("n1", Release::OLDEST);
     let now = cluster.now();
     owner.set_members(members, now);
@@ -50,7 +51,7 @@ fn operations_that_their_owner_does_not_list_have_failed() {
     let mut cluster = Cluster::new([("n1", vec![]), ("n2", vec![Device::new("a", Behaviour::Hangs)])]);
     cluster.fence("n1", "c", "off", "n3");
     cluster.fence("n2", "d", "off", "n3");
-    let members: BTreeSet<String> = ["n1".to_owned(), "n2".to_owned()].into();
+    let members: BTreeSet<NodeName> = ["n1".into(), "n2".into()].into();
     let mut owner = Owner::new("n1", Release::OLDEST);
     let now = cluster.now();
     owner.set_members(members, now);
@@ -106,7 +107,7 @@ fn cleanup_removes_ended_operations_everywhere() {
     cluster.advance(2.0);
     cluster.fence("n1", "c", "reboot", "n3");
     let clean = |target: Option<&str>| {
-        let request = Request::History { target: target.map(str::to_owned) };
+        let request = Request::History { target: target.map(NodeName::from) };
         Call { request, options: Options::SYNCHRONOUS | Options::CLEANUP, timeout: 0 }
     };
     cluster.call("n2", "d", &clean(Some("n3")));
@@ -149,9 +150,9 @@ fn the_history_and_the_tolerance_ignore_the_case_of_the_target() {
     let mut cluster = Cluster::new([("n1", vec![working("a")])]);
     cluster.fence("n1", "c", "off", "n3");
     cluster.advance(2.0);
-    cluster.call("n1", "list", &Call::synchronous(Request::History { target: Some("N3".to_owned()) }));
+    cluster.call("n1", "list", &Call::synchronous(Request::History { target: Some("N3".into()) }));
     assert_eq!(cluster.listed.len(), 1);
-    let request = Request::Fence { target: "N3".to_owned(), action: "off".to_owned(), tolerance: 10, delay: 0 };
+    let request = Request::Fence { target: "N3".into(), action: "off".to_owned(), tolerance: 10, delay: 0 };
     cluster.call("n1", "d", &Call { request, options: Options::empty(), timeout: 10 });
     assert_eq!((cluster.is_success("d"), cluster.used.len()), (Some(true), 1));
 }

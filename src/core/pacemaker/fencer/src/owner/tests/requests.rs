@@ -74,7 +74,7 @@ fn a_recent_success_is_enough_with_tolerance() {
     cluster.fence("n1", "c", "off", "n3");
     cluster.advance(5.0);
     let tolerant = |action: &str| {
-        let request = Request::Fence { target: "n3".to_owned(), action: action.to_owned(), tolerance: 10, delay: 0 };
+        let request = Request::Fence { target: "n3".into(), action: action.to_owned(), tolerance: 10, delay: 0 };
         Call { request, options: Options::empty(), timeout: 10 }
     };
     cluster.call("n1", "d", &tolerant("off"));

@@ -109,11 +109,11 @@ pub enum Obstacle {
 fn unusable_state(status: &Status, node: NodeIndex) -> Option<&'static str> {
     let node = &status[node];
     let states = [
-        (node.unclean, "unclean and will be fenced"),
+        (node.is_unclean(), "unclean and will be fenced"),
         (!node.online, "offline"),
         (node.pending, "still joining"),
-        (node.shutdown, "shutting down"),
-        (node.standby, "in standby"),
+        (node.is_leaving(), "shutting down"),
+        (node.is_standby(), "in standby"),
         (node.maintenance, "in maintenance"),
     ];
     states.into_iter().find(|(is_true, _)| *is_true).map(|(_, state)| state)

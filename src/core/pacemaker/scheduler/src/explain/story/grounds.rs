@@ -5,7 +5,7 @@ use crate::{
     Cause, ColocationId, Reason, action::DEFINITION_CHANGE, constraint::Side, explain::Part, summary::reason_of,
 };
 use core_agents::{ExecStatus, ocf};
-use core_status::{NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Status, Task};
+use core_status::{NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Standby, Status, Task};
 use core_values::INFINITY;
 use std::{
     collections::{BTreeSet, HashSet},
@@ -174,10 +174,10 @@ impl<'a> Inquest<'a> {
     fn node_state(&mut self, id: NodeIndex) -> Option<Motive> {
         let (draft, node) = (self.explainer.draft, &self.status[id]);
         let container = self.status.guest_container(id);
-        let carrier = container.or(node.connection.filter(|_| !node.unclean));
+        let carrier = container.or(node.connection.filter(|_| !node.is_unclean()));
         if let Some(carrier) = carrier.filter(|carrier| !self.explainer.happening(*carrier).is_steady()) {
             let is_down = !node.is_usable() || container.is_some();
-            if is_down && !node.standby && !node.requests_shutdown() {
+            if is_down && !node.is_standby() && !node.requests_shutdown() {
                 return Some(self.tie(carrier, Bond::Inside, None));
             }
         }
@@ -185,16 +185,16 @@ impl<'a> Inquest<'a> {
             let mut actions = draft.actions.newest_first().map(|action| &draft[action]);
             actions.find(|action| action.task == Task::Fence && action.node == Some(id) && action.reason.is_some())
         };
-        let state = match (node.online, node.unclean) {
+        let state = match (node.online, node.is_unclean()) {
             (false, true) => NodeState::Lost,
             (true, true) => {
                 NodeState::Fenced(fencing().and_then(|action| reason_of(draft, action)).unwrap_or_default())
             }
             _ if node.pending => NodeState::Joining,
             (false, _) => NodeState::Offline,
-            _ if node.shutdown => NodeState::Leaving,
-            _ if node.standby_on_fail => NodeState::FailedStandby,
-            _ if node.standby => NodeState::Standby,
+            _ if node.is_leaving() => NodeState::Leaving,
+            _ if node.standby == Standby::OnFail => NodeState::FailedStandby,
+            _ if node.is_standby() => NodeState::Standby,
             _ if node.maintenance => NodeState::Maintenance,
             _ => return None,
         };
