@@ -79,6 +79,11 @@ impl Generation {
         &self.libraries[..if fits { OVER_DEBIANS } else { 0 }]
     }
 
+    /// Returns the name of the folders with packages for its Debian release.
+    pub(crate) fn folder(&self) -> String {
+        format!("debian-{}", self.debian.0)
+    }
+
     /// Returns the other libraries, which only have the public API.
     pub(crate) fn standalone(&self) -> &[(&'static str, &'static str)] {
         &self.libraries[self.over_systems().len()..]

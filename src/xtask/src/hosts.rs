@@ -2,11 +2,22 @@
 
 use crate::{
     Result, debian_13,
-    layout::{Layout, REMOTE_DAEMON, TOOLS, links},
+    install::{Content, Item, install_item},
+    layout::{self, Layout, REMOTE_DAEMON, TOOLS, links},
+    run,
     stage::Stage,
 };
-use std::path::{Path, PathBuf};
-use testkit::cluster::{Build, Cluster, Member, Part, conf::NetworkSettings};
+use core_types::paths::PACEMAKER_FEATURES;
+use std::{
+    env,
+    path::{Path, PathBuf},
+    process::Command,
+    sync::LazyLock,
+};
+use testkit::{
+    cluster::{Build, Cluster, Member, Part, conf::NetworkSettings},
+    host::System,
+};
 
 /// Starts a host for each member, with logs in `folder`. `quorum` has additional lines for the quorum section. No daemon runs
 /// yet. The remote node has the daemon and the tools of the first member.
@@ -28,8 +39,7 @@ pub(crate) fn start(
 /// Returns the files of each member.
 pub(crate) fn builds(members: &[Member], stage: &Stage) -> Result<Vec<Build>> {
     let of = |&member: &Member| {
-        let mut build =
-            Build { member, system: member.is_debian_13.then(debian_13::system).transpose()?, ..Build::debian() };
+        let mut build = Build { member, system: system(member)?, ..Build::debian() };
         if member.has(Part::COROSYNC) {
             build.daemon = stage.program(Part::COROSYNC.program());
             build.libraries = Some(stage.corosync_libraries()?);
@@ -40,6 +50,21 @@ pub(crate) fn builds(members: &[Member], stage: &Stage) -> Result<Vec<Build>> {
         Ok(build)
     };
     members.iter().map(of).collect()
+}
+
+/// Returns a member's system, or `None` for this machine's.
+fn system(member: Member) -> Result<Option<System>> {
+    static OTHER: LazyLock<Option<Result<System>>> =
+        LazyLock::new(|| env::var_os("STACK_ROOT").filter(|root| !root.is_empty()).map(|root| adopt(root.into())));
+    if member.is_debian_13 { debian_13::system().map(Some) } else { OTHER.clone().transpose() }
+}
+
+/// Returns the system in a folder, after recording its release of pacemaker there, as Systole's packages do.
+fn adopt(root: PathBuf) -> Result<System> {
+    let features = run::output(Command::new("chroot").arg(&root).args(["/usr/sbin/pacemakerd", "--features"]))
+        .map_err(|reason| format!("STACK_ROOT must name a system with pacemaker: {reason}"))?;
+    install_item(&Item::new(Layout::below(&root).with_destdir(PACEMAKER_FEATURES), Content::Text(features), 0o644))?;
+    Ok(System { root, shared: layout::target()? })
 }
 
 /// Returns the staged tools, each with the path of Debian's. `crm_simulate` is left out, so that another scheduler judges results.

@@ -103,6 +103,15 @@ pub(crate) fn links(program: &str) -> &'static [&'static str] {
     }
 }
 
+/// Returns the tools whose command lines a program completes.
+pub(crate) fn completed(program: &str) -> &'static [&'static str] {
+    match program {
+        "crm_simulate" => &["crm_simulate"],
+        VIEWER => &[VIEWER],
+        _ => links(program),
+    }
+}
+
 /// Returns the name of a program, and those of the links to it. Each has a manual page.
 pub(crate) fn names(program: &'static str) -> impl Iterator<Item = &'static str> {
     std::iter::once(program).chain(links(program).iter().copied())

@@ -37,7 +37,7 @@ pub(crate) const DEB: [Requirement; 3] =
     [require("dpkg-shlibdeps", "dpkg-dev"), require("strip", "binutils"), require("libplumb.so.2", "libplumb2")];
 
 /// What tests and benchmarks need.
-pub(crate) const CHECK: [Requirement; 35] = [
+pub(crate) const CHECK: [Requirement; 37] = [
     require("/usr/include/cmocka.h", "libcmocka-dev"),
     require("init", "systemd-sysv"),
     require("corosync", "corosync"),
@@ -64,6 +64,8 @@ pub(crate) const CHECK: [Requirement; 35] = [
     require("lintian", "lintian"),
     require("shellcheck", "shellcheck"),
     require("promtool", "prometheus"),
+    require("zsh", "zsh"),
+    require("fish", "fish"),
     require("pgrep", "procps"),
     require("openssl", "openssl"),
     require("valgrind", "valgrind"),

@@ -1,10 +1,12 @@
 //! What libcrmcommon, libpe_rules and libpe_status share: conversions of times, lists and tables, the subjects of rules, and the
-//! structures of pacemaker 3.0.
+//! scheduler's structures.
 //!
 //! Times belong to libcrmcommon, so a library that uses them must load it.
 
 mod glib;
+pub mod names;
 pub mod objects;
+pub mod objects_2;
 mod rules;
 mod time;
 

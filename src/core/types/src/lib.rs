@@ -26,6 +26,9 @@ pub use release::{Change, Release, UnknownRelease, Version};
 /// The version of corosync that Systole replaces.
 pub const COROSYNC_VERSION: &str = "3.1.7";
 
+/// The environment variable with which a shell asks a program to complete a command line. Its value is the shell's name.
+pub const COMPLETION_VARIABLE: &str = "SYSTOLE_COMPLETE";
+
 /// A time in nanoseconds on a monotonic clock. Corosync's state machines get the current time as `now`.
 pub type Nanos = u64;
 

@@ -12,8 +12,8 @@ pub const COROSYNC_STATE: &str = "/var/lib/corosync";
 /// File with corosync's process id, which it locks.
 pub const COROSYNC_LOCK: &str = "/run/corosync.pid";
 
-/// Folder of the daemons that pacemakerd starts.
-pub const DAEMON_PROGRAMS: &str = "/usr/lib/pacemaker";
+/// The folders of the daemons that pacemakerd starts: Debian's, and Red Hat's.
+pub const DAEMON_PROGRAMS: [&str; 2] = ["/usr/lib/pacemaker", "/usr/libexec/pacemaker"];
 /// The executor of remote nodes and bundles.
 pub const REMOTE_EXECUTOR: &str = "/usr/sbin/pacemaker-remoted";
 /// Key for connections to remote nodes.

@@ -4,7 +4,7 @@ use core_ipc::BUFFER_DEFAULT;
 use core_launcher::{CHECK_TIMEOUT, Daemon, Liveness, ProcessExit, Signal};
 use core_types::paths::{DAEMON_PROGRAMS, RUNTIME};
 use core_values::is_true;
-use std::time::Instant;
+use std::{path::Path, time::Instant};
 use sys_pacemaker_daemon::USER;
 use sys_process::{Exit, Watched};
 use sys_qb::Client;
@@ -41,9 +41,10 @@ pub(crate) fn start(daemon: Daemon, environment: &[(String, String)]) -> std::io
         Some((user, group)) => Some((USER, user, group)),
         None => return Err(std::io::Error::other(format!("there is no user {USER}"))),
     };
-    let path = format!("{DAEMON_PROGRAMS}/{}", definition.name);
+    let paths = DAEMON_PROGRAMS.map(|folder| format!("{folder}/{}", definition.name));
+    let path = paths.iter().find(|path| Path::new(path).exists()).unwrap_or(&paths[0]);
     let valgrind = valgrind_command(definition.name, sys_pacemaker_daemon::option);
-    let program: Vec<&str> = valgrind.iter().chain([&path]).map(String::as_str).collect();
+    let program: Vec<&str> = valgrind.iter().chain([path]).map(String::as_str).collect();
     Watched::start(&program, environment, user)
 }
 

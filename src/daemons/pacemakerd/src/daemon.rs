@@ -7,8 +7,8 @@ use core_messages::{
     cib::Acknowledgement,
     launcher::{ACK, ACK_INVALID, ACK_PENDING, NACK, Request, pong, stopping},
 };
-use core_types::Level;
-use core_values::{is_true, parse_millis};
+use core_types::{Level, Release};
+use core_values::{parse_boolean, parse_millis};
 use std::{
     cell::{Cell, RefCell},
     collections::BTreeMap,
@@ -59,14 +59,16 @@ fn child_environment(is_standby: bool, debug: bool, has_sbd: bool) -> Vec<(Strin
 }
 
 /// Returns the launcher's settings. `variable` returns the value of an environment variable.
-fn read_settings(has_sbd: bool, variable: impl Fn(&str) -> Option<String>) -> Settings {
-    let is_set = |name| variable(name).is_some_and(|text| is_true(&text));
-    Settings { has_sbd, waits_for_sbd: is_set("SBD_SYNC_RESOURCE_STARTUP"), fail_fast: is_set("PCMK_fail_fast") }
+fn read_settings(has_sbd: bool, release: Release, variable: impl Fn(&str) -> Option<String>) -> Settings {
+    let flag = |name| variable(name).and_then(|text| parse_boolean(&text));
+    let waits_for_sbd = flag("SBD_SYNC_RESOURCE_STARTUP").unwrap_or(release.waits_for_sbd());
+    Settings { has_sbd, waits_for_sbd, fail_fast: flag("PCMK_fail_fast").unwrap_or(false) }
 }
 
 impl Daemon {
     pub(crate) fn new(environment: Environment, logger: Rc<Logger>, is_standby: bool, debug: bool) -> Daemon {
-        let settings = read_settings(sbd_pid().is_some(), |name| std::env::var(name).ok());
+        let settings =
+            read_settings(sbd_pid().is_some(), sys_pacemaker_daemon::release(), |name| std::env::var(name).ok());
         let clock = Clock::start();
         Daemon {
             connections: Connections::new(environment, logger.clone()),
@@ -310,8 +312,17 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_distribution_decides_about_sbd_unless_the_variable_is_valid() {
+        let release = "Pacemaker 2.1.9 Supporting v3.19.6: default-sbd-sync".parse().unwrap();
+        let waits = |value: Option<&str>| read_settings(true, release, |_| value.map(str::to_owned)).waits_for_sbd;
+        assert_eq!([None, Some("maybe"), Some("no")].map(waits), [true, true, false]);
+    }
+
+    #[test]
     fn the_environment_is_read_and_passed_on() {
-        let read = |set: &str| read_settings(true, |name| Some(if name == set { "Yes" } else { "maybe" }.to_owned()));
+        let read = |set: &str| {
+            read_settings(true, Release::OLDEST, |name| Some(if name == set { "Yes" } else { "maybe" }.to_owned()))
+        };
         let flags =
             ["SBD_SYNC_RESOURCE_STARTUP", "PCMK_fail_fast"].map(read).map(|read| (read.waits_for_sbd, read.fail_fast));
         assert_eq!(flags, [(true, false), (false, true)]);

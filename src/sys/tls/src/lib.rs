@@ -12,9 +12,9 @@ mod server;
 mod stream;
 
 pub use credentials::{Certificates, FileError};
-pub use policy::has_anonymous_dh;
+pub use policy::{has_anonymous_dh, priorities};
 pub use server::{Server, default_prime_bits};
-pub use stream::{Stream, min_prime_bits, priorities};
+pub use stream::{Stream, min_prime_bits};
 
 use credentials::Credentials;
 use library::gnutls;

@@ -5,15 +5,6 @@ use std::io::{self, Read, Write};
 use std::net::TcpStream;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, RawFd};
 
-/// GnuTLS's priorities for ciphers if `PCMK_tls_priorities` is not set.
-const PRIORITIES: &str = "NORMAL";
-
-/// Returns GnuTLS's priorities for ciphers, as set in the environment.
-#[must_use]
-pub fn priorities() -> String {
-    std::env::var("PCMK_tls_priorities").unwrap_or_else(|_| PRIORITIES.to_owned())
-}
-
 /// Returns the minimum length of a prime in bits, as set in the environment (`PCMK_dh_min_bits`), or 0.
 #[must_use]
 pub fn min_prime_bits() -> u32 {

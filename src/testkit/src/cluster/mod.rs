@@ -18,6 +18,7 @@ use crate::{
     waiting::{poll, tail},
 };
 use conf::NetworkSettings;
+use core_types::paths::DAEMON_PROGRAMS;
 use nix::sys::signal::Signal;
 use power::PowerSwitch;
 use std::{
@@ -194,9 +195,17 @@ impl Cluster {
         self.settings.install(&self.host(host)?, &self.configuration)?;
         let mut command = self.host(host)?.command("sh");
         command.args(["-c", PREPARE]).arg(&self.folder);
-        command.args(self.mounts[host].iter().flat_map(|(new, old)| [new, Path::new(old)]));
+        for (new, old) in &self.mounts[host] {
+            command.arg(new).arg(self.locate(host, old));
+        }
         let outcome = Outcome::of(&command.output()?);
         if outcome.success() { Ok(()) } else { Err(io::Error::other(outcome.stderr)) }
+    }
+
+    /// Returns where a host's system has the file that Debian has at `path`.
+    fn locate(&self, host: usize, path: &str) -> String {
+        let is_there = self.host(host).is_ok_and(|host| host.path(path).exists());
+        if is_there { path.to_owned() } else { path.replacen(DAEMON_PROGRAMS[0], DAEMON_PROGRAMS[1], 1) }
     }
 
     /// Adds a script to `/usr/sbin` of the hosts that boot from now on.
@@ -207,7 +216,7 @@ impl Cluster {
     /// Replaces a file of a host's system, also after its next boots. A running daemon stays until its next start.
     pub fn replace(&mut self, host: usize, new: &Path, old: &str) -> Result<(), String> {
         self.mounts[host].push((new.to_owned(), old.to_owned()));
-        self.run_checked(host, 10, &["mount", "--bind", &new.to_string_lossy(), old]).map(drop)
+        self.run_checked(host, 10, &["mount", "--bind", &new.to_string_lossy(), &self.locate(host, old)]).map(drop)
     }
 
     /// Returns the daemons of pacemaker that are Systole's: the host, the program, and the path of Debian's.

@@ -28,7 +28,7 @@ mod why;
 
 use arguments::Arguments;
 use cibs::Upgrader;
-use clap::Parser;
+use clap::{CommandFactory, Parser};
 use core_diagnosis::Severity;
 use core_status::printable;
 use std::{
@@ -46,6 +46,7 @@ use tokio::{
 use watcher::{Viewer, Watcher};
 
 fn main() -> ExitCode {
+    clap_complete::CompleteEnv::with_factory(Arguments::command).var(core_types::COMPLETION_VARIABLE).complete();
     let arguments = Arguments::parse();
     // a check frees and needs large blocks in quick turns, and then ends
     if arguments.question.is_none() {

@@ -12,24 +12,48 @@ mod keygen;
 mod quorumtool;
 mod tool;
 
-use core_types::text::from_vec;
+use clap_complete::CompleteEnv;
+use core_types::{COMPLETION_VARIABLE, text::from_vec};
 use std::{os::unix::ffi::OsStringExt, process::ExitCode};
+use tool::Tool;
+
+/// A tool of the executable.
+struct Entry {
+    name: &'static str,
+    /// Runs it with a command line, and returns its exit status.
+    run: fn(&[String]) -> u8,
+    options: fn() -> clap::Command,
+}
+
+impl Entry {
+    const fn of<T: Tool>(name: &'static str) -> Entry {
+        Entry { name, run: tool::run::<T>, options: T::command }
+    }
+
+    /// Returns the tool that a path names.
+    fn at(path: &str) -> Option<&'static Entry> {
+        TOOLS.iter().find(|tool| Some(tool.name) == path.rsplit('/').next())
+    }
+}
+
+static TOOLS: [Entry; 5] = [
+    Entry::of::<cfgtool::Arguments>("corosync-cfgtool"),
+    Entry::of::<cmapctl::Arguments>("corosync-cmapctl"),
+    Entry::of::<cpgtool::Arguments>("corosync-cpgtool"),
+    Entry::of::<keygen::Arguments>("corosync-keygen"),
+    Entry::of::<quorumtool::Arguments>("corosync-quorumtool"),
+];
 
 fn main() -> ExitCode {
     let words: Vec<String> = std::env::args_os().map(|word| from_vec(word.into_vec())).collect();
-    let name = words.first().and_then(|path| path.rsplit('/').next()).unwrap_or_default();
-    ExitCode::from(match name {
-        "corosync-cfgtool" => tool::run::<cfgtool::Arguments>(&words),
-        "corosync-cmapctl" => tool::run::<cmapctl::Arguments>(&words),
-        "corosync-cpgtool" => tool::run::<cpgtool::Arguments>(&words),
-        "corosync-keygen" => tool::run::<keygen::Arguments>(&words),
-        "corosync-quorumtool" => tool::run::<quorumtool::Arguments>(&words),
-        _ => {
-            sys_os::print_error(format_args!(
-                "{name}: call this program through a link with the name of a tool: corosync-cfgtool, corosync-cmapctl, \
-                 corosync-cpgtool, corosync-keygen or corosync-quorumtool\n"
-            ));
-            1
-        }
-    })
+    let name = words.first().map_or("", String::as_str);
+    if let Some(tool) = Entry::at(name) {
+        return (tool.run)(&words).into();
+    }
+    if let Some(tool) = words.iter().find_map(|word| Entry::at(word)) {
+        CompleteEnv::with_factory(tool.options).var(COMPLETION_VARIABLE).bin(tool.name).complete();
+    }
+    let tools = TOOLS.each_ref().map(|tool| tool.name).join(", ");
+    sys_os::print_error(format_args!("{name}: call this program through a link with the name of a tool: {tools}\n"));
+    ExitCode::FAILURE
 }

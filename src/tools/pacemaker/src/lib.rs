@@ -9,6 +9,7 @@ mod attrd_updater;
 mod base;
 mod cibadmin;
 mod cluster;
+mod completion;
 mod crm_attribute;
 mod crm_diff;
 mod crm_error;
@@ -25,33 +26,49 @@ mod crmadmin;
 mod iso8601;
 mod stonith_admin;
 
-use base::run;
+use base::{Tool, options_of, run};
 use core_messages::exit;
 use core_types::text::from_vec;
 use crm_attribute::shortcuts;
 
-/// Runs a tool with a command line, and returns its exit code.
-type Main = fn(&[String]) -> u8;
+/// A tool of the executable.
+struct Entry {
+    name: &'static str,
+    /// Runs it with a command line, and returns its exit code.
+    run: fn(&[String]) -> u8,
+    options: fn() -> clap::Command,
+}
 
-const TOOLS: [(&str, Main); 18] = [
-    ("attrd_updater", run::<attrd_updater::Arguments>),
-    ("cibadmin", run::<cibadmin::Arguments>),
-    ("crm_attribute", run::<crm_attribute::Arguments>),
-    ("crm_diff", run::<crm_diff::Arguments>),
-    ("crm_error", run::<crm_error::Arguments>),
-    ("crm_failcount", run::<crm_failcount::Arguments>),
-    ("crm_master", run::<shortcuts::Master>),
-    ("crm_mon", run::<crm_mon::Arguments>),
-    ("crm_node", run::<crm_node::Arguments>),
-    ("crm_resource", run::<crm_resource::Arguments>),
-    ("crm_rule", run::<crm_rule::Arguments>),
-    ("crm_shadow", run::<crm_shadow::Arguments>),
-    ("crm_standby", run::<shortcuts::Standby>),
-    ("crm_ticket", run::<crm_ticket::Arguments>),
-    ("crm_verify", run::<crm_verify::Arguments>),
-    ("crmadmin", run::<crmadmin::Arguments>),
-    ("iso8601", run::<iso8601::Arguments>),
-    ("stonith_admin", run::<stonith_admin::Arguments>),
+impl Entry {
+    const fn of<T: Tool>() -> Entry {
+        Entry { name: T::NAME, run: run::<T>, options: options_of::<T> }
+    }
+
+    /// Returns the tool that a path names.
+    fn at(path: &str) -> Option<&'static Entry> {
+        TOOLS.iter().find(|tool| Some(tool.name) == path.rsplit('/').next())
+    }
+}
+
+static TOOLS: [Entry; 18] = [
+    Entry::of::<attrd_updater::Arguments>(),
+    Entry::of::<cibadmin::Arguments>(),
+    Entry::of::<crm_attribute::Arguments>(),
+    Entry::of::<crm_diff::Arguments>(),
+    Entry::of::<crm_error::Arguments>(),
+    Entry::of::<crm_failcount::Arguments>(),
+    Entry::of::<shortcuts::Master>(),
+    Entry::of::<crm_mon::Arguments>(),
+    Entry::of::<crm_node::Arguments>(),
+    Entry::of::<crm_resource::Arguments>(),
+    Entry::of::<crm_rule::Arguments>(),
+    Entry::of::<crm_shadow::Arguments>(),
+    Entry::of::<shortcuts::Standby>(),
+    Entry::of::<crm_ticket::Arguments>(),
+    Entry::of::<crm_verify::Arguments>(),
+    Entry::of::<crmadmin::Arguments>(),
+    Entry::of::<iso8601::Arguments>(),
+    Entry::of::<stonith_admin::Arguments>(),
 ];
 
 fn command_line() -> Vec<String> {
@@ -61,6 +78,7 @@ fn command_line() -> Vec<String> {
 /// Runs `crm_simulate` with this process's command line, and returns its exit code.
 #[must_use]
 pub fn run_simulator() -> u8 {
+    completion::serve(options_of::<crm_simulate::Arguments>);
     run::<crm_simulate::Arguments>(&command_line())
 }
 
@@ -68,11 +86,14 @@ pub fn run_simulator() -> u8 {
 #[must_use]
 pub fn run_named() -> u8 {
     let words = command_line();
-    let name = words.first().and_then(|path| path.rsplit('/').next()).unwrap_or_default();
-    if let Some((_, main)) = TOOLS.iter().find(|(tool, _)| *tool == name) {
-        return main(&words);
+    let name = words.first().map_or("", String::as_str);
+    if let Some(tool) = Entry::at(name) {
+        return (tool.run)(&words);
     }
-    let tools = TOOLS.map(|(tool, _)| tool).join(", ");
+    if let Some(tool) = words.iter().find_map(|word| Entry::at(word)) {
+        completion::serve(tool.options);
+    }
+    let tools = TOOLS.each_ref().map(|tool| tool.name).join(", ");
     sys_os::print_error(format_args!("{name}: call this program through a link with the name of a tool: {tools}\n"));
     exit::USAGE
 }

@@ -97,7 +97,7 @@ pub(crate) fn check(tally: &mut Tally, stage: &Stage) {
         tally.fail(&format!("standalone packages: {reason}"));
         Vec::new()
     });
-    let newer = [folder.join(format!("first/debian-{}", NEWER.debian.0))];
+    let newer = [folder.join("first").join(NEWER.folder())];
     let is_complete = run_script(Command::new("sh"), STANDALONE_IS_COMPLETE, &newer).map(drop);
     tally.record("standalone packages have what their scripts and DLM need", is_complete);
     let mut lintian = Command::new("lintian");
@@ -160,6 +160,8 @@ fn check_installed(tally: &mut Tally, host: &Host, packages: &[PathBuf]) -> Resu
     tally.pass("each program's package has its manual page");
     run_on(host, HAS_NAMED_FILES, &[])?;
     tally.pass("the packages have the files that the guides name");
+    run_on(host, include_str!("scripts/check-completion.sh"), &[])?;
+    tally.pass("bash, fish and zsh complete options and names");
     run_on(host, "pacemakerd.debian --features | cmp - \"$0\"", &[PACEMAKER_FEATURES.into()])?;
     tally.pass("the packages record the release of Debian's pacemaker");
     let mut daemons = start_daemons(host).map_err(|error| format!("installed daemons: {error}"))?;

@@ -1,7 +1,6 @@
-# Makes a virtual host look like a machine at the beginning of the guide. $0 is an archive for apt, and $@ are Systole's packages.
+# Makes a virtual host look like a machine at the beginning of the guide. $0 is an archive for apt, and $1 is Systole's repository.
 
-mkdir /root/systole
-cp "$@" /root/systole
+cp -r "$1" /srv/systole
 
 # The host has no network to Debian's archive. What the guide does not install for fencing must be missing.
 find /var/lib/apt/lists /etc/apt/sources.list.d -type f -delete

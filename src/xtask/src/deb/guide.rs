@@ -7,9 +7,9 @@
 use super::{
     QUICK,
     migration::{retry_until_ok, run_on, to_text},
-    pack, run_script,
+    pack, repository, run_script,
 };
-use crate::{Result, layout, packages, stage::Stage};
+use crate::{Result, generation::OLDER, layout, packages, stage::Stage};
 use std::{
     fs,
     path::PathBuf,
@@ -89,7 +89,8 @@ pub(crate) fn follow(stage: &Stage) -> Result<()> {
     let folder = layout::target()?.join("guide");
     let archive = [folder.join("archive")];
     run_script(Command::new("sh"), include_str!("guide-archive.sh"), &archive)?;
-    let arguments = [archive.to_vec(), pack(stage, &folder.join("packages"), QUICK)?].concat();
+    let packages = folder.join("packages");
+    let arguments = [archive[0].clone(), repository::write(&packages, &OLDER, &pack(stage, &packages, QUICK)?, QUICK)?];
     let lan = Lan::start(NODES + 1, 1, 0, &folder.join("disks")).map_err(to_text)?;
     let mut reader = Reader { lan: &lan, nodes: Vec::new(), lost: OnceLock::new(), reboots: AtomicUsize::new(0) };
     for node in 0..NODES {

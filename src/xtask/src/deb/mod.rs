@@ -12,6 +12,7 @@ mod families;
 pub(crate) mod guide;
 pub(crate) mod migration;
 pub(crate) mod regression;
+mod repository;
 mod scripts;
 mod standalone;
 pub(crate) mod viewer;
@@ -51,10 +52,15 @@ pub(crate) fn deb() -> Result<()> {
     packages::for_deb()?;
     let folder = layout::target()?.join("deb");
     let stage = stage::build_and_stage()?;
-    for package in [pack_overlays(&stage, &folder, SMALL)?, pack_standalone(&stage, &folder, SMALL)?].concat() {
-        println!("{}", package.display());
+    let packages = [pack_overlays(&stage, &folder, SMALL)?, pack_standalone(&stage, &folder, SMALL)?].concat();
+    packages.iter().for_each(|package| println!("{}", package.display()));
+    for generation in Generation::built() {
+        let repository = repository::write(&folder, generation, &packages, SMALL)?;
+        println!("apt's source for Debian {}: deb [trusted=yes] file:{} ./", generation.debian.0, repository.display());
     }
-    println!("install some or all of them: apt install ./PACKAGE.deb; then see `man {MANUAL}`");
+    println!(
+        "install all parts with `apt install systole`, or one with `apt install ./PACKAGE.deb`; then see `man {MANUAL}`"
+    );
     Ok(())
 }
 
@@ -97,7 +103,7 @@ fn pack_overlays(stage: &Stage, folder: &Path, level: u8) -> Result<Vec<PathBuf>
 fn pack_standalone(stage: &Stage, folder: &Path, level: u8) -> Result<Vec<PathBuf>> {
     let mut paths = Vec::new();
     for generation in Generation::built() {
-        let build = Build::new(&folder.join(format!("debian-{}", generation.debian.0)), level)?;
+        let build = Build::new(&folder.join(generation.folder()), level)?;
         let recipe = |name: &&str, tree: &Path| standalone::recipe(name, generation, stage, tree);
         paths.extend(build.pack_all(standalone::NAMES.into(), |name| (*name).to_owned(), recipe)?);
     }

@@ -10,7 +10,7 @@ use crate::{
     layout::{self, LIBRARIES, Layout, VIEWER},
     manual, run,
 };
-use core_types::paths::PACEMAKER_FEATURES;
+use core_types::{COMPLETION_VARIABLE, paths::PACEMAKER_FEATURES};
 use std::{
     fs,
     os::unix::fs::{PermissionsExt, symlink},
@@ -169,11 +169,30 @@ pub(crate) fn library_items(folder: &Path, library: (&str, &str), built: &Path, 
     ]
 }
 
-/// Returns a program, which is a copy of the file `from`, and the links to it.
+/// Returns a program, which is a copy of the file `from`, the links to it, and the completions of a tool.
 pub(crate) fn program_items(layout: &Layout, program: &str, from: PathBuf) -> Vec<Item> {
     let item = |name: &str, content, mode| Item::new(layout.with_destdir(&layout.program(name)), content, mode);
     let links = layout::links(program).iter().map(|name| item(name, Content::Link(program.to_owned()), 0o777));
-    [item(program, Content::Copy(from), 0o755)].into_iter().chain(links).collect()
+    let completions = layout::completed(program).iter().flat_map(|tool| completion_items(layout, program, tool));
+    [item(program, Content::Copy(from), 0o755)].into_iter().chain(links).chain(completions).collect()
+}
+
+/// Returns the files with which bash, zsh and fish ask a program to complete a tool's options. They never run a link: that may be
+/// Debian's `corosync-keygen` again while a shell still has the function.
+fn completion_items(layout: &Layout, program: &str, tool: &str) -> [Item; 3] {
+    let ask = |shell: &str| format!("{COMPLETION_VARIABLE}={shell} {} {tool}", layout.program(program));
+    let function = format!("_clap_dynamic_completer_{}", tool.replace('-', "_"));
+    [
+        (format!("bash-completion/completions/{tool}"), format!("eval \"$({})\"\n", ask("bash"))),
+        (
+            format!("zsh/vendor-completions/_{tool}"),
+            format!("#compdef {tool}\neval \"$({})\"\n{function}\n", ask("zsh")),
+        ),
+        (format!("fish/vendor_completions.d/{tool}.fish"), format!("{} | source\n", ask("fish"))),
+    ]
+    .map(|(path, text)| {
+        Item::new(layout.with_destdir(&format!("{}/share/{path}", layout.prefix())), Content::Text(text), 0o644)
+    })
 }
 
 /// Returns the text of one of the project's files, with the layout's paths filled in.

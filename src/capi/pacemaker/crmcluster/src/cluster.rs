@@ -1,7 +1,18 @@
 //! The functions that connect and disconnect the caller's structure. 3.0 hides most of its fields.
 
-use crate::{connection, foreign::Cluster, layer::is_corosync};
-use capi_ffi::log;
+use crate::{
+    connection,
+    foreign::{Cluster, Deliver, Destroy},
+    layer::is_corosync,
+};
+use capi_ffi::{functions, log, pacemaker::allocate};
+#[cfg(not(pacemaker_3))]
+use generation_2::connect;
+use libc::{EINVAL, ENOTCONN, EPROTONOSUPPORT};
+use std::{
+    ffi::{c_int, c_void},
+    ptr::null_mut,
+};
 
 /// Returns whether the cluster layer is corosync, and logs the attempt to connect.
 fn can_connect() -> bool {
@@ -15,7 +26,19 @@ fn log_connected() {
     log!(Info, c"pcmk__corosync_connect", "Connection to corosync established");
 }
 
+/// Joins the group, and returns whether it could.
+///
+/// # Safety
+/// The structure lives as long as the connection.
+#[cfg(pacemaker_3)]
+unsafe fn connect(cluster: *mut Cluster) -> bool {
+    // SAFETY: the caller's contract
+    unsafe { connection::join(cluster) }.inspect(|_| log_connected()).is_some()
+}
+
 fn disconnect(cluster: *mut Cluster) {
+    #[cfg(not(pacemaker_3))]
+    crate::nodes::destroy_tables();
     log!(Info, c"crm_cluster_disconnect", "Disconnecting from corosync cluster infrastructure");
     connection::leave(cluster);
     log!(Notice, c"pcmk__corosync_disconnect", "Disconnected from Corosync");
@@ -23,10 +46,30 @@ fn disconnect(cluster: *mut Cluster) {
 
 #[cfg(not(pacemaker_3))]
 mod generation_2 {
-    use super::{Cluster, can_connect, connection, disconnect, is_corosync, log_connected};
+    use super::{Cluster, connection, disconnect, is_corosync, log_connected};
     use crate::{identity, membership, messages, nodes};
     use capi_ffi::{functions, pacemaker::malloc_text};
     use glib_sys::gboolean;
+
+    /// Joins the group, stores the local node's names, and returns whether it could.
+    ///
+    /// # Safety
+    /// The structure lives as long as the connection.
+    pub(super) unsafe fn connect(cluster: *mut Cluster) -> bool {
+        nodes::create_tables();
+        // SAFETY: the caller's contract
+        if unsafe { cluster_connect_cpg(cluster) } == 0 {
+            return false;
+        }
+        log_connected();
+        // SAFETY: the same
+        let cluster = unsafe { &mut *cluster };
+        let name = identity::node_name(0).unwrap_or_default();
+        nodes::get_or_add(cluster.node, Some(&name));
+        // the former strings are not freed, because the caller may have done so
+        (cluster.name, cluster.uuid) = (malloc_text(&name), malloc_text(&cluster.node.to_string()));
+        true
+    }
 
     functions! {
         /// Joins the group, and makes the local node a member.
@@ -49,123 +92,89 @@ mod generation_2 {
         /// Leaves the group.
         export fn cluster_disconnect_cpg(cluster: *mut Cluster) -> (), or () => { connection::leave(cluster) }
 
-        /// Joins the group if the cluster layer is corosync, and stores the local node's names.
-        export fn crm_cluster_connect(cluster: *mut Cluster) -> gboolean, or 0 => {
-            if !can_connect() {
-                return 0;
-            }
-            nodes::create_tables();
-            // SAFETY: null, or a structure that lives as long as the connection
-            if unsafe { cluster_connect_cpg(cluster) } == 0 {
-                return 0;
-            }
-            log_connected();
-            // SAFETY: the same, and not null
-            let node = unsafe { (*cluster).node };
-            let name = identity::node_name(0).unwrap_or_default();
-            nodes::get_or_add(node, Some(&name));
-            // SAFETY: the same. The former strings are not freed, because the caller may have done so.
-            unsafe {
-                (*cluster).name = malloc_text(&name);
-                (*cluster).uuid = malloc_text(&node.to_string());
-            }
-            1
-        }
-
         /// Frees all nodes, and leaves the group.
         export fn crm_cluster_disconnect(cluster: *mut Cluster) -> (), or () => {
             if is_corosync() {
-                nodes::destroy_tables();
                 disconnect(cluster);
             }
         }
     }
 }
 
-#[cfg(pacemaker_3)]
-mod generation_3 {
-    use super::{Cluster, can_connect, connection, disconnect, is_corosync, log_connected};
-    use crate::foreign::{Deliver, Destroy};
-    use capi_ffi::{functions, pacemaker::allocate};
-    use libc::{EINVAL, ENOTCONN, EPROTONOSUPPORT};
-    use std::{
-        ffi::{c_int, c_void},
-        ptr::null_mut,
-    };
+/// Changes the caller's structure, and returns a standard code.
+///
+/// # Safety
+/// `cluster` is null or valid.
+unsafe fn change(cluster: *mut Cluster, change: impl FnOnce(&mut Cluster)) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { cluster.as_mut() }.map(change).map_or(EINVAL, |()| 0)
+}
 
-    /// Changes the caller's structure, and returns a standard code.
-    ///
-    /// # Safety
-    /// `cluster` is null or valid.
-    unsafe fn change(cluster: *mut Cluster, change: impl FnOnce(&mut Cluster)) -> c_int {
-        // SAFETY: the caller's contract, passed on
-        unsafe { cluster.as_mut() }.map(change).map_or(EINVAL, |()| 0)
+functions! {
+    /// Creates a structure without callbacks.
+    export fn pcmk_cluster_new() -> *mut Cluster, or null_mut() => { allocate() }
+
+    /// Frees a structure. Disconnects it if needed, and does not call its `destroy`.
+    export fn pcmk_cluster_free(cluster: *mut Cluster) -> (), or () => {
+        if connection::find(|connection| connection.owner == cluster).is_some() {
+            connection::leave(cluster);
+        }
+        connection::cancel_farewell(cluster);
+        #[cfg(not(pacemaker_3))]
+        // SAFETY: null or from pcmk_cluster_new(), and such a structure owns its strings
+        unsafe {
+            cluster.as_ref().into_iter().flat_map(|own| [own.uuid, own.name]).for_each(|text| libc::free(text.cast()));
+        }
+        // SAFETY: null or from pcmk_cluster_new(), and no connection has it any more
+        unsafe { libc::free(cluster.cast()) };
     }
 
-    functions! {
-        /// Creates a structure without callbacks.
-        export fn pcmk_cluster_new() -> *mut Cluster, or null_mut() => { allocate() }
-
-        /// Frees a structure. Disconnects it if needed, and does not call its `destroy`.
-        export fn pcmk_cluster_free(cluster: *mut Cluster) -> (), or () => {
-            if connection::find(|connection| connection.owner == cluster).is_some() {
-                connection::leave(cluster);
-            }
-            connection::cancel_farewell(cluster);
-            // SAFETY: null or from pcmk_cluster_new(), and no connection has it any more
-            unsafe { libc::free(cluster.cast()) };
-        }
-
-        /// Sets the callback for the end of a connection.
-        export fn pcmk_cluster_set_destroy_fn(cluster: *mut Cluster, destroy: Option<Destroy>) -> c_int, or EINVAL => {
-            // SAFETY: null or valid
-            unsafe { change(cluster, |cluster| cluster.destroy = destroy) }
-        }
-
-        /// Sets the callback for messages.
-        export fn pcmk_cpg_set_deliver_fn(cluster: *mut Cluster, deliver: Option<Deliver>) -> c_int, or EINVAL => {
-            // SAFETY: null or valid
-            unsafe { change(cluster, |cluster| cluster.callbacks.deliver = deliver) }
-        }
-
-        /// Sets the callback for changes of the group.
-        export fn pcmk_cpg_set_confchg_fn(cluster: *mut Cluster, on_change: *const c_void) -> c_int, or EINVAL => {
-            // SAFETY: null or valid
-            unsafe { change(cluster, |cluster| cluster.callbacks.change = on_change) }
-        }
-
-        /// Joins the group, and returns a standard code.
-        export fn pcmk_cluster_connect(cluster: *mut Cluster) -> c_int, or ENOTCONN => {
-            if cluster.is_null() {
-                return EINVAL;
-            }
-            if !can_connect() {
-                return EPROTONOSUPPORT;
-            }
-            // SAFETY: a structure that lives as long as the connection
-            if unsafe { connection::join(cluster) }.is_none() {
-                return ENOTCONN;
-            }
-            log_connected();
-            0
-        }
-
-        /// Joins the group, and returns whether it could.
-        export fn crm_cluster_connect(cluster: *mut Cluster) -> glib_sys::gboolean, or 0 => {
-            // SAFETY: null, or a structure that lives as long as the connection
-            (unsafe { pcmk_cluster_connect(cluster) } == 0).into()
-        }
-
-        /// Leaves the group, and returns a standard code.
-        export fn pcmk_cluster_disconnect(cluster: *mut Cluster) -> c_int, or EINVAL => {
-            if !is_corosync() {
-                return EPROTONOSUPPORT;
-            }
-            disconnect(cluster);
-            0
-        }
-
-        /// Has nothing to do: the reference's tables of nodes are internal in 3.0, and no public function shows them.
-        export fn crm_peer_init() -> (), or () => {}
+    /// Sets the callback for the end of a connection.
+    export fn pcmk_cluster_set_destroy_fn(cluster: *mut Cluster, destroy: Option<Destroy>) -> c_int, or EINVAL => {
+        // SAFETY: null or valid
+        unsafe { change(cluster, |cluster| cluster.destroy = destroy) }
     }
+
+    /// Sets the callback for messages.
+    export fn pcmk_cpg_set_deliver_fn(cluster: *mut Cluster, deliver: Option<Deliver>) -> c_int, or EINVAL => {
+        // SAFETY: null or valid
+        unsafe { change(cluster, |cluster| cluster.callbacks.deliver = deliver) }
+    }
+
+    /// Sets the callback for changes of the group.
+    export fn pcmk_cpg_set_confchg_fn(cluster: *mut Cluster, on_change: *const c_void) -> c_int, or EINVAL => {
+        // SAFETY: null or valid
+        unsafe { change(cluster, |cluster| cluster.callbacks.change = on_change) }
+    }
+
+    /// Joins the group, and returns a standard code.
+    export fn pcmk_cluster_connect(cluster: *mut Cluster) -> c_int, or ENOTCONN => {
+        if cluster.is_null() {
+            return EINVAL;
+        }
+        if !can_connect() {
+            return EPROTONOSUPPORT;
+        }
+        // SAFETY: a structure that lives as long as the connection
+        if unsafe { connect(cluster) } { 0 } else { ENOTCONN }
+    }
+
+    /// Joins the group, and returns whether it could.
+    export fn crm_cluster_connect(cluster: *mut Cluster) -> glib_sys::gboolean, or 0 => {
+        // SAFETY: null, or a structure that lives as long as the connection
+        (unsafe { pcmk_cluster_connect(cluster) } == 0).into()
+    }
+
+    /// Leaves the group, and returns a standard code.
+    export fn pcmk_cluster_disconnect(cluster: *mut Cluster) -> c_int, or EINVAL => {
+        if !is_corosync() {
+            return EPROTONOSUPPORT;
+        }
+        disconnect(cluster);
+        0
+    }
+
+    /// Has nothing to do: the reference's tables of nodes are internal in 3.0, and no public function shows them.
+    #[cfg(pacemaker_3)]
+    export fn crm_peer_init() -> (), or () => {}
 }

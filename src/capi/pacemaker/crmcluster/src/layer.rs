@@ -70,7 +70,6 @@ functions! {
     export fn is_corosync_cluster() -> glib_sys::gboolean, or 0 => { is_corosync().into() }
 }
 
-#[cfg(pacemaker_3)]
 functions! {
     /// Returns the cluster layer.
     export fn pcmk_get_cluster_layer() -> c_uint, or UNKNOWN => { current() }

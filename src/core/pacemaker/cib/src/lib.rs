@@ -82,6 +82,15 @@ impl Cib {
         for section in ["crm_config", "nodes", "resources", "constraints"] {
             document.append_element(configuration, section);
         }
+        if let Some(stickiness) = release.first_stickiness() {
+            let defaults = document.append_element(configuration, "rsc_defaults");
+            let set = document.append_element(defaults, "meta_attributes");
+            document.set_attribute(set, "id", "build-resource-defaults");
+            let pair = document.append_element(set, "nvpair");
+            document.set_attribute(pair, "id", "build-resource-stickiness");
+            document.set_attribute(pair, "name", "resource-stickiness");
+            document.set_attribute(pair, "value", stickiness);
+        }
         Cib { document, valid_schema: None }
     }
 

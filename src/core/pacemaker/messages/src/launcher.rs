@@ -94,7 +94,7 @@ pub fn features(release: Release) -> Vec<&'static str> {
         "systemd",
     ];
     names.extend(if release.has(Change::NewFeatureNames) { ["lsb", "service"] } else { ["nagios", "remote"] });
-    names.extend(release.chosen_default());
+    names.extend(release.chosen_defaults());
     names.sort_unstable();
     names
 }

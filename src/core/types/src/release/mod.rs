@@ -15,6 +15,10 @@ const EXACT: &str = "-exact";
 const CONCURRENT_FENCING: &str = "default-concurrent-fencing";
 /// Feature of a build in which `concurrent-fencing` is false by default.
 const SERIAL_FENCING: &str = "concurrent-fencing-default-false";
+/// Feature of a build in which `SBD_SYNC_RESOURCE_STARTUP` is true by default.
+const SBD_SYNC: &str = "default-sbd-sync";
+/// Feature of a build whose new CIBs have a default for `resource-stickiness`.
+const STICKINESS: &str = "default-resource-stickiness";
 
 /// A version of pacemaker or a feature set: three numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -45,6 +49,25 @@ impl fmt::Display for Version {
 #[error("Systole does not know pacemaker {0}; it can replace {first} to 2.1.11, and 3.0", first = Release::OLDEST.version)]
 pub struct UnknownRelease(String);
 
+/// The defaults that a distribution has chosen when it built pacemaker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct Choices {
+    /// `None` is upstream's default, which depends on the release.
+    concurrent_fencing: Option<bool>,
+    sbd_sync: bool,
+    stickiness: bool,
+}
+
+impl Choices {
+    const NONE: Choices = Choices { concurrent_fencing: None, sbd_sync: false, stickiness: false };
+
+    fn from_features(text: &str) -> Choices {
+        let has = |feature| text.split_whitespace().any(|word| word == feature);
+        let concurrent_fencing = (has(CONCURRENT_FENCING) || has(SERIAL_FENCING)).then(|| has(CONCURRENT_FENCING));
+        Choices { concurrent_fencing, sbd_sync: has(SBD_SYNC), stickiness: has(STICKINESS) }
+    }
+}
+
 /// A release of pacemaker, as a distribution has built it.
 ///
 /// ```
@@ -58,14 +81,13 @@ pub struct UnknownRelease(String);
 pub struct Release {
     version: Version,
     feature_set: Version,
-    /// The default of `concurrent-fencing`, if the distribution has chosen another one than upstream.
-    concurrent_fencing: Option<bool>,
+    choices: Choices,
     /// Whether faults that later releases fixed are kept, too.
     is_exact: bool,
 }
 
 const fn known(version: [u16; 3], feature_set: [u16; 3]) -> Release {
-    Release { version: Version(version), feature_set: Version(feature_set), concurrent_fencing: None, is_exact: false }
+    Release { version: Version(version), feature_set: Version(feature_set), choices: Choices::NONE, is_exact: false }
 }
 
 impl Release {
@@ -97,18 +119,13 @@ impl Release {
         let mut words = text.split_whitespace();
         let version = words.find(|word| *word == "Pacemaker").and_then(|_| words.next()).unwrap_or_default();
         let feature_set = words.find(|word| *word == "Supporting").and_then(|_| words.next()?.strip_prefix('v'));
-        let is_exact = version.ends_with(EXACT);
-        let concurrent_fencing = words.find_map(|word| match word {
-            CONCURRENT_FENCING => Some(true),
-            SERIAL_FENCING => Some(false),
-            _ => None,
-        });
+        let (is_exact, choices) = (version.ends_with(EXACT), Choices::from_features(text));
         let read = Version::parse(version).zip(feature_set.and_then(Version::parse));
         let is_later = |release: &Release| {
             release.version > Release::NEWEST.version
                 && release.feature_set.is_in_series_of(Release::NEWEST.feature_set)
         };
-        read.map(|(version, feature_set)| Release { version, feature_set, concurrent_fencing, is_exact })
+        read.map(|(version, feature_set)| Release { version, feature_set, choices, is_exact })
             .filter(|release| is_later(release) || Release::KNOWN.iter().any(|known| known.version == release.version))
             .ok_or_else(|| UnknownRelease(version.to_owned()))
     }
@@ -168,10 +185,11 @@ impl Release {
         }
     }
 
-    /// Returns the word of `pacemakerd --features` for a default that the distribution has chosen, if any.
-    #[must_use]
-    pub fn chosen_default(self) -> Option<&'static str> {
-        self.concurrent_fencing.map(|is_concurrent| if is_concurrent { CONCURRENT_FENCING } else { SERIAL_FENCING })
+    /// Returns the words of `pacemakerd --features` for the defaults that the distribution has chosen.
+    pub fn chosen_defaults(self) -> impl Iterator<Item = &'static str> {
+        let Choices { concurrent_fencing, sbd_sync, stickiness } = self.choices;
+        let fencing = concurrent_fencing.map(|is_on| if is_on { CONCURRENT_FENCING } else { SERIAL_FENCING });
+        [fencing, stickiness.then_some(STICKINESS), sbd_sync.then_some(SBD_SYNC)].into_iter().flatten()
     }
 
     /// Returns the version of the schema of XML output (`api-version`), such as 2.38.
@@ -190,7 +208,19 @@ impl Release {
     /// Returns the default of `concurrent-fencing`.
     #[must_use]
     pub fn fences_concurrently(self) -> bool {
-        self.concurrent_fencing.unwrap_or_else(|| self.has(Change::ConcurrentFencing))
+        self.choices.concurrent_fencing.unwrap_or_else(|| self.has(Change::ConcurrentFencing))
+    }
+
+    /// Returns the default of `SBD_SYNC_RESOURCE_STARTUP`. The distribution's sbd has the same one.
+    #[must_use]
+    pub fn waits_for_sbd(self) -> bool {
+        self.choices.sbd_sync
+    }
+
+    /// Returns the `resource-stickiness` that a new CIB gets, if any. The feature does not tell the value; Red Hat's is 1.
+    #[must_use]
+    pub fn first_stickiness(self) -> Option<&'static str> {
+        self.choices.stickiness.then_some("1")
     }
 }
 
@@ -199,7 +229,7 @@ impl fmt::Display for Release {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let suffix = if self.is_exact { EXACT } else { "" };
         write!(formatter, "Pacemaker {}{suffix} Supporting v{}:", self.version, self.feature_set)?;
-        self.chosen_default().map_or(Ok(()), |word| write!(formatter, " {word}"))
+        self.chosen_defaults().try_for_each(|word| write!(formatter, " {word}"))
     }
 }
 
@@ -230,6 +260,8 @@ impl FromStr for Release {
 mod tests {
     use super::*;
 
+    const RED_HAT: &str = "default-concurrent-fencing default-resource-stickiness default-sbd-sync";
+
     fn release(version: &str) -> Release {
         version.parse().unwrap()
     }
@@ -253,9 +285,11 @@ mod tests {
     #[test]
     fn the_features_of_a_distribution_count() {
         assert_eq!(features("3.0.0", "3.20.0", ""), Ok(release("3.0.0")));
-        let patched = features("2.1.7-5.el9", "3.19.1", "default-concurrent-fencing").unwrap();
+        let patched = features("2.1.7-5.el9", "3.19.1", RED_HAT).unwrap();
         assert_eq!(patched.feature_set().to_string(), "3.19.1");
         assert!(patched.fences_concurrently() && !release("2.1.7").fences_concurrently());
+        assert!(patched.waits_for_sbd() && !release("2.1.7").waits_for_sbd());
+        assert_eq!([patched, release("2.1.7")].map(Release::first_stickiness), [Some("1"), None]);
         assert!(!features("3.0.0", "3.20.0", "concurrent-fencing-default-false").unwrap().fences_concurrently());
     }
 
@@ -269,7 +303,7 @@ mod tests {
 
     #[test]
     fn a_release_is_read_as_it_was_written() {
-        let patched = features("2.1.7", "3.19.1", CONCURRENT_FENCING).unwrap();
+        let patched = features("2.1.7", "3.19.1", RED_HAT).unwrap();
         for written in [patched, patched.exact(), features("3.0.9", "3.20.8", SERIAL_FENCING).unwrap(), Release::OLDEST]
         {
             assert_eq!(release(&written.to_string()), written);

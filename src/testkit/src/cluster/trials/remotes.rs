@@ -196,19 +196,19 @@ pub(super) fn stop_remote(cluster: &mut Cluster) -> Result<(), String> {
         crm_resource(cluster, &[&["--resource", REMOTE], &role[..]].concat())?;
         await_status(cluster, &[&format!("Node {REMOTE}: OFFLINE")])?;
     }
-    cluster.run_checked(remote, SHORT_TIMEOUT, &["pkill", "-TERM", "-x", "pacemaker-remot"])?;
+    let stop = format!(
+        "pkill -TERM -x pacemaker-remot; while pgrep -r R,S,D -x pacemaker-remot; do sleep 0.1; done; test ! -e {STATE}"
+    );
+    run_script(cluster, remote, &stop)?;
     cluster.wait_until(TIMEOUT, "the resource on a member", |cluster| locate_resource(cluster, RESOURCE).is_ok())?;
-    await_status(cluster, &[&format!("Node {REMOTE}: OFFLINE")])?;
-    run_script(
-        cluster,
-        remote,
-        &format!("while pgrep -r R,S -x pacemaker-remot; do sleep 0.1; done; test ! -e {STATE}"),
-    )?;
     thread::sleep(MONITORED);
+    // the cluster tries to connect again, and fences the node once that has failed on all members
+    start_remote(cluster)?;
+    remove_resources(cluster, &[RESOURCE, REMOTE, "far-power"], "")?;
     if cluster.power.power_cuts().len() > cuts {
         return Err("the remote node was fenced although it had stopped".to_owned());
     }
-    remove_resources(cluster, &[REMOTE, RESOURCE, "far-power"], "")
+    run_script(cluster, remote, &stop)
 }
 
 /// Adds a guest node with a resource, moves it to each member and removes it. The resource must run after each move and

@@ -4,6 +4,7 @@
 for link in $(find tree -path '*/sbin/*' -type l); do ln -f $(realpath $link) $link; done
 [ $# = 0 ] || dpkg-shlibdeps --ignore-missing-info -Tsubstvars "$@"
 gzip -9n $(find tree -path '*/man/man?/*') tree/usr/share/doc/*/changelog
+touch substvars
 dpkg-gencontrol -fdebian/files -Tsubstvars -Ptree
 cd tree
 find . -type d -exec chmod 00755 {} +

@@ -1,4 +1,4 @@
-//! What pacemaker 3.0 has moved here from libpe_rules and libpe_status: roles, rules, and functions that read the scheduler's
+//! What pacemaker 2.1.8 has moved here from libpe_rules and libpe_status: roles, rules, and functions that read the scheduler's
 //! structures.
 
 mod objects;

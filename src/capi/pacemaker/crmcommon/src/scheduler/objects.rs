@@ -5,9 +5,11 @@
 
 use capi_ffi::pacemaker::{c_text, text};
 use capi_ffi::{call, functions};
-use capi_scheduling::objects::{
-    HAS_QUORUM, IS_MANAGED, NO_QUORUM_STOP, Node, NodeDetails, Resource, Scheduler, name_of,
-};
+use capi_scheduling::objects::{HAS_QUORUM, IS_MANAGED, NO_QUORUM_STOP};
+#[cfg(pacemaker_3)]
+use capi_scheduling::objects::{Node, NodeDetails, Resource, Scheduler, name_of};
+#[cfg(not(pacemaker_3))]
+use capi_scheduling::objects_2::{Details as NodeDetails, Node, Resource, WorkingSet as Scheduler, name_of};
 use capi_scheduling::{find_node, items};
 use glib_sys::{GFALSE, gboolean};
 use std::ffi::{c_char, c_int, c_uint, c_void};

@@ -1,4 +1,4 @@
-//! Roles and rules (crm/common/{roles,rules}.h).
+//! Roles, tasks and rules (crm/common/{roles,actions,rules}.h).
 //!
 //! # Safety
 //! Each pointer is null or as these headers describe it. Tables have strings.
@@ -74,4 +74,19 @@ functions! {
         let holds = unsafe { input.read().evaluate(next_change, |context| context.matches(&rule.document, rule.element)) };
         if holds { 0 } else { RC_UNSATISFIED }
     }
+}
+
+#[cfg(not(pacemaker_3))]
+functions! {
+    /// Returns the name of a task.
+    export fn pcmk_action_text(task: c_uint) -> *const c_char, or null() => { capi_scheduling::names::task_name(task) }
+
+    /// Returns the task with a name, or 0.
+    export fn pcmk_parse_action(name: *const c_char) -> c_uint, or 0 => {
+        // SAFETY: the module's contract
+        capi_scheduling::names::task_number(&unsafe { text(name) }.unwrap_or_default())
+    }
+
+    /// Returns the name of a reaction to a failure.
+    export fn pcmk_on_fail_text(reaction: c_uint) -> *const c_char, or null() => { capi_scheduling::names::reaction_name(reaction) }
 }

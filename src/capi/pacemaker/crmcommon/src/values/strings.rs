@@ -107,7 +107,6 @@ functions! {
     export fn pcmk__add_scores(one: c_int, other: c_int) -> c_int, or 0 => { core_values::add_scores(one, other) }
 }
 
-#[cfg(pacemaker_3)]
 functions! {
     /// Converts an interval to milliseconds, and stores them.
     export fn pcmk_parse_interval_spec(input: *const c_char, result: *mut c_uint) -> c_int, or libc::EINVAL => {

@@ -5,8 +5,9 @@
 
 use capi_ffi::functions;
 use capi_ffi::pacemaker::{log_line_of, text};
+use capi_scheduling::names::{reaction_name, task_name, task_number};
 use capi_scheduling::{insert_text, lasting_text, look_up, role_of};
-use core_status::{Role, Task, find_option};
+use core_status::{Role, find_option};
 use core_types::Level;
 use glib_sys::{GFALSE, GHashTable, gboolean};
 use std::ffi::{c_char, c_uint};
@@ -20,40 +21,6 @@ pub(crate) static mut WAS_PROCESSING_ERROR: gboolean = GFALSE;
 #[unsafe(export_name = "was_processing_warning")]
 pub(crate) static mut WAS_PROCESSING_WARNING: gboolean = GFALSE;
 
-/// The name of an invalid number.
-const UNKNOWN: &str = "<unknown>";
-
-/// `enum action_tasks`, after `no_action`.
-static TASKS: [Task; 13] = [
-    Task::Monitor,
-    Task::Stop,
-    Task::Stopped,
-    Task::Start,
-    Task::Started,
-    Task::Notify,
-    Task::Notified,
-    Task::Promote,
-    Task::Promoted,
-    Task::Demote,
-    Task::Demoted,
-    Task::Shutdown,
-    Task::Fence,
-];
-
-/// `enum action_fail_response`.
-const REACTIONS: [&str; 10] = [
-    "ignore",
-    "recover",
-    "migrate",
-    "block",
-    "stop",
-    "standby",
-    "fence",
-    "restart-container",
-    "reset-remote",
-    "demote",
-];
-
 /// Logs an error of one of this module's functions.
 fn log_error(function: &str, text: &str) {
     log_line_of(Level::Error, function, c"common.c", text);
@@ -61,15 +28,12 @@ fn log_error(function: &str, text: &str) {
 
 functions! {
     /// Returns the name of a task.
-    export fn task2text(task: c_uint) -> *const c_char, or null() => {
-        lasting_text(task.checked_sub(1).map_or("no_action", |index| TASKS.get(index as usize).map_or(UNKNOWN, Task::name)))
-    }
+    export fn task2text(task: c_uint) -> *const c_char, or null() => { task_name(task) }
 
     /// Returns the task with a name, or `no_action`. Ignores case.
     export fn text2task(name: *const c_char) -> c_uint, or 0 => {
         // SAFETY: the module's contract
-        let name = unsafe { text(name) }.unwrap_or_default();
-        TASKS.iter().zip(1..).find(|(task, _)| task.name().eq_ignore_ascii_case(&name)).map_or(0, |(_, number)| number)
+        task_number(&unsafe { text(name) }.unwrap_or_default())
     }
 
     /// Returns the name of a role.
@@ -87,9 +51,7 @@ functions! {
     }
 
     /// Returns the name of a reaction to a failure.
-    export fn fail2text(reaction: c_uint) -> *const c_char, or null() => {
-        lasting_text(REACTIONS.get(reaction as usize).unwrap_or(&UNKNOWN))
-    }
+    export fn fail2text(reaction: c_uint) -> *const c_char, or null() => { reaction_name(reaction) }
 
     /// Returns a cluster option's value in a table, which gets the default in place of a missing or invalid one. Returns null for
     /// an option that the scheduler does not know.

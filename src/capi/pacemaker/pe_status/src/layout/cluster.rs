@@ -1,10 +1,10 @@
 //! Fills and frees what a working set says about the whole cluster: options, tickets, tags, failures and counts.
 
-use super::types::{Tag, Ticket};
 use super::{Source, WorkingSet, new_xml, on_heap};
 use crate::attributes::{free_table, new_table};
 use crate::working_set::free_xml;
 use capi_ffi::pacemaker::{free, malloc_text};
+use capi_scheduling::objects_2::{Tag, Ticket};
 use capi_scheduling::{crm_time_free, current_time, lasting_text, list_of, read_time, string_table};
 use core_status::{Counts, Status};
 use core_values::{DateTime, parse_interval};

@@ -7,13 +7,12 @@ mod methods;
 mod node;
 mod resource;
 mod source;
-mod types;
 
+pub(crate) use capi_scheduling::objects_2::{Details, Node, Resource, Slot, WorkingSet, id_of, name_of};
 pub(crate) use cluster::{clear_inputs, clear_results, empty, time_of};
-pub(crate) use node::{clear_node, id_of, name_of};
+pub(crate) use node::clear_node;
 pub(crate) use resource::{clear_resource, parameter_cache};
 pub(crate) use source::fill;
-pub(crate) use types::{Details, Node, Resource, Slot, WorkingSet};
 
 use capi_scheduling::string_table;
 use core_xml::Document;

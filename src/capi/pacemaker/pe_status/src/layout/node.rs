@@ -1,32 +1,14 @@
 //! Fills and frees nodes.
 
-use super::{Details, Node, Source, on_heap, utilization_table};
+use super::{Details, Node, Source, id_of, on_heap, utilization_table};
 use crate::attributes::{free_table, new_table};
 use crate::snapshot::Snapshot;
 use capi_ffi::pacemaker::{free, malloc_text, table};
 use capi_scheduling::string_table;
 use core_status::{Entry, Intent, NodeIndex, NodeKind, Standby};
 use glib_sys::{GHashTable, g_list_free};
-use std::ffi::{c_char, c_int};
+use std::ffi::c_int;
 use std::ptr::null_mut;
-
-/// Returns a node's id.
-///
-/// # Safety
-/// The node's details live.
-pub(crate) unsafe fn id_of(node: &Node) -> *const c_char {
-    // SAFETY: the caller's contract
-    unsafe { (*node.details).id }
-}
-
-/// Returns a node's name, or null.
-///
-/// # Safety
-/// The node's details live.
-pub(crate) unsafe fn name_of(node: &Node) -> *const c_char {
-    // SAFETY: the caller's contract
-    unsafe { (*node.details).uname }
-}
 
 /// Returns a node with a score.
 fn scored(snapshot: &Snapshot, id: NodeIndex, entry: Entry, is_fixed: bool) -> Node {

@@ -1,6 +1,5 @@
 //! Logs trees, tracked changes and patchsets, in the name of the caller's function.
 
-#[cfg(pacemaker_3)]
 mod newer;
 #[cfg(not(pacemaker_3))]
 mod older;

@@ -1,4 +1,4 @@
-//! The one function of pacemaker 3.0.
+//! The functions since pacemaker 2.1.6.
 
 use super::copy_of;
 use crate::xml::{Text, escapes};
@@ -6,19 +6,30 @@ use capi_ffi::pacemaker::{Logger, functions};
 use core_xml::Outline;
 use sys_xml::live::Node;
 
+fn log_tree(logger: &Logger, text: Text, node: Option<Node>) {
+    let prefix = text.decoded().filter(|text| !text.is_empty()).map(|text| format!("{text} ")).unwrap_or_default();
+    let Some(node) = node else { return logger.write(&format!("{prefix}No data to dump as XML")) };
+    let outline = Outline { level: Some(1), escapes: escapes(), ..Outline::new("") };
+    for line in copy_of(node).iter().flat_map(|(document, top)| outline.tree(document, *top)) {
+        let (line, is_comment) = (&line[1..], line.trim_start().starts_with("<!--"));
+        logger.write(&format!("{}{line}", if is_comment { "" } else { &prefix }));
+    }
+}
+
 functions! {
     /// Logs a tree with a text before each tag.
     export fn pcmk_log_xml_as(
         file: Text, function: Text, line: u32, tags: u32, level: u8, text: Text, node: Option<Node>
     ) -> (), or () => {
         let Some(logger) = Logger::at(level.into(), function.get().unwrap_or_default()) else { return };
-        let logger = logger.called_from(file.get(), line, tags);
-        let prefix = text.decoded().filter(|text| !text.is_empty()).map(|text| format!("{text} ")).unwrap_or_default();
-        let Some(node) = node else { return logger.write(&format!("{prefix}No data to dump as XML")) };
-        let outline = Outline { level: Some(1), escapes: escapes(), ..Outline::new("") };
-        for line in copy_of(node).iter().flat_map(|(document, top)| outline.tree(document, *top)) {
-            let (line, is_comment) = (&line[1..], line.trim_start().starts_with("<!--"));
-            logger.write(&format!("{}{line}", if is_comment { "" } else { &prefix }));
+        log_tree(&logger.called_from(file.get(), line, tags), text, node);
+    }
+
+    /// Does the same in its own name.
+    #[cfg(not(pacemaker_3))]
+    export fn pcmk_log_xml_impl(level: u8, text: Text, node: Option<Node>) -> (), or () => {
+        if let Some(logger) = Logger::at(level.into(), c"pcmk_log_xml_impl") {
+            log_tree(&logger, text, node);
         }
     }
 }

@@ -117,7 +117,6 @@ functions! {
     }
 
     /// Does the same, and returns a standard code.
-    #[cfg(pacemaker_3)]
     export fn pcmk_update_configured_schema(cib: Option<&mut Option<Node>>) -> c_int, or libc::EINVAL => {
         const CIB_CORRUPT: c_int = -1007;
         let Some(cib) = cib else { return libc::EINVAL };

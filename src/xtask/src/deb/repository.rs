@@ -1,0 +1,59 @@
+//! The folders from which apt installs Systole by name: one for each Debian release.
+
+use super::{
+    Build, Recipe,
+    contents::{self, CREDIT, Package, Part},
+    run_script,
+};
+use crate::{
+    Result,
+    generation::{Generation, OLDER},
+    layout,
+};
+use std::{
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+/// Links the packages `$@` into the folder `$0`, and writes its index.
+const INDEX: &str = include_str!("scripts/index.sh");
+
+/// Returns the folder below `folder` that has the repository for a release.
+pub(super) fn path(folder: &Path, generation: &Generation) -> PathBuf {
+    folder.join("apt").join(generation.folder())
+}
+
+/// Returns whether a package can be installed on a Debian release.
+fn fits(package: &Package, generation: &Generation) -> bool {
+    *generation == OLDER || !matches!(package.part, Part::Libraries(list) if list == layout::pacemaker_libraries())
+}
+
+/// Returns the package `systole`, which has no programs of its own.
+fn recipe(parts: &[Package]) -> Recipe {
+    let parts: Vec<String> = parts.iter().map(|part| format!("{} (= ${{binary:Version}})", part.name)).collect();
+    let control = format!(
+        "Package: systole\nArchitecture: any\nSection: metapackages\nDepends: pacemaker | pacemaker-remote, {}\n\
+         Description: corosync and pacemaker in Rust (metapackage)\n It installs all daemons, tools and libraries that lie over Debian's.\n\
+         {CREDIT}",
+        parts.join(", ")
+    );
+    Recipe { control, items: Vec::new(), products: Vec::new() }
+}
+
+/// Writes a release's repository below `folder`, with those of the `packed` files that are for it.
+pub(super) fn write(folder: &Path, generation: &Generation, packed: &[PathBuf], level: u8) -> Result<PathBuf> {
+    let repository = path(folder, generation);
+    let (parts, others): (Vec<_>, Vec<_>) =
+        contents::packages().into_iter().partition(|package| fits(package, generation));
+    Build::new(&repository, level)?.pack("systole", |_| Ok(recipe(&parts)))?;
+    let is_for_others = |file: &&PathBuf| {
+        let name = file.file_name().unwrap_or_default().to_string_lossy();
+        others.iter().any(|package| name.split('_').next() == Some(&package.name))
+            || Generation::built()
+                .iter()
+                .any(|other| other != generation && file.starts_with(folder.join(other.folder())))
+    };
+    let arguments: Vec<PathBuf> =
+        [&repository].into_iter().chain(packed.iter().filter(|file| !is_for_others(file))).cloned().collect();
+    run_script(Command::new("sh"), INDEX, &arguments).map(|_| repository)
+}
