@@ -419,7 +419,7 @@ fn check_replacements(cluster: &mut Cluster) -> Result<(), String> {
     for (host, new, old) in cluster.replacements() {
         let path = new.to_string_lossy().into_owned();
         let compare = "cmp \"$0\" /proc/$(pidof \"$1\")/exe";
-        cluster.run_checked(host, SHORT_TIMEOUT, &["sh", "-c", compare, &path, old])?;
+        cluster.run_checked(host, SHORT_TIMEOUT, &["sh", "-c", compare, &path, &cluster.locate(host, old)])?;
     }
     Ok(())
 }
