@@ -121,6 +121,17 @@ fn a_start_on_the_target_of_a_former_migration_counts_although_its_clock_is_behi
     assert_eq!(actions_with("symmetric-cluster", &format!("<primitive {WEB}/>"), &[source, target]), "");
 }
 
+#[test]
+fn a_stop_on_the_source_of_a_failed_migration_counts_although_the_clock_of_the_target_is_ahead() {
+    let nodes = format!("{ONCE} migrate_source='n1' migrate_target='n2'");
+    let stop = entry("last_0", "stop", 9, 0, NOW - 50, ONCE).replace("-000000000000", "-000000000001");
+    let target = entry("migrate_from_0", "migrate_from", 5, 1, NOW + 3600, &nodes)
+        + &entry("last_0", "stop", 6, 0, NOW + 3601, ONCE);
+    let states = [state_with("id='1' uname='n1'", WEB, &stop), state_with("id='2' uname='n2'", WEB, &target)];
+    let actions = actions_with("symmetric-cluster", &format!("<primitive {WEB}/>"), &states);
+    assert!(actions.starts_with("Start") && actions.lines().count() == 1, "{actions}");
+}
+
 /// The reference's DC can stop the source first, and be lost before it has stopped the target.
 #[test]
 fn a_stop_on_the_target_of_a_failed_migration_is_repeated_with_the_source_unless_it_is_known_to_be_newer() {

@@ -138,7 +138,11 @@ impl<'a> Migration<'a> {
         let is_ours = |entry: &HistoryEntry| self.attribute(entry, "migrate_target") == Some(self.target.name);
         let departure =
             self.only(&self.source, &Task::MigrateTo, is_ours).filter(|entry| has_ended_with(entry, ocf::OK));
-        let source = self.source.node.filter(|_| self.may_be_active(&self.source, departure));
+        // nothing migrates from where it is stopped. A stop that is the source's last action is newer, whatever the two clocks say
+        let stop = self.only(&self.source, &Task::Stop, |stop| has_ended_with(stop, ocf::OK));
+        let is_stopped = stop.is_some_and(|stop| !self.has_later_action(&self.source, stop, true))
+            && self.status.has(Change::InterruptedMigrationsEndCleanly);
+        let source = self.source.node.filter(|_| !is_stopped && self.may_be_active(&self.source, departure));
         source.map_or(Aftermath::ActiveHere, |on| Aftermath::AlsoActive { on, has_failed: true })
     }
 
