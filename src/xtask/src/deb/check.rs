@@ -1,10 +1,10 @@
 //! Tests the packages: each build gives the same bytes, lintian reports nothing, and on a virtual host they replace Debian's
 //! files, work, and give them back.
 
-use super::{QUICK, pack_overlays, pack_standalone, run_script};
+use super::{QUICK, pack_overlays, pack_standalone, repository, run_script};
 use crate::{
-    Result, families,
-    generation::NEWER,
+    Result, debian_13, families,
+    generation::{Generation, NEWER},
     layout::{self, LIBRARY_FOLDER, Layout},
     pages::ProgramPage,
     run,
@@ -100,6 +100,15 @@ pub(crate) fn check(tally: &mut Tally, stage: &Stage) {
     let newer = [folder.join("first").join(NEWER.folder())];
     let is_complete = run_script(Command::new("sh"), STANDALONE_IS_COMPLETE, &newer).map(drop);
     tally.record("standalone packages have what their scripts and DLM need", is_complete);
+    for generation in Generation::built() {
+        let written =
+            repository::write(&folder.join("first"), generation, &[&packages[..], &standalone].concat(), QUICK);
+        let name = format!("apt finds `systole` and all that it needs on Debian {}", generation.debian.0);
+        match testkit::needs::missing_for_namespaces() {
+            Some(reason) => tally.skip(&format!("{name}: {reason}")),
+            None => tally.record(&name, written.and_then(|repository| check_repository(repository, generation))),
+        }
+    }
     let mut lintian = Command::new("lintian");
     lintian.args(["--allow-root", "--fail-on", "error,warning", "--tag-display-limit", "0"]).args(&packages);
     // this system's lintian judges the packages for its own release
@@ -112,6 +121,14 @@ pub(crate) fn check(tally: &mut Tally, stage: &Stage) {
         tally.record("packages have the same bytes in each build", same);
         tally.record("lintian", clean);
     });
+}
+
+/// Lets the apt of a Debian release plan the installation from a repository.
+fn check_repository(repository: PathBuf, generation: &Generation) -> Result<()> {
+    let system = (generation != Generation::of_system()).then(debian_13::system).transpose()?;
+    let host =
+        Host::boot("repository", system.as_ref(), &["/dev/shm", "/run"], None).map_err(|error| error.to_string())?;
+    run_on(&host, include_str!("scripts/check-repository.sh"), &[repository]).map(drop)
 }
 
 /// Packs the staged files again. The packages must have the same bytes.
