@@ -10,6 +10,18 @@ use testkit::{
 
 const LIBRARIES: [&str; 4] = ["crmcommon", "crmcluster", "pe_rules", "pe_status"];
 
+/// The tests of 3.0.0 that fail for the reasons in `docs/reference/library-differences.md`: null fails no assertion, and no year is
+/// above 9999. The last one fills a private structure.
+const DIFFERENT: [&str; 7] = [
+    "crm_meta_name: 1 - empty_params",
+    "crm_time_add_days: 1 - invalid_argument",
+    "crm_time_add_days: 6 - year_out_of_range",
+    "crm_time_add_seconds: 1 - invalid_argument",
+    "crm_time_add_years: 1 - invalid_argument",
+    "crm_time_add_years: 4 - out_of_range",
+    "pe_find_node_any: 2 - non_null_list",
+];
+
 #[test]
 fn the_unit_tests_of_pacemaker_pass() {
     for generation in Generation::all() {
@@ -39,6 +51,7 @@ fn the_unit_tests_of_pacemaker_pass() {
             passed.len()
         );
         assert!(expected.len() > 80, "too few tests ran: {expected:?}");
-        assert_eq!(expected.difference(&passed).collect::<Vec<_>>(), [""; 0], "{}", generation.version);
+        let different = if generation.is_3() { &DIFFERENT[..] } else { &[] };
+        assert_eq!(expected.difference(&passed).collect::<Vec<_>>(), different, "{}", generation.version);
     }
 }

@@ -88,7 +88,8 @@ fn all_functions_answer_as_those_of_the_reference() {
 #[test]
 fn programs_for_later_releases_of_2_1_find_their_functions() {
     for generation in Generation::all().into_iter().filter(|generation| !generation.is_3()) {
-        let words = compile(&generation, "later.c").words(true);
+        let program = compile(&generation, "later.c");
+        let words = program.words(true);
         let output = std::process::Command::new(&words[0]).args(&words[1..]).arg(CLUSTER).output().expect("it runs");
         assert_eq!(String::from_utf8_lossy(&output.stdout), include_str!("programs/later.txt"));
     }

@@ -22,6 +22,6 @@ in_zsh() {
 }
 
 for shell in bash fish zsh; do
-  in_$shell corosync-keygen --authk | grep -e --authkey-file
+  in_$shell corosync-keygen --key- | grep -e --key-file
   in_$shell crm_resource --resource web | grep website
 done

@@ -63,7 +63,7 @@ struct Parts {
 /// use core_controller::{Action, Controller, Now, Settings, State};
 /// use core_peers::Host;
 ///
-/// let nodes = [Host { node: 1, name: "n1".to_owned() }];
+/// let nodes = [Host { node: 1, name: "n1".into() }];
 /// let settings = Settings { nodes: nodes.to_vec(), ..Settings::default() };
 /// let mut now = Now::default();
 /// let mut controller = Controller::new(nodes[0].clone(), settings, now);

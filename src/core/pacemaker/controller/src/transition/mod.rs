@@ -64,7 +64,8 @@ pub(crate) struct Run {
 /// What an action ends. On a busy node, the actions that are ready start in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Urgency {
-    /// A service has been down since before the transition, such as that of a lost node.
+    /// A service has been down since before the transition, such as that of a lost node. Or it may be: only the monitor of a
+    /// connection notices that its remote node is gone.
     Outage,
     /// The transition has stopped a service, to move or restart it.
     Interruption,
@@ -301,6 +302,9 @@ impl Run {
             _ if action.kind != ActionKind::Resource => Urgency::Outage,
             Some(Task::Start) if restarts.contains(&action.id) => Urgency::Interruption,
             Some(Task::Start | Task::Promote | Task::MigrateFrom) => Urgency::Outage,
+            Some(Task::Monitor) if !probes.contains(&action.id) && is_of_connection(document, action) => {
+                Urgency::Outage
+            }
             _ => Urgency::None,
         };
         let next = [Urgency::Outage, Urgency::Interruption, Urgency::None].into_iter().find_map(|wanted| {
@@ -414,6 +418,11 @@ fn restarts_in(document: &Document, transition: &Transition) -> BTreeSet<i64> {
 
 fn is_migration(document: &Document, action: &Action) -> bool {
     matches!(task_of(document, action.element), Some(Task::MigrateTo | Task::MigrateFrom))
+}
+
+fn is_of_connection(document: &Document, action: &Action) -> bool {
+    let value = |name| document.attribute(document.child(action.element, Some("primitive"))?, name);
+    core_peers::is_connection(value("provider"), value("type"))
 }
 
 /// Returns whether an action would unfence a cluster node that has not joined. A node that was fenced from its disks is still in
