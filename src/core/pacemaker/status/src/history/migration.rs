@@ -116,10 +116,9 @@ impl<'a> Migration<'a> {
     pub(super) fn after_failure_on_source(&self) -> Aftermath {
         let arrival = self.arrival().filter(|arrival| has_ended_with(arrival, ocf::OK));
         if self.may_be_active(&self.target, arrival) {
-            let stop = self.only(&self.target, &Task::Stop, |stop| has_ended_with(stop, ocf::OK));
             let is_recovered = self.has_later_action(&self.source, self.entry, true)
                 && self.status.has(Change::InterruptedMigrationsEndCleanly);
-            let is_doubtful = stop.is_some_and(|stop| self.follows(stop, self.entry).is_none());
+            let is_doubtful = self.stop(&self.target).is_some_and(|stop| self.follows(stop, self.entry).is_none());
             match self.target.node {
                 Some(on) if !is_recovered => Aftermath::AlsoActive { on, has_failed: false },
                 Some(on) if !is_doubtful || self.source.node.is_some() => Aftermath::LeftBehind { on, is_doubtful },
@@ -139,8 +138,7 @@ impl<'a> Migration<'a> {
         let departure =
             self.only(&self.source, &Task::MigrateTo, is_ours).filter(|entry| has_ended_with(entry, ocf::OK));
         // nothing migrates from where it is stopped. A stop that is the source's last action is newer, whatever the two clocks say
-        let stop = self.only(&self.source, &Task::Stop, |stop| has_ended_with(stop, ocf::OK));
-        let is_stopped = stop.is_some_and(|stop| !self.has_later_action(&self.source, stop, true))
+        let is_stopped = self.stop(&self.source).is_some_and(|stop| !self.has_later_action(&self.source, stop, true))
             && self.status.has(Change::InterruptedMigrationsEndCleanly);
         let source = self.source.node.filter(|_| !is_stopped && self.may_be_active(&self.source, departure));
         source.map_or(Aftermath::ActiveHere, |on| Aftermath::AlsoActive { on, has_failed: true })
@@ -152,6 +150,11 @@ impl<'a> Migration<'a> {
         self.only(&self.target, &Task::MigrateFrom, is_ours).filter(|arrival| {
             !self.has_later_action(&self.target, arrival, true) || self.follows(arrival, self.entry) != Some(false)
         })
+    }
+
+    /// Returns the successful stop on a node.
+    fn stop<'s>(&self, side: &'s Side<'_>) -> Option<&'s HistoryEntry> {
+        self.only(side, &Task::Stop, |stop| has_ended_with(stop, ocf::OK))
     }
 
     /// Returns the matching operation with a task. Returns `None` if there are several, as the reference does.
@@ -211,13 +214,13 @@ impl<'a> Migration<'a> {
             return Some(order.is_gt() || (order.is_eq() && !matches!(entry.task, Task::Monitor | Task::MigrateTo)));
         }
         let here = if step.task == Task::MigrateTo { &self.source } else { &self.target };
-        if !self.has_later_action(here, step, true) {
-            // nothing has been done about the migration on its own node, so it may still be under way
-            return Some(false);
-        }
         let mut since =
             here.operations.iter().filter(|action| action.interval == 0 && self.is_later(action, step, true));
-        since.any(|action| key(action).and_then(order).is_some_and(Ordering::is_ge)).then_some(true)
+        if since.any(|action| key(action).and_then(order).is_some_and(Ordering::is_ge)) {
+            return Some(true);
+        }
+        // if nothing has been done about the migration on its own node, it may still be under way
+        (!self.has_later_action(here, step, true)).then_some(false)
     }
 
     fn attribute(&self, entry: &HistoryEntry, name: &str) -> Option<&'a str> {
