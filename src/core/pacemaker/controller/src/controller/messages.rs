@@ -140,7 +140,11 @@ impl Controller {
             task::NOOP => self.step(|parts, context| {
                 handle_noop(sender, message, context);
                 handle_deletion_notice(sender, message, context);
-                parts.in_flight.handle_reports(sender, Report::read_all(message), context);
+                let reports = Report::read_all(message);
+                for report in &reports {
+                    parts.remotes.handle_report(sender, &report.node, &mut parts.executor, context);
+                }
+                parts.in_flight.handle_reports(sender, reports, context);
             }),
             task::THROTTLE => self.parts.jobs.handle_throttle(sender, Throttle::read(message)),
             task::CLEAR_FAILURES => self.step(|parts, context| clear_failures(message, &mut parts.executor, context)),

@@ -319,6 +319,13 @@ impl Remotes {
         }
     }
 
+    /// Handles a controller's report about a node. It shows a takeover also if the old connection is dead, as after a reboot.
+    pub(crate) fn handle_report(&mut self, sender: &str, node: &str, executor: &mut Executor, context: &mut Context) {
+        if self.awaits_takeover(node) && !context.is_local_node(sender) {
+            self.handle_takeover(node, executor, context);
+        }
+    }
+
     /// Returns whether another controller is to take a connection over, or has done so.
     pub(super) fn is_moving(&self, node: &str) -> bool {
         self.connections.get(node).is_some_and(|connection| connection.takeover != Takeover::None)
