@@ -2,7 +2,14 @@
 mkdir "$0"
 cp -r /usr/share/crmsh/tests /run/home
 cd /run/home || exit
-tests/regression.sh -m buildbot
+# two documented differences: a cleanup of a shadow CIB is a dry run, and the fencer describes its parameters in other words
+echo '^Dry run' >> tests/testcases/common.excl
+cat > tests/testcases/ra.filter <<'END'
+#!/bin/sh
+sed -E '/^( |$)/d; s/\): .*/)/'
+END
+# errors stay in their places between other output
+PYTHONUNBUFFERED=1 tests/regression.sh -m buildbot
 for difference in crmtestout/*.diff; do
   # without the names of temporary files, and the heads of the hunks
   sed -E '/^(---|\+\+\+|@@)/d; s|/tmp/[^ ]*|FILE|g' "$difference" > "$0/${difference##*/}"
