@@ -34,9 +34,8 @@ pub mod header {
     pub const SEMAPHORE: usize = 8208;
     /// The server's flow control for requests, `i32`. 0 permits requests (`user_data`).
     pub const FLOW_CONTROL: usize = 8240;
-    /// The size that libqb creates and maps.
-    pub const LIBQB_SIZE: usize = 8252;
-    /// Used by Systole only: not 0 while the server sleeps and needs a byte on the socket to wake up, `u32`.
+    /// Used by Systole only, behind the 8252 bytes that libqb maps: not 0 while the server sleeps and needs a byte on the socket
+    /// to wake up, `u32`.
     pub const ASLEEP: usize = 8256;
     /// Used by Systole only: not 0 while more events wait for room in the ring buffer, `u32`.
     pub const MORE: usize = 8260;

@@ -76,17 +76,16 @@ impl Engine {
         let Some(service) = &self.services[id as usize] else { return Verdict::Refuse(CsError::NotExist) };
         let kind = usize::try_from(request).ok().and_then(|request| service.requests().get(request));
         let Some(&flow_control) = kind else { return Verdict::Refuse(CsError::InvalidParam) };
-        let reserved = self.state.totem.reserve(size + MULTICAST_MARGIN);
-        match (&reserved, flow_control) {
-            (Ok(frames), _) => self.state.totem.release(*frames),
+        let space = self.state.totem.check_room(size + MULTICAST_MARGIN);
+        match (&space, flow_control) {
             (Err(Refused::TooBig), FlowControl::Deferrable) => return Verdict::Drop(CsError::InvalidParam),
             (Err(Refused::TooBig), _) => return Verdict::Refuse(CsError::InvalidParam),
-            (Err(Refused::TryAgain), _) => {}
+            (Ok(()) | Err(Refused::TryAgain), _) => {}
         }
         if !self.state.quorate && !service.serves_inquorate() {
             return Verdict::Refuse(CsError::TryAgain);
         }
-        let room = !self.state.syncing && reserved.is_ok();
+        let room = !self.state.syncing && space.is_ok();
         match flow_control {
             FlowControl::NotRequired => Verdict::Handle,
             FlowControl::Required if room => Verdict::Handle,

@@ -66,11 +66,6 @@ fn is_valid_key_byte(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || b"._-/:".contains(&byte)
 }
 
-/// Converts a name to a valid part of a key. Replaces each invalid byte with `_` (`icmap_convert_name_to_valid_name`).
-pub fn to_valid_key(name: &str) -> String {
-    name.bytes().map(|byte| if is_valid_key_byte(byte) { byte as char } else { '_' }).collect()
-}
-
 impl Map {
     /// Returns an empty map.
     pub fn new() -> Self {
@@ -277,7 +272,6 @@ mod tests {
     fn names_are_checked_as_in_the_reference() {
         assert!(valid_key("a.b") && valid_key("runtime.members.1.ip") && valid_key("A-/:_9"));
         assert!(!valid_key("ab") && !valid_key("a b") && !valid_key(&"k".repeat(256)));
-        assert_eq!(to_valid_key("lo0 @x"), "lo0__x");
     }
 
     #[test]

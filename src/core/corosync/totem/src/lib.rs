@@ -32,4 +32,4 @@ pub use pg::Group;
 pub use srp::{Backoff, RESTART_SEQ_GAP, State};
 pub use stats::{PgStats, SrpStats};
 pub use timers::Timer;
-pub use totem::{QueueLevel, Refused, Totem};
+pub use totem::{Refused, Totem};

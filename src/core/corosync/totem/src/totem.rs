@@ -10,19 +10,6 @@ use std::collections::VecDeque;
 
 pub use crate::pg::Refused;
 
-/// How full the queue of outgoing messages is (`totem_q_level`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum QueueLevel {
-    /// Less than 30 %.
-    Low,
-    /// Around 45 %.
-    Good,
-    /// Around 65 %.
-    High,
-    /// 75 % or more.
-    Critical,
-}
-
 /// The state of totem on one node.
 ///
 /// The calls, in order:
@@ -62,20 +49,12 @@ pub struct Totem {
     srp: Srp,
     assembler: Assembler,
     ready: VecDeque<Delivery>,
-    level: QueueLevel,
-    reserved: usize,
 }
 
 impl Totem {
     /// Returns a node that is not in a ring yet.
     pub fn new(config: Config, now: Nanos) -> Self {
-        Totem {
-            srp: Srp::new(config, now),
-            assembler: Assembler::new(),
-            ready: VecDeque::new(),
-            level: QueueLevel::Good,
-            reserved: 1,
-        }
+        Totem { srp: Srp::new(config, now), assembler: Assembler::new(), ready: VecDeque::new() }
     }
 
     /// Starts to form a ring. The network interfaces must be up.
@@ -146,38 +125,12 @@ impl Totem {
         self.srp.sender.has_room_for(bytes + GROUP_NAME)
     }
 
-    /// Reserves room for a message of this many bytes. Returns the number of frames, for [`release`](Self::release).
-    /// Reservations only affect [`queue_level`](Self::queue_level), as in the reference.
-    pub fn reserve(&mut self, bytes: usize) -> Result<usize, Refused> {
-        let bytes = bytes + GROUP_NAME;
-        if bytes >= self.size_limit() {
+    /// Checks that a message of this many bytes could be sent now.
+    pub fn check_room(&self, bytes: usize) -> Result<(), Refused> {
+        if bytes + GROUP_NAME >= self.size_limit() {
             return Err(Refused::TooBig);
         }
-        if !self.srp.sender.has_room_for(bytes) {
-            return Err(Refused::TryAgain);
-        }
-        let frames = self.srp.sender.frames_needed(bytes);
-        self.reserved += frames;
-        Ok(frames)
-    }
-
-    /// Cancels a reservation of this many frames. One frame always stays reserved.
-    pub fn release(&mut self, frames: usize) {
-        self.reserved = self.reserved.saturating_sub(frames).max(1);
-    }
-
-    /// Returns how full the outgoing queue is. Between the ranges of two levels, the last level stays.
-    pub fn queue_level(&mut self) -> QueueLevel {
-        let free = self.srp.sender.free_frames().saturating_sub(self.reserved);
-        let used = 100 - free * 100 / self.srp.sender.queue_max();
-        self.level = match used {
-            75.. => QueueLevel::Critical,
-            ..30 => QueueLevel::Low,
-            41..50 => QueueLevel::Good,
-            61..70 => QueueLevel::High,
-            _ => self.level,
-        };
-        self.level
+        if self.has_room_for(bytes) { Ok(()) } else { Err(Refused::TryAgain) }
     }
 
     /// Requests one [`Action::TokenSent`] after the token is passed on. During the delivery of messages, the current visit
@@ -297,7 +250,8 @@ impl Totem {
 
     /// Returns the packing layer's counters.
     pub fn pg_stats(&self) -> PgStats {
-        PgStats { msg_queue_avail: self.srp.sender.free_frames() as u32, msg_reserved: self.reserved as u32 }
+        // between requests, the reference always has one frame reserved
+        PgStats { msg_queue_avail: self.srp.sender.free_frames() as u32, msg_reserved: 1 }
     }
 
     /// Resets the ring protocol's counters.

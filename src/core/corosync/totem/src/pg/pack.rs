@@ -109,7 +109,7 @@ impl Sender {
     }
 
     /// Returns an estimate of the frames that this many bytes need.
-    pub(crate) fn frames_needed(&self, bytes: usize) -> usize {
+    fn frames_needed(&self, bytes: usize) -> usize {
         bytes / self.bytes_per_frame() + 1
     }
 
