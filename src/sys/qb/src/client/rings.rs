@@ -6,7 +6,7 @@ use crate::ring::{ReadError, Ring};
 use nix::errno::Errno;
 use nix::poll::PollFlags;
 use std::path::Path;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{Ordering, fence};
 use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
@@ -97,6 +97,8 @@ impl Rings {
             }
             Err(errno) => return Err(errno),
         }
+        // the server sets its flag and then looks for requests, so one side sees what the other has written
+        fence(Ordering::SeqCst);
         if self.server_is_systole && calls.request.asleep_flag().swap(0, Ordering::SeqCst) == 0 {
             return Ok(());
         }
