@@ -3,12 +3,13 @@
 use crate::{ffi, library::gnutls};
 use std::ffi::{CString, c_uint};
 use std::ptr::{null, null_mut};
+use std::sync::LazyLock;
 
 /// Returns GnuTLS's priorities for ciphers: those of the environment, else the system's policy if it has one, as Red Hat's systems do.
 #[must_use]
 pub fn priorities() -> String {
-    let default = || if key_exchanges("@SYSTEM").is_some() { "@SYSTEM" } else { "NORMAL" }.to_owned();
-    std::env::var("PCMK_tls_priorities").unwrap_or_else(|_| default())
+    static DEFAULT: LazyLock<&str> = LazyLock::new(|| key_exchanges("@SYSTEM").map_or("NORMAL", |_| "@SYSTEM"));
+    std::env::var("PCMK_tls_priorities").unwrap_or_else(|_| (*DEFAULT).to_owned())
 }
 
 /// Returns whether anonymous Diffie-Hellman over finite fields is allowed. Pacemaker's clients and CIB managers have no other key

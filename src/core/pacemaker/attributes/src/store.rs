@@ -8,6 +8,7 @@ use crate::{
     cib::{self, Pair},
     outbox::{Need, Request, Slot},
 };
+use core_messages::attributes::UNFENCED_ATTRIBUTE;
 use core_messages::{
     attributes::{FEATURE_SET_ATTRIBUTE, SHUTDOWN_ATTRIBUTE},
     cib::{CibError, may_have_lost_states},
@@ -15,9 +16,6 @@ use core_messages::{
 use core_types::{Change, Level, Now};
 use core_xml::Document;
 use std::collections::{BTreeMap, BTreeSet};
-
-/// Attribute with the time at which a node was unfenced.
-const UNFENCED_ATTRIBUTE: &str = "#node-unfenced";
 
 /// Size of a change of the CIB from which on no further attribute is added, in bytes.
 const BATCH_SIZE: usize = 64 << 10;

@@ -82,7 +82,7 @@ impl Cib {
         for section in ["crm_config", "nodes", "resources", "constraints"] {
             document.append_element(configuration, section);
         }
-        if let Some(stickiness) = release.first_stickiness() {
+        if let Some(stickiness) = release.stickiness_of_new_cib() {
             let defaults = document.append_element(configuration, "rsc_defaults");
             let set = document.append_element(defaults, "meta_attributes");
             document.set_attribute(set, "id", "build-resource-defaults");

@@ -13,8 +13,6 @@ use std::{collections::BTreeMap, time::Duration};
 
 /// The value that adds 1 to an attribute.
 pub(crate) const INCREMENT: &str = "value++";
-/// Name of the attribute with the time at which a node was unfenced.
-pub(crate) const UNFENCED: &str = "#node-unfenced";
 /// Maximum time for which the DC waits until an attribute is in the CIB.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 

@@ -23,6 +23,8 @@ pub const PROTOCOL_ATTRIBUTE: &str = "#attrd-protocol";
 pub const FEATURE_SET_ATTRIBUTE: &str = "#feature-set";
 /// Attribute that makes the scheduler stop a node. Its value is the time of the request.
 pub const SHUTDOWN_ATTRIBUTE: &str = "shutdown";
+/// Attribute with the time at which a node was unfenced.
+pub const UNFENCED_ATTRIBUTE: &str = "#node-unfenced";
 
 /// Returns whether the controller or the scheduler gives an attribute a meaning.
 #[must_use]

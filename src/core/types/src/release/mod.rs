@@ -219,7 +219,7 @@ impl Release {
 
     /// Returns the `resource-stickiness` that a new CIB gets, if any. The feature does not tell the value; Red Hat's is 1.
     #[must_use]
-    pub fn first_stickiness(self) -> Option<&'static str> {
+    pub fn stickiness_of_new_cib(self) -> Option<&'static str> {
         self.choices.stickiness.then_some("1")
     }
 }
@@ -289,7 +289,7 @@ mod tests {
         assert_eq!(patched.feature_set().to_string(), "3.19.1");
         assert!(patched.fences_concurrently() && !release("2.1.7").fences_concurrently());
         assert!(patched.waits_for_sbd() && !release("2.1.7").waits_for_sbd());
-        assert_eq!([patched, release("2.1.7")].map(Release::first_stickiness), [Some("1"), None]);
+        assert_eq!([patched, release("2.1.7")].map(Release::stickiness_of_new_cib), [Some("1"), None]);
         assert!(!features("3.0.0", "3.20.0", "concurrent-fencing-default-false").unwrap().fences_concurrently());
     }
 

@@ -5,7 +5,6 @@ mod watchdog;
 
 use crate::{
     Action, Alert, Context, Decision, JoinDecision, RemoteDecision, State,
-    attributes::UNFENCED,
     cib::{AS_DC, Call, Fields, STATUS, append_state, modify, query},
     forgotten::{Keep, delete_state},
     leadership::Leadership,
@@ -13,6 +12,7 @@ use crate::{
     remote::{Remotes, record_fenced_remote},
     timers::{FencingTimer, Timer},
 };
+use core_messages::attributes::UNFENCED_ATTRIBUTE;
 use core_messages::{
     cib::CallOptions,
     exit::FATAL,
@@ -150,7 +150,7 @@ impl Fencing {
                 && context.peers.find(&target).is_some_and(|peer| peer.progress() == Progress::Confirmed);
             if is_done && !is_recorded && has_returned {
                 // what runs there has started since, and the node joins again. Its access to the disks may be gone
-                context.set_node_attribute(&target, UNFENCED, None);
+                context.set_node_attribute(&target, UNFENCED_ATTRIBUTE, None);
             } else if is_done && !is_recorded && record_fenced(&target, context) {
                 context.log(Level::Info, FUNCTION, format!("External fencing operation from {client} fenced {target}"));
                 context.abort_transition("External Fencing Operation");

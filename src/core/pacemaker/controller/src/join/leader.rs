@@ -8,7 +8,6 @@ use super::{
 };
 use crate::{
     Context, Decision, JoinDecision, State,
-    attributes::UNFENCED,
     cib::{AS_DC, Call, Fields, STATUS, modify},
     executor::Executor,
     forgotten::{Keep, arrivals_path, former_history_path},
@@ -21,6 +20,7 @@ use crate::{
     timers::Timer,
     transition::Run,
 };
+use core_messages::attributes::UNFENCED_ATTRIBUTE;
 use core_messages::{
     attributes::FEATURE_SET_ATTRIBUTE,
     cib::{CallOptions, CibError, Command, Operation, changes_status},
@@ -277,7 +277,7 @@ impl DcJoin {
         // the CIB may still have the request of an earlier controller. One that wants to stop asks again after its join
         old.extend((!is_leaving).then(|| attribute(stop::ATTRIBUTE)));
         // a node may reboot so fast that corosync never reports its loss
-        old.extend((is_empty && is_restarted == Some(false)).then(|| attribute(UNFENCED)));
+        old.extend((is_empty && is_restarted == Some(false)).then(|| attribute(UNFENCED_ATTRIBUTE)));
         context.delete_from_cib(format!("the former history of {sender}"), old.join("|"), AS_DC);
         // operations may have ended since this node confirmed its join
         let is_own = context.is_local_node(&sender);

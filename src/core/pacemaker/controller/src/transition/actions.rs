@@ -3,7 +3,6 @@
 use super::{Graph, Next, Run, downed_nodes};
 use crate::{
     Context, Decision, FencingDecision, RemoteDecision,
-    attributes::UNFENCED,
     cib::{AS_DC, IN_MAINTENANCE, STATUS, modify},
     executor::{Agent, status_for},
     message::Message,
@@ -11,6 +10,7 @@ use crate::{
     timers::Timer,
 };
 use core_agents::{ExecStatus, ocf};
+use core_messages::attributes::UNFENCED_ATTRIBUTE;
 use core_messages::{
     cib::CallOptions,
     controller::{TRANSITION_KEY, TransitionKey, part, task},
@@ -251,8 +251,11 @@ impl Run {
         let parameters = self.graph.as_ref().map(|graph| graph.parameters(action)).unwrap_or_default();
         let digests = |kind: &str| parameters.get(&format!("CRM_meta_digests_{kind}")).map(String::as_str);
         let now = context.now.epoch.to_string();
-        let values =
-            [(UNFENCED, Some(now.as_str())), ("#digests-all", digests("all")), ("#digests-secure", digests("secure"))];
+        let values = [
+            (UNFENCED_ATTRIBUTE, Some(now.as_str())),
+            ("#digests-all", digests("all")),
+            ("#digests-secure", digests("secure")),
+        ];
         context.set_node_attributes(host, &values);
     }
 }

@@ -64,8 +64,8 @@ pub(crate) struct Run {
 /// What an action ends. On a busy node, the actions that are ready start in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Urgency {
-    /// A service has been down since before the transition, such as that of a lost node. Or it may be: only the monitor of a
-    /// connection notices that its remote node is gone.
+    /// A service was down before the transition, such as that of a lost node. The monitor of a connection counts, too: nothing else
+    /// notices that its remote node is gone.
     Outage,
     /// The transition has stopped a service, to move or restart it.
     Interruption,
@@ -302,7 +302,7 @@ impl Run {
             _ if action.kind != ActionKind::Resource => Urgency::Outage,
             Some(Task::Start) if restarts.contains(&action.id) => Urgency::Interruption,
             Some(Task::Start | Task::Promote | Task::MigrateFrom) => Urgency::Outage,
-            Some(Task::Monitor) if !probes.contains(&action.id) && is_of_connection(document, action) => {
+            Some(Task::Monitor) if !probes.contains(&action.id) && acts_on_connection(document, action) => {
                 Urgency::Outage
             }
             _ => Urgency::None,
@@ -420,7 +420,7 @@ fn is_migration(document: &Document, action: &Action) -> bool {
     matches!(task_of(document, action.element), Some(Task::MigrateTo | Task::MigrateFrom))
 }
 
-fn is_of_connection(document: &Document, action: &Action) -> bool {
+fn acts_on_connection(document: &Document, action: &Action) -> bool {
     let value = |name| document.attribute(document.child(action.element, Some("primitive"))?, name);
     core_peers::is_connection(value("provider"), value("type"))
 }

@@ -1,6 +1,7 @@
 //! The actions that fence and unfence a node. They are optional until something requires them.
 
 use crate::{ActionId, Draft, OrderFlags};
+use core_messages::attributes::UNFENCED_ATTRIBUTE;
 use core_status::{Digest, Digests, NodeIndex, NodeKind, RscFlags, RscId, Status, Task};
 use std::borrow::Cow;
 
@@ -144,7 +145,8 @@ pub(super) fn order_after_unfencing(
     }
     let unfence = unfencing_of(draft, node);
     draft.link(unfence, action, kinds);
-    if draft.status[node].attribute("#node-unfenced").is_none_or(|time| time == "0") && can_unfence(&draft.status, node)
+    if draft.status[node].attribute(UNFENCED_ATTRIBUTE).is_none_or(|time| time == "0")
+        && can_unfence(&draft.status, node)
     {
         let reason = format!("required by {} {}", draft.status[rsc].id, draft[action].task);
         require_fencing(draft, node, Some(UNFENCE), Some(reason.into()));
