@@ -2,6 +2,7 @@
 //! processes, users, names, addresses, syslog, writes that may block. Nothing is decided here.
 
 mod crash;
+mod links;
 mod lock_file;
 pub mod machine;
 mod names;
@@ -15,6 +16,7 @@ mod syslog;
 mod time;
 
 pub use crash::{abort_on_panic, on_crash};
+pub use links::{LinkedTool, command_line, run_linked};
 pub use lock_file::{LockError, LockFile};
 pub use names::{Family, InterfaceAddress, group_id, interface_addresses, local_addresses, name_of};
 pub use names::{is_listed_in_group, node_name, resolve, user_id, user_ids, user_name};

@@ -1,7 +1,7 @@
 //! Command-line tools of pacemaker. Each one but `crm_simulate` is a link to one executable.
 //!
-//! Only the link's name selects the tool, so that a sudo rule for one tool permits no other. Options, output and exit codes are
-//! those of the reference's `tools/` in the host's release. Options of later releases work in earlier ones where they can.
+//! Options, output and exit codes are those of the reference's `tools/` in the host's release. Options of later releases work
+//! in earlier ones where they can.
 #![forbid(unsafe_code)]
 
 mod agents;
@@ -28,52 +28,33 @@ mod stonith_admin;
 
 use base::{Tool, options_of, run};
 use core_messages::exit;
-use core_types::text::from_vec;
 use crm_attribute::shortcuts;
+use sys_os::{LinkedTool, command_line};
 
-/// A tool of the executable.
-struct Entry {
-    name: &'static str,
-    /// Runs it with a command line, and returns its exit code.
-    run: fn(&[String]) -> u8,
-    options: fn() -> clap::Command,
+const fn linked<T: Tool>() -> LinkedTool<clap::Command> {
+    LinkedTool { name: T::NAME, run: run::<T>, options: options_of::<T> }
 }
 
-impl Entry {
-    const fn of<T: Tool>() -> Entry {
-        Entry { name: T::NAME, run: run::<T>, options: options_of::<T> }
-    }
-
-    /// Returns the tool that a path names.
-    fn at(path: &str) -> Option<&'static Entry> {
-        TOOLS.iter().find(|tool| Some(tool.name) == path.rsplit('/').next())
-    }
-}
-
-static TOOLS: [Entry; 18] = [
-    Entry::of::<attrd_updater::Arguments>(),
-    Entry::of::<cibadmin::Arguments>(),
-    Entry::of::<crm_attribute::Arguments>(),
-    Entry::of::<crm_diff::Arguments>(),
-    Entry::of::<crm_error::Arguments>(),
-    Entry::of::<crm_failcount::Arguments>(),
-    Entry::of::<shortcuts::Master>(),
-    Entry::of::<crm_mon::Arguments>(),
-    Entry::of::<crm_node::Arguments>(),
-    Entry::of::<crm_resource::Arguments>(),
-    Entry::of::<crm_rule::Arguments>(),
-    Entry::of::<crm_shadow::Arguments>(),
-    Entry::of::<shortcuts::Standby>(),
-    Entry::of::<crm_ticket::Arguments>(),
-    Entry::of::<crm_verify::Arguments>(),
-    Entry::of::<crmadmin::Arguments>(),
-    Entry::of::<iso8601::Arguments>(),
-    Entry::of::<stonith_admin::Arguments>(),
+static TOOLS: [LinkedTool<clap::Command>; 18] = [
+    linked::<attrd_updater::Arguments>(),
+    linked::<cibadmin::Arguments>(),
+    linked::<crm_attribute::Arguments>(),
+    linked::<crm_diff::Arguments>(),
+    linked::<crm_error::Arguments>(),
+    linked::<crm_failcount::Arguments>(),
+    linked::<shortcuts::Master>(),
+    linked::<crm_mon::Arguments>(),
+    linked::<crm_node::Arguments>(),
+    linked::<crm_resource::Arguments>(),
+    linked::<crm_rule::Arguments>(),
+    linked::<crm_shadow::Arguments>(),
+    linked::<shortcuts::Standby>(),
+    linked::<crm_ticket::Arguments>(),
+    linked::<crm_verify::Arguments>(),
+    linked::<crmadmin::Arguments>(),
+    linked::<iso8601::Arguments>(),
+    linked::<stonith_admin::Arguments>(),
 ];
-
-fn command_line() -> Vec<String> {
-    std::env::args_os().map(|word| from_vec(word.into_encoded_bytes())).collect()
-}
 
 /// Runs `crm_simulate` with this process's command line, and returns its exit code.
 #[must_use]
@@ -85,15 +66,5 @@ pub fn run_simulator() -> u8 {
 /// Runs the tool that this process is named after, and returns its exit code.
 #[must_use]
 pub fn run_named() -> u8 {
-    let words = command_line();
-    let name = words.first().map_or("", String::as_str);
-    if let Some(tool) = Entry::at(name) {
-        return (tool.run)(&words);
-    }
-    if let Some(tool) = words.iter().find_map(|word| Entry::at(word)) {
-        completion::serve(tool.options);
-    }
-    let tools = TOOLS.each_ref().map(|tool| tool.name).join(", ");
-    sys_os::print_error(format_args!("{name}: call this program through a link with the name of a tool: {tools}\n"));
-    exit::USAGE
+    sys_os::run_linked(&TOOLS, |tool| completion::serve(tool.options)).unwrap_or(exit::USAGE)
 }
