@@ -9,7 +9,9 @@ use nix::sched::{CloneFlags, unshare};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
-use sys_corosync::{Dispatch, cfg::Cfg, cmap::Cmap, cpg::Cpg, quorum, quorum::Quorum, votequorum::Votequorum};
+use sys_corosync::{
+    Dispatch, EventSource, cfg::Cfg, cmap::Cmap, cpg::Cpg, quorum, quorum::Quorum, votequorum::Votequorum,
+};
 use sys_qb::{Accept, Connection, Server, TransportType};
 use zerocopy::IntoBytes;
 
@@ -132,8 +134,8 @@ pub fn cpg(input: &[u8]) {
         5 => drop(cpg.leave(group)),
         _ => drop(cpg.buffer_mcast(1)),
     });
-    let _ignored = cpg.dispatch(Dispatch::All, |_| false);
-    let _ignored = cpg.dispatch(Dispatch::All, |_| false);
+    let _ignored = cpg.dispatch(Dispatch::All, |_| {});
+    let _ignored = cpg.dispatch(Dispatch::All, |_| {});
 }
 
 /// Tests libcfg's calls and events.
@@ -147,7 +149,7 @@ pub fn cfg(input: &[u8]) {
         4 => drop(cfg.reload_config()),
         _ => drop(cfg.track_start(1)),
     });
-    let _ignored = cfg.dispatch(Dispatch::All, |_| false);
+    let _ignored = cfg.dispatch(Dispatch::All, |_| {});
 }
 
 /// Tests libcmap's calls and events.
@@ -162,7 +164,7 @@ pub fn cmap(input: &[u8]) {
         5 => drop(cmap.track_delete(1)),
         _ => drop(cmap.set(b"abc", 6, &[1, 2, 3, 4])),
     });
-    let _ignored = cmap.dispatch(Dispatch::All, |_, _| false);
+    let _ignored = cmap.dispatch(Dispatch::All, |_| {});
 }
 
 /// Tests libquorum's calls and events.
@@ -174,7 +176,7 @@ pub fn quorum(input: &[u8]) {
             1 => drop(quorum.track_start(3)),
             _ => drop(quorum.track_stop()),
         });
-        let _ignored = quorum.dispatch(Dispatch::All, |_| false);
+        let _ignored = quorum.dispatch(Dispatch::All, |_| {});
     }
 }
 
@@ -188,5 +190,5 @@ pub fn votequorum(input: &[u8]) {
         2 => drop(votes.qdevice_poll(name, 1, RingId::default())),
         _ => drop(votes.set_expected(3)),
     });
-    let _ignored = votes.dispatch(Dispatch::All, |_| false);
+    let _ignored = votes.dispatch(Dispatch::All, |_| {});
 }

@@ -10,48 +10,44 @@ use core_types::CsError;
 use std::ffi::{c_int, c_void};
 use std::os::fd::RawFd;
 use std::sync::Arc;
-use sys_corosync::{Dispatch, EVENT_MAX, Flow};
+use sys_corosync::{Connection, Dispatch, EVENT_MAX};
 
 /// Milliseconds between checks whether the handle is still live.
 const WAIT_MAX: c_int = 2000;
 
 /// A library that calls users' functions for events.
 pub trait Events {
-    /// The connection of a handle.
-    type Connection;
+    /// The state of a handle.
+    type Handle;
     /// A user's function and its arguments, which may point into the [`Frame`].
     type Call: Copy;
+    /// Whether a number that is not in `cs_dispatch_flags_t` is refused. Otherwise it blocks. The reference's libraries differ.
+    const CHECKS_MODE: bool = false;
 
-    /// Converts the `cs_dispatch_flags_t` that the library's dispatch function received.
-    ///
-    /// # Errors
-    /// `CS_ERR_INVALID_PARAM` if the library refuses numbers that are not in `cs_dispatch_flags_t`.
-    fn dispatch_mode(number: u32) -> Result<Dispatch, CsError>;
-
-    /// Returns the connection of a handle.
+    /// Returns the state of a handle.
     ///
     /// # Errors
     /// `CS_ERR_BAD_HANDLE` if there is none.
-    fn connection(handle: u64) -> Result<Arc<Self::Connection>, CsError>;
+    fn handle(handle: u64) -> Result<Arc<Self::Handle>, CsError>;
 
-    /// Returns the descriptors to poll for events.
-    fn event_fds(connection: &Self::Connection) -> [RawFd; 2];
+    /// Returns the connection that the events arrive on.
+    fn connection(handle: &Self::Handle) -> &Connection;
 
-    /// Removes the next event from the connection and stores it in `frame`; see [`sys_corosync::dispatch_next`]. Returns no flow
-    /// if no event is waiting, and no call if no function is registered for the event.
+    /// Returns the call for the event of `length` bytes in `frame`, or `None` if no function is registered for it.
     ///
     /// # Errors
     /// Those of the dispatch function.
-    fn take_event(
-        connection: &Self::Connection,
-        flags: Dispatch,
+    fn prepare(
+        handle: &Self::Handle,
+        mode: Dispatch,
         frame: &mut Frame,
-    ) -> Result<(Option<Flow>, Option<Self::Call>), CsError>;
+        length: usize,
+    ) -> Result<Option<Self::Call>, CsError>;
 
     /// Calls the user's function. This frame owns nothing that needs a drop.
     ///
     /// # Safety
-    /// The call is the latest one that `take_event` returned, and its frame is live.
+    /// The call is the latest one that `prepare` returned, and its frame is live.
     unsafe fn call(handle: u64, call: &Self::Call);
 }
 
@@ -75,9 +71,9 @@ unsafe extern "C" fn free_more(more: *mut c_void) {
 }
 
 impl Frame {
-    /// Returns the buffer for an event.
-    pub fn event(&mut self) -> &mut [u8] {
-        &mut self.event.0
+    /// Returns the event, which has `length` bytes.
+    pub fn event(&mut self, length: usize) -> &mut [u8] {
+        &mut self.event.0[..length]
     }
 
     /// Stores a message that does not fit into the buffer, until the user's function for it has returned. Frees the
@@ -201,18 +197,24 @@ fn next_step<L: Events>(
     frame: &mut Frame,
 ) -> Result<Step<L::Call>, Result<(), CsError>> {
     frame.free_message();
-    let flags = L::dispatch_mode(flags).map_err(Err)?;
+    let mode = match Dispatch::from_number(flags) {
+        Err(_) if !L::CHECKS_MODE => Dispatch::Blocking,
+        mode => mode.map_err(Err)?,
+    };
     // fails if the user's function finalised the handle
-    let connection = L::connection(handle).map_err(Err)?;
-    if !is_first && flags.is_one() {
+    let handle = L::handle(handle).map_err(Err)?;
+    if !is_first && mode.is_one() {
         return Err(Ok(()));
     }
-    match L::take_event(&connection, flags, frame).map_err(Err)? {
-        (Some(Flow::Stop(result)), _) => Err(result),
-        (Some(Flow::Continue), Some(call)) => Ok(Step::Call(call)),
-        (Some(Flow::Continue), None) => Ok(Step::Continue),
-        (None, _) if flags.waits() => Ok(Step::Wait(L::event_fds(&connection))),
-        (None, _) => Err(flags.result_without_event()),
+    match L::connection(&handle).receive(mode, &mut frame.event.0) {
+        Ok(Some(length)) => {
+            Ok(L::prepare(&handle, mode, frame, length).map_err(Err)?.map_or(Step::Continue, Step::Call))
+        }
+        Ok(None) if mode.waits() => Ok(Step::Wait(L::connection(&handle).event_fds())),
+        Ok(None) => Err(mode.result_without_event()),
+        // the reference treats a descriptor that is closed during a dispatch as the normal end of the dispatch
+        Err(CsError::BadHandle) => Err(Ok(())),
+        Err(error) => Err(Err(error)),
     }
 }
 

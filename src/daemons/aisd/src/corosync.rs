@@ -9,7 +9,7 @@ use std::os::fd::{AsFd, BorrowedFd};
 use std::time::{Duration, Instant};
 use sys_corosync::cmap::{Cmap, GET_MAX};
 use sys_corosync::cpg::{Cpg, Event};
-use sys_corosync::{Dispatch, EVENT_MAX, Flow, quorum};
+use sys_corosync::{Dispatch, EventSource, quorum};
 
 /// `CPG_TYPE_AGREED`.
 const AGREED: u32 = 2;
@@ -24,7 +24,6 @@ pub(crate) struct Corosync {
     has_quorum_provider: bool,
     map: Cmap<()>,
     has_ring: bool,
-    buffer: Vec<u8>,
     /// A message that corosync had no room for.
     refused: Option<Vec<u8>>,
 }
@@ -42,8 +41,12 @@ fn patiently<T>(mut step: impl FnMut() -> Result<T, CsError>) -> Result<T, CsErr
     }
 }
 
-fn check_connection(flow: Option<Flow>) -> Result<(), CsError> {
-    if matches!(flow, Some(Flow::Stop(_))) { Err(CsError::Library) } else { Ok(()) }
+/// Passes the next event of a service to `on_event`, if there is one.
+fn next<S: EventSource>(service: &S, on_event: impl FnMut(S::Event<'_>)) -> Result<(), CsError> {
+    match service.dispatch(Dispatch::OneNonblocking, on_event) {
+        Err(CsError::TryAgain) => Ok(()),
+        result => result,
+    }
 }
 
 /// Returns the names and addresses of nodes. A node without a name has its address instead.
@@ -64,19 +67,11 @@ impl Corosync {
     pub(crate) fn connect() -> Result<Corosync, CsError> {
         let group = patiently(|| Cpg::connect(FLAG_INITIAL_TOTEM_CONF))?;
         let map = patiently(Cmap::connect)?;
-        if group.server_uid() != Some(0) || map.server_uid() != Some(0) {
+        if !group.connection().is_to_root() || !map.connection().is_to_root() {
             return Err(CsError::Security);
         }
         let (quorum, kind) = patiently(|| quorum::Quorum::connect(quorum::Model::V0))?;
-        Ok(Corosync {
-            group,
-            quorum,
-            has_quorum_provider: kind != 0,
-            map,
-            has_ring: false,
-            buffer: vec![0; EVENT_MAX],
-            refused: None,
-        })
+        Ok(Corosync { group, quorum, has_quorum_provider: kind != 0, map, has_ring: false, refused: None })
     }
 
     pub(crate) fn node(&self) -> Result<u32, CsError> {
@@ -103,37 +98,34 @@ impl Corosync {
     }
 
     pub(crate) fn group_fd(&self) -> BorrowedFd<'_> {
-        self.group.as_fd()
+        self.group.connection().as_fd()
     }
 
     pub(crate) fn quorum_fd(&self) -> BorrowedFd<'_> {
-        self.quorum.as_fd()
+        self.quorum.connection().as_fd()
     }
 
     /// Passes the group's next event to the server, if there is one.
     pub(crate) fn receive(&mut self, server: &mut Server) -> Result<(), CsError> {
-        let flow = self.group.dispatch_next(Dispatch::All, &mut self.buffer, |event| match event {
-            Some(Event::Message { nodeid, bytes, .. }) => server.handle_packet(nodeid, &bytes, now()),
-            Some(Event::Change { members, .. }) => {
+        next(&self.group, |event| match event {
+            Event::Message { nodeid, bytes, .. } => server.handle_packet(nodeid, &bytes, now()),
+            Event::Change { members, .. } => {
                 server.handle_group(members.iter().map(|member| member.nodeid).collect());
             }
-            Some(Event::Totem { ring, members }) => {
+            Event::Totem { ring, members } => {
                 self.has_ring = true;
-                server.handle_ring(ring.seq, describe(&self.map, members));
+                server.handle_ring(ring.seq, describe(&self.map, &members));
             }
-            None => {}
-        });
-        check_connection(flow?)
+        })
     }
 
     /// Passes the next news about quorum to the server, if there are any.
     pub(crate) fn receive_quorum(&mut self, server: &mut Server) -> Result<(), CsError> {
-        let flow = self.quorum.dispatch_next(Dispatch::All, &mut self.buffer, |event| {
+        next(&self.quorum, |event| {
             if let quorum::Event::Quorum { quorate, ring, .. } = event {
                 server.handle_quorum(if quorate == 0 { Quorum::Lacking(ring.seq) } else { Quorum::Held(ring.seq) });
             }
-        });
-        check_connection(flow?)
+        })
     }
 
     /// Sends the server's messages. Returns false if corosync has no room for all of them yet.

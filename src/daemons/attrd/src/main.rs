@@ -12,9 +12,9 @@ mod daemon;
 use core_messages::attributes;
 use core_types::Level;
 use daemon::Daemon;
+use nix::sys::signal::Signal::SIGTERM;
 use std::{io::ErrorKind, process::ExitCode, rc::Rc};
-use sys_pacemaker_daemon::{Environment, Logger, exit};
-use tokio::signal::unix::{SignalKind, signal};
+use sys_pacemaker_daemon::{Caught, Environment, Logger, exit};
 
 /// Name of the daemon.
 const NAME: &std::ffi::CStr = c"pacemaker-attrd";
@@ -27,28 +27,12 @@ fn main() -> ExitCode {
 /// Opens the log and runs the daemon in an event loop. Returns the exit code.
 fn run(verbose: u8) -> u8 {
     sys_os::limit_malloc_retention();
-    let environment = Environment::read("pacemaker-attrd");
-    let logger = Rc::new(Logger::open(NAME, &environment, &[], verbose));
-    sys_pacemaker_daemon::enter_core_dump_dir(&logger);
-    let code = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
-        Ok(runtime) => {
-            let code = tokio::task::LocalSet::new().block_on(&runtime, serve(environment, &logger));
-            // calls that still wait for a reply are abandoned
-            runtime.shutdown_background();
-            code
-        }
-        Err(error) => {
-            logger.log(Level::Error, "main", &format!("Could not start the event loop: {error}"));
-            exit::FATAL
-        }
-    };
-    logger.log(Level::Info, "crm_exit", &format!("Exiting pacemaker-attrd | with status {code}"));
-    code
+    sys_pacemaker_daemon::run(NAME, Environment::read("pacemaker-attrd"), &[], verbose, serve)
 }
 
 /// Opens the socket and runs the daemon until SIGTERM or a lost connection, then removes the backup. Returns the exit
 /// code, which is 0 if another instance is running.
-async fn serve(environment: Environment, logger: &Rc<Logger>) -> u8 {
+async fn serve(environment: Environment, logger: &Rc<Logger>) -> Result<u8, u8> {
     let log = |level, text: &str| logger.log(level, "main", text);
     log(Level::Notice, "Starting Pacemaker node attribute manager");
     // Debian's controller gives up if this socket is missing for a moment. Requests wait until the daemon has joined the cluster.
@@ -56,32 +40,21 @@ async fn serve(environment: Environment, logger: &Rc<Logger>) -> u8 {
         Ok(sockets) => sockets,
         Err(error) if error.kind() == ErrorKind::AddrInUse => {
             log(Level::Error, "pacemaker-attrd is already active, aborting startup");
-            return exit::OK;
+            return Ok(exit::OK);
         }
-        Err(error) => {
-            log(Level::Error, &format!("Could not start {} IPC server: {error}", attributes::NAME));
-            return exit::FATAL;
-        }
+        Err(error) => return Err(logger.fatal(&format!("Could not start {} IPC server: {error}", attributes::NAME))),
     };
-    let Ok(mut terminate) = signal(SignalKind::terminate()) else {
-        log(Level::Error, "Could not install signal handlers");
-        return exit::FATAL;
-    };
+    let mut terminate = Caught::new(SIGTERM, logger)?;
     let daemon = Rc::new(Daemon::new(environment, logger.clone()));
     sys_pacemaker_daemon::serve(&daemon, sockets);
     let code = tokio::select! {
         code = daemon.clone().run() => code,
-        _ = terminate.recv() => {
-            let number = nix::sys::signal::Signal::SIGTERM as i32;
-            let text = format!("Caught 'Terminated' signal | {number} (invoking handler)");
-            logger.log(Level::Notice, "crm_signal_dispatch", &text);
-            exit::OK
-        }
+        () = terminate.wait() => exit::OK,
     };
     log(Level::Info, "Shutting down attribute manager");
     daemon.remove_backup();
     if code == exit::OK {
         daemon.leave();
     }
-    code
+    Ok(code)
 }

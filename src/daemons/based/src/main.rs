@@ -17,11 +17,9 @@ use arguments::Options;
 use core_messages::cib::socket;
 use core_types::Level;
 use daemon::Daemon;
-use nix::sys::signal::Signal;
-use std::process::ExitCode;
-use std::rc::Rc;
-use sys_pacemaker_daemon::{Environment, Logger, Service, USER, exit};
-use tokio::signal::unix::{SignalKind, signal};
+use nix::sys::signal::Signal::{SIGPIPE, SIGTERM};
+use std::{convert::Infallible, process::ExitCode, rc::Rc};
+use sys_pacemaker_daemon::{Caught, Environment, Logger, Service, USER, exit};
 use tokio::task::spawn_local;
 
 /// Name of the daemon.
@@ -45,41 +43,30 @@ fn run(options: Options) -> u8 {
     }
     sys_os::limit_malloc_retention();
     let environment = Environment::read("pacemaker-based");
-    let logger = Rc::new(Logger::open(NAME, &environment, &[], options.verbose));
-    sys_pacemaker_daemon::enter_core_dump_dir(&logger);
-    let code = serve(options, &environment, &logger).unwrap_or_else(|code| code);
-    logger.log(Level::Info, "crm_exit", &format!("Exiting pacemaker-based | with status {code}"));
-    code
+    sys_pacemaker_daemon::run(NAME, environment, &[], options.verbose, async |environment, logger| {
+        serve(options, &environment, logger).await
+    })
 }
 
 /// Reads the CIB, serves clients and peers until the daemon ends, and waits for the last write. Returns the exit code,
 /// as an error if the start fails.
-fn serve(options: Options, environment: &Environment, logger: &Rc<Logger>) -> Result<u8, u8> {
+async fn serve(options: Options, environment: &Environment, logger: &Rc<Logger>) -> Result<u8, u8> {
     logger.log(Level::Notice, "main", "Starting Pacemaker CIB manager");
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| {
-        logger.log(Level::Error, "main", &format!("Could not start the event loop: {error}"));
-        exit::FATAL
-    })?;
     let daemon = Rc::new(startup::start(options, environment, logger.clone())?);
-    let code = tokio::task::LocalSet::new().block_on(&runtime, async {
-        open_sockets(&daemon)?;
-        daemon.start_writing();
-        logger.log(Level::Notice, "main", "Pacemaker CIB manager successfully started and accepting connections");
-        spawn_local(daemon.clone().listen());
-        spawn_local(daemon.clone().run_timers());
-        spawn_local(daemon.clone().compress_replies());
-        let code = tokio::select! {
-            code = daemon.wait_for_exit() => code,
-            code = catch_signals(&daemon) => code,
-        };
-        daemon.leave(code);
-        daemon.finish_writing().await;
-        Ok(code)
-    });
-    // running password checks are abandoned
-    runtime.shutdown_background();
-    code
+    open_sockets(&daemon)?;
+    let (terminate, pipe) = (Caught::new(SIGTERM, logger)?, Caught::new(SIGPIPE, logger)?);
+    daemon.start_writing();
+    logger.log(Level::Notice, "main", "Pacemaker CIB manager successfully started and accepting connections");
+    spawn_local(daemon.clone().listen());
+    spawn_local(daemon.clone().run_timers());
+    spawn_local(daemon.clone().compress_replies());
+    let code = tokio::select! {
+        code = daemon.wait_for_exit() => code,
+        never = handle_signals(&daemon, terminate, pipe) => match never {},
+    };
+    daemon.leave(code);
+    daemon.finish_writing().await;
+    Ok(code)
 }
 
 /// Opens the sockets and starts to accept clients. Returns the exit code if this fails.
@@ -99,26 +86,15 @@ fn open_sockets(daemon: &Rc<Daemon>) -> Result<(), u8> {
     Ok(())
 }
 
-/// Handles signals: SIGTERM begins the shutdown, SIGPIPE enables writes to disk again. Returns an exit code only if the
-/// handlers cannot be installed.
-async fn catch_signals(daemon: &Rc<Daemon>) -> u8 {
-    let (Ok(mut terminate), Ok(mut pipe)) = (signal(SignalKind::terminate()), signal(SignalKind::pipe())) else {
-        daemon.log(Level::Error, "main", "Could not install signal handlers");
-        return exit::FATAL;
-    };
+/// Handles signals: SIGTERM begins the shutdown, SIGPIPE enables writes to disk again.
+async fn handle_signals(daemon: &Rc<Daemon>, mut terminate: Caught, mut pipe: Caught) -> Infallible {
     loop {
-        let caught = tokio::select! {
-            _ = terminate.recv() => Signal::SIGTERM,
-            _ = pipe.recv() => Signal::SIGPIPE,
-        };
-        let name = if caught == Signal::SIGTERM { "Terminated" } else { "Broken pipe" };
-        let text = format!("Caught '{name}' signal | {} (invoking handler)", caught as i32);
-        daemon.log(Level::Notice, "crm_signal_dispatch", &text);
-        if caught == Signal::SIGTERM {
-            daemon.shut_down();
-        } else {
-            daemon.log(Level::Info, "cib_enable_writes", "(Re)enabling disk writes");
-            daemon.enable_writes();
+        tokio::select! {
+            () = terminate.wait() => daemon.shut_down(),
+            () = pipe.wait() => {
+                daemon.log(Level::Info, "cib_enable_writes", "(Re)enabling disk writes");
+                daemon.enable_writes();
+            }
         }
     }
 }

@@ -22,10 +22,10 @@ mod sessions;
 use core_messages::controller;
 use core_types::Level;
 use daemon::Daemon;
+use nix::sys::signal::Signal::SIGTERM;
 use std::{process::ExitCode, rc::Rc};
-use sys_pacemaker_daemon::{Environment, Logger, Service, exit};
+use sys_pacemaker_daemon::{Caught, Environment, Logger, Service, exit};
 use sys_process::Spawner;
-use tokio::signal::unix::{SignalKind, signal};
 
 /// Name of the daemon.
 const NAME: &std::ffi::CStr = c"pacemaker-controld";
@@ -41,54 +41,23 @@ fn run(verbose: u8) -> u8 {
     let environment = Environment::read("pacemaker-controld");
     // before any file is opened: agents do not inherit descriptors that are open now
     let spawner = Spawner::new(Vec::new());
-    let logger = Rc::new(Logger::open(NAME, &environment, &[], verbose));
-    sys_pacemaker_daemon::enter_core_dump_dir(&logger);
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let code = match (runtime, spawner) {
-        (Ok(runtime), Ok(spawner)) => {
-            let code = tokio::task::LocalSet::new().block_on(&runtime, serve(environment, spawner, &logger));
-            // calls that still wait for a reply are abandoned
-            runtime.shutdown_background();
-            code
-        }
-        (Err(error), _) => {
-            logger.log(Level::Error, "main", &format!("Could not start the event loop: {error}"));
-            exit::FATAL
-        }
-        (_, Err(errno)) => {
-            logger.log(Level::Error, "main", &format!("Could not prepare the start of agents: {}", errno.desc()));
-            exit::FATAL
-        }
-    };
-    logger.log(Level::Info, "crm_exit", &format!("Exiting pacemaker-controld | with status {code}"));
-    code
+    sys_pacemaker_daemon::run(NAME, environment, &[], verbose, async |environment, logger| {
+        serve(environment, logger.expect_spawner(spawner)?, logger).await
+    })
 }
 
 /// Connects to the other daemons, opens the socket and runs the controller until it ends. SIGTERM begins its shutdown.
 /// Returns the exit code.
-async fn serve(environment: Environment, spawner: Spawner, logger: &Rc<Logger>) -> u8 {
-    let log = |level, text: &str| logger.log(level, "main", text);
-    log(Level::Notice, "Starting Pacemaker controller");
-    let Ok(mut terminate) = signal(SignalKind::terminate()) else {
-        log(Level::Error, "Could not install signal handlers");
-        return exit::FATAL;
-    };
+async fn serve(environment: Environment, spawner: Spawner, logger: &Rc<Logger>) -> Result<u8, u8> {
+    logger.log(Level::Notice, "main", "Starting Pacemaker controller");
+    let mut terminate = Caught::new(SIGTERM, logger)?;
     let daemon = tokio::select! {
-        daemon = Daemon::connect(environment, spawner, logger.clone()) => daemon,
+        daemon = Daemon::connect(environment, spawner, logger.clone()) => Rc::new(daemon?),
         // after a crash, resources may run, and only a controller that has joined can stop them
-        _ = terminate.recv(), if !sys_pacemaker_daemon::is_respawned() => return exit::OK,
+        () = terminate.wait(), if !sys_pacemaker_daemon::is_respawned() => return Ok(exit::OK),
     };
-    let daemon = match daemon {
-        Ok(daemon) => Rc::new(daemon),
-        Err(code) => return code,
-    };
-    let sockets = match sys_pacemaker_daemon::bind(&[controller::NAME], daemon.environment()) {
-        Ok(sockets) => sockets,
-        Err(error) => {
-            log(Level::Error, &format!("Could not start {} IPC server: {error}", controller::NAME));
-            return exit::FATAL;
-        }
-    };
+    let sockets = sys_pacemaker_daemon::bind(&[controller::NAME], daemon.environment())
+        .map_err(|error| logger.fatal(&format!("Could not start {} IPC server: {error}", controller::NAME)))?;
     sys_pacemaker_daemon::serve(&daemon, sockets);
     let ended = daemon.clone().run();
     tokio::pin!(ended);
@@ -96,14 +65,9 @@ async fn serve(environment: Environment, spawner: Spawner, logger: &Rc<Logger>) 
         tokio::select! {
             code = &mut ended => {
                 daemon.leave();
-                return code;
+                return Ok(code);
             }
-            _ = terminate.recv() => {
-                let number = nix::sys::signal::Signal::SIGTERM as i32;
-                let text = format!("Caught 'Terminated' signal | {number} (invoking handler)");
-                logger.log(Level::Notice, "crm_signal_dispatch", &text);
-                daemon.stop();
-            }
+            () = terminate.wait() => daemon.stop(),
         }
     }
 }

@@ -4,7 +4,7 @@ use crate::machine::Machine;
 use core_peers::Host;
 use core_values::NodeName;
 use sys_corosync::{
-    Dispatch,
+    Dispatch, EventSource,
     quorum::{Event, Model, Quorum},
 };
 use sys_pacemaker_daemon::configured_nodes;
@@ -24,16 +24,12 @@ pub(crate) fn connect() -> Option<Quorum> {
 
 /// Passes changes to the controller until the connection is lost.
 pub(crate) async fn follow(machine: &Machine, quorum: Quorum) {
-    let Ok(readable) = Readable::of(&quorum) else { return };
+    let Ok(readable) = Readable::of(quorum.connection()) else { return };
     let mut configured: Vec<Host> = Vec::new();
     let mut before: Vec<u32> = Vec::new();
     while let Ok(mut ready) = readable.ready().await {
         let mut events = Vec::new();
-        let result = quorum.dispatch(Dispatch::All, |event| {
-            events.push(event);
-            false
-        });
-        if result.is_err() {
+        if quorum.dispatch(Dispatch::All, |event| events.push(event)).is_err() {
             return;
         }
         if events.is_empty() {

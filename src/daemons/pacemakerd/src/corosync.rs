@@ -4,7 +4,7 @@ use core_cfg::wire::shutdown;
 use core_types::{CsError, Level};
 use core_values::is_true;
 use std::{rc::Rc, sync::Arc, time::Duration};
-use sys_corosync::{Dispatch, cfg::Cfg, cmap::Cmap, cpg::Cpg};
+use sys_corosync::{Dispatch, EventSource, cfg::Cfg, cmap::Cmap, cpg::Cpg};
 use sys_pacemaker_daemon::{GROUP, Logger};
 use sys_poll::Readable;
 use tokio::{
@@ -58,7 +58,7 @@ pub(crate) async fn read_settings(logger: &Logger) -> Option<bool> {
             return None;
         }
     };
-    if map.server_uid() != Some(0) {
+    if !map.connection().is_to_root() {
         logger.log(Level::Critical, FUNCTION, "Rejecting Corosync CMAP provider because it is not running as root");
         return None;
     }
@@ -82,7 +82,7 @@ pub(crate) async fn read_settings(logger: &Logger) -> Option<bool> {
 /// run as root.
 fn connect() -> Result<Arc<Cfg>, CsError> {
     let cfg = Cfg::connect()?;
-    if cfg.server_uid() != Some(0) {
+    if !cfg.connection().is_to_root() {
         return Err(CsError::Access);
     }
     cfg.track_start(0)?;
@@ -102,16 +102,10 @@ pub(crate) async fn track_shutdown_requests(logger: &Logger) -> Option<Arc<Cfg>>
 
 /// Logs and refuses each of corosync's shutdown requests, until the connection is lost.
 async fn refuse_shutdown_requests(cfg: &Arc<Cfg>, logger: &Logger) {
-    let Ok(readable) = Readable::of(&**cfg) else { return };
+    let Ok(readable) = Readable::of(cfg.connection()) else { return };
     while let Ok(mut ready) = readable.ready().await {
         let mut requests = Vec::new();
-        if cfg
-            .dispatch(Dispatch::All, |flags| {
-                requests.push(flags);
-                false
-            })
-            .is_err()
-        {
+        if cfg.dispatch(Dispatch::All, |flags| requests.push(flags)).is_err() {
             return;
         }
         for flags in &requests {

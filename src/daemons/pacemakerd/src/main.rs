@@ -30,25 +30,20 @@ fn main() -> ExitCode {
 
 /// Runs pacemakerd in an event loop or, with `--shutdown`, stops the running instance. Returns the exit code.
 fn run(options: Options) -> u8 {
-    let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
-        Ok(runtime) => runtime,
-        Err(error) => {
-            sys_os::print_error(format_args!("pacemakerd: could not start the event loop: {error}\n"));
-            return exit::FATAL;
+    let served = sys_pacemaker_daemon::block_on(async {
+        if options.stops {
+            return other::stop().await;
         }
-    };
-    let code = if options.stops {
-        runtime.block_on(other::stop())
-    } else {
         let environment = Environment::read("pacemakerd");
         let logger = Rc::new(Logger::open(NAME, &environment, &[], options.verbose));
-        let code = tokio::task::LocalSet::new().block_on(&runtime, serve(environment, &logger, &options));
+        let code = serve(environment, &logger, &options).await;
         logger.log(Level::Info, "crm_exit", &format!("Exiting pacemakerd | with status {code}"));
         code
-    };
-    // a call of a process that hangs is abandoned
-    runtime.shutdown_background();
-    code
+    });
+    served.unwrap_or_else(|text| {
+        sys_os::print_error(format_args!("pacemakerd: {text}\n"));
+        exit::FATAL
+    })
 }
 
 /// Connects to corosync, adopts or starts the daemons, and supervises them until they have stopped. SIGTERM and SIGINT

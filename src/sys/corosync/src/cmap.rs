@@ -2,10 +2,8 @@
 //!
 //! Counterpart: `lib/cmap.c` (3.1.7). `T` is the caller's data for a tracker. It comes back with each of its events.
 
-use crate::{
-    Dispatch, Flow,
-    request::{connect, request_reply, request_status},
-};
+use crate::connection::{id_of, split};
+use crate::{Connection, EventSource};
 use core_cmap::wire::{
     self, AdjustRequest, GetRequest, GetResponse, HandleRequest, HandleResponse, IterNextResponse, KeyRequest,
     NotifyEvent, SetMapRequest, SetRequest, TrackRequest, request,
@@ -15,21 +13,16 @@ use core_types::CsError;
 use core_types::mar::{MarName, NAME_MAX, RequestHeader};
 use core_types::text::{from_vec, to_bytes};
 use std::collections::BTreeMap;
-use std::ffi::CStr;
-use std::os::fd::{AsFd, BorrowedFd, RawFd};
+use std::ffi::{CStr, CString};
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use sys_qb::Client;
-use zerocopy::{FromBytes, Immutable, IntoBytes, KnownLayout};
+use zerocopy::IntoBytes;
 
-/// Largest request, in bytes (`IPC_REQUEST_SIZE`).
-pub const REQUEST_MAX: usize = 8192 * 128;
 /// Maximum length of a value that a get returns, in bytes: a string with its NUL.
 pub const GET_MAX: usize = VALUE_MAX + 1;
 
 /// A connection to the cmap service.
 pub struct Cmap<T> {
-    client: Client,
-    buffer: Mutex<Vec<u8>>,
+    connection: Connection,
     trackers: Mutex<Trackers<T>>,
 }
 
@@ -71,14 +64,14 @@ pub struct EventValue<'a> {
 }
 
 /// A change that a tracker reports.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct Event<'a> {
     /// The tracker's handle, as [`Cmap::track_add`] returned it.
     pub tracker: u64,
     /// The kind of change (`CMAP_TRACK_*`).
     pub event: i32,
     /// The key.
-    pub key: &'a CStr,
+    pub key: CString,
     /// The value after the change.
     pub new: EventValue<'a>,
     /// The value before the change.
@@ -90,81 +83,42 @@ fn encode_key(key: &[u8]) -> Result<MarName, CsError> {
     MarName::new(key).filter(|_| key.len() < NAME_MAX).ok_or(CsError::NameTooLong)
 }
 
-/// Copies a `T` from the start of a message, and returns the rest, too. `CS_ERR_LIBRARY` if the message is too short.
-fn decode_prefix<T: FromBytes + KnownLayout + Immutable>(message: &[u8]) -> Result<(T, &[u8]), CsError> {
-    T::read_from_prefix(message).map_err(|_| CsError::Library)
-}
-
-impl<T> AsFd for Cmap<T> {
-    /// Returns the connection's socket.
-    fn as_fd(&self) -> BorrowedFd<'_> {
-        self.client.as_fd()
-    }
-}
-
 impl<T: Clone> Cmap<T> {
     /// Connects to the local daemon.
     pub fn connect() -> Result<Self, CsError> {
-        let client = connect(wire::SERVICE, REQUEST_MAX)?;
+        let connection = Connection::open(wire::SERVICE)?;
         let trackers = Mutex::new(Trackers { last_instance: 0, live: BTreeMap::new() });
-        Ok(Cmap { client, buffer: Mutex::default(), trackers })
+        Ok(Cmap { connection, trackers })
     }
 
     fn lock_trackers(&self) -> MutexGuard<'_, Trackers<T>> {
         self.trackers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Sends a request. Returns the reply's length if the daemon's result in it is CS_OK.
-    fn request_reply(&self, parts: &[&[u8]], reply: &mut [u8]) -> Result<usize, CsError> {
-        request_reply(&self.client, parts, reply).map(<[u8]>::len)
-    }
-
-    /// Sends a request whose reply holds only a result.
-    fn request_status(&self, parts: &[&[u8]]) -> Result<(), CsError> {
-        request_status(&self.client, parts)
-    }
-
     /// Sends a request and returns the handle in its reply.
     fn request_handle(&self, request: &[u8]) -> Result<u64, CsError> {
-        let mut reply = [0; size_of::<HandleResponse>()];
-        let got = self.request_reply(&[request], &mut reply)?;
-        decode_prefix::<HandleResponse>(&reply[..got]).map(|(response, _)| response.handle)
+        Ok(self.connection.request::<HandleResponse>(request)?.handle)
     }
 
     /// Chooses the map (`CMAP_MAP_*`).
     pub fn set_map(&self, map: i32) -> Result<(), CsError> {
-        self.request_status(&[SetMapRequest::new(map).as_bytes()])
-    }
-
-    /// Returns the id of the user that the daemon runs as, which the kernel vouches for.
-    pub fn server_uid(&self) -> Option<u32> {
-        self.client.server_user().map(|(user, _)| user)
-    }
-
-    /// Returns the descriptor that is readable when there are events to dispatch.
-    pub fn fd(&self) -> RawFd {
-        self.client.fd()
-    }
-
-    /// Returns the descriptors to poll for events and for the end of the connection.
-    pub fn event_fds(&self) -> [RawFd; 2] {
-        self.client.event_fds()
+        self.connection.command(SetMapRequest::new(map).as_bytes())
     }
 
     /// Sets a key. `kind` is the value's type (`CMAP_VALUETYPE_*`).
     pub fn set(&self, key: &[u8], kind: u8, value: &[u8]) -> Result<(), CsError> {
-        self.request_status(&[SetRequest::new(encode_key(key)?, kind, value).as_bytes(), value])
+        self.connection.try_command(&[SetRequest::new(encode_key(key)?, kind, value).as_bytes(), value])?
     }
 
     /// Deletes a key.
     pub fn delete(&self, key: &[u8]) -> Result<(), CsError> {
         let header = RequestHeader::new(request::DELETE, size_of::<KeyRequest>());
-        self.request_status(&[KeyRequest { header, key: encode_key(key)? }.as_bytes()])
+        self.connection.command(KeyRequest { header, key: encode_key(key)? }.as_bytes())
     }
 
     /// Adds to an integer key.
     pub fn adjust(&self, key: &[u8], step: i32) -> Result<(), CsError> {
-        self.request_status(&[AdjustRequest::new(encode_key(key)?, step).as_bytes()])
+        self.connection.command(AdjustRequest::new(encode_key(key)?, step).as_bytes())
     }
 
     /// Returns the value of a key if it has at most `room` bytes, else `CS_ERR_INVALID_PARAM`. With `room` 0, only type
@@ -175,8 +129,8 @@ impl<T: Clone> Cmap<T> {
         let room = room.min(GET_MAX);
         let header = RequestHeader::new(request::GET, size_of::<GetRequest>());
         let mut reply = vec![0; size_of::<GetResponse>() + room];
-        let got = self.request_reply(&[GetRequest { header, key, value_len: room as u64 }.as_bytes()], &mut reply)?;
-        let (head, value) = decode_prefix::<GetResponse>(&reply[..got])?;
+        let request = GetRequest { header, key, value_len: room as u64 };
+        let (head, value) = split::<GetResponse>(self.connection.request_into(request.as_bytes(), &mut reply)?)?;
         let length = usize::try_from(head.value_len).map_err(|_| CsError::Library)?;
         let value = match room {
             0 => Vec::new(),
@@ -243,9 +197,7 @@ impl<T: Clone> Cmap<T> {
     /// Returns the next key of an iteration. `CS_ERR_NO_SECTIONS` after the last one.
     pub fn iter_next(&self, iteration: u64) -> Result<Entry, CsError> {
         let header = RequestHeader::new(request::ITER_NEXT, size_of::<HandleRequest>());
-        let mut reply = [0; size_of::<IterNextResponse>()];
-        let got = self.request_reply(&[HandleRequest { header, handle: iteration }.as_bytes()], &mut reply)?;
-        let (next, _) = decode_prefix::<IterNextResponse>(&reply[..got])?;
+        let next: IterNextResponse = self.connection.request(HandleRequest { header, handle: iteration }.as_bytes())?;
         let key = next.key.get().filter(|key| key.len() < NAME_MAX).ok_or(CsError::Library)?.to_vec();
         let length = usize::try_from(next.value_len).map_err(|_| CsError::Library)?;
         Ok(Entry { key, length, kind: next.kind })
@@ -254,7 +206,7 @@ impl<T: Clone> Cmap<T> {
     /// Ends an iteration.
     pub fn iter_finalize(&self, iteration: u64) -> Result<(), CsError> {
         let header = RequestHeader::new(request::ITER_FINALIZE, size_of::<HandleRequest>());
-        self.request_status(&[HandleRequest { header, handle: iteration }.as_bytes()])
+        self.connection.command(HandleRequest { header, handle: iteration }.as_bytes())
     }
 
     /// Adds a tracker for a key, a prefix or all keys. `data` comes back with each of its events. Returns the daemon's
@@ -283,68 +235,32 @@ impl<T: Clone> Cmap<T> {
         let instance = self.request_handle(HandleRequest { header, handle: tracker }.as_bytes())?;
         self.lock_trackers().live.remove(&instance).map(|_| ()).ok_or(CsError::BadHandle)
     }
+}
 
-    /// Calls `on_event` for each event as `flags` say. Returns `CS_ERR_BAD_HANDLE` once the callback returns true
-    /// because it finalized the connection. No lock is held during callbacks.
-    pub fn dispatch(&self, flags: Dispatch, mut on_event: impl FnMut(Event<'_>, T) -> bool) -> Result<(), CsError> {
-        crate::dispatch(&self.client, &self.buffer, flags, |id, message| {
-            self.handle_event(flags, id, message, &mut on_event)
-        })
+impl<T: Clone> EventSource for Cmap<T> {
+    /// A change, with its tracker's data.
+    type Event<'a> = (Event<'a>, T);
+
+    fn connection(&self) -> &Connection {
+        &self.connection
     }
 
-    /// Receives at most one change into `buffer` and passes it to `on_event` with its tracker's data. Returns
-    /// `Ok(None)` if there was none; even `flags` that wait do so only for about a millisecond. Returns [`Flow::Stop`]
-    /// for a lost connection, or for a deleted tracker if `flags` select one event; else [`Flow::Continue`].
-    pub fn dispatch_next(
-        &self,
-        flags: Dispatch,
-        buffer: &mut [u8],
-        mut on_event: impl FnMut(Event<'_>, T),
-    ) -> Result<Option<Flow>, CsError> {
-        let mut on_event = |event: Event<'_>, data| {
-            on_event(event, data);
-            false
-        };
-        crate::dispatch_next(&self.client, buffer, flags, |id, message| {
-            self.handle_event(flags, id, message, &mut on_event)
-        })
-    }
-
-    /// Decodes a change and passes it to `on_event`, unless its tracker was deleted. Stops the dispatch if `on_event`
-    /// returns true. `CS_ERR_LIBRARY` for an unknown or malformed event.
-    fn handle_event(
-        &self,
-        flags: Dispatch,
-        id: i32,
-        message: &[u8],
-        on_event: &mut dyn FnMut(Event<'_>, T) -> bool,
-    ) -> Result<Flow, CsError> {
-        if id != wire::response::NOTIFY {
+    /// Returns `None` if the change's tracker has been deleted.
+    fn decode<'a>(&self, message: &'a mut [u8]) -> Result<Option<(Event<'a>, T)>, CsError> {
+        if id_of(message)? != wire::response::NOTIFY {
             return Err(CsError::Library);
         }
-        let (head, values) = decode_prefix::<NotifyEvent>(message)?;
-        let Some((tracker, data)) = self.lock_trackers().live.get(&head.instance).cloned() else {
-            return Ok(flow_after_deleted_tracker(flags));
-        };
+        let (head, values) = split::<NotifyEvent>(message)?;
+        let Some((tracker, data)) = self.lock_trackers().live.get(&head.instance).cloned() else { return Ok(None) };
         let (new, old) = split_values(values, head.new_len, head.old_len).ok_or(CsError::Library)?;
         let event = Event {
             tracker,
             event: head.event,
-            key: CStr::from_bytes_until_nul(&head.key.value).map_err(|_| CsError::Library)?,
+            key: CStr::from_bytes_until_nul(&head.key.value).map_err(|_| CsError::Library)?.to_owned(),
             new: EventValue { kind: head.new_kind, bytes: new },
             old: EventValue { kind: head.old_kind, bytes: old },
         };
-        let finalized = on_event(event, data);
-        Ok(if finalized { Flow::Stop(Err(CsError::BadHandle)) } else { Flow::Continue })
-    }
-}
-
-/// Returns how a dispatch continues after an event of a tracker that was deleted in the meantime. As in the reference,
-/// a dispatch of a single event fails.
-fn flow_after_deleted_tracker(flags: Dispatch) -> Flow {
-    match flags {
-        Dispatch::One | Dispatch::OneNonblocking => Flow::Stop(Err(CsError::BadHandle)),
-        Dispatch::All | Dispatch::Blocking => Flow::Continue,
+        Ok(Some((event, data)))
     }
 }
 

@@ -5,10 +5,11 @@
 
 pub mod cfg;
 pub mod cmap;
+mod connection;
 pub mod cpg;
 mod dispatch;
 pub mod quorum;
-mod request;
 pub mod votequorum;
 
-pub use dispatch::{Dispatch, EVENT_MAX, Flow, dispatch, dispatch_mut, dispatch_next};
+pub use connection::{Connection, EVENT_MAX, REQUEST_MAX};
+pub use dispatch::{Dispatch, EventSource};

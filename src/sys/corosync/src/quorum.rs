@@ -2,22 +2,14 @@
 //!
 //! Counterpart: `lib/quorum.c` (3.1.7).
 
-use crate::{
-    Dispatch, Flow,
-    request::{connect, request_reply},
-};
+use crate::connection::{decode, id_of};
+use crate::{Connection, Dispatch, EventSource};
 use core_quorum::wire::{
     self, NodelistEvent, NumberReply, NumberRequest, QuorumEvent, QuorumEventV1, request, response,
 };
-use core_types::mar::{RequestHeader, ResponseHeader};
+use core_types::mar::RequestHeader;
 use core_types::{CsError, NodeId, RingId};
-use std::os::fd::{AsFd, BorrowedFd, RawFd};
-use std::sync::Mutex;
-use sys_qb::Client;
-use zerocopy::{FromBytes, Immutable, IntoBytes, KnownLayout};
-
-/// Largest request, in bytes (`IPC_REQUEST_SIZE`).
-const REQUEST_MAX: usize = 8192 * 128;
+use zerocopy::IntoBytes;
 
 /// Which events the daemon sends (`quorum_model_t`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,14 +69,8 @@ pub struct Membership {
 
 /// A connection to the quorum service.
 pub struct Quorum {
-    client: Client,
+    connection: Connection,
     model: Model,
-    buffer: Mutex<Vec<u8>>,
-}
-
-/// Copies a `T` from the start of a message. `CS_ERR_LIBRARY` if the message is too short.
-fn decode_prefix<T: FromBytes + KnownLayout + Immutable>(message: &[u8]) -> Result<T, CsError> {
-    T::read_from_prefix(message).map(|(value, _)| value).map_err(|_| CsError::Library)
 }
 
 /// Returns a request that consists of a header only.
@@ -95,8 +81,8 @@ fn header_only(id: u32) -> RequestHeader {
 impl Quorum {
     /// Connects to the local daemon. Also returns its type of quorum: 1 with a provider, 0 without.
     pub fn connect(model: Model) -> Result<(Self, u32), CsError> {
-        let client = connect(wire::SERVICE, REQUEST_MAX)?;
-        let quorum = Quorum { client, model, buffer: Mutex::default() };
+        let connection = Connection::open(wire::SERVICE)?;
+        let quorum = Quorum { connection, model };
         let kind = match model {
             Model::V0 => quorum.request_number(header_only(request::GET_TYPE).as_bytes())?,
             Model::V1 => {
@@ -106,20 +92,9 @@ impl Quorum {
         Ok((quorum, kind))
     }
 
-    /// Returns the descriptor that is readable when there are events to dispatch.
-    pub fn fd(&self) -> RawFd {
-        self.client.fd()
-    }
-
-    /// Returns the descriptors to poll for events and for the end of the connection.
-    pub fn event_fds(&self) -> [RawFd; 2] {
-        self.client.event_fds()
-    }
-
     /// Sends a request and returns the number in its reply, or the daemon's error.
     fn request_number(&self, request: &[u8]) -> Result<u32, CsError> {
-        let mut reply = [0; size_of::<NumberReply>()];
-        Ok(decode_prefix::<NumberReply>(request_reply(&self.client, &[request], &mut reply)?)?.number)
+        Ok(self.connection.request::<NumberReply>(request)?.number)
     }
 
     /// Returns 1 if this partition is quorate, else 0.
@@ -129,60 +104,35 @@ impl Quorum {
 
     /// Requests the events that `flags` ([`wire::track`]) select.
     pub fn track_start(&self, flags: u32) -> Result<(), CsError> {
-        let request = NumberRequest::new(request::TRACK_START as i32, flags);
-        request_reply(&self.client, &[request.as_bytes()], &mut [0; size_of::<ResponseHeader>()]).map(|_| ())
+        self.connection.command(NumberRequest::new(request::TRACK_START as i32, flags).as_bytes())
     }
 
     /// Stops all events.
     pub fn track_stop(&self) -> Result<(), CsError> {
-        request_reply(
-            &self.client,
-            &[header_only(request::TRACK_STOP).as_bytes()],
-            &mut [0; size_of::<ResponseHeader>()],
-        )
-        .map(|_| ())
+        self.connection.command(header_only(request::TRACK_STOP).as_bytes())
     }
 
     /// Waits for the next [`Event::Quorum`]. `CS_ERR_LIBRARY` if the connection is lost.
     pub fn next_membership(&self) -> Result<Membership, CsError> {
         loop {
             let mut next = None;
-            self.dispatch(Dispatch::One, |event| next.replace(event).is_some())?;
-            if let Event::Quorum { quorate, ring, members } = next.ok_or(CsError::Library)? {
+            self.dispatch(Dispatch::One, |event| next = Some(event))?;
+            if let Some(Event::Quorum { quorate, ring, members }) = next {
                 return Ok(Membership { is_quorate: quorate != 0, ring, members });
             }
         }
     }
-
-    /// Calls `on_event` with each event. Returns `CS_ERR_BAD_HANDLE` once the callback returns true because it
-    /// finalized the connection, and `CS_ERR_LIBRARY` for an event of another model. No lock is held during callbacks.
-    pub fn dispatch(&self, flags: Dispatch, mut on_event: impl FnMut(Event) -> bool) -> Result<(), CsError> {
-        crate::dispatch(&self.client, &self.buffer, flags, |id, message| {
-            let finalized = on_event(decode_event(self.model, id, message)?);
-            Ok(if finalized { Flow::Stop(Err(CsError::BadHandle)) } else { Flow::Continue })
-        })
-    }
-
-    /// Receives at most one event into `buffer` and passes it to `on_event`. Returns `Ok(None)` if there was none,
-    /// [`Flow::Stop`] if the connection is lost, else [`Flow::Continue`]. Even `flags` that wait do so only for about a
-    /// millisecond.
-    pub fn dispatch_next(
-        &self,
-        flags: Dispatch,
-        buffer: &mut [u8],
-        mut on_event: impl FnMut(Event),
-    ) -> Result<Option<Flow>, CsError> {
-        crate::dispatch_next(&self.client, buffer, flags, |id, message| {
-            on_event(decode_event(self.model, id, message)?);
-            Ok(Flow::Continue)
-        })
-    }
 }
 
-impl AsFd for Quorum {
-    /// Returns the same descriptor as [`Quorum::fd`].
-    fn as_fd(&self) -> BorrowedFd<'_> {
-        self.client.as_fd()
+impl EventSource for Quorum {
+    type Event<'a> = Event;
+
+    fn connection(&self) -> &Connection {
+        &self.connection
+    }
+
+    fn decode(&self, message: &mut [u8]) -> Result<Option<Event>, CsError> {
+        decode_event(self.model, id_of(message)?, message).map(Some)
     }
 }
 
@@ -190,18 +140,18 @@ impl AsFd for Quorum {
 fn decode_event(model: Model, id: i32, message: &[u8]) -> Result<Event, CsError> {
     match (model, id) {
         (Model::V0, response::NOTIFICATION) => {
-            let head = decode_prefix::<QuorumEvent>(message)?;
+            let head = decode::<QuorumEvent>(message)?;
             let [members] = decode_node_lists::<QuorumEvent, 1>(message, [head.members])?;
             let ring = RingId { representative: NodeId(0), seq: head.ring_seq };
             Ok(Event::Quorum { quorate: head.quorate as u32, ring, members })
         }
         (Model::V1, response::QUORUM_V1) => {
-            let head = decode_prefix::<QuorumEventV1>(message)?;
+            let head = decode::<QuorumEventV1>(message)?;
             let [members] = decode_node_lists::<QuorumEventV1, 1>(message, [head.members])?;
             Ok(Event::Quorum { quorate: head.quorate as u32, ring: head.ring.into(), members })
         }
         (Model::V1, response::NODELIST_V1) => {
-            let head = decode_prefix::<NodelistEvent>(message)?;
+            let head = decode::<NodelistEvent>(message)?;
             let counts = [head.members, head.joined, head.left];
             let [members, joined, left] = decode_node_lists::<NodelistEvent, 3>(message, counts)?;
             Ok(Event::Nodelist { ring: head.ring.into(), members, joined, left })

@@ -3,9 +3,8 @@
 use crate::handle::{Connection, ShutdownCallback, connection};
 use capi_ffi::{Events, Frame};
 use core_types::CsError;
-use std::os::fd::RawFd;
 use std::sync::Arc;
-use sys_corosync::{Dispatch, Flow};
+use sys_corosync::{Dispatch, EventSource};
 
 /// The events of this library.
 struct CfgEvents;
@@ -15,30 +14,20 @@ struct CfgEvents;
 struct Call(ShutdownCallback, u32);
 
 impl Events for CfgEvents {
-    type Connection = Connection;
+    type Handle = Connection;
     type Call = Call;
 
-    /// Returns the dispatch mode. Unknown numbers block, as in the reference.
-    fn dispatch_mode(number: u32) -> Result<Dispatch, CsError> {
-        Ok(Dispatch::from_number(number).unwrap_or(Dispatch::Blocking))
-    }
-
-    fn connection(handle: u64) -> Result<Arc<Connection>, CsError> {
+    fn handle(handle: u64) -> Result<Arc<Connection>, CsError> {
         connection(handle)
     }
 
-    fn event_fds(connection: &Connection) -> [RawFd; 2] {
-        connection.cfg.event_fds()
+    fn connection(handle: &Connection) -> &sys_corosync::Connection {
+        handle.cfg.connection()
     }
 
-    fn take_event(
-        connection: &Connection,
-        mode: Dispatch,
-        frame: &mut Frame,
-    ) -> Result<(Option<Flow>, Option<Call>), CsError> {
-        let mut request = None;
-        let flow = connection.cfg.dispatch_next(mode, frame.event(), |flags| request = Some(flags))?;
-        Ok((flow, connection.callbacks.shutdown.zip(request).map(|(function, flags)| Call(function, flags))))
+    fn prepare(handle: &Connection, _: Dispatch, frame: &mut Frame, length: usize) -> Result<Option<Call>, CsError> {
+        let request = handle.cfg.decode(frame.event(length))?;
+        Ok(handle.callbacks.shutdown.zip(request).map(|(function, flags)| Call(function, flags)))
     }
 
     unsafe fn call(handle: u64, &Call(function, flags): &Call) {

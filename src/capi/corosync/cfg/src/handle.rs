@@ -4,6 +4,7 @@ use capi_ffi::Handles;
 use core_types::CsError;
 use std::ffi::c_int;
 use std::sync::Arc;
+use sys_corosync::EventSource;
 use sys_corosync::cfg::Cfg;
 
 /// `corosync_cfg_shutdown_callback_t`: the handle, and the flags of the shutdown request.
@@ -56,7 +57,7 @@ capi_ffi::export! {
     fn corosync_cfg_fd_get(handle: u64, fd: *mut c_int) {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
-        unsafe { capi_ffi::set_required(fd, connection.cfg.fd()) }
+        unsafe { capi_ffi::set_required(fd, connection.cfg.connection().fd()) }
     }
 
     /// Closes a connection. A running dispatch ends after its callback.

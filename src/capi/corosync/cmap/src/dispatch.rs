@@ -6,10 +6,9 @@ use capi_ffi::{Events, Frame};
 use core_types::CsError;
 use core_types::mar::NAME_MAX;
 use std::ffi::c_char;
-use std::os::fd::RawFd;
 use std::sync::Arc;
 use sys_corosync::cmap::EventValue;
-use sys_corosync::{Dispatch, Flow};
+use sys_corosync::{Dispatch, EventSource};
 
 /// The events of this library.
 struct CmapEvents;
@@ -31,36 +30,27 @@ fn notify_value(event: EventValue<'_>) -> NotifyValue {
 }
 
 impl Events for CmapEvents {
-    type Connection = Connection;
+    type Handle = Connection;
     type Call = Call;
 
-    /// Returns the dispatch mode. Unknown numbers block, as in the reference.
-    fn dispatch_mode(number: u32) -> Result<Dispatch, CsError> {
-        Ok(Dispatch::from_number(number).unwrap_or(Dispatch::Blocking))
-    }
-
-    fn connection(handle: u64) -> Result<Arc<Connection>, CsError> {
+    fn handle(handle: u64) -> Result<Arc<Connection>, CsError> {
         connection(handle)
     }
 
-    fn event_fds(connection: &Connection) -> [RawFd; 2] {
-        connection.cmap.event_fds()
+    fn connection(handle: &Connection) -> &sys_corosync::Connection {
+        handle.cmap.connection()
     }
 
-    fn take_event(
-        connection: &Connection,
-        flags: Dispatch,
-        frame: &mut Frame,
-    ) -> Result<(Option<Flow>, Option<Call>), CsError> {
-        let mut call = None;
-        let flow = connection.cmap.dispatch_next(flags, frame.event(), |event, callback| {
-            let mut key = [0; NAME_MAX];
-            let name = event.key.to_bytes();
-            key[..name.len()].copy_from_slice(name);
-            let (new, old) = (notify_value(event.new), notify_value(event.old));
-            call = Some(Call { callback, tracker: event.tracker, event: event.event, key, new, old });
-        })?;
-        Ok((flow, call))
+    fn prepare(handle: &Connection, mode: Dispatch, frame: &mut Frame, length: usize) -> Result<Option<Call>, CsError> {
+        let Some((event, callback)) = handle.cmap.decode(frame.event(length))? else {
+            // the tracker has been deleted. As in the reference, a dispatch of a single event fails
+            return if mode.is_one() { Err(CsError::BadHandle) } else { Ok(None) };
+        };
+        let mut key = [0; NAME_MAX];
+        let name = event.key.to_bytes();
+        key[..name.len()].copy_from_slice(name);
+        let (new, old) = (notify_value(event.new), notify_value(event.old));
+        Ok(Some(Call { callback, tracker: event.tracker, event: event.event, key, new, old }))
     }
 
     unsafe fn call(handle: u64, call: &Call) {

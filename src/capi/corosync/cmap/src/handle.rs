@@ -6,6 +6,7 @@ use core_types::CsError;
 use core_types::mar::NAME_MAX;
 use std::ffi::{c_char, c_int, c_void};
 use std::sync::Arc;
+use sys_corosync::EventSource;
 use sys_corosync::cmap::Cmap;
 
 /// The connection of a `cmap_handle_t`.
@@ -88,7 +89,7 @@ capi_ffi::export! {
     fn cmap_fd_get(handle: u64, fd: *mut c_int) {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
-        unsafe { capi_ffi::set_required(fd, connection.cmap.fd()) }
+        unsafe { capi_ffi::set_required(fd, connection.cmap.connection().fd()) }
     }
 
     /// Gets the context pointer of a handle.

@@ -4,7 +4,7 @@ use crate::handle::{connection, key};
 use core_icmap::Type;
 use core_types::CsError;
 use std::ffi::{c_char, c_void};
-use sys_corosync::cmap::REQUEST_MAX;
+use sys_corosync::REQUEST_MAX;
 
 /// Sets a key to a number.
 ///

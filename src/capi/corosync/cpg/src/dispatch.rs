@@ -3,13 +3,12 @@
 use crate::handle::{Connection, connection};
 use crate::types::{ConfchgFn, CpgAddress, CpgName, CpgRingId, DeliverFn, TotemConfchgFn};
 use capi_ffi::{Events, Frame};
-use core_cpg::wire::{Address, GroupName};
-use core_types::{CsError, RingId};
+use core_cpg::wire::Address;
+use core_types::CsError;
 use std::ffi::c_void;
-use std::os::fd::RawFd;
 use std::sync::Arc;
 use sys_corosync::cpg::{Bytes, Event};
-use sys_corosync::{Dispatch, Flow};
+use sys_corosync::{Dispatch, EventSource};
 
 /// The events of this library.
 struct CpgEvents;
@@ -25,74 +24,49 @@ enum Call {
     Totem { function: TotemConfchgFn, ring: CpgRingId, members: *const u32, count: u32 },
 }
 
-/// A membership change whose lists are not in the caller's frame yet.
-enum Change {
-    Group { group: GroupName, lists: [Vec<CpgAddress>; 3] },
-    Totem { ring: RingId, members: Vec<u32> },
-}
-
 /// Converts the members of a group to `struct cpg_address`.
 fn c_addresses(list: &[Address]) -> Vec<CpgAddress> {
     list.iter().map(CpgAddress::from).collect()
 }
 
 impl Events for CpgEvents {
-    type Connection = Connection;
+    type Handle = Connection;
     type Call = Call;
 
-    /// Returns the dispatch mode. Unknown numbers block, as in the reference.
-    fn dispatch_mode(number: u32) -> Result<Dispatch, CsError> {
-        Ok(Dispatch::from_number(number).unwrap_or(Dispatch::Blocking))
-    }
-
-    fn connection(handle: u64) -> Result<Arc<Connection>, CsError> {
+    fn handle(handle: u64) -> Result<Arc<Connection>, CsError> {
         connection(handle)
     }
 
-    fn event_fds(connection: &Connection) -> [RawFd; 2] {
-        connection.cpg.event_fds()
+    fn connection(handle: &Connection) -> &sys_corosync::Connection {
+        handle.cpg.connection()
     }
 
-    fn take_event(
-        connection: &Connection,
-        flags: Dispatch,
-        frame: &mut Frame,
-    ) -> Result<(Option<Flow>, Option<Call>), CsError> {
-        let functions = &connection.callbacks;
-        let (mut message, mut assembled, mut change) = (None, None, None);
-        let flow = connection.cpg.dispatch_next(flags, frame.event(), |event| match event {
+    fn prepare(handle: &Connection, _: Dispatch, frame: &mut Frame, length: usize) -> Result<Option<Call>, CsError> {
+        let functions = &handle.callbacks;
+        let call = match handle.cpg.decode(frame.event(length))? {
             Some(Event::Message { group, nodeid, pid, bytes }) => {
-                let (bytes, length) = match bytes {
-                    Bytes::Received(bytes) => (bytes.as_mut_ptr(), bytes.len()),
-                    Bytes::Assembled(bytes) => (std::ptr::null_mut(), assembled.insert(bytes).len()),
+                let (group, length) = (CpgName::from(&group), bytes.len());
+                let bytes = match bytes {
+                    Bytes::Received(bytes) => bytes.as_mut_ptr().cast(),
+                    Bytes::Assembled(bytes) => frame.store_message(bytes).cast(),
                 };
-                message = Some((CpgName::from(&group), nodeid, pid, bytes, length));
+                functions.deliver.map(|function| Call::Deliver { function, group, nodeid, pid, bytes, length })
             }
             Some(Event::Change { group, members, left, joined }) => {
-                change = Some(Change::Group { group, lists: [members, left, joined].map(c_addresses) });
-            }
-            Some(Event::Totem { ring, members }) => change = Some(Change::Totem { ring, members: members.to_vec() }),
-            None => {}
-        })?;
-        let call = match (message, change) {
-            (Some((group, nodeid, pid, bytes, length)), _) => functions.deliver.map(|function| {
-                let bytes = assembled.map_or(bytes, |assembled| frame.store_message(assembled)).cast();
-                Call::Deliver { function, group, nodeid, pid, bytes, length }
-            }),
-            (_, Some(Change::Group { group, lists })) => {
                 let mut room = frame.lists();
-                let [members, left, joined] = lists.map(|list| Ok((room.add(&list)?.cast_const(), list.len())));
-                let (group, members, left, joined) = (CpgName::from(&group), members?, left?, joined?);
+                let mut list = |list: &[Address]| Ok((room.add(&c_addresses(list))?.cast_const(), list.len()));
+                let (group, members, left, joined) =
+                    (CpgName::from(&group), list(&members)?, list(&left)?, list(&joined)?);
                 functions.confchg.map(|function| Call::Change { function, group, members, left, joined })
             }
-            (_, Some(Change::Totem { ring, members })) => {
+            Some(Event::Totem { ring, members }) => {
                 let ring = CpgRingId { nodeid: ring.representative.0, seq: ring.seq };
                 let (members, count) = (frame.lists().add(&members)?.cast_const(), members.len() as u32);
                 functions.totem_confchg.map(|function| Call::Totem { function, ring, members, count })
             }
-            _ => None,
+            None => None,
         };
-        Ok((flow, call))
+        Ok(call)
     }
 
     unsafe fn call(handle: u64, call: &Call) {

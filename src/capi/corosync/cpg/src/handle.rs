@@ -8,6 +8,7 @@ use core_types::CsError;
 use std::collections::BTreeMap;
 use std::ffi::{c_int, c_void};
 use std::sync::{Arc, Mutex, PoisonError};
+use sys_corosync::EventSource;
 use sys_corosync::cpg::{ATOMIC_MAX, Cpg};
 
 /// `CPG_MODEL_V1`, the only supported model.
@@ -106,7 +107,7 @@ capi_ffi::export! {
     fn cpg_fd_get(handle: u64, fd: *mut c_int) {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
-        unsafe { capi_ffi::set_required(fd, connection.cpg.fd()) }
+        unsafe { capi_ffi::set_required(fd, connection.cpg.connection().fd()) }
     }
 
     /// Gets the context pointer of a handle.

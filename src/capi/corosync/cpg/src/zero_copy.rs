@@ -9,7 +9,7 @@ use core_cpg::wire::ipc::{McastRequest, ZcHeader};
 use core_types::CsError;
 use std::ffi::c_void;
 use std::sync::PoisonError;
-use sys_corosync::cpg::REQUEST_MAX;
+use sys_corosync::REQUEST_MAX;
 
 /// Size of the headers in front of the caller's bytes.
 const HEADERS_SIZE: usize = size_of::<ZcHeader>() + size_of::<McastRequest>();

@@ -4,10 +4,9 @@ use crate::handle::{Connection, connection};
 use crate::types::{Functions, NodelistV1, NotifyV0, QuorumV1};
 use capi_ffi::{CRingId, Events, Frame};
 use core_types::CsError;
-use std::os::fd::RawFd;
 use std::sync::Arc;
 use sys_corosync::quorum::Event;
-use sys_corosync::{Dispatch, Flow};
+use sys_corosync::{Dispatch, EventSource};
 
 /// The events of this library.
 struct QuorumEvents;
@@ -24,31 +23,23 @@ enum Call {
 }
 
 impl Events for QuorumEvents {
-    type Connection = Connection;
+    type Handle = Connection;
     type Call = Call;
+    const CHECKS_MODE: bool = true;
 
-    fn dispatch_mode(number: u32) -> Result<Dispatch, CsError> {
-        Dispatch::from_number(number)
-    }
-
-    fn connection(handle: u64) -> Result<Arc<Connection>, CsError> {
+    fn handle(handle: u64) -> Result<Arc<Connection>, CsError> {
         connection(handle)
     }
 
-    fn event_fds(connection: &Connection) -> [RawFd; 2] {
-        connection.quorum.event_fds()
+    fn connection(handle: &Connection) -> &sys_corosync::Connection {
+        handle.quorum.connection()
     }
 
-    fn take_event(
-        connection: &Connection,
-        flags: Dispatch,
-        frame: &mut Frame,
-    ) -> Result<(Option<Flow>, Option<Call>), CsError> {
-        let mut event = None;
-        let flow = connection.quorum.dispatch_next(flags, frame.event(), |taken| event = Some(taken))?;
+    fn prepare(handle: &Connection, _: Dispatch, frame: &mut Frame, length: usize) -> Result<Option<Call>, CsError> {
+        let event = handle.quorum.decode(frame.event(length))?;
         let mut room = frame.lists();
         let mut list = |nodes: &[u32]| Ok::<List, CsError>((nodes.len() as u32, room.add(nodes)?));
-        let call = match (&connection.functions, event) {
+        let call = match (&handle.functions, event) {
             (&Functions::V0 { notify: Some(notify) }, Some(Event::Quorum { quorate, ring, members })) => {
                 Some(Call::V0 { notify, quorate, ring: ring.seq, members: list(&members)? })
             }
@@ -61,7 +52,7 @@ impl Events for QuorumEvents {
             }
             _ => None,
         };
-        Ok((flow, call))
+        Ok(call)
     }
 
     unsafe fn call(handle: u64, call: &Call) {

@@ -5,6 +5,7 @@ use capi_ffi::{HandleState, Handles};
 use core_types::CsError;
 use std::ffi::{c_int, c_void};
 use std::sync::Arc;
+use sys_corosync::EventSource;
 use sys_corosync::quorum::{Model, Quorum};
 
 /// The connection of a `quorum_handle_t`.
@@ -104,7 +105,7 @@ capi_ffi::export! {
     fn quorum_fd_get(handle: u64, fd: *mut c_int) {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
-        unsafe { capi_ffi::set_required(fd, connection.quorum.fd()) }
+        unsafe { capi_ffi::set_required(fd, connection.quorum.connection().fd()) }
     }
 
     /// Gets the context pointer of a handle.

@@ -2,10 +2,10 @@
 
 use core_quorum::wire::track;
 use core_types::CsError;
-use std::os::fd::BorrowedFd;
+use std::os::fd::{AsFd, BorrowedFd};
 use std::sync::atomic::{AtomicBool, Ordering};
 use sys_corosync::{
-    Dispatch,
+    Dispatch, EventSource,
     quorum::{Event, Model, Quorum as Service},
 };
 
@@ -27,8 +27,7 @@ impl Quorum {
 
     /// Returns the descriptor that is readable when events are waiting.
     pub(crate) fn fd(&self) -> BorrowedFd<'_> {
-        // SAFETY: the descriptor is open as long as the connection lives, which this borrows
-        unsafe { BorrowedFd::borrow_raw(self.service.fd()) }
+        self.service.connection().as_fd()
     }
 
     /// Handles all waiting events. Fails if the daemon has ended.
@@ -42,7 +41,6 @@ impl Quorum {
             if let Event::Quorum { quorate, .. } = event {
                 self.quorate.store(quorate != 0, Ordering::Relaxed);
             }
-            false
         })
     }
 

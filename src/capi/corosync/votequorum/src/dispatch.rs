@@ -5,10 +5,9 @@ use crate::types::{ExpectedVotesNotify, NodelistNotify, QuorumNotify};
 use capi_ffi::{CRingId, Events, Frame};
 use core_types::CsError;
 use core_votequorum::wire::ipc::ListedNode;
-use std::os::fd::RawFd;
 use std::sync::Arc;
 use sys_corosync::votequorum::Event;
-use sys_corosync::{Dispatch, Flow};
+use sys_corosync::{Dispatch, EventSource};
 
 /// The events of this library.
 struct VotequorumEvents;
@@ -22,30 +21,21 @@ enum Call {
 }
 
 impl Events for VotequorumEvents {
-    type Connection = Connection;
+    type Handle = Connection;
     type Call = Call;
+    const CHECKS_MODE: bool = true;
 
-    fn dispatch_mode(number: u32) -> Result<Dispatch, CsError> {
-        Dispatch::from_number(number)
-    }
-
-    fn connection(handle: u64) -> Result<Arc<Connection>, CsError> {
+    fn handle(handle: u64) -> Result<Arc<Connection>, CsError> {
         connection(handle)
     }
 
-    fn event_fds(connection: &Connection) -> [RawFd; 2] {
-        connection.votequorum.event_fds()
+    fn connection(handle: &Connection) -> &sys_corosync::Connection {
+        handle.votequorum.connection()
     }
 
-    fn take_event(
-        connection: &Connection,
-        flags: Dispatch,
-        frame: &mut Frame,
-    ) -> Result<(Option<Flow>, Option<Call>), CsError> {
-        let functions = &connection.callbacks;
-        let mut event = None;
-        let flow = connection.votequorum.dispatch_next(flags, frame.event(), |taken| event = Some(taken))?;
-        let call = match event {
+    fn prepare(handle: &Connection, _: Dispatch, frame: &mut Frame, length: usize) -> Result<Option<Call>, CsError> {
+        let functions = &handle.callbacks;
+        let call = match handle.votequorum.decode(frame.event(length))? {
             Some(Event::Quorum { context, quorate, nodes }) => {
                 let (count, nodes) = (nodes.len() as u32, frame.lists().add(&nodes)?);
                 functions.quorum.map(|notify| Call::Quorum { notify, context, quorate, nodes, count })
@@ -59,7 +49,7 @@ impl Events for VotequorumEvents {
             }
             None => None,
         };
-        Ok((flow, call))
+        Ok(call)
     }
 
     unsafe fn call(handle: u64, call: &Call) {

@@ -5,6 +5,7 @@ use capi_ffi::{HandleState, Handles};
 use core_types::CsError;
 use std::ffi::{c_int, c_void};
 use std::sync::Arc;
+use sys_corosync::EventSource;
 use sys_corosync::votequorum::Votequorum;
 
 /// The connection of a `votequorum_handle_t`.
@@ -83,6 +84,6 @@ capi_ffi::export! {
     fn votequorum_fd_get(handle: u64, fd: *mut c_int) {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
-        unsafe { capi_ffi::set_required(fd, connection.votequorum.fd()) }
+        unsafe { capi_ffi::set_required(fd, connection.votequorum.connection().fd()) }
     }
 }

@@ -9,7 +9,7 @@ use core_engine::pace;
 use core_types::CsError;
 use nix::sys::signal::Signal;
 use std::time::{Duration, Instant};
-use sys_corosync::{Dispatch, cpg::Cpg};
+use sys_corosync::{Dispatch, EventSource, cpg::Cpg};
 use sys_qb::Errno;
 
 /// The size of each message in bytes. Only one fits a client's ring buffer for events.
@@ -78,7 +78,7 @@ fn messages_longer_than_a_ring_buffer_do_not_accumulate() {
                 assert!(may_repeat, "message {number}: {error:?}");
             }
             // each message is two events, of which only one fits the ring buffer
-            client.dispatch(Dispatch::All, |_| false).unwrap_or_else(|error| panic!("message {number}: {error:?}"));
+            client.dispatch(Dispatch::All, |_| {}).unwrap_or_else(|error| panic!("message {number}: {error:?}"));
         }
         daemon.stop(Signal::SIGTERM).assert("a sender", 0, "exiting normally");
     });

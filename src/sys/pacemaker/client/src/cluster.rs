@@ -5,6 +5,7 @@
 use core_peers::Host;
 use core_types::{CsError, Level, LogLine};
 use std::{thread::sleep, time::Duration};
+use sys_corosync::EventSource;
 use sys_corosync::cmap::{Cmap, GET_MAX};
 
 /// Maximum number of attempts to join a group while corosync is busy.
@@ -48,7 +49,7 @@ fn connect_to_map(log: Log<'_>) -> Option<Cmap<()>> {
         let text = format!("Could not connect to Cluster Configuration Database API, error {error}");
         log(LogLine::new(Level::Warning, FUNCTION, text));
     });
-    let is_authentic = |map: &Cmap<()>| map.server_uid() == Some(0);
+    let is_authentic = |map: &Cmap<()>| map.connection().is_to_root();
     if map.as_ref().is_ok_and(|map| !is_authentic(map)) {
         log(LogLine::new(Level::Error, FUNCTION, "CMAP provider is not authentic"));
     }

@@ -7,8 +7,8 @@ use core_types::{CsError, Level};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
-use sys_corosync::Dispatch;
 use sys_corosync::cpg::{Cpg, Event};
+use sys_corosync::{Dispatch, EventSource};
 use sys_pacemaker_client::cluster::{ATTEMPTS, retry_while_busy};
 use sys_poll::Readable;
 use tokio::sync::Notify;
@@ -70,7 +70,7 @@ impl Cluster {
         };
         let cpg = retry_while_busy(ATTEMPTS, || Cpg::connect(0)).map_err(failed).ok()?;
         // another user may have taken corosync's socket
-        if cpg.server_uid() != Some(0) {
+        if !cpg.connection().is_to_root() {
             logger.log(Level::Error, FUNCTION, "CPG provider is not authentic");
             return None;
         }
@@ -147,7 +147,7 @@ impl Cluster {
 
     /// Reports events until the connection is lost or this process is removed from the group.
     pub async fn listen(&self, mut on_event: impl FnMut(ClusterEvent)) {
-        let Ok(readable) = Readable::of(&self.cpg) else { return };
+        let Ok(readable) = Readable::of(self.cpg.connection()) else { return };
         loop {
             let sent = self.flush();
             tokio::select! {
@@ -174,30 +174,25 @@ impl Cluster {
             return ReadResult::Lost;
         }
         for _ in 0..EVENTS_MAX {
-            // a lost connection delivers no event, and shows in no other way
-            let (mut alive, mut evicted) = (false, false);
-            let result = self.cpg.dispatch(Dispatch::OneNonblocking, |event| {
-                alive = true;
-                match event {
-                    Some(Event::Message { nodeid, bytes, .. }) => {
-                        let (learned, event) = self.decode_message(nodeid, &bytes);
-                        if learned {
-                            on_event(ClusterEvent::Members(self.members.borrow().hosts()));
-                        }
-                        if let Some(event) = event {
-                            on_event(event);
-                        }
-                    }
-                    Some(Event::Change { members, left, joined, .. }) => {
-                        let change = Change { members, left, joined };
-                        let before = self.members.borrow().hosts_before(change);
-                        before.into_iter().for_each(|hosts| on_event(ClusterEvent::Members(hosts)));
-                        evicted = !self.apply_membership_change(change);
+            let mut evicted = false;
+            let result = self.cpg.dispatch(Dispatch::OneNonblocking, |event| match event {
+                Event::Message { nodeid, bytes, .. } => {
+                    let (learned, event) = self.decode_message(nodeid, &bytes);
+                    if learned {
                         on_event(ClusterEvent::Members(self.members.borrow().hosts()));
                     }
-                    Some(Event::Totem { .. }) | None => {}
+                    if let Some(event) = event {
+                        on_event(event);
+                    }
                 }
-                false
+                Event::Change { members, left, joined, .. } => {
+                    let change = Change { members: &members, left: &left, joined: &joined };
+                    let before = self.members.borrow().hosts_before(change);
+                    before.into_iter().for_each(|hosts| on_event(ClusterEvent::Members(hosts)));
+                    evicted = !self.apply_membership_change(change);
+                    on_event(ClusterEvent::Members(self.members.borrow().hosts()));
+                }
+                Event::Totem { .. } => {}
             });
             match result {
                 Err(CsError::TryAgain) => return ReadResult::All,
@@ -205,13 +200,10 @@ impl Cluster {
                     self.logger.log(Level::Error, FUNCTION, "Evicted from CPG membership");
                     return ReadResult::Lost;
                 }
-                Ok(()) if alive => {}
-                Ok(()) | Err(CsError::Library) => {
-                    self.logger.log(Level::Error, FUNCTION, "Connection to the CPG API failed: Library error (2)");
-                    return ReadResult::Lost;
-                }
+                Ok(()) => {}
                 Err(error) => {
-                    self.logger.log(Level::Error, FUNCTION, &format!("Connection to the CPG API failed: {error}"));
+                    let reason = if error == CsError::Library { "Library error (2)" } else { &error.to_string() };
+                    self.logger.log(Level::Error, FUNCTION, &format!("Connection to the CPG API failed: {reason}"));
                     return ReadResult::Lost;
                 }
             }

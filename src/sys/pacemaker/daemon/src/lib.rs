@@ -23,6 +23,7 @@ mod remote;
 mod remote_clients;
 mod request;
 mod reset;
+mod run;
 
 pub use alerts::Alerts;
 pub use cib::{Cib, CibEvent, CibQueue};
@@ -40,13 +41,11 @@ pub use remote::{Ended, RemoteLink};
 pub use remote_clients::{REMOTE_CONNECTIONS_MAX, RemoteClient, Remotes};
 pub use request::{Request, Unreadable};
 pub use reset::{find_process, is_sbd, reset_host, sbd_pid};
+pub use run::{Caught, block_on, run};
 pub use sys_pacemaker_client::settings::option;
 pub use sys_pacemaker_client::{RELEASE_VARIABLE, message_text, nearest_release};
 
-use core_types::{Level, Release, paths::CORES};
-
-/// Permissions that new files do not have.
-const UMASK: u32 = 0o026;
+use core_types::Release;
 
 /// Returns the release of pacemaker that this daemon behaves as. If it is unknown, prints the reason and ends the process.
 /// [`arguments::Command::execute`] checks this before a daemon runs.
@@ -56,12 +55,4 @@ pub fn release() -> Release {
         sys_os::print_error(format_args!("Cannot start: {error}\n"));
         std::process::exit(exit::FATAL.into())
     })
-}
-
-/// Changes to the folder for core dumps, and sets the umask so that only the owner can write to new files.
-pub fn enter_core_dump_dir(logger: &Logger) {
-    nix::sys::stat::umask(nix::sys::stat::Mode::from_bits_truncate(UMASK));
-    if std::env::set_current_dir(CORES).is_ok() {
-        logger.log(Level::Info, "crm_log_init", &format!("Changed active directory to {CORES}"));
-    }
 }

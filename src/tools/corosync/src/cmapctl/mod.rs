@@ -10,10 +10,7 @@ use crate::{
 use clap::Parser;
 use core_cmap::wire::{map, track};
 use core_icmap::Value;
-use core_types::{
-    CsError,
-    text::{from_bytes, to_bytes},
-};
+use core_types::text::{from_bytes, to_bytes};
 use edit::Edit;
 use notation::Style;
 use std::{
@@ -21,7 +18,7 @@ use std::{
     process, thread,
 };
 use sys_corosync::{
-    Dispatch,
+    Dispatch, EventSource,
     cmap::{Cmap, Event},
 };
 
@@ -152,13 +149,10 @@ impl Arguments {
         });
         loop {
             output.flush()?;
-            let mut has_event = false;
-            let dispatched = map.dispatch(Dispatch::One, |event, ()| {
-                has_event = true;
+            let dispatched = map.dispatch(Dispatch::One, |(event, ())| {
                 self.describe_change(event).into_iter().for_each(|line| output.line(line));
-                false
             });
-            dispatched.and(if has_event { Ok(()) } else { Err(CsError::Library) }).or_named("Dispatch error")?;
+            dispatched.or_named("Dispatch error")?;
         }
     }
 }

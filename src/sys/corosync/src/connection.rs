@@ -1,0 +1,145 @@
+//! A connection to one of the daemon's services: requests with their replies, and events.
+
+use crate::Dispatch;
+use core_types::CsError;
+use core_types::mar::ResponseHeader;
+use std::os::fd::{AsFd, BorrowedFd, RawFd};
+use std::sync::{Mutex, PoisonError};
+use sys_qb::Client;
+use zerocopy::{FromBytes, IntoBytes};
+
+/// Largest request, in bytes (`IPC_REQUEST_SIZE`).
+pub const REQUEST_MAX: usize = 8192 * 128;
+/// Largest event, in bytes (`IPC_DISPATCH_SIZE`).
+pub const EVENT_MAX: usize = 8192 * 128;
+/// Maximum time that [`Connection::receive`] waits for an event, in milliseconds. The caller sleeps for the rest of its timeout.
+const RECEIVE_TIMEOUT: i32 = 1;
+
+/// A connection to a service of the local daemon. It is readable when there are events.
+pub struct Connection {
+    pub(crate) client: Client,
+    /// Room for an event, between calls of [`Connection::dispatch`].
+    buffer: Mutex<Vec<u8>>,
+}
+
+impl AsFd for Connection {
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        self.client.as_fd()
+    }
+}
+
+impl Connection {
+    pub(crate) fn open(service: &str) -> Result<Connection, CsError> {
+        let client = Client::connect(service, REQUEST_MAX).map_err(|errno| CsError::from_errno(errno as i32))?;
+        Ok(Connection { client, buffer: Mutex::default() })
+    }
+
+    /// Returns whether the daemon runs as root, which the kernel vouches for. Any user can take the names of its sockets.
+    pub fn is_to_root(&self) -> bool {
+        matches!(self.client.server_user(), Some((0, _)))
+    }
+
+    /// Returns the descriptor that is readable when there are events.
+    pub fn fd(&self) -> RawFd {
+        self.client.fd()
+    }
+
+    /// Returns the descriptors to poll for events and for the end of the connection.
+    pub fn event_fds(&self) -> [RawFd; 2] {
+        self.client.event_fds()
+    }
+
+    /// Sends a request, and returns the daemon's result with the whole reply. The outer error means that there was no reply.
+    fn call<'a>(&self, request: &[&[u8]], room: &'a mut [u8]) -> Result<Result<&'a [u8], CsError>, CsError> {
+        let length = self.client.call(request, room, -1).map_err(|errno| CsError::from_errno(errno as i32))?;
+        let reply = room.get(..length).ok_or(CsError::Library)?;
+        Ok(CsError::check(decode::<ResponseHeader>(reply)?.error).map(|()| reply))
+    }
+
+    /// Sends a request, and returns its reply in `room` if the daemon's result is `CS_OK`.
+    pub(crate) fn request_into<'a>(&self, request: &[u8], room: &'a mut [u8]) -> Result<&'a [u8], CsError> {
+        self.call(&[request], room)?
+    }
+
+    /// Like [`Connection::request_into`], for a reply of a fixed size.
+    pub(crate) fn request<T: FromBytes + IntoBytes>(&self, request: &[u8]) -> Result<T, CsError> {
+        decode(self.request_into(request, T::new_zeroed().as_mut_bytes())?)
+    }
+
+    /// Sends a request whose reply holds only a result. The outer error means that there was no reply.
+    pub(crate) fn try_command(&self, request: &[&[u8]]) -> Result<Result<(), CsError>, CsError> {
+        Ok(self.call(request, &mut [0; size_of::<ResponseHeader>()])?.map(drop))
+    }
+
+    /// Sends a request whose reply holds only a result, and returns that.
+    pub(crate) fn command(&self, request: &[u8]) -> Result<(), CsError> {
+        self.try_command(&[request])?
+    }
+
+    /// Copies at most one event into `room`, and returns its length. A mode that waits does so only for about a millisecond.
+    /// The event's notification is read, too, because the caller may never call again.
+    pub fn receive(&self, mode: Dispatch, room: &mut [u8]) -> Result<Option<usize>, CsError> {
+        let length = self.next_event(room, if mode.waits() { RECEIVE_TIMEOUT } else { 0 });
+        // the next call reports a lost connection
+        let _ignored = self.client.drain_notifications();
+        length
+    }
+
+    /// Waits up to `timeout` milliseconds (-1: no limit) for an event, and returns its length.
+    fn next_event(&self, room: &mut [u8], timeout: i32) -> Result<Option<usize>, CsError> {
+        match self.client.event(room, timeout).map_err(|errno| CsError::from_errno(errno as i32)) {
+            Err(CsError::TryAgain) => Ok(None),
+            length => length.map(Some),
+        }
+    }
+
+    /// Passes events to `handle` until the mode or an error ends the dispatch. No lock is held while `handle` runs.
+    pub(crate) fn dispatch(
+        &self,
+        mode: Dispatch,
+        mut handle: impl FnMut(&mut [u8]) -> Result<(), CsError>,
+    ) -> Result<(), CsError> {
+        let buffer = || self.buffer.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut room = std::mem::take(&mut *buffer());
+        room.resize(EVENT_MAX, 0);
+        let mut handle_all = || loop {
+            match self.next_event(&mut room, if mode.waits() { -1 } else { 0 })? {
+                Some(length) if mode.is_one() => return handle(&mut room[..length]),
+                Some(length) => handle(&mut room[..length])?,
+                None if mode.waits() => {}
+                None => return mode.result_without_event(),
+            }
+        };
+        let result = handle_all();
+        // the next call reports a lost connection
+        let _ignored = self.client.drain_notifications();
+        *buffer() = room;
+        result
+    }
+}
+
+/// Copies a `T` from the start of a message, and returns the rest, too. `CS_ERR_LIBRARY` if the message is too short.
+pub(crate) fn split<T: FromBytes>(message: &[u8]) -> Result<(T, &[u8]), CsError> {
+    T::read_from_prefix(message).map_err(|_| CsError::Library)
+}
+
+/// Like [`split`], without the rest.
+pub(crate) fn decode<T: FromBytes>(message: &[u8]) -> Result<T, CsError> {
+    Ok(split(message)?.0)
+}
+
+/// Like [`split`], for `count` items in a row.
+pub(crate) fn split_list<T: FromBytes>(mut message: &[u8], count: u32) -> Result<(Vec<T>, &[u8]), CsError> {
+    let mut list = Vec::new();
+    for _ in 0..count {
+        let (item, rest) = split(message)?;
+        list.push(item);
+        message = rest;
+    }
+    Ok((list, message))
+}
+
+/// Returns the kind of an event.
+pub(crate) fn id_of(event: &[u8]) -> Result<i32, CsError> {
+    Ok(decode::<ResponseHeader>(event)?.id)
+}

@@ -1,0 +1,88 @@
+//! The frame of a daemon's process: its log, its event loop, and its signals.
+
+use crate::{Environment, Logger, exit};
+use core_types::{Level, paths::CORES};
+use nix::errno::Errno;
+use nix::sys::{signal::Signal, stat};
+use std::{ffi::CStr, path::PathBuf, rc::Rc};
+use sys_process::Spawner;
+use tokio::signal::unix::{self, SignalKind};
+
+/// Permissions that new files do not have.
+const UMASK: u32 = 0o026;
+
+/// Opens the log, with additional files from the command line, changes to the folder for core dumps, and runs a daemon in an event
+/// loop. `serve` returns the exit code, as an error if the start fails.
+pub fn run(
+    name: &'static CStr,
+    environment: Environment,
+    log_files: &[PathBuf],
+    verbose: u8,
+    serve: impl AsyncFnOnce(Environment, &Rc<Logger>) -> Result<u8, u8>,
+) -> u8 {
+    let logger = Rc::new(Logger::open(name, &environment, log_files, verbose));
+    stat::umask(stat::Mode::from_bits_truncate(UMASK));
+    if std::env::set_current_dir(CORES).is_ok() {
+        logger.log(Level::Info, "crm_log_init", &format!("Changed active directory to {CORES}"));
+    }
+    let served = block_on(serve(environment, &logger)).map_err(|text| logger.fatal(&text));
+    let (Ok(code) | Err(code)) = served.flatten();
+    logger.log(Level::Info, "crm_exit", &format!("Exiting {} | with status {code}", name.to_string_lossy()));
+    code
+}
+
+/// Runs an event loop until `work` is done. Calls that still wait on other threads are abandoned.
+///
+/// # Errors
+/// The reason why the loop could not start.
+pub fn block_on<T>(work: impl Future<Output = T>) -> Result<T, String> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = runtime.map_err(|error| format!("Could not start the event loop: {error}"))?;
+    let result = tokio::task::LocalSet::new().block_on(&runtime, work);
+    runtime.shutdown_background();
+    Ok(result)
+}
+
+impl Logger {
+    /// Logs why the daemon cannot start, and returns the exit code for that.
+    pub fn fatal(&self, text: &str) -> u8 {
+        self.log(Level::Error, "main", text);
+        exit::FATAL
+    }
+
+    /// Returns the spawner of agents, or logs why there is none and returns the exit code.
+    pub fn expect_spawner(&self, spawner: Result<Spawner, Errno>) -> Result<Spawner, u8> {
+        spawner.map_err(|errno| self.fatal(&format!("Could not prepare the start of agents: {}", errno.desc())))
+    }
+}
+
+/// A signal that the daemon handles.
+pub struct Caught {
+    signal: Signal,
+    stream: unix::Signal,
+    logger: Rc<Logger>,
+}
+
+impl Caught {
+    /// Installs the handler of a signal.
+    ///
+    /// # Errors
+    /// The exit code. The reason is logged.
+    pub fn new(signal: Signal, logger: &Rc<Logger>) -> Result<Caught, u8> {
+        let stream = unix::signal(SignalKind::from_raw(signal as i32));
+        let stream = stream.map_err(|error| logger.fatal(&format!("Could not install signal handlers: {error}")))?;
+        Ok(Caught { signal, stream, logger: logger.clone() })
+    }
+
+    /// Waits for the signal, and logs it.
+    pub async fn wait(&mut self) {
+        self.stream.recv().await;
+        let name = match self.signal {
+            Signal::SIGTERM => "Terminated",
+            Signal::SIGPIPE => "Broken pipe",
+            other => other.as_str(),
+        };
+        let text = format!("Caught '{name}' signal | {} (invoking handler)", self.signal as i32);
+        self.logger.log(Level::Notice, "crm_signal_dispatch", &text);
+    }
+}
