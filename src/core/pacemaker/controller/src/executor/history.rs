@@ -138,13 +138,8 @@ impl History {
         self.last.as_ref().is_some_and(is_promoted)
     }
 
-    /// Returns whether the resource is active, and nothing has failed since its last one-time operation.
-    pub(super) fn seems_healthy(&self) -> bool {
-        self.is_active() && !self.ends_with_failure()
-    }
-
     /// Returns whether an operation has failed since the last one-time operation that did not.
-    fn ends_with_failure(&self) -> bool {
+    pub(super) fn ends_with_failure(&self) -> bool {
         self.failed.as_ref().is_some_and(|failed| self.last.as_ref().is_none_or(|last| last.call <= failed.call))
     }
 

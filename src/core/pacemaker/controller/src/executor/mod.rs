@@ -167,10 +167,9 @@ impl Executor {
         Some((pending.operation, pending.call.unwrap_or(0), pending.locked_since))
     }
 
-    /// Returns the agent of a resource and the call id for its next result; `None` if it has no history.
-    pub(crate) fn agent_and_next_call(&self, node: &str, resource: &str) -> Option<(Agent, i32)> {
-        let history = self.history(node, resource)?;
-        Some((history.agent.clone(), history.last_call.saturating_add(1)))
+    /// Returns the call id of a resource's last result; 0 if it has no history.
+    pub(crate) fn last_call(&self, node: &str, resource: &str) -> i32 {
+        self.history(node, resource).map_or(0, |history| history.last_call)
     }
 
     /// Returns whether a one-time operation runs on the resource of `operation`.
@@ -179,9 +178,9 @@ impl Executor {
         all.any(|other| other.interval == 0 && other.is_for(&operation.node, &operation.resource))
     }
 
-    /// Returns whether the history of a resource on a node says that it runs and has not failed since.
-    pub(crate) fn seems_healthy(&self, node: &str, resource: &str) -> bool {
-        self.history(node, resource).is_some_and(History::seems_healthy)
+    /// Returns whether the history of a resource on a node has a failure that is not recovered yet.
+    pub(crate) fn ends_with_failure(&self, node: &str, resource: &str) -> bool {
+        self.history(node, resource).is_some_and(History::ends_with_failure)
     }
 
     /// Removes the cached history of a resource on a node, and its registration. The CIB does not change.

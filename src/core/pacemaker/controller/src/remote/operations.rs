@@ -3,7 +3,7 @@
 use super::Remotes;
 use crate::{
     Context,
-    executor::{Executor, Finished, Operation},
+    executor::{Agent, Executor, Finished, Operation},
     timers::{ConnectionTimer, Timer},
 };
 use core_agents::{ExecStatus, ocf};
@@ -83,8 +83,8 @@ impl Remotes {
         }
     }
 
-    /// Fails all recurring monitors of a connection. Without one, records a failure all the same: the scheduler cannot recover a
-    /// fenced node whose connection seems to work.
+    /// Fails all recurring monitors of a connection. Without one, as after a refresh, records a failure all the same: the scheduler
+    /// cannot recover a node whose connection seems to work or to have been stopped.
     pub(super) fn fail_monitors(&self, node: &str, reason: &str, executor: &mut Executor, context: &mut Context) {
         let is_meant = |operation: &Operation| {
             operation.is_on_connection() && operation.resource == node && operation.interval > 0
@@ -92,7 +92,7 @@ impl Remotes {
         for number in executor.pending_numbers(is_meant) {
             end_on_connection(number, FAILED, reason, executor, context);
         }
-        if executor.seems_healthy(&context.own.name, node) && !self.is_moving(node) {
+        if !executor.ends_with_failure(&context.own.name, node) && !self.is_moving(node) {
             record_unordered(node, Task::of("asyncmon"), FAILED, reason, executor, context);
         }
     }
@@ -135,9 +135,8 @@ fn record_unordered(
     context: &mut Context,
 ) {
     let own = context.own.name.clone();
-    if let Some((agent, call)) = executor.agent_and_next_call(&own, node) {
-        let operation = Operation { agent, ..Operation::new(&own, node, task) };
-        let finished = Finished::without_agent(operation, call, result, reason, context.now.epoch);
-        executor.record_result(finished, None, context);
-    }
+    let agent = Agent { class: "ocf".into(), provider: Some("pacemaker".into()), kind: "remote".into() };
+    let operation = Operation { agent, ..Operation::new(&own, node, task) };
+    let call = executor.last_call(&own, node).saturating_add(1);
+    executor.record_result(Finished::without_agent(operation, call, result, reason, context.now.epoch), None, context);
 }

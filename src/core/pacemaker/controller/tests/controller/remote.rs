@@ -98,6 +98,15 @@ fn the_loss_of_a_connection_is_one_failure_unless_it_moves() {
 }
 
 #[test]
+fn the_loss_of_a_connection_is_a_failure_also_after_a_refresh() {
+    let mut cluster = connected();
+    cluster.request(2, "probe_again", "far");
+    cluster.with(2, |controller, now| controller.handle_remote_lost("far", now));
+    cluster.run_until_idle();
+    assert_eq!(cluster.read("//lrm_rsc_op[@id='far_last_failure_0']", "operation").as_deref(), Some("asyncmon"));
+}
+
+#[test]
 fn a_stop_waits_for_a_start_that_has_not_ended() {
     let mut cluster = Cluster::with_agents();
     cluster.run(&[on_connection("far_start_0", ""), on_connection("far_stop_0", "")]);
