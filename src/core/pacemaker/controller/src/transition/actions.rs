@@ -3,7 +3,7 @@
 use super::{Graph, Next, Run, downed_nodes};
 use crate::{
     Context, Decision, FencingDecision, RemoteDecision,
-    cib::{AS_DC, IN_MAINTENANCE, STATUS, modify},
+    cib::{AS_DC, IN_MAINTENANCE, STATUS, modify, task_of},
     executor::{Agent, status_for},
     message::Message,
     peers::{Entry, Expected},
@@ -30,6 +30,16 @@ impl Graph {
     /// Returns the parameters and meta-attributes of an action.
     pub(super) fn parameters(&self, action: &Action) -> BTreeMap<String, String> {
         pairs_in(&self.document, action.element).map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+    }
+
+    /// Returns the id of an operation's resource, a status section with its empty history on the operation's node, and that history.
+    fn status_for(&self, action: &Action) -> Option<(&str, Document, Element)> {
+        let primitive = self.document.child(action.element, Some("primitive"))?;
+        let text = |name| self.attribute(action, name).unwrap_or_default();
+        let node = Entry { id: text("on_node_uuid").to_owned(), name: text("on_node").into() };
+        let id = self.document.id(primitive)?;
+        let (status, history) = status_for(&node, id, &Agent::of(&self.document, primitive)?);
+        Some((id, status, history))
     }
 
     /// Returns how long the DC waits for an action's result: its timeout, its start delay and `cluster-delay`.
@@ -175,13 +185,8 @@ impl Run {
         let key = self.transition_key(action, parameters, context);
         let Some(graph) = &self.graph else { return };
         let text = |name| graph.attribute(action, name).unwrap_or_default();
-        let Some(primitive) = graph.document.child(action.element, Some("primitive")) else { return };
-        let (Some(id), Some(agent)) = (graph.document.id(primitive), Agent::of(&graph.document, primitive)) else {
-            return;
-        };
+        let Some((id, mut status, resource)) = graph.status_for(action) else { return };
         let host = text("on_node");
-        let node = Entry { id: text("on_node_uuid").to_owned(), name: host.into() };
-        let (mut status, resource) = status_for(&node, id, &agent);
         let interval = parameters.get("CRM_meta_interval").and_then(|text| text.parse().ok()).unwrap_or(0);
         let transition = key.to_string();
         let record = Record {
@@ -209,6 +214,23 @@ impl Run {
         context.write_cib("a lost operation", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
     }
 
+    /// Empties a resource's history on a remote node if an operation through the `lost` member may have activated it, and the CIB has
+    /// no entry of that: the member's CIB manager may have hung. The resource then counts as forgotten.
+    fn record_lost_activation(&self, action: &Action, lost: &NodeName, context: &mut Context) {
+        let Some(graph) = &self.graph else { return };
+        let task = task_of(&graph.document, action.element);
+        if matches!(task, Some(Task::Start | Task::Promote | Task::MigrateTo | Task::MigrateFrom))
+            && graph.attribute(action, "router_node").is_some_and(|router| *lost == router)
+            && let Some((id, status, _)) = graph.status_for(action)
+        {
+            let key = self.transition_key(action, &graph.parameters(action), context);
+            let history = context.history_path(graph.attribute(action, "on_node").unwrap_or_default(), id);
+            let path = format!("{history}[not(lrm_rsc_op[@transition-key='{key}'])]/lrm_rsc_op");
+            context.write_cib("a lost operation", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
+            context.delete_from_cib(format!("the former history of {id}"), path, AS_DC);
+        }
+    }
+
     /// Fails the running actions on the node with this id in the CIB, or routed through it, except for fencing. Aborts
     /// the transition if there were any.
     pub(crate) fn fail_actions_on(&mut self, id: &str, reason: &str, context: &mut Context) {
@@ -226,7 +248,9 @@ impl Run {
                 "fail_incompletable_actions",
                 format!("Action {number} was pending on {name}: {reason}"),
             );
-            self.finish_action(*number, true, context);
+            if let Some(action) = self.finish_action(*number, true, context) {
+                self.record_lost_activation(&action, &name, context);
+            }
         }
         if !lost.is_empty() {
             self.abort_transition("Node failure", context);
