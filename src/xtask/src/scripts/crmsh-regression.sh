@@ -8,8 +8,9 @@ cat > tests/testcases/ra.filter <<'END'
 #!/bin/sh
 sed -E '/^( |$)/d; s/\): .*/)/'
 END
-# errors stay in their places between other output
-PYTHONUNBUFFERED=1 tests/regression.sh -m buildbot
+# errors take the same pipe as other output, and so keep their places
+sed -i -E 's/^(\s*"crm_.cmd") \|/\1 2>\&1 |/' tests/evaltest.sh
+tests/regression.sh -m buildbot
 for difference in crmtestout/*.diff; do
   # without the names of temporary files, and the heads of the hunks
   sed -E '/^(---|\+\+\+|@@)/d; s|/tmp/[^ ]*|FILE|g' "$difference" > "$0/${difference##*/}"
