@@ -187,7 +187,7 @@ impl History {
 }
 
 /// Returns the indexes of the last start and the last successful stop. Without a start or
-/// `migrate_from`, the last promotion or demotion counts, or else a monitor that found the resource active.
+/// `migrate_from`, or after one that failed, the last promotion or demotion counts, or else a monitor that found the resource active.
 fn active_range(entries: &[HistoryEntry]) -> (Option<usize>, Option<usize>) {
     let (mut start, mut stop) = (None, None);
     let (mut good_monitor, mut role_change) = (None, None);
@@ -200,7 +200,11 @@ fn active_range(entries: &[HistoryEntry]) -> (Option<usize>, Option<usize>) {
                     good_monitor = Some(index);
                 }
             }
-            Task::Promote | Task::Demote => role_change = Some(index),
+            Task::Promote | Task::Demote => {
+                role_change = Some(index);
+                // this entry has replaced that of a later start, and monitors from before it have ended
+                start = start.filter(|start| entries[*start].code == 0);
+            }
             _ => {}
         }
     }
