@@ -39,6 +39,12 @@ fn has_only_more_updates(version: Version, other: Version) -> bool {
     version > other && version == (Version { num_updates: version.num_updates, ..other })
 }
 
+/// Returns whether a CIB has a node as a member that the DC has admitted.
+fn has_joined(cib: &Document, node: &str) -> bool {
+    let mut states = cib.child(cib.root(), Some("status")).into_iter().flat_map(|status| cib.elements(status));
+    states.any(|state| cib.attribute(state, "uname") == Some(node) && cib.attribute(state, "join") == Some("member"))
+}
+
 impl Manager {
     /// Returns whether the manager is shutting down.
     pub(super) fn is_leaving(&self) -> bool {
@@ -196,6 +202,8 @@ impl Manager {
 
     /// Handles a node's reply to the last ping, unless the local CIB may have changed since. If the digests differ,
     /// sends the local CIB to that node. First raises the local `num_updates` if only that makes the node's CIB newer.
+    /// A newer configuration goes to all instead: a node whose `num_updates` lagged may have taken a replacement that the others
+    /// refused. For a node that has not joined, the controller decides that.
     pub(super) fn handle_ping_reply(&mut self, reply: &Document, now: Now) {
         let Some(pong) = messages::call_data(reply) else { return };
         let sequence = reply.attribute(pong, messages::PING_ID).and_then(|text| text.trim().parse::<u64>().ok());
@@ -222,6 +230,8 @@ impl Manager {
             self.cib.set_num_updates(&peer_cib_version.num_updates.to_string());
             self.peers.changed = true;
             self.schedule_digest_check(now);
+        } else if peer_cib_version > own && has_joined(self.cib.document(), host) {
+            return self.send_to_peers(Some(host), messages::to_peers("sync-all", Operation::SyncToAll));
         }
         // cannot fail: there is an origin and a cluster
         let _ignored = self.send_cib(reply, false);
