@@ -72,6 +72,10 @@ impl Stop {
         self.asked = Some(context.now.monotonic);
         context.log(Level::Info, "do_shutdown_req", "Sending shutdown request to all peers");
         context.send(Message::to_all(task::SHUTDOWN_REQUEST));
+        if context.settings.is_restarted {
+            // the removal from this controller's start may still wait for a hung attribute daemon, and undo what the DC sets
+            context.set_node_attribute(&context.own.name, ATTRIBUTE, Some(&context.now.epoch.to_string()));
+        }
     }
 
     /// Sends the shutdown request again if this controller is to stop. Outside of `S_NOT_DC`, does so at most every
