@@ -32,8 +32,7 @@ pub(super) fn has_expired(status: &mut Status, rsc: RscId, node: NodeIndex, entr
         Age::ExpiredWithCount => Some("it expired"),
         _ if !entry.is_last_failure() => None,
         Age::Expired if status[rsc].reconnect_interval > 0 => Some("reconnect interval is set"),
-        // otherwise each transition would start the monitor again
-        Age::Expired => (entry.interval > 0 && status.has(Change::FailuresAwaitRecovery)).then_some("it expired"),
+        Age::Expired => is_cleared_alone(status, entry).then_some("it expired"),
         Age::Current => has_changed_since(status, rsc, node, entry).then_some(PARAMETER_CHANGE),
     };
     if let Some(reason) = reset {
@@ -44,15 +43,22 @@ pub(super) fn has_expired(status: &mut Status, rsc: RscId, node: NodeIndex, entr
     age != Age::Current && !(entry.is_probe() && is_definite)
 }
 
-/// Returns the age of a result, and records when a fail count that is still alive will expire.
+/// Returns whether a result is cleared at its expiry even without a fail count. Each transition would start a failed monitor again.
+fn is_cleared_alone(status: &Status, entry: &HistoryEntry) -> bool {
+    entry.is_last_failure() && entry.interval > 0 && status.has(Change::FailuresAwaitRecovery)
+}
+
+/// Returns the age of a result, and records when it or its fail count will expire.
 fn age_of(status: &mut Status, rsc: RscId, node: NodeIndex, entry: &HistoryEntry) -> Age {
     let timeout = status[rsc].failure_timeout;
     let Some(changed) = entry.changed.filter(|_| timeout > 0) else { return Age::Current };
     let alive = status.fail_count(node, rsc, Failures::Effective, Some(entry));
+    let is_young = status.input.now.timestamp() < changed.saturating_add(timeout);
     if alive.count > 0 {
         status.recheck.add(alive.last.saturating_add(timeout).saturating_add(1));
+    } else if is_young && is_cleared_alone(status, entry) {
+        status.recheck.add(changed.saturating_add(timeout).saturating_add(1));
     }
-    let is_young = status.input.now.timestamp() < changed.saturating_add(timeout);
     if is_young || alive.count != 0 || ignores_timeout(status, rsc, entry) || awaits_recovery(status, rsc, entry) {
         Age::Current
     } else if status.recorded_failures(node, rsc).count == 0 {
