@@ -44,8 +44,8 @@ fn install_files(cluster: &Cluster) -> io::Result<()> {
     install_script(&cluster.folder, "agent", &fill(cluster, include_str!("files/agent")))
 }
 
-/// Starts a cluster without resources. The other members join when n1 is the DC. They have no CIB yet, and so wait for its offer
-/// as long as the default `dc-deadtime`.
+/// Starts a cluster without resources. The members join one by one, so that n1 is the DC: once all are there, Systole's vote
+/// after half a second without an offer, and the reference's new DC can be slower.
 pub(super) fn start(cluster: &mut Cluster) -> Result<(), String> {
     let all = members(cluster);
     install_files(cluster).map_err(|error| format!("the agents: {error}"))?;
@@ -56,10 +56,10 @@ pub(super) fn start(cluster: &mut Cluster) -> Result<(), String> {
     run_script(cluster, DC, "install --owner=hacluster --mode=600 \"$0/cib.xml\" /var/lib/pacemaker/cib")?;
     all.iter().try_for_each(|host| cluster.start_corosync(*host))?;
     cluster.await_ring(&all)?;
-    cluster.start_pacemaker(DC)?;
-    cluster.await_online(&[DC])?;
-    [ACTOR, THIRD].into_iter().try_for_each(|host| cluster.start_pacemaker(host))?;
-    cluster.await_online(&all)?;
+    for count in 1..=all.len() {
+        cluster.start_pacemaker(all[count - 1])?;
+        cluster.await_online(&all[..count])?;
+    }
     // The reference does not read the options of the CIB that it gets at its join until one of them changes.
     run_script(cluster, DC, "crm_attribute --type crm_config --name load-threshold --update 0%")?;
     check_dc(cluster)
