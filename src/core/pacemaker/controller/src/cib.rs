@@ -76,6 +76,8 @@ pub(crate) enum Call {
     Write(String),
     /// To delete something that may not exist. Has a description of it.
     Delete(String),
+    /// To store the pending entry that an operation waits for. Has the entry's number.
+    Intent(u32),
     /// To read the cluster's options.
     Options,
     /// To learn the version of the local CIB for the join with this number.
@@ -101,7 +103,7 @@ pub(crate) enum Call {
 impl Call {
     /// Returns whether the request changes the CIB. The scheduler must not read the CIB before such requests are done.
     fn is_change(&self) -> bool {
-        matches!(self, Call::Write(_) | Call::Delete(_) | Call::Synchronize(_) | Call::Join(_))
+        matches!(self, Call::Write(_) | Call::Delete(_) | Call::Intent(_) | Call::Synchronize(_) | Call::Join(_))
     }
 }
 

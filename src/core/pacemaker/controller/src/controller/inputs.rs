@@ -53,14 +53,17 @@ impl Controller {
             let is_in = |id: u32| hosts.iter().any(|host| host.node == id);
             let left = controller.peers.ids(|peer| peer.is_online() && !is_in(peer.id()));
             let election_step = controller.parts.leadership.set_voters(hosts, now);
-            for id in left {
-                controller.step(|parts, context| lose_controller(id, &parts.leadership, context));
+            for id in &left {
+                controller.step(|parts, context| lose_controller(*id, &parts.leadership, context));
             }
             let mut has_new = false;
             for host in hosts {
                 has_new |= controller.step(|_, context| add_controller(host, context));
             }
             controller.step(|parts, context| parts.leadership.apply_election_step(election_step, context));
+            if !left.is_empty() {
+                controller.step(|parts, context| parts.executor.doubt_intents(context));
+            }
             if has_new {
                 controller.step(|parts, context| consider_new_nodes(&parts.leadership, context));
             }
@@ -101,6 +104,10 @@ impl Controller {
         let failed = result.as_ref().err().copied();
         match call {
             Call::Write(what) | Call::Delete(what) => self.finish_change(&what, failed),
+            Call::Intent(entry) => {
+                self.finish_change("a pending operation", failed);
+                self.step(|parts, context| parts.executor.handle_stored_intent(entry, failed.is_none(), context));
+            }
             Call::Options => self.apply_options(result),
             Call::Version(join) => self.step(|parts, context| {
                 parts.member_join.handle_version(join, result, &parts.dc_join, &parts.leadership, context);
@@ -142,7 +149,7 @@ impl Controller {
         let Some(rc) = failed.filter(|rc| *rc != CibError::NotFound.rc()) else { return };
         self.log(Level::Warning, "cib_rsc_callback", format!("Could not change {what} in the CIB | rc={rc}"));
         if rc == CibError::TimedOut.rc() {
-            self.calls.abandon(|call| matches!(call, Call::Write(_) | Call::Delete(_)));
+            self.calls.abandon(|call| matches!(call, Call::Write(_) | Call::Delete(_) | Call::Intent(_)));
             self.step(|_, context| join_again(context));
         }
     }

@@ -140,6 +140,7 @@ impl Controller {
             task::NOOP => self.step(|parts, context| {
                 handle_noop(sender, message, context);
                 handle_deletion_notice(sender, message, context);
+                parts.executor.handle_intent_notice(sender, message, context);
                 let reports = Report::read_all(message);
                 for report in &reports {
                     parts.remotes.handle_report(sender, &report.node, &mut parts.executor, context);

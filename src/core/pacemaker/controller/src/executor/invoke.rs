@@ -1,7 +1,7 @@
 //! Runs operations, in the order in which they arrive for each resource.
 
 use super::{
-    Call, Executor, Pending, Waiting,
+    Call, Executor, Intent, Pending, Waiting,
     operation::{Finished, Operation},
 };
 use crate::{Action, Context, Decision, RemoteDecision, State};
@@ -14,6 +14,16 @@ use std::time::Duration;
 
 /// Delay from which on a recurring operation counts as successful before it runs, in milliseconds.
 const LONG_DELAY: i32 = 5 * 60 * 1000;
+
+/// Returns why an operation cannot run now: no start does during shutdown, and only a stop unless the node has joined.
+fn refusal_of(operation: &Operation, context: &Context) -> Option<&'static str> {
+    let is_member = matches!(context.state, State::Member | State::Planning | State::Running);
+    if context.is_stopping && operation.task == Task::Start {
+        Some("Not attempting start due to shutdown in progress")
+    } else {
+        (!is_member && operation.task != Task::Stop).then_some("Controller cannot attempt actions at this time")
+    }
+}
 
 impl Executor {
     /// Sends a command to the executor of this node or of a remote node. `call` decides how the answer is handled.
@@ -38,17 +48,23 @@ impl Executor {
             operation.agent.clone_from(agent);
         }
         self.request_metadata(&operation, context);
-        self.waiting.push(Waiting { operation, locked_since });
+        self.waiting.push(Waiting { operation, intent: Intent::Unwritten, locked_since });
     }
 
     /// Runs an operation from [`Executor::take_waiting`] if it waits for nothing any more. Otherwise, queues it again.
-    pub(crate) fn continue_operation(&mut self, waiting: Waiting, context: &mut Context) {
+    pub(crate) fn continue_operation(&mut self, mut waiting: Waiting, context: &mut Context) {
         let operation = &waiting.operation;
         let is_behind =
             self.waiting.iter().any(|earlier| earlier.operation.is_for(&operation.node, &operation.resource));
         // no executor keeps the operations on a connection in order
         let is_busy = operation.is_on_connection() && self.is_busy_with(operation);
         if is_behind || is_busy || self.metadata.blocks(operation) || self.deletions.block(operation) {
+            self.waiting.push(waiting);
+        } else if let Some(reason) = refusal_of(operation, context) {
+            // a DC that does not know about the stop would order this start again and again
+            context.decide(Decision::RepeatStopRequest);
+            context.decide(Decision::RefuseOperation { operation: waiting.operation, reason });
+        } else if self.awaits_entry(&mut waiting, context) {
             self.waiting.push(waiting);
         } else {
             self.run_operation(waiting.operation, waiting.locked_since, context);
@@ -67,9 +83,8 @@ impl Executor {
         }
     }
 
-    /// Sends an operation to its executor, after cancelling the recurring operations that conflict with it. Refuses a
-    /// start during shutdown, and all but a stop unless the node has joined. `locked_since` is the time of the
-    /// resource's shutdown lock.
+    /// Sends an operation to its executor, after cancelling the recurring operations that conflict with it. `locked_since` is
+    /// the time of the resource's shutdown lock.
     fn run_operation(&mut self, mut operation: Operation, locked_since: Option<i64>, context: &mut Context) {
         let key = operation.key();
         let task = &operation.task;
@@ -80,20 +95,6 @@ impl Executor {
             operation.key.as_deref().unwrap_or_default()
         );
         context.log(Level::Notice, "do_lrm_rsc_op", text);
-        let is_member = matches!(context.state, State::Member | State::Planning | State::Running);
-        let refusal = if context.is_stopping && operation.task == Task::Start {
-            Some("Not attempting start due to shutdown in progress")
-        } else if !is_member && operation.task != Task::Stop {
-            Some("Controller cannot attempt actions at this time")
-        } else {
-            None
-        };
-        if let Some(reason) = refusal {
-            // a DC that does not know about the stop would order this start again and again
-            context.decide(Decision::RepeatStopRequest);
-            context.decide(Decision::RefuseOperation { operation, reason });
-            return;
-        }
         if operation.is_reload() {
             let agent = self.metadata.get(&operation.agent);
             let is_old = agent.is_some_and(|agent| agent.has_legacy_reload());

@@ -6,6 +6,7 @@ mod arrivals;
 mod cancel;
 mod deletion;
 mod history;
+mod intents;
 mod invoke;
 mod metadata;
 mod operation;
@@ -26,6 +27,7 @@ use core_status::Task;
 use core_types::Level;
 use deletion::Deletions;
 use history::History;
+use intents::Intent;
 use metadata::Metadata;
 use std::collections::BTreeMap;
 
@@ -67,6 +69,7 @@ impl Pending {
 #[derive(Clone, Debug)]
 pub(crate) struct Waiting {
     operation: Operation,
+    intent: Intent,
     /// Time since when the resource is locked to this node because of its shutdown, in seconds since 1970.
     locked_since: Option<i64>,
 }
@@ -112,7 +115,7 @@ pub(crate) struct Executor {
     histories: BTreeMap<String, Histories>,
     /// The agents that resources are registered with, by node and resource.
     registered: BTreeMap<(String, String), Agent>,
-    /// Operations that wait for meta-data or for a deletion, in the order of their arrival.
+    /// Operations that wait for meta-data, a deletion or their entries, in the order of their arrival.
     waiting: Vec<Waiting>,
     /// The latest migration of each resource.
     routes: BTreeMap<String, arrivals::Route>,

@@ -13,7 +13,7 @@ use crate::{
 };
 use core_agents::{ExecStatus, ocf, output_lines};
 use core_messages::{
-    cib::CallOptions,
+    cib::{CallOptions, Command},
     controller::{part, task},
     executor::{Registration, ResultNotice},
 };
@@ -148,9 +148,15 @@ impl Executor {
         }
     }
 
-    /// Writes a result to the CIB. With `locked_since`, also sets the resource's `shutdown-lock`: to that time if the
-    /// resource is stopped and the option is on, else to 0.
+    /// Writes a result to the CIB.
     fn store_result(&self, finished: &Finished, locked_since: Option<i64>, context: &mut Context) {
+        let change = self.change_for(finished, locked_since, context);
+        context.write_cib(format!("the result of {}", finished.operation.key()), change);
+    }
+
+    /// Returns the change that stores a result. With `locked_since`, it also sets the resource's `shutdown-lock`: to that time if the
+    /// resource is stopped and the option is on, else to 0.
+    pub(super) fn change_for(&self, finished: &Finished, locked_since: Option<i64>, context: &mut Context) -> Command {
         let operation = &finished.operation;
         let (mut status, resource) = empty_status(operation, context);
         let is_stopped = (operation.task == Task::Stop && finished.code == ocf::OK)
@@ -160,9 +166,7 @@ impl Executor {
             status.set_attribute(resource, "shutdown-lock", &since.to_string());
         }
         write_result(&mut status, resource, finished, STORED, &operation.node, &self.metadata, context);
-        let what = format!("the result of {}", operation.key());
-        let options = context.history_options();
-        context.write_cib(what, modify(STATUS, status, options | CallOptions::CAN_CREATE));
+        modify(STATUS, status, context.history_options() | CallOptions::CAN_CREATE)
     }
 
     /// Creates the successful result of the deletion of a resource's history. `key` is that of the action.

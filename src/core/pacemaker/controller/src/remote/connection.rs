@@ -2,7 +2,7 @@
 
 use super::{
     ConnectFailure, Greeting, RemoteAction, Remotes,
-    operations::{end_on_connection, record_stopped_connection},
+    operations::{FAILED, end_on_connection, record_stopped_connection},
     state::{record_remote_down, record_remote_up},
 };
 use crate::{
@@ -242,12 +242,13 @@ impl Remotes {
     }
 
     /// Sends a poke to the remote executor for the pending monitor with this number. Without an open connection, the
-    /// result is "not running".
+    /// result is "not running". A failure that is not recovered yet is repeated instead: the node may still run resources.
     pub(super) fn run_connection_monitor(&self, number: u32, executor: &mut Executor, context: &mut Context) {
         let Some(operation) = executor.operation(number) else { return };
         let (node, timeout) = (operation.resource.clone(), operation.timeout.unsigned_abs());
         if !self.is_connected(&node) {
-            let result = (ocf::NOT_RUNNING, ExecStatus::Done);
+            let is_lost = executor.ends_with_failure(&context.own.name, &node);
+            let result = if is_lost { FAILED } else { (ocf::NOT_RUNNING, ExecStatus::Done) };
             return end_on_connection(number, result, "Remote connection inactive", executor, context);
         }
         let timer = Timer::Connection(number, ConnectionTimer::Timeout);
@@ -268,14 +269,8 @@ impl Remotes {
         let (node, interval) = (operation.resource.clone(), operation.interval);
         context.stop_timer(Timer::Connection(number, ConnectionTimer::Timeout));
         if !has_answered {
-            let result = (ocf::UNKNOWN_ERROR, ExecStatus::Error);
-            return end_on_connection(
-                number,
-                result,
-                "Remote connection unexpectedly dropped during monitor",
-                executor,
-                context,
-            );
+            let reason = "Remote connection unexpectedly dropped during monitor";
+            return end_on_connection(number, FAILED, reason, executor, context);
         }
         let connection = self.connections.entry(node).or_default();
         if interval == 0 || connection.reported.insert(number) {

@@ -11,7 +11,7 @@ use core_status::Task;
 use std::time::Duration;
 
 const DONE: (i32, ExecStatus) = (ocf::OK, ExecStatus::Done);
-const FAILED: (i32, ExecStatus) = (ocf::UNKNOWN_ERROR, ExecStatus::Error);
+pub(super) const FAILED: (i32, ExecStatus) = (ocf::UNKNOWN_ERROR, ExecStatus::Error);
 
 impl Remotes {
     /// Starts a pending operation on a remote connection, after its start delay.

@@ -215,7 +215,7 @@ impl Run {
     }
 
     /// Empties a resource's history on a remote node if an operation through the `lost` member may have activated it, and the CIB has
-    /// no entry of that: the member's CIB manager may have hung. The resource then counts as forgotten.
+    /// no entry of that: the member may have been cut off, or be the reference. The resource then counts as forgotten.
     fn record_lost_activation(&self, action: &Action, lost: &NodeName, context: &mut Context) {
         let Some(graph) = &self.graph else { return };
         let task = task_of(&graph.document, action.element);

@@ -107,6 +107,18 @@ fn the_loss_of_a_connection_is_a_failure_also_after_a_refresh() {
 }
 
 #[test]
+fn a_probe_that_is_on_its_way_does_not_hide_the_loss_of_a_connection() {
+    let mut cluster = connected();
+    cluster.request(2, "probe_again", "far");
+    cluster.run_until_idle();
+    let probe = on_connection("far_monitor_0", "CRM_meta_op_target_rc='7'");
+    cluster.order(&[probe]);
+    cluster.with(2, |controller, now| controller.handle_remote_lost("far", now));
+    cluster.run_until_idle();
+    assert_eq!(cluster.read("//lrm_rsc_op[@id='far_last_0']", "rc-code").as_deref(), Some("1"));
+}
+
+#[test]
 fn a_stop_waits_for_a_start_that_has_not_ended() {
     let mut cluster = Cluster::with_agents();
     cluster.run(&[on_connection("far_start_0", ""), on_connection("far_stop_0", "")]);
@@ -119,6 +131,37 @@ fn a_stop_waits_for_a_start_that_has_not_ended() {
 /// Returns the action for an operation on the remote node.
 fn on_remote_node(key: &str) -> String {
     operation(key, 2, "").replace("'n2' on_node_uuid='2'", "'far' on_node_uuid='far' router_node='n2'")
+}
+
+#[test]
+fn nothing_is_activated_on_another_node_unless_the_cib_has_its_entry() {
+    let migration = operation("db_migrate_to_0", 2, "CRM_meta_migrate_source='n2' CRM_meta_migrate_target='n3'");
+    for action in [on_remote_node("db_start_0"), on_remote_node("db_promote_0"), migration] {
+        for (loses_changes, refuses_changes) in [(false, false), (true, false), (false, true)] {
+            let mut cluster = connected();
+            (cluster.loses_changes, cluster.refuses_changes) = (loses_changes, refuses_changes);
+            cluster.order(std::slice::from_ref(&action));
+            cluster.run_steps(200);
+            assert_eq!(cluster.executors.runs.is_empty(), loses_changes || refuses_changes, "{action}");
+            (cluster.loses_changes, cluster.refuses_changes) = (false, false);
+            cluster.pass_seconds(60);
+            assert_eq!(cluster.has_logged("Discarding attempt"), loses_changes || refuses_changes, "{action}");
+        }
+    }
+}
+
+#[test]
+fn a_dc_that_is_cut_off_activates_nothing_on_a_remote_node() {
+    let on_dc = |action: String| action.replace("'n2'", "'n1'").replace("uuid='2'", "uuid='1'");
+    let mut cluster = Cluster::with_agents();
+    cluster.run(&[on_dc(on_connection("far_start_0", ""))]);
+    cluster.with(1, |controller, now| controller.handle_remote_connected("far", Ok(()), now));
+    cluster.run_until_idle();
+    // its own CIB manager answers, but the group has not delivered anything yet
+    cluster.isolated.insert(1);
+    cluster.run(&[on_dc(on_remote_node("db_start_0"))]);
+    cluster.report_controllers(&[1]);
+    assert!(cluster.executors.runs.is_empty() && cluster.has_logged("Discarding attempt"));
 }
 
 #[test]
