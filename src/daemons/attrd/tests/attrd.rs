@@ -47,11 +47,14 @@ fn values_survive_the_death_of_daemons() {
         if !has_backup {
             prepare(&node.host, "rm /run/crm/attrd-values").expect("a backup");
         }
-        // Debian's controller ends pacemaker if the attribute daemon is missing during its join
+        // Debian's controller ends pacemaker if the attribute daemon is missing during its join. Debian's CIB manager writes
+        // files in a child, which has its sockets. If that outlives it, Debian's pacemakerd does not start another one
         let survive = format!(
             "until crm_failcount -r r -G | grep -q 'value=[1-9]'; do sleep 0.2; done
              until crmadmin --status n1 --timeout 2000 2>&1 | grep -q S_IDLE; do sleep 0.2; done
-             old=$(pidof pacemaker-{daemon}); kill -9 $old
+             old=$(pidof pacemaker-{daemon} | tr ' ' '\\n' | sort -n | head -n 1); kill -STOP $old
+             until grep -q 'T (stopped)' /proc/$old/status && [ \"$(pidof pacemaker-{daemon})\" = $old ]; do sleep 0.05; done
+             kill -9 $old
              for try in $(seq 100); do
                new=$(pidof pacemaker-{daemon}) && [ $new != $old ] && break; sleep 0.1
              done
