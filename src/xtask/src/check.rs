@@ -233,7 +233,8 @@ fn count_results(tally: &mut Tally, outcome: &test_programs::Outcome) {
     if let Some(status) = &outcome.failure {
         println!("{}", outcome.output);
         tally.failed += failed.saturating_sub(1);
-        tally.fail(&format!("{}: {status}", outcome.name));
+        let message = outcome.output.lines().skip_while(|line| !line.contains("panicked at")).nth(1);
+        tally.fail(&format!("{}: {status}: {}", outcome.name, message.unwrap_or("no panic")));
     }
 }
 

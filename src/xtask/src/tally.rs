@@ -10,12 +10,17 @@ use std::{
     time::{Duration, Instant},
 };
 
+/// Characters of a failure that the summary repeats.
+const REPEATED_LENGTH: usize = 1000;
+
 /// Counts of tests.
 #[derive(Default)]
 pub(crate) struct Tally {
     pub(crate) passed: usize,
     pub(crate) failed: usize,
     pub(crate) skipped: usize,
+    /// The first line of each failure.
+    failures: Vec<String>,
 }
 
 impl Tally {
@@ -28,6 +33,7 @@ impl Tally {
     pub(crate) fn fail(&mut self, text: &str) {
         println!("FAILED: {text}");
         self.failed += 1;
+        self.failures.extend(text.lines().next().map(|line| line.chars().take(REPEATED_LENGTH).collect()));
     }
     /// Prints `skipped: TEXT` and counts a skipped test.
     pub(crate) fn skip(&mut self, text: &str) {
@@ -39,9 +45,11 @@ impl Tally {
         self.passed += other.passed;
         self.failed += other.failed;
         self.skipped += other.skipped;
+        self.failures.extend_from_slice(&other.failures);
     }
-    /// Prints the three counts. Returns an error if a test failed.
+    /// Repeats the failures, and prints the three counts. Returns an error if a test failed.
     pub(crate) fn print_summary(&self) -> Result<()> {
+        self.failures.iter().for_each(|line| println!("failed above: {line}"));
         println!("{} passed, {} failed, {} skipped", self.passed, self.failed, self.skipped);
         if self.failed == 0 { Ok(()) } else { Err("tests failed".to_owned()) }
     }
