@@ -108,14 +108,14 @@ fn main() -> ExitCode {
         ["upgrade", ref rest @ ..] => (&UPGRADED, rest),
         ["model", ref rest @ ..] => (&MODELS, rest),
         ["moments", "cases", only] => return run_cases(only, 1),
-        ["moments", "cases", only, every] if let Ok(every @ 1..) = every.parse() => return run_cases(only, every),
+        ["moments", "cases", only, every] => return every.parse().map_or_else(|_| usage(), |n| run_cases(only, n)),
         ["forecasts", ref rest @ ..] => (&FORECASTS, rest),
         ["moments", ref rest @ ..] => (&MOMENTS, rest),
         ref all => (&CLUSTERS, all),
     };
-    let number = |word: &str| word.parse::<u64>().ok();
-    match *words {
-        ["trace", seed] if let Some(seed) = number(seed) => match (kind.trace)(seed) {
+    let numbers: Option<Vec<u64>> = words.iter().skip(1).map(|word| word.parse().ok()).collect();
+    match (words.first().copied(), numbers.as_deref()) {
+        (Some("trace"), Some(&[seed])) => match (kind.trace)(seed) {
             Ok(outcome) => {
                 println!("seed {seed} passed: {outcome}");
                 ExitCode::SUCCESS
@@ -125,17 +125,17 @@ fn main() -> ExitCode {
                 ExitCode::FAILURE
             }
         },
-        ["seeds", from, count] if let (Some(from), Some(count)) = (number(from), number(count)) => {
-            run_seeds(kind, from, count)
-        }
-        _ => {
-            eprintln!(
-                "usage: pacemaker-sim [administration | forecasts | upgrade | model | moments | fencing] {{seeds FROM COUNT | trace SEED}}\n\
-                 \x20      pacemaker-sim moments cases NAME [EVERY]"
-            );
-            ExitCode::FAILURE
-        }
+        (Some("seeds"), Some(&[from, count])) => run_seeds(kind, from, count),
+        _ => usage(),
     }
+}
+
+fn usage() -> ExitCode {
+    eprintln!(
+        "usage: pacemaker-sim [administration | forecasts | upgrade | model | moments | fencing] {{seeds FROM COUNT | trace SEED}}\n\
+         \x20      pacemaker-sim moments cases NAME [EVERY]"
+    );
+    ExitCode::FAILURE
 }
 
 /// Runs `count` seeds, beginning with `from`.
@@ -146,7 +146,7 @@ fn run_seeds(kind: &Simulation, from: u64, count: u64) -> ExitCode {
 
 /// Runs one in `every` of the cases whose names begin with `only`. If that names a moment, prints all events.
 fn run_cases(only: &str, every: usize) -> ExitCode {
-    let selection = moments::Selection::new(only, every);
+    let selection = moments::Selection::new(only, every.max(1));
     let is_traced = selection.is_one_moment();
     // traces must not mix
     let printing = Mutex::new(());
