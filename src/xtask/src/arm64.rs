@@ -1,36 +1,67 @@
-//! Builds all libraries and programs for arm64 on a machine with another processor.
+//! Builds all libraries and programs for arm64 on a machine with another processor, and runs them under qemu.
 
-use crate::{Result, debootstrap, layout, packages, run};
-use std::{fs, process::Command};
+use crate::{
+    Result, abi, debootstrap, layout, pacemaker, packages, run,
+    stage::{self, Stage},
+    tally::Tally,
+};
+use std::{fs, path::Path, process::Command};
 
 const TARGET: &str = "aarch64-unknown-linux-gnu";
 
-/// debootstrap's options for Debian's libraries of arm64 with their headers. Nothing of them runs.
+/// debootstrap's options for Debian's libraries of arm64 with their headers.
 const LIBRARIES: [&str; 3] = [
     "--foreign",
     "--arch=arm64",
     "--include=libc6-dev,libgcc-12-dev,libknet-dev,libqb-dev,libxml2-dev,libglib2.0-dev,libxslt1-dev,libgnutls28-dev,\
-     libdbus-1-dev",
+     libdbus-1-dev,pacemaker-dev,libcfg7,libcmap4,libcpg4,libquorum5,libsam4,libvotequorum8",
 ];
 
 /// Unpacks the packages, and lets their links lead to files of the same folder.
 const UNPACK: &str = include_str!("scripts/arm64-unpack.sh");
 
-/// Builds with clang and LLD, which can make programs for every processor.
-pub(crate) fn build() -> Result<()> {
+/// The trial in which Systole's members have the programs for arm64.
+const TRIAL: &str = "stacks-handover-debian,systole,systole";
+
+/// Compares the libraries' symbols with those of Debian's for arm64. If this machine runs such programs, also runs [`TRIAL`].
+pub(crate) fn check() -> Result<()> {
     packages::for_arm64()?;
-    run::run(Command::new("rustup").args(["target", "add", TARGET]))?;
     let folder = layout::target()?.join("arm64");
     fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
     let root = folder.join("system");
     debootstrap::make(&root, "bookworm", &LIBRARIES, UNPACK)?;
+    build(&folder, &root)?;
+    let stage = stage::fill(Stage::in_target("arm64/stage", &format!("arm64/{TARGET}/debug"))?)?;
+    let mut tally = Tally::default();
+    for [_, soname, _] in layout::libraries().map(layout::library_files) {
+        let reference = root.join("usr/lib/aarch64-linux-gnu").join(&soname);
+        tally.record(&format!("symbols of {soname}"), abi::compare(&stage.libdir.join(&soname), &reference, |_| true));
+    }
+    if Path::new("/proc/sys/fs/binfmt_misc/qemu-aarch64").exists() {
+        pacemaker::run_trials(pacemaker::select_trials(TRIAL), &stage, &mut tally);
+    } else {
+        tally.skip(&format!("{TRIAL}: this machine runs no programs for arm64: apt-get install qemu-user-static"));
+    }
+    tally.print_summary()
+}
 
+/// Builds with clang and LLD, which can make programs for every processor. They load their libraries from `root`.
+fn build(folder: &Path, root: &Path) -> Result<()> {
+    let standard = run::output(Command::new("rustc").args(["--print", "target-libdir", "--target", TARGET]))?;
+    if !Path::new(standard.trim()).exists() {
+        run::run(Command::new("rustup").args(["target", "add", TARGET]))?;
+    }
     let root = root.display();
     let clang = format!("--target=aarch64-linux-gnu --sysroot={root}");
-    let flags = format!("-Clink-arg=--target=aarch64-linux-gnu -Clink-arg=--sysroot={root} -Clink-arg=-fuse-ld=lld");
+    let loader = format!(
+        "-Wl,--dynamic-linker={root}/lib/ld-linux-aarch64.so.1,--disable-new-dtags,\
+         -rpath={root}/lib/aarch64-linux-gnu:{root}/usr/lib/aarch64-linux-gnu"
+    );
+    let flags: String =
+        clang.split(' ').chain(["-fuse-ld=lld", &loader]).map(|flag| format!("-Clink-arg={flag} ")).collect();
     let descriptions = format!("{root}/usr/lib/aarch64-linux-gnu/pkgconfig:{root}/usr/share/pkgconfig");
     let mut cargo = run::cargo();
-    cargo.args(["build", "--target", TARGET, "--target-dir"]).arg(&folder);
+    cargo.args(["build", "--target", TARGET, "--target-dir"]).arg(folder);
     cargo.args(crate::build::all_packages()?);
     cargo.envs([
         ("CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER", "clang"),

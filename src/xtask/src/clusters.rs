@@ -44,7 +44,7 @@ pub(crate) struct Choice {
 /// The soak test's name.
 const SOAK: &str = "soak";
 
-/// The name of the build for arm64, which takes too long for `make check`.
+/// The name of the tests for arm64, which takes too long for `make check`.
 const ARM64: &str = "arm64";
 
 impl Choice {
@@ -56,7 +56,7 @@ impl Choice {
         trials
     }
 
-    /// Returns whether the options select a part that is not a cluster: the soak test or the build for arm64.
+    /// Returns whether the options select a part that is not a cluster: the soak test or the tests for arm64.
     fn has_part(&self, part: &str) -> bool {
         !self.short && self.fault.is_empty() && part.contains(&self.only)
     }
@@ -67,7 +67,7 @@ impl Choice {
     }
 }
 
-/// Runs the selected clusters one after another, then the build for arm64 and the soak test if they are selected.
+/// Runs the selected clusters one after another, then the tests for arm64 and the soak test if they are selected.
 /// Returns an error if any step failed.
 pub(crate) fn clusters(choice: &Choice) -> Result<()> {
     packages::for_check()?;
@@ -98,7 +98,7 @@ pub(crate) fn clusters(choice: &Choice) -> Result<()> {
     }
     if choice.has_part(ARM64) {
         let begin = Instant::now();
-        report(Step { name: ARM64.to_owned(), outcome: arm64::build() }, begin.elapsed().as_secs());
+        report(Step { name: ARM64.to_owned(), outcome: arm64::check() }, begin.elapsed().as_secs());
     }
     if let Some(length) = choice.soak_duration() {
         let begin = Instant::now();

@@ -54,7 +54,7 @@ fn is_named(name: &str, start: &str) -> bool {
 
 /// Returns the trials that a word selects, each with one cluster. After a name, the word may have other members, as in
 /// `paf-debian,debian,systole`. Members alone select the stacks that have them.
-fn select_trials(word: &str) -> Vec<(Trial, Members)> {
+pub(crate) fn select_trials(word: &str) -> Vec<(Trial, Members)> {
     let named = |start: &str| -> Vec<(Trial, Members)> {
         let trials = all_trials().into_iter().filter(|trial| is_named(trial.name, start));
         trials
@@ -93,6 +93,11 @@ fn run_trial(trial: &Trial, members: &Members, stage: &Stage) -> Tally {
     tally
 }
 
+/// Runs trials, several at a time, and counts their steps.
+pub(crate) fn run_trials(trials: Vec<(Trial, Members)>, stage: &Stage, tally: &mut Tally) {
+    pool::run(trials, WIDTH, |(trial, members)| run_trial(&trial, &members, stage), |own| tally.add(&own));
+}
+
 /// Runs the suites and trials that the words of `only` select, or all. Skips them with a message if this machine can't run them.
 pub(crate) fn pacemaker(only: &str, build: &stage::Choice) -> Result<()> {
     let (words, mut tally): (Vec<&str>, _) = (only.split(' ').collect(), Tally::default());
@@ -119,7 +124,7 @@ pub(crate) fn pacemaker(only: &str, build: &stage::Choice) -> Result<()> {
     }
     let trials =
         words.iter().filter(|word| word.is_empty() || !is_suite(word)).flat_map(|word| select_trials(word)).collect();
-    pool::run(trials, WIDTH, |(trial, members)| run_trial(&trial, &members, &stage), |own| tally.add(&own));
+    run_trials(trials, &stage, &mut tally);
     tally.print_summary()
 }
 

@@ -60,7 +60,7 @@ impl Stage {
     }
 
     /// Returns the paths of the stage in the target folder's subfolder `name`. Creates nothing.
-    fn in_target(name: &str, built: &str) -> Result<Stage> {
+    pub(crate) fn in_target(name: &str, built: &str) -> Result<Stage> {
         let root = layout::target()?.join(name);
         let layout = Layout::below(&root);
         Ok(Stage {
@@ -99,12 +99,17 @@ impl Stage {
 /// Builds everything for release and fills the stage again.
 pub(crate) fn build_and_stage() -> Result<Stage> {
     build::build()?;
-    reinstall(Stage::for_release()?, install::install_from)
+    fill(Stage::for_release()?)
 }
 
 /// Fills a stage of its own with the libraries and daemons that were built for the tests.
 pub(crate) fn stage_for_tests() -> Result<Stage> {
-    reinstall(Stage::for_tests()?, install::install_from)
+    fill(Stage::for_tests()?)
+}
+
+/// Fills a stage with all that was built for it.
+pub(crate) fn fill(stage: Stage) -> Result<Stage> {
+    reinstall(stage, install::install_from)
 }
 
 /// Builds what the demo runs and fills a stage of its own.
