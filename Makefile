@@ -8,6 +8,7 @@
 #   make deb             builds Debian packages in target/deb; see docs/guide/install.md
 #   make tarball         packs the sources and those of all crates in target/tarball
 #   make install         installs; DESTDIR= prefix= libdir= sbindir= includedir= sysconfdir= localstatedir= mandir= unitdir=
+#                        daemondir=
 #   make uninstall       removes the installed files; needs the same settings as make install
 #   make clean           removes the target folder
 
@@ -20,6 +21,7 @@ sysconfdir ?=
 localstatedir ?=
 mandir ?=
 unitdir ?=
+daemondir ?=
 TARGET ?=
 SECONDS ?= 20
 SEEDS ?=
@@ -38,7 +40,7 @@ XTASK = @command -v $(CARGO) >/dev/null || { echo "cargo is missing: install Rus
 RUN = $(CARGO) run --quiet --profile $(PROFILE) --package xtask --
 LAYOUT = --destdir "$(DESTDIR)" --prefix "$(prefix)" --libdir "$(libdir)" --sbindir "$(sbindir)" \
 	--includedir "$(includedir)" --sysconfdir "$(sysconfdir)" --localstatedir "$(localstatedir)" \
-	--mandir "$(mandir)" --unitdir "$(unitdir)"
+	--mandir "$(mandir)" --unitdir "$(unitdir)" --daemondir "$(daemondir)"
 
 all:
 	$(XTASK) build

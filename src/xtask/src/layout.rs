@@ -147,6 +147,9 @@ pub(crate) struct Layout {
     mandir: String,
     #[arg(long, default_value = "")]
     unitdir: String,
+    /// Folder of pacemaker's daemons. `pacemakerd` looks in `/usr/lib/pacemaker` and `/usr/libexec/pacemaker`.
+    #[arg(long, default_value = "")]
+    daemondir: String,
     /// Whether the libraries have a folder of their own, whatever the prefix is.
     #[arg(skip)]
     has_own_libdir: bool,
@@ -219,7 +222,7 @@ impl Layout {
     }
     /// Returns the folder of pacemaker's daemons, which only `pacemakerd` starts.
     pub(crate) fn pacemaker_daemons(&self) -> String {
-        format!("{}/lib/pacemaker", self.prefix())
+        self.below_prefix(&self.daemondir, "lib/pacemaker")
     }
     /// Returns the folder of Heartbeat's daemons.
     pub(crate) fn heartbeat_daemons(&self) -> String {

@@ -4,6 +4,7 @@ use crate::{
     Result, layout, run,
     version::{self, Version},
 };
+use core_types::COROSYNC_VERSION;
 use std::{fs, process::Command};
 
 /// Writes the commit's files to the folder `$0`, with the crates in `vendor`, and packs them. `$1` is the time of all files. A
@@ -20,7 +21,16 @@ pub(crate) fn tarball() -> Result<()> {
     let tree = folder.join(format!("systole-{}", version.name));
     let spec = fs::read_to_string(layout::root().join("packaging/systole.spec.in"))
         .map_err(|error| format!("packaging/systole.spec.in: {error}"))?;
-    let files = [(version::FILE, version.to_text()), ("systole.spec", spec.replace("@VERSION@", &version.name))];
+    let date = run::output(Command::new("date").env("LC_ALL", "C").args([
+        "-ud",
+        &format!("@{}", version.time),
+        "+%a %b %d %Y",
+    ]))?;
+    let spec = spec
+        .replace("@VERSION@", &version.name)
+        .replace("@COROSYNC@", COROSYNC_VERSION)
+        .replace("@AUTHOR@", &format!("{} {}", date.trim(), version.maintainer));
+    let files = [(version::FILE, version.to_text()), ("systole.spec", spec)];
     let write = || -> std::io::Result<()> {
         if folder.exists() {
             fs::remove_dir_all(&folder)?;
