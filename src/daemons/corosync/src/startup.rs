@@ -159,7 +159,8 @@ impl Configured {
         if nice != 0
             && let Err(errno) = sys_os::set_group_priority(nice)
         {
-            let line = format_args!("Could not set priority {nice}: {} ({})", errno.desc(), errno as i32);
+            let (text, number) = (errno.desc(), errno as i32);
+            let line = format_args!("Could not set priority {nice}: {text} ({number})");
             self.logger.log("MAIN", Level::Warning, line);
         }
     }
@@ -272,11 +273,8 @@ impl Logger {
         let set = sys_os::highest_rr_priority().and_then(|priority| {
             sys_os::round_robin(priority).inspect_err(|errno| {
                 if !quiet {
-                    let line = format_args!(
-                        "Could not set SCHED_RR at priority {priority}: {} ({})",
-                        errno.desc(),
-                        *errno as i32
-                    );
+                    let (text, number) = (errno.desc(), *errno as i32);
+                    let line = format_args!("Could not set SCHED_RR at priority {priority}: {text} ({number})");
                     self.log("MAIN", Level::Warning, line);
                 }
             })

@@ -30,10 +30,9 @@ pub struct Crypto {
 
 impl fmt::Debug for Crypto {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let key = format_args!("{} bytes", self.key.len());
         let mut shown = f.debug_struct("Crypto");
         shown.field("model", &self.model).field("cipher", &self.cipher).field("hash", &self.hash);
-        shown.field("key", &key).finish()
+        shown.field("key", &format_args!("{} bytes", self.key.len())).finish()
     }
 }
 
