@@ -40,6 +40,9 @@ pub fn shared_library(soname: &str, nodes: &[&str]) {
 pub fn needs_soname(soname: &str) {
     let empty = PathBuf::from(std::env::var_os("OUT_DIR").expect("cargo sets OUT_DIR")).join(soname);
     let mut linker = Command::new(std::env::var_os("RUSTC_LINKER").unwrap_or_else(|| "cc".into()));
+    // they may name another processor
+    let flags = std::env::var("CARGO_ENCODED_RUSTFLAGS").unwrap_or_default();
+    linker.args(flags.split('\x1f').filter_map(|flag| flag.strip_prefix("-Clink-arg=")));
     linker.args(["-shared", "-nostdlib", &format!("-Wl,-soname,{soname}"), "-xc", "/dev/null", "-o"]).arg(&empty);
     assert!(linker.status().is_ok_and(|status| status.success()), "{linker:?} fails");
     println!("cargo:rustc-cdylib-link-arg=-Wl,--push-state,--no-as-needed,{},--pop-state", empty.display());
