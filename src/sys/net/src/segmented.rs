@@ -253,7 +253,9 @@ impl SegmentedSocket {
         for _ in 0..ERRORS_MAX {
             let mut control = Control([0; CONTROL_MAX]);
             let socket = self.socket.as_raw_fd();
-            let message = recvmsg(socket, &mut [], Some(&mut control.0), MsgFlags::MSG_ERRQUEUE).ok()?;
+            // without a buffer, qemu reports success and reads nothing
+            let mut buffers = [IoSliceMut::new(&mut [])];
+            let message = recvmsg(socket, &mut buffers, Some(&mut control.0), MsgFlags::MSG_ERRQUEUE).ok()?;
             let error = message.cmsgs().ok()?.find_map(|error| to_network_error(&error, message.address.as_ref()));
             if error.is_some() {
                 return error;
