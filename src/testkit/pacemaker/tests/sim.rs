@@ -75,7 +75,7 @@ const FIXED_ON_MODEL: [u64; 16] = [
 ];
 
 /// The same with an administrator.
-const FIXED_ADMINISTERED: [u64; 47] = [
+const FIXED_ADMINISTERED: [u64; 48] = [
     101_345, // a join removed the entry of an interrupted migration before the stop on its target
     200_268, // a machine restarted for ever after a migration between two DCs, with a wrong clock
     210_065, // a failure during a long join did not count
@@ -123,6 +123,7 @@ const FIXED_ADMINISTERED: [u64; 47] = [
     317_971, // only a node that had just joined took a pushed CIB, and kept it for ever
     322_439, // a restarted controller's late removal of `shutdown` undid its request to stop
     323_594, // no transition followed the expiry of a failure that no DC had counted
+    325_820, // a start on the target of a failed migration seemed older than that, with a wrong clock
 ];
 
 /// The same with a prediction of `cluster-status check`.

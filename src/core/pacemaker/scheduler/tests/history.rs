@@ -114,11 +114,14 @@ const ONCE: &str = "interval='0' op-digest='f2317cad3d54cec5d7d7aa7d0bf35cf8'";
 
 #[test]
 fn a_start_on_the_target_of_a_former_migration_counts_although_its_clock_is_behind() {
-    let migration =
-        entry("migrate_to_0", "migrate_to", 1, 0, NOW - 9, "interval='0' migrate_source='n1' migrate_target='n2'");
-    let source = state_with("id='1' uname='n1'", WEB, &(migration + &entry("last_0", "stop", 2, 0, NOW - 8, ONCE)));
-    let target = state_with("id='2' uname='n2'", WEB, &entry("last_0", "start", 1, 0, NOW - 3600, ONCE));
-    assert_eq!(actions_with("symmetric-cluster", &format!("<primitive {WEB}/>"), &[source, target]), "");
+    for code in [0, 1] {
+        let nodes = format!("{ONCE} migrate_source='n1' migrate_target='n2'");
+        let migration = entry("migrate_to_0", "migrate_to", 1, code, NOW - 9, &nodes);
+        let source = state_with("id='1' uname='n1'", WEB, &(migration + &entry("last_0", "stop", 2, 0, NOW - 8, ONCE)));
+        let start = entry("last_0", "start", 1, 0, NOW - 3600, ONCE).replace("-000000000000", "-000000000001");
+        let target = state_with("id='2' uname='n2'", WEB, &start);
+        assert_eq!(actions_with("symmetric-cluster", &format!("<primitive {WEB}/>"), &[source, target]), "", "{code}");
+    }
 }
 
 #[test]

@@ -88,13 +88,7 @@ impl<'a> Migration<'a> {
         let arrival = self.arrival();
         let has_source_changed = self.has_later_action(&self.source, self.entry, true);
         let has_target_changed = self.has_later_state(&self.target, arrival);
-        // nothing migrates to where it runs. A start or a probe that shows it there is newer, whatever the two clocks have said
-        let is_started = self.target.operations.iter().any(|entry| {
-            let is_probe = entry.task == Task::Monitor && entry.interval == 0;
-            has_ended_with(entry, ocf::OK)
-                && (entry.task == Task::Start || (is_probe && !self.has_later_action(&self.target, entry, true)))
-        });
-        if has_source_changed && (arrival.is_some() || has_target_changed || is_started) {
+        if has_source_changed && (arrival.is_some() || has_target_changed || self.is_started_on_target()) {
             return None;
         }
         let target = self.target.node.filter(|_| !has_target_changed);
@@ -121,6 +115,7 @@ impl<'a> Migration<'a> {
             let is_doubtful = self.stop(&self.target).is_some_and(|stop| self.follows(stop, self.entry).is_none());
             match self.target.node {
                 Some(on) if !is_recovered => Aftermath::AlsoActive { on, has_failed: false },
+                Some(_) if self.is_started_on_target() => Aftermath::ActiveHere,
                 Some(on) if !is_doubtful || self.source.node.is_some() => Aftermath::LeftBehind { on, is_doubtful },
                 // the source only shuts down after the recovery
                 _ => Aftermath::ActiveHere,
@@ -142,6 +137,16 @@ impl<'a> Migration<'a> {
             && self.status.has(Change::InterruptedMigrationsEndCleanly);
         let source = self.source.node.filter(|_| !is_stopped && self.may_be_active(&self.source, departure));
         source.map_or(Aftermath::ActiveHere, |on| Aftermath::AlsoActive { on, has_failed: true })
+    }
+
+    /// Returns whether a start or a probe shows the resource on the target. Nothing migrates to where it runs, so that is newer,
+    /// whatever the two clocks say.
+    fn is_started_on_target(&self) -> bool {
+        self.target.operations.iter().any(|entry| {
+            let is_probe = entry.task == Task::Monitor && entry.interval == 0;
+            has_ended_with(entry, ocf::OK)
+                && (entry.task == Task::Start || (is_probe && !self.has_later_action(&self.target, entry, true)))
+        })
     }
 
     /// Returns the target's `migrate_from`. That of an earlier migration between these nodes has ended before this one began.
