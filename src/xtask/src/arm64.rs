@@ -20,8 +20,8 @@ const LIBRARIES: [&str; 3] = [
 /// Unpacks the packages, and lets their links lead to files of the same folder.
 const UNPACK: &str = include_str!("scripts/arm64-unpack.sh");
 
-/// The trial in which Systole's members have the programs for arm64. The address starts on the reference's.
-const TRIAL: &str = "stacks-controller-systole,debian,systole";
+/// The trial in which Systole's member has the programs for arm64. It is the first to take over the address.
+const TRIAL: &str = "stacks-controller-debian,debian,systole";
 
 /// Compares the libraries' symbols with those of Debian's for arm64. If this machine runs such programs, also runs [`TRIAL`].
 pub(crate) fn check() -> Result<()> {
