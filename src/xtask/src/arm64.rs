@@ -1,9 +1,10 @@
 //! Builds all libraries and programs for arm64 on a machine with another processor, and runs them under qemu.
 
 use crate::{
-    Result, abi, debootstrap, layout, pacemaker, packages, run,
+    Result, abi, debootstrap, layout, packages, run,
     stage::{self, Stage},
     tally::Tally,
+    trials,
 };
 use std::{fs, path::Path, process::Command};
 
@@ -38,7 +39,7 @@ pub(crate) fn check() -> Result<()> {
         tally.record(&format!("symbols of {soname}"), abi::compare(&stage.libdir.join(&soname), &reference, |_| true));
     }
     if Path::new("/proc/sys/fs/binfmt_misc/qemu-aarch64").exists() {
-        pacemaker::run_trials(pacemaker::select_trials(TRIAL), &stage, &mut tally);
+        trials::run_trials(trials::select_trials(TRIAL), &stage, &mut tally);
     } else {
         tally.skip(&format!("{TRIAL}: this machine runs no programs for arm64: apt-get install qemu-user-static"));
     }

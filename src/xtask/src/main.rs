@@ -66,6 +66,7 @@ mod tarball;
 mod test_counts;
 mod test_programs;
 mod traps;
+mod trials;
 mod version;
 
 use clap::{Parser, Subcommand};

@@ -33,8 +33,8 @@ const FAULT_TRAPS: [Trap; 12] = [
     Trap {
         name: "the controller forgets nodes that left",
         file: "controller/src/controller/inputs.rs",
-        place: "«controller.step(|parts, context| lose_controller(id, &parts.leadership, context))»",
-        wrong: "controller.step(|parts, context| lose_controller(id, &parts.leadership, context)); controller.peers.remove(id);",
+        place: "«controller.step(|parts, context| lose_controller(*id, &parts.leadership, context))»",
+        wrong: "controller.step(|parts, context| lose_controller(*id, &parts.leadership, context)); controller.peers.remove(*id);",
     },
     Trap {
         name: "a node does not count its own vote",
