@@ -45,8 +45,9 @@ mod tests {
 
     #[test]
     fn a_running_process_has_used_a_processor() {
-        let until = Instant::now() + std::time::Duration::from_millis(50);
-        while Instant::now() < until {}
+        // on a busy machine, the first tick can take long
+        let until = Instant::now() + std::time::Duration::from_secs(60);
+        while processor_time(std::process::id()) == Some(0) && Instant::now() < until {}
         assert!(processor_time(std::process::id()).is_some_and(|ticks| ticks > 0));
         assert_eq!(processor_time(u32::MAX), None);
     }
