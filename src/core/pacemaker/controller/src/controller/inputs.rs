@@ -62,7 +62,7 @@ impl Controller {
             }
             controller.step(|parts, context| parts.leadership.apply_election_step(election_step, context));
             if !left.is_empty() {
-                controller.step(|parts, context| parts.executor.doubt_intents(context));
+                controller.step(|parts, context| parts.executor.rejoin_if_unconfirmed(context));
             }
             if has_new {
                 controller.step(|parts, context| consider_new_nodes(&parts.leadership, context));

@@ -1,7 +1,7 @@
 //! Operations that wait until the other members have their pending entries.
 //!
 //! Fencing this node does not stop what it has activated on another one. If the entry were lost with this node, and the DC too,
-//! nobody would know of the resource.
+//! the next DC would start the resource a second time.
 //!
 //! A CIB manager also answers in a ring of its own. So a message to the group follows its answer, and arrives after any loss of members.
 
@@ -20,9 +20,11 @@ const HAS_STORED: &str = "has_stored";
 /// The progress of an operation's pending entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Intent {
+    /// It has not been sent, or the operation needs none.
     Unwritten,
     /// It is on its way, and has this number.
     Sent(u32),
+    /// All members have it.
     Known,
 }
 
@@ -51,7 +53,7 @@ impl Executor {
         if is_stored {
             context.send(Message::to_all(task::NOOP).with(HAS_STORED, number));
         } else {
-            self.doubt_intents(context);
+            self.rejoin_if_unconfirmed(context);
         }
     }
 
@@ -64,8 +66,8 @@ impl Executor {
         }
     }
 
-    /// Handles an event after which entries may be missing elsewhere. A join refuses their operations, and removes the entries.
-    pub(crate) fn doubt_intents(&self, context: &mut Context) {
+    /// Joins again if an entry is on its way, since it may not reach the others. The join refuses its operation, and removes it.
+    pub(crate) fn rejoin_if_unconfirmed(&self, context: &mut Context) {
         if self.waiting.iter().any(|waiting| matches!(waiting.intent, Intent::Sent(_))) {
             join_again(context);
         }

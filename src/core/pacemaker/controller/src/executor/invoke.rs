@@ -15,7 +15,7 @@ use std::time::Duration;
 /// Delay from which on a recurring operation counts as successful before it runs, in milliseconds.
 const LONG_DELAY: i32 = 5 * 60 * 1000;
 
-/// Returns why an operation cannot run now: no start does during shutdown, and only a stop unless the node has joined.
+/// Returns why an operation cannot run now. Shutdown refuses starts, and a node that has not joined refuses all but stops.
 fn refusal_of(operation: &Operation, context: &Context) -> Option<&'static str> {
     let is_member = matches!(context.state, State::Member | State::Planning | State::Running);
     if context.is_stopping && operation.task == Task::Start {
