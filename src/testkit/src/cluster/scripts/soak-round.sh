@@ -8,4 +8,4 @@ corosync-cfgtool -s
 stonith_admin --history '*'
 crm_node --list
 crmadmin --pacemakerd
-curl --silent --retry 5 --retry-connrefused http://127.0.0.1:9665/metrics
+! pidof cluster-status || curl --silent --retry 5 --retry-connrefused http://127.0.0.1:9665/metrics

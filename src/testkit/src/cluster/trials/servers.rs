@@ -55,7 +55,7 @@ pub(super) fn run_servers(cluster: &mut Cluster) -> Result<(), String> {
     }
     let (last, rows) = (members(cluster).len() - 1, members(cluster).len().to_string());
     for (server, failed) in ["nginx", "postgres"].into_iter().zip(1..) {
-        cluster.run_checked(last, SHORT_TIMEOUT, &["sh", "-c", "kill -9 $(pidof \"$0\")", server])?;
+        cluster.run_checked(last, SHORT_TIMEOUT, &["pkill", "-KILL", "-x", server])?;
         cluster.wait_until(TIMEOUT, &format!("{server} counted as failed"), |cluster| {
             let output = cluster.run(0, SHORT_TIMEOUT, &["crm_mon", "-1f"]);
             output.is_ok_and(|output| output.stdout.matches("fail-count=").count() == failed)
