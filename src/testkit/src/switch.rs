@@ -141,6 +141,8 @@ impl Shared {
 
     /// Runs the switch's thread: delivers due frames and reads new ones until the switch is dropped.
     fn forward(&self) {
+        // A real switch does not wait for its hosts' processors. Without the right to this priority, this one does.
+        let _ignored = sys_os::highest_rr_priority().and_then(sys_os::round_robin);
         loop {
             let (ports, wait) = {
                 let mut state = self.lock();
