@@ -74,8 +74,8 @@ everything fencing machines moments traps:
 lab pacemaker:
 	$(XTASK) $@ $(BUILD) --only "$(ONLY)"
 
-bench:
-	$(XTASK) bench $(if $(ONLY),--only "$(ONLY)") --figure "$(FIGURE)"
+bench figures:
+	$(XTASK) $@ $(if $(ONLY),--only "$(ONLY)") --figure "$(FIGURE)"
 
 fuzz:
 	$(XTASK) fuzz --target "$(TARGET)" --seconds "$(SECONDS)"
@@ -96,4 +96,4 @@ install uninstall:
 clean:
 	$(CARGO) clean
 
-.PHONY: all help everything deb tarball demo check compare clusters soak pacemaker machines fencing lab fuzz browser repeats drill sim moments traps bench install uninstall clean
+.PHONY: all help everything deb tarball demo check compare clusters soak pacemaker machines fencing lab fuzz browser repeats drill sim moments traps bench figures install uninstall clean

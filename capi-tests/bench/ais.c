@@ -66,7 +66,7 @@ static void toggle_lock(void)
 	}
 }
 
-static void measure(const char *name, size_t size, void (*call)(void), double duration)
+static void measure(const char *name, void (*call)(void), double duration)
 {
 	double start = microseconds();
 	long calls = 0;
@@ -75,7 +75,7 @@ static void measure(const char *name, size_t size, void (*call)(void), double du
 		call();
 		calls++;
 	} while (microseconds() - start < duration);
-	printf("%s %zu %f\n", name, size, (microseconds() - start) / calls);
+	printf("%s,_µs 0 %f\n", name, (microseconds() - start) / calls);
 }
 
 static void create_checkpoint(SaUint32T sections)
@@ -103,7 +103,7 @@ static void measure_sections(SaUint32T count)
 	for (SaUint32T n = 0; n < count; n++)
 		OK(saCkptSectionIterationNext(iteration, &section));
 	OK(saCkptCheckpointClose(checkpoint));
-	printf("sections %u %f\n", count, microseconds() - start);
+	printf("creating_and_listing,_µs %u %f\n", count, microseconds() - start);
 }
 
 int main(int argc, char **argv)
@@ -121,10 +121,10 @@ int main(int argc, char **argv)
 	OK(saLckResourceOpen(locks, NAME("bench"), SA_LCK_RESOURCE_CREATE, LONG, &resource));
 	create_checkpoint(1);
 	for (int round = 0; round < ROUNDS; round++) {
-		measure("cpg", sizeof data, send_and_receive, duration);
-		measure("write", sizeof data, write_section, duration);
-		measure("read", sizeof data, read_section, duration);
-		measure("lock", 0, toggle_lock, duration);
+		measure("CPG_message", send_and_receive, duration);
+		measure("write", write_section, duration);
+		measure("read", read_section, duration);
+		measure("lock_or_unlock", toggle_lock, duration);
 	}
 	OK(saCkptCheckpointClose(checkpoint));
 	for (int round = 0; round < SECTION_ROUNDS; round++) {

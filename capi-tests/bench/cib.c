@@ -117,8 +117,8 @@ int main(int argc, char **argv)
 	modify(cib, -1);
 	for (done = 0, start = now(); now() - start < seconds; done++)
 		modify(cib, done);
-	printf("modifies_per_second %d %.1f\n", count, done / (now() - start));
-	queries(cib, "queries_of_all_per_second", seconds, count, NULL, 0);
+	printf("changes_per_second %d %.1f\n", count, done / (now() - start));
+	queries(cib, "queries_of_the_whole_CIB_per_second", seconds, count, NULL, 0);
 	snprintf(wanted, sizeof(wanted), "//primitive[@id='r%d']", count / 2);
 	queries(cib, "XPath_queries_per_second", seconds, count, wanted, cib_xpath);
 	cib->cmds->signoff(cib);

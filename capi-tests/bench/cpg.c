@@ -75,7 +75,7 @@ static void throughput(cpg_handle_t handle, size_t size, double seconds)
 		end = now();
 	} while (end - start < seconds);
 	await(handle, first + sent);
-	printf("cpg_messages_per_second %zu %.0f\n", size, sent / (now() - start));
+	printf("one_node:_messages_per_second %zu %.0f\n", size, sent / (now() - start));
 	fflush(stdout);
 }
 
@@ -88,7 +88,7 @@ static void latency(cpg_handle_t handle, size_t size, double seconds)
 		send_one(handle, size);
 		await(handle, received + 1);
 	} while (now() - start < seconds);
-	printf("cpg_latency_us %zu %.1f\n", size, (now() - start) * 1e6 / (received - first));
+	printf("one_node:_latency,_µs %zu %.1f\n", size, (now() - start) * 1e6 / (received - first));
 	fflush(stdout);
 }
 

@@ -69,8 +69,8 @@ static void measure(stonith_t *st, int devices, double seconds)
 		delays[count++] = (began - requested) / 1e3;
 	}
 	qsort(delays, count, sizeof(double), ascending);
-	printf("request_to_agent_us_median %d %.1f\n", devices, delays[count / 2]);
-	printf("request_to_agent_us_p99 %d %.1f\n", devices, delays[count * 99 / 100]);
+	printf("request_until_the_agent_runs,_µs %d %.1f\n", devices, delays[count / 2]);
+	printf("request_until_the_agent_runs,_µs,_p99 %d %.1f\n", devices, delays[count * 99 / 100]);
 }
 
 int main(int argc, char **argv)

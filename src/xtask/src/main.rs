@@ -157,6 +157,8 @@ enum Task {
     Lab(lab::Choice),
     /// Measures the reference and Systole side by side and saves the tables in target/bench.
     Bench(bench::Choice),
+    /// Measures the figures of the manual again and writes them into it.
+    Figures(bench::Choice),
     /// Opens the page of cluster-status in Chromium while a node loses its power.
     Browser {
         /// The members, such as `systole,debian`.
@@ -205,6 +207,7 @@ fn main() -> ExitCode {
         Task::Fencing { only } => fencing::fencing(&only),
         Task::Lab(choice) => lab::lab(&choice),
         Task::Bench(choice) => bench::bench(&choice),
+        Task::Figures(choice) => bench::figures(&choice),
         Task::Sim(seeds) => sim::sim(&seeds),
         Task::Moments { only } => sim::moments(&only),
         Task::Traps { only } => traps::traps(&only),

@@ -3,12 +3,14 @@
 use crate::{
     Result,
     demo::failover::{ADDRESS, await_ping_reply},
-    hosts, layout, packages,
+    hosts, layout, packages, pool,
     stage::{self, Stage},
 };
 use clap::{Args, ValueEnum};
 use std::{
-    thread,
+    collections::BTreeMap,
+    ffi::OsString,
+    fs, thread,
     time::{Duration, Instant, SystemTime},
 };
 use testkit::{
@@ -35,34 +37,57 @@ const IN_FLIGHT: Duration = Duration::from_millis(100);
 const BUSY_PROCESSES: usize = 4;
 const BUSY: &str = "60";
 
-/// The fault, and on which clusters it happens.
+/// The folder in which each running dummy resource has a file.
+const STATES: &str = "/run/resource-agents";
+
+/// What is repeated, and on how many clusters.
 #[derive(Args)]
 pub(crate) struct Choice {
-    /// The fault.
-    #[arg(long, value_enum, default_value_t = Fault::Split)]
-    only: Fault,
-    /// The members, such as `debian,debian` for the reference.
-    #[arg(long, default_value = "systole,systole")]
-    members: Members,
-    /// Number of faults.
-    #[arg(long, default_value_t = 50)]
-    rounds: u32,
+    #[command(flatten)]
+    plan: Plan,
     /// Number of clusters that run at the same time.
     #[arg(long, default_value_t = 2)]
     clusters: u32,
-    /// Time without a token after which the ring breaks, in milliseconds.
-    #[arg(long, default_value_t = 1000)]
-    token: u32,
-    /// Number of dummy resources beside the address. All must run again after each fault.
-    #[arg(long, default_value_t = 0)]
-    resources: usize,
     #[command(flatten)]
     build: stage::Choice,
 }
 
+/// A cluster and its fault.
+#[derive(Args)]
+pub(crate) struct Plan {
+    /// The fault.
+    #[arg(long, value_enum, default_value_t = Fault::Split)]
+    pub(crate) only: Fault,
+    /// The members, such as `debian,debian` for the reference.
+    #[arg(long, default_value = "systole,systole")]
+    pub(crate) members: Members,
+    /// Number of faults.
+    #[arg(long, default_value_t = 50)]
+    pub(crate) rounds: u32,
+    /// Time without a token after which a ring of two breaks, in milliseconds.
+    #[arg(long, default_value_t = NetworkSettings::KNET.token)]
+    pub(crate) token: u32,
+    /// What each further node adds to that time; corosync's default is 650.
+    #[arg(long)]
+    pub(crate) token_coefficient: Option<u32>,
+    /// Number of dummy resources beside the address. All must run again after each fault.
+    #[arg(long, default_value_t = 0)]
+    pub(crate) resources: usize,
+}
+
+/// What was measured after one fault.
+pub(crate) struct Round {
+    /// Time until the address answered, or until one node of a split had fenced the other.
+    pub(crate) time: Duration,
+    /// Time until all dummy resources of the lost node ran again, if it had any.
+    pub(crate) recovery: Option<Duration>,
+    /// Resident memory of pacemaker's daemons, on the node where they have most.
+    pub(crate) memory_kib: u32,
+}
+
 /// A fault that is repeated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Fault {
+pub(crate) enum Fault {
     /// Two nodes lose contact. Both fence the other one, with delays 2 s apart. One must survive.
     Split,
     /// The same with random delays of up to 4 s (`pcmk_delay_max`). Both may die if the delays are almost equal.
@@ -76,7 +101,8 @@ enum Fault {
 /// Repeats a fault on clusters that run in parallel, and prints the shortest, median and longest time. Returns an error
 /// if a round fails. Only [`Fault::RandomSplit`] may end with both nodes fenced.
 pub(crate) fn repeats(choice: &Choice) -> Result<()> {
-    if matches!(choice.only, Fault::Split | Fault::RandomSplit) && choice.members.len() != 2 {
+    let plan = &choice.plan;
+    if matches!(plan.only, Fault::Split | Fault::RandomSplit) && plan.members.len() != 2 {
         return Err("a split needs exactly two members, such as `systole,systole`".to_owned());
     }
     let stage = choice.build.stage()?;
@@ -84,80 +110,90 @@ pub(crate) fn repeats(choice: &Choice) -> Result<()> {
         println!("skipped: {reason}");
         return Ok(());
     }
-    let count = choice.clusters.clamp(1, choice.rounds.max(1));
-    let run = |number: u32| {
-        let rounds = choice.rounds / count + u32::from(number < choice.rounds % count);
-        repeat_on_cluster(choice, number, rounds, &stage)
-    };
-    let results: Vec<Result<Vec<Duration>>> = thread::scope(|scope| {
-        let clusters: Vec<_> = (0..count).map(|number| scope.spawn(move || run(number))).collect();
-        let join =
-            |cluster: thread::ScopedJoinHandle<'_, _>| cluster.join().unwrap_or_else(|_| Err("panicked".to_owned()));
-        clusters.into_iter().map(join).collect()
-    });
-    let mut times: Vec<Duration> = results.into_iter().collect::<Result<Vec<_>>>()?.concat();
+    let (count, mut results) = (choice.clusters.clamp(1, plan.rounds.max(1)), Vec::new());
+    let run = |number: u32| plan.repeat(number, plan.rounds / count + u32::from(number < plan.rounds % count), &stage);
+    pool::run((0..count).collect(), count as usize, run, |result| results.push(result));
+    let rounds = results.into_iter().collect::<Result<Vec<_>>>()?;
+    let mut times: Vec<Duration> = rounds.iter().flatten().map(|round| round.time).collect();
     times.sort_unstable();
-    let (first, last) = (times.first().copied().unwrap_or_default(), times.last().copied().unwrap_or_default());
-    let middle = times.get(times.len() / 2).copied().unwrap_or_default();
-    let [first, middle, last] = [first, middle, last].map(|time| time.as_secs_f64());
+    let times_at =
+        [0, times.len() / 2, times.len().saturating_sub(1)].map(|at| times.get(at).copied().unwrap_or_default());
+    let [first, middle, last] = times_at.map(|time| time.as_secs_f64());
     println!(
         "{}, {:?}: {} of {} rounds are good; {first:.2} s at least, median {middle:.2} s, {last:.2} s at most",
-        describe(&choice.members),
-        choice.only,
+        describe(&plan.members),
+        plan.only,
         times.len(),
-        choice.rounds
+        plan.rounds
     );
     Ok(())
 }
 
-/// Starts cluster `number` and repeats the fault on it. Restores network and power after each round. Returns the
-/// measured times, without rounds in which both nodes were fenced.
-fn repeat_on_cluster(choice: &Choice, number: u32, rounds: u32, stage: &Stage) -> Result<Vec<Duration>> {
-    let folder = layout::target()?.join("repeats").join(number.to_string());
-    let settings = NetworkSettings { crypto: true, token: choice.token, ..NetworkSettings::KNET };
-    let quorum = if choice.members.len() == 2 { "\ttwo_node: 1\n\twait_for_all: 0\n" } else { "" };
-    let mut cluster = hosts::start(&folder, &choice.members, settings, quorum, stage)?;
-    cluster.start_all()?;
-    configure_fencing_and_address(
-        &cluster,
-        if choice.only == Fault::RandomSplit { "pcmk_delay_max=4s" } else { "pcmk_delay_base=n1:2s;n2:0s" },
-    )?;
-    add_resources(&cluster, choice.resources)?;
-    let client = cluster.client();
-    let ping = ["ping", "-n", "-D", "-i", "0.02", ADDRESS];
-    let _ping = cluster.spawn(client, "ping", &ping)?;
-    let all: Vec<usize> = (0..cluster.size()).collect();
-    let mut times = Vec::new();
-    for round in 1..=rounds {
-        let time = match choice.only {
-            Fault::Split | Fault::RandomSplit => split_cluster(&mut cluster),
-            Fault::Failover => fail_over(&mut cluster),
-            Fault::Busy => stay_busy(&cluster),
-        };
-        let place = format!("cluster {number}, round {round}");
-        match time.map_err(|reason| format!("{place}: {reason}"))? {
-            Some(time) => {
-                await_resources(&cluster, choice.resources)?;
-                println!("{place} of {rounds}: {:.2} s", time.as_secs_f64());
-                times.push(time);
-            }
-            None if choice.only == Fault::RandomSplit => println!("{place} of {rounds}: both nodes were fenced"),
-            None => return Err(format!("{place}: both nodes were fenced")),
-        }
-        if choice.resources > 0 {
-            println!(
-                "{place}: pacemaker's daemons use {} KiB on {}",
-                pacemaker_memory_kib(&cluster)?,
-                host_name(survivor(&cluster))
-            );
-        }
-        cluster.lan().heal_all();
-        for lost in all.iter().copied().filter(|host| !cluster.has_power(*host)).collect::<Vec<_>>() {
-            cluster.power_on(lost)?;
-        }
-        cluster.await_online(&all)?;
+impl Plan {
+    /// Returns the plan for failovers with the usual timers, and only the address.
+    pub(crate) fn usual(members: Members, rounds: u32) -> Plan {
+        let token = NetworkSettings::KNET.token;
+        Plan { only: Fault::Failover, members, rounds, token, token_coefficient: None, resources: 0 }
     }
-    Ok(times)
+
+    /// Returns the time for which corosync waits for a silent node: `token`, and then `consensus`, which is 1.2 times as long.
+    pub(crate) fn timeouts(&self) -> Duration {
+        let further = self.members.len().saturating_sub(2) as u64 * u64::from(self.token_coefficient.unwrap_or(650));
+        Duration::from_millis(u64::from(self.token) + further).mul_f64(2.2)
+    }
+
+    /// Starts cluster `number`, and waits until all its resources run.
+    pub(crate) fn start_cluster(&self, number: u32, stage: &Stage) -> Result<Cluster> {
+        let folder = layout::target()?.join("repeats").join(number.to_string());
+        let Plan { token, token_coefficient, .. } = *self;
+        let settings = NetworkSettings { crypto: true, token, token_coefficient, ..NetworkSettings::KNET };
+        let quorum = if self.members.len() == 2 { "\ttwo_node: 1\n\twait_for_all: 0\n" } else { "" };
+        let mut cluster = hosts::start(&folder, &self.members, settings, quorum, stage)?;
+        cluster.start_all()?;
+        let delay = match self.only {
+            Fault::Split | Fault::Busy => "pcmk_delay_base=n1:2s;n2:0s",
+            Fault::RandomSplit => "pcmk_delay_max=4s",
+            Fault::Failover => "pcmk_delay_base=0s",
+        };
+        configure_fencing_and_address(&cluster, delay)?;
+        add_resources(&cluster, self.resources)?;
+        Ok(cluster)
+    }
+
+    /// Repeats the fault on cluster `number`. Restores network and power after each round. Leaves out the rounds in which both
+    /// nodes were fenced.
+    pub(crate) fn repeat(&self, number: u32, count: u32, stage: &Stage) -> Result<Vec<Round>> {
+        let mut cluster = self.start_cluster(number, stage)?;
+        let all: Vec<usize> = (0..cluster.size()).collect();
+        let mut rounds = Vec::new();
+        for round in 1..=count {
+            let times = match self.only {
+                Fault::Split | Fault::RandomSplit => {
+                    split_cluster(&mut cluster).map(|time| time.map(|time| (time, None)))
+                }
+                Fault::Failover => fail_over(&mut cluster).map(Some),
+                Fault::Busy => stay_busy(&cluster).map(|time| Some((time, None))),
+            };
+            let place = format!("cluster {number}, round {round} of {count}");
+            match times.map_err(|reason| format!("{place}: {reason}"))? {
+                Some((time, recovery)) => {
+                    await_resources(&cluster, self.resources)?;
+                    let memory_kib = pacemaker_memory_kib(&cluster)?;
+                    let others = recovery.map(|time| format!(", all resources {time:.2?}")).unwrap_or_default();
+                    println!("{place}: {time:.2?}{others}, pacemaker's daemons use up to {memory_kib} KiB");
+                    rounds.push(Round { time, recovery, memory_kib });
+                }
+                None if self.only == Fault::RandomSplit => println!("{place}: both nodes were fenced"),
+                None => return Err(format!("{place}: both nodes were fenced")),
+            }
+            cluster.lan().heal_all();
+            for lost in all.iter().copied().filter(|host| !cluster.has_power(*host)).collect::<Vec<_>>() {
+                cluster.power_on(lost)?;
+            }
+            cluster.await_online(&all)?;
+        }
+        Ok(rounds)
+    }
 }
 
 /// Configures the fence device and the cluster's address, and waits until one node has the address. `delay` is a
@@ -187,25 +223,34 @@ fn add_resources(cluster: &Cluster, count: usize) -> Result<()> {
     await_resources(cluster, count)
 }
 
-/// Returns the first node that has power, or 0 if none has.
-fn survivor(cluster: &Cluster) -> usize {
-    (0..cluster.size()).find(|host| cluster.has_power(*host)).unwrap_or_default()
+/// Returns the dummy resources that run on a host, with the times of their starts. Asking the cluster would slow it down.
+fn running_on(cluster: &Cluster, host: usize) -> BTreeMap<OsString, SystemTime> {
+    let files = cluster.host(host).and_then(|host| fs::read_dir(host.path(STATES))).into_iter().flatten().flatten();
+    let states = files.filter(|file| file.file_name().to_string_lossy().starts_with("Dummy-"));
+    states.filter_map(|file| Some((file.file_name(), file.metadata().ok()?.modified().ok()?))).collect()
 }
 
-/// Waits until `crm_mon` shows exactly `count` started dummy resources. Fails after [`START_TIMEOUT`] seconds.
+/// Waits until the cluster has settled, and exactly `count` dummy resources run.
 fn await_resources(cluster: &Cluster, count: usize) -> Result<()> {
-    let run = |cluster: &Cluster| {
-        let Ok(output) = cluster.run(survivor(cluster), 30, &["crm_mon", "-1"]) else { return false };
-        output.stdout.lines().filter(|line| line.contains(":Dummy") && line.contains("Started")).count() == count
-    };
-    cluster.wait_until(START_TIMEOUT, "all resources running", run)
+    let hosts = || (0..cluster.size()).filter(|host| cluster.has_power(*host));
+    let do_all_run = |cluster: &Cluster| hosts().map(|host| running_on(cluster, host).len()).sum::<usize>() == count;
+    cluster.wait_until(START_TIMEOUT, "all resources running", |cluster| {
+        count == 0
+            || (do_all_run(cluster) && hosts().take(1).all(|host| is_settled(cluster, host)) && do_all_run(cluster))
+    })
 }
 
-/// Returns the resident memory of all of pacemaker's daemons on the first node with power, in KiB.
-fn pacemaker_memory_kib(cluster: &Cluster) -> Result<u64> {
-    let read = "for pid in $(pgrep pacemaker); do grep VmRSS /proc/$pid/status; done";
-    let lines = cluster.run_checked(survivor(cluster), 30, &["sh", "-c", read])?;
-    Ok(lines.split_whitespace().filter_map(|word| word.parse::<u64>().ok()).sum())
+fn is_settled(cluster: &Cluster, host: usize) -> bool {
+    cluster.run_checked(host, 60, &["crm_resource", "--wait"]).is_ok()
+}
+
+/// Returns the resident memory of all of pacemaker's daemons on the node where they have most, in KiB.
+fn pacemaker_memory_kib(cluster: &Cluster) -> Result<u32> {
+    let read = "for pid in $(pgrep pacemaker); do grep -s VmRSS /proc/$pid/status; done; true";
+    (0..cluster.size()).filter(|host| cluster.has_power(*host)).try_fold(0, |most, host| {
+        let lines = cluster.run_checked(host, 30, &["sh", "-c", read])?;
+        Ok(most.max(lines.split_whitespace().filter_map(|word| word.parse::<u32>().ok()).sum()))
+    })
 }
 
 /// Cuts the network between two nodes until one has fenced the other. The survivor must have the address. Returns the
@@ -226,7 +271,7 @@ fn split_cluster(cluster: &mut Cluster) -> Result<Option<Duration>> {
 
 /// Keeps the processors busy for a minute. Returns for how long, or an error if a node was fenced or the ring has
 /// changed.
-fn stay_busy(cluster: &Cluster) -> Result<Option<Duration>> {
+fn stay_busy(cluster: &Cluster) -> Result<Duration> {
     let changes = |host| cluster.output(host, "corosync").matches("A new membership").count();
     let before: Vec<usize> = (0..cluster.size()).map(changes).collect();
     let work = ["timeout", BUSY, "sh", "-c", "while :; do :; done"];
@@ -241,18 +286,21 @@ fn stay_busy(cluster: &Cluster) -> Result<Option<Duration>> {
     if after != before || !cluster.power.power_cuts().is_empty() {
         return Err("a node lost contact".to_owned());
     }
-    Ok(Some(begin.elapsed()))
+    Ok(begin.elapsed())
 }
 
-/// Cuts the power of the node with the address. Returns the time until the address answers again.
-fn fail_over(cluster: &mut Cluster) -> Result<Option<Duration>> {
+/// Cuts the power of the node with the address. Returns the times until the address answers again, and until the node's dummy
+/// resources run elsewhere.
+fn fail_over(cluster: &mut Cluster) -> Result<(Duration, Option<Duration>)> {
     // the returned node is probed for each resource, and may take the address or the fence device
     thread::sleep(SURVIVAL);
-    cluster.wait_until(START_TIMEOUT, "the cluster has settled", |cluster| {
-        cluster.run_checked(0, 60, &["crm_resource", "--wait"]).is_ok()
-    })?;
+    cluster.wait_until(START_TIMEOUT, "the cluster has settled", |cluster| is_settled(cluster, 0))?;
     cluster.wait_until(TIMEOUT, "the address on a node", |cluster| cluster.holders(ADDRESS).len() == 1)?;
     let lost = cluster.holders(ADDRESS).first().copied().unwrap_or_default();
+    let (mut down, mut last) = (running_on(cluster, lost), None);
+    let _ignored = fs::remove_file(cluster.log_path(cluster.client(), "ping")); // the first round has none
+    let _ping = cluster.spawn(cluster.client(), "ping", &["ping", "-n", "-D", "-i", "0.02", ADDRESS])?;
+    await_ping_reply(cluster, SystemTime::now(), TIMEOUT)?;
     let begin = SystemTime::now();
     cluster.power_off(lost);
     // an answer may have been on its way
@@ -260,5 +308,11 @@ fn fail_over(cluster: &mut Cluster) -> Result<Option<Duration>> {
     if cluster.holders(ADDRESS).contains(&lost) {
         return Err(format!("{} still has the address", host_name(lost)));
     }
-    Ok(Some(answered.duration_since(begin).unwrap_or_default()))
+    cluster.wait_until(RETURN_TIMEOUT, "the lost node's resources running", |cluster| {
+        let running = (0..cluster.size()).flat_map(|host| running_on(cluster, host));
+        last = running.filter(|(name, _)| down.remove(name).is_some()).map(|(_, start)| start).max().max(last);
+        down.is_empty()
+    })?;
+    let since = |time: SystemTime| time.duration_since(begin).unwrap_or_default();
+    Ok((since(answered), last.map(since)))
 }

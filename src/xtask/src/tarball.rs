@@ -29,7 +29,7 @@ pub(crate) fn tarball() -> Result<()> {
     let spec = spec
         .replace("@VERSION@", &version.name)
         .replace("@COROSYNC@", COROSYNC_VERSION)
-        .replace("@AUTHOR@", &format!("{} {}", date.trim(), version.maintainer));
+        .replace("@DATE_AND_AUTHOR@", &format!("{} {}", date.trim(), version.maintainer));
     let files = [(version::FILE, version.to_text()), ("systole.spec", spec)];
     let write = || -> std::io::Result<()> {
         if folder.exists() {

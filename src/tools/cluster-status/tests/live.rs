@@ -1,13 +1,11 @@
 //! Runs the program beside Debian's CIB manager: the overview, the page, metrics and events. Skipped without root or Debian's packages.
 
 use std::{
-    path::{Path, PathBuf},
     process::Stdio,
     thread,
     time::{Duration, Instant},
 };
 use testkit::{
-    compile::{Against, compile},
     host::Host,
     pacemaker::{self, Running, shell},
 };
@@ -169,8 +167,8 @@ fn devices_of_sbd_are_reported(host: &Host) {
     drop(shell(host, "umount /etc/default/sbd; losetup -d $(cat /run/device)"));
 }
 
-/// Nodes, resources and open pages of the measurement below.
-const LARGE: (usize, usize, usize) = (16, 500, 50);
+/// Nodes and resources of the measurement below.
+const LARGE: (usize, usize) = (16, 500);
 
 /// Returns the CIB and the status of a cluster whose resources are spread over its nodes.
 fn cluster(nodes: usize, resources: usize) -> (String, String) {
@@ -200,51 +198,11 @@ fn cluster(nodes: usize, resources: usize) -> (String, String) {
     (cib, format!("<status>{}</status>", (1..=nodes).map(state).collect::<String>()))
 }
 
-/// Compiles the program that measures messages between processes.
-fn latency_program() -> PathBuf {
-    let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../capi-tests");
-    let binary = Path::new(env!("CARGO_TARGET_TMPDIR")).join("cpg");
-    compile(&tests.join("bench/cpg.c"), &tests, Against::Reference, &binary).expect("the program is compiled");
-    binary
-}
-
-#[test]
-#[ignore = "a measurement, which needs an idle machine"]
-fn many_pages_of_a_large_cluster_cost_little() {
-    let Some(host) = pacemaker::host("cluster-status", &[COROSYNC, MANAGER, "/usr/bin/curl"], &[]) else { return };
-    let (cib, status) = cluster(LARGE.0, LARGE.1);
-    let _daemons = start_manager(&host, &cib, &status);
-    let _server = Running::spawn(&host, PROGRAM, &["--serve", JOURNAL], Stdio::null()).expect("the program starts");
-    until(&host, "curl -s http://127.0.0.1:9665/", "/resource/r499");
-    let open = "for page in $(seq 50); do curl -sN http://127.0.0.1:9665/updates > /dev/null 2>&1 & done";
-    let change =
-        "for i in $(seq 10); do cibadmin -M -o nodes -X \"<node id='1' uname='n1' description='$i'/>\"; sleep 1; done";
-    let latency = format!("({change}) & {} 1 | grep 'latency_us 64 '; wait", latency_program().display());
-    for round in 1..=3 {
-        let without = shell(&host, &latency).stdout;
-        assert!(shell(&host, open).success());
-        println!("round {round}, without pages: {}with 50: {}", without, shell(&host, &latency).stdout);
-        assert!(shell(&host, "pkill -x curl").success());
-    }
-    assert!(shell(&host, open).success());
-    let process = "/proc/$(pgrep -o -x cluster-status)";
-    let ticks = format!("awk '{{ print $14 + $15 }}' {process}/stat");
-    let paused = format!("pkill -STOP -x curl; {change}");
-    for (name, script) in
-        [("soon after changes", "sleep 10"), ("during changes", change), ("while nobody reads", &paused)]
-    {
-        let (begin, work) = (Instant::now(), format!("before=$({ticks}); {script}; echo $(($({ticks}) - before))"));
-        let ticks: f64 = shell(&host, &work).stdout.trim().parse().expect("ticks of 10 ms");
-        let memory = shell(&host, &format!("grep VmRSS {process}/status")).stdout;
-        print!("{name}: {:.1} % of a processor, {memory}", ticks / begin.elapsed().as_secs_f64());
-    }
-}
-
 #[test]
 #[ignore = "a measurement, which needs an idle machine"]
 fn the_journal_of_a_large_cluster_costs_little() {
     let Some(host) = pacemaker::host("journal-cost", &[COROSYNC, MANAGER, "/usr/bin/curl"], &[]) else { return };
-    let (nodes, resources, _) = LARGE;
+    let (nodes, resources) = LARGE;
     let (cib, status) = cluster(nodes, resources);
     let _daemons = start_manager(&host, &cib, &status);
     // it follows the CIB and keeps a journal in memory, but makes no reports and no checks

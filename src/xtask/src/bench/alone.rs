@@ -1,6 +1,6 @@
 //! One node: each daemon alone on a virtual host, with its clients.
 
-use super::table::{self, Figure};
+use super::table::{Figure, Table};
 use crate::{
     Result,
     combinations::REFERENCE_DAEMON,
@@ -16,26 +16,14 @@ use testkit::daemon::{Daemon, Transport};
 /// Programs of capi-tests/bench; each prints lines `NAME SIZE VALUE`.
 const PROGRAMS: [&str; 2] = ["cpg", "cmap"];
 
-/// Number of rounds. The table has the medians.
-const ROUNDS: usize = 3;
-
 /// Time limit of a program: seconds for each second of a figure.
 const TIMEOUT: u32 = 60;
 
-/// Measures both implementations, prints the table and saves it.
-pub(super) fn measure(seconds: u32, stage: &Stage) -> Result<()> {
-    let (mut reference, mut systole) = (Vec::new(), Vec::new());
-    // In turns, so that other load on the machine affects both.
-    for round in 1..=ROUNDS {
-        println!("one node, round {round} of {ROUNDS}: the reference, then Systole");
-        reference.extend(measure_one(Path::new(REFERENCE_DAEMON), None, seconds, stage)?);
-        systole.extend(measure_one(&stage.program("corosync"), Some(&stage.libdir), seconds, stage)?);
-    }
-    let rows = table::format_comparison("bytes", &reference, &systole);
-    println!("\n{rows}");
-    let heading =
-        format!("`make bench` (medians of {ROUNDS} rounds, {seconds} s a figure, {}):", table::describe_machine());
-    table::save("alone", &format!("{heading}\n\n{rows}"))
+pub(super) fn measure(seconds: u32, stage: &Stage) -> Result<Table> {
+    Table::in_turns("byte", |side| {
+        let program = side.choose(REFERENCE_DAEMON.into(), stage.program("corosync"));
+        measure_one(&program, side.choose(None, Some(&stage.libdir)), seconds, stage)
+    })
 }
 
 /// Starts the corosync daemon `program` on a new host and runs the benchmark clients. Returns their figures, the
@@ -44,7 +32,7 @@ fn measure_one(program: &Path, libraries: Option<&Path>, seconds: u32, stage: &S
     let log = stage.root.with_file_name("bench.log");
     let daemon = Daemon::start(program, libraries, &Transport::Knet.configuration(), &log)
         .map_err(|error| format!("{}: {error}", program.display()))?;
-    let mut figures = vec![Figure::without_size("daemon_resident_KiB_at_start", resident_kib(&daemon)?)];
+    let mut figures = vec![Figure::without_size("resident KiB at the start", resident_kib(&daemon)?)];
     for name in PROGRAMS {
         let binary = super::compile_program(name)?;
         let duration = seconds.to_string();
@@ -54,9 +42,9 @@ fn measure_one(program: &Path, libraries: Option<&Path>, seconds: u32, stage: &S
         if !outcome.success() {
             return Err(format!("bench {name} on {}: {}\n{}", program.display(), outcome.status, outcome.stderr));
         }
-        figures.extend(outcome.stdout.lines().filter_map(Figure::parse_line));
+        figures.extend(Figure::parse_all(&outcome.stdout));
     }
-    figures.push(Figure::without_size("daemon_resident_KiB_after", resident_kib(&daemon)?));
+    figures.push(Figure::without_size("resident KiB at the end", resident_kib(&daemon)?));
     figures.extend(library_sizes(libraries)?);
     Ok(figures)
 }
@@ -74,7 +62,7 @@ fn library_sizes(libraries: Option<&Path>) -> Result<Vec<Figure>> {
         let major = version.split('.').next().unwrap_or(version);
         let path = folder.join(format!("lib{name}.so.{major}"));
         let length = fs::metadata(&path).map_err(|error| format!("{}: {error}", path.display()))?.len();
-        Ok(Figure::without_size(&format!("lib{name}_size_KiB"), length as f64 / 1024.0))
+        Ok(Figure::without_size(format!("size of lib{name}, KiB"), length as f64 / 1024.0))
     };
     LIBRARIES.iter().map(size).collect()
 }

@@ -1,38 +1,26 @@
 //! The executor of one node: Debian's, then Systole's, with an agent that does almost nothing.
 
-use super::table::{self, Figure};
+use super::table::{Figure, MEDIAN, Table, sorted};
 use super::trace::{Process, Trace};
-use crate::{Result, layout};
+use crate::{Result, run, stage::Stage};
 use std::{
     fs,
     path::{Path, PathBuf},
-    process::Command,
 };
-use testkit::{cluster::trials::EXECUTOR_PATH, host::Outcome, pacemaker};
+use testkit::{cluster::trials::EXECUTOR_PATH, pacemaker};
 
 /// The folder of OCF agents.
 const AGENTS: &str = "/usr/lib/ocf/resource.d";
 
-/// Number of rounds. The table has the medians.
-const ROUNDS: usize = 3;
-
 /// Time limit of the program: seconds for each second of a figure.
 const TIMEOUT: u32 = 60;
 
-/// Measures both implementations, prints the table and saves it.
-pub(super) fn measure(seconds: u32) -> Result<()> {
+pub(super) fn measure(seconds: u32, stage: &Stage) -> Result<Table> {
     let programs = Programs { client: super::compile_program("execd")?, agent: super::compile_program("agent")? };
-    let systole_path = layout::target()?.join("release/pacemaker-execd");
-    let (mut reference, mut systole) = (Vec::new(), Vec::new());
-    for round in 1..=ROUNDS {
-        println!("executors, round {round} of {ROUNDS}: the reference's, then Systole's");
-        reference.extend(measure_one(Path::new(EXECUTOR_PATH), &programs, seconds)?);
-        systole.extend(measure_one(&systole_path, &programs, seconds)?);
-    }
-    let rows = table::format_comparison("resources", &reference, &systole);
-    println!("\n{rows}");
-    let heading = table::pacemaker_heading(&format!("medians of {ROUNDS} rounds, {seconds} s a figure"));
-    table::save("execd", &format!("{heading}\n\n{rows}"))
+    let executor = stage.program("pacemaker-execd");
+    Table::in_turns("resource", |side| {
+        measure_one(side.choose(Path::new(EXECUTOR_PATH), &executor), &programs, seconds)
+    })
 }
 
 /// The compiled client that requests operations, and the resource agent that the executor runs.
@@ -51,17 +39,17 @@ fn measure_one(executor: &Path, programs: &Programs, seconds: u32) -> Result<Vec
     let mut running = running.map_err(|error| format!("{}: {error}", executor.display()))?;
     let trace =
         Trace::start().inspect_err(|error| println!("skipped: the times at which agents start and end: {error}"));
-    let output = output_of(
+    let output = run::output(
         host.command("timeout")
             .arg((TIMEOUT * seconds.max(1)).to_string())
             .arg(&programs.client)
             .arg(seconds.to_string()),
     )?;
-    let mut figures: Vec<Figure> = output.lines().filter_map(Figure::parse_line).collect();
+    let mut figures = Figure::parse_all(&output);
     if let Ok(trace) = trace {
         figures.extend(latencies(&output, &trace.processes()?)?);
     }
-    let output = output_of(host.command("sh").args(["-c", &super::resident_memory_script("pacemaker-execd")]))?;
+    let output = run::output(host.command("sh").args(["-c", &super::resident_memory_script("pacemaker-execd")]))?;
     figures.push(super::parse_resident_memory(0, &output)?);
     if running.is_running() { Ok(figures) } else { Err(format!("{} ended", executor.display())) }
 }
@@ -80,16 +68,15 @@ fn latencies(output: &str, processes: &[Process]) -> Result<Vec<Figure>> {
         woken_to_client.extend(process.woke.filter(|woke| *woke < notified).map(|woke| notified - woke));
     }
     let named = [
-        ("request_to_fork_us", to_fork),
-        ("exit_to_notification_us", to_client),
-        ("wake-up_to_notification_us", woken_to_client),
+        ("request to fork", to_fork),
+        ("exit to notification", to_client),
+        ("wake-up to notification", woken_to_client),
     ];
     let mut figures = Vec::new();
-    for (name, mut values) in named {
-        values.sort_by(f64::total_cmp);
-        let middle = table::median(&values).ok_or("no operation ran alone")?;
-        figures.push(Figure::without_size(&format!("{name}_median"), middle));
-        figures.push(Figure::without_size(&format!("{name}_p99"), values[values.len() * 99 / 100]));
+    for (name, values) in named {
+        let values = sorted(values);
+        figures.push(Figure::without_size(format!("{name}, µs"), MEDIAN(&values).ok_or("no operation ran alone")?));
+        figures.push(Figure::without_size(format!("{name}, µs, p99"), values[values.len() * 99 / 100]));
     }
     Ok(figures)
 }
@@ -98,14 +85,4 @@ fn latencies(output: &str, processes: &[Process]) -> Result<Vec<Figure>> {
 fn request_times(line: &str) -> Option<(f64, f64)> {
     let (requested, notified) = line.strip_prefix("alone ")?.split_once(' ')?;
     Some((requested.parse().ok()?, notified.parse().ok()?))
-}
-
-/// Runs a command and returns its standard output. The error has the command, its status and its standard error.
-pub(super) fn output_of(command: &mut Command) -> Result<String> {
-    let outcome = Outcome::of(&command.output().map_err(|error| format!("{command:?}: {error}"))?);
-    if outcome.success() {
-        Ok(outcome.stdout)
-    } else {
-        Err(format!("{command:?}: {}\n{}", outcome.status, outcome.stderr))
-    }
 }

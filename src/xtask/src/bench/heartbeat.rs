@@ -1,13 +1,10 @@
 //! A pair with Debian's Heartbeat, then one with Systole's. Both use Debian's scripts and client library.
 
-use super::table::{self, Figure};
+use super::table::{Figure, Table};
 use crate::{Result, layout, run};
 use std::{fs, path::Path, process::Command, time::SystemTime};
 use test_heartbeat::{HEARTBEAT, HeartbeatHosts, ha_cf};
 use testkit::waiting::wait_until;
-
-/// Number of rounds. The table has the medians.
-const ROUNDS: usize = 3;
 
 const SETTINGS: &str = "keepalive 1\ndeadtime 6\ninitdead 30\nbcast e0\nauto_failback off\napiauth bench uid=root\n";
 
@@ -16,22 +13,14 @@ const AGENT: &str =
     "#!/bin/sh\ncase $2 in start) : > $1 ;; stop) rm -f $1 ;; status) [ -e $1 ] && echo running ;; esac\n";
 const MARK: &str = "/var/lib/heartbeat/mark";
 
-/// Measures both implementations, prints the table and saves it. Systole's is in the folder `built`.
-pub(super) fn measure(built: &Path) -> Result<()> {
+/// Measures both daemons. Systole's is in the folder `built`.
+pub(super) fn measure(built: &Path) -> Result<Table> {
     let client = built.join("bench-heartbeat");
     let compile = "cc -O1 -I/usr/include/heartbeat $(pkg-config --cflags glib-2.0) \"$0\" -o \"$1\" -lhbclient -lplumb";
     run::run(
         Command::new("sh").args(["-c", compile]).arg(layout::root().join("capi-tests/bench/heartbeat.c")).arg(&client),
     )?;
-    let (mut reference, mut systole) = (Vec::new(), Vec::new());
-    for round in 1..=ROUNDS {
-        println!("Heartbeat, round {round} of {ROUNDS}: the reference's, then Systole's");
-        reference.extend(measure_one(Path::new(HEARTBEAT), &client)?);
-        systole.extend(measure_one(&built.join("heartbeat"), &client)?);
-    }
-    let rows = table::format_comparison("", &reference, &systole);
-    println!("\n{rows}");
-    table::save("heartbeat", &format!("`make bench` (medians of {ROUNDS} rounds, Heartbeat 3.0.6):\n\n{rows}"))
+    Table::in_turns("", |side| measure_one(&side.choose(HEARTBEAT.into(), built.join("heartbeat")), &client))
 }
 
 fn measure_one(daemon: &Path, client: &Path) -> Result<Vec<Figure>> {
@@ -47,11 +36,15 @@ fn measure_one(daemon: &Path, client: &Path) -> Result<Vec<Figure>> {
     (0..2).for_each(|host| cluster.await_success(host, "cl_status rscstatus | grep -x local"));
     cluster.spawn(1, "exec bench");
     cluster.await_success(1, "cl_status clientstatus n2 bench 5000 | grep online");
-    let mut trips: Vec<Figure> = cluster.output(0, "bench n2").lines().filter_map(Figure::parse_line).collect();
+    let mut trips = Figure::parse_all(&cluster.output(0, "bench n2"));
     trips.sort_by(|a, b| a.value.total_cmp(&b.value));
     let trip = trips.get(trips.len() / 2).ok_or("the client printed nothing")?.clone();
     let standby = time_start(&cluster, 1, || cluster.spawn(0, "/usr/share/heartbeat/hb_standby"))?;
-    Ok(vec![trip, Figure::without_size("cold start, s", start), Figure::without_size("`hb_standby`, s", standby)])
+    Ok(vec![
+        trip,
+        Figure::without_size("start of both nodes until the resource runs, s", start),
+        Figure::without_size("`hb_standby` until the resource runs on the peer, s", standby),
+    ])
 }
 
 /// Returns the seconds from a step until the resource runs on a host.

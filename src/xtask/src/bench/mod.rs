@@ -1,12 +1,15 @@
-//! `make bench`: runs the same C programs on the reference and on Systole, and saves the tables in `target/bench`.
+//! `make bench`: runs the same programs on the reference and on Systole, and saves the tables in `target/bench`.
 
 mod ais;
 mod alone;
 mod cib;
 mod execd;
+mod failover;
 mod faults;
 mod fenced;
+mod growth;
 mod heartbeat;
+mod manual;
 mod rings;
 mod scheduler;
 mod table;
@@ -18,8 +21,8 @@ use crate::{
     stage::{self, Stage},
 };
 use clap::{Args, ValueEnum};
-use std::path::PathBuf;
-use table::Figure;
+use std::{fs, path::PathBuf};
+use table::{Figure, Table};
 use testkit::compile::{self, Against};
 
 /// The figures to measure.
@@ -31,19 +34,18 @@ pub(crate) struct Choice {
     /// Measure only this part.
     #[arg(long)]
     only: Option<Part>,
-    /// Measure only figures of rings whose kind contains this text (start, death, plain, encrypted). Prints the table without
-    /// saving it. For schedulers, `slow` measures the cases for which the reference needs minutes, and `3.0.0`
-    /// compares with Debian 13. For faults, `mixed` measures mixed rings, and `large` a ring of 32 nodes.
+    /// Other figures of that part; `make help` lists them.
     #[arg(long, default_value = "")]
     figure: String,
-    /// Use the staged files without building them again.
-    #[arg(long)]
-    staged: bool,
+    #[command(flatten)]
+    build: stage::Choice,
 }
 
 /// A part of the measurements, with its own table.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Part {
+    /// Whole clusters that lose a node.
+    Failover,
     /// corosync on one node.
     Alone,
     /// Rings of several nodes.
@@ -56,6 +58,8 @@ enum Part {
     Execd,
     /// Fencers.
     Fenced,
+    /// The costs of ten times as many resources.
+    Growth,
     /// Schedulers.
     Scheduler,
     /// The tools that agents call.
@@ -66,46 +70,54 @@ enum Part {
     Ais,
 }
 
+impl Choice {
+    /// Installs the reference, and builds Systole.
+    fn prepare(&self) -> Result<Stage> {
+        packages::for_check()?;
+        self.build.stage()
+    }
+
+    /// Measures a part unless another one is chosen. Prints and saves its table.
+    fn measure(&self, part: Part, figure: &str, stage: &Stage) -> Result<Option<Table>> {
+        if self.only.is_some_and(|only| only != part) {
+            return Ok(None);
+        }
+        let name = part.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default();
+        let name = if figure.is_empty() { name } else { format!("{name}-{figure}") };
+        println!("measuring: {name}");
+        let table = match part {
+            Part::Failover => failover::measure(figure, stage),
+            Part::Alone => alone::measure(self.seconds, stage),
+            Part::Ring => rings::measure(self.seconds, figure, stage),
+            Part::Faults => faults::measure(figure, stage),
+            Part::Cib => cib::measure(self.seconds, stage),
+            Part::Execd => execd::measure(self.seconds, stage),
+            Part::Fenced => fenced::measure(self.seconds, stage),
+            Part::Growth => growth::measure(stage),
+            Part::Scheduler => scheduler::measure(figure, stage),
+            Part::Tools => tools::measure(stage),
+            Part::Heartbeat => heartbeat::measure(&stage.built),
+            Part::Ais => ais::measure(self.seconds, &stage.built),
+        }?;
+        let (text, path) =
+            (format!("{}:\n\n{table}", table.method), layout::target()?.join(format!("bench/{name}.md")));
+        let saved = fs::create_dir_all(path.with_file_name("")).and_then(|()| fs::write(&path, &text));
+        saved.map_err(|error| format!("{}: {error}", path.display()))?;
+        println!("\n{text}\nsaved in {}", path.display());
+        Ok(Some(table))
+    }
+}
+
 /// Measures both implementations, prints the tables and saves them.
 pub(crate) fn bench(choice: &Choice) -> Result<()> {
-    packages::for_check()?;
-    if choice.only == Some(Part::Scheduler) {
-        // needs nothing else of the release build
-        return scheduler::measure(&choice.figure);
-    }
-    let stage = if choice.staged { Stage::for_release()? } else { stage::build_and_stage()? };
-    let is_chosen = |part| choice.only.is_none_or(|only| only == part);
-    if is_chosen(Part::Alone) {
-        alone::measure(choice.seconds, &stage)?;
-    }
-    if is_chosen(Part::Ring) {
-        rings::measure(choice.seconds, &choice.figure, &stage)?;
-    }
-    if is_chosen(Part::Faults) {
-        faults::measure(if choice.only.is_some() { &choice.figure } else { "" }, &stage)?;
-    }
-    if is_chosen(Part::Cib) {
-        cib::measure(choice.seconds, &stage)?;
-    }
-    if is_chosen(Part::Execd) {
-        execd::measure(choice.seconds)?;
-    }
-    if is_chosen(Part::Fenced) {
-        fenced::measure(choice.seconds)?;
-    }
-    if is_chosen(Part::Tools) {
-        tools::measure(&stage)?;
-    }
-    if is_chosen(Part::Heartbeat) {
-        heartbeat::measure(&stage.built)?;
-    }
-    if is_chosen(Part::Ais) {
-        ais::measure(choice.seconds, &stage.built)?;
-    }
-    if is_chosen(Part::Scheduler) {
-        scheduler::measure("")?;
-    }
-    Ok(())
+    let (stage, figure) = (choice.prepare()?, if choice.only.is_some() { &choice.figure } else { "" });
+    Part::value_variants().iter().try_for_each(|part| choice.measure(*part, figure, &stage).map(drop))
+}
+
+/// Measures the tables of the manual, and writes the new values into it.
+pub(crate) fn figures(choice: &Choice) -> Result<()> {
+    let stage = choice.prepare()?;
+    manual::renew(|part, figure| choice.measure(Part::from_str(part, false)?, figure, &stage))
 }
 
 /// Returns a script that prints a daemon's resident memory in KiB, without that of its children. It must run on the daemon's

@@ -1,148 +1,162 @@
-//! Figures, their medians over several rounds, and the tables in `target/bench`.
+//! Figures of both implementations over several rounds, and the table that compares them.
 
-use crate::{Result, layout};
-use core_types::{COROSYNC_VERSION, Release};
-use std::{fmt::Write, fs, thread};
+use crate::Result;
+use std::fmt;
+
+/// Number of rounds of [`Table::in_turns`].
+const ROUNDS: usize = 3;
 
 /// One measured figure.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Figure {
-    /// The name in the table.
     pub(super) name: String,
     /// The size of messages in bytes, or the number of resources. 0 if the figure has neither.
     pub(super) size: u64,
-    /// The measured value.
     pub(super) value: f64,
 }
 
 impl Figure {
-    /// Returns a figure without a size.
-    pub(super) fn without_size(name: &str, value: f64) -> Figure {
-        Figure { name: name.to_owned(), size: 0, value }
+    pub(super) fn without_size(name: impl Into<String>, value: f64) -> Figure {
+        Figure { name: name.into(), size: 0, value }
     }
 
-    /// Parses a line `NAME SIZE VALUE` from a program of capi-tests/bench.
-    pub(super) fn parse_line(line: &str) -> Option<Figure> {
-        let mut fields = line.split_whitespace();
-        let (name, size, value) = (fields.next()?, fields.next()?, fields.next()?);
-        Some(Figure { name: name.to_owned(), size: size.parse().ok()?, value: value.parse().ok()? })
+    /// Parses the lines `NAME SIZE VALUE` from a program of capi-tests/bench. A name has underscores for spaces.
+    pub(super) fn parse_all(output: &str) -> Vec<Figure> {
+        let parse = |line: &str| {
+            let mut fields = line.split_whitespace();
+            let (name, size, value) = (fields.next()?, fields.next()?, fields.next()?);
+            Some(Figure { name: name.replace('_', " "), size: size.parse().ok()?, value: value.parse().ok()? })
+        };
+        output.lines().filter_map(parse).collect()
+    }
+
+    /// Returns the figure with a text before its name.
+    pub(super) fn within(self, place: &str) -> Figure {
+        Figure { name: format!("{place}: {}", self.name), ..self }
     }
 }
 
-/// Returns a table with a row for each figure: medians, their ratio, and the spread of the reference's rounds. `sizes` is the
-/// heading for sizes.
-pub(super) fn format_comparison(sizes: &str, reference: &[Figure], systole: &[Figure]) -> String {
-    format_comparison_with(median, sizes, reference, systole)
+/// The implementation that is measured.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Side {
+    Reference,
+    Systole,
 }
 
-/// Returns the table of [`format_comparison`], with the value that `pick` selects from a figure's sorted values instead
-/// of the median.
-pub(super) fn format_comparison_with(
-    pick: impl Fn(&[f64]) -> Option<f64>,
-    sizes: &str,
-    reference: &[Figure],
-    systole: &[Figure],
-) -> String {
-    let mut table = format!(
-        "| figure | {sizes} | reference | Systole | Systole / reference | reference, highest / lowest |\n\
-         |---|--:|--:|--:|--:|--:|\n",
-    );
-    for (name, size) in rows(systole) {
-        let (reference_values, systole_values) =
-            (sorted_values(reference, name, size), sorted_values(systole, name, size));
-        let (Some(a), Some(b)) = (pick(&reference_values), pick(&systole_values)) else { continue };
-        // a command keeps its underscores
-        let name = if name.starts_with('`') { name.to_owned() } else { name.replace('_', " ") };
-        let bytes = format_size(size);
-        let (noise, ratio) = (spread(&reference_values), b / a);
-        // Writing to a string can't fail.
-        let _ignored = writeln!(
-            table,
-            "| {name} | {bytes} | {} | {} | {} | {noise:.2} |",
-            format_value(a),
-            format_value(b),
-            format_ratio(ratio)
-        );
+impl Side {
+    pub(super) const BOTH: [Side; 2] = [Side::Reference, Side::Systole];
+
+    /// Returns the value that is meant for this side.
+    pub(super) fn choose<T>(self, reference: T, systole: T) -> T {
+        if self == Side::Reference { reference } else { systole }
     }
-    table
 }
 
-/// Returns a figure's values of all rounds, sorted.
-pub(super) fn sorted_values(figures: &[Figure], name: &str, size: u64) -> Vec<f64> {
-    let same = figures.iter().filter(|figure| figure.name == name && figure.size == size);
-    let mut values: Vec<f64> = same.map(|figure| figure.value).collect();
+/// Selects one of a figure's values, which are sorted.
+pub(super) type Pick = fn(&[f64]) -> Option<f64>;
+
+pub(super) const MEDIAN: Pick = |sorted| sorted.get(sorted.len() / 2).copied();
+pub(super) const LOWEST: Pick = |sorted| sorted.first().copied();
+pub(super) const HIGHEST: Pick = |sorted| sorted.last().copied();
+
+/// Returns values in ascending order.
+pub(super) fn sorted(values: impl IntoIterator<Item = f64>) -> Vec<f64> {
+    let mut values: Vec<f64> = values.into_iter().collect();
     values.sort_by(f64::total_cmp);
     values
 }
 
-/// Returns the median of sorted values, or `None` if there are none.
-pub(super) fn median(sorted: &[f64]) -> Option<f64> {
-    sorted.get(sorted.len() / 2).copied()
+/// The figures of one measurement. It is displayed as Markdown, with a row for each name and size.
+pub(super) struct Table {
+    /// How the figures were measured, for the line above the table.
+    pub(super) method: String,
+    /// What the sizes count, in the singular.
+    unit: &'static str,
+    pick: Pick,
+    figures: Vec<(Side, Figure)>,
 }
 
-/// Returns the ratio of the highest to the lowest of sorted values.
-pub(super) fn spread(sorted: &[f64]) -> f64 {
-    match (sorted.first(), sorted.last()) {
-        (Some(low), Some(high)) => high / low,
-        _ => 1.0,
+impl Table {
+    pub(super) fn new(method: impl Into<String>, unit: &'static str, pick: Pick) -> Table {
+        Table { method: method.into(), unit, pick, figures: Vec::new() }
     }
-}
 
-/// Returns names and sizes, each once, in the order of the figures.
-pub(super) fn rows(figures: &[Figure]) -> Vec<(&str, u64)> {
-    let mut rows = Vec::new();
-    for figure in figures {
-        let row = (figure.name.as_str(), figure.size);
-        if !rows.contains(&row) {
-            rows.push(row);
+    /// Measures both sides in turns, so that other load on the machine affects both. The table has the medians.
+    pub(super) fn in_turns(unit: &'static str, measure: impl Fn(Side) -> Result<Vec<Figure>>) -> Result<Table> {
+        let mut table = Table::new(format!("medians of {ROUNDS} rounds"), unit, MEDIAN);
+        for (round, side) in (1..=ROUNDS).flat_map(|round| Side::BOTH.map(|side| (round, side))) {
+            println!("round {round} of {ROUNDS}: {}", side.choose("the reference", "Systole"));
+            table.add(side, measure(side)?);
+        }
+        Ok(table)
+    }
+
+    pub(super) fn add(&mut self, side: Side, figures: impl IntoIterator<Item = Figure>) {
+        self.figures.extend(figures.into_iter().map(|figure| (side, figure)));
+    }
+
+    /// Returns the first cell of a figure's row.
+    fn label(&self, Figure { name, size, .. }: &Figure) -> String {
+        match size {
+            0 => name.clone(),
+            1 => format!("{name}, 1 {}", self.unit),
+            _ => format!("{name}, {} {}s", with_commas(&size.to_string()), self.unit),
         }
     }
-    rows
-}
 
-/// Formats a size for a table. The cell is empty for 0.
-pub(super) fn format_size(size: u64) -> String {
-    if size == 0 { String::new() } else { size.to_string() }
-}
-
-/// Formats a value with two decimals below 10, one below 1000, and none above.
-pub(super) fn format_value(value: f64) -> String {
-    match value {
-        value if value < 10.0 => format!("{value:.2}"),
-        value if value < 1000.0 => format!("{value:.1}"),
-        value => format!("{value:.0}"),
+    /// Returns the cells of each row, in the order of Systole's figures.
+    pub(super) fn rows(&self) -> Vec<[String; 5]> {
+        let mut rows: Vec<[String; 5]> = Vec::new();
+        for (_, first) in self.figures.iter().filter(|(side, _)| *side == Side::Systole) {
+            let label = self.label(first);
+            if rows.iter().any(|row| row[0] == label) {
+                continue;
+            }
+            let same = self.figures.iter().filter(|(_, other)| other.name == first.name && other.size == first.size);
+            let of = |side| sorted(same.clone().filter(|(own, _)| *own == side).map(|(_, figure)| figure.value));
+            let values = Side::BOTH.map(of);
+            let [reference, systole] = values.each_ref().map(|values| (self.pick)(values));
+            let cell = |value: Option<f64>| value.map_or("-".to_owned(), format_value);
+            let spread = format_ratio(HIGHEST(&values[0]).filter(|_| values[0].len() > 1), LOWEST(&values[0]));
+            rows.push([label, cell(reference), cell(systole), format_ratio(systole, reference), spread]);
+        }
+        rows
     }
 }
 
-/// Formats a ratio with four decimals below 0.1, otherwise with two.
-fn format_ratio(ratio: f64) -> String {
-    if ratio < 0.1 { format!("{ratio:.4}") } else { format!("{ratio:.2}") }
+impl fmt::Display for Table {
+    fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
+        writeln!(f, "| figure | reference | Systole | ratio | spread |\n|---|--:|--:|--:|--:|")?;
+        self.rows().iter().try_for_each(|row| writeln!(f, "| {} |", row.join(" | ")))
+    }
 }
 
-/// Returns the number of processors and the reference's corosync version, for the heading of a table.
-pub(super) fn describe_machine() -> String {
-    let processors = thread::available_parallelism().map_or(0, usize::from);
-    format!("{processors} processors, corosync {COROSYNC_VERSION}")
+/// Formats a value with two decimals below 10, one below 100, and none above.
+fn format_value(value: f64) -> String {
+    match value {
+        value if value < 10.0 && value.fract() != 0.0 => format!("{value:.2}"),
+        value if value < 100.0 && value.fract() != 0.0 => format!("{value:.1}"),
+        value => with_commas(&format!("{value:.0}")),
+    }
 }
 
-/// Returns the line above a table of pacemaker's daemons. `method` says how they were measured.
-pub(super) fn pacemaker_heading(method: &str) -> String {
-    heading_for(Release::OLDEST, method)
+/// Separates the thousands of a whole number.
+fn with_commas(digits: &str) -> String {
+    match digits.len().checked_sub(3).filter(|length| *length > 0) {
+        Some(length) => format!("{},{}", with_commas(&digits[..length]), &digits[length..]),
+        None => digits.to_owned(),
+    }
 }
 
-/// Does the same as [`pacemaker_heading`] for another release.
-pub(super) fn heading_for(release: Release, method: &str) -> String {
-    format!("`make bench` ({method}, {}, pacemaker {}):", describe_machine(), release.version())
-}
-
-/// Saves a part's tables as `bench/PART.md` in the target folder, and prints the file's path.
-pub(super) fn save(part: &str, tables: &str) -> Result<()> {
-    let folder = layout::target()?.join("bench");
-    fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
-    let path = folder.join(part).with_extension("md");
-    fs::write(&path, tables).map_err(|error| format!("{}: {error}", path.display()))?;
-    println!("saved in {}", path.display());
-    Ok(())
+/// Formats a quotient, as a fraction if it is below one half. It is empty if a value is missing or 0.
+fn format_ratio(dividend: Option<f64>, divisor: Option<f64>) -> String {
+    match dividend.zip(divisor).map(|(dividend, divisor)| dividend / divisor).filter(|ratio| ratio.is_normal()) {
+        Some(ratio) if ratio < 0.5 => format!("1/{}", format_ratio(divisor, dividend)),
+        Some(ratio) if ratio < 2.0 => format!("{ratio:.2}"),
+        Some(ratio) if ratio < 10.0 => format!("{ratio:.1}"),
+        Some(ratio) => with_commas(&format!("{ratio:.0}")),
+        None => String::new(),
+    }
 }
 
 #[cfg(test)]
@@ -150,13 +164,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn median_and_spread_are_those_of_all_rounds() {
-        let figures =
-            [("a", 3.0), ("b", 9.0), ("a", 1.0), ("a", 2.0)].map(|(name, value)| Figure::without_size(name, value));
-        let values = sorted_values(&figures, "a", 0);
-        assert_eq!(median(&values), Some(2.0));
-        assert_eq!(spread(&values), 3.0);
-        assert_eq!(rows(&figures), [("a", 0), ("b", 0)]);
-        assert_eq!(median(&sorted_values(&figures, "c", 0)), None);
+    fn a_row_has_medians_their_ratio_and_the_spread_of_the_reference() {
+        let mut table = Table::new("", "byte", MEDIAN);
+        table.add(Side::Reference, Figure::parse_all("a_b 1000 3000\nzero 1 0\na_b 1000 1000\nnoise\na_b 1000 2000"));
+        table.add(Side::Systole, Figure::parse_all("a_b 1000 62.5\nzero 1 1.5\nown 0 1234567"));
+        let expected = [
+            ["a b, 1,000 bytes", "2,000", "62.5", "1/32", "3.0"],
+            ["zero, 1 byte", "0", "1.50", "", ""],
+            ["own", "-", "1,234,567", "", ""],
+        ];
+        assert_eq!(table.rows(), expected);
     }
 }

@@ -4,9 +4,14 @@
 use super::{
     compile_program,
     scheduler::inputs::{Kind, Shape, Situation},
-    table::{self, Figure},
+    table::{Figure, MEDIAN, Side, Table},
 };
-use crate::{Result, layout, run, stage::Stage};
+use crate::{
+    Result,
+    layout::{self, VIEWER},
+    run,
+    stage::Stage,
+};
 use core_types::Release;
 use std::{
     fs, io,
@@ -38,6 +43,9 @@ const ON_FILE: [&str; 5] =
     ["crm_mon -1", "crm_mon --output-as=xml", "crm_resource -W -r rsc1", "crm_verify -L", "cibadmin -Q"];
 const ON_MANAGER: [&str; 3] = ["crm_resource -W -r rsc1", "crm_resource -r rsc1 --meta -g priority", "cibadmin -Q"];
 
+/// Opens pages of cluster-status (`$0`) while the configuration changes, and prints the server's costs.
+const SERVE: &str = include_str!("scripts/tools-serve.sh");
+
 /// What is measured of a call.
 #[derive(Clone, Copy)]
 enum Cost {
@@ -51,7 +59,7 @@ struct Comparison<'a> {
     stage: &'a Stage,
     /// The program that runs a tool and prints its costs.
     meter: PathBuf,
-    figures: [Vec<Figure>; 2],
+    table: Table,
 }
 
 impl Comparison<'_> {
@@ -67,17 +75,19 @@ impl Comparison<'_> {
         println!("tools, {place}");
         for line in lines.iter().flat_map(|line| std::iter::repeat_n(line, calls)) {
             let words: Vec<&str> = line.split(' ').collect();
-            for (tool, figures) in [words[0].into(), self.stage.program(words[0])].iter().zip(&mut self.figures) {
+            // the reference has no viewer
+            for side in Side::BOTH.into_iter().filter(|side| *side == Side::Systole || words[0] != VIEWER) {
+                let tool = side.choose(words[0].into(), self.stage.program(words[0]));
                 let begin = Instant::now();
                 let printed = run::output(start(&self.meter).arg("0").arg(tool).args(&words[1..]))?;
                 let read = |start| printed.lines().find_map(|line| line.strip_prefix(start)?.parse::<f64>().ok());
                 let (unit, value) = match cost {
-                    Cost::Processor => ("µs of processor time", read("CPU_ms 0 ").map(|time| time * 1e3)),
+                    Cost::Processor => ("CPU ms", read("CPU_ms 0 ")),
                     Cost::Memory => ("KiB", read("peak_KiB 0 ")),
                     Cost::Elapsed => ("ms until it returns", Some(begin.elapsed().as_secs_f64() * 1e3)),
                 };
                 let value = value.ok_or_else(|| format!("{line}: no figure in `{printed}`"))?;
-                figures.push(Figure::without_size(&format!("`{line}`, {place}, {unit}"), value));
+                self.table.add(side, [Figure::without_size(format!("`{line}`, {unit}"), value).within(place)]);
             }
         }
         Ok(())
@@ -100,8 +110,14 @@ impl Comparison<'_> {
             command.env("CIB_file", file);
             command
         };
-        let place = format!("file with {} resources", cluster.resources);
+        let place = format!("file, {} resources", cluster.resources);
         self.add(&place, &ON_FILE, Cost::Processor, calls, start)?;
+        for side in Side::BOTH {
+            let mut sbd = Command::new(compile_program("sbd")?);
+            sbd.arg(file).arg(FEW.to_string()).envs(side.choose(None, Some(("LD_LIBRARY_PATH", &self.stage.libdir))));
+            let figures = Figure::parse_all(&run::output(&mut sbd)?);
+            self.table.add(side, figures.into_iter().map(|figure| figure.within(&place)));
+        }
         self.add(&place, &ON_FILE[..1], Cost::Memory, FEW, start)
     }
 
@@ -114,22 +130,22 @@ impl Comparison<'_> {
         let _manager = pacemaker::cib_manager(&host, &manager.to_string_lossy(), Stdio::null()).map_err(to_text)?;
         pacemaker::await_changes(&host).map_err(to_text)?;
         run::output(host.command(self.stage.program("cibadmin")).args(["--replace", "--xml-file"]).arg(file))?;
-        let place = format!("live CIB with {} resources", LARGE.resources);
-        self.add(&place, &ON_MANAGER, Cost::Processor, FEW, |program| host.command(program))
+        let place = format!("live, {} resources", LARGE.resources);
+        self.add(&place, &ON_MANAGER, Cost::Processor, FEW, |program| host.command(program))?;
+        self.add(&place, &["cluster-status check"], Cost::Elapsed, 1, |program| host.command(program))?;
+        let served = run::output(host.command("sh").args(["-c", SERVE]).arg(self.stage.program(VIEWER)))?;
+        self.table.add(Side::Systole, Figure::parse_all(&served).into_iter().map(|figure| figure.within(&place)));
+        Ok(())
     }
 }
 
-/// Measures both implementations, prints the table and saves it.
-pub(super) fn measure(stage: &Stage) -> Result<()> {
-    let mut comparison = Comparison { stage, meter: compile_program("cost")?, figures: Default::default() };
+pub(super) fn measure(stage: &Stage) -> Result<Table> {
+    let table = Table::new(format!("medians of {MANY} short or {FEW} long calls"), "", MEDIAN);
+    let mut comparison = Comparison { stage, meter: compile_program("cost")?, table };
     let file = layout::target()?.join("bench-tools.xml");
     comparison.on_node()?;
     comparison.on_file(&file, SMALL, MANY)?;
     comparison.on_file(&file, LARGE, FEW)?;
     comparison.on_manager(&file)?;
-    let [reference, systole] = comparison.figures;
-    let rows = table::format_comparison("", &reference, &systole);
-    println!("\n{rows}");
-    let heading = table::pacemaker_heading(&format!("medians of {MANY} short or {FEW} long calls"));
-    table::save("tools", &format!("{heading}\n\n{rows}"))
+    Ok(comparison.table)
 }

@@ -2,8 +2,8 @@
 
 pub(super) mod inputs;
 
-use super::table::{self, Figure};
-use crate::{Result, debian_13, layout, packages, run};
+use super::table::{Figure, LOWEST, Side, Table};
+use crate::{Result, debian_13, layout, packages, run, stage::Stage};
 use core_types::Release;
 use inputs::{Kind, Shape, Situation};
 use std::{
@@ -57,36 +57,25 @@ fn programs(figure: &str, systole: PathBuf) -> Result<(Release, [Vec<PathBuf>; 2
     Ok((release, [reference, vec!["env".into(), schemas.into(), systole]]))
 }
 
-/// Measures both implementations, prints the table and saves it. The figure `slow` stands for [`SLOW_CASES`].
-pub(super) fn measure(figure: &str) -> Result<()> {
-    let (part, cases, rounds) = match figure {
-        "" => ("scheduler".to_owned(), &CASES[..], ROUNDS),
-        "slow" => ("scheduler-slow".to_owned(), &SLOW_CASES[..], 1),
-        _ => (format!("scheduler-{figure}"), &CASES[..], ROUNDS),
-    };
-    let target = layout::target()?;
-    let mut cargo = run::cargo();
-    cargo.args(["build", "--release", "--package", "pacemaker-tools", "--bin", "crm_simulate"]);
-    run::run(cargo.arg("--target-dir").arg(&target))?;
+/// Measures both schedulers. The figure `slow` stands for [`SLOW_CASES`].
+pub(super) fn measure(figure: &str, stage: &Stage) -> Result<Table> {
+    let (cases, rounds) = if figure == "slow" { (&SLOW_CASES[..], 1) } else { (&CASES[..], ROUNDS) };
     let meter = super::compile_program("cost")?;
-    let (release, programs) = programs(figure, target.join("release/crm_simulate"))?;
-    let input = target.join("bench/cib.xml");
-    let (mut reference, mut systole) = (Vec::new(), Vec::new());
+    let (release, programs) = programs(figure, stage.program("crm_simulate"))?;
+    let input = layout::target()?.join("bench/cib.xml");
+    let method = if rounds == 1 { "one round".to_owned() } else { format!("lowest of {rounds} rounds") };
+    let mut table = Table::new(format!("{method}, pacemaker {}", release.version()), "resource", LOWEST);
     // a machine can be slow for a minute, which must not hit all rounds of a case
     for round in 1..=rounds {
         for (name, cluster) in cases {
             println!("scheduler: round {round} of {rounds}, {} resources, {name}", cluster.resources);
             fs::write(&input, cluster.cib(release)).map_err(|error| format!("{}: {error}", input.display()))?;
-            for (program, figures) in programs.iter().zip([&mut reference, &mut systole]) {
-                figures.extend(measure_one(&meter, program, &input, name, cluster.resources)?);
+            for (side, program) in Side::BOTH.into_iter().zip(&programs) {
+                table.add(side, measure_one(&meter, program, &input, name, cluster.resources)?);
             }
         }
     }
-    let rows = table::format_comparison_with(|values| values.first().copied(), "resources", &reference, &systole);
-    let method = if rounds == 1 { "one round".to_owned() } else { format!("lowest of {rounds} rounds") };
-    let heading = table::heading_for(release, &method);
-    println!("\n{rows}");
-    table::save(&part, &format!("{heading}\n\n{rows}"))
+    Ok(table)
 }
 
 /// Runs the `crm_simulate` in `program` on the CIB `input`. Returns the costs that the program `meter` reports, with
@@ -95,11 +84,5 @@ fn measure_one(meter: &Path, program: &[PathBuf], input: &Path, name: &str, reso
     let mut command = Command::new(meter);
     command.arg(resources.to_string()).args(program).args(["--run", "--quiet", "--xml-file"]).arg(input);
     command.arg("--save-graph").arg(input.with_file_name("graph.xml"));
-    let output = command.output().map_err(|error| format!("{}: {error}", meter.display()))?;
-    if !output.status.success() {
-        return Err(format!("{command:?}: {}", String::from_utf8_lossy(&output.stderr)));
-    }
-    let text = String::from_utf8_lossy(&output.stdout);
-    let figures = text.lines().filter_map(Figure::parse_line);
-    Ok(figures.map(|figure| Figure { name: format!("{name}: {}", figure.name), ..figure }).collect())
+    Ok(Figure::parse_all(&run::output(&mut command)?).into_iter().map(|figure| figure.within(name)).collect())
 }

@@ -1,11 +1,10 @@
 /*
  * Repeats the calls that sbd makes for a change of the CIB and for the cluster's status, and prints the mean processor time of
- * each in milliseconds. Link it with libcib, libpe_status and libcrmcommon.
+ * each as lines NAME 0 VALUE.
  *
- * Usage: sbd_costs CIB_FILE [ROUNDS]
+ *   sbd CIB_FILE [ROUNDS]
  */
 #include <stdio.h>
-#include <sys/resource.h>
 #include <time.h>
 
 #include <libxml/parser.h>
@@ -13,14 +12,8 @@
 #include <crm/cib.h>
 #include <crm/pengine/status.h>
 
-#ifdef PACEMAKER_3
-#include <crm/common/xml_element.h>
-#endif
+enum call { CHANGE, STATUS, CALLS };
 
-enum call { PATCH, FREE, COPY, UPDATE, STATUS, RESET, CALLS };
-
-static const char *const NAMES[CALLS] = { "cib_apply_patch_event", "free_xml", "copy_xml", "cli_config_update", "cluster_status",
-	"pe_reset_working_set" };
 static double spent[CALLS];
 
 static double milliseconds(void)
@@ -65,8 +58,8 @@ static xmlNode *change(xmlNode *cib, int round)
 	xmlNode *event = notification(round), *next = NULL;
 	int code;
 
-	MEASURE(PATCH, code = cib_apply_patch_event(event, cib, &next, LOG_DEBUG));
-	MEASURE(FREE, free_xml(cib));
+	MEASURE(CHANGE, code = cib_apply_patch_event(event, cib, &next, LOG_DEBUG));
+	MEASURE(CHANGE, free_xml(cib));
 	free_xml(event);
 	if (code != 0)
 		exit(1);
@@ -78,20 +71,19 @@ static void status(xmlNode *cib, pe_working_set_t *set)
 	xmlNode *copy;
 	gboolean is_usable;
 
-	MEASURE(COPY, copy = copy_xml(cib));
-	MEASURE(UPDATE, is_usable = cli_config_update(&copy, NULL, FALSE));
+	MEASURE(STATUS, copy = copy_xml(cib));
+	MEASURE(STATUS, is_usable = cli_config_update(&copy, NULL, FALSE));
 	if (!is_usable)
 		exit(1);
 	set->input = copy;
 	MEASURE(STATUS, cluster_status(set));
-	MEASURE(RESET, pe_reset_working_set(set));
+	MEASURE(STATUS, pe_reset_working_set(set));
 }
 
 int main(int count, char **arguments)
 {
 	int rounds = count > 2 ? atoi(arguments[2]) : 10;
 	pe_working_set_t *set;
-	struct rusage usage;
 	xmlNode *cib;
 
 	if (count < 2 || rounds < 1) {
@@ -105,12 +97,8 @@ int main(int count, char **arguments)
 		cib = change(cib, round);
 		status(cib, set);
 	}
-	for (int call = 0; call < CALLS; call++)
-		printf("%-22s %8.2f ms\n", NAMES[call], spent[call] / rounds);
-	printf("%-22s %8.2f ms\n", "each change", (spent[PATCH] + spent[FREE]) / rounds);
-	printf("%-22s %8.2f ms\n", "each status", (spent[COPY] + spent[UPDATE] + spent[STATUS] + spent[RESET]) / rounds);
-	getrusage(RUSAGE_SELF, &usage);
-	printf("%-22s %8ld MiB\n", "memory", usage.ru_maxrss / 1024);
+	printf("sbd's_calls_for_a_change,_CPU_ms 0 %f\n", spent[CHANGE] / rounds);
+	printf("sbd's_calls_for_the_status,_CPU_ms 0 %f\n", spent[STATUS] / rounds);
 	pe_free_working_set(set);
 	free_xml(cib);
 	return 0;

@@ -1,0 +1,83 @@
+//! Whole clusters that lose a node, again and again.
+
+use super::table::{Figure, HIGHEST, MEDIAN, Side, Table, sorted};
+use crate::{
+    Result, packages,
+    repeats::{Fault, Plan, Round},
+    stage::Stage,
+};
+use std::time::Duration;
+use testkit::cluster::{DEBIAN, Members, SYSTOLE};
+
+/// The round after which the daemons' memory should be level.
+const WARM: usize = 5;
+
+/// A cluster and its fault.
+struct Scene {
+    name: &'static str,
+    nodes: usize,
+    /// Numbers of rounds on the reference and on Systole.
+    rounds: (u32, u32),
+    /// What differs from [`Plan::usual`].
+    adjust: fn(&mut Plan),
+}
+
+const SCENES: [Scene; 7] = [
+    Scene { name: "2 nodes", nodes: 2, rounds: (10, 10), adjust: |_| {} },
+    Scene { name: "2 nodes, `token: 300`", nodes: 2, rounds: (10, 10), adjust: |plan| plan.token = 300 },
+    Scene { name: "2 nodes, split", nodes: 2, rounds: (10, 10), adjust: |plan| plan.only = Fault::Split },
+    Scene { name: "8 nodes, 100 resources", nodes: 8, rounds: (5, 5), adjust: |plan| plan.resources = 100 },
+    Scene { name: "8 nodes, 500 resources", nodes: 8, rounds: (0, 20), adjust: |plan| plan.resources = 500 },
+    Scene {
+        name: "16 nodes, 100 resources, `token_coefficient: 0`",
+        nodes: 16,
+        rounds: (0, 5),
+        adjust: |plan| (plan.resources, plan.token_coefficient) = (100, Some(0)),
+    },
+    Scene { name: "16 nodes, 500 resources", nodes: 16, rounds: (0, 3), adjust: |plan| plan.resources = 500 },
+];
+
+/// Measures the clusters whose number of nodes is `figure`, or those of two.
+pub(super) fn measure(figure: &str, stage: &Stage) -> Result<Table> {
+    packages::for_pacemaker()?;
+    let nodes = if figure.is_empty() { "2" } else { figure };
+    if !SCENES.iter().any(|scene| scene.nodes.to_string() == nodes) {
+        return Err(format!("failover has no figure `{figure}`: use 8 or 16"));
+    }
+    let (mut table, mut counts) = (Table::new("", "", MEDIAN), Vec::new());
+    for scene in SCENES.iter().filter(|scene| scene.nodes.to_string() == nodes) {
+        for side in Side::BOTH {
+            let members = Members(vec![side.choose(DEBIAN, SYSTOLE); scene.nodes]);
+            let mut plan = Plan::usual(members, side.choose(scene.rounds.0, scene.rounds.1));
+            (scene.adjust)(&mut plan);
+            if plan.rounds > 0 {
+                let figures = figures(&plan, &plan.repeat(0, plan.rounds, stage)?);
+                table.add(side, figures.into_iter().map(|figure| figure.within(scene.name)));
+            }
+        }
+        counts.push(scene.rounds.1.to_string());
+    }
+    counts.dedup();
+    table.method = format!("medians of {} rounds", counts.join(" and "));
+    Ok(table)
+}
+
+fn figures(plan: &Plan, rounds: &[Round]) -> Vec<Figure> {
+    let seconds =
+        |of: fn(&Round) -> Option<Duration>| sorted(rounds.iter().filter_map(of).map(|time| time.as_secs_f64()));
+    let (times, timeouts) = (seconds(|round| Some(round.time)), plan.timeouts().as_secs_f64());
+    let memory = |round: Option<&Round>| round.map(|round| f64::from(round.memory_kib) / 1024.0);
+    let figures = if plan.only == Fault::Split {
+        vec![("one has fenced the other, slowest, s", HIGHEST(&times))]
+    } else {
+        vec![
+            ("the address answers, s", MEDIAN(&times)),
+            ("beyond corosync's timeouts, s", MEDIAN(&times).map(|time| time - timeouts)),
+            ("beyond corosync's timeouts, slowest, s", HIGHEST(&times).map(|time| time - timeouts)),
+            ("all its resources run, s", MEDIAN(&seconds(|round| round.recovery))),
+            ("memory after 5 rounds, MiB", memory(rounds.get(WARM - 1))),
+            ("memory after the last round, MiB", memory(rounds.last())),
+        ]
+    };
+    figures.into_iter().filter_map(|(name, value)| Some(Figure::without_size(name, value?))).collect()
+}

@@ -1,0 +1,14 @@
+set -e
+"$0" --serve --journal=/run/journal > /dev/null &
+server=$!
+curl -sf --retry 30 --retry-delay 1 --retry-all-errors http://127.0.0.1:9665/ > /dev/null
+for _ in $(seq 50); do curl -sN http://127.0.0.1:9665/updates > /dev/null 2>&1 & done
+ticks() { awk '{ print $14 + $15 }' "/proc/$server/stat"; }
+before=$(ticks) begin=$(date +%s)
+for i in $(seq 20); do
+  cibadmin --modify --scope nodes --xml-text "<node id='0' description='$i'/>"
+  sleep 1
+done
+echo "cluster-status_with_50_pages,_CPU_% 0 $((($(ticks) - before) / ($(date +%s) - begin)))"
+awk '/^VmRSS/ { print "cluster-status_with_50_pages,_KiB 0", $2 }' "/proc/$server/status"
+kill $server
