@@ -19,7 +19,7 @@ use std::{
 const PREPARE: &str = include_str!("prepare.sh");
 /// Makes a disk `$2` from the system `$1` and the packages `$3`.
 const IMAGE: &str = "mkdir -p \"$1/root/target\" && rm -rf \"$1/root/target/deb\" && cp -r \"$3\" \"$1/root/target/deb\" && rm -f \"$2\"
-mke2fs -q -t ext4 -L root -O ^has_journal -d \"$1\" \"$2\" 3G";
+mke2fs -q -t ext4 -L root -d \"$1\" \"$2\" 3G";
 /// The beginning of each script.
 const COMMON: &str = include_str!("common.sh");
 /// Time limit for a trial. Emulated machines are slow.
