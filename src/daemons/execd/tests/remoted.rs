@@ -73,7 +73,11 @@ impl Controller {
     /// Signs on, and returns the reply, too.
     fn sign_on(key: &str, release: Release) -> io::Result<(Controller, Document)> {
         let mut controller = Controller { session: session(connect(1), key), incoming: StreamDecoder::default() };
-        controller.session.handshake()?;
+        while let Err(error) = controller.session.handshake() {
+            if error.kind() != io::ErrorKind::Interrupted {
+                return Err(error);
+            }
+        }
         controller.send(executor::registration(Some("controller"), true, release));
         let reply = controller.receive();
         assert_eq!(Welcome::of(&reply).rc, Some(0));
