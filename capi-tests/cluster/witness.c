@@ -12,7 +12,7 @@
  *   A NUMBER LENGTH HASH              about to send                      S NUMBER     accepted
  *   D NODE:PID NUMBER LENGTH HASH     delivered                          L            leaving
  *   C MEMBERS LEFT JOINED             the group changed; lists of NODE:PID:REASON with commas, - when empty
- *   T RING NODES                      the ring changed
+ *   T RING NODES                      the ring changed                   M            the last message was a mark
  *   Q QUORATE RING NODES              quorum                             V QUORATE NODE:STATE,...   votequorum
  */
 #include <corosync/cpg.h>
@@ -246,6 +246,13 @@ static int send_one(void)
 	return error == CS_OK;
 }
 
+static void end_mark(void)
+{
+	marks--;
+	printf("M");
+	line_end();
+}
+
 static void command(char *words)
 {
 	unsigned long most = LARGEST;
@@ -336,9 +343,7 @@ int main(int argc, char **argv)
 			continue;
 		if (rate && now() >= next)
 			next = now() + (send_one() ? 1.0 / rate : 0.005);
-		else if (!rate && pending)
-			send_one();
-		else if (!rate && marks && send_one())
-			marks--;
+		else if (!rate && (pending || marks) && send_one() && marks)
+			end_mark();
 	}
 }

@@ -186,7 +186,7 @@ impl Judge {
                     let State { me, .. } = &state;
                     self.report(format!("Q1: {me:?} received quorate {} in {:?}", quorum.quorate, quorum.nodes));
                 }
-                Event::Refused(_) | Event::Quorum(_) | Event::Votes(..) => {}
+                Event::Refused(_) | Event::Marked | Event::Quorum(_) | Event::Votes(..) => {}
             }
         }
         self.end_connection(&mut state, witness.is_drained);

@@ -82,6 +82,8 @@ pub enum Event {
     Accepted(u64),
     /// The message was refused and is not sent again.
     Refused(u64),
+    /// The last accepted message answered the command `mark`.
+    Marked,
     /// A message was delivered. A message shorter than a number shows only the number's low bytes.
     Delivered(Process, u64, Body),
     /// The witness requests to leave.
@@ -116,6 +118,7 @@ fn parse_event(line: &str) -> Option<Event> {
         ["D", from, number, length, hash] => {
             Event::Delivered(parse_process(from)?, number.parse().ok()?, parse_body(length, hash)?)
         }
+        ["M"] => Event::Marked,
         ["L"] => Event::Leaving,
         ["C", members, left, joined] => {
             let members = parse_list(members, parse_address)?.into_iter().map(|(process, _)| process).collect();

@@ -50,6 +50,8 @@ pub struct View {
     pub accepted: u64,
     /// Whether a message is on its way to the daemon.
     pub pending: bool,
+    /// Number of marks that it has sent.
+    marks: usize,
     /// Number of messages that it has received.
     pub delivered: usize,
     /// The last message from each process: at least the low bytes of its number, and its length.
@@ -57,18 +59,18 @@ pub struct View {
 }
 
 impl View {
-    /// Applies an event of the witness's log. A lost connection resets everything except `rings`, `delivered` and
-    /// `accepted`.
+    /// Applies an event of the witness's log. A lost connection resets everything except the counts.
     fn update(&mut self, event: &Event) {
         match event {
             Event::Joining(me) => self.me = Some(*me),
             Event::Lost => {
-                let accepted = self.accepted;
-                *self = View { rings: self.rings, delivered: self.delivered, accepted, ..View::default() };
+                let View { rings, delivered, accepted, marks, .. } = *self;
+                *self = View { rings, delivered, accepted, marks, ..View::default() };
             }
             Event::About(..) => self.pending = true,
             Event::Accepted(number) => (self.accepted, self.pending) = (*number, false),
             Event::Refused(_) => self.pending = false,
+            Event::Marked => self.marks += 1,
             Event::Delivered(from, tag, body) => {
                 self.delivered += 1;
                 self.last.insert(*from, (*tag, body.length));
@@ -223,7 +225,6 @@ impl WitnessedRing {
         self.set_traffic(0, 1).map_err(|error| error.to_string())?;
         let views =
             |ring: &mut WitnessedRing| hosts.iter().map(|host| ring.view(*host)).collect::<io::Result<Vec<_>>>();
-        self.await_views("the last message sent", |ring| Ok(views(ring)?.iter().all(|view| !view.pending)))?;
         // After one more message from each, none of the earlier ones can arrive.
         let before = views(self).map_err(|error| error.to_string())?;
         let (mut marks, mut marked_rings) = (0, Vec::new());
@@ -237,7 +238,7 @@ impl WitnessedRing {
             }
             let senders: Vec<(Process, u64)> = now.iter().filter_map(|view| Some((view.me?, view.accepted))).collect();
             let got = |view: &View| senders.iter().all(|(from, number)| view.is_last_received(*from, *number));
-            let marked = now.iter().zip(&before).all(|(now, before)| now.accepted >= before.accepted + marks);
+            let marked = now.iter().zip(&before).all(|(now, before)| now.marks >= before.marks + marks);
             Ok(marked && now.iter().all(got))
         })
     }
