@@ -329,9 +329,7 @@ fn run_short_clusters(tally: &mut Tally, stage: &Stage) {
         println!("({seconds} s)");
         tally.record(&verdict.name, verdict.outcome);
     };
-    let trials = trials::short_trials();
-    let width = trials.len();
-    if let Err(reason) = clusters::run_trials(trials, SEED, width, stage, &mut report) {
+    if let Err(reason) = clusters::run_trials(trials::short_trials(), SEED, stage, &mut report) {
         tally.fail(&format!("clusters: {reason}"));
     }
 }

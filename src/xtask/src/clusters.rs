@@ -41,6 +41,9 @@ pub(crate) struct Choice {
     soak_minutes: u64,
 }
 
+/// Number of clusters that run at the same time. They mostly wait.
+const WIDTH: usize = 4;
+
 /// The soak test's name.
 const SOAK: &str = "soak";
 
@@ -67,7 +70,7 @@ impl Choice {
     }
 }
 
-/// Runs the selected clusters one after another, then the tests for arm64 and the soak test if they are selected.
+/// Runs the selected clusters, then the tests for arm64 and the soak test if they are selected.
 /// Returns an error if any step failed.
 pub(crate) fn clusters(choice: &Choice) -> Result<()> {
     packages::for_check()?;
@@ -94,7 +97,7 @@ pub(crate) fn clusters(choice: &Choice) -> Result<()> {
         }
     };
     if !trials.is_empty() {
-        run_trials(trials, seed, 1, &stage, &mut report)?;
+        run_trials(trials, seed, &stage, &mut report)?;
     }
     if choice.has_part(ARM64) {
         let begin = Instant::now();
@@ -132,12 +135,11 @@ pub(crate) fn compile_witness() -> Result<PathBuf> {
     Ok(program)
 }
 
-/// Runs trials with the staged files, `width` at a time. Passes each step's result and its duration in seconds to
+/// Runs trials with the staged files, several at a time. Passes each step's result and its duration in seconds to
 /// `report`. A failed step does not make this function fail.
 pub(crate) fn run_trials(
     trials: Vec<Trial>,
     seed: u64,
-    width: usize,
     stage: &Stage,
     report: &mut (dyn FnMut(Step, u64) + Send),
 ) -> Result<()> {
@@ -155,6 +157,6 @@ pub(crate) fn run_trials(
             Err(reason) => report(Step { name: trial.name(), outcome: Err(reason) }, 0),
         }
     };
-    pool::run(trials, width, run_trial, |()| {});
+    pool::run(trials, WIDTH, run_trial, |()| {});
     Ok(())
 }
