@@ -1,18 +1,17 @@
 //! Runs a transition graph: decides which action can start next, and when the transition ends.
 //!
 //! Replaces `lib/pacemaker/pcmk_graph_consumer.c` (2.1.5). The reference searches all synapses after each action. Here each
-//! action knows the synapses that wait for it, so a transition costs as much as its graph is long. Actions start in the same
-//! order.
+//! action knows the synapses that wait for it, so a transition costs as much as its graph is long.
 //!
 //! Left to others: carrying out actions, timeouts, and the decision which actions may run at the same time.
 
 use core_types::leading_integer;
 use core_values::INFINITY;
 use core_xml::{Document, Element};
-use std::collections::{BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 
 /// What carries out an action.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ActionKind {
     /// Nothing. The action is only a point in the order of others.
     Pseudo,
@@ -89,6 +88,14 @@ struct Synapse {
     actions: Vec<Action>,
     /// Number of inputs that are not complete.
     missing: usize,
+    /// The queue in which it waits when it is ready.
+    queue: usize,
+}
+
+impl Synapse {
+    fn is_pseudo(&self) -> bool {
+        self.actions.iter().all(|action| action.kind == ActionKind::Pseudo)
+    }
 }
 
 /// A place in the order of synapses. The graph is gone through several times.
@@ -97,7 +104,7 @@ type Place = (u32, usize);
 /// A running transition.
 ///
 /// The calls, in order:
-/// 1. [`Transition::read`].
+/// 1. [`Transition::read`] or [`Transition::read_queued`].
 /// 2. [`Transition::start_next`] or [`Transition::start_allowed`] until it returns `None`. Run these actions.
 /// 3. [`Transition::finish`] when an action has ended, and [`Transition::abort`] if the plan is obsolete. Continue with 2.
 /// 4. [`Transition::end`] once no action runs and none can start.
@@ -126,11 +133,11 @@ pub struct Transition {
     synapses: Vec<Synapse>,
     /// Synapses that wait for each action.
     waiting: HashMap<i64, Vec<usize>>,
-    /// Synapses that can start.
-    ready: BTreeSet<Place>,
-    /// The synapse that started last.
-    place: Place,
-    /// The rest of its actions.
+    /// Synapses that can start, by their queues. No queue is empty.
+    ready: BTreeMap<usize, BTreeSet<Place>>,
+    /// The synapse that started last. `None` if each search begins with the graph's first synapse.
+    place: Option<Place>,
+    /// The rest of that synapse's actions.
     starting: VecDeque<Action>,
     started: usize,
     skipped: usize,
@@ -139,14 +146,23 @@ pub struct Transition {
 }
 
 impl Transition {
-    /// Reads a transition graph. Ignores elements that it does not know.
+    /// Reads a transition graph whose actions end at once, and ignores elements that it does not know. The actions start in the
+    /// order of the reference's simulation, which goes through the graph again and again.
     #[must_use]
     pub fn read(graph: &Document) -> Transition {
+        Transition { place: Some((0, 0)), ..Transition::read_queued(graph, |_| ()) }
+    }
+
+    /// Reads a transition graph for [`Transition::start_allowed`]. Ready actions start in the graph's order, which is that of their
+    /// resources' priorities. Those with equal `needs` wait in one queue, and only the first of each is considered. So the cost of a
+    /// start does not depend on the number of ready actions.
+    pub fn read_queued<N: Ord>(graph: &Document, mut needs: impl FnMut(&Action) -> N) -> Transition {
+        let mut queues = BTreeMap::new();
         let mut transition = Transition {
             synapses: Vec::new(),
             waiting: HashMap::new(),
-            ready: BTreeSet::new(),
-            place: (0, 0),
+            ready: BTreeMap::new(),
+            place: None,
             starting: VecDeque::new(),
             started: 0,
             skipped: 0,
@@ -164,12 +180,16 @@ impl Transition {
                 transition.waiting.entry(input.id).or_default().push(index);
                 missing += 1;
             }
-            if missing == 0 {
-                transition.ready.insert((0, index));
-            }
             let priority = graph.integer(synapse, "priority").unwrap_or(0).max(0);
-            let actions = actions.filter_map(|action| Action::read(graph, action, priority)).collect();
-            transition.synapses.push(Synapse { priority, actions, missing });
+            let actions: Vec<Action> = actions.filter_map(|action| Action::read(graph, action, priority)).collect();
+            // an abort also treats all synapses of a queue alike
+            let key: Vec<_> = actions.iter().map(|action| (action.kind, needs(action))).collect();
+            let unused = queues.len();
+            let queue = *queues.entry((priority, key)).or_insert(unused);
+            if missing == 0 {
+                transition.ready.entry(queue).or_default().insert((0, index));
+            }
+            transition.synapses.push(Synapse { priority, actions, missing, queue });
         }
         transition
     }
@@ -181,23 +201,22 @@ impl Transition {
     }
 
     /// Starts an action like [`Transition::start_next`]. Those for which `is_allowed` returns false have to wait, and so do the
-    /// actions that start together with them.
+    /// actions that start together with them. It must return the same for all actions with equal needs.
     pub fn start_allowed(&mut self, mut is_allowed: impl FnMut(&Action) -> bool) -> Option<Action> {
         while self.starting.is_empty() {
-            let is_aborted = |synapse: &Synapse| {
-                let is_pseudo = synapse.actions.iter().all(|action| action.kind == ActionKind::Pseudo);
-                !is_pseudo && synapse.priority < self.abort_priority
-            };
-            let place = self.ready.iter().copied().find(|(_, index)| {
+            let is_aborted = |synapse: &Synapse| !synapse.is_pseudo() && synapse.priority < self.abort_priority;
+            let can_leave = |(_, index): &Place| {
                 let synapse = &self.synapses[*index];
                 is_aborted(synapse) || synapse.actions.iter().all(&mut is_allowed)
-            })?;
-            self.ready.remove(&place);
+            };
+            let place = self.first_places().filter(can_leave).min()?;
             let synapse = &self.synapses[place.1];
+            self.ready.entry(synapse.queue).or_default().remove(&place);
+            self.ready.retain(|_, queue| !queue.is_empty());
             if is_aborted(synapse) {
                 self.skipped += 1;
             } else {
-                self.place = place;
+                self.place = self.place.and(Some(place));
                 self.started += 1;
                 self.starting.extend(&synapse.actions);
             }
@@ -211,9 +230,14 @@ impl Transition {
         self.abort_priority = self.abort_priority.max(priority);
     }
 
-    /// Returns the actions that wait for no other one, and have not started yet.
-    pub fn ready_actions(&self) -> impl Iterator<Item = &Action> {
-        self.ready.iter().flat_map(|(_, index)| &self.synapses[*index].actions)
+    /// Returns the first place in each queue.
+    fn first_places(&self) -> impl Iterator<Item = Place> {
+        self.ready.values().filter_map(|queue| queue.first().copied())
+    }
+
+    /// Returns the first actions in each queue. They wait for no other action, and have not started yet.
+    pub fn first_ready(&self) -> impl Iterator<Item = &Action> {
+        self.first_places().flat_map(|(_, index)| &self.synapses[index].actions)
     }
 
     /// Returns all actions.
@@ -227,7 +251,6 @@ impl Transition {
         if outcome == Outcome::Refused {
             return;
         }
-        let (pass, current) = self.place;
         for index in self.waiting.remove(&action.id).unwrap_or_default() {
             let synapse = &mut self.synapses[index];
             if outcome == Outcome::Failed && synapse.priority < INFINITY {
@@ -235,7 +258,8 @@ impl Transition {
             }
             synapse.missing -= 1;
             if synapse.missing == 0 {
-                self.ready.insert((if index > current { pass } else { pass + 1 }, index));
+                let pass = self.place.map_or(0, |(pass, current)| pass + u32::from(index <= current));
+                self.ready.entry(synapse.queue).or_default().insert((pass, index));
             }
         }
     }
@@ -301,7 +325,7 @@ mod tests {
     #[test]
     fn actions_that_are_not_allowed_let_others_pass() {
         let graph = graph(&[(0, &[]), (0, &[]), (0, &[1])]);
-        let mut transition = Transition::read(&graph);
+        let mut transition = Transition::read_queued(&graph, |action| action.id == 0);
         let first = transition.start_allowed(|action| action.id != 0).expect("an action");
         assert_eq!(first.id, 1);
         assert_eq!(transition.start_allowed(|action| action.id != 0), None);
@@ -309,6 +333,29 @@ mod tests {
         transition.abort(1);
         assert_eq!(transition.start_next(), None);
         assert_eq!(transition.end(), End::Complete);
+    }
+
+    #[test]
+    fn an_earlier_synapse_does_not_wait_behind_later_ones_that_became_ready_with_it() {
+        let graph = graph(&[(0, &[1]), (0, &[]), (0, &[1])]);
+        let mut transition = Transition::read_queued(&graph, |_| ());
+        let first = transition.start_next().expect("an action");
+        transition.finish(&first, Outcome::Done);
+        assert!(std::iter::from_fn(|| transition.start_next()).map(|action| action.id).eq([0, 2]));
+    }
+
+    #[test]
+    fn queues_keep_the_order_and_only_their_first_actions_are_considered() {
+        let graph = graph(&[(0, &[][..]); 1000]);
+        let (mut transition, mut questions) = (Transition::read_queued(&graph, |action| action.id % 3), 0);
+        let start = || {
+            transition.start_allowed(|action| {
+                questions += 1;
+                action.id % 3 != 0
+            })
+        };
+        assert!(std::iter::from_fn(start).map(|action| action.id).eq((0..1000).filter(|id| id % 3 != 0)));
+        assert!(questions <= 3 * 1000, "{questions}");
     }
 
     #[test]

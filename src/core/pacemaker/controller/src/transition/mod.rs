@@ -3,12 +3,12 @@
 mod actions;
 mod diff;
 mod events;
+mod order;
 
 pub(crate) use actions::{FencingOrder, Maintenance};
 
 use crate::{
-    Context, Decision, JoinDecision, State, cib::append, cib::task_of, in_flight::Holds, load::Jobs, peers::Progress,
-    timers::Timer,
+    Context, Decision, JoinDecision, State, cib::append, cib::task_of, in_flight::Holds, load::Jobs, timers::Timer,
 };
 use core_messages::exit;
 use core_status::Task;
@@ -16,6 +16,7 @@ use core_transition::graph::{Action, ActionKind, Counts, End, Transition};
 use core_types::{Level, leading_integer};
 use core_values::{parse_interval, parse_score};
 use core_xml::{Document, Element};
+use order::Order;
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -61,26 +62,12 @@ pub(crate) struct Run {
     input: String,
 }
 
-/// What an action ends. On a busy node, the actions that are ready start in this order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Urgency {
-    /// A service was down before the transition, such as that of a lost node. The monitor of a connection counts, too: nothing else
-    /// notices that its remote node is gone.
-    Outage,
-    /// The transition has stopped a service, to move or restart it.
-    Interruption,
-    /// No service waits for it.
-    None,
-}
-
 #[derive(Clone, Debug)]
 struct Graph {
     number: i64,
     document: Document,
     transition: Transition,
-    /// Maximum number of operations at the same time; 0 for any number.
-    jobs_max: usize,
-    migrations_max: usize,
+    order: Order,
     /// Time that messages may take.
     network_delay: Duration,
     fencing_timeout: Duration,
@@ -89,50 +76,28 @@ struct Graph {
     stop_failures: i32,
     /// When a rule may change the result, in seconds since 1970.
     recheck_by: Option<i64>,
-    /// Operations on each node that the transition stops. One of them may find a resource that must stop first.
-    last_operations: BTreeMap<String, Vec<i64>>,
-    /// Numbers of the probes.
-    probes: BTreeSet<i64>,
-    /// Numbers of the starts that follow a stop in this transition.
-    restarts: BTreeSet<i64>,
 }
 
 impl Graph {
     /// Reads the scheduler's transition graph with its limits and timeouts. Missing ones have defaults.
-    fn read(document: Document) -> Graph {
+    fn read(document: Document, holds: &Holds) -> Graph {
         let root = document.root();
         let text = |name| document.attribute(root, name);
         let number = |name| text(name).and_then(leading_integer).map(|(number, _)| number);
         let time = |name, default| {
             text(name).and_then(parse_interval).map_or(default, |millis| Duration::from_millis(millis.into()))
         };
-        let count = |name| number(name).and_then(|number| usize::try_from(number).ok()).unwrap_or(0);
         let failures = |name| text(name).map_or(core_values::INFINITY, parse_score);
-        let transition = Transition::read(&document);
-        let ends = transition.actions().filter(|action| is_shutdown(&document, action));
-        let mut last_operations: BTreeMap<String, Vec<i64>> =
-            ends.flat_map(|action| hosts_of(&document, action)).map(|host| (host, Vec::new())).collect();
-        if !last_operations.is_empty() {
-            for action in transition.actions().filter(|action| action.kind == ActionKind::Resource) {
-                for host in hosts_of(&document, action) {
-                    last_operations.entry(host).and_modify(|operations| operations.push(action.id));
-                }
-            }
-        }
-        let probes = transition.actions().filter(|action| is_probe(&document, action.element));
+        let (order, transition) = Order::read(&document, holds);
         Graph {
-            probes: probes.map(|action| action.id).collect(),
-            restarts: restarts_in(&document, &transition),
             number: number("transition_id").unwrap_or(-1),
             transition,
-            jobs_max: count("batch-limit"),
-            migrations_max: count("migration-limit"),
+            order,
             network_delay: time("cluster-delay", Duration::from_secs(60)),
             fencing_timeout: time("fencing-timeout", time("stonith-timeout", Duration::from_secs(60))),
             start_failures: failures("failed-start-offset"),
             stop_failures: failures("failed-stop-offset"),
             recheck_by: number("recheck-by").filter(|at| *at > 0),
-            last_operations,
             document,
         }
     }
@@ -213,7 +178,7 @@ impl Run {
         input: &str,
         context: &mut Context,
     ) {
-        let graph = Graph::read(document);
+        let graph = Graph::read(document, &holds);
         let text = format!("Processing graph {} derived from {input}", graph.number);
         context.log(Level::Info, "do_te_invoke", text);
         let repeats = is_follow_up && {
@@ -253,65 +218,13 @@ impl Run {
         }
     }
 
-    /// Returns the next ready action that the limits for jobs and migrations allow, and marks it as started in the
-    /// graph. Unless nothing else can run, a node's shutdown waits for its operations, and changes of active resources wait
-    /// for probes: those may find what the resources depend on. Otherwise the order is that of [`Urgency`].
+    /// Returns the next ready action that may start, and marks it as started in the graph.
     fn next_action(&mut self, jobs: &Jobs, context: &Context) -> Option<Action> {
         if !context.leads || self.is_over() {
             return None;
         }
-        let Graph { document, transition, jobs_max, migrations_max, last_operations, probes, restarts, .. } =
-            self.graph.as_mut()?;
-        let busy = busy_nodes(document, &self.active);
-        let total = self.active.values().filter(|action| action.kind == ActionKind::Resource).count();
-        let total_max = jobs.total_jobs_max(*jobs_max, context);
-        let has_ended = |id: &i64| self.started.contains(id) && !self.active.contains_key(id);
-        let can_stop = |host: &String| last_operations.get(host).is_none_or(|all| all.iter().all(has_ended));
-        // pseudo actions may lead to probes
-        let is_or_precedes_probe = |action: &Action| action.kind == ActionKind::Pseudo || probes.contains(&action.id);
-        let is_probing =
-            !probes.is_empty() && self.active.values().chain(transition.ready_actions()).any(is_or_precedes_probe);
-        let must_wait = |action: &Action| match task_of(document, action.element) {
-            Some(Task::Shutdown) => !hosts_of(document, action).iter().all(can_stop),
-            Some(Task::Stop | Task::Demote | Task::Promote | Task::MigrateTo) => {
-                is_probing && action.kind == ActionKind::Resource
-            }
-            _ => false,
-        };
-        let is_held = |action: &Action| match action.kind {
-            ActionKind::Pseudo => false,
-            ActionKind::Fencing => is_early_unfencing(document, action, context),
-            ActionKind::Resource | ActionKind::Cluster => self.holds.holds(document, action.element),
-        };
-        let may_start = |action: &Action| {
-            if is_held(action) {
-                return false;
-            }
-            if action.kind != ActionKind::Resource {
-                return true;
-            }
-            let is_migration = is_migration(document, action);
-            let has_room = |host: &String| {
-                let Busy { operations, migrations } = busy.get(host).copied().unwrap_or_default();
-                let may_migrate = !is_migration || *migrations_max == 0 || migrations < *migrations_max;
-                operations < jobs.jobs_max(host, context) && may_migrate
-            };
-            (total_max == 0 || total < total_max) && hosts_of(document, action).iter().all(has_room)
-        };
-        let urgency = |action: &Action| match task_of(document, action.element) {
-            _ if action.kind != ActionKind::Resource => Urgency::Outage,
-            Some(Task::Start) if restarts.contains(&action.id) => Urgency::Interruption,
-            Some(Task::Start | Task::Promote | Task::MigrateFrom) => Urgency::Outage,
-            Some(Task::Monitor) if !probes.contains(&action.id) && acts_on_connection(document, action) => {
-                Urgency::Outage
-            }
-            _ => Urgency::None,
-        };
-        let next = [Urgency::Outage, Urgency::Interruption, Urgency::None].into_iter().find_map(|wanted| {
-            transition.start_allowed(|action| urgency(action) <= wanted && !must_wait(action) && may_start(action))
-        });
-        // operations that never start keep no node from stopping
-        next.or_else(|| if self.active.is_empty() { transition.start_allowed(may_start) } else { None })
+        let Graph { transition, order, .. } = self.graph.as_mut()?;
+        order.start_next(transition, &self.active, &self.started, jobs, context)
     }
 
     /// Logs the end of the transition and does what follows it: becomes idle, requests another one or exits. Outside of
@@ -319,7 +232,7 @@ impl Run {
     fn end_transition(&mut self, context: &mut Context) {
         let Some(graph) = &self.graph else { return };
         let Counts { started, skipped, left } = graph.transition.counts();
-        let has_held = graph.transition.ready_actions().next().is_some();
+        let has_held = graph.transition.first_ready().next().is_some();
         let (level, result) = match graph.transition.end() {
             _ if has_held => (Level::Notice, "Stopped"),
             End::Terminated => (Level::Warning, "Terminated"),
@@ -400,77 +313,4 @@ pub(crate) fn add_inputs(graph: &mut Document, action: Element, ids: &[String]) 
 /// Returns whether the element of an action is that of a probe.
 pub(crate) fn is_probe(graph: &Document, action: Element) -> bool {
     graph.attribute(action, "operation_key").is_some_and(|key| key.ends_with("_monitor_0"))
-}
-
-/// Returns the numbers of the starts whose resources an agent stops in the same transition.
-fn restarts_in(document: &Document, transition: &Transition) -> BTreeSet<i64> {
-    let with_task = |task: &'static Task| {
-        let actions = transition.actions().filter(move |action| {
-            action.kind == ActionKind::Resource && task_of(document, action.element).as_ref() == Some(task)
-        });
-        actions.filter_map(move |action| {
-            Some((action.id, document.attribute(action.element, "operation_key")?.rsplit_once(task.name())?.0))
-        })
-    };
-    let stopped: BTreeSet<&str> = with_task(&Task::Stop).map(|(_, resource)| resource).collect();
-    with_task(&Task::Start).filter(|(_, resource)| stopped.contains(resource)).map(|(id, _)| id).collect()
-}
-
-fn is_migration(document: &Document, action: &Action) -> bool {
-    matches!(task_of(document, action.element), Some(Task::MigrateTo | Task::MigrateFrom))
-}
-
-fn acts_on_connection(document: &Document, action: &Action) -> bool {
-    let value = |name| document.attribute(document.child(action.element, Some("primitive"))?, name);
-    core_peers::is_connection(value("provider"), value("type"))
-}
-
-/// Returns whether an action would unfence a cluster node that has not joined. A node that was fenced from its disks is still in
-/// corosync's membership for a while, and its resources may run on.
-fn is_early_unfencing(document: &Document, action: &Action, context: &Context) -> bool {
-    let target = document.attribute(action.element, "on_node").and_then(|name| context.peers.find(name));
-    let is_unfencing =
-        core_values::pairs_in(document, action.element).any(|pair| pair == ("CRM_meta_stonith_action", "on"));
-    is_unfencing && target.is_some_and(|peer| peer.is_present() && peer.progress() != Progress::Confirmed)
-}
-
-/// Returns whether an action stops pacemaker on a node.
-fn is_shutdown(document: &Document, action: &Action) -> bool {
-    task_of(document, action.element) == Some(Task::Shutdown)
-}
-
-/// Returns the nodes whose job limits apply to an action: its router node, else both nodes of a migration, else its own
-/// node.
-fn hosts_of(document: &Document, action: &Action) -> Vec<String> {
-    let attribute = |name| document.attribute(action.element, name).map(str::to_owned);
-    if let Some(router) = attribute("router_node") {
-        return vec![router];
-    }
-    if is_migration(document, action) {
-        let pairs: BTreeMap<&str, &str> = core_values::pairs_in(document, action.element).collect();
-        let names = ["CRM_meta_migrate_source", "CRM_meta_migrate_target"];
-        return names.iter().filter_map(|name| pairs.get(name).map(|host| (*host).to_owned())).collect();
-    }
-    attribute("on_node").into_iter().collect()
-}
-
-/// The numbers of actions that run on a node.
-#[derive(Clone, Copy, Debug, Default)]
-struct Busy {
-    /// All operations, including migrations.
-    operations: usize,
-    migrations: usize,
-}
-
-/// Returns the number of operations and of migrations that run on each node.
-fn busy_nodes(document: &Document, active: &BTreeMap<i64, Action>) -> BTreeMap<String, Busy> {
-    let mut busy: BTreeMap<String, Busy> = BTreeMap::new();
-    for action in active.values().filter(|action| action.kind == ActionKind::Resource) {
-        for host in hosts_of(document, action) {
-            let node = busy.entry(host).or_default();
-            node.operations += 1;
-            node.migrations += usize::from(is_migration(document, action));
-        }
-    }
-    busy
 }
