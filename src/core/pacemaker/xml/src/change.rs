@@ -79,7 +79,6 @@ impl Document {
                     changes.altered.push((*node, *old));
                     *node
                 }
-                Undo::Content(node, _) => *node,
                 Undo::Root(_) => return None,
             };
             changes.around.extend(self.ancestors(place));
@@ -141,7 +140,6 @@ impl Document {
                     self.link(node, parent, next);
                 }
                 Undo::Attributes(node, attributes) => self.node_mut(node).attributes = attributes,
-                Undo::Content(node, content) => self.node_mut(node).content = content,
                 Undo::Root(node) => {
                     let replaced = self.root();
                     self.set_root(node);
@@ -428,15 +426,11 @@ impl Document {
         self.record_undo(Undo::Move { node, parent, next: old_next });
     }
 
-    /// Replaces the text of a comment.
-    pub fn set_comment(&mut self, node: Element, comment: &str) {
-        let new = self.store(Kind::Comment(comment));
-        let old = std::mem::replace(&mut self.node_mut(node).content, new);
-        self.record_undo(Undo::Content(node, old));
-    }
-
-    /// Removes text between elements, but not CDATA (`pcmk__strip_xml_text()`).
+    /// Removes text between elements, but not CDATA (`pcmk__strip_xml_text()`). Costs nothing in a document without text.
     pub fn strip_text(&mut self, top: Element) {
+        if self.texts == 0 {
+            return;
+        }
         let text: Vec<Element> =
             self.walk(top).nodes().filter(|node| matches!(self.node(*node).content, Content::Text(_))).collect();
         for node in text {

@@ -17,6 +17,8 @@ pub struct Document {
     nodes: Vec<Option<Node>>,
     free: Vec<Element>,
     root: Element,
+    /// Number of text nodes that are not released.
+    pub(crate) texts: usize,
     pub(crate) storage: Storage,
     /// Changes since tracking began; `None` without tracking.
     pub(crate) journal: Option<Journal>,
@@ -45,6 +47,7 @@ impl Document {
             nodes: Vec::new(),
             free: Vec::new(),
             root: Element::of_index(0),
+            texts: 0,
             storage: Storage::with_text(text),
             journal: None,
             deletions: Vec::new(),
@@ -211,6 +214,7 @@ impl Document {
 
     /// Creates a node without a parent from text and attributes that the document already has.
     pub(crate) fn allocate_stored(&mut self, content: Content, attributes: Span) -> Element {
+        self.texts += usize::from(matches!(content, Content::Text(_)));
         let node = Node {
             content,
             attributes,
@@ -234,6 +238,7 @@ impl Document {
     pub(crate) fn release(&mut self, node: Element) {
         let nodes: Vec<Element> = self.walk(node).nodes().collect();
         for node in nodes {
+            self.texts -= usize::from(matches!(self.node(node).content, Content::Text(_)));
             self.nodes[node.index()] = None;
             self.free.push(node);
         }

@@ -1,9 +1,6 @@
 //! The records of tracked changes: deleted nodes, and what is needed to undo each change.
 
-use crate::{
-    node::Element,
-    storage::{Content, Span},
-};
+use crate::{node::Element, storage::Span};
 
 /// A deleted node as described in a patchset.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,8 +36,6 @@ pub(crate) enum Undo {
     Move { node: Element, parent: Element, next: Option<Element> },
     /// The attributes of an element changed from these.
     Attributes(Element, Span),
-    /// A comment or text had this content.
-    Content(Element, Content),
     /// The root was replaced. The old one is kept until the changes are accepted.
     Root(Element),
 }

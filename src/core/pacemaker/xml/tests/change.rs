@@ -33,7 +33,6 @@ enum Change {
     Append(&'static str, u8),
     CopyBefore(&'static str),
     Remove,
-    Comment(&'static str),
 }
 
 fn edits() -> impl Strategy<Value = Vec<Edit>> {
@@ -44,7 +43,6 @@ fn edits() -> impl Strategy<Value = Vec<Edit>> {
         (prop_oneof![Just("primitive"), Just("group")], any::<u8>()).prop_map(|(name, id)| Change::Append(name, id)),
         Just(Change::CopyBefore("<group id=\"new\"><primitive id=\"inner\" class=\"c\"/></group>")),
         Just(Change::Remove),
-        Just(Change::Comment("other")),
     ];
     prop::collection::vec((0..20_usize, change).prop_map(|(place, change)| Edit { place, change }), 0..30)
 }
@@ -53,11 +51,7 @@ fn edit(document: &mut Document, edit: &Edit, counter: &mut u32) {
     let nodes: Vec<Element> = document.walk(document.root()).nodes().collect();
     let node = nodes[edit.place % nodes.len()];
     if document.name(node).is_none() {
-        match &edit.change {
-            Change::Comment(comment) => document.set_comment(node, comment),
-            _ => document.remove(node),
-        }
-        return;
+        return document.remove(node);
     }
     *counter += 1;
     match &edit.change {
@@ -72,7 +66,6 @@ fn edit(document: &mut Document, edit: &Edit, counter: &mut u32) {
             document.set_attribute(copy, "id", &format!("copy-{counter}"));
         }
         Change::Remove => document.remove(node),
-        Change::Comment(_) => {}
     }
 }
 
@@ -96,7 +89,7 @@ proptest! {
         let (before, mut after) = (parse(CIB), parse(CIB));
         after.track();
         let mut counter = 0;
-        for change in edits.iter().filter(|edit| !matches!(edit.change, Change::Comment(_))) {
+        for change in &edits {
             edit(&mut after, change, &mut counter);
         }
         after.raise_version();
@@ -120,7 +113,7 @@ proptest! {
         let mut counter = 0;
         let mut unset = Vec::new();
         let mut is_expressible = |edit: &&Edit| match edit.change {
-            Change::Comment(_) | Change::CopyBefore(_) => false,
+            Change::CopyBefore(_) => false,
             Change::Set(name, _) => !unset.contains(&name),
             Change::Unset(name) => {
                 unset.push(name);
@@ -338,4 +331,19 @@ fn new_elements_without_attributes_are_no_change() {
     assert_eq!(text(&patchset).matches("operation=\"create\"").count(), 2, "the patchset contains all new elements");
     document.revert();
     assert_eq!(text(&document), CIB);
+}
+
+#[test]
+fn text_is_stripped_also_if_it_has_come_back_or_was_added_later() {
+    let mut document = parse("<a>old<b/></a>");
+    let root = document.root();
+    document.track();
+    document.strip_text(root);
+    document.revert();
+    for _ in 0..2 {
+        assert_eq!(document.children(root).count(), 2);
+        document.strip_text(root);
+        assert_eq!(document.children(root).count(), 1);
+        document.append_text(root, "new");
+    }
 }
