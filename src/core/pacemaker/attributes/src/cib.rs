@@ -77,7 +77,7 @@ pub(crate) fn delete_values(id: &str) -> Option<Command> {
 /// Returns the command that removes an offline node's values. It has no effect if the node has come back meanwhile.
 pub(crate) fn delete_offline(id: &str) -> Option<Command> {
     let is_offline = "not(@crmd) or @crmd='offline' or @crmd='0'";
-    (!id.contains('\'')).then(|| delete(format!("//{NODE_STATE}[@id='{id}'][{is_offline}]/{ATTRIBUTES}")))
+    (!id.contains('\'')).then(|| delete(format!("/cib/{STATUS}/{NODE_STATE}[@id='{id}'][{is_offline}]/{ATTRIBUTES}")))
 }
 
 /// Returns the nodes in the result of a query, by id.

@@ -18,6 +18,8 @@ pub(crate) const STATUS: &str = "status";
 /// Attribute of a node's state or of a result that says why it was written.
 pub(crate) const ORIGIN: &str = "crm-debug-origin";
 pub(crate) const NODE_STATE: &str = "node_state";
+/// The XPath of all of them. One that begins with `//` would make each CIB manager visit all histories.
+pub(crate) const NODE_STATES: &str = "/cib/status/node_state";
 /// Attribute that marks the state of a node with pacemaker_remote.
 pub(crate) const IS_REMOTE: &str = "remote_node";
 /// Attribute that says whether a remote node is in maintenance mode.

@@ -3,7 +3,7 @@
 use crate::{
     Action, Decision, Decisions, Now, Settings, State,
     attributes::INCREMENT,
-    cib::{Call, Calls, NODE_STATE, StateForm, delete},
+    cib::{Call, Calls, NODE_STATES, StateForm, delete},
     message::Message,
     options::Options,
     peers::Peers,
@@ -137,7 +137,7 @@ impl Context<'_> {
     pub(crate) fn state_path(&self, name: &str) -> String {
         let id = self.remote_name(name).map(str::to_owned).or_else(|| Some(self.peers.entry_of(name)?.id));
         let (attribute, value) = id.as_deref().map_or(("uname", name), |id| ("id", id));
-        format!("//{NODE_STATE}[@{attribute}='{}']", value.replace('\'', ""))
+        format!("{NODE_STATES}[@{attribute}='{}']", value.replace('\'', ""))
     }
 
     /// Returns the XPath of a resource's history on a node.

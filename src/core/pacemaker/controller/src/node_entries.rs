@@ -5,7 +5,9 @@
 
 use crate::{
     Context, JoinDecision,
-    cib::{AS_DC, Fields, IS_REMOTE, NODE_STATE, STATUS, append, append_state, elements_at, is_online, modify},
+    cib::{
+        AS_DC, Fields, IS_REMOTE, NODE_STATE, NODE_STATES, STATUS, append, append_state, elements_at, is_online, modify,
+    },
     peers::{Entry, Expected, Peer, Progress},
 };
 use core_messages::cib::CallOptions;
@@ -45,7 +47,7 @@ pub(crate) fn write_states(nodes: &[u32], fields: Fields, origin: &str, context:
             let mut status = Document::new(STATUS);
             let state = append_state(&mut status, &entry, peer, fields, context.state_form(), origin);
             // attribute daemons add nodes, too
-            unknown.push((format!("//{NODE_STATE}[@id='{}'][@in_ccm]", entry.id), status.extract(state)));
+            unknown.push((format!("{NODE_STATES}[@id='{}'][@in_ccm]", entry.id), status.extract(state)));
         }
     }
     if known.first_child(known.root()).is_some() {
@@ -137,7 +139,7 @@ fn delete_former_identities(cib: &Document, context: &mut Context) -> bool {
         let text = format!("Deleting unknown node {id}/{name} which has the name of a node with another id");
         context.log(Level::Notice, "search_conflicting_node_callback", text);
         let id = id.replace('\'', "");
-        let path = format!("//nodes/node[@id='{id}']|//{NODE_STATE}[@id='{id}']");
+        let path = format!("/cib/configuration/nodes/node[@id='{id}']|{NODE_STATES}[@id='{id}']");
         context.delete_from_cib(format!("the former entry of {name}"), path, AS_DC);
     }
     !former.is_empty()
