@@ -4,7 +4,7 @@ use super::{Action, Exit, Manager, Now, System, messages};
 use crate::{CibError, Operation};
 use core_types::Level;
 use core_values::NodeName;
-use core_xml::{Document, Version, cib_digest, is_cib_digest};
+use core_xml::{Document, Element, Version, cib_digest, is_cib_digest};
 
 /// Time after the last change at which the primary requests the peers' digests, in seconds.
 const DIGEST_CHECK_DELAY: u64 = 5;
@@ -40,9 +40,10 @@ fn has_only_more_updates(version: Version, other: Version) -> bool {
 }
 
 /// Returns whether a CIB has a node as a member that the DC has admitted.
-fn has_joined(cib: &Document, node: &str) -> bool {
-    let mut states = cib.child(cib.root(), Some("status")).into_iter().flat_map(|status| cib.elements(status));
-    states.any(|state| cib.attribute(state, "uname") == Some(node) && cib.attribute(state, "join") == Some("member"))
+fn has_joined(cib: &Document, node: &NodeName) -> bool {
+    let states = cib.child(cib.root(), Some("status")).into_iter().flat_map(|status| cib.elements(status));
+    let is_its = |state: &Element| cib.attribute(*state, "uname").is_some_and(|name| *node == name);
+    states.filter(is_its).any(|state| cib.attribute(state, "join") == Some("member"))
 }
 
 impl Manager {
@@ -230,7 +231,7 @@ impl Manager {
             self.cib.set_num_updates(&peer_cib_version.num_updates.to_string());
             self.peers.changed = true;
             self.schedule_digest_check(now);
-        } else if peer_cib_version > own && has_joined(self.cib.document(), host) {
+        } else if peer_cib_version > own && has_joined(self.cib.document(), &host.into()) {
             return self.send_to_peers(Some(host), messages::to_peers("sync-all", Operation::SyncToAll));
         }
         // cannot fail: there is an origin and a cluster
