@@ -30,6 +30,7 @@ fn main() -> ExitCode {
 
 /// Prepares the start of agents, opens the log and runs the daemon. Returns the exit code.
 fn run(options: Options) -> u8 {
+    sys_os::limit_malloc_retention();
     let environment = Environment::read("pacemaker-fenced");
     // before any file is opened: agents do not inherit descriptors that are open now
     let spawner = Spawner::new(sys_pacemaker_daemon::log_variables("pacemaker-fenced", &sys_pacemaker_daemon::option));
