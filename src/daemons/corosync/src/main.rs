@@ -42,6 +42,7 @@ use tokio::runtime::Runtime;
 fn main() -> ExitCode {
     // Peers notice a node that is gone. They would not notice a daemon that continues with a half-done change.
     sys_os::abort_on_panic(c"corosync");
+    sys_os::raise_malloc_retention();
     let code = match Arguments::try_parse_from(std::env::args_os().skip(1)) {
         Ok(arguments) if arguments.version => {
             sys_os::print(arguments::version());

@@ -22,7 +22,8 @@ pub use names::{Family, InterfaceAddress, group_id, interface_addresses, local_a
 pub use names::{is_listed_in_group, node_name, resolve, user_id, user_ids, user_name};
 pub use print::{print, print_error, prompt_secret};
 pub use process::{
-    become_user, cpu_time, descriptor_limit, detach, effective_user, limit_malloc_retention, process_name, thread_time,
+    become_user, cpu_time, descriptor_limit, detach, effective_user, limit_malloc_retention, process_name,
+    raise_malloc_retention, thread_time,
 };
 pub use process::{process_users, random, trim_heap, uuid, variable, write_pid_to};
 pub use ready::notify_ready;

@@ -86,6 +86,19 @@ pub fn limit_malloc_retention() {
     }
 }
 
+/// Makes the C library keep some freed memory. This suits processes that allocate and free large messages all the time: new
+/// pages cost more than the copy into them. Call it before there are threads.
+pub fn raise_malloc_retention() {
+    // SAFETY: mallopt(3) sets numbers of the allocator, which no other thread uses yet
+    #[cfg(target_env = "gnu")]
+    unsafe {
+        libc::mallopt(libc::M_MMAP_THRESHOLD, RETAINED / 2);
+        libc::mallopt(libc::M_TRIM_THRESHOLD, RETAINED);
+    }
+}
+
+/// Free memory at the heap's end that [`raise_malloc_retention`] allows, in bytes.
+const RETAINED: i32 = 8 << 20;
 /// Minimum size of the blocks that [`limit_malloc_retention`] is about, in bytes.
 const LARGE: i32 = 128 << 10;
 
