@@ -40,7 +40,7 @@ pub fn shared_library(soname: &str, nodes: &[&str]) {
 pub fn needs_soname(soname: &str) {
     let empty = PathBuf::from(std::env::var_os("OUT_DIR").expect("cargo sets OUT_DIR")).join(soname);
     let mut linker = Command::new(std::env::var_os("RUSTC_LINKER").unwrap_or_else(|| "cc".into()));
-    // they may name another processor
+    // the flags for linking may select the target, as in a build for arm64
     let flags = std::env::var("CARGO_ENCODED_RUSTFLAGS").unwrap_or_default();
     linker.args(flags.split('\x1f').filter_map(|flag| flag.strip_prefix("-Clink-arg=")));
     linker.args(["-shared", "-nostdlib", &format!("-Wl,-soname,{soname}"), "-xc", "/dev/null", "-o"]).arg(&empty);
