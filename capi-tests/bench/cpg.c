@@ -79,6 +79,21 @@ static void throughput(cpg_handle_t handle, size_t size, double seconds)
 	fflush(stdout);
 }
 
+/* Copies messages into a buffer of the size of a ring buffer. No implementation can be faster than its copies. */
+static void copies(size_t size, double seconds)
+{
+	static char ring[1 << 20];
+	void *(*volatile copy)(void *, const void *, size_t) = memcpy;
+	double start = now();
+	uint64_t count = 0;
+
+	do
+		for (size_t at = 0; at + size <= sizeof ring; at += size, count++)
+			copy(ring + at, message, size);
+	while (now() - start < seconds);
+	printf("memcpy:_copies_per_second %zu %.0f\n", size, count / (now() - start));
+}
+
 static void latency(cpg_handle_t handle, size_t size, double seconds)
 {
 	double start = now();
@@ -99,10 +114,14 @@ int main(int argc, char **argv)
 	struct cpg_name group = { 5, "bench" };
 	cpg_handle_t handle;
 
+	/* untouched pages would all be the same one */
+	memset(message, 'm', sizeof message);
 	check("cpg_initialize", cpg_initialize(&handle, &callbacks));
 	check("cpg_join", cpg_join(handle, &group));
 	for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++)
 		throughput(handle, sizes[i], seconds);
+	for (size_t size = 8000; size <= 200000; size *= 5)
+		copies(size, seconds / 10);
 	latency(handle, 64, seconds);
 	latency(handle, 8000, seconds);
 	check("cpg_finalize", cpg_finalize(handle));

@@ -18,7 +18,7 @@
 
 #define RESOURCES 8
 #define SAMPLES 2000
-#define MONITORED 500
+#define MONITORED 100
 
 static long event_count, failed;
 static bool sampling;

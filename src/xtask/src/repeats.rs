@@ -38,7 +38,7 @@ const BUSY_PROCESSES: usize = 4;
 const BUSY: &str = "60";
 
 /// The folder in which each running dummy resource has a file.
-const STATES: &str = "/run/resource-agents";
+const STATES: &str = "/run";
 
 /// What is repeated, and on how many clusters.
 #[derive(Args)]
@@ -79,6 +79,8 @@ pub(crate) struct Plan {
 pub(crate) struct Round {
     /// Time until the address answered, or until one node of a split had fenced the other.
     pub(crate) time: Duration,
+    /// The part of that time for which corosync waits for a silent node.
+    pub(crate) timeouts: Duration,
     /// Time until all dummy resources of the lost node ran again, if it had any.
     pub(crate) recovery: Option<Duration>,
     /// Resident memory of pacemaker's daemons, on the node where they have most.
@@ -131,15 +133,9 @@ pub(crate) fn repeats(choice: &Choice) -> Result<()> {
 
 impl Plan {
     /// Returns the plan for failovers with the usual timers, and only the address.
-    pub(crate) fn usual(members: Members, rounds: u32) -> Plan {
+    pub(crate) fn failovers(members: Members, rounds: u32) -> Plan {
         let token = NetworkSettings::KNET.token;
         Plan { only: Fault::Failover, members, rounds, token, token_coefficient: None, resources: 0 }
-    }
-
-    /// Returns the time for which corosync waits for a silent node: `token`, and then `consensus`, which is 1.2 times as long.
-    pub(crate) fn timeouts(&self) -> Duration {
-        let further = self.members.len().saturating_sub(2) as u64 * u64::from(self.token_coefficient.unwrap_or(650));
-        Duration::from_millis(u64::from(self.token) + further).mul_f64(2.2)
     }
 
     /// Starts cluster `number`, and waits until all its resources run.
@@ -165,7 +161,7 @@ impl Plan {
     pub(crate) fn repeat(&self, number: u32, count: u32, stage: &Stage) -> Result<Vec<Round>> {
         let mut cluster = self.start_cluster(number, stage)?;
         let all: Vec<usize> = (0..cluster.size()).collect();
-        let mut rounds = Vec::new();
+        let (timeouts, mut rounds) = (corosync_timeouts(&cluster)?, Vec::new());
         for round in 1..=count {
             let times = match self.only {
                 Fault::Split | Fault::RandomSplit => {
@@ -181,7 +177,7 @@ impl Plan {
                     let memory_kib = pacemaker_memory_kib(&cluster)?;
                     let others = recovery.map(|time| format!(", all resources {time:.2?}")).unwrap_or_default();
                     println!("{place}: {time:.2?}{others}, pacemaker's daemons use up to {memory_kib} KiB");
-                    rounds.push(Round { time, recovery, memory_kib });
+                    rounds.push(Round { time, timeouts, recovery, memory_kib });
                 }
                 None if self.only == Fault::RandomSplit => println!("{place}: both nodes were fenced"),
                 None => return Err(format!("{place}: both nodes were fenced")),
@@ -211,6 +207,13 @@ pub(crate) fn configure_fencing_and_address(cluster: &Cluster, delay: &str) -> R
     cluster.wait_until(TIMEOUT, "the address on a node", |cluster| cluster.holders(ADDRESS).len() == 1)
 }
 
+/// Returns the sum of `token` and `consensus`, as corosync has derived them from its configuration.
+fn corosync_timeouts(cluster: &Cluster) -> Result<Duration> {
+    let keys = ["corosync-cmapctl", "-g", "runtime.config.totem.token", "runtime.config.totem.consensus"];
+    let lines = cluster.run_checked(0, 30, &keys)?;
+    Ok(Duration::from_millis(lines.split_whitespace().filter_map(|word| word.parse::<u64>().ok()).sum()))
+}
+
 /// Adds dummy resources with a monitor, and waits until they run.
 fn add_resources(cluster: &Cluster, count: usize) -> Result<()> {
     let add = "{ echo '<resources>'; for i in $(seq $0); do
@@ -233,10 +236,13 @@ fn running_on(cluster: &Cluster, host: usize) -> BTreeMap<OsString, SystemTime> 
 /// Waits until the cluster has settled, and exactly `count` dummy resources run.
 fn await_resources(cluster: &Cluster, count: usize) -> Result<()> {
     let hosts = || (0..cluster.size()).filter(|host| cluster.has_power(*host));
-    let do_all_run = |cluster: &Cluster| hosts().map(|host| running_on(cluster, host).len()).sum::<usize>() == count;
+    let are_all_running =
+        |cluster: &Cluster| hosts().map(|host| running_on(cluster, host).len()).sum::<usize>() == count;
     cluster.wait_until(START_TIMEOUT, "all resources running", |cluster| {
         count == 0
-            || (do_all_run(cluster) && hosts().take(1).all(|host| is_settled(cluster, host)) && do_all_run(cluster))
+            || (are_all_running(cluster)
+                && hosts().take(1).all(|host| is_settled(cluster, host))
+                && are_all_running(cluster))
     })
 }
 

@@ -425,7 +425,7 @@ fn check_replacements(cluster: &mut Cluster) -> Result<(), String> {
 }
 
 /// Returns the host that is the DC according to `crm_mon` on the first host. Fails if there is none.
-fn find_dc(cluster: &Cluster) -> Result<usize, String> {
+pub fn find_dc(cluster: &Cluster) -> Result<usize, String> {
     let output = cluster.run_checked(0, SHORT_TIMEOUT, &["crm_mon", "-1"])?;
     let name = output.split("Current DC: ").nth(1).and_then(|rest| rest.split_whitespace().next());
     let found = members(cluster).into_iter().find(|host| name == Some(host_name(*host).as_str()));

@@ -24,7 +24,7 @@ pub(super) fn measure(seconds: u32, built: &Path) -> Result<Table> {
                 cluster.spawn(host, &program, &["member"]);
             }
             let output = cluster.run(0, &program, &[&seconds.to_string()]);
-            table.add(side, Figure::parse_all(&output).into_iter().map(|figure| figure.within(name)));
+            table.add(side, Figure::parse_all(&output).into_iter().map(|figure| figure.prefixed(name)));
         }
     }
     Ok(table)

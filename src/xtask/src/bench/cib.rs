@@ -3,6 +3,7 @@
 
 use super::table::{Figure, Side, Table};
 use crate::{Result, layout, stage::Stage};
+use std::path::Path;
 use testkit::{
     cluster::{Build, Cluster, conf::NetworkSettings, trials::CIB_MANAGER_PATH},
     lan,
@@ -25,12 +26,13 @@ pub(super) fn measure(seconds: u32, stage: &Stage) -> Result<Table> {
     if let Some(reason) = lan::skip_reason() {
         return Err(format!("no cluster of several hosts: {reason}"));
     }
-    Table::in_turns("resource", |side| measure_one(side, seconds, stage))
+    let program = super::compile_program("cib")?;
+    Table::in_turns("resource", |side| measure_one(side, &program, seconds, stage))
 }
 
 /// Starts a cluster of CIB managers, and runs the client with Debian's libcib and with that of the manager's side.
-fn measure_one(side: Side, seconds: u32, stage: &Stage) -> Result<Vec<Figure>> {
-    let (program, folder) = (super::compile_program("cib")?, layout::target()?.join("bench/clusters"));
+fn measure_one(side: Side, program: &Path, seconds: u32, stage: &Stage) -> Result<Vec<Figure>> {
+    let folder = layout::target()?.join("bench/clusters");
     let mut cluster = Cluster::start(&vec![Build::debian(); HOSTS], NetworkSettings::KNET, "", &folder)?;
     let members: Vec<usize> = (0..HOSTS).collect();
     for host in &members {
@@ -60,7 +62,7 @@ fn measure_one(side: Side, seconds: u32, stage: &Stage) -> Result<Vec<Figure>> {
         figures.push(super::parse_resident_memory(count.into(), &memory)?);
         let libraries = format!("LD_LIBRARY_PATH={}", stage.libdir.display());
         let own = if side == Side::Systole { run(&["env", &libraries])? } else { debians };
-        figures.extend(Figure::parse_all(&own).into_iter().map(|figure| figure.within("own libcib")));
+        figures.extend(Figure::parse_all(&own).into_iter().map(|figure| figure.prefixed("own libcib")));
     }
     Ok(figures)
 }

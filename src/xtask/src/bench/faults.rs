@@ -33,7 +33,7 @@ fn figures(ailment: Ailment, Course { meter, rings }: &Course) -> [Figure; 4] {
         ("s of stale quorum", seconds(meter.worst(HostMeter::stale_quorum))),
         ("new rings", *rings as f64),
     ];
-    figures.map(|(name, value)| Figure::without_size(name, value).within(ailment.name()))
+    figures.map(|(name, value)| Figure::without_size(name, value).prefixed(ailment.name()))
 }
 
 /// Runs each fault on a ring of each side. With the figure `mixed`, Systole's side has five rings, each with one node of the
@@ -65,7 +65,7 @@ pub(super) fn measure(figure: &str, stage: &Stage) -> Result<Table> {
     pool::run(runs, RINGS_PER_PROCESSOR * pool::processors(), run, |result| results.push(result));
     for result in results {
         let (side, figures) = result?;
-        table.add(side, figures.map(|own| if figure.is_empty() { own } else { own.within(figure) }));
+        table.add(side, figures.map(|own| if figure.is_empty() { own } else { own.prefixed(figure) }));
     }
     Ok(table)
 }

@@ -2,7 +2,7 @@
 
 use super::table::{Figure, MEDIAN, Side, Table};
 use crate::{Result, packages, repeats::Plan, stage::Stage};
-use testkit::cluster::{DEBIAN, Members, SYSTOLE};
+use testkit::cluster::{DEBIAN, Members, SYSTOLE, trials::find_dc};
 
 /// Numbers of resources.
 const SIZES: [usize; 2] = [50, 500];
@@ -16,10 +16,9 @@ pub(super) fn measure(stage: &Stage) -> Result<Table> {
     let mut table = Table::new("one run", "resource", MEDIAN);
     for side in Side::BOTH {
         let costs = |resources: usize| -> Result<Vec<Figure>> {
-            let plan = Plan { resources, ..Plan::usual(Members(vec![side.choose(DEBIAN, SYSTOLE); 3]), 0) };
+            let plan = Plan { resources, ..Plan::failovers(Members(vec![side.choose(DEBIAN, SYSTOLE); 3]), 0) };
             let cluster = plan.start_cluster(0, stage)?;
-            let dc = cluster.run_checked(0, 30, &["crmadmin", "--dc_lookup", "--quiet"])?;
-            let dc = (0..cluster.size()).find(|host| testkit::lan::host_name(*host) == dc.trim()).ok_or("no DC")?;
+            let dc = find_dc(&cluster)?;
             Ok(Figure::parse_all(&cluster.run_checked(dc, 60, &["sh", "-c", COSTS, &meter, &resources.to_string()])?))
         };
         let (few, many) = (costs(SIZES[0])?, costs(SIZES[1])?);

@@ -45,6 +45,10 @@ pub(super) fn measure(seconds: u32, figure: &str, stage: &Stage) -> Result<Table
     if let Some(reason) = lan::missing_bridges() {
         return Err(format!("no rings of several hosts: {reason}"));
     }
+    let kinds: Vec<&Kind> = KINDS.iter().filter(|(name, _)| name.contains(figure)).collect();
+    if kinds.is_empty() && figure != "large" {
+        return Err(format!("ring has no figure `{figure}`: use start, death, plain, encrypted or large"));
+    }
     let programs = Programs { ring: super::compile_program("ring")?, watch: super::compile_program("watch")? };
     let bench = Bench { programs, stage, seconds };
     Table::in_turns("byte", |side| {
@@ -57,8 +61,7 @@ pub(super) fn measure(seconds: u32, figure: &str, stage: &Stage) -> Result<Table
                 Ok(Vec::new())
             };
         }
-        let kinds = KINDS.iter().filter(|(name, _)| name.contains(figure));
-        Ok(kinds.map(|(_, measure)| measure(&bench, member)).collect::<Result<Vec<_>>>()?.concat())
+        Ok(kinds.iter().map(|(_, measure)| measure(&bench, member)).collect::<Result<Vec<_>>>()?.concat())
     })
 }
 
@@ -103,15 +106,15 @@ impl Bench<'_> {
     /// Measures the messages in a ring of this member, and in one where it is between two nodes of the reference.
     fn measure_messages(&self, member: Member, settings: NetworkSettings) -> Result<Vec<Figure>> {
         let (seconds, timeout) = (f64::from(self.seconds) / 4.0, self.seconds.div_ceil(4) * TIMEOUT);
-        let mut figures = Vec::new();
-        for (kind, members) in [("", [member; 3]), ("mixed, ", [DEBIAN, member, DEBIAN])] {
+        let measure = |members: [Member; 3]| -> Result<Vec<Figure>> {
             let seen = self.on_ring(&members, settings, |ring| ring.measure_throughput(seconds, timeout))?;
-            for at in 0..seen.first().map_or(0, Vec::len) {
-                let of_all: Vec<&Phase> = seen.iter().filter_map(|host| host.get(at)).collect();
-                let kind = format!("{kind}{}", if settings.crypto { "encrypted, " } else { "" });
-                figures.extend(phase_figures(&kind, &of_all));
-            }
-        }
+            let phase = |at| seen.iter().filter_map(|host| host.get(at)).collect::<Vec<_>>();
+            let kind = if settings.crypto { "encrypted, " } else { "" };
+            Ok((0..seen.first().map_or(0, Vec::len)).flat_map(|at| phase_figures(kind, &phase(at))).collect())
+        };
+        let mut figures = measure([member; 3])?;
+        let mixed = if member == DEBIAN { figures.clone() } else { measure([DEBIAN, member, DEBIAN])? };
+        figures.extend(mixed.into_iter().map(|figure| Figure { name: format!("mixed, {}", figure.name), ..figure }));
         Ok(figures)
     }
 }

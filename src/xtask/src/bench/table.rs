@@ -31,7 +31,7 @@ impl Figure {
     }
 
     /// Returns the figure with a text before its name.
-    pub(super) fn within(self, place: &str) -> Figure {
+    pub(super) fn prefixed(self, place: &str) -> Figure {
         Figure { name: format!("{place}: {}", self.name), ..self }
     }
 }

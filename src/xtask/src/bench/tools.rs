@@ -59,6 +59,8 @@ struct Comparison<'a> {
     stage: &'a Stage,
     /// The program that runs a tool and prints its costs.
     meter: PathBuf,
+    /// The program that makes sbd's calls.
+    sbd: PathBuf,
     table: Table,
 }
 
@@ -87,7 +89,7 @@ impl Comparison<'_> {
                     Cost::Elapsed => ("ms until it returns", Some(begin.elapsed().as_secs_f64() * 1e3)),
                 };
                 let value = value.ok_or_else(|| format!("{line}: no figure in `{printed}`"))?;
-                self.table.add(side, [Figure::without_size(format!("`{line}`, {unit}"), value).within(place)]);
+                self.table.add(side, [Figure::without_size(format!("`{line}`, {unit}"), value).prefixed(place)]);
             }
         }
         Ok(())
@@ -113,10 +115,10 @@ impl Comparison<'_> {
         let place = format!("file, {} resources", cluster.resources);
         self.add(&place, &ON_FILE, Cost::Processor, calls, start)?;
         for side in Side::BOTH {
-            let mut sbd = Command::new(compile_program("sbd")?);
+            let mut sbd = Command::new(&self.sbd);
             sbd.arg(file).arg(FEW.to_string()).envs(side.choose(None, Some(("LD_LIBRARY_PATH", &self.stage.libdir))));
             let figures = Figure::parse_all(&run::output(&mut sbd)?);
-            self.table.add(side, figures.into_iter().map(|figure| figure.within(&place)));
+            self.table.add(side, figures.into_iter().map(|figure| figure.prefixed(&place)));
         }
         self.add(&place, &ON_FILE[..1], Cost::Memory, FEW, start)
     }
@@ -134,14 +136,14 @@ impl Comparison<'_> {
         self.add(&place, &ON_MANAGER, Cost::Processor, FEW, |program| host.command(program))?;
         self.add(&place, &["cluster-status check"], Cost::Elapsed, 1, |program| host.command(program))?;
         let served = run::output(host.command("sh").args(["-c", SERVE]).arg(self.stage.program(VIEWER)))?;
-        self.table.add(Side::Systole, Figure::parse_all(&served).into_iter().map(|figure| figure.within(&place)));
+        self.table.add(Side::Systole, Figure::parse_all(&served).into_iter().map(|figure| figure.prefixed(&place)));
         Ok(())
     }
 }
 
 pub(super) fn measure(stage: &Stage) -> Result<Table> {
     let table = Table::new(format!("medians of {MANY} short or {FEW} long calls"), "", MEDIAN);
-    let mut comparison = Comparison { stage, meter: compile_program("cost")?, table };
+    let mut comparison = Comparison { stage, meter: compile_program("cost")?, sbd: compile_program("sbd")?, table };
     let file = layout::target()?.join("bench-tools.xml");
     comparison.on_node()?;
     comparison.on_file(&file, SMALL, MANY)?;

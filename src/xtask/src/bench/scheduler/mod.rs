@@ -84,5 +84,5 @@ fn measure_one(meter: &Path, program: &[PathBuf], input: &Path, name: &str, reso
     let mut command = Command::new(meter);
     command.arg(resources.to_string()).args(program).args(["--run", "--quiet", "--xml-file"]).arg(input);
     command.arg("--save-graph").arg(input.with_file_name("graph.xml"));
-    Ok(Figure::parse_all(&run::output(&mut command)?).into_iter().map(|figure| figure.within(name)).collect())
+    Ok(Figure::parse_all(&run::output(&mut command)?).into_iter().map(|figure| figure.prefixed(name)).collect())
 }
