@@ -10,6 +10,7 @@ use testkit::{
     host::Outcome,
     library,
     pacemaker::{self, Running},
+    waiting::wait_until,
 };
 
 /// A C library that makes the clock fail once a file exists. Rust's standard library then panics in any thread that reads the
@@ -46,6 +47,9 @@ fn a_panic_ends_each_daemon_by_sigabrt() {
         let command = [&["LD_PRELOAD=/run/clock.so", "PCMK_logfile=none", &program], arguments].concat();
         let mut daemon = Running::start(&host, "env", &command);
         daemon.await_socket(&host, socket);
+        // Without a handler, SIGTERM would end a daemon that is just reporting its panic.
+        let catches = format!("grep -q '^SigCgt:.*[4-7c-f]...$' /proc/$(pidof {package})/status");
+        wait_until("a handler of SIGTERM", || pacemaker::shell(&host, &catches).success());
         host.write("/run/clock-fails", "").expect("a file of the host");
         // The daemon reads the time whenever it wakes up. One of its timers may have done that before the signal.
         let _ignored = pacemaker::shell(&host, &format!("kill $(pidof {package})"));

@@ -64,8 +64,8 @@ impl View {
         match event {
             Event::Joining(me) => self.me = Some(*me),
             Event::Lost => {
-                let View { rings, delivered, accepted, marks, .. } = *self;
-                *self = View { rings, delivered, accepted, marks, ..View::default() };
+                let View { rings, accepted, marks, delivered, .. } = *self;
+                *self = View { rings, accepted, marks, delivered, ..View::default() };
             }
             Event::About(..) => self.pending = true,
             Event::Accepted(number) => (self.accepted, self.pending) = (*number, false),
