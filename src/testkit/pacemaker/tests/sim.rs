@@ -26,32 +26,33 @@ const FAILED_MOMENTS: &str = include_str!("failed-moments.txt");
 const BUG_SEEDS: u64 = 40;
 
 /// Seeds that violated a guarantee in the past on the real corosync, with the cause.
-const FIXED_ON_REAL: [u64; 25] = [
-    93379, // a node that had started again and joined another partition stopped when it heard of its fencing
-    82511, // a new DC asked for ever for a CIB that its own CIB manager refused as older
-    70090, // a member from another partition replaced a value of an attribute daemon's backup with an older one
-    55451, // a fencer waited for the answer of another one that had been replaced without a change of the group
-    50780, // a restarted attribute daemon took a value from the CIB that was from before the node's start
-    33004, // a node that was alone lost its attributes because the CIB manager and the attribute daemon died together
-    21547, // a request to stop arrived after the node had started again, and stopped its next controller
-    15334, // the history from a node's join replaced a newer failure, so the resource was not recovered
-    15256, // a node lost its attributes because its daemon crashed right after a merge
-    56,    // a DC counted an old failure again that came with the CIB of another partition
-    74459, // the DC stopped a node because the CIB still had the request of its former controller
-    55533, // a restarted controller did not wait for one that crashed before corosync had reported its members
-    6226,  // the DC waited for an order that a node had ignored during an election
-    20059, // a node that was back before the result of its fencing did not join
-    22435, // the judge blamed a request for fencing that was older than the node's stop
-    20488, // a node whose controller died before it had joined counted as stopped
-    12365, // a node that was lost before it had answered the offer to join counted as stopped
-    15899, // a DC that had missed a node's request to stop ordered starts there for ever
-    16664, // the same
-    6875,  // the DC waited for results of a controller that had been replaced without a change of the group
-    25,    // a DC waited for the CIB of a node from an earlier join
-    296,   // a node that returned during an election never got the vote
-    396,   // a restarted controller had a node fenced whose controller had crashed just before
-    1928,  // the correction of a restarted attribute daemon's value replaced a newer one
-    994,   // the DCs of two partitions both counted a failure when these merged
+const FIXED_ON_REAL: [u64; 26] = [
+    326_363, // a late request to stop was applied to the successor of a controller that had crashed
+    93379,   // a node that had started again and joined another partition stopped when it heard of its fencing
+    82511,   // a new DC asked for ever for a CIB that its own CIB manager refused as older
+    70090,   // a member from another partition replaced a value of an attribute daemon's backup with an older one
+    55451,   // a fencer waited for the answer of another one that had been replaced without a change of the group
+    50780,   // a restarted attribute daemon took a value from the CIB that was from before the node's start
+    33004,   // a node that was alone lost its attributes because the CIB manager and the attribute daemon died together
+    21547,   // a request to stop arrived after the node had started again, and stopped its next controller
+    15334,   // the history from a node's join replaced a newer failure, so the resource was not recovered
+    15256,   // a node lost its attributes because its daemon crashed right after a merge
+    56,      // a DC counted an old failure again that came with the CIB of another partition
+    74459,   // the DC stopped a node because the CIB still had the request of its former controller
+    55533,   // a restarted controller did not wait for one that crashed before corosync had reported its members
+    6226,    // the DC waited for an order that a node had ignored during an election
+    20059,   // a node that was back before the result of its fencing did not join
+    22435,   // the judge blamed a request for fencing that was older than the node's stop
+    20488,   // a node whose controller died before it had joined counted as stopped
+    12365,   // a node that was lost before it had answered the offer to join counted as stopped
+    15899,   // a DC that had missed a node's request to stop ordered starts there for ever
+    16664,   // the same
+    6875,    // the DC waited for results of a controller that had been replaced without a change of the group
+    25,      // a DC waited for the CIB of a node from an earlier join
+    296,     // a node that returned during an election never got the vote
+    396,     // a restarted controller had a node fenced whose controller had crashed just before
+    1928,    // the correction of a restarted attribute daemon's value replaced a newer one
+    994,     // the DCs of two partitions both counted a failure when these merged
 ];
 
 /// The same on the model.

@@ -22,13 +22,14 @@ const RETURN_TIME: Duration = Duration::from_secs(3);
 pub(crate) const READY_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Records that a controller is in the group. Returns whether it or its name is new. If it returned after a crash, fails
-/// its node's running actions.
+/// its node's running actions, and withdraws the request to stop of its predecessor.
 pub(crate) fn add_controller(host: &Host, context: &mut Context) -> bool {
     let has_this_name = context.peers.get(host.node).is_some_and(|peer| peer.name().as_str() == host.name.as_str());
     let peer = context.peers.learn(host);
     if peer.health() == Health::Stalled {
         return false;
     }
+    let was_leaving = peer.is_leaving();
     if !peer.mark_online(context.now.epoch) {
         return !has_this_name;
     }
@@ -38,6 +39,9 @@ pub(crate) fn add_controller(host: &Host, context: &mut Context) -> bool {
         context.stop_timer(Timer::Return(host.node));
         // what it ran has no result
         context.decide(Decision::FailActions { node: host.node.to_string(), reason: "its controller was restarted" });
+        if was_leaving && context.leads {
+            withdraw_stop_request(&host.name, context);
+        }
     }
     true
 }

@@ -196,13 +196,20 @@ fn a_request_to_stop_only_counts_for_the_controller_that_made_it() {
 
 #[test]
 fn the_dc_withdraws_the_request_of_a_controller_that_dies_while_it_stops() {
-    let mut cluster = Cluster::of(&ALL);
-    cluster.with(3, Controller::handle_stop);
-    cluster.run_until_idle();
-    assert!(cluster.attributes["shutdown"].is_some());
-    cluster.report_controllers(&[1, 2]);
-    cluster.pass_seconds(3);
-    assert_eq!(cluster.attributes["shutdown"], None);
+    for is_replaced in [false, true] {
+        let mut cluster = Cluster::of(&ALL);
+        cluster.with(3, Controller::handle_stop);
+        cluster.run_until_idle();
+        assert!(cluster.attributes["shutdown"].is_some());
+        cluster.report_controllers(&[1, 2]);
+        if is_replaced {
+            // the successor's own withdrawal may have come before the DC has set the attribute
+            cluster.start_unready(3, true);
+            cluster.report_controllers(&ALL);
+        }
+        cluster.pass_seconds(3);
+        assert_eq!(cluster.attributes["shutdown"], None);
+    }
 }
 
 #[test]
