@@ -6,7 +6,6 @@
 #![forbid(unsafe_code)]
 
 mod crypto;
-mod messages;
 mod reload;
 mod service;
 mod shutdown;

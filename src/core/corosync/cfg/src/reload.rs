@@ -1,7 +1,7 @@
 //! Reloads corosync.conf on all members, at the same point in the order of messages.
 
 use crate::LOG;
-use crate::messages::{multicast, reply};
+use crate::service::multicast;
 use crate::wire::{ReloadMessage, exec, response};
 use core_service::{Host, Request, log};
 use core_types::{ConnId, CsError, NodeId};
@@ -75,6 +75,6 @@ impl Reloads {
         if *pending == 0 {
             self.pending.remove(&conn);
         }
-        reply(host, conn, response::RELOAD, result);
+        host.respond_result(conn, response::RELOAD, result);
     }
 }

@@ -1,12 +1,11 @@
 //! The service's state, and the dispatch of requests and messages to their handlers.
 
 use crate::crypto::{KeyRotation, PHASE_ACTIVATE, PHASE_CLEANUP, Step, TIMEOUT};
-use crate::messages::{multicast, reply};
 use crate::reload::Reloads;
 use crate::shutdown::{Shutdown, TIMER_SHUTDOWN};
 use crate::wire::{self, KillMessage, KillRequest, request, response};
 use crate::{LOG, status};
-use core_service::{Configuration, FlowControl, Host, Request, Service, log};
+use core_service::{Configuration, FlowControl, Guarantee, Host, Request, Service, log, read_request};
 use core_types::mar::{MarName, RequestHeader};
 use core_types::{ConnId, CsError, NodeId, ServiceId};
 use std::mem::size_of;
@@ -99,7 +98,7 @@ impl Cfg {
             request::RING_REENABLE => return Err(CsError::NotSupported),
             request::KILL_NODE => {
                 multicast_kill(host, read_request(message)?)?;
-                reply(host, conn, response::KILL_NODE, Ok(()));
+                host.respond_result(conn, response::KILL_NODE, Ok(()));
             }
             request::TRY_SHUTDOWN => {
                 let flags = read_number_argument(message)?;
@@ -113,7 +112,7 @@ impl Cfg {
                 if decided {
                     self.send_shutdown(host);
                 }
-                reply(host, conn, response::REPLY_TO_SHUTDOWN, Ok(()));
+                host.respond_result(conn, response::REPLY_TO_SHUTDOWN, Ok(()));
             }
             request::NODE_ADDRESSES => status::send_node_addresses(host, conn, NodeId(read_number_argument(message)?)),
             request::LOCAL_GET => {
@@ -124,16 +123,16 @@ impl Cfg {
             request::REOPEN_LOGS => {
                 log!(host, LOG, Debug, "Reopening logging files");
                 let reopened = host.reopen_logs();
-                reply(host, conn, response::REOPEN_LOGS, reopened);
+                host.respond_result(conn, response::REOPEN_LOGS, reopened);
             }
             request::NODE_STATUS => status::send_node_status(host, conn, &read_request(message)?),
             request::TRACK_START => {
                 self.shutdown.add_tracker(host, conn);
-                reply(host, conn, response::TRACK_START, Ok(()));
+                host.respond_result(conn, response::TRACK_START, Ok(()));
             }
             request::TRACK_STOP => {
                 self.stop_tracking(host, conn);
-                reply(host, conn, response::TRACK_STOP, Ok(()));
+                host.respond_result(conn, response::TRACK_STOP, Ok(()));
             }
             _ => return Err(CsError::InvalidParam),
         }
@@ -183,7 +182,7 @@ impl Service for Cfg {
     fn request(&mut self, host: &mut dyn Host, conn: ConnId, id: u32, message: &[u8]) {
         let id = id as i32;
         if let Err(error) = self.handle_request(host, conn, id, message) {
-            reply(host, conn, response_id_for(id), Err(error));
+            host.respond_result(conn, response_id_for(id), Err(error));
         }
     }
 
@@ -267,9 +266,9 @@ fn response_id_for(id: i32) -> i32 {
     }
 }
 
-/// Reads a `T` from the start of a message. Returns `CS_ERR_INVALID_PARAM` if the message is too short.
-fn read_request<T: FromBytes>(message: &[u8]) -> Result<T, CsError> {
-    T::read_from_prefix(message).map(|(value, _)| value).map_err(|_| CsError::InvalidParam)
+/// Multicasts a message with the guarantee "safe". Fails if totem has no room for it.
+pub(crate) fn multicast(host: &mut dyn Host, id: u16, body: &[u8]) -> Result<(), CsError> {
+    host.multicast(id, Guarantee::Safe, &[body])
 }
 
 /// Returns the number after a request's header, or `CS_ERR_INVALID_PARAM` if the request is too short.

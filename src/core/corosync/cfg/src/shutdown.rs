@@ -1,7 +1,6 @@
 //! Handles requests to shut this node down, which other clients (trackers) can refuse.
 
 use crate::LOG;
-use crate::messages::reply;
 use crate::wire::{NumberReply, response, shutdown};
 use core_service::{Host, log};
 use core_types::{ConnId, CsError, MILLIS};
@@ -34,11 +33,11 @@ impl Shutdown {
     /// its reply after the decision, or `CS_ERR_EXIST` at once if there is another request.
     pub(crate) fn try_shutdown(&mut self, host: &mut dyn Host, conn: ConnId, flags: u32) -> bool {
         if flags == shutdown::IMMEDIATE {
-            reply(host, conn, response::TRY_SHUTDOWN, Ok(()));
+            host.respond_result(conn, response::TRY_SHUTDOWN, Ok(()));
             return true;
         }
         if self.requester.is_some() {
-            reply(host, conn, response::TRY_SHUTDOWN, Err(CsError::Exist));
+            host.respond_result(conn, response::TRY_SHUTDOWN, Err(CsError::Exist));
             return false;
         }
         self.requesters.insert(conn);
@@ -50,7 +49,7 @@ impl Shutdown {
         }
         if self.expected == 0 {
             // `requester` stays set, so that other requests are refused while the node shuts down
-            reply(host, conn, response::TRY_SHUTDOWN, Ok(()));
+            host.respond_result(conn, response::TRY_SHUTDOWN, Ok(()));
             return true;
         }
         let timeout = host.map().u32("cfg.shutdown_timeout").unwrap_or(TIMEOUT_DEFAULT);
@@ -127,7 +126,7 @@ impl Shutdown {
         host.disarm(TIMER_SHUTDOWN);
         self.requester = None;
         let agreed = self.yes >= self.expected || self.flags == shutdown::REGARDLESS;
-        reply(host, requester, response::TRY_SHUTDOWN, if agreed { Ok(()) } else { Err(CsError::Busy) });
+        host.respond_result(requester, response::TRY_SHUTDOWN, if agreed { Ok(()) } else { Err(CsError::Busy) });
         let (yes, no, flags) = (self.yes, self.no, self.flags);
         log!(host, LOG, Debug, "shutdown decision is: (yes count: {yes}, no count: {no}) flags={flags:x}");
         agreed

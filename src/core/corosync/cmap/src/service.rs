@@ -9,12 +9,12 @@ use crate::wire::{
     SetRequest, TrackRequest, bytes_before_nul, map, request, response, track,
 };
 use core_icmap::{Change, Value};
-use core_service::{FlowControl, Host, Peer, Service, SyncStep};
+use core_service::{FlowControl, Host, Peer, Service, SyncStep, read_request};
 use core_types::mar::{MarName, ResponseHeader};
 use core_types::{ConnId, CsError, NodeId, RingId, ServiceId};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use zerocopy::{FromBytes, FromZeros, Immutable, IntoBytes, KnownLayout};
+use zerocopy::{FromZeros, IntoBytes};
 
 /// The cmap service.
 #[derive(Debug, Default)]
@@ -28,20 +28,9 @@ pub struct Cmap {
 
 const REQUESTS: [FlowControl; 10] = [FlowControl::NotRequired; 10];
 
-/// Reads a request. Returns `CS_ERR_INVALID_PARAM` if the message is too short.
-fn read_request<T: FromBytes + KnownLayout + Immutable>(message: &[u8]) -> Result<T, CsError> {
-    T::read_from_prefix(message).map(|(request, _)| request).map_err(|_| CsError::InvalidParam)
-}
-
 /// Converts a name to a key. A name that is not UTF-8 never matches a key.
 fn key_of(name: &MarName) -> Cow<'_, str> {
     String::from_utf8_lossy(bytes_before_nul(name))
-}
-
-/// Sends a reply without a body.
-fn reply(host: &mut dyn Host, conn: ConnId, id: i32, result: Result<(), CsError>) {
-    let header = ResponseHeader::new(id, size_of::<ResponseHeader>(), CsError::code(result));
-    host.respond(conn, &[header.as_bytes()]);
 }
 
 /// Sends a reply with a handle, which is 0 after an error.
@@ -277,7 +266,7 @@ impl Service for Cmap {
                     _ => self.adjust(host, conn, message),
                 };
                 self.notify_pending(host);
-                reply(host, conn, id, result);
+                host.respond_result(conn, id, result);
             }
             request::ITER_INIT => {
                 let result = self.iter_init(conn, message);
@@ -287,7 +276,7 @@ impl Service for Cmap {
                 let connection = self.connection(conn);
                 let result =
                     read_request(message).and_then(|one: HandleRequest| connection.remove_iterator(one.handle));
-                reply(host, conn, id, result);
+                host.respond_result(conn, id, result);
             }
             request::TRACK_ADD => {
                 let result = self.track_add(host, conn, message);
@@ -299,7 +288,7 @@ impl Service for Cmap {
             }
             _ => {
                 let result = self.set_map(conn, message);
-                reply(host, conn, response::SET_MAP, result);
+                host.respond_result(conn, response::SET_MAP, result);
             }
         }
     }

@@ -18,19 +18,13 @@ fn parse_request<T: FromBytes + Immutable + KnownLayout>(message: &[u8]) -> Resu
     T::read_from_prefix(message).map_err(|_| CsError::InvalidParam)
 }
 
-/// Sends a reply that contains only a result.
-fn send_result(host: &mut dyn Host, conn: ConnId, id: i32, result: Result<(), CsError>) {
-    let header = ResponseHeader::new(id, size_of::<ResponseHeader>(), CsError::code(result));
-    host.respond(conn, &[header.as_bytes()]);
-}
-
 impl Cpg {
     /// Handles a request and sends the reply. A multicast request has no reply; an invalid one is only logged.
     pub(crate) fn handle_request(&mut self, host: &mut dyn Host, conn: ConnId, id: i32, message: &[u8]) {
         if let Err(error) = self.try_request(host, conn, id, message) {
             match id {
                 request::MCAST => log!(host, "CPG", Info, "invalid message of {} bytes dropped", message.len()),
-                _ => send_result(host, conn, 0, Err(error)),
+                _ => host.respond_result(conn, 0, Err(error)),
             }
         }
     }
@@ -41,12 +35,12 @@ impl Cpg {
             request::JOIN => {
                 let (join, _) = parse_request(message)?;
                 let result = self.handle_join(host, conn, &join);
-                send_result(host, conn, response::JOIN, result);
+                host.respond_result(conn, response::JOIN, result);
             }
             request::LEAVE => {
                 let (leave, _): (LeaveRequest, _) = parse_request(message)?;
                 let result = self.handle_leave(host, conn, &leave.group);
-                send_result(host, conn, response::LEAVE, result);
+                host.respond_result(conn, response::LEAVE, result);
             }
             request::MCAST => self.handle_mcast(host, conn, message)?,
             request::PARTIAL_MCAST => self.handle_partial_mcast(host, conn, message)?,
@@ -57,28 +51,28 @@ impl Cpg {
             request::ITERATION_FINALIZE => {
                 let (finalize, _): (IterationRequest, _) = parse_request(message)?;
                 let result = self.iterations.finish(conn, finalize.handle);
-                send_result(host, conn, response::ITERATION_FINALIZE, result);
+                host.respond_result(conn, response::ITERATION_FINALIZE, result);
             }
             request::FINALIZE => {
                 log!(host, "CPG", Debug, "cpg finalize for conn={}", conn.0);
                 self.client(conn)?.finalized = true;
-                send_result(host, conn, response::FINALIZE, Ok(()));
+                host.respond_result(conn, response::FINALIZE, Ok(()));
             }
             request::ZC_ALLOC => {
                 let (alloc, _): (ZcAllocRequest, _) = parse_request(message)?;
                 let process = self.client(conn)?.process;
                 let result = self.buffers.alloc(conn, process, &alloc.path, alloc.map_size);
-                send_result(host, conn, 0, result);
+                host.respond_result(conn, 0, result);
             }
             request::ZC_FREE => {
                 let (free, _): (ZcFreeRequest, _) = parse_request(message)?;
                 self.buffers.free(conn, free.server_address);
-                send_result(host, conn, 0, Ok(()));
+                host.respond_result(conn, 0, Ok(()));
             }
             request::ZC_EXECUTE => {
                 let (execute, _): (ZcExecuteRequest, _) = parse_request(message)?;
                 let result = self.send_zero_copy(host, conn, execute.server_address);
-                send_result(host, conn, response::MCAST, result);
+                host.respond_result(conn, response::MCAST, result);
             }
             _ => return Err(CsError::InvalidParam),
         }
@@ -184,7 +178,7 @@ impl Cpg {
         if let Err(error @ (CsError::Interrupt | CsError::NotExist)) = result {
             log_send_error(host, conn, client, error);
         }
-        send_result(host, conn, response::PARTIAL_SEND, result);
+        host.respond_result(conn, response::PARTIAL_SEND, result);
         Ok(())
     }
 

@@ -3,10 +3,8 @@
 use crate::view::{View, format_nodes};
 use crate::wire::{self, NodelistEvent, NumberReply, QuorumEvent, QuorumEventV1, model, request, response, track};
 use core_service::{FlowControl, Host, Peer, Service, log};
-use core_types::mar::ResponseHeader;
 use core_types::{ConnId, CsError, NodeId, RingId, ServiceId};
 use std::collections::BTreeMap;
-use std::mem::size_of;
 use zerocopy::{FromBytes, IntoBytes};
 
 const LOG: &str = "QUORUM";
@@ -56,14 +54,14 @@ impl Quorum {
             }
             request::TRACK_START => {
                 let result = self.track_start(host, conn, parse_number(message)?);
-                send_result(host, conn, response::TRACK_START, result);
+                host.respond_result(conn, response::TRACK_START, result);
             }
             request::TRACK_STOP => {
                 if let Some(client) = self.clients.get_mut(&conn) {
                     client.tracking = false;
                 }
                 // Like the reference, accept this without an earlier start.
-                send_result(host, conn, response::TRACK_STOP, Ok(()));
+                host.respond_result(conn, response::TRACK_STOP, Ok(()));
             }
             request::GET_TYPE => send_number(host, conn, response::GET_TYPE, Ok(()), has_provider),
             request::MODEL_GET_TYPE => {
@@ -162,7 +160,7 @@ impl Service for Quorum {
 
     fn request(&mut self, host: &mut dyn Host, conn: ConnId, id: u32, message: &[u8]) {
         if let Err(error) = self.handle_request(host, conn, id, message) {
-            send_result(host, conn, id as i32, Err(error));
+            host.respond_result(conn, id as i32, Err(error));
         }
     }
 
@@ -217,12 +215,6 @@ fn log_nodes(host: &mut dyn Host, what: &str, nodes: &[NodeId]) {
     for line in format_nodes(what, nodes) {
         log!(host, LOG, Notice, "{line}");
     }
-}
-
-/// Sends a reply that contains only a result.
-fn send_result(host: &mut dyn Host, conn: ConnId, id: i32, result: Result<(), CsError>) {
-    let header = ResponseHeader::new(id, size_of::<ResponseHeader>(), CsError::code(result));
-    host.respond(conn, &[header.as_bytes()]);
 }
 
 /// Sends a reply with a result and one number.

@@ -18,8 +18,9 @@ pub use transport::{Link, NodeStatus, Transport};
 pub use watchdog::Watchdog;
 
 use core_icmap::{Change, Map};
-use core_types::{ConnId, CsError, Level, Nanos, NodeId, RingId, ServiceId};
+use core_types::{ConnId, CsError, Level, Nanos, NodeId, RingId, ServiceId, mar::ResponseHeader};
 use std::fmt;
+use zerocopy::{FromBytes, IntoBytes};
 
 /// The credentials of a client process, from the kernel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -115,6 +116,10 @@ pub trait Host {
 
     /// Sends the reply to a client's request. The parts form one message, which starts with a `ResponseHeader`.
     fn respond(&mut self, conn: ConnId, parts: &[&[u8]]);
+    /// Sends a reply that has only an id and a result.
+    fn respond_result(&mut self, conn: ConnId, id: i32, result: Result<(), CsError>) {
+        self.respond(conn, &[ResponseHeader::new(id, size_of::<ResponseHeader>(), CsError::code(result)).as_bytes()]);
+    }
     /// Sends an event to a client, in order. Events for a slow client are queued. If its backlog exceeds the limit, it is
     /// disconnected.
     fn event(&mut self, conn: ConnId, parts: &[&[u8]]);
@@ -135,6 +140,14 @@ pub trait Host {
     fn request(&mut self, request: Request);
     /// Logs a line under a subsystem (`CPG`, `QUORUM`, `VOTEQ`, ...). Use [`log!`].
     fn log(&mut self, subsystem: &'static str, level: Level, line: fmt::Arguments<'_>);
+}
+
+/// Reads the structure at the start of a request.
+///
+/// # Errors
+/// `InvalidParam` if the message is too short.
+pub fn read_request<T: FromBytes>(message: &[u8]) -> Result<T, CsError> {
+    T::read_from_prefix(message).map(|(request, _)| request).map_err(|_| CsError::InvalidParam)
 }
 
 /// Logs through a host: `log!(host, "CPG", Notice, "left group {name}")`.

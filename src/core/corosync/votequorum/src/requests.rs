@@ -7,28 +7,22 @@ use crate::votes::{self, TieBreaker};
 use crate::wire::exec::{flags, param};
 use crate::wire::ipc::{InfoReply, NameRequest, SetVotesRequest, TrackRequest, info, request, response, track};
 use crate::wire::{QDEVICE_NODEID, encode_name};
-use core_service::{Host, log};
+use core_service::{Host, log, read_request};
 use core_types::mar::ResponseHeader;
 use core_types::{ConnId, CsError, NodeId};
-use zerocopy::{FromBytes, FromZeros, IntoBytes};
+use zerocopy::{FromZeros, IntoBytes};
 
 /// The length of a request with one number, in bytes. Senders may omit the padding.
 const NUMBER_END: usize = 20;
 
 /// Sends a reply that contains only a result.
 pub(crate) fn send_status(host: &mut dyn Host, conn: ConnId, result: Result<(), CsError>) {
-    let header = ResponseHeader::new(response::STATUS, size_of::<ResponseHeader>(), CsError::code(result));
-    host.respond(conn, &[header.as_bytes()]);
-}
-
-/// Returns a request's structure, or `InvalidParam` if the message is too short.
-fn parse_request<T: FromBytes>(message: &[u8]) -> Result<T, CsError> {
-    T::read_from_prefix(message).map(|(request, _)| request).map_err(|_| CsError::InvalidParam)
+    host.respond_result(conn, response::STATUS, result);
 }
 
 /// Returns the number after a request's header, or `InvalidParam` if the message is too short.
 fn parse_number(message: &[u8]) -> Result<u32, CsError> {
-    parse_request(message.get(NUMBER_END - 4..NUMBER_END).unwrap_or_default())
+    read_request(message.get(NUMBER_END - 4..NUMBER_END).unwrap_or_default())
 }
 
 impl Votequorum {
@@ -40,10 +34,10 @@ impl Votequorum {
                 Err(error) => Err(error),
             },
             request::SET_EXPECTED => parse_number(message).and_then(|votes| self.set_expected(host, votes)),
-            request::SET_VOTES => parse_request(message).and_then(|request| self.set_votes(host, request)),
-            request::TRACK_START => parse_request(message).and_then(|request| self.track_start(host, conn, request)),
+            request::SET_VOTES => read_request(message).and_then(|request| self.set_votes(host, request)),
+            request::TRACK_START => read_request(message).and_then(|request| self.track_start(host, conn, request)),
             request::TRACK_STOP => self.trackers.remove(&conn).map(drop).ok_or(CsError::NotExist),
-            request::QDEVICE_REGISTER => match parse_request::<NameRequest>(message) {
+            request::QDEVICE_REGISTER => match read_request::<NameRequest>(message) {
                 Ok(request) if self.has_qdevice() => self.qdevice_reregister(host, &request.name),
                 Ok(request) => match self.qdevice_register(host, conn, &request.name) {
                     None => return,
@@ -52,12 +46,12 @@ impl Votequorum {
                 Err(error) => Err(error),
             },
             request::QDEVICE_UNREGISTER => {
-                parse_request::<NameRequest>(message).and_then(|request| self.qdevice_unregister(host, &request.name))
+                read_request::<NameRequest>(message).and_then(|request| self.qdevice_unregister(host, &request.name))
             }
-            request::QDEVICE_UPDATE => parse_request(message).and_then(|request| self.qdevice_update(host, &request)),
-            request::QDEVICE_POLL => parse_request(message).and_then(|request| self.qdevice_poll(host, &request)),
+            request::QDEVICE_UPDATE => read_request(message).and_then(|request| self.qdevice_update(host, &request)),
+            request::QDEVICE_POLL => read_request(message).and_then(|request| self.qdevice_poll(host, &request)),
             request::QDEVICE_MASTER_WINS => {
-                parse_request(message).and_then(|request| self.qdevice_master_wins(host, &request))
+                read_request(message).and_then(|request| self.qdevice_master_wins(host, &request))
             }
             _ => Err(CsError::InvalidParam),
         };
