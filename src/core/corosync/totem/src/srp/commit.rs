@@ -56,12 +56,11 @@ impl Srp {
     fn fill_commit_entry(&mut self, token: &mut CommitToken) {
         let index = token.memb_index;
         let old = self.old.unwrap_or_default();
-        self.received_flg = self.aru == self.high_received;
         token.entries[index] = CommitEntry {
             ring: self.old_ring,
             aru: old.aru,
             high_delivered: self.high_delivered,
-            received: self.received_flg,
+            received: self.aru == self.high_received,
         };
         let of_ring = token.entries[..=index].iter().filter(|entry| entry.ring == self.old_ring);
         let high =
@@ -71,7 +70,6 @@ impl Srp {
                 entry.received = false;
             }
         }
-        self.received_flg = token.entries[index].received;
         token.memb_index += 1;
     }
 

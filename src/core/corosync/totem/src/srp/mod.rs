@@ -159,7 +159,6 @@ pub(crate) struct Srp {
     pbl: u32,
     cbl: u32,
 
-    received_flg: bool,
     set_retrans_flg: bool,
     retrans_flg_count: u32,
     rotation_counter: u32,
@@ -232,7 +231,6 @@ impl Srp {
             trc: 0,
             pbl: 0,
             cbl: 0,
-            received_flg: true,
             set_retrans_flg: false,
             retrans_flg_count: 0,
             rotation_counter: 0,

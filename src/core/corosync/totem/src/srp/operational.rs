@@ -51,7 +51,6 @@ impl Srp {
         self.state = State::Operational;
         self.stats.operational_entered += 1;
         self.stats.continuous_gather = 0;
-        self.received_flg = true;
         self.restart_pause_detection();
         self.old_ring = self.ring;
     }

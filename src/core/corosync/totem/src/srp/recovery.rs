@@ -133,9 +133,6 @@ impl Srp {
         if self.retrans_flg_count == 2 {
             self.install_seq = token.seq;
         }
-        if self.retrans_flg_count >= 2 && !is_before(self.aru, self.install_seq) {
-            self.received_flg = true;
-        }
         if self.retrans_flg_count >= 3 && !is_before(token.aru, self.install_seq) {
             self.rotation_counter += 1;
         } else {
