@@ -4,7 +4,7 @@
 //! `cib_t` has its own CIB; in the reference, all file variants of a process share one.
 
 use crate::convert::{EINVAL, ENOTCONN, ENXIO, UNSUPPORTED, c_text, set, text, to_c_node};
-use crate::object;
+use crate::object::{self, Variant};
 use crate::perform::{finish_patchset, trace_decisions};
 use crate::requests::read_command;
 use crate::types::{Cib as CibHandle, Dnotify, connection, state, variant};
@@ -33,7 +33,7 @@ struct FileCib {
 pub(crate) fn new_handle(path: &Path) -> *mut CibHandle {
     let id = c_text(&sys_os::uuid().unwrap_or_default());
     let own = Box::into_raw(Box::new(FileCib { path: path.to_owned(), id, open: RefCell::default() }));
-    object::new_handle(variant::FILE, own.cast(), |cib, operations| {
+    object::new_handle(FileCib::KIND, own.cast(), |cib, operations| {
         cib.delegate = Some(cib_file_perform_op_delegate);
         operations.signon = Some(cib_file_signon);
         operations.signoff = Some(cib_file_signoff);
@@ -48,15 +48,8 @@ pub(crate) fn new_handle(path: &Path) -> *mut CibHandle {
     })
 }
 
-/// Returns the private data of a file variant, or `None` for null and for other variants.
-///
-/// # Safety
-/// `cib` is null or of this library and lives as long as `'a`.
-unsafe fn private_data<'a>(cib: *mut CibHandle) -> Option<&'a FileCib> {
-    // SAFETY: null or of this library, by the caller's contract
-    let cib = unsafe { cib.as_ref() }.filter(|cib| cib.variant == variant::FILE)?;
-    // SAFETY: created by `new_handle`
-    unsafe { cib.own.cast::<FileCib>().as_ref() }
+impl Variant for FileCib {
+    const KIND: u32 = variant::FILE;
 }
 
 impl FileCib {
@@ -124,7 +117,7 @@ functions! {
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
         unsafe {
-            let Some(own) = private_data(cib) else { return EINVAL };
+            let Some(own) = FileCib::of(cib) else { return EINVAL };
             object::report_ids([for_async, for_sync], [Some(&own.id); 2])
         }
     }
@@ -152,7 +145,7 @@ functions! {
     export_2_1 fn cib_file_signon(cib: *mut CibHandle, name: *const c_char, _kind: c_uint) -> c_int, or EINVAL => {
         const FUNCTION: &CStr = c"cib_file_signon";
         // SAFETY: the caller's contract, passed on
-        let (Some(own), name) = (unsafe { (private_data(cib), text(name)) }) else { return EINVAL };
+        let (Some(own), name) = (unsafe { (FileCib::of(cib), text(name)) }) else { return EINVAL };
         let (path, name) = (own.path.display(), name.as_deref().unwrap_or("(null)"));
         match own.read() {
             Ok(open) => {
@@ -180,7 +173,7 @@ functions! {
     export_2_1 fn cib_file_signoff(cib: *mut CibHandle) -> c_int, or EINVAL => {
         const FUNCTION: &CStr = c"cib_file_signoff";
         // SAFETY: the caller's contract, passed on
-        let Some(own) = (unsafe { private_data(cib) }) else { return EINVAL };
+        let Some(own) = (unsafe { FileCib::of(cib) }) else { return EINVAL };
         log!(Debug, FUNCTION, "Disconnecting from the CIB manager");
         // SAFETY: of this library
         unsafe { object::set_signed_off(cib) };
@@ -214,7 +207,7 @@ functions! {
     export_2_1 fn cib_file_free(cib: *mut CibHandle) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         unsafe {
-            if private_data(cib).is_none() {
+            if FileCib::of(cib).is_none() {
                 return EINVAL;
             }
             let result = if (*cib).state == state::DISCONNECTED { 0 } else { cib_file_signoff(cib) };
@@ -248,7 +241,7 @@ functions! {
         output: *mut *mut XmlNode, options: c_int, user: *const c_char
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        let Some(own) = (unsafe { private_data(cib) }) else { return EINVAL };
+        let Some(own) = (unsafe { FileCib::of(cib) }) else { return EINVAL };
         // SAFETY: of this library
         if unsafe { (*cib).state } == state::DISCONNECTED {
             if cfg!(pacemaker_3) {

@@ -7,7 +7,7 @@ use crate::callbacks::{dispatch, free_notify, remove_all_callbacks};
 use crate::convert::{
     COMM_CODES, ECOMM, EINVAL, ENOMSG, ENOTCONN, EPROTO, c_text, parse, set, set_with, text, to_c_node,
 };
-use crate::object;
+use crate::object::{self, Variant};
 use crate::requests::{client_name, is_consistent, read_command};
 use crate::types::{Cib, Dnotify, connection, state, variant};
 use crate::watch::{Watch, Watched};
@@ -42,7 +42,7 @@ struct Native {
 /// Creates a disconnected `cib_t` for this host's CIB manager.
 pub(crate) fn new_handle() -> *mut Cib {
     let own = Box::into_raw(Box::<Native>::default());
-    object::new_handle(variant::NATIVE, own.cast(), |cib, operations| {
+    object::new_handle(Native::KIND, own.cast(), |cib, operations| {
         cib.delegate = Some(cib_native_perform_op_delegate);
         operations.signon = Some(cib_native_signon);
         #[cfg(not(pacemaker_3))]
@@ -57,15 +57,8 @@ pub(crate) fn new_handle() -> *mut Cib {
     })
 }
 
-/// Returns the private data of a native variant, or `None` for null and for other variants.
-///
-/// # Safety
-/// `cib` is null or of this library and lives as long as `'a`.
-unsafe fn private_data<'a>(cib: *mut Cib) -> Option<&'a Native> {
-    // SAFETY: null or of this library, by the caller's contract
-    let cib = unsafe { cib.as_ref() }.filter(|cib| cib.variant == variant::NATIVE)?;
-    // SAFETY: created by `new_handle`
-    unsafe { cib.own.cast::<Native>().as_ref() }
+impl Variant for Native {
+    const KIND: u32 = variant::NATIVE;
 }
 
 impl Native {
@@ -129,7 +122,7 @@ fn deliver_events(ipc: &RefCell<Ipc>, watched: &Watched) -> bool {
 /// `cib` is of this library.
 unsafe fn on_connection_lost(cib: *mut Cib) {
     // SAFETY: the caller's contract, passed on
-    let Some(native) = (unsafe { private_data(cib) }) else { return };
+    let Some(native) = (unsafe { Native::of(cib) }) else { return };
     log!(Error, c"mainloop_gio_callback", "Connection to the CIB manager closed");
     native.unwatch();
     native.ipc.borrow_mut().take();
@@ -278,7 +271,7 @@ functions! {
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
         unsafe {
-            let Some(own) = private_data(cib) else { return EINVAL };
+            let Some(own) = Native::of(cib) else { return EINVAL };
             object::report_ids([for_async, for_sync], [own.token.borrow().as_deref(); 2])
         }
     }
@@ -302,7 +295,7 @@ functions! {
     ) -> c_int, or ENOTCONN => {
         // SAFETY: the caller's contract, passed on
         unsafe {
-            let (Some(native), name) = (private_data(cib), client_name(name)) else { return EINVAL };
+            let (Some(native), name) = (Native::of(cib), client_name(name)) else { return EINVAL };
             sign_on(cib, native, name.as_deref(), kind, event_fd).err().unwrap_or(0)
         }
     }
@@ -313,7 +306,7 @@ functions! {
     /// `cib` is null or of this library.
     export_2_1 fn cib_native_signoff(cib: *mut Cib) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        let Some(native) = (unsafe { private_data(cib) }) else { return EINVAL };
+        let Some(native) = (unsafe { Native::of(cib) }) else { return EINVAL };
         log!(Debug, c"cib_native_signoff", "Disconnecting from the CIB manager");
         // SAFETY: of this library
         unsafe { free_notify(cib) };
@@ -338,13 +331,9 @@ functions! {
     export_2_1 fn cib_native_free(cib: *mut Cib) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         unsafe {
-            if private_data(cib).is_none() {
-                return EINVAL;
-            }
+            let Some(native) = Native::of(cib) else { return EINVAL };
             let result = if (*cib).state == state::DISCONNECTED { 0 } else { cib_native_signoff(cib) };
-            if let Some(native) = private_data(cib) {
-                native.unwatch();
-            }
+            native.unwatch();
             drop(Box::from_raw((*cib).own.cast::<Native>()));
             object::free(cib);
             result
@@ -372,7 +361,7 @@ functions! {
         output: *mut *mut XmlNode, options: c_int, user: *const c_char
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        let Some(native) = (unsafe { private_data(cib) }) else { return EINVAL };
+        let Some(native) = (unsafe { Native::of(cib) }) else { return EINVAL };
         // SAFETY: of this library
         if unsafe { (*cib).state } == state::DISCONNECTED {
             return ENOTCONN;
@@ -410,7 +399,7 @@ functions! {
     /// `cib` is null or of this library.
     export_2_1 fn cib_native_set_connection_dnotify(cib: *mut Cib, notify: Option<Dnotify>) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        if let Some(native) = unsafe { private_data(cib) } {
+        if let Some(native) = unsafe { Native::of(cib) } {
             native.dnotify.set(notify);
         }
         0
@@ -422,7 +411,7 @@ functions! {
     /// `cib` is null or of this library; `event` is null or a string.
     export_2_1 fn cib_native_register_notification(cib: *mut Cib, event: *const c_char, enabled: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        let (Some(native), event) = (unsafe { (private_data(cib), text(event)) }) else { return EINVAL };
+        let (Some(native), event) = (unsafe { (Native::of(cib), text(event)) }) else { return EINVAL };
         // SAFETY: of this library
         let (now, timeout) = unsafe { ((*cib).state, (*cib).call_timeout) };
         if now == state::DISCONNECTED {

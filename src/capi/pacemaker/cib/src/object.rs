@@ -7,6 +7,20 @@ use capi_ffi::set;
 use std::ffi::{CStr, c_char, c_int, c_void};
 use std::ptr::{null, null_mut};
 
+/// The private data of a variant of `cib_t`.
+pub(crate) trait Variant: Sized {
+    const KIND: u32;
+
+    /// Returns the private data of a `cib_t`, or `None` for null and for other variants.
+    ///
+    /// # Safety
+    /// `cib` is null or of this library and lives as long as `'a`.
+    unsafe fn of<'a>(cib: *mut Cib) -> Option<&'a Self> {
+        // SAFETY: the caller's contract; each variant passes its own data to `new_handle`
+        unsafe { cib.as_ref().filter(|cib| cib.variant == Self::KIND)?.own.cast::<Self>().as_ref() }
+    }
+}
+
 /// Creates a disconnected `cib_t` of the variant `kind` with the private data `own`. `adapt` sets the functions that the
 /// variant overrides. Also removes all reply callbacks of the process.
 pub(crate) fn new_handle(kind: u32, own: *mut c_void, adapt: impl FnOnce(&mut Cib, &mut Operations)) -> *mut Cib {

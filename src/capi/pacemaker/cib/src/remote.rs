@@ -5,7 +5,7 @@
 
 use crate::callbacks::dispatch;
 use crate::convert::{EINVAL, ENOMSG, ENOTCONN, EPROTO, UNSUPPORTED, c_text, parse, set, set_with, text, to_c_node};
-use crate::object;
+use crate::object::{self, Variant};
 use crate::requests::{client_name, read_command};
 use crate::types::{Cib, Dnotify, connection, state, variant};
 use crate::watch::{Ready, Watch, Watched};
@@ -103,7 +103,7 @@ pub(crate) fn new_handle(mut address: Address) -> *mut Cib {
         command: Link::default(),
         events: Link::default(),
     };
-    object::new_handle(variant::REMOTE, Box::into_raw(Box::new(own)).cast(), |cib, operations| {
+    object::new_handle(RemoteCib::KIND, Box::into_raw(Box::new(own)).cast(), |cib, operations| {
         cib.delegate = Some(cib_remote_perform_op);
         operations.signon = Some(cib_remote_signon);
         operations.signoff = Some(cib_remote_signoff);
@@ -118,15 +118,8 @@ pub(crate) fn new_handle(mut address: Address) -> *mut Cib {
     })
 }
 
-/// Returns the private data of a remote variant, or `None` for null and for other variants.
-///
-/// # Safety
-/// `cib` is null or of this library and lives as long as `'a`.
-unsafe fn private_data<'a>(cib: *mut Cib) -> Option<&'a RemoteCib> {
-    // SAFETY: null or of this library, by the caller's contract
-    let cib = unsafe { cib.as_ref() }.filter(|cib| cib.variant == variant::REMOTE)?;
-    // SAFETY: created by `new_handle`
-    unsafe { cib.own.cast::<RemoteCib>().as_ref() }
+impl Variant for RemoteCib {
+    const KIND: u32 = variant::REMOTE;
 }
 
 impl RemoteCib {
@@ -306,7 +299,7 @@ fn deliver_events(remote: &RefCell<Remote>, watched: &Watched) -> bool {
 unsafe fn on_connection_lost(cib: *mut Cib) {
     log!(Error, c"cib_remote_connection_destroy", "Connection destroyed");
     // SAFETY: the caller's contract, passed on
-    if let Some(own) = unsafe { private_data(cib) } {
+    if let Some(own) = unsafe { RemoteCib::of(cib) } {
         own.close();
     }
 }
@@ -322,7 +315,7 @@ unsafe fn run_handler(
     handler: fn(&RefCell<Remote>, &Watched) -> bool,
 ) -> c_int {
     // SAFETY: the caller's contract, passed on
-    let Some(link) = (unsafe { private_data(cib) }).map(link) else { return -1 };
+    let Some(link) = (unsafe { RemoteCib::of(cib) }).map(link) else { return -1 };
     let (remote, watched) = (link.remote(), link.watch.borrow().as_ref().map(Watch::watched));
     match (remote, watched) {
         (Ok(remote), Some(watched)) if handler(&remote, &watched) => 0,
@@ -337,7 +330,7 @@ functions! {
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
         unsafe {
-            let Some(own) = private_data(cib) else { return EINVAL };
+            let Some(own) = RemoteCib::of(cib) else { return EINVAL };
             object::report_ids([for_async, for_sync], [own.events.token.borrow().as_deref(), own.command.token.borrow().as_deref()])
         }
     }
@@ -361,7 +354,7 @@ functions! {
     export_2_1 fn cib_remote_signon(cib: *mut Cib, name: *const c_char, _kind: c_uint) -> c_int, or ENOTCONN => {
         const FUNCTION: &CStr = c"cib_remote_signon";
         // SAFETY: the caller's contract, passed on
-        let (Some(own), name) = (unsafe { (private_data(cib), client_name(name)) }) else { return EINVAL };
+        let (Some(own), name) = (unsafe { (RemoteCib::of(cib), client_name(name)) }) else { return EINVAL };
         // SAFETY: of this library; the output object is live as long as the tool uses the `cib_t`
         let signed_on = unsafe { own.sign_on(cib, name.as_deref()) };
         let (server, port) = (own.address.server.as_deref().unwrap_or("(null)"), own.address.port);
@@ -391,7 +384,7 @@ functions! {
     export_2_1 fn cib_remote_signoff(cib: *mut Cib) -> c_int, or EINVAL => {
         log!(Debug, c"cib_remote_signoff", "Disconnecting from the CIB manager");
         // SAFETY: the caller's contract, passed on
-        let Some(own) = (unsafe { private_data(cib) }) else { return EINVAL };
+        let Some(own) = (unsafe { RemoteCib::of(cib) }) else { return EINVAL };
         own.close();
         // SAFETY: of this library
         unsafe { object::set_signed_off(cib) };
@@ -405,7 +398,7 @@ functions! {
     export_2_1 fn cib_remote_free(cib: *mut Cib) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
         unsafe {
-            let Some(own) = private_data(cib) else { return EINVAL };
+            let Some(own) = RemoteCib::of(cib) else { return EINVAL };
             own.close();
             drop(Box::from_raw((*cib).own.cast::<RemoteCib>()));
             object::free(cib);
@@ -423,7 +416,7 @@ functions! {
         output: *mut *mut XmlNode, options: c_int, user: *const c_char
     ) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        let Some(own) = (unsafe { private_data(cib) }) else { return EINVAL };
+        let Some(own) = (unsafe { RemoteCib::of(cib) }) else { return EINVAL };
         // SAFETY: of this library
         if unsafe { (*cib).state } == state::DISCONNECTED {
             return ENOTCONN;
@@ -481,14 +474,14 @@ functions! {
     #[cfg(not(pacemaker_3))]
     local fn inputfd(cib: *mut Cib) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        let remote = unsafe { private_data(cib) }.and_then(|own| own.events.remote().ok());
+        let remote = unsafe { RemoteCib::of(cib) }.and_then(|own| own.events.remote().ok());
         remote.and_then(|remote| remote.try_borrow().ok().map(|remote| remote.fd())).unwrap_or(0)
     }
 
     /// Subscribes to an event, or unsubscribes if `enabled` is 0. Returns 0 even if the message was not sent.
     local fn register_notification(cib: *mut Cib, event: *const c_char, enabled: c_int) -> c_int, or EINVAL => {
         // SAFETY: the caller's contract, passed on
-        let (Some(own), event) = (unsafe { (private_data(cib), text(event)) }) else { return EINVAL };
+        let (Some(own), event) = (unsafe { (RemoteCib::of(cib), text(event)) }) else { return EINVAL };
         let message = Subscription { event: event.as_deref(), enabled }.document(COMMAND);
         // a failure is not reported, as in the reference
         let _ignored = own.events.send(&message);
@@ -506,7 +499,7 @@ functions! {
     /// `cib` is null or of this library. The object is live as long as the `cib_t` is signed on.
     export_2_1 fn cib__set_output(cib: *mut Cib, out: *mut OutputObject) -> (), or () => {
         // SAFETY: the caller's contract, passed on
-        if let Some(own) = unsafe { private_data(cib) } {
+        if let Some(own) = unsafe { RemoteCib::of(cib) } {
             own.output.set(out);
         }
     }
