@@ -11,7 +11,7 @@ use core_messages::{
 use core_peers::Host;
 use core_types::Release;
 use core_values::NodeName;
-use core_xml::{Document, Element, sanitize_id};
+use core_xml::{Document, Element, XPath, sanitize_id};
 use std::collections::BTreeMap;
 
 const STATUS: &str = "status";
@@ -198,12 +198,11 @@ impl Pair {
 
 /// Returns the path of a node's value in any set.
 fn path_of_value(node: &str, name: &str) -> String {
-    format!("/cib/{STATUS}/{NODE_STATE}[@id={}]/{ATTRIBUTES}/*/{PAIR}[@name={}]", quote(node), quote(name))
-}
-
-/// Returns the XPath expression for a text, which may contain both kinds of quotes.
-fn quote(text: &str) -> String {
-    if text.contains('\'') { format!("concat('{}')", text.replace('\'', "',\"'\",'")) } else { format!("'{text}'") }
+    format!(
+        "/cib/{STATUS}/{NODE_STATE}[@id={}]/{ATTRIBUTES}/*/{PAIR}[@name={}]",
+        XPath::literal(node),
+        XPath::literal(name)
+    )
 }
 
 /// Returns the command that writes values, or that deletes them. Either all or none of them must have a [`Pair::deletion`].

@@ -8,9 +8,8 @@ use crate::{
     cib::{self, Pair},
     outbox::{Need, Request, Slot},
 };
-use core_messages::attributes::UNFENCED_ATTRIBUTE;
 use core_messages::{
-    attributes::{FEATURE_SET_ATTRIBUTE, SHUTDOWN_ATTRIBUTE},
+    attributes::{FEATURE_SET_ATTRIBUTE, SHUTDOWN_ATTRIBUTE, UNFENCED_ATTRIBUTE},
     cib::{CibError, may_have_lost_states},
 };
 use core_types::{Change, Level, Now};

@@ -5,7 +5,7 @@
 use crate::{CallOptions, CibError, Operation, section};
 use core_messages::{cib::Command, results::Code};
 use core_types::{Change, Release};
-use core_xml::{Document, sanitize_id};
+use core_xml::{Document, XPath, sanitize_id};
 
 /// A CIB that answers requests: that of a manager, or a file.
 pub trait Store {
@@ -32,14 +32,9 @@ fn query(store: &mut impl Store, xpath: String, user: Option<String>) -> Result<
     store.perform(command)?.ok_or(CibError::NotFound.into())
 }
 
-/// Returns an expression of XPath whose value is this text.
-fn literal(text: &str) -> String {
-    if text.contains('\'') { format!("concat('{}')", text.replace('\'', "',\"'\",'")) } else { format!("'{text}'") }
-}
-
 /// Returns the condition that a field has a value; nothing without a value.
 fn having(field: &str, value: Option<&str>) -> String {
-    value.map(|value| format!("[@{field}={}]", literal(value))).unwrap_or_default()
+    value.map(|value| format!("[@{field}={}]", XPath::literal(value))).unwrap_or_default()
 }
 
 /// A node that can have attributes.
@@ -64,7 +59,7 @@ impl Node {
             ("configuration/resources/primitive/meta_attributes/nvpair[@name='remote-node']", "value"),
             ("status/node_state[@remote_node='true']", "id"),
         ];
-        let name = literal(&name.to_ascii_lowercase());
+        let name = XPath::literal(&name.to_ascii_lowercase());
         let paths = PLACES.map(|(path, field)| format!("/cib/{path}[translate(@{field},{FOLD})={name}]"));
         select(store, paths.join("|"), None)?.first().and_then(Node::read).ok_or(CibError::NotFound.into())
     }

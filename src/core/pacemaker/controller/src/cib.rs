@@ -20,6 +20,8 @@ pub(crate) const ORIGIN: &str = "crm-debug-origin";
 pub(crate) const NODE_STATE: &str = "node_state";
 /// The XPath of all of them. One that begins with `//` would make each CIB manager visit all histories.
 pub(crate) const NODE_STATES: &str = "/cib/status/node_state";
+/// XPath of the configured nodes.
+pub(crate) const NODE_ENTRIES: &str = "/cib/configuration/nodes/node";
 /// Attribute that marks the state of a node with pacemaker_remote.
 pub(crate) const IS_REMOTE: &str = "remote_node";
 /// Attribute that says whether a remote node is in maintenance mode.
@@ -247,11 +249,6 @@ pub(crate) fn query(section: Option<&str>, options: CallOptions) -> Command {
     let options = options | CallOptions::SCOPE_LOCAL;
     let operation = Operation::Query.name().to_owned();
     Command { operation, section: section.map(str::to_owned), options, ..Command::default() }
-}
-
-/// Creates a request without data.
-pub(crate) fn request(operation: Operation, options: CallOptions) -> Command {
-    Command { operation: operation.name().to_owned(), options, ..Command::default() }
 }
 
 /// Returns the children of the element at the end of a path of element names, which begins below the root.

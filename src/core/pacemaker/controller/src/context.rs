@@ -17,6 +17,7 @@ use core_messages::{
 };
 use core_peers::Host;
 use core_types::{Level, LogLine};
+use core_xml::XPath;
 use std::{sync::Arc, time::Duration};
 
 /// What the steps of a part need.
@@ -137,12 +138,12 @@ impl Context<'_> {
     pub(crate) fn state_path(&self, name: &str) -> String {
         let id = self.remote_name(name).map(str::to_owned).or_else(|| Some(self.peers.entry_of(name)?.id));
         let (attribute, value) = id.as_deref().map_or(("uname", name), |id| ("id", id));
-        format!("{NODE_STATES}[@{attribute}='{}']", value.replace('\'', ""))
+        format!("{NODE_STATES}[@{attribute}={}]", XPath::literal(value))
     }
 
     /// Returns the XPath of a resource's history on a node.
     pub(crate) fn history_path(&self, node: &str, resource: &str) -> String {
-        format!("{}/lrm/lrm_resources/lrm_resource[@id='{}']", self.state_path(node), resource.replace('\'', ""))
+        format!("{}/lrm/lrm_resources/lrm_resource[@id={}]", self.state_path(node), XPath::literal(resource))
     }
 
     /// Returns the XPath of a node's transient attribute.

@@ -11,7 +11,7 @@
 
 use crate::{
     Context,
-    cib::{AS_DC, STATUS, descendants, elements_at, is_online, modify, task_of},
+    cib::{AS_DC, NODE_STATES, STATUS, descendants, elements_at, is_online, modify, task_of},
     executor::{Agent, is_last_failure, status_for},
     in_flight::InFlight,
     node_entries::{is_remote, read_entry},
@@ -23,7 +23,7 @@ use core_messages::cib::CallOptions;
 use core_status::{Task, operation_key, without_instance};
 use core_transition::history::{REPEATED, Record};
 use core_types::Level;
-use core_xml::{Document, Element};
+use core_xml::{Document, Element, XPath};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// XPath condition for a history whose last operation shows that the resource is inactive. Pending ones have the call id -1.
@@ -222,7 +222,7 @@ pub(crate) fn arrivals_path(source: &Entry) -> String {
     const HISTORY: &str = "lrm/lrm_resources/lrm_resource";
     const DEPARTURE: &str =
         "lrm_rsc_op[@operation='migrate_to'][@call-id='-1' or not(../lrm_rsc_op/@call-id > @call-id)]";
-    let left = format!("/cib/status/node_state[@id='{}']/{HISTORY}[{DEPARTURE}]", source.id.replace('\'', ""));
+    let left = format!("{NODE_STATES}[@id={}]/{HISTORY}[{DEPARTURE}]", XPath::literal(&source.id));
     let targets = format!("node_state[@remote_node='true'][@uname={left}/{DEPARTURE}/@migrate_target]");
     format!("/cib/status[{left}]/{targets}/{HISTORY}[@id={left}/@id][{IS_INACTIVE}]/lrm_rsc_op")
 }

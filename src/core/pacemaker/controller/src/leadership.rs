@@ -8,7 +8,7 @@ use crate::{
     timers::Timer,
 };
 use core_messages::{
-    cib::{CallOptions, Operation},
+    cib::{CallOptions, Command, Operation},
     controller::{Header, part, task},
     election::Vote,
     exit,
@@ -237,7 +237,7 @@ impl Leadership {
         context.log(Level::Info, "do_dc_takeover", "Taking over DC status for this partition");
         self.leads = true;
         self.dc_feature_set = context.feature_set().into();
-        context.write_cib("the role of the CIB manager", cib::request(Operation::Primary, CallOptions::SCOPE_LOCAL));
+        context.write_cib("the role of the CIB manager", Command::new(Operation::Primary, CallOptions::SCOPE_LOCAL));
         let mut root = Document::new("cib");
         let node = root.root();
         root.set_attribute(node, "crm_feature_set", &self.dc_feature_set);
@@ -251,7 +251,7 @@ impl Leadership {
             return;
         }
         context.log(Level::Info, "do_dc_release", "DC role released");
-        context.write_cib("the role of the CIB manager", cib::request(Operation::Secondary, CallOptions::SCOPE_LOCAL));
+        context.write_cib("the role of the CIB manager", Command::new(Operation::Secondary, CallOptions::SCOPE_LOCAL));
         context.decide(Decision::EndDcWork);
     }
 }

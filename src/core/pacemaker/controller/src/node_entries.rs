@@ -6,13 +6,14 @@
 use crate::{
     Context, JoinDecision,
     cib::{
-        AS_DC, Fields, IS_REMOTE, NODE_STATE, NODE_STATES, STATUS, append, append_state, elements_at, is_online, modify,
+        AS_DC, Fields, IS_REMOTE, NODE_ENTRIES, NODE_STATE, NODE_STATES, STATUS, append, append_state, elements_at,
+        is_online, modify,
     },
     peers::{Entry, Expected, Peer, Progress},
 };
 use core_messages::cib::CallOptions;
 use core_types::Level;
-use core_xml::{Document, Element};
+use core_xml::{Document, Element, XPath};
 
 /// Path of the section with the nodes.
 const NODES: [&str; 2] = ["configuration", "nodes"];
@@ -138,8 +139,8 @@ fn delete_former_identities(cib: &Document, context: &mut Context) -> bool {
     for Entry { id, name } in &former {
         let text = format!("Deleting unknown node {id}/{name} which has the name of a node with another id");
         context.log(Level::Notice, "search_conflicting_node_callback", text);
-        let id = id.replace('\'', "");
-        let path = format!("/cib/configuration/nodes/node[@id='{id}']|{NODE_STATES}[@id='{id}']");
+        let id = XPath::literal(id);
+        let path = format!("{NODE_ENTRIES}[@id={id}]|{NODE_STATES}[@id={id}]");
         context.delete_from_cib(format!("the former entry of {name}"), path, AS_DC);
     }
     !former.is_empty()

@@ -1,6 +1,7 @@
 //! Digests of an operation's parameters, which show whether the configuration changed since the operation ran.
 
 use crate::{NodeIndex, RscId, StartRequirement, Status, Task, history::HistoryEntry};
+use core_agents::is_pacemaker_parameter;
 use core_xml::{Document, Element, Escapes, compare_versions, disk_digest, disk_digests};
 use rustc_hash::FxHashMap;
 use std::{
@@ -95,23 +96,6 @@ pub fn digested_parameters(parameters: &BTreeMap<String, String>) -> BTreeMap<St
 fn is_internal(name: &str) -> bool {
     name.starts_with("CRM_meta_")
         || matches!(name, "id" | "crm_feature_set" | "op-digest" | "on_node" | "on_node_uuid" | "pcmk_external_ip")
-}
-
-/// Returns whether a parameter is for the fencer and not for the fence agent.
-fn is_for_fencer(name: &str) -> bool {
-    let known = [
-        "provides",
-        "stonith-timeout",
-        "pcmk_action_limit",
-        "pcmk_delay_base",
-        "pcmk_delay_max",
-        "pcmk_host_argument",
-        "pcmk_host_check",
-        "pcmk_host_list",
-        "pcmk_host_map",
-    ];
-    let of_action = name.strip_prefix("pcmk_").and_then(|rest| rest.split_once('_')).map(|(_, setting)| setting);
-    known.contains(&name) || matches!(of_action, Some("action" | "timeout" | "retries"))
 }
 
 /// The digests that were computed.
@@ -261,7 +245,7 @@ impl Digested {
         public.remove("CRM_meta_timeout");
         if is_old {
             let is_device = status.resources.definition(rsc).is_of_class("stonith");
-            public.retain(|name, _| !(is_internal(name) || (is_device && is_for_fencer(name))));
+            public.retain(|name, _| !(is_internal(name) || (is_device && is_pacemaker_parameter(name))));
         }
         let restart = (recorded("op-restart-digest").is_some()
             || entry.is_some_and(|entry| status.digests.outdated.contains(&entry.element)))

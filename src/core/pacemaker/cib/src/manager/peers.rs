@@ -42,8 +42,8 @@ fn has_only_more_updates(version: Version, other: Version) -> bool {
 /// Returns whether a CIB has a node as a member that the DC has admitted.
 fn has_joined(cib: &Document, node: &NodeName) -> bool {
     let states = cib.child(cib.root(), Some("status")).into_iter().flat_map(|status| cib.elements(status));
-    let is_its = |state: &Element| cib.attribute(*state, "uname").is_some_and(|name| *node == name);
-    states.filter(is_its).any(|state| cib.attribute(state, "join") == Some("member"))
+    let is_of_node = |state: &Element| cib.attribute(*state, "uname").is_some_and(|name| *node == name);
+    states.filter(is_of_node).any(|state| cib.attribute(state, "join") == Some("member"))
 }
 
 impl Manager {

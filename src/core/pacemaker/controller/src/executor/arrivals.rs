@@ -7,7 +7,7 @@ use crate::{Context, cib::descendants};
 use core_agents::ExecStatus;
 use core_status::{Task, operation_key, split_operation_key};
 use core_values::NodeName;
-use core_xml::Document;
+use core_xml::{Document, XPath};
 use std::collections::BTreeMap;
 
 /// XPath condition for a result that shows its resource as inactive.
@@ -42,8 +42,8 @@ impl Executor {
         (routes, self.routes) = std::mem::take(&mut self.routes).into_iter().partition(is_from_there);
         for (resource, Route { target, .. }) in routes {
             if self.history(&target, &resource).map_or(context.leads, |history| !history.is_active()) {
-                let last = operation_key(&resource, "last", 0).replace('\'', "");
-                self.empty_history(&target, &resource, &format!("[lrm_rsc_op[@id='{last}'][{IS_STOPPED}]]"), context);
+                let last = XPath::literal(&operation_key(&resource, "last", 0));
+                self.empty_history(&target, &resource, &format!("[lrm_rsc_op[@id={last}][{IS_STOPPED}]]"), context);
             }
         }
     }

@@ -10,6 +10,7 @@ use crate::{Context, Decision, cib::delete};
 use core_agents::{ExecStatus, ocf};
 use core_messages::{cib::CallOptions, executor::Command};
 use core_types::Level;
+use core_xml::XPath;
 
 impl Executor {
     /// Cancels the operation that a request names, and deletes its history entry. `call` limits that to one call id. Answers at
@@ -114,7 +115,7 @@ impl Executor {
 /// Deletes a recurring operation's `lrm_rsc_op` in the CIB. With `only`, that attribute must have that value.
 pub(super) fn delete_history_entry(operation: &Operation, only: Option<(&str, String)>, context: &mut Context) {
     let id = operation.key();
-    let only = only.map(|(name, value)| format!(" and @{name}='{}'", value.replace('\'', ""))).unwrap_or_default();
+    let only = only.map(|(name, value)| format!(" and @{name}={}", XPath::literal(&value))).unwrap_or_default();
     let path = format!("{}/lrm_rsc_op[@id='{id}'{only}]", context.history_path(&operation.node, &operation.resource));
     context.call_cib(crate::cib::Call::Delete(format!("the history of {id}")), delete(path, CallOptions::empty()));
 }

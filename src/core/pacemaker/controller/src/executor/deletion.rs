@@ -19,7 +19,7 @@ use core_messages::{
     executor::Command,
 };
 use core_types::Level;
-use core_xml::Document;
+use core_xml::{Document, XPath};
 use std::collections::BTreeMap;
 
 /// Attribute of the message that follows a deletion. The reference ignores it.
@@ -145,9 +145,9 @@ pub(super) fn delete_history(what: String, path: String, options: CallOptions, c
 
 /// Deletes the entry of a resource's last failure on a node. With an operation `key`, only a failure of that operation is deleted.
 pub(super) fn delete_failure_entry(node: &str, resource: &str, key: Option<&str>, context: &mut Context) {
-    let entry = core_status::operation_key(resource, "last_failure", 0).replace('\'', "");
-    let only = key.map(|key| format!(" and @operation_key='{key}'")).unwrap_or_default();
-    let path = format!("{}/lrm_rsc_op[@id='{entry}'{only}]", context.history_path(node, resource));
+    let entry = XPath::literal(&core_status::operation_key(resource, "last_failure", 0));
+    let only = key.map(|key| format!(" and @operation_key={}", XPath::literal(key))).unwrap_or_default();
+    let path = format!("{}/lrm_rsc_op[@id={entry}{only}]", context.history_path(node, resource));
     delete_history(format!("the last failure of {resource}"), path, CallOptions::empty(), context);
 }
 

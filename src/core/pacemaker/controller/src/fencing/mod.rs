@@ -12,8 +12,8 @@ use crate::{
     remote::{Remotes, record_fenced_remote},
     timers::{FencingTimer, Timer},
 };
-use core_messages::attributes::UNFENCED_ATTRIBUTE;
 use core_messages::{
+    attributes::UNFENCED_ATTRIBUTE,
     cib::CallOptions,
     exit::FATAL,
     fencer::{Details, errno},

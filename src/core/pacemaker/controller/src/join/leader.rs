@@ -20,9 +20,8 @@ use crate::{
     timers::Timer,
     transition::Run,
 };
-use core_messages::attributes::UNFENCED_ATTRIBUTE;
 use core_messages::{
-    attributes::FEATURE_SET_ATTRIBUTE,
+    attributes::{FEATURE_SET_ATTRIBUTE, UNFENCED_ATTRIBUTE},
     cib::{CallOptions, CibError, Command, Operation, changes_status},
 };
 use core_types::Level;

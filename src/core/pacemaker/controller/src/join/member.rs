@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     Context, Decision, FencingDecision, JoinDecision, State,
-    cib::{AS_DC, Call, NODE_STATES, append, descendants, modify, query},
+    cib::{AS_DC, Call, NODE_ENTRIES, NODE_STATES, append, descendants, modify, query},
     executor::Executor,
     leadership::{Dc, Leadership},
     remote::Remotes,
@@ -136,9 +136,8 @@ impl MemberJoin {
             return;
         }
         let id = context.own.node;
-        let path = format!(
-            "/cib/configuration/nodes/node[@id='{id}']|{NODE_STATES}[@id='{id}']//nvpair[@name='{FEATURE_SET_ATTRIBUTE}']"
-        );
+        let path =
+            format!("{NODE_ENTRIES}[@id='{id}']|{NODE_STATES}[@id='{id}']//nvpair[@name='{FEATURE_SET_ATTRIBUTE}']");
         context.call_cib(Call::ReadStartState, query(Some(&path), CallOptions::XPATH));
     }
 

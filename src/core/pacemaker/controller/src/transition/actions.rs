@@ -10,8 +10,8 @@ use crate::{
     timers::Timer,
 };
 use core_agents::{ExecStatus, ocf};
-use core_messages::attributes::UNFENCED_ATTRIBUTE;
 use core_messages::{
+    attributes::UNFENCED_ATTRIBUTE,
     cib::CallOptions,
     controller::{TRANSITION_KEY, TransitionKey, part, task},
 };

@@ -20,21 +20,21 @@ enum Urgency {
     None,
 }
 
-/// What an action lets go first, unless nothing else can run.
+/// What a ready action waits for, unless nothing else can run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Yields {
-    Never,
+enum WaitsFor {
+    Nothing,
     /// It changes an active resource. A probe may find what that depends on.
-    ToProbes,
+    Probes,
     /// It stops its node. One of the operations there may find a resource that must stop first.
-    ToOperations,
+    Operations,
 }
 
 /// All that decides when a ready action starts.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Needs {
     urgency: Urgency,
-    yields: Yields,
+    waits_for: WaitsFor,
     /// Whether it does not start in this transition, see [`Holds`].
     is_held: bool,
     /// Whether it counts for the limits of jobs.
@@ -114,22 +114,26 @@ impl Order {
         let has_ended = |id: &i64| started.contains(id) && !active.contains_key(id);
         let is_idle = |host: &String| self.operations.get(host).is_none_or(|all| all.iter().rev().all(has_ended));
         let is_probing = self.has_probes
-            && active.values().chain(transition.first_ready()).any(self.with_needs(|needs| needs.is_or_precedes_probe));
-        let yields = |needs: &Needs| match needs.yields {
-            Yields::Never => false,
-            Yields::ToProbes => is_probing,
-            Yields::ToOperations => !needs.hosts.iter().all(is_idle),
+            && active
+                .values()
+                .chain(transition.first_ready())
+                .any(self.action_test(|needs| needs.is_or_precedes_probe));
+        let must_wait = |needs: &Needs| match needs.waits_for {
+            WaitsFor::Nothing => false,
+            WaitsFor::Probes => is_probing,
+            WaitsFor::Operations => !needs.hosts.iter().all(is_idle),
         };
         let next = [Urgency::Outage, Urgency::Interruption, Urgency::None].into_iter().find_map(|wanted| {
-            transition
-                .start_allowed(self.with_needs(|needs| needs.urgency <= wanted && !yields(needs) && may_start(needs)))
+            transition.start_allowed(
+                self.action_test(|needs| needs.urgency <= wanted && !must_wait(needs) && may_start(needs)),
+            )
         });
         // operations that never start keep no node from stopping
-        next.or_else(|| if active.is_empty() { transition.start_allowed(self.with_needs(may_start)) } else { None })
+        next.or_else(|| if active.is_empty() { transition.start_allowed(self.action_test(may_start)) } else { None })
     }
 
     /// Turns a test of needs into a test of actions.
-    fn with_needs(&self, test: impl Fn(&Needs) -> bool) -> impl Fn(&Action) -> bool {
+    fn action_test(&self, test: impl Fn(&Needs) -> bool) -> impl Fn(&Action) -> bool {
         move |action| self.needs.get(&action.id).is_some_and(&test)
     }
 }
@@ -140,7 +144,7 @@ impl Needs {
         let (task, is_probe) = (task_of(graph, action.element), is_probe(graph, action.element));
         let is_operation = action.kind == ActionKind::Resource;
         let is_migration = matches!(task, Some(Task::MigrateTo | Task::MigrateFrom));
-        let is_restart = || key_before(graph, action, &Task::Start).is_some_and(|name| stopped.contains(name));
+        let is_restart = || resource_with_task(graph, action, &Task::Start).is_some_and(|name| stopped.contains(name));
         let turns_on =
             || core_values::pairs_in(graph, action.element).any(|pair| pair == ("CRM_meta_stonith_action", "on"));
         Needs {
@@ -151,10 +155,10 @@ impl Needs {
                 Some(Task::Monitor) if !is_probe && acts_on_connection(graph, action) => Urgency::Outage,
                 _ => Urgency::None,
             },
-            yields: match task {
-                Some(Task::Shutdown) => Yields::ToOperations,
-                Some(Task::Stop | Task::Demote | Task::Promote | Task::MigrateTo) if is_operation => Yields::ToProbes,
-                _ => Yields::Never,
+            waits_for: match task {
+                Some(Task::Shutdown) => WaitsFor::Operations,
+                Some(Task::Stop | Task::Demote | Task::Promote | Task::MigrateTo) if is_operation => WaitsFor::Probes,
+                _ => WaitsFor::Nothing,
             },
             is_held: (is_operation || action.kind == ActionKind::Cluster) && holds.holds(graph, action.element),
             is_operation,
@@ -175,16 +179,16 @@ struct Busy {
 }
 
 /// Returns the part of an action's key that names its resource, if the action has this task.
-fn key_before<'a>(graph: &'a Document, action: &Action, task: &Task) -> Option<&'a str> {
+fn resource_with_task<'a>(graph: &'a Document, action: &Action, task: &Task) -> Option<&'a str> {
     let key = graph.attribute(action.element, "operation_key")?;
     Some(key.rsplit_once(task.name())?.0).filter(|_| task_of(graph, action.element).as_ref() == Some(task))
 }
 
-/// Returns the resources that an agent stops in a transition, as [`key_before`] names them.
+/// Returns the resources that an agent stops in a transition, as [`resource_with_task`] names them.
 fn stopped_resources(graph: &Document) -> BTreeSet<&str> {
     let transition = Transition::read(graph);
     let operations = transition.actions().filter(|action| action.kind == ActionKind::Resource);
-    operations.filter_map(|action| key_before(graph, action, &Task::Stop)).collect()
+    operations.filter_map(|action| resource_with_task(graph, action, &Task::Stop)).collect()
 }
 
 fn acts_on_connection(graph: &Document, action: &Action) -> bool {

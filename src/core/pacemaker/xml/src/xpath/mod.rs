@@ -56,6 +56,12 @@ pub enum XPathError {
 }
 
 impl XPath {
+    /// Returns the expression for a text, which may contain both kinds of quotes.
+    #[must_use]
+    pub fn literal(text: &str) -> String {
+        if text.contains('\'') { format!("concat('{}')", text.replace('\'', "',\"'\",'")) } else { format!("'{text}'") }
+    }
+
     /// Compiles an expression.
     ///
     /// # Errors
