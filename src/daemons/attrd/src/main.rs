@@ -14,7 +14,7 @@ use core_types::Level;
 use daemon::Daemon;
 use nix::sys::signal::Signal::SIGTERM;
 use std::{io::ErrorKind, process::ExitCode, rc::Rc};
-use sys_pacemaker_daemon::{Caught, Environment, Logger, exit};
+use sys_pacemaker_daemon::{Environment, Logger, SignalListener, exit};
 
 /// Name of the daemon.
 const NAME: &std::ffi::CStr = c"pacemaker-attrd";
@@ -44,7 +44,7 @@ async fn serve(environment: Environment, logger: &Rc<Logger>) -> Result<u8, u8> 
         }
         Err(error) => return Err(logger.fatal(&format!("Could not start {} IPC server: {error}", attributes::NAME))),
     };
-    let mut terminate = Caught::new(SIGTERM, logger)?;
+    let mut terminate = SignalListener::new(SIGTERM, logger)?;
     let daemon = Rc::new(Daemon::new(environment, logger.clone()));
     sys_pacemaker_daemon::serve(&daemon, sockets);
     let code = tokio::select! {

@@ -19,7 +19,7 @@ use core_types::Level;
 use daemon::Daemon;
 use nix::sys::signal::Signal::{SIGPIPE, SIGTERM};
 use std::{convert::Infallible, process::ExitCode, rc::Rc};
-use sys_pacemaker_daemon::{Caught, Environment, Logger, Service, USER, exit};
+use sys_pacemaker_daemon::{Environment, Logger, Service, SignalListener, USER, exit};
 use tokio::task::spawn_local;
 
 /// Name of the daemon.
@@ -54,7 +54,7 @@ async fn serve(options: Options, environment: &Environment, logger: &Rc<Logger>)
     logger.log(Level::Notice, "main", "Starting Pacemaker CIB manager");
     let daemon = Rc::new(startup::start(options, environment, logger.clone())?);
     open_sockets(&daemon)?;
-    let (terminate, pipe) = (Caught::new(SIGTERM, logger)?, Caught::new(SIGPIPE, logger)?);
+    let (terminate, pipe) = (SignalListener::new(SIGTERM, logger)?, SignalListener::new(SIGPIPE, logger)?);
     daemon.start_writing();
     logger.log(Level::Notice, "main", "Pacemaker CIB manager successfully started and accepting connections");
     spawn_local(daemon.clone().listen());
@@ -87,7 +87,7 @@ fn open_sockets(daemon: &Rc<Daemon>) -> Result<(), u8> {
 }
 
 /// Handles signals: SIGTERM begins the shutdown, SIGPIPE enables writes to disk again.
-async fn handle_signals(daemon: &Rc<Daemon>, mut terminate: Caught, mut pipe: Caught) -> Infallible {
+async fn handle_signals(daemon: &Rc<Daemon>, mut terminate: SignalListener, mut pipe: SignalListener) -> Infallible {
     loop {
         tokio::select! {
             () = terminate.wait() => daemon.shut_down(),

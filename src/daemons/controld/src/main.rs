@@ -24,7 +24,7 @@ use core_types::Level;
 use daemon::Daemon;
 use nix::sys::signal::Signal::SIGTERM;
 use std::{process::ExitCode, rc::Rc};
-use sys_pacemaker_daemon::{Caught, Environment, Logger, Service, exit};
+use sys_pacemaker_daemon::{Environment, Logger, Service, SignalListener, exit};
 use sys_process::Spawner;
 
 /// Name of the daemon.
@@ -42,7 +42,7 @@ fn run(verbose: u8) -> u8 {
     // before any file is opened: agents do not inherit descriptors that are open now
     let spawner = Spawner::new(Vec::new());
     sys_pacemaker_daemon::run(NAME, environment, &[], verbose, async |environment, logger| {
-        serve(environment, logger.expect_spawner(spawner)?, logger).await
+        serve(environment, logger.require_spawner(spawner)?, logger).await
     })
 }
 
@@ -50,7 +50,7 @@ fn run(verbose: u8) -> u8 {
 /// Returns the exit code.
 async fn serve(environment: Environment, spawner: Spawner, logger: &Rc<Logger>) -> Result<u8, u8> {
     logger.log(Level::Notice, "main", "Starting Pacemaker controller");
-    let mut terminate = Caught::new(SIGTERM, logger)?;
+    let mut terminate = SignalListener::new(SIGTERM, logger)?;
     let daemon = tokio::select! {
         daemon = Daemon::connect(environment, spawner, logger.clone()) => Rc::new(daemon?),
         // after a crash, resources may run, and only a controller that has joined can stop them

@@ -26,7 +26,7 @@ use nix::sys::signal::Signal::SIGTERM;
 use std::os::unix::fs::DirBuilderExt;
 use std::process::ExitCode;
 use std::rc::Rc;
-use sys_pacemaker_daemon::{Caught, Environment, Logger, exit};
+use sys_pacemaker_daemon::{Environment, Logger, SignalListener, exit};
 use sys_process::Spawner;
 use tokio::task::spawn_local;
 
@@ -67,7 +67,7 @@ fn start(kind: Kind, options: Options) -> u8 {
         &options.log_files,
         options.verbose,
         async |environment, logger| {
-            serve(kind, options.port, environment, logger.expect_spawner(spawner)?, logger).await
+            serve(kind, options.port, environment, logger.require_spawner(spawner)?, logger).await
         },
     )
 }
@@ -122,12 +122,12 @@ async fn serve(
     let text = format!("Pacemaker {word} executor successfully started and accepting connections");
     logger.log(Level::Notice, "main", &text);
     logger.log(Level::Notice, "main", &format!("OCF resource agent search path is {OCF_AGENTS}"));
-    run_until_terminated(&daemon, Caught::new(SIGTERM, logger)?).await;
+    run_until_terminated(&daemon, SignalListener::new(SIGTERM, logger)?).await;
     Ok(exit::OK)
 }
 
 /// Runs the executor's timers until SIGTERM ends the daemon: at once, or on a remote node when the relay allows it.
-async fn run_until_terminated(daemon: &Rc<Daemon>, mut terminate: Caught) {
+async fn run_until_terminated(daemon: &Rc<Daemon>, mut terminate: SignalListener) {
     loop {
         tokio::select! {
             () = daemon.exit.notified() => break,

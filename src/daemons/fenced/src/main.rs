@@ -15,7 +15,7 @@ use core_types::Level;
 use daemon::Daemon;
 use nix::sys::signal::Signal::SIGTERM;
 use std::{io::ErrorKind, process::ExitCode, rc::Rc};
-use sys_pacemaker_daemon::{Caught, Cluster, Environment, Logger, exit};
+use sys_pacemaker_daemon::{Cluster, Environment, Logger, SignalListener, exit};
 use sys_process::Spawner;
 use sys_qb::Server;
 use tokio::task::spawn_local;
@@ -35,7 +35,7 @@ fn run(options: Options) -> u8 {
     // before any file is opened: agents do not inherit descriptors that are open now
     let spawner = Spawner::new(sys_pacemaker_daemon::log_variables("pacemaker-fenced", &sys_pacemaker_daemon::option));
     sys_pacemaker_daemon::run(NAME, environment, &options.log_files, options.verbose, async |environment, logger| {
-        serve(&options, environment, logger.expect_spawner(spawner)?, logger).await
+        serve(&options, environment, logger.require_spawner(spawner)?, logger).await
     })
 }
 
@@ -63,7 +63,7 @@ async fn serve(options: &Options, environment: Environment, spawner: Spawner, lo
     spawn_local(daemon.clone().handle_exits());
     sys_pacemaker_daemon::serve(&daemon, sockets);
     log(Level::Notice, "Pacemaker fencer successfully started and accepting connections");
-    let mut terminate = Caught::new(SIGTERM, logger)?;
+    let mut terminate = SignalListener::new(SIGTERM, logger)?;
     tokio::select! {
         () = terminate.wait() => {}
         () = daemon.run_timers() => {}

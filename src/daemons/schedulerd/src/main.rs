@@ -13,7 +13,7 @@ use core_types::{Level, paths};
 use daemon::Daemon;
 use nix::sys::signal::Signal::SIGTERM;
 use std::{process::ExitCode, rc::Rc};
-use sys_pacemaker_daemon::{Caught, Environment, Logger, exit};
+use sys_pacemaker_daemon::{Environment, Logger, SignalListener, exit};
 
 /// Name of the daemon.
 const NAME: &std::ffi::CStr = c"pacemaker-schedulerd";
@@ -40,7 +40,7 @@ async fn serve(environment: Environment, logger: &Rc<Logger>) -> Result<u8, u8> 
         log(Level::Error, &format!("Could not start {} IPC server: {error}", scheduler::NAME));
         logger.fatal("Failed to create pacemaker-schedulerd server: exiting and inhibiting respawn")
     })?;
-    let mut terminate = Caught::new(SIGTERM, logger)?;
+    let mut terminate = SignalListener::new(SIGTERM, logger)?;
     sys_pacemaker_daemon::serve(&Rc::new(Daemon::new(environment, logger.clone())), sockets);
     log(Level::Notice, "Pacemaker scheduler successfully started and accepting connections");
     terminate.wait().await;

@@ -77,23 +77,22 @@ pub fn trim_heap() {
 /// This suits processes with occasional large messages whose threads rarely allocate at the same time. Call it before there are
 /// threads.
 pub fn limit_malloc_retention() {
-    // SAFETY: mallopt(3) sets numbers of the allocator, which no other thread uses yet
     #[cfg(target_env = "gnu")]
-    unsafe {
-        libc::mallopt(libc::M_MMAP_THRESHOLD, LARGE);
-        libc::mallopt(libc::M_TRIM_THRESHOLD, LARGE);
-        libc::mallopt(libc::M_ARENA_MAX, 1);
-    }
+    tune_malloc(&[(libc::M_MMAP_THRESHOLD, LARGE), (libc::M_TRIM_THRESHOLD, LARGE), (libc::M_ARENA_MAX, 1)]);
 }
 
 /// Makes the C library keep some freed memory. This suits processes that allocate and free large messages all the time: new
 /// pages cost more than the copy into them. Call it before there are threads.
 pub fn raise_malloc_retention() {
-    // SAFETY: mallopt(3) sets numbers of the allocator, which no other thread uses yet
     #[cfg(target_env = "gnu")]
-    unsafe {
-        libc::mallopt(libc::M_MMAP_THRESHOLD, RETAINED / 2);
-        libc::mallopt(libc::M_TRIM_THRESHOLD, RETAINED);
+    tune_malloc(&[(libc::M_MMAP_THRESHOLD, RETAINED / 2), (libc::M_TRIM_THRESHOLD, RETAINED)]);
+}
+
+#[cfg(target_env = "gnu")]
+fn tune_malloc(settings: &[(i32, i32)]) {
+    for (parameter, value) in settings {
+        // SAFETY: mallopt(3) sets a number of the allocator, which no other thread uses yet
+        unsafe { libc::mallopt(*parameter, *value) };
     }
 }
 

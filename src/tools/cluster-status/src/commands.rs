@@ -5,12 +5,12 @@ use crate::{
     cibs::{self, Upgrader, input_of, recorded_input},
     corosync, fencer,
     incidents::Listing,
-    journal::Kept,
+    journal::StoredJournal,
     json,
     questions::{self, Progress},
     surroundings,
     terminal::Terminal,
-    why::{Told, Why},
+    why::{Explanation, Why},
 };
 use core_diagnosis::Surroundings;
 use core_status::Input;
@@ -72,15 +72,20 @@ async fn read_cluster(upgrader: &Upgrader, file: Option<&Path>) -> Result<(Input
 }
 
 /// Answers `why` with all that this node knows. The daemons are only asked if the journal is not enough.
-async fn ask_node(why: Why, kept: &Kept, upgrader: &Upgrader, progress: Progress<'_>) -> Result<Told, String> {
-    if let Some(told) = why.answer_from_journal(kept) {
-        return Ok(told);
+async fn ask_node(
+    why: Why,
+    stored: &StoredJournal,
+    upgrader: &Upgrader,
+    progress: Progress<'_>,
+) -> Result<Explanation, String> {
+    if let Some(explanation) = why.answer_from_journal(stored) {
+        return Ok(explanation);
     }
     let mut reader = corosync::Reader::default();
     let (cib, corosync, fencing) = tokio::join!(cibs::query(), reader.read(), fencer::read_history());
     let name = corosync::local_name(corosync.as_ref());
     let live = cib.ok().map(|cib| (input_of(upgrader.upgrade(cib), sys_cib::now()), name.as_str()));
-    Why { fencing, ..why }.answer(|| Some(kept), live, progress)
+    Why { fencing, ..why }.answer(|| Some(stored), live, progress)
 }
 
 /// Answers a question. Returns the text and the exit status.
@@ -112,17 +117,20 @@ pub(crate) async fn answer(
         Question::Why { resource, at, inputs } => {
             let folder = inputs.clone().unwrap_or_else(|| paths::SCHEDULER_INPUTS.into());
             let why = Why { resource: resource.clone(), until: *at, folder, fencing: Vec::new() };
-            let told = match inputs {
-                Some(_) => why.answer(|| None::<&Kept>, None, progress)?,
-                None => ask_node(why, &Kept::read(&arguments.journal), upgrader, progress).await?,
+            let explanation = match inputs {
+                Some(_) => why.answer(|| None::<&StoredJournal>, None, progress)?,
+                None => ask_node(why, &StoredJournal::read(&arguments.journal), upgrader, progress).await?,
             };
-            let text =
-                if is_json { json::line(&json::why(resource, &told)) } else { terminal.paragraphs(&told.paragraphs) };
-            Ok((text, (!told.is_complete).into()))
+            let text = if is_json {
+                json::line(&json::why(resource, &explanation))
+            } else {
+                terminal.paragraphs(&explanation.paragraphs)
+            };
+            Ok((text, (!explanation.is_complete).into()))
         }
         Question::Incidents { id } => {
-            let kept = Kept::read(&arguments.journal);
-            let listing = Listing::of(&kept);
+            let stored = StoredJournal::read(&arguments.journal);
+            let listing = Listing::of(&stored);
             let text = match (id.map(|id| listing.find(id)).transpose()?, is_json) {
                 (None, true) => json::line(&json::incidents(&listing)),
                 (None, false) => terminal.paragraphs(&listing.lines()),

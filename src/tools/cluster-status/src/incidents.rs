@@ -1,7 +1,7 @@
 //! Answers `incidents`, for the terminal and for the page. Errors are texts for users.
 
 use crate::{
-    journal::{self, Kept},
+    journal::{self, StoredJournal},
     text::{clock, count, seconds, time},
 };
 use core_diagnosis::journal::{Fact, Incident, Millis, format_duration};
@@ -30,16 +30,16 @@ pub(crate) enum Row<'a> {
 }
 
 impl<'a> Listing<'a> {
-    pub(crate) fn of(kept: &'a Kept) -> Listing<'a> {
+    pub(crate) fn of(stored: &'a StoredJournal) -> Listing<'a> {
         let now = journal::now();
-        let remarks = kept.remarks(now);
-        let now = kept.last_seen.filter(|_| !kept.covers(now)).unwrap_or(now);
-        let gaps = kept.journal.entries().iter().enumerate().filter_map(|(index, entry)| match entry.fact {
+        let remarks = stored.remarks(now);
+        let now = stored.last_seen.filter(|_| !stored.covers(now)).unwrap_or(now);
+        let gaps = stored.journal.entries().iter().enumerate().filter_map(|(index, entry)| match entry.fact {
             _ if index == 0 => Some((None, entry.at)),
             Fact::Gap(since) => Some((since, entry.at)),
             _ => None,
         });
-        Listing { incidents: kept.journal.incidents(now), gaps: gaps.collect(), remarks, now }
+        Listing { incidents: stored.journal.incidents(now), gaps: gaps.collect(), remarks, now }
     }
 
     /// Returns the incident with an id.

@@ -34,7 +34,7 @@ pub(crate) fn now() -> Millis {
 
 /// A journal, and what limits it.
 #[derive(Debug, Default)]
-pub(crate) struct Kept {
+pub(crate) struct StoredJournal {
     pub(crate) journal: Journal,
     /// When its service last saw the cluster.
     pub(crate) last_seen: Option<Millis>,
@@ -48,12 +48,12 @@ pub(crate) struct Kept {
     unsaved: String,
 }
 
-impl Kept {
+impl StoredJournal {
     /// Reads the journal in a folder. It is empty if there is none.
-    pub(crate) fn read(folder: &Path) -> Kept {
-        let mut kept = Kept::default();
+    pub(crate) fn read(folder: &Path) -> StoredJournal {
+        let mut stored = StoredJournal::default();
         for path in FILES.map(|name| folder.join(name)) {
-            let problem = match kept.read_file(&path) {
+            let problem = match stored.read_file(&path) {
                 Ok(None) => continue,
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
                 Err(error) => format!("cannot be read: {error}"),
@@ -61,13 +61,13 @@ impl Kept {
                     format!("has {}, whose facts are lost", crate::text::count(lines, "damaged line"))
                 }
                 Ok(Some(Damage::NewerFormat(format))) => {
-                    kept.is_foreign = true;
+                    stored.is_foreign = true;
                     format!("has the format {format} of a later version. Install that version, or move the file away")
                 }
             };
-            kept.damage.push(format!("The journal {} {problem}.", path.display()));
+            stored.damage.push(format!("The journal {} {problem}.", path.display()));
         }
-        kept
+        stored
     }
 
     fn read_file(&mut self, path: &Path) -> io::Result<Option<Damage>> {
@@ -125,12 +125,12 @@ impl Kept {
 
 /// The journal of the running program. Clones share it.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Shared(Arc<Mutex<Kept>>);
+pub(crate) struct Shared(Arc<Mutex<StoredJournal>>);
 
 impl Shared {
     /// Reads the journal in a folder, and starts the thread that continues it.
     pub(crate) fn open(folder: &Path) -> Shared {
-        let shared = Shared(Arc::new(Mutex::new(Kept::read(folder))));
+        let shared = Shared(Arc::new(Mutex::new(StoredJournal::read(folder))));
         shared.lock().problems().for_each(|problem| report(problem));
         let (own, mut writer) = (shared.clone(), Writer { folder: folder.to_owned(), lock: None, marked: None });
         thread::spawn(move || {
@@ -142,15 +142,15 @@ impl Shared {
         shared
     }
 
-    pub(crate) fn lock(&self) -> MutexGuard<'_, Kept> {
+    pub(crate) fn lock(&self) -> MutexGuard<'_, StoredJournal> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Writes what is new. After an error, it waits for the next call.
     fn save(&self, writer: &mut Writer) {
         let (lines, last_seen, is_foreign) = {
-            let mut kept = self.lock();
-            (std::mem::take(&mut kept.unsaved), kept.last_seen, kept.is_foreign)
+            let mut stored = self.lock();
+            (std::mem::take(&mut stored.unsaved), stored.last_seen, stored.is_foreign)
         };
         let result =
             if is_foreign { Err(io::Error::other("it has a later format")) } else { writer.append(&lines, last_seen) };
@@ -161,9 +161,9 @@ impl Shared {
             )
         });
         let earlier = {
-            let mut kept = self.lock();
-            kept.unsaved.insert_str(0, if error.is_some() { &lines } else { "" });
-            std::mem::replace(&mut kept.write_error, error.clone())
+            let mut stored = self.lock();
+            stored.unsaved.insert_str(0, if error.is_some() { &lines } else { "" });
+            std::mem::replace(&mut stored.write_error, error.clone())
         };
         if earlier != error {
             report(error.as_deref().unwrap_or("The journal is written again."));
@@ -247,14 +247,17 @@ mod tests {
             let folder = std::env::temp_dir().join(format!("systole-journal-{name}-{}", std::process::id()));
             fs::create_dir_all(&folder).expect("a folder");
             fs::write(folder.join("journal"), file).expect("a file");
-            Trial(Shared(Arc::new(Mutex::new(Kept::read(&folder)))), Writer { folder, lock: None, marked: None })
+            Trial(
+                Shared(Arc::new(Mutex::new(StoredJournal::read(&folder)))),
+                Writer { folder, lock: None, marked: None },
+            )
         }
 
-        fn write(&mut self, times: std::ops::Range<Millis>) -> Kept {
+        fn write(&mut self, times: std::ops::Range<Millis>) -> StoredJournal {
             self.0.lock().last_seen = Some(times.end);
             self.0.lock().add(times.map(|at| Entry { at, fact: Fact::Dc(Some("n".repeat(200))) }).collect());
             self.0.save(&mut self.1);
-            Kept::read(&self.1.folder)
+            StoredJournal::read(&self.1.folder)
         }
     }
 
@@ -267,11 +270,11 @@ mod tests {
     #[test]
     fn a_cut_line_becomes_a_gap_and_is_reported() {
         let whole = Entry { at: 5, fact: Fact::Quorum(true) }.line();
-        let kept = Trial::new("cut", &format!("{}{whole}{}", Journal::header(), &whole[..9])).write(70..71);
-        let facts: Vec<&Fact> = kept.journal.entries().iter().map(|entry| &entry.fact).collect();
+        let stored = Trial::new("cut", &format!("{}{whole}{}", Journal::header(), &whole[..9])).write(70..71);
+        let facts: Vec<&Fact> = stored.journal.entries().iter().map(|entry| &entry.fact).collect();
         assert!(matches!(facts[..], [Fact::Quorum(true), Fact::Gap(Some(5)), Fact::Dc(_)]), "{facts:?}");
-        assert!(kept.remarks(71).concat().contains("has 1 damaged line"));
-        assert!(kept.covers(71) && !kept.covers(71 + CURRENT_MAX));
+        assert!(stored.remarks(71).concat().contains("has 1 damaged line"));
+        assert!(stored.covers(71) && !stored.covers(71 + CURRENT_MAX));
     }
 
     #[test]
@@ -279,15 +282,15 @@ mod tests {
         let mut trial = Trial::new("later", "{\"format\":2}\n");
         assert!(trial.write(1..2).remarks(2).concat().contains("format 2 of a later version"));
         assert_eq!(fs::read_to_string(trial.1.folder.join("journal")).expect("the file"), "{\"format\":2}\n");
-        let kept = trial.0.lock();
-        assert!(kept.write_error.is_some() && kept.journal.entries().len() == 1);
+        let stored = trial.0.lock();
+        assert!(stored.write_error.is_some() && stored.journal.entries().len() == 1);
     }
 
     #[test]
     fn the_files_are_bounded_and_keep_the_newest_entries() {
         let mut trial = Trial::new("bounded", "");
-        let kept = (0..6).map(|round| trial.write(round * 10_000..(round + 1) * 10_000)).last().expect("a round");
-        let times: Vec<Millis> = kept.journal.entries().iter().map(|entry| entry.at).collect();
+        let stored = (0..6).map(|round| trial.write(round * 10_000..(round + 1) * 10_000)).last().expect("a round");
+        let times: Vec<Millis> = stored.journal.entries().iter().map(|entry| entry.at).collect();
         assert_eq!(times, (20_000..60_000).collect::<Vec<_>>());
     }
 
@@ -299,8 +302,8 @@ mod tests {
         assert!(trial.write(1..50_000).journal.entries().is_empty());
         assert!(trial.0.lock().problems().any(|problem| problem.contains("another program")));
         drop(other);
-        let kept = trial.write(50_000..50_001);
-        assert_eq!(kept.journal.entries().first().map(|first| &first.fact), Some(&Fact::Gap(Some(1))));
+        let stored = trial.write(50_000..50_001);
+        assert_eq!(stored.journal.entries().first().map(|first| &first.fact), Some(&Fact::Gap(Some(1))));
         assert_eq!(trial.0.lock().write_error, None);
     }
 }

@@ -5,7 +5,7 @@ use crate::{
     questions::{Checked, Previewed},
     report::Report,
     text::seconds,
-    why::Told,
+    why::Explanation,
 };
 use core_diagnosis::{
     Disruption, Edit, Finding, Outlook,
@@ -209,8 +209,8 @@ pub(crate) fn preview(Previewed { preview, worse, better }: &Previewed) -> Value
     })
 }
 
-pub(crate) fn why(resource: &str, told: &Told) -> Value {
-    let chapters = list(&told.story, |(resource, what, reason)| {
+pub(crate) fn why(resource: &str, explanation: &Explanation) -> Value {
+    let chapters = list(&explanation.story, |(resource, what, reason)| {
         merged(
             happening(what.as_ref().unwrap_or(&Happening::StaysStopped)),
             json!({ "resource": resource, "reason": reason }),
@@ -218,15 +218,15 @@ pub(crate) fn why(resource: &str, told: &Told) -> Value {
     });
     json!({
         "resource": resource,
-        "text": told.paragraphs.join("\n"),
-        "time": told.at,
-        "input": told.input,
+        "text": explanation.paragraphs.join("\n"),
+        "time": explanation.at,
+        "input": explanation.input,
         "story": chapters,
-        "awaits_fencing_of": told.awaits_fencing_of,
-        "ask": told.ask,
-        "origin": told.recorded.map(|(origin, _)| origin),
-        "downtime": told.recorded.map(|(_, downtime)| downtime),
-        "unnoticed": told.unnoticed.map(seconds),
+        "awaits_fencing_of": explanation.awaits_fencing_of,
+        "ask": explanation.ask,
+        "origin": explanation.recorded.map(|(origin, _)| origin),
+        "downtime": explanation.recorded.map(|(_, downtime)| downtime),
+        "unnoticed": explanation.unnoticed.map(seconds),
     })
 }
 

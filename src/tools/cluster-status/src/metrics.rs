@@ -2,7 +2,7 @@
 
 use crate::{
     disks::{self, Device, Drbd},
-    journal::Kept,
+    journal::StoredJournal,
     report::{Node, Report, Resource},
     text::seconds,
 };
@@ -61,7 +61,13 @@ fn number_value(value: i64) -> f64 {
 
 /// Returns all metrics in Prometheus' text format. A cluster that is down has metrics that say so. `survives` is the
 /// result of the last check, if there is one.
-pub(crate) fn metrics(report: &Report, survives: Option<bool>, disks: &disks::State, kept: &Kept, now: i64) -> String {
+pub(crate) fn metrics(
+    report: &Report,
+    survives: Option<bool>,
+    disks: &disks::State,
+    stored: &StoredJournal,
+    now: i64,
+) -> String {
     let collector = Collector::default();
     let is_up = report.problem.is_none();
     add_scrape_metrics(&collector, report, disks);
@@ -77,7 +83,7 @@ pub(crate) fn metrics(report: &Report, survives: Option<bool>, disks: &disks::St
         add_resources(&collector, report);
     }
     add_corosync(&collector, report);
-    add_journal(&collector, kept, now * 1000 + 999);
+    add_journal(&collector, stored, now * 1000 + 999);
     if let Some(devices) = disks.sbd.as_ref().and_then(|sbd| sbd.found.as_ref()) {
         add_sbd(&collector, devices);
     }
@@ -106,13 +112,13 @@ fn add_scrape_metrics(collector: &Collector, report: &Report, disks: &disks::Sta
 }
 
 /// Adds the downtimes in the journal, and whether it is stored.
-fn add_journal(collector: &Collector, kept: &Kept, now: Millis) {
+fn add_journal(collector: &Collector, stored: &StoredJournal, now: Millis) {
     collector.add_one(
         "journal_stored",
         "Whether the journal is written to its file",
-        flag_value(kept.write_error.is_none()),
+        flag_value(stored.write_error.is_none()),
     );
-    let (interruptions, mut samples) = (kept.journal.interruptions(), Vec::new());
+    let (interruptions, mut samples) = (stored.journal.interruptions(), Vec::new());
     for (period, days) in [("1d", 1), ("30d", 30)] {
         let begin = now - days * 86_400_000;
         let mut unnoticed: BTreeMap<&str, Millis> = BTreeMap::new();
@@ -323,7 +329,7 @@ mod tests {
 
     #[test]
     fn metrics_have_the_names_and_labels_of_the_exporter() {
-        let text = metrics(&report(), None, &disks::State::default(), &Kept::default(), 1_700_000_100);
+        let text = metrics(&report(), None, &disks::State::default(), &StoredJournal::default(), 1_700_000_100);
         for line in [
             "ha_cluster_pacemaker_nodes{node=\"n1\",status=\"dc\",type=\"member\"} 1",
             "ha_cluster_pacemaker_nodes{node=\"n2\",status=\"unclean\",type=\"member\"} 1",
@@ -343,7 +349,8 @@ mod tests {
 
     #[test]
     fn a_cluster_that_is_down_says_so() {
-        let text = metrics(&Report::of_problem("down", None), None, &disks::State::default(), &Kept::default(), 0);
+        let text =
+            metrics(&Report::of_problem("down", None), None, &disks::State::default(), &StoredJournal::default(), 0);
         assert!(text.contains("ha_cluster_scrape_success{collector=\"pacemaker\"} 0"), "{text}");
         assert!(!text.contains("ha_cluster_pacemaker_nodes"), "{text}");
     }
@@ -364,7 +371,7 @@ mod tests {
             sbd: Some(Answer { found: Some(devices), took: Duration::from_millis(250) }),
             drbd: Some(Answer { found: Some(drbd), took: Duration::ZERO }),
         };
-        let text = metrics(&report(), None, &state, &Kept::default(), 0);
+        let text = metrics(&report(), None, &state, &StoredJournal::default(), 0);
         for line in [
             "ha_cluster_scrape_duration_seconds{collector=\"sbd\"} 0.25",
             "ha_cluster_scrape_success{collector=\"drbd\"} 1",

@@ -148,8 +148,8 @@ impl Watcher {
             cib_requests,
         };
         let recorder = {
-            let kept = journal.lock();
-            Recorder::new(&kept.journal, kept.last_seen)
+            let stored = journal.lock();
+            Recorder::new(&stored.journal, stored.last_seen)
         };
         let watcher = Watcher {
             upgrader,
@@ -194,10 +194,10 @@ impl Watcher {
         let read = |cib: &Document| input_of(self.upgrader.upgrade(cib.clone()), sys_cib::now());
         let (mut recorder, now) = (self.recorder.borrow_mut(), journal::now());
         let result = pass(&mut recorder, Moment { now, detection, read: &read });
-        let mut kept = self.journal.lock();
-        kept.add(recorder.take_entries());
+        let mut stored = self.journal.lock();
+        stored.add(recorder.take_entries());
         if recorder.sees_cluster() {
-            kept.last_seen = Some(now);
+            stored.last_seen = Some(now);
         }
         result
     }

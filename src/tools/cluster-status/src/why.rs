@@ -2,7 +2,7 @@
 
 use crate::{
     cibs::{self, Upgrader, recorded_input},
-    journal::{self, Kept},
+    journal::{self, StoredJournal},
     questions::Progress,
     text::{at_time, clock, count, seconds},
 };
@@ -48,7 +48,7 @@ pub(crate) struct Why {
 
 /// An answer.
 #[derive(Debug, Default)]
-pub(crate) struct Told {
+pub(crate) struct Explanation {
     pub(crate) paragraphs: Vec<String>,
     /// Whether it has a cause, and no other node is known to have a later one.
     pub(crate) is_complete: bool,
@@ -69,11 +69,11 @@ pub(crate) struct Told {
     pub(crate) ask: Option<Vec<String>>,
 }
 
-impl Told {
-    fn of(account: &Account<'_>) -> Told {
+impl Explanation {
+    fn of(account: &Account<'_>) -> Explanation {
         let (interruption, now) = (account.interruption, journal::now());
         let (origin, down) = (interruption.fall.cause.origin, interruption.downtime(now));
-        Told {
+        Explanation {
             paragraphs: account.tell(&clock),
             is_complete: origin != Origin::Unseen,
             has_ended: interruption.end.is_some(),
@@ -82,7 +82,7 @@ impl Told {
             story: account.links().map(|(link, what)| (link.resource.clone(), what, link.reason.clone())).collect(),
             awaits_fencing_of: account.awaited_fencing().map(str::to_owned),
             recorded: Some((origin, seconds(down.end - down.start))),
-            ..Told::default()
+            ..Explanation::default()
         }
     }
 
@@ -94,20 +94,20 @@ impl Told {
 
 impl Why {
     /// Answers the question. `open` returns the journal, if it is to be used. `live` is the running cluster with the name of this node.
-    pub(crate) fn answer<K: Deref<Target = Kept>>(
+    pub(crate) fn answer<K: Deref<Target = StoredJournal>>(
         &self,
         open: impl FnOnce() -> Option<K>,
         live: Option<(Input, &str)>,
         progress: Progress<'_>,
-    ) -> Result<Told, String> {
+    ) -> Result<Explanation, String> {
         let present = live.as_ref().and_then(|(input, _)| Present::of(input.clone(), &self.resource));
         let (recorded, remarks) =
-            open().map(|kept| self.ask_journal(&kept, present.as_ref(), live.is_some())).unwrap_or_default();
-        let mut told = match recorded {
-            Some(told) if told.is_complete => told,
+            open().map(|stored| self.ask_journal(&stored, present.as_ref(), live.is_some())).unwrap_or_default();
+        let mut explanation = match recorded {
+            Some(explanation) if explanation.is_complete => explanation,
             Some(unseen) => match self.search_inputs(live, progress).map(|answer| self.tell(&answer)) {
                 Ok(planned) if planned.is_complete && planned.at.is_none_or(|at| unseen.may_have_begun(at)) => {
-                    Told { paragraphs: [unseen.paragraphs, planned.paragraphs].concat(), ..planned }
+                    Explanation { paragraphs: [unseen.paragraphs, planned.paragraphs].concat(), ..planned }
                 }
                 _ => unseen,
             },
@@ -117,32 +117,38 @@ impl Why {
                     .map_err(|error| [vec![error], remarks.clone()].concat().join(". "))?,
             ),
         };
-        told.paragraphs.extend(remarks);
-        Ok(told)
+        explanation.paragraphs.extend(remarks);
+        Ok(explanation)
     }
 
     /// Returns the answer if it needs nothing but the journal: a primitive's interruption has ended, and its cause is known.
-    pub(crate) fn answer_from_journal(&self, kept: &Kept) -> Option<Told> {
-        let (told, remarks) = self.ask_journal(kept, None, true);
-        let told = told.filter(|told| told.is_complete && told.has_ended)?;
-        Some(Told { paragraphs: [told.paragraphs, remarks].concat(), ..told })
+    pub(crate) fn answer_from_journal(&self, stored: &StoredJournal) -> Option<Explanation> {
+        let (explanation, remarks) = self.ask_journal(stored, None, true);
+        let explanation = explanation.filter(|explanation| explanation.is_complete && explanation.has_ended)?;
+        Some(Explanation { paragraphs: [explanation.paragraphs, remarks].concat(), ..explanation })
     }
 
     /// Returns the journal's answer if it has one, and what limits the journal. One that has ended too early only answers if the
     /// cluster does not.
-    fn ask_journal(&self, kept: &Kept, present: Option<&Present>, is_live: bool) -> (Option<Told>, Vec<String>) {
+    fn ask_journal(
+        &self,
+        stored: &StoredJournal,
+        present: Option<&Present>,
+        is_live: bool,
+    ) -> (Option<Explanation>, Vec<String>) {
         let now = journal::now();
         let until = self.until.map_or(now, |until| until.saturating_mul(1000).saturating_add(999).min(now));
-        let account = (kept.covers(until) || !is_live).then(|| kept.journal.account(&self.resource, until, present));
-        let (account, mut remarks) = (account.flatten(), kept.remarks(until));
-        if let Some(first) = kept.journal.entries().first().filter(|_| account.is_none() && kept.covers(until)) {
+        let account =
+            (stored.covers(until) || !is_live).then(|| stored.journal.account(&self.resource, until, present));
+        let (account, mut remarks) = (account.flatten(), stored.remarks(until));
+        if let Some(first) = stored.journal.entries().first().filter(|_| account.is_none() && stored.covers(until)) {
             remarks.push(format!(
                 "The journal begins at {}, and has no such interruption of {}.",
                 clock(first.at),
                 self.resource
             ));
         }
-        (account.as_ref().map(Told::of), remarks)
+        (account.as_ref().map(Explanation::of), remarks)
     }
 
     /// Searches the inputs. Those that cannot be read are left out, unless none can.
@@ -169,10 +175,10 @@ impl Why {
     }
 
     /// Returns the answer of the inputs.
-    fn tell(&self, answer: &Answer) -> Told {
+    fn tell(&self, answer: &Answer) -> Explanation {
         let tale = answer.tale.as_ref();
         let chapters = tale.map_or(&[][..], |tale| tale.story.chapters()).iter();
-        Told {
+        Explanation {
             paragraphs: answer
                 .awaited
                 .as_ref()
@@ -185,7 +191,7 @@ impl Why {
             awaits_fencing_of: answer.awaited.as_ref().map(|awaited| awaited.node.clone()),
             input: tale.map(|tale| tale.source.clone()),
             ask: answer.elsewhere.as_ref().map(|elsewhere| elsewhere.nodes.clone()),
-            ..Told::default()
+            ..Explanation::default()
         }
     }
 

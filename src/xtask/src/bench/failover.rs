@@ -9,8 +9,8 @@ use crate::{
 use std::time::Duration;
 use testkit::cluster::{DEBIAN, Members, SYSTOLE};
 
-/// The round after which the daemons' memory should be level.
-const LEVEL_FROM: usize = 5;
+/// Number of rounds after which the daemons' memory should stop growing.
+const WARM_UP_ROUNDS: usize = 5;
 
 /// A cluster and its fault.
 struct Case {
@@ -76,7 +76,7 @@ fn figures(plan: &Plan, rounds: &[Round]) -> Vec<Figure> {
             ("beyond corosync's timeouts, s", MEDIAN(&beyond)),
             ("beyond corosync's timeouts, slowest, s", HIGHEST(&beyond)),
             ("all its resources run, s", MEDIAN(&seconds(|round| round.recovery))),
-            ("memory after 5 rounds, MiB", memory(rounds.get(LEVEL_FROM - 1))),
+            ("memory after 5 rounds, MiB", memory(rounds.get(WARM_UP_ROUNDS - 1))),
             ("memory after the last round, MiB", memory(rounds.last())),
         ]
     };

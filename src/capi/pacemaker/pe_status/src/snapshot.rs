@@ -46,12 +46,12 @@ pub(crate) struct Snapshot {
 }
 
 /// Owns a snapshot, to which its resources point.
-struct Kept(*mut Snapshot);
+struct OwnedSnapshot(*mut Snapshot);
 
 // SAFETY: a snapshot belongs to no thread, and callers use a working set in one thread at a time
-unsafe impl Send for Kept {}
+unsafe impl Send for OwnedSnapshot {}
 
-impl Drop for Kept {
+impl Drop for OwnedSnapshot {
     fn drop(&mut self) {
         // SAFETY: the box of `Snapshot::keep`
         drop(unsafe { Box::from_raw(self.0) });
@@ -59,8 +59,8 @@ impl Drop for Kept {
 }
 
 /// Returns the snapshots of each working set, oldest first.
-fn kept() -> MutexGuard<'static, BTreeMap<usize, Vec<Kept>>> {
-    static KEPT: Mutex<BTreeMap<usize, Vec<Kept>>> = Mutex::new(BTreeMap::new());
+fn kept() -> MutexGuard<'static, BTreeMap<usize, Vec<OwnedSnapshot>>> {
+    static KEPT: Mutex<BTreeMap<usize, Vec<OwnedSnapshot>>> = Mutex::new(BTreeMap::new());
     KEPT.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -73,7 +73,7 @@ impl Snapshot {
             resources: Arena::new(status.resources.ids().len()),
             status,
         }));
-        kept().entry(set.addr()).or_default().push(Kept(snapshot));
+        kept().entry(set.addr()).or_default().push(OwnedSnapshot(snapshot));
         snapshot
     }
 

@@ -41,7 +41,7 @@ pub use remote::{Ended, RemoteLink};
 pub use remote_clients::{REMOTE_CONNECTIONS_MAX, RemoteClient, Remotes};
 pub use request::{Request, Unreadable};
 pub use reset::{find_process, is_sbd, reset_host, sbd_pid};
-pub use run::{Caught, block_on, run};
+pub use run::{SignalListener, block_on, run};
 pub use sys_pacemaker_client::settings::option;
 pub use sys_pacemaker_client::{RELEASE_VARIABLE, message_text, nearest_release};
 

@@ -51,27 +51,27 @@ impl Logger {
     }
 
     /// Returns the spawner of agents, or logs why there is none and returns the exit code.
-    pub fn expect_spawner(&self, spawner: Result<Spawner, Errno>) -> Result<Spawner, u8> {
+    pub fn require_spawner(&self, spawner: Result<Spawner, Errno>) -> Result<Spawner, u8> {
         spawner.map_err(|errno| self.fatal(&format!("Could not prepare the start of agents: {}", errno.desc())))
     }
 }
 
 /// A signal that the daemon handles.
-pub struct Caught {
+pub struct SignalListener {
     signal: Signal,
     stream: unix::Signal,
     logger: Rc<Logger>,
 }
 
-impl Caught {
+impl SignalListener {
     /// Installs the handler of a signal.
     ///
     /// # Errors
     /// The exit code. The reason is logged.
-    pub fn new(signal: Signal, logger: &Rc<Logger>) -> Result<Caught, u8> {
+    pub fn new(signal: Signal, logger: &Rc<Logger>) -> Result<SignalListener, u8> {
         let stream = unix::signal(SignalKind::from_raw(signal as i32));
         let stream = stream.map_err(|error| logger.fatal(&format!("Could not install signal handlers: {error}")))?;
-        Ok(Caught { signal, stream, logger: logger.clone() })
+        Ok(SignalListener { signal, stream, logger: logger.clone() })
     }
 
     /// Waits for the signal, and logs it.

@@ -163,22 +163,22 @@ async fn serve_why(State(shared): State<Shared>, Path(id): Path<String>, query: 
     let (node, fencing) = (corosync::local_name(report.corosync.as_ref()), report.fencing.clone());
     let why = Why { resource: id.clone(), until: None, folder: paths::SCHEDULER_INPUTS.into(), fencing };
     let journal = shared.viewer.journal.clone();
-    let told = work(turn, move || {
+    let explanation = work(turn, move || {
         let live = cib.map(|cib| (input_of(cib, sys_cib::now()), node.as_str()));
         why.answer(|| Some(journal.lock()), live, &mut |_, _, _| ())
     })
     .await?;
     Ok(if wants_json(&query) {
-        json_response(&json::why(&id, &told))
+        json_response(&json::why(&id, &explanation))
     } else {
-        page_response(&id, &answers::why(&id, &told.paragraphs))
+        page_response(&id, &answers::why(&id, &explanation.paragraphs))
     })
 }
 
 async fn serve_incidents(State(shared): State<Shared>, query: RawQuery) -> Reply {
     work(shared.await_turn().await?, move || {
-        let kept = shared.viewer.journal.lock();
-        let listing = Listing::of(&kept);
+        let stored = shared.viewer.journal.lock();
+        let listing = Listing::of(&stored);
         Ok(if wants_json(&query) {
             json_response(&json::incidents(&listing))
         } else {
@@ -190,8 +190,8 @@ async fn serve_incidents(State(shared): State<Shared>, query: RawQuery) -> Reply
 
 async fn serve_incident(State(shared): State<Shared>, Path(id): Path<i64>, query: RawQuery) -> Reply {
     work(shared.await_turn().await?, move || {
-        let kept = shared.viewer.journal.lock();
-        let listing = Listing::of(&kept);
+        let stored = shared.viewer.journal.lock();
+        let listing = Listing::of(&stored);
         let incident = listing.find(id)?;
         Ok(if wants_json(&query) {
             json_response(&json::timeline(incident, listing.now))

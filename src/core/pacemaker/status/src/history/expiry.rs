@@ -32,7 +32,7 @@ pub(super) fn has_expired(status: &mut Status, rsc: RscId, node: NodeIndex, entr
         Age::ExpiredWithCount => Some("it expired"),
         _ if !entry.is_last_failure() => None,
         Age::Expired if status[rsc].reconnect_interval > 0 => Some("reconnect interval is set"),
-        Age::Expired => is_cleared_alone(status, entry).then_some("it expired"),
+        Age::Expired => expires_without_fail_count(status, entry).then_some("it expired"),
         Age::Current => has_changed_since(status, rsc, node, entry).then_some(PARAMETER_CHANGE),
     };
     if let Some(reason) = reset {
@@ -44,7 +44,7 @@ pub(super) fn has_expired(status: &mut Status, rsc: RscId, node: NodeIndex, entr
 }
 
 /// Returns whether a result is cleared at its expiry even without a fail count. Each transition would start a failed monitor again.
-fn is_cleared_alone(status: &Status, entry: &HistoryEntry) -> bool {
+fn expires_without_fail_count(status: &Status, entry: &HistoryEntry) -> bool {
     entry.is_last_failure() && entry.interval > 0 && status.has(Change::FailuresAwaitRecovery)
 }
 
@@ -56,7 +56,7 @@ fn age_of(status: &mut Status, rsc: RscId, node: NodeIndex, entry: &HistoryEntry
     let is_young = status.input.now.timestamp() < changed.saturating_add(timeout);
     if alive.count > 0 {
         status.recheck.add(alive.last.saturating_add(timeout).saturating_add(1));
-    } else if is_young && is_cleared_alone(status, entry) {
+    } else if is_young && expires_without_fail_count(status, entry) {
         status.recheck.add(changed.saturating_add(timeout).saturating_add(1));
     }
     if is_young || alive.count != 0 || ignores_timeout(status, rsc, entry) || awaits_recovery(status, rsc, entry) {
