@@ -29,7 +29,7 @@ struct Trap {
 }
 
 /// Mistakes that faults reveal.
-const FAULT_TRAPS: [Trap; 12] = [
+const FAULT_TRAPS: [Trap; 11] = [
     Trap {
         name: "the controller forgets nodes that left",
         file: "controller/src/controller/inputs.rs",
@@ -77,12 +77,6 @@ const FAULT_TRAPS: [Trap; 12] = [
         file: "controller/src/transition/actions.rs",
         place: "«action.kind != ActionKind::Fencing» && (is_routed",
         wrong: "false",
-    },
-    Trap {
-        name: "requests stay open when the fencer dies",
-        file: "controller/src/fencing/requests.rs",
-        place: "«self.end_request(number, &lost, context)»",
-        wrong: "context.stop_timer(Timer::Fencing(FencingTimer::Result(number)))",
     },
     Trap {
         name: "the history is not ordered by the numbers of calls",
@@ -139,7 +133,16 @@ const ADMINISTRATION_TRAPS: [Trap; 5] = [
 ];
 
 /// Mistakes that only a disturbance at the right moment reveals, each with the cases that try it.
-const MOMENT_TRAPS: [(Trap, [&str; 4]); 2] = [
+const MOMENT_TRAPS: [(Trap, [&str; 4]); 3] = [
+    (
+        Trap {
+            name: "requests stay unsent when the fencer is back",
+            file: "controller/src/fencing/requests.rs",
+            place: "for_each(|number| «self.begin_request(number, context)»)",
+            wrong: "drop(number)",
+        },
+        ["pacemaker-sim", "moments", "cases", "levels/*/*/dc-fencer"],
+    ),
     (
         Trap {
             name: "the fencer answers before it has read the CIB",
