@@ -14,5 +14,13 @@ pub mod wire;
 
 pub use service::Cfg;
 
+use core_service::{Guarantee, Host};
+use core_types::CsError;
+
 /// The subsystem of this service in the log.
 pub(crate) const LOG: &str = "CFG";
+
+/// Multicasts a message with the guarantee "safe". Fails if totem has no room for it.
+fn multicast(host: &mut dyn Host, id: u16, body: &[u8]) -> Result<(), CsError> {
+    host.multicast(id, Guarantee::Safe, &[body])
+}

@@ -1,8 +1,7 @@
 //! Reloads corosync.conf on all members, at the same point in the order of messages.
 
-use crate::LOG;
-use crate::service::multicast;
 use crate::wire::{ReloadMessage, exec, response};
+use crate::{LOG, multicast};
 use core_service::{Host, Request, log};
 use core_types::{ConnId, CsError, NodeId};
 use std::collections::{BTreeMap, VecDeque};

@@ -4,8 +4,8 @@ use crate::crypto::{KeyRotation, PHASE_ACTIVATE, PHASE_CLEANUP, Step, TIMEOUT};
 use crate::reload::Reloads;
 use crate::shutdown::{Shutdown, TIMER_SHUTDOWN};
 use crate::wire::{self, KillMessage, KillRequest, request, response};
-use crate::{LOG, status};
-use core_service::{Configuration, FlowControl, Guarantee, Host, Request, Service, log, read_request};
+use crate::{LOG, multicast, status};
+use core_service::{Configuration, FlowControl, Host, Request, Service, log, read_request};
 use core_types::mar::{MarName, RequestHeader};
 use core_types::{ConnId, CsError, NodeId, ServiceId};
 use std::mem::size_of;
@@ -264,11 +264,6 @@ fn response_id_for(id: i32) -> i32 {
         request::TRACK_STOP => response::TRACK_STOP,
         same => same,
     }
-}
-
-/// Multicasts a message with the guarantee "safe". Fails if totem has no room for it.
-pub(crate) fn multicast(host: &mut dyn Host, id: u16, body: &[u8]) -> Result<(), CsError> {
-    host.multicast(id, Guarantee::Safe, &[body])
 }
 
 /// Returns the number after a request's header, or `CS_ERR_INVALID_PARAM` if the request is too short.
