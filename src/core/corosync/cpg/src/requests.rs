@@ -5,18 +5,13 @@ use crate::service::Cpg;
 use crate::wire::exec::{Mcast, PartialMcast, message};
 use crate::wire::ipc::*;
 use crate::wire::{GroupName, partial, reason};
-use core_service::{Guarantee, Host, log};
+use core_service::{Guarantee, Host, log, read_request, split_request};
 use core_types::mar::{MessageSource, ResponseHeader};
 use core_types::{ConnId, CsError};
-use zerocopy::{FromBytes, Immutable, IntoBytes, KnownLayout};
+use zerocopy::IntoBytes;
 
 /// Maximum number of local members of groups. Their joinlists fit one sync easily.
 const LOCAL_MAX: usize = 16_384;
-
-/// Returns the fixed part of a request and the rest, or `InvalidParam` if the message is too short.
-fn parse_request<T: FromBytes + Immutable + KnownLayout>(message: &[u8]) -> Result<(T, &[u8]), CsError> {
-    T::read_from_prefix(message).map_err(|_| CsError::InvalidParam)
-}
 
 impl Cpg {
     /// Handles a request and sends the reply. A multicast request has no reply; an invalid one is only logged.
@@ -33,12 +28,12 @@ impl Cpg {
     fn try_request(&mut self, host: &mut dyn Host, conn: ConnId, id: i32, message: &[u8]) -> Result<(), CsError> {
         match id {
             request::JOIN => {
-                let (join, _) = parse_request(message)?;
+                let join = read_request(message)?;
                 let result = self.handle_join(host, conn, &join);
                 host.respond_result(conn, response::JOIN, result);
             }
             request::LEAVE => {
-                let (leave, _): (LeaveRequest, _) = parse_request(message)?;
+                let leave: LeaveRequest = read_request(message)?;
                 let result = self.handle_leave(host, conn, &leave.group);
                 host.respond_result(conn, response::LEAVE, result);
             }
@@ -49,7 +44,7 @@ impl Cpg {
             request::ITERATION_INITIALIZE => self.handle_iteration_initialize(host, conn, message)?,
             request::ITERATION_NEXT => self.handle_iteration_next(host, conn, message)?,
             request::ITERATION_FINALIZE => {
-                let (finalize, _): (IterationRequest, _) = parse_request(message)?;
+                let finalize: IterationRequest = read_request(message)?;
                 let result = self.iterations.finish(conn, finalize.handle);
                 host.respond_result(conn, response::ITERATION_FINALIZE, result);
             }
@@ -59,18 +54,18 @@ impl Cpg {
                 host.respond_result(conn, response::FINALIZE, Ok(()));
             }
             request::ZC_ALLOC => {
-                let (alloc, _): (ZcAllocRequest, _) = parse_request(message)?;
+                let alloc: ZcAllocRequest = read_request(message)?;
                 let process = self.client(conn)?.process;
                 let result = self.buffers.alloc(conn, process, &alloc.path, alloc.map_size);
                 host.respond_result(conn, 0, result);
             }
             request::ZC_FREE => {
-                let (free, _): (ZcFreeRequest, _) = parse_request(message)?;
+                let free: ZcFreeRequest = read_request(message)?;
                 self.buffers.free(conn, free.server_address);
                 host.respond_result(conn, 0, Ok(()));
             }
             request::ZC_EXECUTE => {
-                let (execute, _): (ZcExecuteRequest, _) = parse_request(message)?;
+                let execute: ZcExecuteRequest = read_request(message)?;
                 let result = self.send_zero_copy(host, conn, execute.server_address);
                 host.respond_result(conn, response::MCAST, result);
             }
@@ -139,7 +134,7 @@ impl Cpg {
     /// Multicasts a client's message to its group, without a reply. Logs and drops it if the client is not a member.
     /// Disconnects the client if totem has no room. Returns an error only for an invalid request.
     fn handle_mcast(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<(), CsError> {
-        let (mcast, rest): (McastRequest, _) = parse_request(message)?;
+        let (mcast, rest): (McastRequest, _) = split_request(message)?;
         let payload = rest.get(..mcast.msglen as usize).ok_or(CsError::InvalidParam)?;
         let client = self.client(conn)?;
         if !client.is_member() {
@@ -156,7 +151,7 @@ impl Cpg {
     /// group's membership has changed since the first fragment. Returns an error, without a reply, only for a malformed
     /// request or an unknown connection.
     fn handle_partial_mcast(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<(), CsError> {
-        let (request, rest): (PartialMcastRequest, _) = parse_request(message)?;
+        let (request, rest): (PartialMcastRequest, _) = split_request(message)?;
         let payload = rest.get(..request.fraglen as usize).ok_or(CsError::InvalidParam)?;
         let client = self.client(conn)?;
         if request.part == partial::FIRST {
@@ -192,7 +187,7 @@ impl Cpg {
 
     /// Replies with the first [`MEMBERS_MAX`] members of the requested group.
     fn handle_membership_get(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<(), CsError> {
-        let (request, _): (MembershipRequest, _) = parse_request(message)?;
+        let request: MembershipRequest = read_request(message)?;
         let members = self.processes.members(&request.group).map(|process| process.address(0));
         let reply = MembershipResponse::new(members.take(MEMBERS_MAX));
         host.respond(conn, &[reply.as_bytes()]);
@@ -207,7 +202,7 @@ impl Cpg {
         message: &[u8],
     ) -> Result<(), CsError> {
         log!(host, "CPG", Debug, "cpg iteration initialize");
-        let (request, _): (IterationInitializeRequest, _) = parse_request(message)?;
+        let request: IterationInitializeRequest = read_request(message)?;
         let handle = self.iterations.start(conn, &self.processes, request.kind, &request.group);
         let size = size_of::<IterationInitializeResponse>();
         let header = ResponseHeader::new(response::ITERATION_INITIALIZE, size, CsError::code(handle));
@@ -219,7 +214,7 @@ impl Cpg {
     /// Replies with an iteration's next item, or with `NoSections` after the last one.
     fn handle_iteration_next(&mut self, host: &mut dyn Host, conn: ConnId, message: &[u8]) -> Result<(), CsError> {
         log!(host, "CPG", Debug, "cpg iteration next");
-        let (request, _): (IterationRequest, _) = parse_request(message)?;
+        let request: IterationRequest = read_request(message)?;
         let item = self.iterations.next(conn, request.handle);
         let size = size_of::<IterationNextResponse>();
         let header = ResponseHeader::new(response::ITERATION_NEXT, size, CsError::code(item));

@@ -147,7 +147,15 @@ pub trait Host {
 /// # Errors
 /// `InvalidParam` if the message is too short.
 pub fn read_request<T: FromBytes>(message: &[u8]) -> Result<T, CsError> {
-    T::read_from_prefix(message).map(|(request, _)| request).map_err(|_| CsError::InvalidParam)
+    split_request(message).map(|(request, _)| request)
+}
+
+/// Returns the structure at the start of a request, and the bytes after it.
+///
+/// # Errors
+/// `InvalidParam` if the message is too short.
+pub fn split_request<T: FromBytes>(message: &[u8]) -> Result<(T, &[u8]), CsError> {
+    T::read_from_prefix(message).map_err(|_| CsError::InvalidParam)
 }
 
 /// Logs through a host: `log!(host, "CPG", Notice, "left group {name}")`.
