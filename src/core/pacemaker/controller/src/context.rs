@@ -134,7 +134,7 @@ impl Context<'_> {
     }
 
     /// Returns the XPath of a node's `node_state`. It has the node's id if that is known: names in requests and in the CIB
-    /// may differ in case. Removes single quotes.
+    /// may differ in case.
     pub(crate) fn state_path(&self, name: &str) -> String {
         let id = self.remote_name(name).map(str::to_owned).or_else(|| Some(self.peers.entry_of(name)?.id));
         let (attribute, value) = id.as_deref().map_or(("uname", name), |id| ("id", id));
@@ -148,7 +148,7 @@ impl Context<'_> {
 
     /// Returns the XPath of a node's transient attribute.
     pub(crate) fn attribute_path(&self, node: &str, name: &str) -> String {
-        format!("{}/transient_attributes/*/nvpair[@name='{name}']", self.state_path(node))
+        format!("{}/transient_attributes/*/nvpair[@name={}]", self.state_path(node), XPath::literal(name))
     }
 
     /// Returns the CIB options for changing the status of this node and its remote nodes. During an election, and while

@@ -22,7 +22,7 @@ const RETURN_TIME: Duration = Duration::from_secs(3);
 pub(crate) const READY_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Records that a controller is in the group. Returns whether it or its name is new. If it returned after a crash, fails
-/// its node's running actions, and withdraws the request to stop of its predecessor.
+/// its node's running actions, and withdraws its predecessor's request to stop.
 pub(crate) fn add_controller(host: &Host, context: &mut Context) -> bool {
     let has_this_name = context.peers.get(host.node).is_some_and(|peer| peer.name().as_str() == host.name.as_str());
     let peer = context.peers.learn(host);

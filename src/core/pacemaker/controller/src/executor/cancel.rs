@@ -116,6 +116,7 @@ impl Executor {
 pub(super) fn delete_history_entry(operation: &Operation, only: Option<(&str, String)>, context: &mut Context) {
     let id = operation.key();
     let only = only.map(|(name, value)| format!(" and @{name}={}", XPath::literal(&value))).unwrap_or_default();
-    let path = format!("{}/lrm_rsc_op[@id='{id}'{only}]", context.history_path(&operation.node, &operation.resource));
+    let history = context.history_path(&operation.node, &operation.resource);
+    let path = format!("{history}/lrm_rsc_op[@id={}{only}]", XPath::literal(&id));
     context.call_cib(crate::cib::Call::Delete(format!("the history of {id}")), delete(path, CallOptions::empty()));
 }

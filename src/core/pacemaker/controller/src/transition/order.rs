@@ -117,7 +117,7 @@ impl Order {
             && active
                 .values()
                 .chain(transition.first_ready())
-                .any(self.action_test(|needs| needs.is_or_precedes_probe));
+                .any(self.applied_to_actions(|needs| needs.is_or_precedes_probe));
         let must_wait = |needs: &Needs| match needs.waits_for {
             WaitsFor::Nothing => false,
             WaitsFor::Probes => is_probing,
@@ -125,15 +125,17 @@ impl Order {
         };
         let next = [Urgency::Outage, Urgency::Interruption, Urgency::None].into_iter().find_map(|wanted| {
             transition.start_allowed(
-                self.action_test(|needs| needs.urgency <= wanted && !must_wait(needs) && may_start(needs)),
+                self.applied_to_actions(|needs| needs.urgency <= wanted && !must_wait(needs) && may_start(needs)),
             )
         });
         // operations that never start keep no node from stopping
-        next.or_else(|| if active.is_empty() { transition.start_allowed(self.action_test(may_start)) } else { None })
+        next.or_else(|| {
+            if active.is_empty() { transition.start_allowed(self.applied_to_actions(may_start)) } else { None }
+        })
     }
 
     /// Turns a test of needs into a test of actions.
-    fn action_test(&self, test: impl Fn(&Needs) -> bool) -> impl Fn(&Action) -> bool {
+    fn applied_to_actions(&self, test: impl Fn(&Needs) -> bool) -> impl Fn(&Action) -> bool {
         move |action| self.needs.get(&action.id).is_some_and(&test)
     }
 }
