@@ -67,7 +67,7 @@ impl Corosync {
     pub(crate) fn connect() -> Result<Corosync, CsError> {
         let group = patiently(|| Cpg::connect(FLAG_INITIAL_TOTEM_CONF))?;
         let map = patiently(Cmap::connect)?;
-        if !group.connection().is_server_root() || !map.connection().is_server_root() {
+        if !group.connection().is_served_by_root() || !map.connection().is_served_by_root() {
             return Err(CsError::Security);
         }
         let (quorum, kind) = patiently(|| quorum::Quorum::connect(quorum::Model::V0))?;

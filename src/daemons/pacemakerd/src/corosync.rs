@@ -58,7 +58,7 @@ pub(crate) async fn read_settings(logger: &Logger) -> Option<bool> {
             return None;
         }
     };
-    if !map.connection().is_server_root() {
+    if !map.connection().is_served_by_root() {
         logger.log(Level::Critical, FUNCTION, "Rejecting Corosync CMAP provider because it is not running as root");
         return None;
     }
@@ -82,7 +82,7 @@ pub(crate) async fn read_settings(logger: &Logger) -> Option<bool> {
 /// run as root.
 fn connect() -> Result<Arc<Cfg>, CsError> {
     let cfg = Cfg::connect()?;
-    if !cfg.connection().is_server_root() {
+    if !cfg.connection().is_served_by_root() {
         return Err(CsError::Access);
     }
     cfg.track_start(0)?;

@@ -35,7 +35,7 @@ impl Connection {
     }
 
     /// Returns whether the daemon runs as root, which the kernel vouches for. Any user can take the names of its sockets.
-    pub fn is_server_root(&self) -> bool {
+    pub fn is_served_by_root(&self) -> bool {
         matches!(self.client.server_user(), Some((0, _)))
     }
 

@@ -76,7 +76,7 @@ fn figures(plan: &Plan, rounds: &[Round]) -> Vec<Figure> {
             ("beyond corosync's timeouts, s", MEDIAN(&beyond)),
             ("beyond corosync's timeouts, slowest, s", HIGHEST(&beyond)),
             ("all its resources run, s", MEDIAN(&seconds(|round| round.recovery))),
-            ("memory after 5 rounds, MiB", memory(rounds.get(WARM_UP_ROUNDS - 1))),
+            ("memory after the warm-up, MiB", memory(rounds.get(WARM_UP_ROUNDS - 1))),
             ("memory after the last round, MiB", memory(rounds.last())),
         ]
     };

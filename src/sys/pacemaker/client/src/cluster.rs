@@ -49,7 +49,7 @@ fn connect_to_map(log: Log<'_>) -> Option<Cmap<()>> {
         let text = format!("Could not connect to Cluster Configuration Database API, error {error}");
         log(LogLine::new(Level::Warning, FUNCTION, text));
     });
-    let is_authentic = |map: &Cmap<()>| map.connection().is_server_root();
+    let is_authentic = |map: &Cmap<()>| map.connection().is_served_by_root();
     if map.as_ref().is_ok_and(|map| !is_authentic(map)) {
         log(LogLine::new(Level::Error, FUNCTION, "CMAP provider is not authentic"));
     }

@@ -70,7 +70,7 @@ impl Cluster {
         };
         let cpg = retry_while_busy(ATTEMPTS, || Cpg::connect(0)).map_err(failed).ok()?;
         // another user may have taken corosync's socket
-        if !cpg.connection().is_server_root() {
+        if !cpg.connection().is_served_by_root() {
             logger.log(Level::Error, FUNCTION, "CPG provider is not authentic");
             return None;
         }
