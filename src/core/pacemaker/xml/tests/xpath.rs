@@ -345,3 +345,18 @@ fn queries_of_a_large_cluster_stay_below_the_limit() {
     let all_pairs = XPath::parse("//lrm_rsc_op[@id = //lrm_rsc_op/@call-id]").expect("an XPath");
     assert_eq!(all_pairs.elements(&document), Err(XPathError::TooCostly));
 }
+
+#[test]
+fn a_literal_matches_only_its_own_text() {
+    let texts = ["ab", "a'b", "a\"b", "'", "'a\"b'", "' or '1"];
+    let mut document = Document::new("list");
+    let entries = texts.map(|text| {
+        let entry = document.append_element(document.root(), "entry");
+        document.set_attribute(entry, "name", text);
+        entry
+    });
+    for (text, entry) in texts.iter().zip(entries) {
+        let path = XPath::parse(&format!("//entry[@name={}]", XPath::literal(text))).unwrap();
+        assert_eq!(path.elements(&document).unwrap(), [entry], "{text}");
+    }
+}
