@@ -1,6 +1,6 @@
 //! Rings of several nodes: the reference's, Systole's and mixed ones, in turns on the same virtual hosts.
 
-use super::table::{Figure, Side, Table};
+use super::table::{Figure, Table};
 use crate::{Result, hosts, layout, stage::Stage};
 use testkit::{
     cluster::{DEBIAN, Member, OUR_COROSYNC, conf::NetworkSettings},
@@ -55,11 +55,7 @@ pub(super) fn measure(seconds: u32, figure: &str, stage: &Stage) -> Result<Table
         let member = side.choose(DEBIAN, OUR_COROSYNC);
         if figure == "large" {
             let settings = NetworkSettings { token: 3000, token_coefficient: Some(0), ..NetworkSettings::KNET };
-            return if side == Side::Systole {
-                bench.measure_power_losses(&[member; LARGE], settings)
-            } else {
-                Ok(Vec::new())
-            };
+            return bench.measure_power_losses(&[member; LARGE], settings);
         }
         Ok(kinds.iter().map(|(_, measure)| measure(&bench, member)).collect::<Result<Vec<_>>>()?.concat())
     })
