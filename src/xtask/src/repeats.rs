@@ -300,7 +300,13 @@ fn stay_busy(cluster: &Cluster) -> Result<Duration> {
 fn fail_over(cluster: &mut Cluster) -> Result<(Duration, Option<Duration>)> {
     // the returned node is probed for each resource, and may take the address or the fence device
     thread::sleep(SURVIVAL);
-    cluster.wait_until(START_TIMEOUT, "the cluster has settled", |cluster| is_settled(cluster, 0))?;
+    let fenced = |cluster: &Cluster| (0..cluster.size()).find(|host| !cluster.has_power(*host));
+    cluster.wait_until(START_TIMEOUT, "the cluster has settled", |cluster| {
+        fenced(cluster).is_some() || is_settled(cluster, 0)
+    })?;
+    if let Some(host) = fenced(cluster) {
+        return Err(format!("{} was fenced without a fault", host_name(host)));
+    }
     cluster.wait_until(TIMEOUT, "the address on a node", |cluster| cluster.holders(ADDRESS).len() == 1)?;
     let lost = cluster.holders(ADDRESS).first().copied().unwrap_or_default();
     let (mut down, mut last) = (running_on(cluster, lost), None);

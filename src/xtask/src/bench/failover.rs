@@ -24,7 +24,7 @@ struct Case {
 
 const CASES: [Case; 7] = [
     Case { name: "2 nodes", nodes: 2, rounds: (10, 10), adjust: |_| {} },
-    Case { name: "2 nodes, `token: 300`", nodes: 2, rounds: (10, 10), adjust: |plan| plan.token = 300 },
+    Case { name: "2 nodes, `token: 300`", nodes: 2, rounds: (0, 10), adjust: |plan| plan.token = 300 },
     Case { name: "2 nodes, split", nodes: 2, rounds: (10, 10), adjust: |plan| plan.only = Fault::Split },
     Case { name: "8 nodes, 100 resources", nodes: 8, rounds: (5, 20), adjust: |plan| plan.resources = 100 },
     Case { name: "8 nodes, 500 resources", nodes: 8, rounds: (0, 10), adjust: |plan| plan.resources = 500 },
