@@ -73,6 +73,9 @@ pub(crate) struct Plan {
     /// Number of dummy resources beside the address. All must run again after each fault.
     #[arg(long, default_value_t = 0)]
     pub(crate) resources: usize,
+    /// Keep resources where they run, so that only those of a lost node move.
+    #[arg(long)]
+    pub(crate) sticky: bool,
 }
 
 /// What was measured after one fault.
@@ -135,7 +138,7 @@ impl Plan {
     /// Returns the plan for failovers with the usual timers, and only the address.
     pub(crate) fn failovers(members: Members, rounds: u32) -> Plan {
         let token = NetworkSettings::KNET.token;
-        Plan { only: Fault::Failover, members, rounds, token, token_coefficient: None, resources: 0 }
+        Plan { only: Fault::Failover, members, rounds, token, token_coefficient: None, resources: 0, sticky: false }
     }
 
     /// Starts cluster `number`, and waits until all its resources run.
@@ -152,6 +155,9 @@ impl Plan {
             Fault::Failover => "pcmk_delay_base=0s",
         };
         configure_fencing_and_address(&cluster, delay)?;
+        if self.sticky {
+            cluster.run_checked(0, 30, &["crm", "configure", "rsc_defaults", "resource-stickiness=100"])?;
+        }
         add_resources(&cluster, self.resources)?;
         Ok(cluster)
     }

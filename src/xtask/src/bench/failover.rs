@@ -22,7 +22,7 @@ struct Case {
     adjust: fn(&mut Plan),
 }
 
-const CASES: [Case; 7] = [
+const CASES: [Case; 8] = [
     Case { name: "2 nodes", nodes: 2, rounds: (10, 10), adjust: |_| {} },
     Case { name: "2 nodes, `token: 300`", nodes: 2, rounds: (0, 10), adjust: |plan| plan.token = 300 },
     Case { name: "2 nodes, split", nodes: 2, rounds: (10, 10), adjust: |plan| plan.only = Fault::Split },
@@ -33,6 +33,12 @@ const CASES: [Case; 7] = [
         nodes: 16,
         rounds: (0, 5),
         adjust: |plan| (plan.resources, plan.token_coefficient) = (100, Some(0)),
+    },
+    Case {
+        name: "16 nodes, 100 sticky resources, `token_coefficient: 0`",
+        nodes: 16,
+        rounds: (0, 5),
+        adjust: |plan| (plan.resources, plan.token_coefficient, plan.sticky) = (100, Some(0), true),
     },
     Case { name: "16 nodes, 500 resources", nodes: 16, rounds: (0, 3), adjust: |plan| plan.resources = 500 },
 ];
