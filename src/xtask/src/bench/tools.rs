@@ -43,8 +43,8 @@ const ON_FILE: [&str; 5] =
     ["crm_mon -1", "crm_mon --output-as=xml", "crm_resource -W -r rsc1", "crm_verify -L", "cibadmin -Q"];
 const ON_MANAGER: [&str; 3] = ["crm_resource -W -r rsc1", "crm_resource -r rsc1 --meta -g priority", "cibadmin -Q"];
 
-/// Opens pages of cluster-status (`$0`) while the configuration changes, and prints the server's costs.
-const SERVE: &str = include_str!("scripts/tools-serve.sh");
+/// Prints the costs of cluster-status (`$0`): for a check, and for open pages while the configuration changes.
+const VIEWER_COSTS: &str = include_str!("scripts/tools-viewer.sh");
 
 /// What is measured of a call.
 #[derive(Clone, Copy)]
@@ -77,8 +77,7 @@ impl Comparison<'_> {
         println!("tools, {place}");
         for line in lines.iter().flat_map(|line| std::iter::repeat_n(line, calls)) {
             let words: Vec<&str> = line.split(' ').collect();
-            // the reference has no viewer
-            for side in Side::BOTH.into_iter().filter(|side| *side == Side::Systole || words[0] != VIEWER) {
+            for side in Side::BOTH {
                 let tool = side.choose(words[0].into(), self.stage.program(words[0]));
                 let begin = Instant::now();
                 let printed = run::output(start(&self.meter).arg("0").arg(tool).args(&words[1..]))?;
@@ -134,9 +133,8 @@ impl Comparison<'_> {
         run::output(host.command(self.stage.program("cibadmin")).args(["--replace", "--xml-file"]).arg(file))?;
         let place = format!("live, {} resources", LARGE.resources);
         self.add(&place, &ON_MANAGER, Cost::Processor, FEW, |program| host.command(program))?;
-        self.add(&place, &["cluster-status check"], Cost::Elapsed, 1, |program| host.command(program))?;
-        let served = run::output(host.command("sh").args(["-c", SERVE]).arg(self.stage.program(VIEWER)))?;
-        self.table.add(Side::Systole, Figure::parse_all(&served).into_iter().map(|figure| figure.prefixed(&place)));
+        let costs = run::output(host.command("sh").args(["-c", VIEWER_COSTS]).arg(self.stage.program(VIEWER)))?;
+        self.table.add(Side::Systole, Figure::parse_all(&costs).into_iter().map(|figure| figure.prefixed(&place)));
         Ok(())
     }
 }

@@ -1,4 +1,7 @@
 set -e
+begin=$(date +%s)
+"$0" check > /dev/null || [ $? -le 2 ] # 1 and 2 are verdicts
+echo "cluster-status_check,_s 0 $(($(date +%s) - begin))"
 "$0" --serve --journal=/run/journal > /dev/null &
 server=$!
 curl -sf --retry 30 --retry-delay 1 --retry-all-errors http://127.0.0.1:9665/ > /dev/null
