@@ -29,6 +29,9 @@ static size_t members;
 
 /* Number of end messages in all phases together. */
 static uint64_t all_ends;
+
+/* Number of messages before each end message. A node that lags may dispatch those of later phases before it prints one. */
+static uint64_t *received_before;
 static uint32_t own_node;
 static char message[1000000];
 
@@ -53,7 +56,7 @@ static void deliver(cpg_handle_t handle, const struct cpg_name *group, uint32_t 
 {
 	(void)handle, (void)group, (void)pid, (void)msg;
 	if (len == 1) {
-		ends++;
+		received_before[ends++] = received;
 		return;
 	}
 	received++;
@@ -196,6 +199,8 @@ int main(int argc, char **argv)
 	cpg_handle_t handle;
 
 	all_ends = hosts + steps + (hosts > 1 ? hosts * steps : 0);
+	received_before = calloc(all_ends, sizeof *received_before);
+	check("calloc", received_before ? CS_OK : CS_ERR_NO_MEMORY);
 	check("cpg_initialize", cpg_initialize(&handle, &callbacks));
 	check("cpg_local_get", cpg_local_get(handle, &own_node));
 	check("cpg_join", cpg_join(handle, &group));
@@ -206,17 +211,19 @@ int main(int argc, char **argv)
 	phase(handle, 0, hosts, 0, 0, &ended);
 	for (int senders = 1; senders <= hosts; senders += hosts > 1 ? hosts - 1 : 1) {
 		for (int i = 0; i < steps; i++) {
-			uint64_t before = received, cpu;
+			uint64_t before = received_before[ended - 1], messages, cpu;
 			double start;
 
 			pause_between();
 			cpu = daemon_cpu(pid);
 			start = now();
 			phase(handle, index <= senders, senders, sizes[i], seconds, &ended);
-			printf("%d %zu %lu %.6f %lu\n", senders, sizes[i], received - before, now() - start, daemon_cpu(pid) - cpu);
+			messages = received_before[ended - 1] - before;
+			printf("%d %zu %lu %.6f %lu\n", senders, sizes[i], messages, now() - start, daemon_cpu(pid) - cpu);
 			fflush(stdout);
 		}
 	}
 	check("cpg_finalize", cpg_finalize(handle));
+	free(received_before);
 	return 0;
 }
