@@ -35,9 +35,8 @@ TEST_BUILD ?=
 BUILD = $(if $(TEST_BUILD),--test-build)
 
 CARGO ?= cargo
-PROFILE = dev
 XTASK = @command -v $(CARGO) >/dev/null || { echo "cargo is missing: install Rust 1.90 or later, https://rustup.rs" >&2; exit 1; }; $(RUN)
-RUN = $(CARGO) run --quiet --profile $(PROFILE) --package xtask --
+RUN = $(CARGO) run --quiet --package xtask --
 LAYOUT = --destdir "$(DESTDIR)" --prefix "$(prefix)" --libdir "$(libdir)" --sbindir "$(sbindir)" \
 	--includedir "$(includedir)" --sysconfdir "$(sysconfdir)" --localstatedir "$(localstatedir)" \
 	--mandir "$(mandir)" --unitdir "$(unitdir)" --daemondir "$(daemondir)"
@@ -48,7 +47,7 @@ all:
 help:
 	@sed -n '/^#/!q; s/^# \?//p' Makefile; echo; cat src/xtask/suites.txt
 
-demo: PROFILE = demo
+demo: RUN = $(CARGO) run --quiet --profile demo --no-default-features --package xtask --
 demo deb tarball:
 	$(XTASK) $@
 

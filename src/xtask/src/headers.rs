@@ -48,6 +48,7 @@ pub(crate) fn list_files(folder: &Path) -> Result<Vec<PathBuf>> {
 }
 
 /// Returns what a header gets from the file or folder `source`, as items of Rust in bindgen's order. Structures come with their layouts.
+#[cfg(feature = "headers")]
 pub(crate) fn read_declarations(header: &Path, source: &Path, flags: &[String]) -> Result<Vec<String>> {
     let builder = bindgen::Builder::default()
         .header(header.to_string_lossy())
@@ -76,7 +77,13 @@ pub(crate) fn read_declarations(header: &Path, source: &Path, flags: &[String]) 
         .collect())
 }
 
+#[cfg(not(feature = "headers"))]
+pub(crate) fn read_declarations(header: &Path, _: &Path, _: &[String]) -> Result<Vec<String>> {
+    Err(format!("{}: build xtask with its feature `headers`", header.display()))
+}
+
 /// Returns a regular expression that matches only this path.
+#[cfg(feature = "headers")]
 fn literal(path: &Path) -> String {
     path.to_string_lossy().chars().map(|character| character.escape_unicode().to_string()).collect()
 }

@@ -139,6 +139,7 @@ impl Library {
     }
 
     /// Returns the prototypes that cbindgen finds in the crate.
+    #[cfg(feature = "headers")]
     fn prototypes(&self, source: &Path) -> Result<String> {
         let mut config = cbindgen::Config {
             language: cbindgen::Language::C,
@@ -154,6 +155,11 @@ impl Library {
         let mut text = Vec::new();
         bindings.map_err(|error| format!("cbindgen: {}: {error}", source.display()))?.write(&mut text);
         Ok(String::from_utf8_lossy(&text).into_owned())
+    }
+
+    #[cfg(not(feature = "headers"))]
+    fn prototypes(&self, _: &Path) -> Result<String> {
+        Err(format!("{}: build xtask with its feature `headers`", self.header))
     }
 }
 
