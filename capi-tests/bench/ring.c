@@ -30,8 +30,9 @@ static size_t members;
 /* Number of end messages in all phases together. */
 static uint64_t all_ends;
 
-/* Number of messages before each end message. A node that lags may dispatch those of later phases before it prints one. */
+/* Number of messages before each end message. A slow node may receive the next phase's messages before it prints its result. */
 static uint64_t *received_before;
+
 static uint32_t own_node;
 static char message[1000000];
 

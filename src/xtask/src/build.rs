@@ -31,7 +31,7 @@ fn packages_making(products: &[impl AsRef<str>]) -> Result<Vec<String>> {
 pub(crate) fn build_for_demo() -> Result<()> {
     let libraries = layout::LIBRARIES.into_iter().map(|(name, _)| name);
     let products: Vec<&str> = libraries.chain(layout::DAEMONS).chain(layout::TOOLS).collect();
-    // The only default feature is corosync's transport over Heartbeat. LZ4's C code ignores the profile's level.
+    // The only default feature is corosync's transport over Heartbeat. Without CFLAGS, lz4-sys always optimises its C code.
     run::run(cargo_build("demo", packages_making(&products)?)?.arg("--no-default-features").env("CFLAGS", "-O0"))
 }
 
