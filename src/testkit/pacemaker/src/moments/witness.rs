@@ -11,7 +11,9 @@ use crate::{
     part::Part,
 };
 use core_cib::Update;
-use core_diagnosis::journal::{Cause, Fact, Interruption, Journal, Level, Millis, Moment, Origin, Recorder};
+use core_diagnosis::journal::{
+    Cause, Fact, Interruption, Journal, Level, Millis, Moment, Origin, Recorder, format_duration,
+};
 use core_messages::fencer::Notification;
 use core_status::Input;
 use core_xml::Document;
@@ -273,6 +275,17 @@ fn is_a_change(command: Command) -> bool {
     !matches!(command, Command::Push(..) | Command::Maintenance(_) | Command::Refresh(_) | Command::SetNote(..))
 }
 
+/// Returns whether the journal's node was in a minority at a time, which it notices with a delay, and the account of an
+/// interruption says so.
+fn admits_other_partition(journal: &Journal, own: &Interruption<'_>, at: Millis) -> bool {
+    let changes = journal.entries().iter().filter(|entry| matches!(entry.fact, Fact::Quorum(_)));
+    let (earlier, later): (Vec<_>, Vec<_>) =
+        changes.filter(|entry| entry.at <= at + DETECTION).partition(|entry| entry.at <= at);
+    let account = journal.account(&own.fall.place.resource, own.at, None);
+    earlier.last().into_iter().chain(&later).any(|entry| entry.fact == Fact::Quorum(false))
+        && account.is_some_and(|account| account.tell(&format_duration).concat().contains("may have run in another"))
+}
+
 impl Witnesses {
     /// Records a step of the administrator, or a fault.
     pub(crate) fn record_step(&mut self, step: Step, now: Millis) {
@@ -327,11 +340,6 @@ impl Witnesses {
         outages
             .retain(|own| own.fall.place.resource == resource.id() && own.fall.left < level && level <= own.fall.from);
         let begin = self.states[0].0;
-        // the answer then says that the resource may have run in another partition
-        let lacks_quorum = |at: Millis| {
-            let mut earlier = journal.entries().iter().rev().filter(|entry| entry.at <= at).map(|entry| &entry.fact);
-            earlier.find(|fact| matches!(fact, Fact::Quorum(_))) == Some(&Fact::Quorum(false))
-        };
         let times = |own: &Interruption<'_>| -> Range<Millis> { own.downtime(end) };
         let slack = DELAY + if self.troubled.is_empty() { 0 } else { DETECTION };
         let mut was_up = false;
@@ -347,8 +355,7 @@ impl Witnesses {
             let seconds = (at - begin) / 100;
             if is_certain
                 && let Some(own) = outages.iter().find(is_claimed)
-                && !lacks_quorum(at)
-                && !lacks_quorum(at + DETECTION)
+                && !admits_other_partition(journal, own, at)
             {
                 return Err(format!("has {own:?}, but it was {level:?} {seconds} tenths of a second into the story"));
             }
