@@ -8,13 +8,13 @@ use super::{
 };
 use crate::{
     Result,
-    layout::{self, VIEWER},
+    layout::{self, Layout, VIEWER},
     run,
     stage::Stage,
 };
 use core_types::Release;
 use std::{
-    fs, io,
+    env, fs, io,
     path::{Path, PathBuf},
     process::{Command, Stdio},
     time::Instant,
@@ -114,12 +114,30 @@ impl Comparison<'_> {
         let place = format!("file, {} resources", cluster.resources);
         self.add(&place, &ON_FILE, Cost::Processor, calls, start)?;
         for side in Side::BOTH {
-            let mut sbd = Command::new(&self.sbd);
-            sbd.arg(file).arg(FEW.to_string()).envs(side.choose(None, Some(("LD_LIBRARY_PATH", &self.stage.libdir))));
-            let figures = Figure::parse_all(&run::output(&mut sbd)?);
+            let figures = Figure::parse_all(&run::output(self.sbd_on(side)?.arg(file).arg(FEW.to_string()))?);
             self.table.add(side, figures.into_iter().map(|figure| figure.prefixed(&place)));
         }
         self.add(&place, &ON_FILE[..1], Cost::Memory, FEW, start)
+    }
+
+    /// Returns the command that makes sbd's calls. Fails if one of pacemaker's libraries would come from the other side.
+    fn sbd_on(&self, side: Side) -> Result<Command> {
+        let layout = Layout::below(&self.stage.root);
+        let folders = [layout.libdir(), layout.standalone_libdir()].map(|folder| layout.with_destdir(&folder));
+        let path = env::join_paths(folders).map_err(|error| error.to_string())?;
+        let command = || {
+            let mut command = Command::new(&self.sbd);
+            command.envs(side.choose(None, Some(("LD_LIBRARY_PATH", &path))));
+            command
+        };
+        let (loaded, stage) =
+            (run::output(command().env("LD_TRACE_LOADED_OBJECTS", "1"))?, self.stage.root.to_string_lossy());
+        let mut libraries =
+            loaded.lines().filter(|line| ["libcib", "libcrm", "libpe_"].iter().any(|name| line.contains(name)));
+        match libraries.find(|line| line.contains(&*stage) != (side == Side::Systole)) {
+            Some(line) => Err(format!("sbd's calls would use a library of the other side: {}", line.trim())),
+            None => Ok(command()),
+        }
     }
 
     /// Loads the large file into a CIB manager, and measures the tools on it.
