@@ -275,8 +275,8 @@ fn is_a_change(command: Command) -> bool {
     !matches!(command, Command::Push(..) | Command::Maintenance(_) | Command::Refresh(_) | Command::SetNote(..))
 }
 
-/// Returns whether the journal's node was in a minority at a time, which it notices with a delay, and the account of an
-/// interruption says so.
+/// Returns whether the journal's node lacked quorum at `at`, and the interruption's account warns of another partition. A node
+/// notices the loss of quorum up to [`DETECTION`] later.
 fn admits_other_partition(journal: &Journal, own: &Interruption<'_>, at: Millis) -> bool {
     let changes = journal.entries().iter().filter(|entry| matches!(entry.fact, Fact::Quorum(_)));
     let (earlier, later): (Vec<_>, Vec<_>) =
