@@ -1,7 +1,8 @@
 //! Files of a crate do not import each other in circles, so that a reader sees which file builds on which.
 //!
 //! Every path that starts with `crate`, `self` or `super` is an import, in a `use` or elsewhere. A module can name its own parts
-//! without these words, as in `use part::Item`. That does not count, because the parts of a module may extend it.
+//! without these words, as in `use part::Item`. That does not count, because the parts of a module may extend it. In the
+//! controller it does count: there, `lib.rs` and each `mod.rs` import all their parts.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -142,6 +143,9 @@ fn files_do_not_import_each_other_in_circles() {
         let mut imports = BTreeMap::new();
         for (module, text) in &files {
             let mut imported: BTreeSet<Module> = paths(text).iter().map(|path| resolve(module, path, &files)).collect();
+            if folder.ends_with("core/pacemaker/controller") {
+                imported.extend(files.keys().filter(|part| part.starts_with(module)).cloned());
+            }
             imported.remove(module);
             total += imported.len();
             imports.insert(module.clone(), imported);

@@ -4,15 +4,13 @@
 //! rules need an attribute, ignore a failure count, or unfence a node again.
 
 use crate::{
-    Context,
     cib::{STATUS, descendants, elements_at, is_online},
+    context::Context,
     timers::Timer,
 };
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
-/// The value that adds 1 to an attribute.
-pub(crate) const INCREMENT: &str = "value++";
 /// Maximum time for which the DC waits until an attribute is in the CIB.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 

@@ -1,15 +1,14 @@
 //! Changes of the CIB, and the requests to the CIB manager that have not been answered.
 
 use crate::{
-    Now, Settings,
-    interface::parse_count,
+    interface::{Settings, parse_count},
     peers::{Entry, Expected, Health, Peer, Progress},
     timers::{Timer, Timers},
 };
 use bitflags::bitflags;
 use core_messages::cib::{CallOptions, Command, Operation};
 use core_status::Task;
-use core_types::{Change, Release};
+use core_types::{Change, Now, Release};
 use core_values::{NodeName, is_controller_online, is_member, is_true};
 use core_xml::{Document, Element, compare_versions};
 use std::{collections::BTreeMap, time::Duration};

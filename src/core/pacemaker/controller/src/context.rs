@@ -1,24 +1,27 @@
 //! What each step of a part gets from the controller, and where it leaves its decisions.
 
 use crate::{
-    Action, Decision, Decisions, Now, Settings, State,
-    attributes::INCREMENT,
     cib::{Call, Calls, NODE_STATES, StateForm, delete},
+    decision::{Decision, Decisions, Next},
+    interface::{Action, Settings},
     message::Message,
     options::Options,
     peers::Peers,
-    remote::RemoteNodes,
+    remote_nodes::RemoteNodes,
+    state::State,
     timers::{Timer, Timers},
-    transition::Next,
 };
 use core_messages::{
     attributes::{self, Change, Task},
     cib::{CallOptions, Command},
 };
 use core_peers::Host;
-use core_types::{Level, LogLine};
+use core_types::{Level, LogLine, Now};
 use core_xml::XPath;
 use std::{sync::Arc, time::Duration};
+
+/// The value that adds 1 to an attribute.
+pub(crate) const INCREMENT: &str = "value++";
 
 /// What the steps of a part need.
 ///

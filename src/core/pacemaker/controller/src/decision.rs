@@ -1,14 +1,15 @@
 //! What the parts decide. The controller carries it out, or passes it to the part that it concerns.
 
 use crate::{
-    Action, State,
     cib::Call,
-    executor::Operation,
-    in_flight::Report,
+    graph::{FencingOrder, Maintenance},
+    interface::Action,
     message::Message,
-    remote::RemoteState,
+    operation::Operation,
+    remote_nodes::RemoteState,
+    report::Report,
+    state::State,
     timers::Timer,
-    transition::{FencingOrder, Maintenance, Next},
 };
 use core_messages::cib::Command;
 use core_transition::graph::Action as GraphAction;
@@ -203,4 +204,18 @@ impl From<RemoteDecision> for Decision {
     fn from(decision: RemoteDecision) -> Decision {
         Decision::Remote(decision)
     }
+}
+
+/// What follows a transition. Later ones override earlier ones.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Next {
+    /// Nothing.
+    #[default]
+    Idle,
+    /// Nothing until the next event, although the transition failed: another try would fail, too.
+    Wait,
+    /// Another transition.
+    Plan,
+    /// The end of this controller.
+    Stop,
 }

@@ -10,13 +10,14 @@
 //! A remote node may have no connection at that time, so the join also empties the history of a migration's remote target.
 
 use crate::{
-    Context,
     cib::{AS_DC, NODE_STATES, STATUS, descendants, elements_at, is_online, modify, task_of},
-    executor::{Agent, is_last_failure, status_for},
+    context::Context,
+    executor::{is_last_failure, status_for},
+    graph::{add_inputs, is_probe, resource_of},
     in_flight::InFlight,
     node_entries::{is_remote, read_entry},
+    operation::Agent,
     peers::Entry,
-    transition::{add_inputs, is_probe, resource_of},
 };
 use core_agents::{ExecStatus, ocf};
 use core_messages::cib::CallOptions;

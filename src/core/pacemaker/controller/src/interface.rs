@@ -1,12 +1,13 @@
 //! What the daemon passes to its controller, and the actions that the controller returns.
 
-use crate::{executor::Agent, remote::RemoteAction};
+use crate::operation::Agent;
 use core_agents::ExecStatus;
 use core_alerts::Event;
 use core_messages::{cib::Command, executor, fencer};
 use core_peers::Host;
 use core_types::{LogLine, Release, leading_integer};
 use core_xml::Document;
+use std::time::Duration;
 
 /// What the controller learns when it starts.
 #[derive(Clone, Debug, Default)]
@@ -150,4 +151,65 @@ pub enum Action {
     Exit(u8),
     /// Write a line to the log.
     Log(LogLine),
+}
+
+/// Something that the daemon must do for a remote node.
+#[derive(Clone, Debug)]
+pub enum RemoteAction {
+    /// Connect to the node's executor. [`crate::Controller::handle_remote_connected`] follows.
+    Connect {
+        /// Name or address of the host.
+        address: String,
+        /// TCP port.
+        port: u16,
+        /// Maximum time.
+        timeout: Duration,
+    },
+    /// Close the connection, or stop connecting, and end the sessions of the node's clients.
+    Disconnect,
+    /// Send a message to the node's executor, which passes it on to a client there.
+    Send(Document),
+    /// Connect a client on the node to one of this node's daemons. [`crate::Controller::handle_session_ended`] follows when this connection
+    /// ends.
+    OpenSession {
+        /// Id of the session.
+        session: String,
+        /// Name of the daemon's socket.
+        socket: &'static str,
+    },
+    /// Pass a client's request on to its daemon.
+    Request(SessionRequest),
+    /// Close a client's connection to its daemon.
+    CloseSession(String),
+}
+
+/// The reason why there is no connection to a remote node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ConnectFailure {
+    /// The reason, for people.
+    pub reason: String,
+    /// Whether another attempt would fail, too: the two nodes have no common key.
+    pub is_final: bool,
+}
+
+/// What the executor of a remote node says about itself when a controller connects.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Greeting {
+    /// Time since it started; `None` from older ones.
+    pub uptime: Option<Duration>,
+    /// Its node's `PCMK_node_start_state`.
+    pub start_state: Option<String>,
+}
+
+/// A request of a client on a remote node to one of this node's daemons.
+#[derive(Clone, Debug)]
+pub struct SessionRequest {
+    /// Id of the client's session.
+    pub session: String,
+    /// Id of the message.
+    pub id: i32,
+    /// Flags of the message (`enum crm_ipc_flags`).
+    pub flags: u32,
+    /// The message.
+    pub message: Document,
 }

@@ -1,10 +1,13 @@
 //! Elections of the DC, and what a controller does when it gains or loses that role.
 
 use crate::{
-    Action, Context, Decision, JoinDecision, Now, State,
     cib::{self, AS_DC},
+    context::Context,
+    decision::{Decision, JoinDecision},
+    interface::Action,
     message::Message,
     peers::Expected,
+    state::State,
     timers::Timer,
 };
 use core_messages::{
@@ -17,7 +20,7 @@ use core_peers::{
     Host,
     election::{Election, Standing, Step},
 };
-use core_types::{Level, Release};
+use core_types::{Level, Now, Release};
 use core_values::NodeName;
 use core_xml::Document;
 use std::{sync::Arc, time::Duration};

@@ -1,6 +1,11 @@
 //! How many operations run at the same time (`controld_throttle.c`, 2.1.5). Busy nodes get fewer ones.
 
-use crate::{Context, Settings, State, interface::parse_count, message::Message};
+use crate::{
+    context::Context,
+    interface::{Settings, parse_count},
+    message::Message,
+    state::State,
+};
 use core_messages::controller::{JOBS_MAX, LOAD, task};
 use core_types::Level;
 use core_xml::Document;

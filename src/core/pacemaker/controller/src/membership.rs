@@ -3,11 +3,14 @@
 //! The state is in [`crate::peers`].
 
 use crate::{
-    Action, Alert, Context, Decision, JoinDecision, State,
     cib::Fields,
+    context::Context,
+    decision::{Decision, JoinDecision},
+    interface::{Action, Alert},
     leadership::Leadership,
     node_entries::{delete_attributes, write_known_states, write_nodes, write_states},
     peers::{Expected, Health, Progress},
+    state::State,
     stop::withdraw_stop_request,
     timers::Timer,
     transition::{Loss, Run},

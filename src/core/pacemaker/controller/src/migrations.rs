@@ -2,7 +2,7 @@
 
 use crate::{
     cib::{STATUS, descendants, elements_at, is_online, task_of},
-    transition::{add_inputs, resource_of},
+    graph::{add_inputs, resource_of},
 };
 use core_agents::ocf;
 use core_status::Task;

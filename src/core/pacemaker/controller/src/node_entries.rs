@@ -4,11 +4,12 @@
 //! a former DC has written late. The scheduler would then fence a healthy node, or overlook the resources on it.
 
 use crate::{
-    Context, JoinDecision,
     cib::{
         AS_DC, Fields, IS_REMOTE, NODE_ENTRIES, NODE_STATE, NODE_STATES, STATUS, append, append_state, elements_at,
         is_online, modify,
     },
+    context::Context,
+    decision::JoinDecision,
     peers::{Entry, Expected, Peer, Progress},
 };
 use core_messages::cib::CallOptions;

@@ -1,20 +1,23 @@
 //! Requests transitions from the scheduler, and aborts them.
 
 use crate::{
-    Action, Context, Decision, Now, State,
     attributes::Awaited,
     cib::{Call, Calls, query},
+    context::Context,
+    decision::Decision,
     forgotten::{Forgotten, renew_uncounted_failures},
     in_flight::{Holds, InFlight},
+    interface::Action,
     migrations::Migrations,
     node_entries::{correct_nodes, mark_unaccounted_nodes},
     quorum::Quorum,
+    state::State,
     stop,
     timers::Timer,
 };
 use core_messages::{cib::CallOptions, exit, scheduler};
 use core_status::set_cluster_option;
-use core_types::Level;
+use core_types::{Level, Now};
 use core_xml::Document;
 use std::time::Duration;
 

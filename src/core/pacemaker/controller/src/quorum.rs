@@ -1,8 +1,10 @@
 //! Whether this node's partition has quorum, and what follows when that changes.
 
 use crate::{
-    Action, Context, FencingDecision,
     cib::{AS_DC, modify},
+    context::Context,
+    decision::FencingDecision,
+    interface::Action,
     timers::Timer,
 };
 use core_types::Level;

@@ -1,10 +1,12 @@
 //! Requests of clients such as `crm_resource`, `crm_node` and `crmadmin`.
 
 use crate::{
-    Action, Context, Decision,
     cib::{Call, append, delete},
+    context::Context,
+    decision::Decision,
     executor::{Executor, update_last_refresh},
     fencing::Fencing,
+    interface::Action,
     leadership::Leadership,
     message::Message,
     quorum::Quorum,

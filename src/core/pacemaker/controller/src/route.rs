@@ -1,6 +1,6 @@
 //! Where messages go: to a part of this controller, to one of its clients, or to other nodes (`relay_message()`, 2.1.5).
 
-use crate::Context;
+use crate::context::Context;
 use core_messages::controller::{Header, data_in, part, task};
 use core_xml::Document;
 

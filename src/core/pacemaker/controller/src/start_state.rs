@@ -1,8 +1,8 @@
 //! The state in which a node begins (`PCMK_node_start_state`, `set_join_state()`). It is the permanent attribute `standby`.
 
 use crate::{
-    Context,
     cib::{append, modify},
+    context::Context,
 };
 use core_messages::cib::CallOptions;
 use core_types::Level;

@@ -1,10 +1,9 @@
 //! The end of a controller. The DC stops the node's resources first.
 
 use crate::{
-    Action, Context, Decision, State, cib::Fields, executor::Executor, leadership::Leadership, message::Message,
-    node_entries::write_states, peers::Expected, timers::Timer,
+    cib::Fields, context::Context, decision::Decision, executor::Executor, interface::Action, leadership::Leadership,
+    message::Message, node_entries::write_states, peers::Expected, state::State, timers::Timer,
 };
-pub(crate) use core_messages::attributes::SHUTDOWN_ATTRIBUTE as ATTRIBUTE;
 use core_messages::{
     controller::task,
     exit::{ERROR, FATAL},
@@ -12,6 +11,8 @@ use core_messages::{
 use core_types::Level;
 use core_xml::Document;
 use std::time::Duration;
+
+pub(crate) use core_messages::attributes::SHUTDOWN_ATTRIBUTE as ATTRIBUTE;
 
 /// Minimum time between requests to stop, if the DC has nothing to do and this node still runs.
 pub(crate) const REPEAT_INTERVAL: Duration = Duration::from_secs(10);

@@ -1,6 +1,7 @@
 //! What a controller does at a later time.
 
-use crate::{Now, State};
+use crate::state::State;
+use core_types::Now;
 use std::{collections::BTreeMap, time::Duration};
 
 /// What happens at a later time.

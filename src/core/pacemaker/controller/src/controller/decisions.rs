@@ -1,16 +1,18 @@
 //! Carries out the decisions of the parts, and runs the sequences that involve several parts.
 
-use super::Controller;
+use super::machine::Controller;
 use crate::{
-    Action, Decision, FencingDecision, JoinDecision, RemoteDecision, State,
     cib::Call,
+    decision::{Decision, FencingDecision, JoinDecision, RemoteDecision},
     in_flight::{Holds, InFlight},
+    interface::Action,
     leadership::step_down,
     membership::{declare_lost, delete_attributes_of_lost_nodes, give_up_controller},
-    options::{read_options, write_properties},
     plan::{plan_after_delay, schedule_recheck},
+    properties::{read_options, write_properties},
     remote::{record_fenced_guest, report_remote},
     route::Source,
+    state::State,
     timers::Timer,
 };
 use core_values::INFINITY;

@@ -1,11 +1,10 @@
 //! Passes the events of corosync, the other daemons, remote nodes and the clock to the parts.
 
-use super::Controller;
+use super::machine::Controller;
 use crate::{
-    Now, State,
     cib::Call,
-    executor::Agent,
     fencing::join_after_fencing,
+    interface::{ConnectFailure, Greeting},
     join::{handle_replaced, handle_stored_history, time_out_offer, write_start_state},
     leadership::{join_again, step_down},
     load::Load,
@@ -14,10 +13,11 @@ use crate::{
         lose_controller, time_out_controller, update_members,
     },
     message::Message,
-    options::{are_changed, options_in_reply, read_options},
+    operation::Agent,
     plan::check_clock,
+    properties::{are_changed, options_in_reply, read_options},
     quorum::QuorumReport,
-    remote::{ConnectFailure, Greeting},
+    state::State,
     stop::withdraw_stop_request,
     timers::Timer,
 };
@@ -28,7 +28,7 @@ use core_messages::{
     exit,
 };
 use core_peers::Host;
-use core_types::Level;
+use core_types::{Level, Now};
 use core_xml::Document;
 
 impl Controller {

@@ -1,25 +1,26 @@
 //! Passes messages of peers and clients to the parts. Each message is read here, once.
 
-use super::Controller;
+use super::machine::Controller;
 use crate::{
-    Action, Now,
     executor::handle_deletion_notice,
-    in_flight::Report,
+    graph::Maintenance,
+    interface::Action,
     join::{Answer, Confirmation, JoinRequest, Offer, handle_announcement},
     load::Throttle,
     membership::mark_ready,
     message::Message,
-    remote::{RemoteState, handle_remote_state},
+    remote::handle_remote_state,
+    remote_nodes::RemoteState,
+    report::Report,
     requests::{answer_node_info, answer_node_list, answer_ping, clear_failures, handle_deletion, handle_forget},
     route::{Destination, Source, destination},
     stop::{handle_noop, handle_stop_request},
-    transition::Maintenance,
 };
 use core_messages::{
     controller::{Header, data_in, is_hello, set_client, set_sender, task},
     election::Vote,
 };
-use core_types::Level;
+use core_types::{Level, Now};
 use core_xml::Document;
 
 impl Controller {

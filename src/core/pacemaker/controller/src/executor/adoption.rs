@@ -1,14 +1,14 @@
 //! Takes over the operations on a remote node whose connection was another controller's.
 
 use super::{
-    Executor, Pending,
     cancel::delete_history_entry,
     history::{History, is_last_failure},
-    operation::{Agent, Finished, Operation},
+    state::{Executor, Pending},
 };
 use crate::{
-    Context,
     cib::{ORIGIN, descendants},
+    context::Context,
+    operation::{Agent, Finished, Operation},
 };
 use core_agents::ExecStatus;
 use core_messages::{

@@ -2,23 +2,15 @@
 //!
 //! Each controller keeps track of them: the owner of a remote target's connection may be lost, too, and any member may become the DC.
 
-use super::Executor;
-use crate::{Context, cib::descendants};
+use super::state::{Executor, Route};
+use crate::{cib::descendants, context::Context};
 use core_agents::ExecStatus;
 use core_status::{Task, operation_key, split_operation_key};
-use core_values::NodeName;
 use core_xml::{Document, XPath};
 use std::collections::BTreeMap;
 
 /// XPath condition for a result that shows its resource as inactive.
 const IS_STOPPED: &str = "(@operation='stop' and @rc-code='0') or (@operation='monitor' and @rc-code='7')";
-
-/// The nodes of a resource's latest migration.
-#[derive(Clone, Debug)]
-pub(super) struct Route {
-    source: NodeName,
-    target: NodeName,
-}
 
 impl Executor {
     /// Records the migrations that begin in a change of the CIB.

@@ -1,12 +1,16 @@
 //! Cancels recurring operations. The request gets an answer in any case, and so does the action that began the operation.
 
 use super::{
-    Call, Executor, Pending, Request,
     deletion::delete_failure_entry,
-    operation::{Finished, Operation},
     results::announce_result,
+    state::{Call, Executor, Pending, Request},
 };
-use crate::{Context, Decision, cib::delete};
+use crate::{
+    cib::delete,
+    context::Context,
+    decision::Decision,
+    operation::{Finished, Operation},
+};
 use core_agents::{ExecStatus, ocf};
 use core_messages::{cib::CallOptions, executor::Command};
 use core_types::Level;

@@ -2,15 +2,14 @@
 //!
 //! A deletion takes no result away from the DC. It waits for the resource's running operations, and later operations wait for it.
 
-use super::{
-    Executor, Request,
-    operation::{Finished, Operation},
-};
+use super::state::{Call, Executor, Phase, Request};
 use crate::{
-    Context, JoinDecision,
     cib::{self, delete},
+    context::Context,
+    decision::JoinDecision,
     message::Message,
-    options::write_property,
+    operation::{Finished, Operation},
+    properties::write_property,
 };
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
@@ -20,38 +19,9 @@ use core_messages::{
 };
 use core_types::Level;
 use core_xml::{Document, XPath};
-use std::collections::BTreeMap;
 
 /// Attribute of the message that follows a deletion. The reference ignores it.
 const HAS_DELETED: &str = "has_deleted";
-
-/// How far a deletion has got.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Phase {
-    /// The CIB manager checks whether the user may delete the history.
-    Checking,
-    /// Operations on the resource have not ended.
-    Waiting,
-    /// The executor removes the resource.
-    Removing,
-}
-
-/// The deletions in progress, by number.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Deletions(BTreeMap<u32, (Request, Phase)>);
-
-impl Deletions {
-    /// Returns whether an operation has to wait for the deletion of its resource.
-    pub(super) fn block(&self, operation: &Operation) -> bool {
-        let mut allowed = self.0.values().filter(|(_, phase)| *phase != Phase::Checking);
-        allowed.any(|(request, _)| request.operation.is_for(&operation.node, &operation.resource))
-    }
-
-    /// Returns the numbers of the deletions on a node.
-    pub(super) fn numbers_on(&self, node: &str) -> Vec<u32> {
-        self.0.iter().filter(|(_, (request, _))| request.operation.node == node).map(|(number, _)| *number).collect()
-    }
-}
 
 impl Executor {
     /// Begins a deletion with a dry run, which shows whether `user` may delete the resource's history in the CIB.
@@ -94,7 +64,7 @@ impl Executor {
             self.deletions.0.entry(number).and_modify(|(_, phase)| *phase = Phase::Removing);
             self.call_executor(
                 &deleted.node,
-                super::Call::Delete(number),
+                Call::Delete(number),
                 Command::unregister(Some(&deleted.resource)),
                 context,
             );

@@ -1,20 +1,17 @@
 //! The histories of resources: what the CIB should say about them.
 
-use super::{
-    Executor,
-    metadata::Metadata,
-    operation::{Agent, Finished, Operation},
-};
+use super::metadata::Metadata;
 use crate::{
-    Context,
     cib::{NODE_STATE, STATUS, append, append_history},
+    context::Context,
+    operation::{Agent, Finished, Operation},
     peers::Entry,
 };
 use core_agents::{ExecStatus, ocf};
 use core_status::Task;
-use core_transition::history::{REPEATED, Record, Run};
+use core_transition::history::{Record, Run};
 use core_xml::{Document, Element};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// The last results of a resource's operations.
 #[derive(Clone, Debug, Default)]
@@ -70,7 +67,7 @@ impl History {
     }
 
     /// Returns the results that the scheduler needs.
-    fn results(&self) -> impl Iterator<Item = &Finished> {
+    pub(super) fn results(&self) -> impl Iterator<Item = &Finished> {
         let recovery = self.before_migration.iter().filter(|_| self.failed.is_some());
         self.failed.iter().chain(recovery).chain(&self.last).chain(&self.recurring)
     }
@@ -158,7 +155,7 @@ pub(crate) fn is_last_failure(id: &str) -> bool {
 }
 
 /// Appends an `lrm_resource` element without operations, and returns it.
-fn append_resource(document: &mut Document, parent: Element, id: &str, agent: &Agent) -> Element {
+pub(super) fn append_resource(document: &mut Document, parent: Element, id: &str, agent: &Agent) -> Element {
     let resource =
         append(document, parent, "lrm_resource", &[("id", id), ("type", &agent.kind), ("class", &agent.class)]);
     if let Some(provider) = &agent.provider {
@@ -220,40 +217,5 @@ pub(super) fn write_result(
     record.write(document, resource);
     if let Some(container) = operation.meta("container") {
         document.set_attribute(resource, "container", container);
-    }
-}
-
-impl Executor {
-    /// Appends the histories of all resources on this node or a remote one, for a join. They have only what has happened.
-    ///
-    /// A history that a start or promotion under way may have made false stays empty, unless it ends with a failure. Whoever misses the
-    /// result then probes the resource, as the reference's DC does. A migration has a pending entry of its own, which makes the
-    /// scheduler stop the resource on the target if this node is lost.
-    pub(crate) fn append_histories(&self, node: &str, document: &mut Document, parent: Element, context: &Context) {
-        let running =
-            self.pending.values().map(|pending| &pending.operation).filter(|operation| operation.node == node);
-        let running =
-            running.filter(|operation| matches!(operation.task, Task::Start | Task::Promote | Task::MigrateTo));
-        let running: BTreeMap<&String, &Operation> =
-            running.map(|operation| (&operation.resource, operation)).collect();
-        let histories = self.histories.get(node);
-        let ids: BTreeSet<&String> =
-            histories.into_iter().flat_map(BTreeMap::keys).chain(running.keys().copied()).collect();
-        for id in ids {
-            let (history, operation) = (self.history(node, id), running.get(id).copied());
-            let Some(agent) = history.map(|history| &history.agent).or(operation.map(|operation| &operation.agent))
-            else {
-                continue;
-            };
-            let resource = append_resource(document, parent, id, agent);
-            let migration = operation.filter(|operation| operation.task == Task::MigrateTo);
-            let history =
-                history.filter(|history| operation.is_none() || migration.is_some() || history.ends_with_failure());
-            let results = history.into_iter().flat_map(History::results);
-            let pending = migration.map(|operation| Finished::pending(operation.clone(), context.now.epoch));
-            for finished in results.chain(&pending) {
-                write_result(document, resource, finished, REPEATED, node, &self.metadata, context);
-            }
-        }
     }
 }

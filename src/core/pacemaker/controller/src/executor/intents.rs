@@ -5,28 +5,20 @@
 //!
 //! A CIB manager also answers in a ring of its own. So a message to the group follows its answer, and arrives after any loss of members.
 
-use super::{
-    ACTIVATING, Executor, Waiting,
+use super::state::{ACTIVATING, Executor, Intent, Waiting};
+use crate::{
+    cib::Call,
+    context::Context,
+    leadership::join_again,
+    message::Message,
     operation::{Finished, Operation},
 };
-use crate::{Context, cib::Call, leadership::join_again, message::Message};
 use core_messages::controller::task;
 use core_status::Task;
 use core_xml::Document;
 
 /// Attribute of a message with the number of an entry that its sender has stored. The reference ignores it.
 const HAS_STORED: &str = "has_stored";
-
-/// The progress of an operation's pending entry.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Intent {
-    /// It has not been sent, or the operation needs none.
-    Unwritten,
-    /// It is on its way, and has this number.
-    Sent(u32),
-    /// All members have it.
-    Known,
-}
 
 /// Returns whether an operation leaves its resource active on another node than this one.
 fn activates_elsewhere(operation: &Operation, context: &Context) -> bool {

@@ -1,16 +1,20 @@
 //! Runs operations, in the order in which they arrive for each resource.
 
-use super::{
-    Call, Executor, Intent, Pending, Waiting,
-    operation::{Finished, Operation},
+use super::state::{Call, Executor, Intent, Pending, Waiting};
+use crate::{
+    context::Context,
+    decision::{Decision, RemoteDecision},
+    interface::Action,
+    operation::{Agent, Finished, Operation},
+    state::State,
 };
-use crate::{Action, Context, Decision, RemoteDecision, State};
 use core_agents::{ExecStatus, ocf};
 use core_messages::executor::{Command, Execution, Registration, options, rc_of};
 use core_status::Task;
+use core_transition::history::AgentMetadata;
 use core_types::Level;
 use core_xml::Document;
-use std::time::Duration;
+use std::{rc::Rc, time::Duration};
 
 /// Delay from which on a recurring operation counts as successful before it runs, in milliseconds.
 const LONG_DELAY: i32 = 5 * 60 * 1000;
@@ -68,6 +72,41 @@ impl Executor {
             self.waiting.push(waiting);
         } else {
             self.run_operation(waiting.operation, waiting.locked_since, context);
+        }
+    }
+
+    /// Requests the meta-data of an operation's agent, if it is unknown or the operation is a start.
+    pub(super) fn request_metadata(&mut self, operation: &Operation, context: &mut Context) {
+        let metadata = &mut self.metadata;
+        let is_needed = metadata.blocks(operation) || (operation.task == Task::Start && operation.needs_metadata());
+        if is_needed && !metadata.reading.contains_key(&operation.agent) {
+            metadata.reading.insert(operation.agent.clone(), Vec::new());
+            context.add_action(Action::ReadMetadata(operation.agent.clone()));
+        }
+    }
+
+    /// Caches an agent's meta-data and records the results that waited for it. `text` is `None` if the agent could not
+    /// be run.
+    pub(crate) fn handle_metadata(&mut self, agent: &Agent, text: Option<&str>, context: &mut Context) {
+        let parsed = text.map(AgentMetadata::parse);
+        let reason = match &parsed {
+            None => Some("the agent could not be run".to_owned()),
+            Some(Err(error)) => Some(format!("Metadata is not valid XML: {error}")),
+            Some(Ok(_)) => None,
+        };
+        if let Some(reason) = reason {
+            let Agent { class, provider, kind } = agent;
+            let provider = provider.as_deref().map(|provider| format!(":{provider}")).unwrap_or_default();
+            let text = format!("Unable to update metadata for {class}{provider}:{kind}: {reason}");
+            context.log(Level::Warning, "controld_cache_metadata", text);
+        }
+        let metadata = &mut self.metadata;
+        let parsed = parsed.and_then(Result::ok).map(Rc::new);
+        if parsed.is_some() || !metadata.known.contains_key(agent) {
+            metadata.known.insert(agent.clone(), parsed);
+        }
+        for (number, finished) in metadata.reading.remove(agent).unwrap_or_default() {
+            self.record_pending_result(number, finished, context);
         }
     }
 

@@ -1,13 +1,18 @@
 //! Requests to executors, from the DC and from clients.
 
 use super::{
-    Executor, Request, Requester,
     cancel::delete_history_entry,
     deletion::{delete_failure_entry, delete_history},
     history::History,
+    state::{Executor, Request, Requester},
+};
+use crate::{
+    context::Context,
+    decision::Decision,
+    leadership::Leadership,
+    message::Message,
     operation::{Agent, Finished, Operation},
 };
-use crate::{Context, Decision, leadership::Leadership, message::Message};
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
     cib::CallOptions,

@@ -1,14 +1,16 @@
 //! Results of operations: they are stored in the CIB or sent to the requester.
 
 use super::{
-    Executor, Pending, Requester, STORED,
-    history::{History, status_for, write_result},
-    operation::{Finished, Operation},
+    history::{History, append_resource, status_for, write_result},
+    state::{Executor, Pending, Requester, STORED},
 };
 use crate::{
-    Action, Alert, Context, Decision,
     cib::{IS_REMOTE, NODE_STATE, ORIGIN, STATUS, modify},
+    context::Context,
+    decision::Decision,
+    interface::{Action, Alert},
     message::Message,
+    operation::{Finished, Operation},
     peers::Entry,
 };
 use core_agents::{ExecStatus, ocf, output_lines};
@@ -18,9 +20,11 @@ use core_messages::{
     executor::{Registration, ResultNotice},
 };
 use core_status::Task;
+use core_transition::history::REPEATED;
 use core_types::Level;
 use core_values::format_millis;
-use core_xml::Document;
+use core_xml::{Document, Element};
+use std::collections::{BTreeMap, BTreeSet};
 
 impl Executor {
     /// Matches an executor's result with its pending operation, and records it. Tracks an operation that it announces.
@@ -194,6 +198,39 @@ impl Executor {
         let (to, host) = requester
             .map_or((part::TRANSITION, None), |requester| (requester.part.as_str(), requester.host.as_deref()));
         context.decide(Decision::Route(Message::new(task::INVOKE, to, part::EXECUTOR, host).with_elements(status)));
+    }
+
+    /// Appends the histories of all resources on this node or a remote one, for a join. They have only what has happened.
+    ///
+    /// A history that a start or promotion under way may have made false stays empty, unless it ends with a failure. Whoever misses the
+    /// result then probes the resource, as the reference's DC does. A migration has a pending entry of its own, which makes the
+    /// scheduler stop the resource on the target if this node is lost.
+    pub(crate) fn append_histories(&self, node: &str, document: &mut Document, parent: Element, context: &Context) {
+        let running =
+            self.pending.values().map(|pending| &pending.operation).filter(|operation| operation.node == node);
+        let running =
+            running.filter(|operation| matches!(operation.task, Task::Start | Task::Promote | Task::MigrateTo));
+        let running: BTreeMap<&String, &Operation> =
+            running.map(|operation| (&operation.resource, operation)).collect();
+        let histories = self.histories.get(node);
+        let ids: BTreeSet<&String> =
+            histories.into_iter().flat_map(BTreeMap::keys).chain(running.keys().copied()).collect();
+        for id in ids {
+            let (history, operation) = (self.history(node, id), running.get(id).copied());
+            let Some(agent) = history.map(|history| &history.agent).or(operation.map(|operation| &operation.agent))
+            else {
+                continue;
+            };
+            let resource = append_resource(document, parent, id, agent);
+            let migration = operation.filter(|operation| operation.task == Task::MigrateTo);
+            let history =
+                history.filter(|history| operation.is_none() || migration.is_some() || history.ends_with_failure());
+            let results = history.into_iter().flat_map(History::results);
+            let pending = migration.map(|operation| Finished::pending(operation.clone(), context.now.epoch));
+            for finished in results.chain(&pending) {
+                write_result(document, resource, finished, REPEATED, node, &self.metadata, context);
+            }
+        }
     }
 
     /// Fails the pending one-time operations on a remote node whose connection was lost. Drops the recurring ones.

@@ -2,13 +2,11 @@
 //!
 //! Operations outlive the controller that has requested them. Systole's executor announces them to the next one.
 
-use super::{
-    Call, Executor, Pending,
-    operation::{Agent, Finished, Operation},
-};
+use super::state::{Call, Executor, Pending};
 use crate::{
-    Context,
-    in_flight::{Report, Running},
+    context::Context,
+    operation::{Agent, Finished, Operation},
+    report::{Report, Running},
     timers::Timer,
 };
 use core_agents::{ExecStatus, ocf};

@@ -3,24 +3,27 @@
 //! A request waits for the connection, and briefly for another client's fencing of the same node: the loss of the node may be
 //! its result, and would be fenced a second time. Every request ends with a result or a timeout.
 
-use super::{Fencing, Purpose, record_fenced, watchdog::handle_watchdog_nodes};
+use super::{
+    results::{look_for_own_fencing, record_fenced},
+    state::{Fencing, Open, Phase, Purpose},
+    watchdog::handle_watchdog_nodes,
+};
 use crate::{
-    Action, Context, Decision, FencingDecision,
+    context::Context,
+    decision::{Decision, FencingDecision, Next},
+    graph::FencingOrder,
+    interface::Action,
     leadership::Leadership,
     peers::Progress,
     remote::Remotes,
     timers::{FencingTimer, Timer},
-    transition::{FencingOrder, Next},
 };
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{Call, Event, FenceResult, Notification, Options, Request, code, history_in};
 use core_transition::graph::Action as GraphAction;
 use core_types::Level;
 use core_xml::Document;
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    time::Duration,
-};
+use std::time::Duration;
 
 /// Call ids up to this one belong to the daemon's registration.
 const RESERVED_CALLS: i32 = 100;
@@ -30,66 +33,17 @@ const ANSWER_GRACE: Duration = Duration::from_secs(60);
 const OTHER_FENCING_TIMEOUT: Duration = Duration::from_secs(3);
 /// Delays before further attempts if no device can fence a node. The fencers may not have read the latest configuration yet.
 const DEVICE_DELAYS: [Duration; 3] = [Duration::from_secs(1), Duration::from_secs(2), Duration::from_secs(4)];
-/// Delays before the fencers exchange their histories: after a node has appeared, and after the connection to a new fencer.
-pub(super) const HISTORY_DELAY: Duration = Duration::from_secs(5);
+/// Delay before the fencers exchange their histories after the connection to a new fencer.
 const FIRST_HISTORY_DELAY: Duration = Duration::from_secs(30);
 /// Timeout of requests that fence no node, in seconds.
 const QUERY_TIMEOUT: i32 = 5;
-
-/// How far a request has got.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Phase {
-    /// There is no connection to the fencer.
-    Unsent,
-    /// Another client may be fencing the node.
-    Waiting,
-    /// The fencer works on it.
-    Sent,
-}
-
-/// A fencing action of the running transition.
-#[derive(Clone, Debug)]
-struct Open {
-    action: GraphAction,
-    order: FencingOrder,
-    phase: Phase,
-    /// Whether its node's controller has left or joined the group since. An unfencing may have been for the previous boot then.
-    is_outdated: bool,
-}
-
-/// The open requests and calls.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Requests {
-    is_connected: bool,
-    last_request: u32,
-    open: BTreeMap<u32, Open>,
-    last_call: i32,
-    calls: BTreeMap<i32, Purpose>,
-    /// Names in lower case of the nodes whose fencing was recorded, and whose notification has not arrived yet.
-    recorded: BTreeSet<String>,
-}
-
-impl Requests {
-    /// Returns the numbers of the requests to turn off or reboot a node that are in one of these phases.
-    fn numbers(&self, target: &str, phases: &[Phase]) -> Vec<u32> {
-        let is_meant =
-            |open: &Open| phases.contains(&open.phase) && !open.order.is_unfencing() && open.order.target == target;
-        self.open.iter().filter(|(_, open)| is_meant(open)).map(|(number, _)| *number).collect()
-    }
-
-    /// Returns whether the result of an own request covers the notification of this controller's fencing of a node. It does
-    /// not if the request has timed out, or if the fencer was lost.
-    pub(super) fn covers_notification(&mut self, target: &str) -> bool {
-        self.recorded.remove(&target.to_ascii_lowercase()) || !self.numbers(target, &[Phase::Sent]).is_empty()
-    }
-}
 
 impl Fencing {
     /// Handles a new connection to the fencer: sends the requests that have waited for it.
     pub(crate) fn handle_fencer_connected(&mut self, remotes: &Remotes, context: &mut Context) {
         self.requests.is_connected = true;
         if !std::mem::replace(&mut self.has_connected, true) {
-            super::look_for_own_fencing(context);
+            look_for_own_fencing(context);
         }
         context.start_timer(Timer::Fencing(FencingTimer::History), FIRST_HISTORY_DELAY);
         self.review_watchdogs(remotes, context);

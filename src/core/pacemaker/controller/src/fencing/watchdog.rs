@@ -4,9 +4,10 @@
 //! while others start them. The fencer knows which nodes this applies to. It reads the configuration on its own and may be
 //! behind, so it is asked again, at growing intervals.
 
-use super::{Fencing, Purpose};
+use super::state::{Fencing, Purpose};
 use crate::{
-    Context, Decision, RemoteDecision,
+    context::Context,
+    decision::{Decision, RemoteDecision},
     remote::Remotes,
     timers::{FencingTimer, Timer},
 };

@@ -3,10 +3,10 @@
 //! The scheduler has planned from the state before, so its order does not cover them. What counts is the top of each resource: a
 //! group, clone or bundle waits as a whole.
 
-use super::InFlight;
+use super::operations::InFlight;
 use crate::{
     cib::{descendants, elements_at},
-    transition::resource_of,
+    graph::resource_of,
 };
 use core_messages::controller::task;
 use core_status::{Task, without_instance};

@@ -1,14 +1,14 @@
 //! The DC's side of a join.
 
 use super::{
-    can_join,
+    common::{can_join, own_states},
     messages::{Answer, CibVersion, Confirmation, JoinRequest, Offer, Reported, Round, Verdict},
-    own_states,
     replaced::{are_nodes_replaced, declared_down, is_replaced_by_user},
 };
 use crate::{
-    Context, Decision, JoinDecision, State,
     cib::{AS_DC, Call, Fields, STATUS, modify},
+    context::Context,
+    decision::{Decision, JoinDecision},
     executor::Executor,
     forgotten::{Keep, arrivals_path, former_history_path},
     leadership::IS_NEW,
@@ -16,6 +16,7 @@ use crate::{
     node_entries::{expect_member, write_nodes, write_states},
     peers::{Expected, Health, Progress},
     remote::Remotes,
+    state::State,
     stop,
     timers::Timer,
     transition::Run,

@@ -1,18 +1,19 @@
 //! A member's side of a join. The DC's own node takes part in the same way.
 
 use super::{
-    can_join,
+    common::{can_join, own_states},
     leader::DcJoin,
     messages::{Answer, Confirmation, JoinRequest, Offer, Verdict},
-    own_states,
 };
 use crate::{
-    Context, Decision, FencingDecision, JoinDecision, State,
     cib::{AS_DC, Call, NODE_ENTRIES, NODE_STATES, append, descendants, modify, query},
+    context::Context,
+    decision::{Decision, FencingDecision, JoinDecision},
     executor::Executor,
     leadership::{Dc, Leadership},
     remote::Remotes,
     start_state::{STANDBY, standby_for},
+    state::State,
     stop,
     timers::Timer,
 };

@@ -1,11 +1,11 @@
 //! The four messages of a join, in their order: [`Offer`], [`JoinRequest`], [`Answer`] and [`Confirmation`].
 
 use crate::{
-    Settings,
     cib::{NODE_STATE, STATUS, descendants},
-    in_flight::Report,
+    interface::Settings,
     leadership::Dc,
     message::Message,
+    report::Report,
 };
 use core_messages::controller::{FEATURES, Header, IS_LEAVING, JOIN_ID, data_in, part, task};
 use core_types::Release;

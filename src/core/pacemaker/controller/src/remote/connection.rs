@@ -1,14 +1,16 @@
 //! Opens, checks and closes the connections to remote nodes.
 
 use super::{
-    ConnectFailure, Greeting, RemoteAction, Remotes,
     operations::{FAILED, end_on_connection, record_stopped_connection},
+    remotes::{Connection, Phase, Remotes, Takeover},
     state::{record_remote_down, record_remote_up},
 };
 use crate::{
-    Action, Context, FencingDecision, RemoteDecision,
     cib::{Call, query},
+    context::Context,
+    decision::{FencingDecision, RemoteDecision},
     executor::{Executor, Known},
+    interface::{Action, ConnectFailure, Greeting, RemoteAction},
     timers::{ConnectionTimer, Timer},
 };
 use core_agents::{ExecStatus, ocf};
@@ -19,7 +21,7 @@ use core_messages::{
 use core_status::Task;
 use core_types::Level;
 use core_xml::Document;
-use std::{collections::BTreeSet, time::Duration};
+use std::time::Duration;
 
 /// Maximum time for one attempt to connect.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -27,49 +29,6 @@ const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Time that must be left for another attempt.
 const LEAST_TIME: Duration = Duration::from_secs(3);
-
-/// The state of a connection.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Phase {
-    #[default]
-    Closed,
-    /// The operation with this number opens it, until this time.
-    Opening {
-        number: u32,
-        until: Duration,
-    },
-    Open,
-}
-
-/// Whether another controller takes a connection over: a live migration.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Takeover {
-    #[default]
-    None,
-    Expected,
-    Done,
-}
-
-/// A connection to a remote node.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Connection {
-    phase: Phase,
-    takeover: Takeover,
-    /// Whether a resource of the cluster runs the node. Its watchdog is not the node's own.
-    is_guest: bool,
-    /// Whether the node was fenced. Nothing runs there, although the connection may seem to be open.
-    is_fenced: bool,
-    /// The value of `stonith-watchdog-timeout` that the node has checked its watchdog against.
-    checked_timeout: Option<String>,
-    /// Whether the node is in maintenance mode. The cluster does not recover what fails there.
-    pub(super) is_in_maintenance: bool,
-    /// Recurring monitors that have reported a success. They only report a change.
-    reported: BTreeSet<u32>,
-    /// What the node has said about itself.
-    greeting: Greeting,
-    /// What its executor knew when this controller connected.
-    known: Option<Known>,
-}
 
 impl Remotes {
     /// Returns whether this controller has an open connection to a remote node.

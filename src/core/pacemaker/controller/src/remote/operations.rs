@@ -1,9 +1,10 @@
 //! Operations on the connections to remote nodes, as the DC orders them. Their results are recorded like those of agents.
 
-use super::Remotes;
+use super::remotes::Remotes;
 use crate::{
-    Context,
-    executor::{Agent, Executor, Finished, Operation},
+    context::Context,
+    executor::Executor,
+    operation::{Agent, Finished, Operation},
     timers::{ConnectionTimer, Timer},
 };
 use core_agents::{ExecStatus, ocf};

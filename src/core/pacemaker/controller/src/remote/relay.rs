@@ -1,8 +1,13 @@
 //! Clients on remote nodes, such as agents that call `crm_attribute`. A remote node has no daemons that they could ask: its
 //! executor relays their messages to this node's daemons.
 
-use super::{RemoteAction, Remotes};
-use crate::{Action, Context, Decision, stop};
+use super::remotes::Remotes;
+use crate::{
+    context::Context,
+    decision::Decision,
+    interface::{Action, RemoteAction, SessionRequest},
+    stop,
+};
 use core_ipc::Flags;
 use core_messages::{
     attributes,
@@ -112,19 +117,6 @@ impl Sessions {
             None => context.add_action(Action::Respond(id, message)),
         }
     }
-}
-
-/// A request of a client on a remote node to one of this node's daemons.
-#[derive(Clone, Debug)]
-pub struct SessionRequest {
-    /// Id of the client's session.
-    pub session: String,
-    /// Id of the message.
-    pub id: i32,
-    /// Flags of the message (`enum crm_ipc_flags`).
-    pub flags: u32,
-    /// The message.
-    pub message: Document,
 }
 
 /// Sends a message about a client's session or a shutdown to a remote node's executor.

@@ -1,15 +1,19 @@
 //! Whether remote nodes are up: the DC and the owner of a connection know it, and the CIB has it.
 
-use super::{Greeting, Remotes, nodes::IS_MEMBER};
+use super::remotes::Remotes;
 use crate::{
-    Action, Alert, Context, Decision, RemoteDecision,
     cib::{IN_MAINTENANCE, IS_REMOTE, NODE_STATE, ORIGIN, STATUS, append, append_history, modify},
+    context::Context,
+    decision::{Decision, RemoteDecision},
     executor::Executor,
     forgotten::{Keep, delete_state, former_history_path},
+    graph::Maintenance,
+    interface::{Action, Alert, Greeting},
     leadership::Leadership,
     message::Message,
+    remote_nodes::{IS_MEMBER, RemoteState},
     start_state::write_remote_start_state,
-    transition::{Maintenance, Run},
+    transition::Run,
 };
 use core_messages::{
     attributes::{self, Task},
@@ -26,15 +30,6 @@ const FENCED: &str = "node_fenced";
 const CONNECTION_HOST: &str = "connection_host";
 /// The state of a node that is up.
 const UP: [(&str, &str); 2] = [(IS_MEMBER, "true"), (FENCED, "0")];
-
-/// The report of a connection's owner about its remote node.
-#[derive(Clone, Debug)]
-pub(crate) struct RemoteState {
-    node: String,
-    is_up: bool,
-    /// The owner, if the node is up. Reports of 2.1.5 lack it.
-    host: Option<String>,
-}
 
 impl RemoteState {
     /// Reads a report. Returns `None` if it is incomplete.

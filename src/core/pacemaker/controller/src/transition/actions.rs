@@ -1,11 +1,14 @@
 //! Carries out the actions of a transition.
 
-use super::{Graph, Next, Run, downed_nodes};
+use super::run::{Graph, Run, downed_nodes};
 use crate::{
-    Context, Decision, FencingDecision, RemoteDecision,
-    cib::{AS_DC, IN_MAINTENANCE, STATUS, modify, task_of},
-    executor::{Agent, status_for},
+    cib::{AS_DC, STATUS, modify, task_of},
+    context::Context,
+    decision::{Decision, FencingDecision, Next, RemoteDecision},
+    executor::status_for,
+    graph::{FencingOrder, Maintenance},
     message::Message,
+    operation::Agent,
     peers::{Entry, Expected},
     timers::Timer,
 };
@@ -16,8 +19,10 @@ use core_messages::{
     controller::{TRANSITION_KEY, TransitionKey, part, task},
 };
 use core_status::Task;
-use core_transition::graph::{Action, ActionKind};
-use core_transition::history::{Record, Run as Details};
+use core_transition::{
+    graph::{Action, ActionKind},
+    history::{Record, Run as Details},
+};
 use core_types::Level;
 use core_values::{NodeName, pairs_in};
 use core_xml::{Document, Element};
@@ -281,43 +286,5 @@ impl Run {
             ("#digests-secure", digests("secure")),
         ];
         context.set_node_attributes(host, &values);
-    }
-}
-
-/// A remote node that enters or leaves maintenance mode.
-#[derive(Clone, Debug)]
-pub(crate) struct Maintenance {
-    pub(crate) node: String,
-    pub(crate) is_in_maintenance: bool,
-}
-
-impl Maintenance {
-    /// Reads the nodes that an action of a transition lists.
-    pub(crate) fn read_all(document: &Document, action: Element) -> Vec<Maintenance> {
-        let list = document.child(action, Some("maintenance"));
-        let read = |node| {
-            let is_in_maintenance = document.integer(node, IN_MAINTENANCE).unwrap_or(0) != 0;
-            Some(Maintenance { node: document.id(node)?.to_owned(), is_in_maintenance })
-        };
-        list.into_iter().flat_map(|list| document.elements(list)).filter_map(read).collect()
-    }
-}
-
-/// What the fencer is to do.
-#[derive(Clone, Debug)]
-pub(crate) struct FencingOrder {
-    pub(crate) target: NodeName,
-    /// `off`, `reboot` or `on`.
-    pub(crate) action: String,
-    /// Timeout in seconds.
-    pub(crate) timeout: i32,
-    /// Delay in seconds.
-    pub(crate) delay: i32,
-}
-
-impl FencingOrder {
-    /// Returns whether the order gives the node its access back.
-    pub(crate) fn is_unfencing(&self) -> bool {
-        self.action.eq_ignore_ascii_case("on")
     }
 }

@@ -1,13 +1,13 @@
 //! Results of operations, and other events that a transition expects or not (`controld_te_events.c`, 2.1.5).
 
 use super::{
-    Next, Run,
     diff::{Finding, findings},
+    run::Run,
 };
 use crate::{
-    Context, JoinDecision,
-    attributes::INCREMENT,
     cib::{ORIGIN, task_of},
+    context::{Context, INCREMENT},
+    decision::{JoinDecision, Next},
     executor::STORED,
     peers::Progress,
 };

@@ -1,7 +1,6 @@
 //! Which of a transition's ready actions starts next.
 
-use super::is_probe;
-use crate::{Context, cib::task_of, in_flight::Holds, load::Jobs, peers::Progress};
+use crate::{cib::task_of, context::Context, graph::is_probe, in_flight::Holds, load::Jobs, peers::Progress};
 use core_status::Task;
 use core_transition::graph::{Action, ActionKind, Transition};
 use core_types::leading_integer;

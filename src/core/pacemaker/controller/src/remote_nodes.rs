@@ -5,7 +5,7 @@ use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
 /// Whether a node is a member of the cluster.
-pub(super) const IS_MEMBER: &str = "in_ccm";
+pub(crate) const IS_MEMBER: &str = "in_ccm";
 
 /// The cluster node that has announced a remote node as up.
 #[derive(Clone, Debug)]
@@ -37,22 +37,22 @@ impl RemoteNodes {
     }
 
     /// Adds a node as down, unless it is known.
-    pub(super) fn add(&mut self, name: &str) {
+    pub(crate) fn add(&mut self, name: &str) {
         self.nodes.entry(name.into()).or_default();
     }
 
     /// Forgets a node.
-    pub(super) fn remove(&mut self, name: &str) {
+    pub(crate) fn remove(&mut self, name: &str) {
         self.nodes.remove(&name.into());
     }
 
     /// Stores whether a node is up. Returns whether that is a change; an unknown node was down.
-    pub(super) fn set_up(&mut self, name: &str, is_up: bool) -> bool {
+    pub(crate) fn set_up(&mut self, name: &str, is_up: bool) -> bool {
         self.nodes.insert(name.into(), is_up).unwrap_or_default() != is_up
     }
 
     /// Stores the cluster node that is connected to a remote node, or that there is none.
-    pub(super) fn set_host(&mut self, node: &str, host: Option<&str>) {
+    pub(crate) fn set_host(&mut self, node: &str, host: Option<&str>) {
         match host {
             Some(name) => self.hosts.insert(node.to_owned(), ConnectionHost { name: name.into(), lost_at: None }),
             None => self.hosts.remove(node),
@@ -67,7 +67,7 @@ impl RemoteNodes {
     }
 
     /// Returns whether a remote node with this `uptime` has run since the host of its last connection was lost.
-    pub(super) fn has_outlived_host(&self, node: &str, uptime: Duration, now: Duration) -> bool {
+    pub(crate) fn has_outlived_host(&self, node: &str, uptime: Duration, now: Duration) -> bool {
         self.hosts.get(node).and_then(|host| host.lost_at).is_some_and(|lost_at| uptime >= now.saturating_sub(lost_at))
     }
 
@@ -80,4 +80,13 @@ impl RemoteNodes {
             self.nodes.entry(node.name.into()).or_insert(node.is_member == Some(true));
         }
     }
+}
+
+/// The report of a connection's owner about its remote node.
+#[derive(Clone, Debug)]
+pub(crate) struct RemoteState {
+    pub(crate) node: String,
+    pub(crate) is_up: bool,
+    /// The owner, if the node is up. Reports of 2.1.5 lack it.
+    pub(crate) host: Option<String>,
 }

@@ -1,0 +1,205 @@
+//! What follows from a fencing, whoever has requested it.
+
+use super::state::{Failures, Fencing, HISTORY_DELAY};
+use crate::{
+    cib::{AS_DC, Call, Fields, STATUS, append_state, modify, query},
+    context::Context,
+    decision::{Decision, JoinDecision, RemoteDecision},
+    forgotten::{Keep, delete_state},
+    interface::{Action, Alert},
+    leadership::Leadership,
+    peers::{Expected, Peer, Progress},
+    remote::{Remotes, record_fenced_remote},
+    state::State,
+    timers::{FencingTimer, Timer},
+};
+use core_messages::{
+    attributes::UNFENCED_ATTRIBUTE,
+    cib::CallOptions,
+    exit::FATAL,
+    fencer::{Details, errno},
+};
+use core_types::Level;
+use core_values::NodeName;
+use core_xml::Document;
+
+impl Fencing {
+    pub(super) fn failures_of(&mut self, host: &str) -> &mut Failures {
+        self.failures.entry(host.to_ascii_lowercase()).or_default()
+    }
+
+    /// Resets the count of failed attempts to fence a node.
+    pub(crate) fn forget_failures(&mut self, host: &str) {
+        self.failures.remove(&host.to_ascii_lowercase());
+    }
+
+    /// Clears the list of fenced former DCs. Called when this node has joined another DC.
+    pub(crate) fn forget_former_leaders(&mut self) {
+        self.former_leaders.clear();
+    }
+
+    /// Handles a controller that has joined the group. If it was a fenced DC, it is not recorded as down later. The DC schedules
+    /// an exchange of the fencers' histories. Open requests for its node are outdated.
+    pub(crate) fn handle_new_fencing_peer(&mut self, host: &str, context: &mut Context) {
+        self.former_leaders.retain(|name| name != host);
+        if context.leads {
+            context.start_timer(Timer::Fencing(FencingTimer::History), HISTORY_DELAY);
+        }
+        self.outdate_fencing_requests(host);
+    }
+
+    /// Handles a change of the configuration: there may be new devices, or other nodes with watchdogs.
+    pub(crate) fn handle_changed_configuration(&mut self, remotes: &Remotes, context: &mut Context) {
+        self.failures.values_mut().for_each(|failures| failures.without_device = 0);
+        self.review_watchdogs(remotes, context);
+    }
+
+    /// Sends alerts and logs the result of any fencing. If this node was fenced, exits or resets it, unless it can
+    /// continue. The DC records fencing that other clients requested. Other nodes count failures and remember a fenced
+    /// DC.
+    pub(super) fn handle_fencing_notification(
+        &mut self,
+        details: &Details,
+        leadership: &Leadership,
+        context: &mut Context,
+    ) {
+        const FUNCTION: &str = "handle_fence_notification";
+        let (target, action) =
+            (details.target.as_deref().unwrap_or_default(), details.action.as_deref().unwrap_or_default());
+        // users may spell a name differently, or name a node by its id
+        let known =
+            context.remote_name(target).map(NodeName::from).or_else(|| Some(context.peers.entry_of(target)?.name));
+        let target = known.unwrap_or_else(|| target.into());
+        let delegate = details.delegate.as_deref().unwrap_or("the cluster");
+        let client = details.client_name.as_deref().unwrap_or("a client");
+        let origin = details.origin.as_deref().unwrap_or("an unknown node");
+        let is_done = details.result.is_success();
+        let outcome = &details.result.outcome;
+        let result = if is_done { "OK".to_owned() } else { outcome.status.name().to_owned() };
+        let reason = outcome.reason.as_ref().map(|reason| format!(" ({reason})")).unwrap_or_default();
+        let description = format!(
+            "Operation {action} of {target} by {delegate} for {client}@{origin}: {result}{reason} (ref={})",
+            details.fencing.as_deref().unwrap_or_default()
+        );
+        let rc = -errno::of(outcome);
+        context.add_action(Action::Alert(Alert::Fencing { host: target.to_string(), description, rc }));
+        if action.eq_ignore_ascii_case("on") {
+            let verb = if is_done { "was" } else { "could not be" };
+            let text = format!("{target} {verb} unfenced by {delegate} at the request of {client}@{origin}{reason}");
+            context.log(if is_done { Level::Notice } else { Level::Error }, FUNCTION, text);
+            return;
+        }
+        if is_done && context.is_local_node(&target) && can_continue_after_fencing(details, context) {
+            return join_after_fencing(context);
+        }
+        if is_done && context.is_local_node(&target) {
+            let text = format!("We were allegedly just fenced by {delegate} for {origin}!");
+            context.log(Level::Critical, FUNCTION, text);
+            if context.options.resets_when_fenced {
+                context.add_action(Action::Reset(FUNCTION));
+            }
+            context.decide(Decision::Exit(FATAL));
+            return;
+        }
+        if is_done {
+            context.decide(Decision::ForgetArrivals(target.clone()));
+        }
+        let negation = if is_done { "" } else { " not" };
+        let text = format!(
+            "Peer {target} was{negation} terminated ({action}) by {delegate} on behalf of {client}@{origin}: {result}{reason}"
+        );
+        context.log(Level::Notice, FUNCTION, text);
+        if is_done {
+            self.forget_failures(&target);
+            context.decide(RemoteDecision::FailConnection(target.to_string()));
+        }
+        if context.leads {
+            let is_own = client == context.settings.fencer_client && context.is_local_node(origin);
+            let is_recorded = is_own && self.requests.covers_notification(&target);
+            let has_returned = details.was_absent
+                && context.peers.find(&target).is_some_and(|peer| peer.progress() == Progress::Confirmed);
+            if is_done && !is_recorded && has_returned {
+                // what runs there has started since, and the node joins again. Its access to the disks may be gone
+                context.set_node_attribute(&target, UNFENCED_ATTRIBUTE, None);
+            } else if is_done && !is_recorded && record_fenced(&target, context) {
+                context.log(Level::Info, FUNCTION, format!("External fencing operation from {client} fenced {target}"));
+                context.abort_transition("External Fencing Operation");
+            }
+            return self.handle_other_fencing(&target, is_done, context);
+        }
+        if !is_done {
+            self.failures_of(&target).count += 1;
+            return;
+        }
+        let is_leader = leadership.dc().is_none_or(|dc| dc.is_named(&target));
+        if let Some(peer) = context.peers.find_mut(&target) {
+            // an online node may have rebooted already, and only the DC will see it join
+            if !peer.is_online() {
+                peer.set_expected(Expected::Down);
+            }
+            if is_leader {
+                context.log(Level::Notice, FUNCTION, format!("Fencing target {target} was our leader"));
+                self.former_leaders.push(target);
+            }
+        }
+    }
+
+    /// Records in the CIB that former DCs were fenced. Called when this node becomes the DC.
+    pub(crate) fn record_fenced_former_leaders(&mut self, context: &mut Context) {
+        for name in std::mem::take(&mut self.former_leaders) {
+            let text = format!("Marking {name}, target of a previous stonith action, as clean");
+            context.log(Level::Notice, "execute_stonith_cleanup", text);
+            record_fenced(&name, context);
+        }
+    }
+}
+
+/// Returns whether a report that this node was fenced is about its previous boot, so that the controller need not
+/// exit. That holds if the node has not joined yet, or was absent when the fencing began. It never holds for a controller that was
+/// restarted after a crash.
+pub(super) fn can_continue_after_fencing(fencing: &Details, context: &Context) -> bool {
+    !context.settings.is_restarted && (!context.has_joined || fencing.was_absent)
+}
+
+/// Handles the end of a fencing that was about this node's previous boot. The DC may have recorded that the node has not joined.
+pub(crate) fn join_after_fencing(context: &mut Context) {
+    context.log(Level::Notice, "handle_fence_notification", "This node was fenced before it started");
+    if context.state == State::Member {
+        context.decide(Decision::LookForLeader { input: "I_PENDING" });
+    }
+}
+
+/// Asks the CIB whether this node was recorded as fenced. A new controller that joined before its fencer was ready got no notification.
+pub(super) fn look_for_own_fencing(context: &mut Context) {
+    if context.state == State::Member && !context.settings.is_restarted {
+        let path = format!("{}[@join='down' and @expected='down']", context.state_path(&context.own.name));
+        context.call_cib(Call::OwnFencing, query(Some(&path), CallOptions::XPATH | CallOptions::NO_CHILDREN));
+    }
+}
+
+/// Records in the CIB that a node was fenced, and deletes its history and transient attributes. Repeats the offer
+/// to a node that was joining. Returns false if the node is unknown.
+pub(super) fn record_fenced(host: &str, context: &mut Context) -> bool {
+    const ORIGIN: &str = "send_stonith_update";
+    context.decide(Decision::ForgetInFlight(host.into()));
+    if let Some(node) = context.remote_name(host).map(str::to_owned) {
+        record_fenced_remote(&node, context);
+        return true;
+    }
+    let Some(entry) = context.peers.entry_of(host) else { return false };
+    // a node that only the CIB knows has no other state than this
+    let mut absent = Peer::default();
+    let form = context.state_form();
+    let peer = context.peers.find_mut(host).map_or(&mut absent, |peer| &mut **peer);
+    let was_joining = !matches!(peer.progress(), Progress::None | Progress::Confirmed);
+    peer.mark_down();
+    let mut status = Document::new(STATUS);
+    append_state(&mut status, &entry, peer, Fields::all(), form, ORIGIN);
+    context.write_cib("the state of a fenced node", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
+    delete_state(host, Keep::Locked, AS_DC, context);
+    // the node can be back before the result arrives
+    if was_joining && matches!(context.state, State::Integrating | State::Finalizing) {
+        context.decide(JoinDecision::SendOffers);
+    }
+    true
+}

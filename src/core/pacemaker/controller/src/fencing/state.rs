@@ -1,0 +1,94 @@
+//! What a controller knows about fencing. The other files of this module add its steps.
+
+use crate::graph::FencingOrder;
+use core_transition::graph::Action as GraphAction;
+use core_values::NodeName;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+/// Delay before the fencers exchange their histories after a node has appeared.
+pub(super) const HISTORY_DELAY: Duration = Duration::from_secs(5);
+
+/// How far a request has got.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Phase {
+    /// There is no connection to the fencer.
+    Unsent,
+    /// Another client may be fencing the node.
+    Waiting,
+    /// The fencer works on it.
+    Sent,
+}
+
+/// A fencing action of the running transition.
+#[derive(Clone, Debug)]
+pub(super) struct Open {
+    pub(super) action: GraphAction,
+    pub(super) order: FencingOrder,
+    pub(super) phase: Phase,
+    /// Whether its node's controller has left or joined the group since. An unfencing may have been for the previous boot then.
+    pub(super) is_outdated: bool,
+}
+
+/// The open requests and calls.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Requests {
+    pub(super) is_connected: bool,
+    pub(super) last_request: u32,
+    pub(super) open: BTreeMap<u32, Open>,
+    pub(super) last_call: i32,
+    pub(super) calls: BTreeMap<i32, Purpose>,
+    /// Names in lower case of the nodes whose fencing was recorded, and whose notification has not arrived yet.
+    pub(super) recorded: BTreeSet<String>,
+}
+
+impl Requests {
+    /// Returns the numbers of the requests to turn off or reboot a node that are in one of these phases.
+    pub(super) fn numbers(&self, target: &str, phases: &[Phase]) -> Vec<u32> {
+        let is_meant =
+            |open: &Open| phases.contains(&open.phase) && !open.order.is_unfencing() && open.order.target == target;
+        self.open.iter().filter(|(_, open)| is_meant(open)).map(|(number, _)| *number).collect()
+    }
+
+    /// Returns whether the result of an own request covers the notification of this controller's fencing of a node. It does
+    /// not if the request has timed out, or if the fencer was lost.
+    pub(super) fn covers_notification(&mut self, target: &str) -> bool {
+        self.recorded.remove(&target.to_ascii_lowercase()) || !self.numbers(target, &[Phase::Sent]).is_empty()
+    }
+}
+
+/// The failed attempts in a row to fence a node.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Failures {
+    /// Those that count for `stonith-max-attempts`.
+    pub(super) count: u32,
+    /// Those that found no device, since the last change of the configuration.
+    pub(super) without_device: usize,
+}
+
+/// Why the fencer was called.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// To fence a node for the request with this number.
+    Fence(u32),
+    /// To learn whether the node of the request with this number is being fenced already.
+    History(u32),
+    /// To learn which nodes fence themselves.
+    Watchdog,
+}
+
+/// What a controller knows about fencing.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Fencing {
+    pub(super) requests: Requests,
+    /// Failures by the node's name in lower case.
+    pub(super) failures: BTreeMap<String, Failures>,
+    /// Former DCs that were fenced. The next DC records it.
+    pub(super) former_leaders: Vec<NodeName>,
+    /// Time until the fencer is asked again which nodes fence themselves.
+    pub(super) watchdog_interval: Duration,
+    /// Whether there has ever been a connection to the fencer.
+    pub(super) has_connected: bool,
+}

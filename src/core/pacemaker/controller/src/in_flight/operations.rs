@@ -1,0 +1,109 @@
+//! The list of the operations.
+
+use crate::{
+    cib::descendants,
+    context::Context,
+    decision::JoinDecision,
+    peers::Progress,
+    report::{Report, Running},
+    timers::Timer,
+};
+use core_agents::ExecStatus;
+use core_messages::controller::TRANSITION_KEY;
+use core_types::Level;
+use core_values::NodeName;
+use core_xml::Document;
+use std::time::Duration;
+
+/// Time for a result to get from its node to the DC.
+pub(super) const GRACE: Duration = Duration::from_secs(10);
+
+/// An operation that the DC waits for.
+#[derive(Clone, Debug)]
+pub(super) struct Entry {
+    /// Name of the member that has reported it.
+    pub(super) member: NodeName,
+    pub(super) node: NodeName,
+    pub(super) resource: String,
+    pub(super) key: String,
+    pub(super) deadline: Duration,
+}
+
+/// The operations under way, as the DC knows them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct InFlight(pub(super) Vec<Entry>);
+
+impl InFlight {
+    /// Returns whether nothing is under way.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Returns whether an operation of a resource is under way on a node.
+    pub(crate) fn has(&self, node: &str, resource: &str) -> bool {
+        self.0.iter().any(|entry| entry.resource == resource && entry.node == node)
+    }
+
+    /// Replaces what is known about the nodes in a member's reports, as the DC.
+    pub(crate) fn handle_reports(&mut self, member: &str, reports: Vec<Report>, context: &mut Context) {
+        if !context.leads {
+            return;
+        }
+        for Report { node, operations } in reports {
+            self.forget_node(&node, context);
+            for Running { resource, key, time_left } in operations {
+                let text = format!("Waiting up to {}s for an operation of {resource} on {node}", time_left.as_secs());
+                context.log(Level::Notice, "do_dc_join_ack", text);
+                let deadline = context.now.monotonic + time_left + GRACE;
+                self.0.push(Entry { member: member.into(), node: node.clone(), resource, key, deadline });
+                self.plan_again(context);
+            }
+        }
+    }
+
+    /// Ends the operations whose results are in a message or in a change of the CIB.
+    pub(crate) fn handle_results(&mut self, document: &Document, context: &mut Context) {
+        if self.is_empty() {
+            return;
+        }
+        let has_ended = |entry: &_| document.integer(*entry, "op-status") != Some(ExecStatus::Pending as i32);
+        let results = descendants(document, document.root(), "lrm_rsc_op").filter(has_ended);
+        let keys: Vec<&str> = results.filter_map(|entry| document.attribute(entry, TRANSITION_KEY)).collect();
+        self.remove(|entry| keys.contains(&entry.key.as_str()), context);
+    }
+
+    /// Forgets the operations on a node. If it is lost, the scheduler has it fenced.
+    pub(crate) fn forget_node(&mut self, node: &str, context: &mut Context) {
+        self.remove(|entry| entry.node == node, context);
+    }
+
+    /// Has the members join again whose results are overdue. They then report anew, or count as lost.
+    pub(crate) fn handle_deadline(&mut self, context: &mut Context) {
+        let now = context.now.monotonic;
+        for Entry { member, node, resource, .. } in self.0.iter().filter(|entry| entry.deadline <= now) {
+            let text = format!("Node {member} did not send the result for {resource} on {node} in time");
+            context.log(Level::Error, "action_timer_callback", text);
+            context.peers.find_mut(member).into_iter().for_each(|peer| peer.set_progress(Progress::None));
+        }
+        if !context.is_voting {
+            context.decide(JoinDecision::SendOffers);
+        }
+        self.remove(|entry| entry.deadline <= now, context);
+    }
+
+    /// Removes the operations that match `is_meant`.
+    pub(super) fn remove(&mut self, is_meant: impl Fn(&Entry) -> bool, context: &mut Context) {
+        if self.0.extract_if(.., |entry| is_meant(entry)).count() > 0 {
+            self.plan_again(context);
+        }
+    }
+
+    /// Aborts the transition after a change, and sets the timer for the first deadline.
+    pub(super) fn plan_again(&self, context: &mut Context) {
+        match self.0.iter().map(|entry| entry.deadline).min() {
+            Some(deadline) => context.start_timer(Timer::InFlight, deadline.saturating_sub(context.now.monotonic)),
+            None => context.stop_timer(Timer::InFlight),
+        }
+        context.abort_transition("Change of the operations in flight");
+    }
+}

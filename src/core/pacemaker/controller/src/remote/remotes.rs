@@ -1,0 +1,57 @@
+//! This controller's connections to remote nodes. The other files of this module add their steps.
+
+use crate::{executor::Known, interface::Greeting};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+/// This controller's connections to remote nodes.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Remotes {
+    /// Connections by the name of their node.
+    pub(super) connections: BTreeMap<String, Connection>,
+}
+
+/// The state of a connection.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Phase {
+    #[default]
+    Closed,
+    /// The operation with this number opens it, until this time.
+    Opening {
+        number: u32,
+        until: Duration,
+    },
+    Open,
+}
+
+/// Whether another controller takes a connection over: a live migration.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Takeover {
+    #[default]
+    None,
+    Expected,
+    Done,
+}
+
+/// A connection to a remote node.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Connection {
+    pub(super) phase: Phase,
+    pub(super) takeover: Takeover,
+    /// Whether a resource of the cluster runs the node. Its watchdog is not the node's own.
+    pub(super) is_guest: bool,
+    /// Whether the node was fenced. Nothing runs there, although the connection may seem to be open.
+    pub(super) is_fenced: bool,
+    /// The value of `stonith-watchdog-timeout` that the node has checked its watchdog against.
+    pub(super) checked_timeout: Option<String>,
+    /// Whether the node is in maintenance mode. The cluster does not recover what fails there.
+    pub(super) is_in_maintenance: bool,
+    /// Recurring monitors that have reported a success. They only report a change.
+    pub(super) reported: BTreeSet<u32>,
+    /// What the node has said about itself.
+    pub(super) greeting: Greeting,
+    /// What its executor knew when this controller connected.
+    pub(super) known: Option<Known>,
+}

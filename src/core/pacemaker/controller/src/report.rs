@@ -1,0 +1,69 @@
+//! A member's report of the operations that are under way on a node.
+
+use crate::{
+    cib::{append, descendants},
+    message::Message,
+};
+use core_messages::controller::{TRANSITION_KEY, task};
+use core_values::NodeName;
+use core_xml::Document;
+use std::time::Duration;
+
+/// The element with the operations on one node. The reference ignores it.
+const LIST: &str = "operations_in_flight";
+
+/// Attribute of an operation with the milliseconds until it has a result at the latest.
+const TIME_LEFT: &str = "time_left";
+
+/// An operation under way.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Running {
+    pub(crate) resource: String,
+    /// The transition key with which its result comes.
+    pub(crate) key: String,
+    /// Time until it has a result at the latest.
+    pub(crate) time_left: Duration,
+}
+
+/// All operations under way on a member, or on one of its remote nodes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Report {
+    pub(crate) node: NodeName,
+    pub(crate) operations: Vec<Running>,
+}
+
+impl Report {
+    /// Reads the reports in a message.
+    pub(crate) fn read_all(message: &Document) -> Vec<Report> {
+        let read = |element| {
+            Some(Running {
+                resource: message.id(element)?.to_owned(),
+                key: message.attribute(element, TRANSITION_KEY)?.to_owned(),
+                time_left: Duration::from_millis(message.attribute(element, TIME_LEFT)?.parse::<u32>().ok()?.into()),
+            })
+        };
+        let lists = descendants(message, message.root(), LIST);
+        lists
+            .filter_map(|list| {
+                let operations = message.elements(list).filter_map(read).collect();
+                Some(Report { node: message.id(list)?.into(), operations })
+            })
+            .collect()
+    }
+
+    /// Appends the report to the root of a document with a message's data.
+    pub(crate) fn append_to(&self, data: &mut Document) {
+        let list = append(data, data.root(), LIST, &[("id", &self.node)]);
+        for Running { resource, key, time_left } in &self.operations {
+            let time_left = u32::try_from(time_left.as_millis()).unwrap_or(u32::MAX).to_string();
+            append(data, list, "operation", &[("id", resource), (TRANSITION_KEY, key), (TIME_LEFT, &time_left)]);
+        }
+    }
+
+    /// Creates the message that brings the report to the DC outside of a join.
+    pub(crate) fn message(&self) -> Message {
+        let mut data = Document::new(LIST);
+        self.append_to(&mut data);
+        Message::to_all(task::NOOP).with_elements(data)
+    }
+}
