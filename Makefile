@@ -86,6 +86,9 @@ drill:
 	$(XTASK) drill $(BUILD) --from "$(FROM)" $(if $(SEEDS),--seeds "$(SEEDS)") $(if $(MEMBERS),--members "$(MEMBERS)") \
 		$(if $(SCRIPT),--script "$(SCRIPT)")
 
+parity:
+	$(XTASK) parity $(BUILD) --only "$(ONLY)" --from "$(FROM)" $(if $(SEEDS),--seeds "$(SEEDS)")
+
 sim:
 	$(XTASK) sim --from "$(FROM)" $(if $(SEEDS),--seeds "$(SEEDS)") $(if $(TRACE),--trace) $(if $(FIGURES),--figures)
 
@@ -95,4 +98,4 @@ install uninstall:
 clean:
 	$(CARGO) clean
 
-.PHONY: all help everything deb tarball demo check compare clusters soak pacemaker machines fencing lab fuzz browser repeats drill sim moments traps bench figures install uninstall clean
+.PHONY: all help everything deb tarball demo check compare clusters soak pacemaker machines fencing lab fuzz browser repeats drill parity sim moments traps bench figures install uninstall clean

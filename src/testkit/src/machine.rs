@@ -24,19 +24,19 @@ const BOOT: &str = include_str!("scripts/machine-boot.sh");
 
 /// A running system. Dropping it ends all of its processes.
 #[derive(Debug)]
-pub struct Machine<'a> {
-    host: &'a Host,
+pub struct Machine {
+    host: Host,
     process: Child,
 }
 
-impl<'a> Machine<'a> {
+impl Machine {
     /// Starts a system with the host's `/etc/corosync`, and waits until systemd is ready.
-    pub fn boot(host: &'a Host) -> io::Result<Machine<'a>> {
+    pub fn boot(host: &Host) -> io::Result<Machine> {
         Machine::boot_from(host, Path::new("/"))
     }
 
     /// Does the same as [`Machine::boot`], with the files in the host's folder `root`.
-    pub fn boot_from(host: &'a Host, root: &Path) -> io::Result<Machine<'a>> {
+    pub fn boot_from(host: &Host, root: &Path) -> io::Result<Machine> {
         let prepared = host.command("sh").args(["-ec", PREPARE]).output()?;
         if !prepared.status.success() {
             return Err(io::Error::other(String::from_utf8_lossy(&prepared.stderr).into_owned()));
@@ -45,24 +45,24 @@ impl<'a> Machine<'a> {
     }
 
     /// Starts a system of [`Machine::boot`] that has ended. It has its changed files, and starts its enabled units.
-    pub fn boot_again(host: &'a Host) -> io::Result<Machine<'a>> {
+    pub fn boot_again(host: &Host) -> io::Result<Machine> {
         Machine::start(host, Path::new("/"))
     }
 
-    fn start(host: &'a Host, root: &Path) -> io::Result<Machine<'a>> {
+    fn start(host: &Host, root: &Path) -> io::Result<Machine> {
         let mut command = host.command("sh");
         command.args(["-c", START, BOOT]).arg(root).stdout(Stdio::null()).stderr(Stdio::null());
-        let machine = Machine { host, process: command.spawn()? };
+        let machine = Machine { host: host.view(), process: command.spawn()? };
         let is_ready = poll(TIMEOUT, || machine.is_ready().ok().filter(|is_ready| *is_ready));
         is_ready.ok_or_else(|| io::Error::other("systemd does not start on a virtual host"))?;
         Ok(machine)
     }
 
     /// Ends this system, and starts another one on its host; see [`Machine::boot_from`].
-    pub fn replace_system(self, root: &Path) -> io::Result<Machine<'a>> {
-        let host = self.host;
+    pub fn replace_system(self, root: &Path) -> io::Result<Machine> {
+        let host = self.host.view();
         drop(self);
-        Machine::boot_from(host, root)
+        Machine::boot_from(&host, root)
     }
 
     /// Returns whether systemd has finished its start, even with failed units.
@@ -81,7 +81,7 @@ impl<'a> Machine<'a> {
     }
 }
 
-impl Drop for Machine<'_> {
+impl Drop for Machine {
     fn drop(&mut self) {
         let _ignored = self.host.command("sh").args(["-c", "kill -9 $(cat /run/machine)"]).output(); // it may have ended
         let _ignored = self.process.wait();

@@ -53,6 +53,7 @@ mod manual;
 mod pacemaker;
 mod packages;
 mod pages;
+mod parity;
 mod pool;
 mod prototypes;
 mod public_api;
@@ -141,6 +142,8 @@ enum Task {
     },
     /// Runs random administration and faults on clusters of real daemons.
     Drill(drill::Choice),
+    /// Runs scenarios on upstream, on Systole and on mixed clusters, and fails where Systole is worse.
+    Parity(parity::Choice),
     /// Runs the Debian packages on emulated machines with systemd, a watchdog and DRBD.
     Machines {
         /// Run only the trials whose names contain this text: systemd, watchdog, disks.
@@ -203,6 +206,7 @@ fn main() -> ExitCode {
         Task::Clusters(choice) => clusters::clusters(&choice),
         Task::Pacemaker { only, build } => pacemaker::pacemaker(&only, &build),
         Task::Drill(choice) => drill::drill(&choice),
+        Task::Parity(choice) => parity::parity(&choice),
         Task::Machines { only } => machines::machines(&only),
         Task::Fencing { only } => fencing::fencing(&only),
         Task::Lab(choice) => lab::lab(&choice),

@@ -37,6 +37,9 @@ const TAIL_LINES: usize = 8;
 /// its stand-in for podman to Debian's programs. Its arguments are pairs of a new file and the one that it replaces.
 const PREPARE: &str = include_str!("scripts/prepare.sh");
 
+/// Starts sbd for the node `$1` with the timeout `$2`. It must not reach this machine, whose namespace of processes is `$0`.
+const START_SBD: &str = include_str!("scripts/start-sbd.sh");
+
 /// Locks a mutex, even if a thread panicked while it held the lock, so that tests can go on and report.
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
@@ -219,6 +222,14 @@ impl Cluster {
         self.run_checked(host, 10, &["mount", "--bind", &new.to_string_lossy(), &self.locate(host, old)]).map(drop)
     }
 
+    /// Gives a host the programs of another build from its next boot on. The host keeps its system and its disk.
+    pub fn install(&mut self, host: usize, build: Build) {
+        self.mounts[host].clone_from(&build.programs);
+        if let Some(installed) = self.builds.get_mut(host) {
+            *installed = build;
+        }
+    }
+
     /// Returns the daemons of pacemaker that are Systole's: the host, the program, and the path of Debian's.
     #[must_use]
     pub fn replacements(&self) -> Vec<(usize, &Path, &str)> {
@@ -306,6 +317,13 @@ impl Cluster {
     pub fn start_pacemaker(&mut self, host: usize) -> Result<(), String> {
         self.pacemaker[host] = Some(self.spawn(host, "pacemakerd", &["pacemakerd", "-f"])?);
         Ok(())
+    }
+
+    /// Starts diskless sbd on a host whose corosync or remote daemon runs. `timeout` is the watchdog's, in seconds.
+    pub fn start_sbd(&self, host: usize, node: &str, timeout: u64) -> Result<(), String> {
+        let machine = fs::read_link("/proc/self/ns/pid").map_err(|error| error.to_string())?;
+        let arguments = ["sh", "-e", "-c", START_SBD, &machine.to_string_lossy(), node, &timeout.to_string()];
+        self.run_checked(host, 30, &arguments).map(drop)
     }
 
     /// Starts both daemons on all members and waits until all are in one ring and online in pacemaker.

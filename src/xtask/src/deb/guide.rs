@@ -122,14 +122,14 @@ pub(crate) fn follow(stage: &Stage) -> Result<()> {
 struct Reader<'a> {
     lan: &'a Lan,
     /// The system of each node, while it has power.
-    nodes: Vec<Mutex<Option<Machine<'a>>>>,
+    nodes: Vec<Mutex<Option<Machine>>>,
     /// The node that the reader has turned off. It needs longer to boot than the rest of the guide.
     lost: OnceLock<usize>,
     reboots: AtomicUsize,
 }
 
-impl<'a> Reader<'a> {
-    fn machine(&self, node: usize) -> MutexGuard<'_, Option<Machine<'a>>> {
+impl Reader<'_> {
+    fn machine(&self, node: usize) -> MutexGuard<'_, Option<Machine>> {
         self.nodes[node].lock().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 

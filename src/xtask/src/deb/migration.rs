@@ -151,11 +151,11 @@ fn with_cluster(name: &str, stage: &Stage, test: impl FnOnce(&mut Machines, &Pat
 
 /// The members, and the host that pings.
 struct Machines<'a> {
-    machines: Vec<Machine<'a>>,
+    machines: Vec<Machine>,
     client: &'a Host,
 }
 
-impl<'a> Machines<'a> {
+impl Machines<'_> {
     /// Prepares and restarts one node after another; see [`Machines::change_each`].
     fn restart_each(&mut self, name: &str, prepare: impl Fn(&Machine) -> Result<()>) -> Result<u32> {
         self.change_each(name, |machine| {
@@ -167,7 +167,7 @@ impl<'a> Machines<'a> {
 
     /// Changes one node after another, while its neighbour changes attributes. `change` must leave the node in standby. The node must
     /// then run the installed daemons and know the last attributes. Returns the number of lost pings.
-    fn change_each(&mut self, name: &str, change: impl Fn(Machine<'a>) -> Result<Machine<'a>>) -> Result<u32> {
+    fn change_each(&mut self, name: &str, change: impl Fn(Machine) -> Result<Machine>) -> Result<u32> {
         let daemons = DAEMONS.map(|name| Layout::default().program(name).into());
         let ping = start_ping(self.client).map_err(to_text)?;
         let begin = Instant::now();

@@ -10,7 +10,7 @@ use super::{
     run_script,
 };
 use crate::lan::host_name;
-use std::{fs, thread, time::Duration};
+use std::{thread, time::Duration};
 
 /// Three members and a remote node, each with sbd.
 pub(super) const WATCHDOG: [Step; 8] = [
@@ -30,16 +30,6 @@ const SBD_TIMEOUT: u64 = 30;
 const RESET_DELAY: Duration = Duration::from_secs(SBD_TIMEOUT + 8);
 /// The only path at which sbd accepts the remote node's daemon.
 const DAEMON: &str = "/usr/sbin/pacemaker-remoted";
-
-/// Starts sbd for the node `$1` with the timeout `$2`. It must not reach this machine, whose namespace of processes is `$0`.
-const START_SBD: &str = include_str!("scripts/watchdog-start-sbd.sh");
-
-/// Starts sbd on a host whose corosync or remote daemon runs.
-fn start_sbd(cluster: &Cluster, host: usize, node: &str) -> Result<(), String> {
-    let machine = fs::read_link("/proc/self/ns/pid").map_err(|error| error.to_string())?;
-    let arguments = ["sh", "-e", "-c", START_SBD, &machine.to_string_lossy(), node, &SBD_TIMEOUT.to_string()];
-    cluster.run_checked(host, SHORT_TIMEOUT, &arguments).map(drop)
-}
 
 /// Returns whether the remote node has not been reset.
 fn is_remote_alive(cluster: &Cluster) -> bool {
@@ -77,7 +67,7 @@ fn start_members(cluster: &mut Cluster) -> Result<(), String> {
     all.iter().try_for_each(|host| cluster.start_corosync(*host))?;
     cluster.await_ring(&all)?;
     for host in &all {
-        start_sbd(cluster, *host, &host_name(*host))?;
+        cluster.start_sbd(*host, &host_name(*host), SBD_TIMEOUT)?;
         cluster.start_pacemaker(*host)?;
     }
     cluster.await_online(&all)?;
@@ -87,7 +77,7 @@ fn start_members(cluster: &mut Cluster) -> Result<(), String> {
 
 fn start_remote(cluster: &mut Cluster) -> Result<(), String> {
     cluster.spawn_background(cluster.remote(), "remoted", &[DAEMON])?;
-    start_sbd(cluster, cluster.remote(), REMOTE)
+    cluster.start_sbd(cluster.remote(), REMOTE, SBD_TIMEOUT)
 }
 
 fn start_unused_remote(cluster: &mut Cluster) -> Result<(), String> {

@@ -111,7 +111,7 @@ pub(super) fn check_single_promotion(cluster: &mut Cluster) -> Result<(), String
 }
 
 /// Starts systemd on a member, for its executor.
-fn boot_systemd<'a>(cluster: &Cluster, member: usize, host: &'a Host) -> Result<Machine<'a>, String> {
+fn boot_systemd(cluster: &Cluster, member: usize, host: &Host) -> Result<Machine, String> {
     let machine = Machine::boot(host).map_err(|error| error.to_string())?;
     run_script(cluster, member, include_str!("files/use-systemd.sh"))?;
     Ok(machine)

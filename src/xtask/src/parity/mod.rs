@@ -1,0 +1,110 @@
+//! `make parity`: runs scenarios on upstream, on Systole and on mixed clusters, and fails where Systole is worse.
+//!
+//! | file | part |
+//! |---|---|
+//! | `words`, `scenario`, `configuration` | what a scenario's name means |
+//! | `fixed`, `generator` | where names come from |
+//! | `run`, `status` | one run on real daemons |
+//! | `timeline`, `verdict` | what happened, and whether it is worse |
+//! | `lab` | the runs that a scenario needs, and the cache of upstream's |
+
+mod configuration;
+mod fixed;
+mod generator;
+mod lab;
+mod run;
+mod scenario;
+mod status;
+mod timeline;
+mod verdict;
+mod words;
+
+use crate::{
+    Result, packages, pool,
+    stage::{self, Stage},
+    tally::Tally,
+};
+use fixed::Case;
+use lab::{Lab, Lineup};
+use std::time::Instant;
+use testkit::lan;
+
+/// The scenarios and the programs to compare.
+#[derive(clap::Args)]
+pub(crate) struct Choice {
+    /// Run these scenarios, with spaces between them, or `sample`. The timelines of a single one are printed.
+    #[arg(long, default_value = "")]
+    only: String,
+    /// Generate this many scenarios instead of running the fixed set.
+    #[arg(long)]
+    seeds: Option<usize>,
+    /// The first seed.
+    #[arg(long, default_value_t = 0)]
+    from: u64,
+    /// Only print the names of the scenarios.
+    #[arg(long)]
+    list: bool,
+    /// The clusters to compare with upstream.
+    #[arg(long, value_delimiter = ',', default_value = "systole,systole-dc,upstream-dc")]
+    lineups: Vec<Lineup>,
+    /// Test the installation in this subdirectory of the target directory instead of building one.
+    #[arg(long)]
+    tree: Option<String>,
+    /// Start from an earlier Systole's installation in this subdirectory, in the lineup `former`.
+    #[arg(long)]
+    former: Option<String>,
+    /// The number of clusters that run at the same time.
+    #[arg(long, default_value_t = 12, value_parser = clap::value_parser!(u8).range(1..))]
+    at_once: u8,
+    #[command(flatten)]
+    build: stage::Choice,
+}
+
+impl Choice {
+    fn cases(&self) -> Vec<Case> {
+        match (self.only.trim(), self.seeds) {
+            ("", None) => fixed::all(),
+            ("", Some(count)) => {
+                (self.from..).take(count).map(|seed| Case::named(&generator::generate(seed))).collect()
+            }
+            ("sample", _) => fixed::all().into_iter().filter(|case| case.is_in_sample).collect(),
+            (names, _) => names.split_whitespace().map(Case::named).collect(),
+        }
+    }
+}
+
+/// Runs the chosen scenarios. Fails if one of them fails, or if this machine cannot run them.
+pub(crate) fn parity(choice: &Choice) -> Result<()> {
+    let cases = choice.cases();
+    for case in &cases {
+        words::parse(&case.name)?;
+    }
+    if choice.list {
+        for case in &cases {
+            println!("{}", case.name);
+        }
+        return Ok(());
+    }
+
+    packages::for_pacemaker()?;
+    lan::skip_reason().map_or(Ok(()), Err)?;
+    let tree = |name: &String| Stage::in_target(name, "release");
+    let width = usize::from(choice.at_once);
+    let lab = Lab {
+        stage: choice.tree.as_ref().map_or_else(|| choice.build.stage(), tree)?,
+        former: choice.former.as_ref().map(tree).transpose()?,
+        lineups: &choice.lineups,
+        width: (width / cases.len().max(1)).max(1),
+        is_verbose: cases.len() == 1,
+    };
+
+    println!("comparing {} scenarios with upstream; the first results take some minutes", cases.len());
+    let mut tally = Tally::default();
+    let examine = |case: Case| {
+        let begin = Instant::now();
+        let result = lab.examine(&case);
+        (format!("{} ({} s)", case.name, begin.elapsed().as_secs()), result)
+    };
+    pool::run(cases, width, examine, |(name, result)| tally.record(&name, result));
+    tally.print_summary()
+}
