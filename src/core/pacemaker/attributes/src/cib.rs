@@ -11,7 +11,7 @@ use core_messages::{
 use core_peers::Host;
 use core_types::Release;
 use core_values::NodeName;
-use core_xml::{Document, Element, XPath, sanitize_id};
+use core_xml::{Document, Element, XPath, sanitize_id, sanitize_name};
 use std::collections::BTreeMap;
 
 const STATUS: &str = "status";
@@ -107,13 +107,13 @@ pub fn values_in(document: &Document, attributes: Element, host: &str) -> Vec<Ch
         let is_utilization = document.is_named(set, UTILIZATION);
         let set = document.id(set).unwrap_or_default();
         let name = document.attribute(pair, "name")?;
-        let id = document.id(pair).filter(|id| *id != pair_id(set, name));
+        let id = document.id(pair).filter(|id| !has_any_form(id, &pair_id(set, name)));
         Some(Change {
             task: Some(Task::Update),
             name: Some(name.to_owned()),
             value: document.attribute(pair, "value").map(str::to_owned),
             host: Some(host.to_owned()),
-            set: (set != set_id(node)).then(|| set.to_owned()),
+            set: (!has_any_form(set, &set_id(node))).then(|| set.to_owned()),
             key: id.map(str::to_owned),
             is_utilization,
             ..Change::default()
@@ -122,9 +122,18 @@ pub fn values_in(document: &Document, attributes: Element, host: &str) -> Vec<Ch
     pairs.filter_map(change).collect()
 }
 
+/// An `nvpair` in the CIB.
+pub(crate) struct Stored<'a> {
+    pub(crate) id: &'a str,
+    pub(crate) value: &'a str,
+}
+
 /// Returns the values in the result of a query, by the id of the node and the name of the attribute.
-pub(crate) fn stored_in(values: &Document) -> BTreeMap<&str, BTreeMap<&str, &str>> {
-    let pair = |pair| Some((values.attribute(pair, "name")?, values.attribute(pair, "value")?));
+pub(crate) fn stored_in(values: &Document) -> BTreeMap<&str, BTreeMap<&str, Stored<'_>>> {
+    let pair = |pair| {
+        let stored = Stored { id: values.id(pair).unwrap_or_default(), value: values.attribute(pair, "value")? };
+        Some((values.attribute(pair, "name")?, stored))
+    };
     let pairs = |node| values.elements(node).flat_map(|set| values.elements(set)).filter_map(pair).collect();
     found_in(values, ATTRIBUTES).into_iter().filter_map(|node| Some((values.id(node)?, pairs(node)))).collect()
 }
@@ -137,12 +146,17 @@ fn found_in(result: &Document, element: &str) -> Vec<Element> {
 
 /// Returns the default id of a node's `instance_attributes`, `status-<node id>`.
 fn set_id(node: &str) -> String {
-    sanitize_id(&format!("{STATUS}-{node}"))
+    format!("{STATUS}-{node}")
 }
 
 /// Returns the default id of an attribute's `nvpair`, `<set id>-<name>`.
 fn pair_id(set: &str, name: &str) -> String {
-    sanitize_id(&format!("{set}-{name}"))
+    format!("{set}-{name}")
+}
+
+/// Returns whether some release of Pacemaker makes this id from a text.
+fn has_any_form(id: &str, text: &str) -> bool {
+    id == sanitize_id(text) || id == sanitize_name(text)
 }
 
 /// A value in a change of the CIB.
@@ -179,8 +193,10 @@ impl Pair {
         let set_type = if is_utilization { UTILIZATION } else { SET };
         let is_deleted = value.is_none() && release.has(core_types::Change::MixedUpdatesAreGone);
         let deletion = is_deleted.then(|| path_of_value(&target.id, name));
-        let set = attribute.set.as_deref().map_or_else(|| set_id(&target.id), sanitize_id);
-        let id = attribute.key.as_deref().map_or_else(|| pair_id(&set, name), sanitize_id);
+
+        let sanitize = if release.has(core_types::Change::AttributeIdsAreValid) { sanitize_name } else { sanitize_id };
+        let set = sanitize(&attribute.set.clone().unwrap_or_else(|| set_id(&target.id)));
+        let id = sanitize(&attribute.key.clone().unwrap_or_else(|| pair_id(&set, name)));
         let size = attribute.size_of(name, &target.id, value) + set.len() + id.len();
         Pair {
             target,
@@ -192,6 +208,13 @@ impl Pair {
             value: value.map(str::to_owned),
             user: None,
             size,
+        }
+    }
+
+    /// Keeps the id under which another release has stored the value. A second `nvpair` would leave the old value in force.
+    pub(crate) fn keep_id(&mut self, stored: &str) {
+        if has_any_form(stored, &pair_id(&self.set, &self.name)) {
+            stored.clone_into(&mut self.id);
         }
     }
 }

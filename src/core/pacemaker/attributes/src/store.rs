@@ -98,7 +98,9 @@ impl Attributes {
         let stored = values.map(cib::stored_in).unwrap_or_default();
         for (name, value) in self.table.values_mut() {
             let pairs = self.nodes.id_of(&value.host, value.is_remote).and_then(|id| stored.get(id.as_str()));
-            value.stored = pairs.and_then(|pairs| pairs.get(name.as_str())).map(|text| (*text).to_owned());
+            let pair = pairs.and_then(|pairs| pairs.get(name.as_str()));
+            value.stored = pair.map(|pair| pair.value.to_owned());
+            value.stored_id = pair.map(|pair| pair.id.to_owned());
         }
         let own = stored.get(self.own.node.to_string().as_str()).into_iter().flat_map(BTreeMap::keys);
         let strays = own.filter(|name| self.table.value(name, &self.own.name).is_none());
@@ -174,10 +176,12 @@ impl Attributes {
             return None;
         }
         let target = self.nodes.target(&value.host, value.is_remote)?;
-        Some(Pair {
-            user: value.user.clone(),
-            ..Pair::new(target, &slot.name, attribute, value.wanted(), self.release)
-        })
+        let mut pair = Pair::new(target, &slot.name, attribute, value.wanted(), self.release);
+        pair.user.clone_from(&value.user);
+        if let Some(id) = &value.stored_id {
+            pair.keep_id(id);
+        }
+        Some(pair)
     }
 
     /// Takes the values for the next change from the queues.

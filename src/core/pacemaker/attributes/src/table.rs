@@ -50,6 +50,8 @@ pub(crate) struct Value {
     size: usize,
     /// The value in the CIB, as far as known.
     pub(crate) stored: Option<String>,
+    /// The id of its `nvpair` when the CIB was last read.
+    pub(crate) stored_id: Option<String>,
     /// The user who has set the value, if access rules still have to be checked.
     pub(crate) user: Option<String>,
     /// Whether the CIB manager has refused the value for good.

@@ -116,3 +116,27 @@ fn a_removal_that_keeps_the_node_says_so_to_peers() {
     group.ask(0, "<m task='peer-remove' attr_host='remote' reap='false'/>");
     assert!(group.messages.last().unwrap().contains("reap=\"false\""));
 }
+
+#[test]
+fn ids_have_the_form_of_the_writer_s_release() {
+    for (release, id) in [("2.1.5", "-link.0\""), ("3.0.0", "-link:0\"")] {
+        let mut group = Group::of_releases(&[release]);
+        group.request(0, &update("link:0", "up"));
+        assert!(group.status().contains(id), "{}", group.status());
+    }
+}
+
+#[test]
+fn a_writer_of_another_release_changes_the_existing_pair() {
+    for releases in [["2.1.5", "3.0.0"], ["3.0.0", "2.1.5"]] {
+        let mut group = Group::of_releases(&releases);
+        let writer = group.writers()[0];
+        group.request(1 - writer, &update("link:0", "up"));
+
+        group.kill(writer);
+        group.pass_seconds(5);
+        group.request(1 - writer, &update("link:0", "down"));
+        assert_eq!(group.status().matches("name=\"link:0\"").count(), 1);
+        assert_eq!(group.stored(group.name(1 - writer), "link:0"), Some("down"));
+    }
+}
