@@ -6,7 +6,7 @@
 //! - A node with a controller ends only after the cluster had the chance to stop its resources. Otherwise it would be fenced.
 //! - sbd alone reaches the socket of pacemakerd. Its other connections always lead through the newest controller.
 
-use crate::sbd::Guard;
+use crate::sbd::{Guard, Workload};
 use core_ipc::{ClientId, Flags};
 use core_messages::{
     attributes,
@@ -230,11 +230,10 @@ impl Relay {
         self.actions.extend(has_schemas.then_some(RelayAction::FetchSchemas));
     }
 
-    /// Ends the clients of a controller that has gone. After the last controller, a shutdown is complete. `is_busy` says that an
-    /// operation is under way that is not a recurring one.
-    pub(crate) fn remove_controller(&mut self, id: ClientId, is_busy: bool) {
+    /// Ends the clients of a controller that has gone. After the last controller, a shutdown is complete.
+    pub(crate) fn remove_controller(&mut self, id: ClientId, workload: Workload) {
         if self.controllers.last() == Some(&id) {
-            self.guard.handle_departure(is_busy);
+            self.guard.handle_departure(workload);
         }
         self.controllers.retain(|other| *other != id);
         let orphans = self.sessions.iter().filter(|(_, session)| session.controller == id);
@@ -375,7 +374,7 @@ mod tests {
         assert!(relay.handle_controller_message(OLD, &reply) && relay.handle_controller_message(NEW, &reply));
         assert!(!relay.handle_controller_message(ClientId(11), &reply));
         assert_eq!(actions(&mut relay), ["10 gets Some(7)", "2 Destroy s10 0x0"]);
-        relay.remove_controller(OLD, false);
+        relay.remove_controller(OLD, Workload::Idle);
         [10, 11].into_iter().for_each(|id| relay.handle_disconnect(ClientId(id)));
         assert_eq!(actions(&mut relay), ["Disconnect(ClientId(10))", "2 Destroy s11 0x0"]);
     }
@@ -398,13 +397,13 @@ mod tests {
         let mut relay = with_controller();
         assert!(relay.admits_sbd(LAUNCHER) && !relay.admits_sbd(0));
         relay.add_controller(NEW, false);
-        relay.remove_controller(OLD, false);
+        relay.remove_controller(OLD, Workload::Idle);
         assert_eq!(ping(&mut relay, 5), "running 5");
-        relay.remove_controller(NEW, true);
+        relay.remove_controller(NEW, Workload::Busy);
         assert_eq!(ping(&mut relay, 6), "running 5");
         // the connection of a lost controller may stay open for minutes
         [OLD, NEW].into_iter().for_each(|id| relay.add_controller(id, false));
-        relay.remove_controller(NEW, false);
+        relay.remove_controller(NEW, Workload::Idle);
         assert_eq!(ping(&mut relay, 7), "shutdown_complete 7");
         assert!(!relay.admits_sbd(LAUNCHER));
         relay.add_controller(NEW, false);
@@ -447,9 +446,9 @@ mod tests {
         relay.handle_controller_message(NEW, &ProxyMessage::ShutdownAccepted.document());
         relay.handle_termination(seconds(1));
         relay.tick(seconds(3600));
-        relay.remove_controller(NEW, false);
+        relay.remove_controller(NEW, Workload::Idle);
         assert_eq!((actions(&mut relay).len(), relay.deadline()), (0, None));
-        relay.remove_controller(OLD, false);
+        relay.remove_controller(OLD, Workload::Idle);
         assert_eq!(actions(&mut relay), ["Exit"]);
     }
 

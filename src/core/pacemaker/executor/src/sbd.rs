@@ -4,7 +4,8 @@
 //! keeps its watchdog alive when it is cut off. Here, sbd gets the answers of a `pacemakerd`, so that it guards the node:
 //!
 //! - From the first controller on. Before that, sbd waits for the socket, and resets nothing.
-//! - Until the newest controller leaves a node on which no resource is active. sbd then waits for the socket again.
+//! - Until the newest controller leaves a node on which no resource is active, or whose monitors it has all cancelled, as in
+//!   maintenance mode. sbd then waits for the socket again. A controller that is cut off does not leave: its connection stays open.
 //!
 //! Left to sbd: the reset, when it has not seen the node online in the CIB for its timeout.
 
@@ -17,6 +18,16 @@ use std::collections::BTreeSet;
 /// Maximum number of resources that are known as active. A node that reaches it is guarded until its daemon ends.
 const ACTIVE_MAX: usize = 10_000;
 
+/// What an executor has to do. A later variant includes the earlier ones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Workload {
+    Idle,
+    /// It has recurring operations.
+    Monitoring,
+    /// A one-time operation is under way.
+    Busy,
+}
+
 /// Whether sbd must guard the node, and when the cluster was last reachable.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Guard {
@@ -24,6 +35,8 @@ pub(crate) struct Guard {
     active: BTreeSet<String>,
     /// Whether the newest controller has left while no operation was under way.
     is_left: bool,
+    /// Whether the last request about a resource has cancelled a monitor, and no other monitor was left when the controller went.
+    is_unmanaged: bool,
     /// Whether a controller has sent something since the last ping.
     has_contact: bool,
     /// The time of the last ping that followed a contact, in seconds since 1970.
@@ -33,18 +46,25 @@ pub(crate) struct Guard {
 impl Guard {
     /// Returns whether the cluster has left the node with nothing that it could start a second time.
     pub(crate) fn is_released(&self) -> bool {
-        self.is_left && self.active.is_empty()
+        self.is_left && (self.active.is_empty() || self.is_unmanaged)
     }
 
     /// Records that a controller has signed on.
     pub(crate) fn handle_arrival(&mut self) {
         self.is_left = false;
+        self.is_unmanaged = false;
         self.record_contact();
     }
 
-    /// Records that the newest controller has left. `is_busy` says that an operation is under way.
-    pub(crate) fn handle_departure(&mut self, is_busy: bool) {
-        self.is_left = !is_busy;
+    /// Records that the newest controller has left.
+    pub(crate) fn handle_departure(&mut self, workload: Workload) {
+        self.is_left = workload != Workload::Busy;
+        self.is_unmanaged &= workload == Workload::Idle;
+    }
+
+    /// Records a request to cancel an operation, or to run one.
+    pub(crate) fn handle_request(&mut self, is_cancellation: bool) {
+        self.is_unmanaged = is_cancellation;
     }
 
     /// Records that a controller has sent something.
@@ -91,7 +111,7 @@ mod tests {
         for (action, is_recurring, code) in results {
             guard.handle_result("r", action, *is_recurring, *code);
         }
-        guard.handle_departure(false);
+        guard.handle_departure(Workload::Idle);
         guard.is_released()
     }
 
@@ -109,12 +129,29 @@ mod tests {
     }
 
     #[test]
+    fn a_node_with_an_active_resource_is_released_only_after_all_monitors_were_cancelled() {
+        for (requests, workload, is_released) in [
+            (&[false, true], Workload::Idle, true),
+            (&[false, true], Workload::Monitoring, false),
+            (&[true, false], Workload::Idle, false),
+        ] {
+            let mut guard = Guard::default();
+            guard.handle_result("r", "start", false, ocf::OK);
+            requests.iter().for_each(|is_cancellation| guard.handle_request(*is_cancellation));
+            assert!(!guard.is_released());
+
+            guard.handle_departure(workload);
+            assert_eq!(guard.is_released(), is_released, "{requests:?} {workload:?}");
+        }
+    }
+
+    #[test]
     fn a_node_with_too_many_active_resources_stays_guarded() {
         let mut guard = Guard::default();
         for action in ["start", "stop"] {
             (0..=ACTIVE_MAX).for_each(|number| guard.handle_result(&number.to_string(), action, false, ocf::OK));
         }
-        guard.handle_departure(false);
+        guard.handle_departure(Workload::Idle);
         assert_eq!((guard.active.len(), guard.is_released()), (ACTIVE_MAX, false));
     }
 }

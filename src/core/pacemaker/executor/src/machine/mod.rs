@@ -13,6 +13,7 @@ mod tests;
 mod unit;
 
 use crate::Relay;
+use crate::sbd::Workload;
 use alert::Alert;
 use core_agents::{ActionQueues, Invocation};
 use core_ipc::ClientId;
@@ -243,7 +244,11 @@ impl Executor {
     pub fn disconnect(&mut self, id: ClientId, now: Now) {
         let Some(client) = self.clients.remove(&id) else { return };
         if let Some(relay) = &mut self.relay {
-            relay.remove_controller(id, self.operations.values().any(|operation| !operation.is_recurring()));
+            let workloads = self
+                .operations
+                .values()
+                .map(|operation| if operation.is_recurring() { Workload::Monitoring } else { Workload::Busy });
+            relay.remove_controller(id, workloads.max().unwrap_or(Workload::Idle));
         }
         if client.is_remote && !self.clients.is_empty() {
             return;

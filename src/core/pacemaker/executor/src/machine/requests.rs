@@ -60,6 +60,10 @@ impl Executor {
         let call = self.last_call;
         let operation = request.operation().unwrap_or_default();
         let requested = Requested::named(operation);
+        if let (Some(relay), Some(Requested::Execute | Requested::Cancel), true) = (&mut self.relay, requested, allowed)
+        {
+            relay.guard.handle_request(requested == Some(Requested::Cancel));
+        }
         let handled = match requested {
             Some(Requested::SignOn) => self.sign_on(from, &request, call, &uuid, now),
             Some(Requested::Poke) => Handled { notify: true, ..Handled::with_code(OK) },
