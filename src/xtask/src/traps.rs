@@ -75,7 +75,7 @@ const FAULT_TRAPS: [Trap; 11] = [
     Trap {
         name: "the actions of a lost node do not fail",
         file: "controller/src/transition/actions.rs",
-        place: "«action.kind != ActionKind::Fencing» && (is_routed",
+        place: "«step.action.kind != ActionKind::Fencing» && (is_routed",
         wrong: "false",
     },
     Trap {
@@ -87,8 +87,8 @@ const FAULT_TRAPS: [Trap; 11] = [
     Trap {
         name: "a join writes a node's history without deleting the former one",
         file: "controller/src/join/leader.rs",
-        place: "«former_history_path(&path, keep, context)»",
-        wrong: "format!(\"{path}/nothing\")",
+        place: "«former_history_path(&sender, context)»",
+        wrong: "String::from(\"/nothing\")",
     },
     Trap {
         name: "a join misses the results from an election",
@@ -120,7 +120,7 @@ const ADMINISTRATION_TRAPS: [Trap; 5] = [
     },
     Trap {
         name: "the second refresh in a second starts no transition",
-        file: "controller/src/transition/diff.rs",
+        file: "controller/src/diff.rs",
         place: "«found.push(finding_for_deletion(path))»",
         wrong: "if !path.contains(\"/lrm_resource[\") || path.contains(\"_op[\") { found.push(finding_for_deletion(path)) }",
     },

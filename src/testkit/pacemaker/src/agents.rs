@@ -151,6 +151,9 @@ impl Cluster {
             if work.action.is_some_and(|action| action != Action::Monitor) {
                 self.record_moment(&format!("{}: the agent of {:?} is killed", self.nodes[node].name, work.resource));
                 self.judge.record_kill(node, work.resource);
+                if self.has_late_failures() && work.misbehaviour == Some(Misbehaviour::Hangs) {
+                    self.apply_resource_action(node, work);
+                }
             }
             self.dispatch_input(node, Part::Executor, Input::AgentExit(operation, killed()));
         }
@@ -210,18 +213,33 @@ impl Cluster {
         }
     }
 
+    fn has_late_failures(&self) -> bool {
+        self.judge.scenario.as_ref().is_some_and(|judge| judge.configuration().has_late_failures())
+    }
+
+    fn missing_software_code(&self, node: usize, resource: Resource) -> Option<i32> {
+        self.judge.scenario.as_ref()?.configuration().missing_software_code(resource, Host(node))
+    }
+
     /// Carries out the action of a resource agent, and returns its exit code.
     fn apply_resource_action(&mut self, node: usize, work: ResourceAction) -> i32 {
         let lies = work.action == Some(Action::Stop) && self.has_mutation(Mutation::LyingAgent);
         let Some(action) = work.action.filter(|_| !lies) else { return ocf::OK };
         let resource = work.resource;
+        if let Some(code) = self.missing_software_code(node, resource).filter(|_| action == Action::Monitor) {
+            return code;
+        }
+
         let before = self.nodes[node].resources.get(&resource).copied().unwrap_or_default();
         let target = work.target.filter(|_| action == Action::MigrateTo);
-        let fails = work.misbehaviour == Some(Misbehaviour::Fails)
-            || target.is_some_and(|(target, boots)| !self.reaches(node, target) || self.nodes[target].boots != boots);
+        let fails = matches!(work.misbehaviour, Some(Misbehaviour::Fails | Misbehaviour::Hangs));
+        let is_cut =
+            target.is_some_and(|(target, boots)| !self.reaches(node, target) || self.nodes[target].boots != boots);
         let (role, code) = match work.misbehaviour {
             Some(Misbehaviour::IsDegraded) => (before, before.degraded_code()),
-            _ => action.apply(before, fails),
+
+            _ if fails && !is_cut && self.has_late_failures() => (action.apply(before, false).0, 1),
+            _ => action.apply(before, fails || is_cut),
         };
         if role != before {
             self.set_role(node, resource, role);
@@ -234,7 +252,7 @@ impl Cluster {
             self.record_moment(&format!("{}: {action:?} of {resource:?} ends with {code}", self.nodes[node].name));
             self.judge.check_end(node, resource, action, (role, code));
         }
-        if let Some((target, _)) = target.filter(|_| code == ocf::OK) {
+        if let Some((target, _)) = target.filter(|_| role < before) {
             self.set_role(target, resource, Role::Started);
             self.judge.check_role(target, resource, Role::Started);
         }

@@ -58,8 +58,8 @@ pub(crate) enum Input {
     AskFencer(OperationId, Rc<Call>, u32),
     /// An agent's metadata.
     Metadata(Agent),
-    /// A request for a transition: its reference, its number and the CIB.
-    Plan(String, u32, Rc<Document>),
+    /// A request for a transition: its reference and the CIB.
+    Plan(String, Rc<Document>),
     /// A transition graph.
     Planned(String, Rc<Document>),
     /// The daemon is to end.

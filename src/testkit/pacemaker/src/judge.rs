@@ -15,6 +15,8 @@ use std::{
 pub enum Rule {
     /// A resource that may run once never runs twice.
     Once,
+    /// Whenever the DC plans, it has evidence of each resource that is active on its members.
+    Evidence,
     /// Only nodes with quorum fence outside their partition, and no node fences one that has stopped cleanly.
     Fencing,
     /// The death of daemons stops no resource and fences no node.
@@ -139,6 +141,11 @@ impl Judge {
     pub(crate) fn record_step(&mut self, step: Step, now: Duration) {
         self.record_disturbance(now);
         self.scenario.iter_mut().for_each(|judge| judge.record_step(step));
+    }
+
+    /// Records that a member has, or wants, the connection to the remote node.
+    pub(crate) fn record_connection(&mut self, node: usize) {
+        self.scenario.iter_mut().for_each(|judge| judge.record_connection(Host(node)));
     }
 
     /// Records the boot of a node.

@@ -49,7 +49,8 @@ pub(crate) struct Node {
     pub(crate) fencer: Option<Fencer>,
     pub(crate) executor: Option<Executor>,
     pub(crate) attributes: Option<Attributes>,
-    pub(crate) has_scheduler: bool,
+    /// The number of the scheduler's next transition, if it runs.
+    pub(crate) scheduler: Option<u32>,
     pub(crate) controller: Option<Controller>,
     /// Daemons that have a process, even if they still wait for others.
     pub(crate) spawned: BTreeSet<Part>,
@@ -101,7 +102,7 @@ impl Node {
             fencer: None,
             executor: None,
             attributes: None,
-            has_scheduler: false,
+            scheduler: None,
             controller: None,
             spawned: BTreeSet::new(),
             frozen: BTreeMap::new(),
@@ -139,7 +140,7 @@ impl Node {
             Part::Fencer => self.fencer.is_some(),
             Part::Executor => self.executor.is_some(),
             Part::Attributes => self.attributes.is_some(),
-            Part::Scheduler => self.has_scheduler,
+            Part::Scheduler => self.scheduler.is_some(),
             Part::Controller => self.controller.is_some(),
             Part::Launcher => self.launcher.is_some(),
             Part::Tools => self.has_power,
@@ -168,7 +169,7 @@ impl Node {
             Part::Fencer => self.fencer = None,
             Part::Executor => self.executor = None,
             Part::Attributes => self.attributes = None,
-            Part::Scheduler => self.has_scheduler = false,
+            Part::Scheduler => self.scheduler = None,
             Part::Controller => {
                 self.controller = None;
                 self.early_inputs = None;

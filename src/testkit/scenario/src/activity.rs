@@ -23,6 +23,10 @@ pub(crate) struct Activity {
     cut_off: BTreeSet<Host>,
 }
 
+fn exclusive_role(resource: Resource) -> Role {
+    if resource.is_cloned() { Role::Promoted } else { Role::Started }
+}
+
 impl Activity {
     /// Returns the roles that ended actions have left.
     pub(crate) fn roles(&self) -> &BTreeMap<Place, Role> {
@@ -41,6 +45,11 @@ impl Activity {
             Some(Action::Promote) => Role::Promoted,
             _ => Role::Stopped,
         })
+    }
+
+    /// Returns whether a resource may have a role at a place that it must have nowhere else.
+    pub(crate) fn is_exclusive(&self, place: Place) -> bool {
+        self.claim(place) >= exclusive_role(place.0)
     }
 
     /// Returns an action that has not ended.
@@ -81,7 +90,7 @@ impl Activity {
     /// Checks [`Rule::Once`].
     pub(crate) fn check_once(&self) -> Verdict {
         for resource in Resource::ALL {
-            let exclusive = if resource.is_cloned() { Role::Promoted } else { Role::Started };
+            let exclusive = exclusive_role(resource);
             let counts = |host: &Host| self.claim((resource, *host)) >= exclusive && !self.cut_off.contains(host);
             let hosts: Vec<Host> = Host::ALL.into_iter().filter(counts).collect();
             if hosts.len() > 1 {

@@ -24,10 +24,16 @@ pub(crate) struct Causes {
     /// Hosts whose executor was killed, or whose controller or CIB manager was frozen: the controller then ends with results that
     /// it has not stored.
     losing_results: BTreeSet<Host>,
-    /// Whether a user has deleted histories.
-    has_cleanup: bool,
+    /// Resources whose histories a user has deleted.
+    cleaned: BTreeSet<Resource>,
+    /// Members that have had the connection to the remote node. Empty if nobody reports them.
+    connected: BTreeSet<Host>,
+    /// Resources that a user has ever moved or banned. They may move again when a host comes or goes.
+    steered: BTreeSet<Resource>,
     /// Resources that may stop, with those related to them.
     resources: BTreeSet<Resource>,
+    /// Where resources have had their only active or promoted copy.
+    present: BTreeSet<(Resource, Host)>,
     /// Whether any resource may stop.
     is_general: bool,
     /// Resources that have ever failed. They may move when their failures are forgotten.
@@ -52,7 +58,15 @@ impl Causes {
         let is_loose = configuration.has_option("resource-stickiness", "0");
         self.has_lost_controller |= matches!(step, Step::Kill(_, Daemon::Cib | Daemon::Controller | Daemon::Executor));
         self.has_standby |= matches!(step, Step::Run(_, Command::Standby(_, true)));
-        self.has_cleanup |= matches!(step, Step::Run(_, Command::Cleanup(_) | Command::Refresh(_)));
+        match step {
+            Step::Run(_, Command::Cleanup(None) | Command::Refresh(None)) => self.cleaned.extend(Resource::ALL),
+            Step::Run(_, Command::Cleanup(Some(one)) | Command::Refresh(Some(one)) | Command::RefreshOn(one, _)) => {
+                self.cleaned.extend(Resource::ALL.into_iter().filter(|other| other.top_id() == one.top_id()));
+            }
+            Step::Run(_, Command::Move(resource, _) | Command::Ban(resource, _)) => drop(self.steered.insert(resource)),
+            Step::Run(_, Command::Promote(_)) => drop(self.steered.insert(Resource::Store)),
+            _ => {}
+        }
         if let Step::Kill(host, Daemon::Executor) | Step::Freeze(host, Daemon::Cib | Daemon::Controller) = step {
             self.losing_results.insert(host);
         }
@@ -70,10 +84,7 @@ impl Causes {
             }
             // they also stop with these daemons
             Step::Kill(_, Daemon::Cib | Daemon::Fencer | Daemon::Executor) => self.is_general |= is_loose,
-            Step::Freeze(host, daemon) if daemon != Daemon::Corosync => {
-                self.hosts.insert(host);
-                self.is_general = true;
-            }
+            Step::Freeze(host, daemon) if daemon != Daemon::Corosync => drop(self.hosts.insert(host)),
             // resources that take longer to stop are left to fencing
             Step::Stop(host) if configuration.time_option("shutdown-escalation").is_some() => self.record_loss(host),
             Step::Freeze(host, _) | Step::PowerOff(host) | Step::Split(host) | Step::Remove(host) => {
@@ -99,7 +110,9 @@ impl Causes {
             | Command::SetGeneration(resource, _) => drop(self.resources.insert(resource)),
             Command::Promote(_) => drop(self.resources.insert(Resource::Store)),
             // a cancelled monitor takes its later success out of the history, so that its failure counts again
-            Command::Cleanup(_) | Command::Refresh(_) | Command::Maintenance(_) => self.resources.extend(&self.failed),
+            Command::Cleanup(_) | Command::Refresh(_) | Command::RefreshOn(..) | Command::Maintenance(_) => {
+                self.resources.extend(&self.failed)
+            }
             Command::Standby(..) | Command::RestoreCib(_) | Command::Connect(_) => self.is_general = true,
             Command::Fence(host) | Command::Confirm(host) => self.record_loss(host),
             // a changed parameter clears the failures
@@ -112,7 +125,23 @@ impl Causes {
     pub(crate) fn record_loss(&mut self, host: Host) {
         self.hosts.insert(host);
         self.unreachable.insert(host);
-        self.is_general = true;
+    }
+
+    /// Records that a member has, or wants, the connection to the remote node.
+    pub(crate) fn record_connection(&mut self, host: Host) {
+        self.connected.insert(host);
+    }
+
+    /// Records that a host has, or is about to get, the only active or promoted copy of a resource.
+    pub(crate) fn record_presence(&mut self, resource: Resource, host: Host) {
+        self.present.insert((resource, host));
+    }
+
+    /// Returns whether a host, or its way to the cluster, is affected by a fault.
+    fn is_troubled(&self, host: Host) -> bool {
+        let is_gateway =
+            |member| self.connected.is_empty() || self.connected.contains(member) || self.missing_count() >= 2;
+        self.hosts.contains(&host) || (host == Host::REMOTE && self.hosts.iter().any(is_gateway))
     }
 
     /// Returns the resources that have ever failed.
@@ -122,14 +151,14 @@ impl Causes {
 
     /// Returns whether a user has deleted histories. The cluster then acts on what it has probed so far.
     pub(crate) fn has_cleanup(&self) -> bool {
-        self.has_cleanup
+        !self.cleaned.is_empty()
     }
 
     /// Returns whether a result on a host may never count, so that a probe takes its place: a user has deleted it, or it was lost
     /// with a daemon or with the connection to the remote node.
-    pub(crate) fn may_lose_result(&self, host: Host) -> bool {
+    pub(crate) fn may_lose_result(&self, resource: Resource, host: Host) -> bool {
         let has_lost_member = self.has_lost_controller || self.hosts.iter().any(|other| *other != Host::REMOTE);
-        self.has_cleanup || self.has_lost_daemon(host) || (host == Host::REMOTE && has_lost_member)
+        self.cleaned.contains(&resource) || self.has_lost_daemon(host) || (host == Host::REMOTE && has_lost_member)
     }
 
     /// Returns whether a host's executor was killed, or a daemon there was frozen that its results need.
@@ -170,6 +199,7 @@ impl Causes {
     pub(crate) fn reset(&mut self, absent: impl Iterator<Item = Host>) {
         *self = Causes {
             failed: std::mem::take(&mut self.failed),
+            steered: std::mem::take(&mut self.steered),
             are_kills_causes: self.are_kills_causes,
             ..Causes::default()
         };
@@ -181,7 +211,7 @@ impl Causes {
         let is_suicide = self.missing_count() >= 2 && configuration.has_option("no-quorum-policy", "suicide");
         // the remote node is fenced if its connection fails with a member, or is lost when either side cannot open it again
         let cannot_connect = self.has_lost_controller && (self.has_standby || self.is_stopped(Host::REMOTE));
-        let may_lose_connection = host == Host::REMOTE && (!self.hosts.is_empty() || cannot_connect);
+        let may_lose_connection = host == Host::REMOTE && (self.is_troubled(host) || cannot_connect);
         // the other two may find each other first, and then have the quorum
         let is_alone = Host::MEMBERS.iter().all(|other| *other == host || self.unreachable.contains(other));
         // the status ends with the last member, and the first one to start again fences those that it does not see
@@ -189,12 +219,32 @@ impl Causes {
         self.hosts.contains(&host) || is_unseen || is_suicide || is_alone || may_lose_connection
     }
 
-    /// Returns whether a resource may be stopped or demoted.
-    pub(crate) fn may_stop(&self, resource: Resource, configuration: &Configuration) -> bool {
-        let expiring = self.failed.iter().filter(|_| configuration.has_option("failure-timeout", "20s"));
+    /// Returns whether a resource may be stopped or demoted on a host.
+    pub(crate) fn may_stop(&self, resource: Resource, host: Host, configuration: &Configuration) -> bool {
         // without stickiness, any move can change the balance
         let is_loose = configuration.has_option("resource-stickiness", "0");
-        let mut affected = self.resources.iter().chain(expiring);
-        self.is_general || affected.any(|other| is_loose || configuration.are_related(*other, resource))
+        let has_loss = !self.hosts.is_empty();
+        if self.is_general || self.is_troubled(host) || self.missing_count() >= 2 || (has_loss && is_loose) {
+            return true;
+        }
+
+        // Probes that are lost with a connection fail, so that their resources count as active twice.
+        if configuration.hosts().contains(&Host::REMOTE) && self.is_troubled(Host::REMOTE) {
+            return true;
+        }
+
+        // A host takes its fail counts with it, and attracts resources when it returns.
+        let may_forget = has_loss || configuration.has_option("failure-timeout", "20s");
+        let is_affected = |other: &Resource| {
+            let is_tied_to = |host| self.present.contains(&(*other, host)) || configuration.prefers(*other, host);
+            self.resources.contains(other)
+                || (may_forget && self.failed.contains(other))
+                || (has_loss && self.steered.contains(other))
+                || Host::ALL.into_iter().any(|host| self.is_troubled(host) && is_tied_to(host))
+        };
+        Resource::ALL
+            .into_iter()
+            .filter(is_affected)
+            .any(|other| is_loose || configuration.are_related(other, resource))
     }
 }

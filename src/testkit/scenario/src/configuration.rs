@@ -88,6 +88,29 @@ pub(crate) struct Location {
     pub(crate) score: &'static str,
 }
 
+/// A host that lacks a resource's software, and from which the resource is banned.
+#[derive(Clone, Copy, Debug)]
+struct Gap {
+    resource: Resource,
+    host: Host,
+    /// The exit code of probes there.
+    code: i32,
+    /// The ban's `resource-discovery`.
+    discovery: &'static str,
+}
+
+/// What only the seeds from [`crate::FIRST_WIDE_SEED`] on have.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Extras {
+    gap: Option<Gap>,
+    /// The resource with a priority.
+    important: Option<Resource>,
+    /// An optional ordering between [`Resource::Spare`] and another resource.
+    optional_order: Option<[Resource; 2]>,
+    /// Whether actions have their effect although they fail or time out.
+    has_late_failures: bool,
+}
+
 /// Resources, fence devices and options.
 ///
 /// Resources have the agent `ocf:drill:Mark`. Devices have the agent `fence_drill`. Its parameter `plug`, also called `port`, is an
@@ -111,6 +134,7 @@ pub struct Configuration {
     pub(crate) on_fail: Option<&'static str>,
     /// The pace of all actions but monitors.
     pub(crate) pace: Pace,
+    pub(crate) extras: Extras,
 }
 
 /// Returns some of the options, each with one of its values.
@@ -154,6 +178,7 @@ impl Configuration {
             start_delay: random.choose(&["0", "0", "2s"]),
             on_fail: Some(random.choose(&["restart", "restart", "demote"])),
             pace: if random.permille(300) { PATIENT } else { Pace::QUICK },
+            extras: Extras::default(),
         };
         // a remote node's resources outlive the loss of all members, and then only probes can find them
         if configuration.remote == Remote::Node {
@@ -164,6 +189,45 @@ impl Configuration {
             configuration.locations.extend(has_store.then(|| on_remote("stores", "-INFINITY")));
         }
         configuration
+    }
+
+    /// Adds a virtual machine and random [`Extras`].
+    pub(crate) fn widen(&mut self, random: &mut Random) {
+        if !self.resources.contains(&Resource::Machine) {
+            self.resources.push(Resource::Machine);
+        }
+
+        let gap = Gap {
+            resource: random.choose(&self.resources),
+            host: self.hosts()[self.hosts().len() - 1],
+            code: random.choose(&[2, 5]),
+            discovery: random.choose(&["always", "always", "never"]),
+        };
+        let other = random.choose(&[Resource::Address, Resource::Alone, Resource::Machine]);
+        self.extras = Extras {
+            // Such a probe expires like a failure, and is repeated without end. Upstream does that, too.
+            gap: (random.permille(500) && !self.has_option("failure-timeout", "20s")).then_some(gap),
+            important: random.permille(300).then(|| random.choose(&self.resources)),
+            optional_order: random.choose(&[
+                None,
+                None,
+                Some([Resource::Spare, other]),
+                Some([other, Resource::Spare]),
+            ]),
+            has_late_failures: random.permille(500),
+        };
+    }
+
+    /// Returns the exit code of a resource's probes on a host that lacks its software.
+    #[must_use]
+    pub fn missing_software_code(&self, resource: Resource, host: Host) -> Option<i32> {
+        self.extras.gap.filter(|gap| (gap.resource, gap.host) == (resource, host)).map(|gap| gap.code)
+    }
+
+    /// Returns whether actions have their effect although they fail or time out.
+    #[must_use]
+    pub fn has_late_failures(&self) -> bool {
+        self.extras.has_late_failures
     }
 
     /// Returns the resources.
@@ -214,6 +278,12 @@ impl Configuration {
     /// Returns whether a constraint of the first CIB keeps a resource off a host.
     pub(crate) fn bans(&self, resource: Resource, host: Host) -> bool {
         self.locations.iter().any(|at| (at.id, at.host, at.score) == (resource.top_id(), host, "-INFINITY"))
+            || self.extras.gap.is_some_and(|gap| (gap.resource.top_id(), gap.host) == (resource.top_id(), host))
+    }
+
+    /// Returns whether a constraint of the first CIB draws a resource to a host.
+    pub(crate) fn prefers(&self, resource: Resource, host: Host) -> bool {
+        self.locations.iter().any(|at| (at.id, at.host) == (resource.top_id(), host)) && !self.bans(resource, host)
     }
 
     /// Returns whether a host must be unfenced before resources start there.
@@ -352,6 +422,9 @@ impl Configuration {
             ),
             _ => String::new(),
         };
+        let is_important = self.extras.important == Some(resource);
+        let priority = is_important.then(|| write_set("meta_attributes", &format!("{id}-rank"), &[("priority", "10")]));
+        let options = options + &priority.unwrap_or_default();
         let (agent, operations) = (resource.agent(), self.write_operations(resource));
         format!("<primitive id='{id}' {agent}>{parameters}{options}<operations>{operations}</operations></primitive>")
     }
@@ -394,6 +467,15 @@ impl Configuration {
                 "<rsc_colocation id='{dependent}-with' rsc='{dependent}' with-rsc='{needed}' with-rsc-role='{role}' \
                  score='INFINITY'/><rsc_order id='{dependent}-after' first='{needed}' first-action='{action}' \
                  then='{dependent}' then-action='start'/>"
+            ));
+        }
+        if let Some([first, then]) = self.extras.optional_order.map(|pair| pair.map(Resource::top_id)) {
+            parts.push(format!("<rsc_order id='rather' first='{first}' then='{then}' kind='Optional'/>"));
+        }
+        if let Some(Gap { resource, host, discovery, .. }) = self.extras.gap {
+            let id = resource.top_id();
+            parts.push(format!(
+                "<rsc_location id='gap' rsc='{id}' node='{host:?}' score='-INFINITY' resource-discovery='{discovery}'/>"
             ));
         }
         for Location { id, role, host, score } in &self.locations {

@@ -12,6 +12,9 @@ use crate::{
 use std::{collections::BTreeSet, time::Duration};
 use testkit::random::Random;
 
+/// The first seed with more kinds of configurations and steps. Lower seeds keep their meaning, because tests name them.
+pub const FIRST_WIDE_SEED: u64 = 10_000_000;
+
 /// Number of chosen steps in each round. Steps that prepare, undo and check them are added.
 const ROUNDS: [usize; 4] = [7, 8, 7, 8];
 /// Upper limits of the pause before a step, in milliseconds.
@@ -67,9 +70,15 @@ impl Scenario {
     #[must_use]
     pub fn new(seed: u64) -> Scenario {
         let mut random = Random::new(seed);
-        let configuration = Configuration::choose(&mut random);
+        let mut configuration = Configuration::choose(&mut random);
+        let is_wide = seed >= FIRST_WIDE_SEED;
+        if is_wide {
+            configuration.widen(&mut random);
+        }
+
         let mut generator = Generator {
             random,
+            is_wide,
             configuration: &configuration,
             steps: vec![(Duration::ZERO, Step::Check(true))],
             undo: Vec::new(),
@@ -89,6 +98,7 @@ impl Scenario {
 /// The steps so far, and what they have left.
 struct Generator<'a> {
     random: Random,
+    is_wide: bool,
     configuration: &'a Configuration,
     steps: Vec<(Duration, Step)>,
     /// Steps that end a fault of this round.
@@ -251,6 +261,8 @@ impl Generator<'_> {
         let one_or_all = self.random.permille(800).then_some(resource);
         let is_on = self.random.permille(500);
         match kind {
+            Kind::Refresh if self.is_wide && is_on => self.add_command(Command::RefreshOn(resource, host)),
+            Kind::Move if self.is_wide && is_on => self.add_slow_migration(member),
             Kind::Refresh => self.add_command(Command::Refresh(one_or_all)),
             Kind::Cleanup => self.add_command(Command::Cleanup(one_or_all)),
             Kind::Note => self.add_command(Command::SetNote(resource, self.new_number())),
@@ -300,6 +312,15 @@ impl Generator<'_> {
             Kind::PowerOff if !self.off.contains(&host) => self.add_fault(Step::PowerOff(host), Step::Boot(host)),
             Kind::Crash | Kind::PowerOff => self.add(Step::Crash(resource)),
             Kind::Misbehave => self.add_misbehaviour(resource),
+        }
+    }
+
+    /// Begins a migration that the next steps can interrupt, and sometimes takes the move back.
+    fn add_slow_migration(&mut self, target: Host) {
+        self.add(Step::Misbehave(Resource::Machine, Action::MigrateTo, Misbehaviour::IsSlow));
+        self.add_command(Command::Move(Resource::Machine, target));
+        if self.random.permille(500) {
+            self.add_command(Command::Ban(Resource::Machine, target));
         }
     }
 

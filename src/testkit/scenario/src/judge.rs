@@ -142,7 +142,7 @@ impl Judge {
             | Command::SetNote(resource, _) => self.allow_runs(resource),
             Command::Promote(_) => self.allow_runs(Resource::Store),
             Command::Restart(resource) => [resource; 2].into_iter().for_each(|resource| self.allow_runs(resource)),
-            Command::Cleanup(_) | Command::Refresh(_) | Command::Maintenance(_) => {
+            Command::Cleanup(_) | Command::Refresh(_) | Command::RefreshOn(..) | Command::Maintenance(_) => {
                 self.causes.failed().clone().into_iter().for_each(|resource| self.allow_runs(resource));
             }
             // a resource that is locked to the host starts there first, and then goes where it belongs
@@ -162,12 +162,23 @@ impl Judge {
             return self.allow_all_runs();
         }
         for resource in Resource::ALL {
-            let exclusive = if resource.is_cloned() { Role::Promoted } else { Role::Started };
             let has_acted = self.runs.as_ref().is_some_and(|runs| runs.has_any((resource, host)));
-            if has_acted || self.activity.claim((resource, host)) >= exclusive {
+            if has_acted || self.activity.is_exclusive((resource, host)) {
                 self.allow_runs(resource);
             }
         }
+    }
+
+    /// Ties a resource to the fate of a host, if it may be nowhere else now.
+    fn record_presence(&mut self, (resource, host): Place) {
+        if self.activity.is_exclusive((resource, host)) {
+            self.causes.record_presence(resource, host);
+        }
+    }
+
+    /// Records that a member has, or wants, the connection to the remote node. Without such reports, any member may have it.
+    pub fn record_connection(&mut self, host: Host) {
+        self.causes.record_connection(host);
     }
 
     /// Records that an action has begun to fail or to hang.
@@ -192,6 +203,7 @@ impl Judge {
             self.activity.check_order((resource, host), action, &self.configuration, |other| self.has_failed(other))?;
         }
         self.activity.set_running((resource, host), Some(action));
+        self.record_presence((resource, host));
         // the loss of a host also concerns what it starts afterwards
         if action == Action::Start && self.causes.is_unreachable(host) {
             self.allow_runs(resource);
@@ -244,7 +256,8 @@ impl Judge {
         }
         let (before, id) = (self.activity.role((resource, host)), resource.id());
         self.activity.set_role((resource, host), role);
-        if role < before && !self.causes.may_stop(resource, &self.configuration) {
+        self.record_presence((resource, host));
+        if role < before && !self.causes.may_stop(resource, host, &self.configuration) {
             return Err((Rule::Stops, format!("{id} went from {before:?} to {role:?} on {host:?} without a cause")));
         }
         self.activity.check_once()
@@ -352,7 +365,7 @@ impl Judge {
         if hosts.clone().any(|host| online.contains(&host) == self.off.contains(&host) && !is_optional(host)) {
             return Err((Rule::Calm, format!("{online:?} are online, and {:?} have no power", self.off)));
         }
-        self.unstopped.retain(|(_, host)| !self.causes.may_lose_result(*host));
+        self.unstopped.retain(|(resource, host)| !self.causes.may_lose_result(*resource, *host));
         if let Some((resource, host)) = self.unstopped.first() {
             return Err((Rule::Fencing, format!("{} did not stop on {host:?}, which was not fenced", resource.id())));
         }
@@ -377,6 +390,7 @@ impl Judge {
         }
         self.runs = Some(Runs::default());
         self.causes.reset(hosts.filter(|host| !online.contains(host)));
+        roles.keys().for_each(|place| self.record_presence(*place));
         Ok(())
     }
 

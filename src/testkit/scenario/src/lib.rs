@@ -20,7 +20,7 @@ mod story;
 
 pub use agent::{Action, Misbehaviour, Pace, Role};
 pub use configuration::{Configuration, Site};
-pub use generator::Scenario;
+pub use generator::{FIRST_WIDE_SEED, Scenario};
 pub use judge::{Judge, STEP_TIMEOUT, Snapshot, WATCH};
 pub use names::{Daemon, Host, Resource};
 pub use rule::Rule;

@@ -20,6 +20,8 @@ pub enum Command {
     Cleanup(Option<Resource>),
     /// `crm_resource --refresh`, for one resource or all.
     Refresh(Option<Resource>),
+    /// `crm_resource --refresh --node`
+    RefreshOn(Resource, Host),
     /// `crm_resource --restart`
     Restart(Resource),
     /// Sets the `target-role` to `Stopped`.

@@ -2,7 +2,7 @@
 
 use crate::{
     agent::{Action, Misbehaviour, Pace, Role},
-    configuration::{Configuration, Devices, Location, Remote},
+    configuration::{Configuration, Devices, Extras, Location, Remote},
     names::{Host, Resource},
     step::{Command, Step},
 };
@@ -242,5 +242,6 @@ fn configure(name: &str, cast: Cast) -> Configuration {
         start_delay: "0",
         on_fail: Some(if name == "demote" { "demote" } else { "restart" }),
         pace: PACE,
+        extras: Extras::default(),
     }
 }

@@ -69,6 +69,7 @@ pub(super) fn write_command(command: Command) -> String {
         Command::Clear(resource) => on(resource, "--clear"),
         Command::Cleanup(resource) => on_one_or_all(resource, "--cleanup"),
         Command::Refresh(resource) => on_one_or_all(resource, "--refresh"),
+        Command::RefreshOn(resource, host) => on_one_or_all(Some(resource), &format!("--refresh --node {host:?}")),
         Command::Restart(resource) => on(resource, "--restart"),
         Command::Enable(resource) => on(resource, "--meta --delete-parameter target-role"),
         Command::Standby(host, is_on) => {
@@ -135,7 +136,11 @@ fn list_commands(number: u32) -> Vec<Command> {
         commands.extend([Command::Cleanup, Command::Refresh].map(|command| command(Some(resource))));
         commands.extend([Command::SetGeneration, Command::SetNote].map(|command| command(resource, number)));
         for host in Host::ALL {
-            commands.extend([Command::Move(resource, host), Command::Ban(resource, host)]);
+            commands.extend([
+                Command::Move(resource, host),
+                Command::Ban(resource, host),
+                Command::RefreshOn(resource, host),
+            ]);
         }
     }
     for host in Host::ALL {

@@ -8,6 +8,7 @@ use crate::{
     context::Context,
     timers::Timer,
 };
+use core_messages::departure::Departure;
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
@@ -63,7 +64,11 @@ impl Awaited {
         match until {
             None => context.stop_timer(Timer::Attributes),
             Some(_) if context.timers.is_running(Timer::Attributes) => {}
-            Some(until) => context.start_timer(Timer::Attributes, until - now),
+            Some(until) => {
+                let names: Vec<&str> = self.0.values().flat_map(BTreeMap::keys).map(String::as_str).collect();
+                context.depart(Departure::PlansAwaitAttributes, names.join(", "));
+                context.start_timer(Timer::Attributes, until - now);
+            }
         }
         until.is_some()
     }

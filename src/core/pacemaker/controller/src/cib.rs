@@ -7,7 +7,6 @@ use crate::{
 };
 use bitflags::bitflags;
 use core_messages::cib::{CallOptions, Command, Operation};
-use core_status::Task;
 use core_types::{Change, Now, Release};
 use core_values::{NodeName, is_controller_online, is_member, is_true};
 use core_xml::{Document, Element, compare_versions};
@@ -97,6 +96,8 @@ pub(crate) enum Call {
     RemoteHistory(String),
     /// To find out whether the DC has recorded this node as fenced.
     OwnFencing,
+    /// To read the histories that a crashed controller has left, before a join deletes them.
+    Evidence,
     /// To read the CIB for the scheduler.
     Plan,
     /// To check whether a user may delete a resource's history. Has the number of the request that waits for it.
@@ -265,9 +266,4 @@ pub(crate) fn descendants<'a>(cib: &'a Document, top: Element, name: &'a str) ->
 pub(crate) fn is_online(cib: &Document, state: Element) -> bool {
     let has = |name, is_set: fn(&str) -> bool| cib.attribute(state, name).is_some_and(is_set);
     has("in_ccm", is_member) && (has("crmd", is_controller_online) || has(IS_REMOTE, is_true))
-}
-
-/// Returns the task of an entry in a history, or of an action in a graph.
-pub(crate) fn task_of(document: &Document, element: Element) -> Option<Task> {
-    document.attribute(element, "operation").map(Task::of)
 }

@@ -3,6 +3,7 @@
 use crate::{
     cib::{Call, Calls, NODE_STATES, StateForm, delete},
     decision::{Decision, Decisions, Next},
+    evidence::Evidence,
     interface::{Action, Settings},
     message::Message,
     options::Options,
@@ -14,6 +15,7 @@ use crate::{
 use core_messages::{
     attributes::{self, Change, Task},
     cib::{CallOptions, Command},
+    departure::Departure,
 };
 use core_peers::Host;
 use core_types::{Level, LogLine, Now};
@@ -49,6 +51,8 @@ pub(crate) struct Context<'a> {
     pub(crate) peers: &'a mut Peers,
     /// The remote nodes. Changes have effect at once.
     pub(crate) remote_nodes: &'a mut RemoteNodes,
+    /// Where resources may be active. Changes have effect at once.
+    pub(crate) evidence: &'a mut Evidence,
     /// The step's decisions so far.
     pub(crate) decisions: &'a mut Decisions,
 }
@@ -82,6 +86,11 @@ impl Context<'_> {
     /// Adds a log line. `function` is the reference's function that logs it.
     pub(crate) fn log(&mut self, level: Level, function: &'static str, text: impl Into<String>) {
         self.add_action(Action::Log(LogLine::new(level, function, text)));
+    }
+
+    /// Logs that a decision about `subject` departs from upstream's.
+    pub(crate) fn depart(&mut self, departure: Departure, subject: impl std::fmt::Display) {
+        self.add_action(Action::Log(departure.line(subject)));
     }
 
     /// Sends a message; see [`Decision::Send`].

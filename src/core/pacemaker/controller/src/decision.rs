@@ -105,8 +105,8 @@ pub(crate) enum Decision {
     ReplaceInFlight { member: String, reports: Vec<Report> },
     /// Forget the operations under way on the node with this name.
     ForgetInFlight(NodeName),
-    /// Have the resources probed that may have migrated from the fenced node with this name.
-    ForgetArrivals(NodeName),
+    /// Record that nothing runs on the node with this name any more, because it was fenced.
+    EndActivity(NodeName),
 
     /// Carry out a decision about fencing.
     Fencing(FencingDecision),
@@ -161,8 +161,6 @@ impl From<JoinDecision> for Decision {
 pub(crate) enum FencingDecision {
     /// Begin a fencing action of the transition. `order` is `None` if the action is incomplete.
     Request { action: GraphAction, order: Option<FencingOrder> },
-    /// Record that an action of the transition has unfenced a node.
-    RecordUnfenced { host: String, action: GraphAction },
     /// Fail the fencing requests that were not sent yet.
     WithdrawRequests,
     /// Forget which former DCs were fenced, because this node has joined another DC.

@@ -1,8 +1,203 @@
-//! What the actions of a transition graph ask for.
+//! Reads the scheduler's transition graph into types. `transition` runs it.
 
-use crate::cib::{IN_MAINTENANCE, append};
-use core_values::NodeName;
+use crate::{
+    cib::{IN_MAINTENANCE, descendants},
+    operation::Operation,
+};
+use core_agents::ocf;
+use core_messages::controller::TransitionKey;
+use core_status::Task;
+use core_transition::graph::{Action, ActionKind, Transition};
+use core_types::leading_integer;
+use core_values::{NodeName, pairs_in, parse_interval, parse_score};
 use core_xml::{Document, Element};
+use std::{collections::BTreeMap, time::Duration};
+
+/// Timeout of an action that has none.
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// An action of a graph.
+#[derive(Clone, Debug)]
+pub(crate) struct Step {
+    pub(crate) action: Action,
+    pub(crate) task: Task,
+    /// The operation key, such as `db:0_start_0`.
+    pub(crate) key: String,
+    /// The name of its node; empty for most pseudo actions.
+    pub(crate) node: String,
+    /// That node's id in the CIB.
+    pub(crate) node_id: String,
+    /// The member through which a remote node is reached.
+    pub(crate) router: Option<String>,
+    /// The members whose job limits apply: the router, else both nodes of a migration, else its own node.
+    pub(crate) hosts: Vec<String>,
+    /// The numbers of the actions that it waits for.
+    pub(crate) inputs: Vec<i64>,
+    /// The ids of the nodes that it takes down.
+    pub(crate) downed: Vec<String>,
+    pub(crate) expected_code: i32,
+    /// Whether the transition waits for its result.
+    pub(crate) is_awaited: bool,
+    /// Whether it has `on-fail=ignore`.
+    pub(crate) is_failure_ignored: bool,
+    pub(crate) is_unfencing: bool,
+    pub(crate) is_on_connection: bool,
+    /// Whether it only deletes a history from the CIB, which the DC does itself.
+    pub(crate) is_cib_only: bool,
+    /// The resource's id, with the number of a clone's instance.
+    instance: String,
+    timeout: Duration,
+    start_delay: Duration,
+}
+
+impl Step {
+    fn read(graph: &Document, action: Action) -> Step {
+        let text = |name| graph.attribute(action.element, name);
+        let owned = |name| text(name).unwrap_or_default().to_owned();
+        let of_resource = |name| graph.attribute(graph.child(action.element, Some("primitive"))?, name);
+        let meta = meta_attributes(graph, &action);
+        let has_meta = |name, value: &str| meta.get(name).is_some_and(|own| own.eq_ignore_ascii_case(value));
+        let millis = |name| Duration::from_millis(meta.get(name).and_then(|text| text.parse().ok()).unwrap_or(0));
+
+        let hosts = match (text("router_node"), meta.get("migrate_source"), meta.get("migrate_target")) {
+            (Some(router), ..) => vec![router],
+            (None, Some(source), Some(target)) => vec![*source, *target],
+            _ => text("on_node").into_iter().collect(),
+        };
+        let synapse = graph.parent(action.element).and_then(|set| graph.parent(set));
+        let triggers = synapse.into_iter().flat_map(|synapse| descendants(graph, synapse, "trigger"));
+        let inputs = triggers.flat_map(|trigger| graph.elements(trigger));
+        let downed = graph.child(action.element, Some("downed")).into_iter().flat_map(|list| graph.elements(list));
+
+        Step {
+            action,
+            task: Task::of(text("operation").unwrap_or_default()),
+            key: owned("operation_key"),
+            node: owned("on_node"),
+            node_id: owned("on_node_uuid"),
+            router: text("router_node").map(str::to_owned),
+            hosts: hosts.into_iter().map(str::to_owned).collect(),
+            inputs: inputs.filter_map(|input| graph.id(input)?.parse().ok()).collect(),
+            downed: downed.filter_map(|node| graph.id(node)).map(str::to_owned).collect(),
+            expected_code: meta.get("op_target_rc").and_then(|code| code.parse().ok()).unwrap_or(ocf::OK).max(0),
+            is_awaited: !meta.get("op_no_wait").is_some_and(|value| core_values::is_true(value)),
+            is_failure_ignored: has_meta("on_fail", "ignore"),
+            is_unfencing: has_meta("stonith_action", "on"),
+            is_on_connection: core_peers::is_connection(of_resource("provider"), of_resource("type")),
+            is_cib_only: text("mode") == Some("cib"),
+            instance: of_resource("long-id").or_else(|| of_resource("id")).unwrap_or_default().to_owned(),
+            timeout: millis("timeout"),
+            start_delay: millis("start_delay"),
+        }
+    }
+
+    /// Returns the id of an operation's resource, which differs for each instance of a clone.
+    pub(crate) fn instance(&self) -> &str {
+        &self.instance
+    }
+}
+
+/// Returns an action's meta-attributes, without their prefix.
+fn meta_attributes<'a>(graph: &'a Document, action: &Action) -> BTreeMap<&'a str, &'a str> {
+    pairs_in(graph, action.element).filter_map(|(name, value)| Some((name.strip_prefix("CRM_meta_")?, value))).collect()
+}
+
+/// A transition graph with its limits and timeouts.
+#[derive(Clone, Debug)]
+pub(crate) struct Graph {
+    pub(crate) number: i64,
+    /// Maximum number of operations at the same time; 0 for any number.
+    pub(crate) jobs_max: usize,
+    /// The same for the migrations of one node.
+    pub(crate) migrations_max: usize,
+    /// Fail count after a failed start, and after a failed stop.
+    pub(crate) start_failures: i32,
+    pub(crate) stop_failures: i32,
+    /// When a rule may change the result, in seconds since 1970.
+    pub(crate) recheck_by: Option<i64>,
+    /// Time that messages may take.
+    network_delay: Duration,
+    fencing_timeout: Duration,
+    steps: BTreeMap<i64, Step>,
+    /// Members get the XML of their actions as the scheduler has written it.
+    document: Document,
+}
+
+impl Graph {
+    /// Reads a graph. Missing limits and timeouts have defaults.
+    pub(crate) fn read(document: Document) -> Graph {
+        let text = |name| document.attribute(document.root(), name);
+        let number = |name| text(name).and_then(leading_integer).map(|(number, _)| number);
+        let count = |name| number(name).and_then(|count| usize::try_from(count).ok()).unwrap_or(0);
+        let time = |name| text(name).and_then(parse_interval).map(|millis| Duration::from_millis(millis.into()));
+        let failures = |name| text(name).map_or(core_values::INFINITY, parse_score);
+
+        Graph {
+            number: number("transition_id").unwrap_or(-1),
+            jobs_max: count("batch-limit"),
+            migrations_max: count("migration-limit"),
+            start_failures: failures("failed-start-offset"),
+            stop_failures: failures("failed-stop-offset"),
+            recheck_by: number("recheck-by").filter(|at| *at > 0),
+            network_delay: time("cluster-delay").unwrap_or(DEFAULT_TIMEOUT),
+            fencing_timeout: time("fencing-timeout").or_else(|| time("stonith-timeout")).unwrap_or(DEFAULT_TIMEOUT),
+            steps: Transition::read(&document)
+                .actions()
+                .map(|action| (action.id, Step::read(&document, *action)))
+                .collect(),
+            document,
+        }
+    }
+
+    /// Returns a new run through the graph; see [`Transition::read_queued`].
+    pub(crate) fn transition<N: Ord>(&self, needs: impl FnMut(&Action) -> N) -> Transition {
+        Transition::read_queued(&self.document, needs)
+    }
+
+    pub(crate) fn step(&self, number: i64) -> Option<&Step> {
+        self.steps.get(&number)
+    }
+
+    pub(crate) fn steps(&self) -> impl Iterator<Item = &Step> {
+        self.steps.values()
+    }
+
+    /// Returns the steps that executors run.
+    pub(crate) fn operations(&self) -> impl Iterator<Item = &Step> {
+        self.steps().filter(|step| step.action.kind == ActionKind::Resource)
+    }
+
+    /// Returns how long the DC waits for a step's result: its timeout, its start delay and `cluster-delay`.
+    pub(crate) fn timeout(&self, step: &Step) -> Duration {
+        let own = if step.timeout.is_zero() { self.network_delay.max(DEFAULT_TIMEOUT) } else { step.timeout };
+        own + step.start_delay + self.network_delay
+    }
+
+    /// Returns the XML of a step, for the controller that carries it out.
+    pub(crate) fn data(&self, step: &Step) -> Document {
+        self.document.extract(step.action.element)
+    }
+
+    /// Returns the operation of a step as its node reads it, or `None` if it has no resource.
+    pub(crate) fn operation(&self, step: &Step, key: &TransitionKey) -> Option<Operation> {
+        let operation = Operation::read(&self.document, step.action.element, step.task.clone(), &step.node)?;
+        Some(Operation { key: Some(key.to_string()), ..operation })
+    }
+
+    /// Returns what a fencing step asks for, or `None` if it is incomplete.
+    pub(crate) fn fencing_order(&self, step: &Step) -> Option<FencingOrder> {
+        let meta = meta_attributes(&self.document, &step.action);
+        let owned = |name| meta.get(name).map(|value| (*value).to_owned());
+        Some(FencingOrder {
+            target: Some(step.node.as_str()).filter(|node| !node.is_empty())?.into(),
+            action: owned("stonith_action")?,
+            timeout: i32::try_from(self.fencing_timeout.as_secs()).unwrap_or(i32::MAX),
+            delay: meta.get("priority_fencing_delay").and_then(|text| text.parse().ok()).unwrap_or(0),
+            all_digests: owned("digests_all"),
+            secure_digests: owned("digests_secure"),
+        })
+    }
+}
 
 /// A remote node that enters or leaves maintenance mode.
 #[derive(Clone, Debug)]
@@ -33,6 +228,9 @@ pub(crate) struct FencingOrder {
     pub(crate) timeout: i32,
     /// Delay in seconds.
     pub(crate) delay: i32,
+    /// The digests of the unfencing devices' parameters, with and without the private ones.
+    pub(crate) all_digests: Option<String>,
+    pub(crate) secure_digests: Option<String>,
 }
 
 impl FencingOrder {
@@ -40,24 +238,4 @@ impl FencingOrder {
     pub(crate) fn is_unfencing(&self) -> bool {
         self.action.eq_ignore_ascii_case("on")
     }
-}
-
-/// Returns the id of the resource that an action of a graph is for.
-pub(crate) fn resource_of(graph: &Document, action: Element) -> Option<&str> {
-    graph.id(graph.child(action, Some("primitive"))?)
-}
-
-/// Makes an action of a graph wait for the actions with these ids.
-pub(crate) fn add_inputs(graph: &mut Document, action: Element, ids: &[String]) {
-    let Some(synapse) = graph.parent(action).and_then(|set| graph.parent(set)) else { return };
-    let inputs = append(graph, synapse, "inputs", &[]);
-    let trigger = append(graph, inputs, "trigger", &[]);
-    for id in ids {
-        append(graph, trigger, "rsc_op", &[("id", id)]);
-    }
-}
-
-/// Returns whether the element of an action is that of a probe.
-pub(crate) fn is_probe(graph: &Document, action: Element) -> bool {
-    graph.attribute(action, "operation_key").is_some_and(|key| key.ends_with("_monitor_0"))
 }

@@ -11,8 +11,9 @@
 //! again.
 //!
 //! The DC plans from the CIB, and it is faster than the other daemons. It therefore checks the scheduler's input against what it
-//! knows: the nodes (`node_entries`), their attributes (`attributes`) and resources that no probe would find (`forgotten`). A history
-//! has only what has happened; what is under way has one owner (`in_flight`).
+//! knows about the nodes (`node_entries`) and their attributes (`attributes`). It also tells the scheduler where a resource may be
+//! active although its history does not show that (`evidence`), and what is still under way (`in_flight`). It changes neither
+//! histories in the scheduler's input nor the graph. `docs/development/controller.md` explains this safety model.
 //!
 //! Left to others: connections, clocks and agents' meta-data (`daemons/controld`), and the content of a transition
 //! (`core_scheduler`).
@@ -23,10 +24,12 @@ mod cib;
 mod context;
 mod controller;
 mod decision;
+mod diff;
+mod evidence;
 mod executor;
 mod fencing;
-mod forgotten;
 mod graph;
+mod history;
 mod in_flight;
 mod interface;
 mod join;
@@ -34,7 +37,6 @@ mod leadership;
 mod load;
 mod membership;
 mod message;
-mod migrations;
 mod node_entries;
 mod operation;
 mod options;
@@ -50,6 +52,7 @@ mod route;
 mod start_state;
 mod state;
 mod stop;
+mod term;
 mod timers;
 mod transition;
 

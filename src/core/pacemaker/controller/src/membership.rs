@@ -15,6 +15,7 @@ use crate::{
     timers::Timer,
     transition::{Loss, Run},
 };
+use core_messages::departure::Departure;
 use core_peers::Host;
 use core_types::Level;
 use std::time::Duration;
@@ -40,6 +41,7 @@ pub(crate) fn add_controller(host: &Host, context: &mut Context) -> bool {
     context.decide(Decision::AddController(host.name.clone()));
     if context.may_return(host.node) {
         context.stop_timer(Timer::Return(host.node));
+        context.depart(Departure::ControllersMayReturn, &host.name);
         // what it ran has no result
         context.decide(Decision::FailActions { node: host.node.to_string(), reason: "its controller was restarted" });
         if was_leaving && context.leads {
@@ -76,6 +78,7 @@ pub(crate) fn time_out_controller(id: u32, context: &mut Context) {
 pub(crate) fn give_up_controller(id: u32, context: &mut Context) {
     let Some(peer) = context.peers.get_mut(id) else { return };
     peer.mark_stalled();
+    context.depart(Departure::UnaccountedNodesAreLost, format!("node {id}"));
     context.stop_timer(Timer::Return(id));
     context.decide(Decision::DeclareLost(id));
 }
@@ -180,8 +183,12 @@ pub(crate) fn declare_lost(id: u32, run: &Run, context: &mut Context) {
     const FUNCTION: &str = "peer_update_callback";
     let Some(peer) = context.peers.get(id).filter(|_| context.leads) else { return };
     let (name, is_leaving) = (peer.name().to_owned(), peer.is_leaving());
+
+    // The order to shut down counts even if another transition has replaced the one that gave it.
+    let mut fields =
+        if is_leaving && peer.expected() == Expected::Down { Fields::all() } else { Fields::PEER | Fields::CLUSTER };
     context.stop_timer(Timer::Ready(id));
-    let mut fields = Fields::PEER | Fields::CLUSTER;
+
     match run.expected_loss(&id.to_string()) {
         // the result of fencing has further consequences
         Some(Loss::Fencing) => {}

@@ -12,7 +12,7 @@ use crate::{
     decision::JoinDecision,
     peers::{Entry, Expected, Peer, Progress},
 };
-use core_messages::cib::CallOptions;
+use core_messages::{cib::CallOptions, departure::Departure};
 use core_types::Level;
 use core_xml::{Document, Element, XPath};
 
@@ -20,12 +20,12 @@ use core_xml::{Document, Element, XPath};
 const NODES: [&str; 2] = ["configuration", "nodes"];
 
 /// Reads a `node` or `node_state` element. Returns `None` without an id or a name.
-pub(crate) fn read_entry(cib: &Document, element: Element) -> Option<Entry> {
+fn read_entry(cib: &Document, element: Element) -> Option<Entry> {
     Some(Entry { id: cib.id(element)?.to_owned(), name: cib.attribute(element, "uname")?.into() })
 }
 
 /// Returns whether a `node` or `node_state` element is that of a remote node.
-pub(crate) fn is_remote(cib: &Document, element: Element) -> bool {
+fn is_remote(cib: &Document, element: Element) -> bool {
     cib.attribute(element, "type") == Some("remote")
         || cib.attribute(element, IS_REMOTE).is_some_and(core_values::is_true)
 }
@@ -95,7 +95,12 @@ pub(crate) fn correct_nodes(cib: &Document, context: &mut Context) -> bool {
     for peer in context.peers.iter_mut().filter(|peer| missing.contains(&peer.id())) {
         peer.set_progress(Progress::None);
     }
-    let is_wrong = has_new_names || has_changed || !missing.is_empty();
+    for id in &missing {
+        context.depart(Departure::DeletedNodesRejoin, format!("node {id}"));
+    }
+
+    let has_unaccounted = mark_unaccounted_nodes(cib, context);
+    let is_wrong = has_unaccounted || has_new_names || has_changed || !missing.is_empty();
     if is_wrong {
         write_nodes(context);
         context.decide(JoinDecision::SendOffers);
@@ -147,16 +152,19 @@ fn delete_former_identities(cib: &Document, context: &mut Context) -> bool {
     !former.is_empty()
 }
 
-/// Marks nodes as expected members whose controllers were lost before they answered an offer, in the scheduler's input and in
-/// the CIB. Their states from the time when only corosync ran say that nothing runs there.
-pub(crate) fn mark_unaccounted_nodes(cib: &mut Document, context: &mut Context) {
-    for id in context.peers.ids(|peer| peer.is_unaccounted() && !peer.is_online()) {
-        let Some(state) = find_state(cib, id) else { continue };
-        if cib.attribute(state, "in_ccm").is_some() && cib.attribute(state, "expected").is_none() {
-            cib.set_attribute(state, "expected", "member");
-            expect_member(id, context);
-        }
+/// Marks nodes as expected members whose controllers were lost before they answered an offer. Their states from the time when only
+/// corosync ran say that nothing runs there. Returns whether there were any.
+fn mark_unaccounted_nodes(cib: &Document, context: &mut Context) -> bool {
+    let is_trusted = |state| cib.attribute(state, "in_ccm").is_some() && cib.attribute(state, "expected").is_none();
+    let lost = context
+        .peers
+        .ids(|peer| peer.is_unaccounted() && !peer.is_online() && find_state(cib, peer.id()).is_some_and(is_trusted));
+
+    for id in &lost {
+        context.depart(Departure::UnaccountedNodesAreLost, format!("node {id}"));
+        expect_member(*id, context);
     }
+    !lost.is_empty()
 }
 
 /// Records that resources may run on a node whose controller this one has seen, unless it knows that the node is down. Only a node's
@@ -174,4 +182,20 @@ pub(crate) fn expect_member(id: u32, context: &mut Context) {
 pub(crate) fn delete_attributes(name: &str, context: &mut Context) {
     let path = format!("{}/transient_attributes", context.state_path(name));
     context.delete_from_cib(format!("the transient attributes of {name}"), path, CallOptions::SCOPE_LOCAL);
+}
+
+/// Deletes a node's resource history and transient attributes in the CIB.
+pub(crate) fn delete_state(name: &str, options: CallOptions, context: &mut Context) {
+    let path = format!("{}|{}/transient_attributes", former_history_path(name, context), context.state_path(name));
+    context.delete_from_cib(format!("all state for node {name}"), path, options);
+}
+
+/// Returns the XPath of a node's resource history, apart from its shutdown locks.
+pub(crate) fn former_history_path(name: &str, context: &Context) -> String {
+    let state = context.state_path(name);
+    if context.options.locks_at_shutdown {
+        format!("{state}//lrm_rsc_op|{state}//lrm_resource[not(@shutdown-lock != '0')]")
+    } else {
+        format!("{state}/lrm")
+    }
 }

@@ -83,8 +83,8 @@ pub(crate) struct Peer {
     expected: Expected,
     /// Whether it wants to stop. Until it has stopped, resources may run there.
     is_leaving: bool,
-    /// Whether its controller has replaced one that crashed.
-    is_restarted: bool,
+    /// Whether its controller has replaced one that crashed. Upstream's does not say.
+    is_restarted: Option<bool>,
 }
 
 impl Peer {
@@ -130,7 +130,12 @@ impl Peer {
 
     /// Returns whether the node's controller has replaced one that crashed.
     pub(crate) fn is_restarted(&self) -> bool {
-        self.is_restarted
+        self.is_restarted == Some(true)
+    }
+
+    /// Returns whether the node has joined with upstream's controller.
+    pub(crate) fn is_upstream(&self) -> bool {
+        self.is_restarted.is_none()
     }
 
     /// Returns whether the node's controller works.
@@ -159,7 +164,7 @@ impl Peer {
     }
 
     /// Records that the node has sent its history, and whether its controller has replaced one that crashed.
-    pub(crate) fn confirm(&mut self, is_restarted: bool) {
+    pub(crate) fn confirm(&mut self, is_restarted: Option<bool>) {
         self.progress = Progress::Confirmed;
         self.is_restarted = is_restarted;
     }

@@ -5,19 +5,21 @@ use crate::{
     cib::{Call, Calls, query},
     context::Context,
     decision::Decision,
-    forgotten::{Forgotten, renew_uncounted_failures},
-    in_flight::{Holds, InFlight},
+    graph::Graph,
+    history::Histories,
+    in_flight::InFlight,
     interface::Action,
-    migrations::Migrations,
-    node_entries::{correct_nodes, mark_unaccounted_nodes},
+    node_entries::correct_nodes,
     quorum::Quorum,
     state::State,
     stop,
+    term::Term,
     timers::Timer,
 };
-use core_messages::{cib::CallOptions, exit, scheduler};
-use core_status::set_cluster_option;
+use core_messages::{cib::CallOptions, departure::Departure, exit, scheduler};
+use core_status::{Doubt, set_cluster_option};
 use core_types::{Level, Now};
+use core_values::NodeName;
 use core_xml::Document;
 use std::time::Duration;
 
@@ -63,10 +65,7 @@ pub(crate) struct Plan {
     /// Number of requests since the last event that only followed a transition.
     follow_ups: u8,
     awaited: Awaited,
-    /// What was found out about the scheduler's input, for its answer.
-    forgotten: Forgotten,
-    migrations: Migrations,
-    holds: Holds,
+    term: Term,
 }
 
 impl Plan {
@@ -153,7 +152,8 @@ impl Plan {
         Some(cib)
     }
 
-    /// Sends the scheduler the CIB that the query with this number has read, with the current DC, quorum and watchdog.
+    /// Sends the scheduler the CIB that the query with this number has read, with the doubts about its histories, and the current
+    /// DC, quorum and watchdog.
     pub(crate) fn ask_scheduler(
         &mut self,
         number: u32,
@@ -163,15 +163,19 @@ impl Plan {
         context: &mut Context,
     ) {
         self.corrections = 0;
-        mark_unaccounted_nodes(&mut cib, context);
-        renew_uncounted_failures(&mut cib, context);
-        self.migrations = Migrations::read(&cib);
-        self.forgotten = Forgotten::read(&cib);
-        if !context.options.has_probes && (self.forgotten.need_probes(context) || self.migrations.need_probes(&cib)) {
+
+        let doubts = find_doubts(&cib, in_flight, context);
+        Doubt::write_all(&doubts, &mut cib);
+
+        // If all daemons have crashed at once, no evidence is left.
+        let crashed = context.peers.names(|peer| peer.is_restarted());
+        if let Some(node) = crashed.first()
+            && !context.options.has_probes
+        {
+            context.depart(Departure::RestartForcesProbes, node);
             set_cluster_option(&mut cib, "enable-startup-probes", "true");
         }
-        self.forgotten.remove_histories(&mut cib, in_flight, context);
-        self.holds = Holds::new(&cib, in_flight, self.forgotten.unsettled(&cib));
+
         let root = cib.root();
         cib.set_attribute(root, "dc-uuid", &context.own.node.to_string());
         cib.set_attribute(root, "have-quorum", if quorum.has_quorum() { "1" } else { "0" });
@@ -179,33 +183,24 @@ impl Plan {
             cib.set_attribute(root, "no-quorum-panic", "1");
         }
         set_cluster_option(&mut cib, "have-watchdog", if context.settings.has_watchdog { "true" } else { "false" });
+
         let reference = scheduler::reference(context.now.epoch, number, self.is_follow_up());
         context.start_timer(Timer::Scheduler, SCHEDULER_TIMEOUT);
         self.step = Step::Asked(reference.clone());
         context.add_action(Action::Plan(reference, cib));
     }
 
-    /// Returns what the transition in the scheduler's answer must hold back. Returns `None` if it may not run: `reference` is that
-    /// of an outdated request, or it overlooks forgotten resources.
-    pub(crate) fn accept_graph(
-        &mut self,
-        reference: &str,
-        graph: &mut Document,
-        context: &mut Context,
-    ) -> Option<Holds> {
+    /// Returns the term in which the scheduler's graph runs. Returns `None` if `reference` is that of an outdated request.
+    pub(crate) fn accept_graph(&mut self, reference: &str, graph: &Graph, context: &mut Context) -> Option<u32> {
         self.lost_since = None;
         if self.step != Step::Asked(reference.to_owned()) {
             context.log(Level::Info, "handle_reply", format!("pe_calc calculation {reference} is obsolete"));
             return None;
         }
+
         self.step = Step::None;
         context.stop_timer(Timer::Scheduler);
-        self.migrations.order_stops(graph);
-        let has_unprobed = std::mem::take(&mut self.forgotten).ensure_probes(graph, context);
-        if has_unprobed {
-            context.decide(Decision::RequestPlan { input: "I_PE_CALC" });
-        }
-        Some(std::mem::take(&mut self.holds)).filter(|_| !has_unprobed)
+        Some(self.term.begin_transition(graph.number, context.evidence.highest_foreign_term(&context.settings.id)))
     }
 
     /// Repeats the request for a transition if the lost scheduler had not answered it. If that goes on, another node
@@ -224,6 +219,20 @@ impl Plan {
             context.log(Level::Warning, "handle_disconnect", text);
         }
     }
+}
+
+/// Returns where the histories in a CIB may be out of date. The operations under way come first.
+fn find_doubts(cib: &Document, in_flight: &InFlight, context: &mut Context) -> Vec<Doubt> {
+    let histories = Histories::of_cib(cib);
+    context.evidence.record_histories(&histories);
+
+    let may_be_busy =
+        |node: &NodeName| context.peers.find(node).is_some_and(|peer| peer.is_active() && peer.is_upstream());
+    let unshown = context.evidence.doubts(&histories, may_be_busy);
+
+    let mut doubts = in_flight.doubts(context.evidence);
+    doubts.extend(unshown.into_iter().filter(|doubt| !in_flight.has(&doubt.node, &doubt.resource)));
+    doubts
 }
 
 /// Returns whether a node may join soon: its controller is being restarted, or the quorum was just restored.

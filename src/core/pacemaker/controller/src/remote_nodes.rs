@@ -21,8 +21,6 @@ pub(crate) struct RemoteNodes {
     nodes: BTreeMap<NodeName, bool>,
     /// By the name of the remote node.
     hosts: BTreeMap<String, ConnectionHost>,
-    /// Whether a user has replaced the status since the last join. Their histories may then be old.
-    pub(crate) are_histories_replaced: bool,
 }
 
 impl RemoteNodes {

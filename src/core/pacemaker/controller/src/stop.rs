@@ -6,6 +6,7 @@ use crate::{
 };
 use core_messages::{
     controller::task,
+    departure::Departure,
     exit::{ERROR, FATAL},
 };
 use core_types::Level;
@@ -112,6 +113,22 @@ impl Stop {
             let text = format!("Shutting down controller after unexpected shutdown request from {from}");
             context.log(Level::Error, FUNCTION, text);
             context.decide(Decision::Exit(FATAL));
+        }
+    }
+
+    /// Ends this controller without the DC's order. That is no clean shutdown if a resource may be active without a history that
+    /// says so, because the next plan would start it elsewhere.
+    pub(crate) fn escalate(&self, executor: &Executor, context: &mut Context) {
+        let shown = executor.active_resources(context);
+        let is_hidden =
+            |resource: &str| !shown.contains(&resource) && !executor.ends_with_failure(&context.own.name, resource);
+
+        if context.evidence.active_on(&context.own.name).any(is_hidden) {
+            context.depart(Departure::UnaccountedNodesAreLost, &context.own.name);
+            context.decide(Decision::ReleaseLeadership);
+            self.leave(context);
+        } else {
+            context.decide(Decision::FinishStop);
         }
     }
 

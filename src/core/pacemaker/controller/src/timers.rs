@@ -27,6 +27,8 @@ pub(crate) enum Timer {
     Attributes,
     /// A new transition may start (`transition-delay`).
     Delay,
+    /// The agent that has changed a promotion score has had time to exit.
+    Score,
     /// Quorum was regained, and further nodes had the time to follow.
     Quorum,
     /// The scheduler has not answered.
@@ -41,6 +43,8 @@ pub(crate) enum Timer {
     InFlight,
     /// An executor has not ended the pending operation with this number.
     Operation(u32),
+    /// A remote executor must have cancelled the recurring operation with this number.
+    Cancellation(u32),
     /// The operation with this number on a connection to a remote node can go on.
     Connection(u32, ConnectionTimer),
     /// A timer of the fencing has expired.
@@ -101,7 +105,7 @@ impl Timers {
             Timer::Offer(_) => state == State::Integrating,
             Timer::Finalization => state == State::Finalizing,
             Timer::Scheduler => state == State::Planning,
-            Timer::Recheck | Timer::Clock | Timer::Delay => state == State::Idle,
+            Timer::Recheck | Timer::Clock | Timer::Delay | Timer::Score => state == State::Idle,
             _ => true,
         });
     }

@@ -9,6 +9,7 @@ use crate::{
 };
 use core_types::leading_integer;
 use core_xml::{Document, Element};
+use std::cmp::Ordering;
 use std::fmt;
 
 pub use crate::{
@@ -168,6 +169,11 @@ pub fn data_in(message: &Document) -> Option<Element> {
     message.child(message.root(), Some(CONTENT)).and_then(|content| message.elements(content).next())
 }
 
+/// What follows the term in a controller's id. It makes the id a UUID of version 8, which upstream never generates.
+const TERM_MARK: &str = "-0000-8000-";
+/// The length of the rest of a UUID.
+const UNIQUE_LENGTH: usize = 17;
+
 /// Identifies an action of a transition. It is part of the action's result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TransitionKey {
@@ -187,6 +193,42 @@ impl TransitionKey {
     pub fn parse(text: &str) -> Option<TransitionKey> {
         let (action, transition, expected_code, controller) = TransitionKey::split(text)?;
         Some(TransitionKey { action, transition, expected_code, controller: controller.to_owned() })
+    }
+
+    /// Returns the id that the controller with the UUID `id` puts into its keys during a term. It is a UUID, too, so upstream's
+    /// controllers copy it into their results.
+    #[must_use]
+    pub fn controller_in_term(id: &str, term: u32) -> String {
+        let unique = id.get(id.len().saturating_sub(UNIQUE_LENGTH)..).unwrap_or(id);
+        format!("{term:08x}{TERM_MARK}{unique}")
+    }
+
+    /// Returns the term in which the action was ordered, or `None` if its DC had no terms.
+    #[must_use]
+    pub fn term(&self) -> Option<u32> {
+        let (term, rest) = self.controller.split_at_checked(8)?;
+        rest.strip_prefix(TERM_MARK)?;
+        u32::from_str_radix(term, 16).ok()
+    }
+
+    /// Returns whether the controller with the UUID `id` has ordered the action, in any of its terms.
+    #[must_use]
+    pub fn is_from(&self, id: &str) -> bool {
+        self.controller.split_once(TERM_MARK).is_some_and(|(_, unique)| id.ends_with(unique))
+    }
+
+    /// Compares the transitions of two actions in time. Returns `None` if their keys do not tell.
+    #[must_use]
+    pub fn compare_transitions(&self, other: &TransitionKey) -> Option<Ordering> {
+        if self.transition < 0 || other.transition < 0 {
+            return None;
+        }
+        if self.controller == other.controller {
+            return Some(self.transition.cmp(&other.transition));
+        }
+
+        // The DCs of two partitions can have the same term.
+        Some(self.term()?.cmp(&other.term()?)).filter(|order| order.is_ne())
     }
 
     /// Returns a key's expected exit code. `None` if any part of the key is missing or a number is invalid.

@@ -13,6 +13,7 @@ pub mod attributes;
 pub mod cib;
 pub mod client;
 pub mod controller;
+pub mod departure;
 pub mod election;
 mod envelope;
 pub mod executor;

@@ -66,6 +66,12 @@ pub fn reference(epoch: i64, number: u32, is_follow_up: bool) -> String {
     format!("{PLAN}-dc-{epoch}-{number}{}", if is_follow_up { FOLLOW_UP } else { "" })
 }
 
+/// The task of a pseudo action that waits for an operation which the transition has not ordered. It never completes: the result
+/// of that operation ends the transition.
+pub const AWAIT_RESULT: &str = "await_result";
+/// The task of a pseudo action that follows the probe of a resource in doubt. It never completes either, but aborts the transition.
+pub const PLAN_AGAIN: &str = "plan_again";
+
 /// Returns whether a request only checks whether the transition before it has left work.
 #[must_use]
 pub fn is_follow_up(request: &Document) -> bool {

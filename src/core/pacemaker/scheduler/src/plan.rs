@@ -9,6 +9,7 @@ use crate::{
     explain::{self, Explainer},
     graph, link, log, summary,
 };
+use core_messages::departure::Departure;
 use core_placement::Locations;
 use core_status::{Markup, Outline, RscFlags, RscId, Status, Task};
 use core_types::{Change, Level, LogLine, Release};
@@ -80,7 +81,10 @@ pub fn schedule(mut status: Status, settings: Settings) -> Plan {
         if abandoned.is_empty() {
             return plan;
         }
-        abandoned.into_iter().for_each(|rsc| status[rsc].flags.remove(RscFlags::ALLOW_MIGRATE));
+        for rsc in abandoned {
+            status[rsc].flags.remove(RscFlags::ALLOW_MIGRATE);
+            status.note_departure(Departure::InterruptedMigrationsEndCleanly, rsc, None);
+        }
     }
     plan_once(status, settings)
 }

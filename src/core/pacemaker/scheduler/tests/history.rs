@@ -137,7 +137,7 @@ fn a_stop_on_the_source_of_a_failed_migration_counts_although_the_clock_of_the_t
 
 /// The reference's DC can stop the source first, and be lost before it has stopped the target.
 #[test]
-fn a_stop_on_the_target_of_a_failed_migration_is_repeated_with_the_source_unless_it_is_known_to_be_newer() {
+fn a_stop_on_the_target_of_a_failed_migration_is_repeated_unless_it_is_known_to_be_newer() {
     let of_another_dc = |entry: String| entry.replace("-000000000000", "-000000000001");
     let stop = |time| entry("last_0", "stop", 9, 0, time, ONCE);
     let after = |source_stop: String| {
@@ -153,12 +153,12 @@ fn a_stop_on_the_target_of_a_failed_migration_is_repeated_with_the_source_unless
         assert!(graph.contains("web_start_0"), "{graph}");
         ["n1", "n2"].map(|node| graph.contains(&format!(r#"operation_key="web_stop_0" on_node="{node}""#)))
     };
-    assert_eq!(after(stop(NOW - 50)), [true, true]);
+    assert_eq!(after(stop(NOW - 50)), [false, true]);
     assert_eq!(after(of_another_dc(stop(NOW - 50))), [false, false], "one transition has stopped both");
 }
 
 #[test]
-fn an_interrupted_migration_to_a_remote_node_is_continued_or_stopped_there() {
+fn an_interrupted_migration_to_a_remote_node_is_looked_for_there_before_its_recovery() {
     let far = "id='far' class='ocf' provider='pacemaker' type='remote'";
     let nodes = format!("{ONCE} migrate_source='n1' migrate_target='far'");
     let states = [
@@ -168,16 +168,15 @@ fn an_interrupted_migration_to_a_remote_node_is_continued_or_stopped_there() {
     ];
     let options = "<meta_attributes id='m'><nvpair id='r' name='allow-migrate' value='true'/></meta_attributes>";
     let resources = format!("<primitive {WEB}>{options}</primitive><primitive {far}/>");
-    let summary = actions_with("symmetric-cluster", &resources, &states);
-    assert!(summary.lines().any(|line| line.contains("web") && line.contains("far")), "{summary}");
-    // without quorum it cannot arrive, and must not stay there
-    let cib = cib_with("symmetric-cluster", &resources, &states).replace("have-quorum='1'", "have-quorum='0'");
-    let graph = plan(&cib).write_graph(0);
-    let graph = graph.text(graph.root(), Form::Compact);
-    assert!(
-        ["n1", "far"].iter().all(|node| graph.contains(&format!(r#"operation_key="web_stop_0" on_node="{node}""#))),
-        "{graph}"
-    );
+    let doubts = "<doubts><doubt node='far' resource='web' role='Started'/></doubts></status>";
+    let cib = cib_with("symmetric-cluster", &resources, &states).replace("</status>", doubts);
+
+    for quorum in ["have-quorum='1'", "have-quorum='0'"] {
+        let graph = plan(&cib.replace("have-quorum='1'", quorum)).write_graph(0);
+        let graph = graph.text(graph.root(), Form::Compact);
+        assert!(graph.contains(r#"operation_key="web_delete_0" on_node="far""#), "{graph}");
+        assert!(graph.matches("-web-far").count() > 1, "nothing waits for the hold: {graph}");
+    }
 }
 
 #[test]

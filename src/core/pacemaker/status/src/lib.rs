@@ -15,6 +15,7 @@ mod annotate;
 mod config;
 mod demand;
 mod digest;
+mod doubt;
 mod failcount;
 mod history;
 mod ids;
@@ -38,6 +39,7 @@ pub use core_agents::split_operation_key;
 pub use core_rules::Role;
 pub use demand::{DeferredCheck, Demands, Request, RequiredAction, Runnability, StartRequirement};
 pub use digest::{Difference, Digest, Digested, Digests, digested_parameters, parameters_digest};
+pub use doubt::{Doubt, Remedy, Unsettled};
 pub use failcount::{FailCount, Failures};
 pub use history::{Failure, History, HistoryEntry, PARAMETER_CHANGE};
 pub use ids::{DefinitionId, NodeIndex, RscId};
@@ -103,6 +105,8 @@ pub struct Status {
     pub tickets: BTreeMap<String, Ticket>,
     /// What the state requires of the scheduler.
     pub demands: Demands,
+    /// The resources whose state must be found out before anything that depends on them is done.
+    pub unsettled: Vec<Unsettled>,
     /// The time at which the state may change by itself.
     pub recheck: Recheck,
     /// Lines for the log.
@@ -126,6 +130,7 @@ impl Status {
             failures: Vec::new(),
             tickets: BTreeMap::new(),
             demands: Demands::default(),
+            unsettled: Vec::new(),
             recheck,
             log: Log::default(),
             digests: digest::Cache::default(),

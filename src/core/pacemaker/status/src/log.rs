@@ -3,6 +3,7 @@
 //! Tools search the log for these lines, so they have the reference's texts and the names of its functions.
 
 use crate::{NodeIndex, RscId, Runnability, Status, Task, operation_key};
+use core_messages::departure::Departure;
 use core_types::{Level, LogLine};
 
 /// The lines for the log, oldest first.
@@ -48,6 +49,14 @@ impl Status {
             let label = if obstacle == "pending" { "Action " } else { "" };
             format!("{label}{} on {} is unrunnable (node is {obstacle})", action(status), status[node].name)
         });
+    }
+
+    /// Notes that a decision about a resource departs from upstream's.
+    pub fn note_departure(&mut self, departure: Departure, rsc: RscId, node: Option<NodeIndex>) {
+        if self.input.time_text.is_some() {
+            let place = node.map(|node| format!(" on {}", self[node].name)).unwrap_or_default();
+            self.log.notes.push(departure.line(format!("{}{place}", self[rsc].id)));
+        }
     }
 
     /// Notes that a fail count will be reset.

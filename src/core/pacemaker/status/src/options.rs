@@ -263,8 +263,11 @@ impl Options {
             } else {
                 0
             },
-            fences_remote_without_quorum: !release.has(Change::FenceRemoteWithoutQuorum)
-                || flag("fence-remote-without-quorum"),
+            fences_remote_without_quorum: if release.has(Change::FenceRemoteWithoutQuorum) {
+                flag("fence-remote-without-quorum")
+            } else {
+                !release.has(Change::MinoritiesSpareRemoteNodes)
+            },
             stop_all: flag("stop-all-resources"),
             stop_orphans: flag("stop-orphan-resources"),
             cancel_orphan_operations: flag("stop-orphan-actions"),

@@ -153,6 +153,8 @@ changes! {
     FailuresAwaitRecovery;
     /// An interrupted migration either ends on its target, or the resource stops on both nodes.
     InterruptedMigrationsEndCleanly;
+    /// Releases without `fence-remote-without-quorum` behave as if it were false.
+    MinoritiesSpareRemoteNodes;
 
     // the scheduler: placement
 
@@ -287,6 +289,7 @@ impl Change {
                 | Change::GuestsOutliveAbortedMigrations
                 | Change::FailuresAwaitRecovery
                 | Change::InterruptedMigrationsEndCleanly
+                | Change::MinoritiesSpareRemoteNodes
         )
     }
 }

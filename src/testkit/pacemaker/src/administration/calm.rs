@@ -78,6 +78,13 @@ impl Cluster {
             return Some((Rule::Leader, "the DC has no CIB".to_owned()));
         };
         let snapshot = take_snapshot(self.read_status(dc, cib.clone()));
-        self.judge.find_calm_flaw(&snapshot, is_complete)
+        let flaw = self.judge.find_calm_flaw(&snapshot, is_complete);
+
+        for (index, node) in self.nodes.iter().enumerate() {
+            if node.controller.as_ref().is_some_and(|own| own.link.is_some()) {
+                self.judge.record_connection(index);
+            }
+        }
+        flaw
     }
 }

@@ -192,12 +192,25 @@ fn clean(cluster: &mut Cluster, node: usize, status: &Status, resource: Option<R
         }
         return failed.into_iter().for_each(|(id, on)| delete_history(cluster, node, status, id, on));
     };
+    let online: Vec<NodeIndex> = status.nodes.ids().filter(|on| status[*on].online).collect();
+    clean_on(cluster, node, status, resource, &online, |id, on| is_refresh || failed.contains(&(id, on)));
+}
+
+/// Clears the fail counts of a resource's group or clone on some nodes, and deletes the histories that `is_deleted` selects.
+fn clean_on(
+    cluster: &mut Cluster,
+    node: usize,
+    status: &Status,
+    resource: Resource,
+    nodes: &[NodeIndex],
+    is_deleted: impl Fn(&'static str, NodeIndex) -> bool,
+) {
     for id in Resource::ALL.into_iter().filter(|other| other.top_id() == resource.top_id()).map(Resource::id) {
-        for on in status.nodes.ids().filter(|on| status[*on].online) {
+        for on in nodes.iter().copied() {
             let (host, is_remote) = (Some(status[on].name.clone()), status.is_remote(on));
             let failures = Failures { host, resource: Some(id.to_owned()), is_remote, ..Failures::default() };
             cluster.send_attribute_request(node, &failures.document());
-            if is_refresh || failed.contains(&(id, on)) {
+            if is_deleted(id, on) {
                 delete_history(cluster, node, status, id, on);
             }
         }
@@ -261,6 +274,11 @@ impl Tools {
                     node,
                     &format!("//rsc_location[@rsc='{}' and starts-with(@id, 'cli-')]", resource.top_id()),
                 );
+            }
+            Command::RefreshOn(resource, host) => {
+                let status = cluster.read_status(node, cib);
+                let on = status.nodes.find(host.name()).filter(|on| status[*on].online);
+                clean_on(cluster, node, &status, resource, on.as_slice(), |_, _| true);
             }
             Command::Cleanup(resource) | Command::Refresh(resource) => {
                 let status = cluster.read_status(node, cib);

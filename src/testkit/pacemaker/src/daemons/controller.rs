@@ -51,8 +51,8 @@ pub(crate) struct Controller {
     running: Option<u32>,
     fencer: Option<ClientId>,
     /// Its connection to the remote node.
-    pub(super) link: Option<Link>,
-    transitions: u32,
+    pub(crate) link: Option<Link>,
+
     exit: Option<Exit>,
 }
 
@@ -101,7 +101,7 @@ impl Cluster {
             running: None,
             fencer: None,
             link: None,
-            transitions: 0,
+
             exit: None,
         });
         self.drive_controller(node, |machine, now| {
@@ -306,7 +306,10 @@ impl Cluster {
                     self.call_cib(node, Part::Controller, client, call, &command);
                 }
                 Action::Execute { remote: Some(_), number, command } => self.execute_remotely(node, number, &command),
-                Action::Remote(_, action) => self.carry_out_for_remote(node, &action),
+                Action::Remote(_, action) => {
+                    self.judge.record_connection(node);
+                    self.carry_out_for_remote(node, &action);
+                }
                 Action::Execute { remote: None, number, command } => {
                     let is_leader = own.machine.is_leader();
                     self.check_transition_key(node, is_leader, &command);
@@ -325,9 +328,8 @@ impl Cluster {
                     }
                 }
                 Action::Plan(reference, cib) => {
-                    own.transitions += 1;
-                    let number = own.transitions;
-                    self.call_scheduler(node, reference, number, cib);
+                    self.check_evidence(node);
+                    self.call_scheduler(node, reference, cib);
                 }
                 Action::SetAttributes(message) => {
                     self.check_fail_count_updates(&message);
@@ -369,9 +371,32 @@ impl Cluster {
         let own = Some((node, self.nodes[node].life(Part::Controller)));
         let leader = if is_leader { own } else { self.nodes[node].leader };
         let expected = leader.map(|(node, life)| controller_id(node, life));
-        if let Some(key) = key.filter(|key| Some(&key.controller) != expected.as_ref()) {
+        if let Some(key) = key.filter(|key| !expected.as_ref().is_some_and(|id| key.is_from(id))) {
             let text = format!("{} obeys {}, not {expected:?}", self.nodes[node].name, key.controller);
             self.judge.record_violation(Rule::Orders, text);
+        }
+    }
+
+    /// Reports a violation if a DC plans without evidence of a resource that is active on one of its members. This finds a lost
+    /// record even if no second start follows.
+    fn check_evidence(&mut self, dc: usize) {
+        let Some(own) = self.nodes[dc].controller.as_ref().filter(|_| self.mutation.is_none()) else { return };
+        let leader = Some((dc, self.nodes[dc].life(Part::Controller)));
+
+        for node in own.reached.iter().copied() {
+            let member = &self.nodes[node];
+            let is_fenced = self.judge.scenario.as_ref().is_some_and(|judge| judge.needs_reboot(scenario::Host(node)));
+            if member.leader != leader || is_fenced {
+                continue;
+            }
+
+            for resource in member.resources.keys() {
+                if own.machine.possible_role(&member.name, resource.id()) == core_status::Role::Stopped {
+                    let text =
+                        format!("{} has no evidence of {} on {}", self.nodes[dc].name, resource.id(), member.name);
+                    self.judge.record_violation(Rule::Evidence, text);
+                }
+            }
         }
     }
 

@@ -72,7 +72,7 @@ impl Cluster {
             Part::Fencer => self.start_fencer(node),
             Part::Executor => self.start_executor(node),
             Part::Attributes => self.start_attributes(node, is_respawned),
-            Part::Scheduler => self.nodes[node].has_scheduler = true,
+            Part::Scheduler => self.nodes[node].scheduler = Some(0),
             Part::Controller => self.start_controller(node, is_respawned),
             Part::Launcher => self.start_launcher(node),
             Part::Tools => {}

@@ -1,7 +1,7 @@
 //! The scheduler.
 
 use crate::{Cluster, events::Input, part::Part};
-use core_status::{Input as State, Status};
+use core_status::{Doubt, Input as State, Status};
 use core_xml::Document;
 use std::{rc::Rc, time::Duration};
 
@@ -9,10 +9,10 @@ use std::{rc::Rc, time::Duration};
 const CONNECT_DELAY: Duration = Duration::from_millis(100);
 
 impl Cluster {
-    /// Sends the controller's request for the transition `number` to the scheduler, or reports that it does not run.
-    pub(super) fn call_scheduler(&mut self, node: usize, reference: String, number: u32, cib: Document) {
-        if self.nodes[node].has_scheduler {
-            let request = Input::Plan(reference, number, Rc::new(cib));
+    /// Sends the controller's request for a transition to the scheduler, or reports that it does not run.
+    pub(super) fn call_scheduler(&mut self, node: usize, reference: String, cib: Document) {
+        if self.nodes[node].scheduler.is_some() {
+            let request = Input::Plan(reference, Rc::new(cib));
             self.queue_input(Some(Part::Controller), node, Part::Scheduler, Duration::ZERO, request);
         } else {
             self.queue_input(
@@ -27,7 +27,13 @@ impl Cluster {
 
     /// Computes a transition, and queues its graph for the controller with a delay of 2 to 40 ms.
     pub(super) fn handle_scheduler_input(&mut self, node: usize, input: Input) {
-        let Input::Plan(reference, number, cib) = input else { return };
+        let Input::Plan(reference, cib) = input else { return };
+        let Some(number) = self.nodes[node].scheduler else { return };
+        self.nodes[node].scheduler = Some(number + 1);
+
+        for doubt in Doubt::read_all(&cib).into_iter().flatten() {
+            self.trace(&format!("{}: {doubt:?}", self.nodes[node].name));
+        }
         let status = self.read_status(node, Rc::unwrap_or_clone(cib));
         let graph = core_scheduler::schedule(status, core_scheduler::Settings::default()).write_graph(number);
         let delay = self.random_delay((2, 40));

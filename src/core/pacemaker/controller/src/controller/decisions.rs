@@ -4,7 +4,7 @@ use super::machine::Controller;
 use crate::{
     cib::Call,
     decision::{Decision, FencingDecision, JoinDecision, RemoteDecision},
-    in_flight::{Holds, InFlight},
+    in_flight::InFlight,
     interface::Action,
     leadership::step_down,
     membership::{declare_lost, delete_attributes_of_lost_nodes, give_up_controller},
@@ -16,7 +16,6 @@ use crate::{
     timers::Timer,
 };
 use core_values::INFINITY;
-use core_xml::Document;
 
 impl Controller {
     /// Carries out a decision, or passes it to the part that it concerns.
@@ -79,9 +78,12 @@ impl Controller {
             Decision::ReplaceInFlight { member, reports } => {
                 self.step(|parts, context| parts.in_flight.handle_reports(&member, reports, context));
             }
-            Decision::ForgetArrivals(node) => {
-                self.step(|parts, context| parts.executor.forget_arrivals(&node, context));
-            }
+            Decision::EndActivity(node) => self.step(|parts, context| {
+                parts.in_flight.forget_node(&node, context);
+                if context.evidence.record_fencing(&node) {
+                    context.abort_transition("The source of a migration was fenced");
+                }
+            }),
             Decision::ForgetInFlight(node) => self.step(|parts, context| parts.in_flight.forget_node(&node, context)),
 
             Decision::Fencing(decision) => self.carry_out_fencing(decision),
@@ -128,9 +130,6 @@ impl Controller {
             FencingDecision::Request { action, order } => {
                 self.step(|parts, context| parts.fencing.request_fencing(action, order, context));
             }
-            FencingDecision::RecordUnfenced { host, action } => {
-                self.step(|parts, context| parts.run.record_unfenced(&host, &action, context));
-            }
             FencingDecision::WithdrawRequests => {
                 self.step(|parts, context| parts.fencing.withdraw_fencing_requests(context));
             }
@@ -172,7 +171,7 @@ impl Controller {
 
     /// Changes the state and logs the change. Stops the timers of other states, and drops a request for a transition
     /// unless the state is `Planning`. An election aborts the running transition. `input` is the reference's name of the reason.
-    fn enter_state(&mut self, state: State, input: &str) {
+    pub(super) fn enter_state(&mut self, state: State, input: &str) {
         let before = std::mem::replace(&mut self.state, state);
         if state != State::Planning {
             self.parts.plan.cancel();
@@ -246,13 +245,6 @@ impl Controller {
             self.timers.stop(Timer::Scheduler);
             self.parts.plan.request(&self.calls, is_follow_up);
         }
-    }
-
-    /// Replaces the transition with the graph in `document` and enters `S_TRANSITION_ENGINE`. `input` is the
-    /// scheduler's input file, for the log.
-    pub(super) fn start_transition(&mut self, document: Document, holds: Holds, input: &str) {
-        self.step(|parts, context| parts.run.load_graph(document, holds, parts.plan.is_follow_up(), input, context));
-        self.enter_state(State::Running, "I_PE_SUCCESS");
     }
 
     /// Enters `S_IDLE` and starts the recheck timer. If this controller is to stop, repeats its shutdown request when

@@ -2,8 +2,11 @@
 
 use super::machine::Controller;
 use crate::{
-    cib::Call,
+    cib::{Call, query},
+    diff::{ATTRIBUTES, findings, is_replacement},
     fencing::join_after_fencing,
+    graph::Graph,
+    history::Histories,
     interface::{ConnectFailure, Greeting},
     join::{handle_replaced, handle_stored_history, time_out_offer, write_start_state},
     leadership::{join_again, step_down},
@@ -22,7 +25,7 @@ use crate::{
     timers::Timer,
 };
 use core_messages::{
-    cib::{CibError, Notification, SUBTYPE, concerns, rc_of},
+    cib::{CallOptions, CibError, Notification, SUBTYPE, concerns, rc_of},
     controller::{part, task},
     executor::{Event, Operation as ExecutorOperation, is_relayed},
     exit,
@@ -37,6 +40,9 @@ impl Controller {
     pub fn handle_start(&mut self, now: Now) {
         self.handle_step(now, |parts, context| {
             parts.executor.ask_for_running(&context.own.name, None, context);
+            if context.settings.is_restarted {
+                context.call_cib(Call::Evidence, query(None, CallOptions::empty()));
+            }
             withdraw_stop_request(&context.own.name, context);
             read_options(context);
         });
@@ -128,6 +134,11 @@ impl Controller {
             }),
             Call::OwnFencing if matches!(result, Ok(Some(_))) => self.step(|_, context| join_after_fencing(context)),
             Call::OwnFencing => {}
+            Call::Evidence => {
+                if let Ok(Some(cib)) = result {
+                    self.evidence.record_histories(&Histories::of_cib(&cib));
+                }
+            }
             Call::Plan => {
                 if let Some(cib) = self.step(|parts, context| parts.plan.check_input(number, result, context)) {
                     self.step(|parts, context| {
@@ -178,7 +189,12 @@ impl Controller {
             if rc_of(notification).is_some_and(|rc| rc < 0) {
                 return;
             }
-            controller.parts.executor.expect_arrivals(notification);
+
+            let found = findings(notification);
+            if !is_replacement(notification) {
+                controller.evidence.record_change(&Histories::of_change(notification, &found, &controller.peers));
+            }
+
             if are_changed(notification) {
                 controller.step(|_, context| read_options(context));
             }
@@ -187,7 +203,7 @@ impl Controller {
             }
             if controller.is_leader() {
                 controller.step(|parts, context| parts.in_flight.handle_results(notification, context));
-                controller.step(|parts, context| parts.run.handle_cib_change(notification, context));
+                controller.step(|parts, context| parts.run.handle_cib_change(notification, found, context));
             }
             controller.step(|_, context| handle_replaced(notification, context));
         });
@@ -195,13 +211,17 @@ impl Controller {
 
     /// Starts the transition in the scheduler's answer, unless `reference` is that of an outdated request. `input` is
     /// the file with the CIB that the graph was computed from.
-    pub fn handle_graph(&mut self, reference: &str, mut graph: Document, input: &str, now: Now) {
+    pub fn handle_graph(&mut self, reference: &str, graph: Document, input: &str, now: Now) {
         self.handle_input(now, |controller| {
-            if let Some(holds) =
-                controller.step(|parts, context| parts.plan.accept_graph(reference, &mut graph, context))
-            {
-                controller.start_transition(graph, holds, input);
-            }
+            let graph = Graph::read(graph);
+            let Some(term) = controller.step(|parts, context| parts.plan.accept_graph(reference, &graph, context))
+            else {
+                return;
+            };
+
+            controller
+                .step(|parts, context| parts.run.load_graph(graph, term, parts.plan.is_follow_up(), input, context));
+            controller.enter_state(State::Running, "I_PE_SUCCESS");
         });
     }
 
@@ -345,6 +365,7 @@ impl Controller {
             }
             Timer::Attributes => self.step(|parts, context| parts.plan.stop_awaiting_attributes(context)),
             Timer::Delay => self.request_plan("I_PE_CALC", false),
+            Timer::Score => self.step(|parts, context| parts.run.abort_transition(ATTRIBUTES, context)),
             Timer::Quorum => self.step(|parts, context| parts.run.abort_transition("Quorum gained", context)),
             Timer::Scheduler => {
                 self.log(Level::Critical, "controld_sched_timeout", "The scheduler did not answer in time");
@@ -360,6 +381,7 @@ impl Controller {
             Timer::Operation(number) => {
                 self.step(|parts, context| parts.executor.give_up(number, "The executor did not end it", context));
             }
+            Timer::Cancellation(number) => self.step(|parts, context| parts.executor.drop_cancelled(number, context)),
             Timer::Connection(operation, timer) => self.step(|parts, context| {
                 parts.remotes.handle_connection_timer(operation, timer, &mut parts.executor, context);
             }),
@@ -369,7 +391,7 @@ impl Controller {
             Timer::Escalation => {
                 self.log(Level::Error, "crm_timer_popped", "Shutdown Escalation just popped: stopping without the DC");
                 self.step(|parts, context| parts.executor.give_up_all("Pacemaker has stopped before its end", context));
-                self.finish_stop();
+                self.step(|parts, context| parts.stop.escalate(&parts.executor, context));
             }
         }
     }

@@ -4,6 +4,7 @@ use crate::{
     cib::Calls,
     context::Context,
     decision::Decisions,
+    evidence::Evidence,
     executor::Executor,
     fencing::Fencing,
     in_flight::InFlight,
@@ -20,10 +21,11 @@ use crate::{
     route::Source,
     state::State,
     stop::Stop,
-    timers::Timers,
+    timers::{Timer, Timers},
     transition::Run,
 };
 use core_peers::Host;
+use core_status::Role;
 use core_types::{Level, LogLine, Now};
 use core_xml::Document;
 use std::{collections::VecDeque, time::Duration};
@@ -96,6 +98,7 @@ pub struct Controller {
     pub(super) state: State,
     pub(super) peers: Peers,
     pub(super) remote_nodes: RemoteNodes,
+    pub(super) evidence: Evidence,
     pub(super) parts: Parts,
     pub(super) calls: Calls,
     pub(super) timers: Timers,
@@ -133,6 +136,7 @@ impl Controller {
             now,
             state: State::Starting,
             remote_nodes: RemoteNodes::default(),
+            evidence: Evidence::default(),
             parts,
             calls: Calls::default(),
             timers: Timers::default(),
@@ -152,6 +156,12 @@ impl Controller {
     #[must_use]
     pub fn is_leader(&self) -> bool {
         self.parts.leadership.leads()
+    }
+
+    /// Returns the highest role that a resource may have on a node, according to this controller's evidence.
+    #[must_use]
+    pub fn possible_role(&self, node: &str, resource: &str) -> Role {
+        self.evidence.role(&node.into(), resource)
     }
 
     /// Removes and returns the actions that the daemon must carry out, in order.
@@ -184,6 +194,7 @@ impl Controller {
             calls: &self.calls,
             peers: &mut self.peers,
             remote_nodes: &mut self.remote_nodes,
+            evidence: &mut self.evidence,
             decisions: &mut decisions,
         };
         let result = step(&mut self.parts, &mut context);
@@ -209,6 +220,20 @@ impl Controller {
         }
         let node_count = self.peers.active_count() + self.remote_nodes.count();
         self.calls.watch_oldest(node_count, &self.settings, &mut self.timers, now);
+        self.check_invariants();
+    }
+
+    /// Asserts what holds between any two inputs, in tests and simulations.
+    fn check_invariants(&self) {
+        let Parts { run, in_flight, .. } = &self.parts;
+        debug_assert!(self.is_leader() || run.is_over(), "only the DC runs a transition");
+        debug_assert!(self.is_leader() || in_flight.is_empty(), "only the DC waits for operations");
+        debug_assert!(in_flight.is_empty() || self.timers.is_running(Timer::InFlight), "each hold has a deadline");
+        debug_assert!(
+            run.is_over() || !matches!(self.state, State::Planning | State::Idle),
+            "one transition at a time"
+        );
+        debug_assert!(self.state != State::Running || !run.is_over(), "the end of a transition leads to another state");
     }
 
     /// Handles an input that is one step of a part.
@@ -224,7 +249,7 @@ impl Controller {
             self.step(|parts, context| parts.executor.continue_operation(waiting, context));
         }
         while self.step(|parts, context| parts.run.start_next_action(&parts.jobs, context)) {}
-        self.step(|parts, context| parts.run.end_if_done(context));
+        self.step(|parts, context| parts.run.end_if_done(&parts.in_flight, context));
         self.step(|parts, context| parts.plan.continue_plan(context));
     }
 

@@ -10,11 +10,16 @@ use crate::{
     context::Context,
     decision::Decision,
     operation::{Finished, Operation},
+    timers::Timer,
 };
 use core_agents::{ExecStatus, ocf};
 use core_messages::{cib::CallOptions, executor::Command};
 use core_types::Level;
 use core_xml::XPath;
+use std::time::Duration;
+
+/// Time for which upstream waits for a remote executor's reply. Without a monitor, nothing else notices a dead connection.
+const REMOTE_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Executor {
     /// Cancels the operation that a request names, and deletes its history entry. `call` limits that to one call id. Answers at
@@ -68,11 +73,14 @@ impl Executor {
         }
         let command = Command::cancel(Some(&operation.resource), Some(operation.task.name()), operation.interval);
         let node = operation.node.clone();
+        if !context.is_local_node(&node) {
+            context.start_timer(Timer::Cancellation(number), REMOTE_TIMEOUT);
+        }
         self.call_executor(&node, Call::Cancel(number), command, context);
     }
 
     /// Ends a pending operation as cancelled, without a notification of its executor.
-    pub(super) fn drop_cancelled(&mut self, number: u32, context: &mut Context) {
+    pub(crate) fn drop_cancelled(&mut self, number: u32, context: &mut Context) {
         let Some(pending) = self.pending.remove(&number) else { return };
         let (operation, call) = (pending.operation.clone(), pending.call.unwrap_or(0));
         let finished =

@@ -93,10 +93,12 @@ impl Executor {
         self.answer_request(request, result, context);
     }
 
-    /// Removes a resource's results on a node, so that the DC has it probed. In the CIB, its history must meet the XPath `condition`.
-    pub(super) fn empty_history(&mut self, node: &str, resource: &str, condition: &str, context: &mut Context) {
-        self.histories.get_mut(node).and_then(|histories| histories.remove(resource));
-        let path = format!("{}{condition}/lrm_rsc_op", context.history_path(node, resource));
+    /// Removes a resource's results on a node, so that the DC has it probed.
+    pub(super) fn empty_history(&mut self, node: &str, resource: &str, context: &mut Context) {
+        if let Some(histories) = self.histories.get_mut(node) {
+            histories.remove(resource);
+        }
+        let path = format!("{}/lrm_rsc_op", context.history_path(node, resource));
         delete_history(format!("the history of {resource}"), path, CallOptions::empty(), context);
     }
 

@@ -13,7 +13,7 @@ use crate::{
     message::Message,
     operation::{Finished, Operation},
 };
-use core_messages::controller::task;
+use core_messages::{controller::task, departure::Departure};
 use core_status::Task;
 use core_xml::Document;
 
@@ -61,6 +61,7 @@ impl Executor {
     /// Joins again if an entry is on its way, since it may not reach the others. The join refuses its operation, and removes it.
     pub(crate) fn rejoin_if_unconfirmed(&self, context: &mut Context) {
         if self.waiting.iter().any(|waiting| matches!(waiting.intent, Intent::Sent(_))) {
+            context.depart(Departure::PendingEntriesComeFirst, &context.own.name);
             join_again(context);
         }
     }

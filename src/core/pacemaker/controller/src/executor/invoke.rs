@@ -9,7 +9,7 @@ use crate::{
     state::State,
 };
 use core_agents::{ExecStatus, ocf};
-use core_messages::executor::{Command, Execution, Registration, options, rc_of};
+use core_messages::executor::{Command, Execution, Registration, options, rc_of, recurring_in};
 use core_status::Task;
 use core_transition::history::AgentMetadata;
 use core_types::Level;
@@ -255,6 +255,11 @@ impl Executor {
             }
             Some(Call::List(Some(number))) => {
                 context.decide(RemoteDecision::FinishConnecting { number, reply: reply.cloned() });
+            }
+            Some(Call::List(None)) if context.settings.is_restarted => {
+                for resource in reply.into_iter().flat_map(recurring_in).filter_map(|(resource, _)| resource) {
+                    context.evidence.record_registered(&context.own.name, resource);
+                }
             }
             Some(Call::Prepare | Call::List(None) | Call::Check | Call::Cancel(_)) | None => {}
         }

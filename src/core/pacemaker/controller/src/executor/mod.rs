@@ -2,7 +2,6 @@
 //! node, and those of the remote nodes that it has connections to.
 
 mod adoption;
-mod arrivals;
 mod cancel;
 mod deletion;
 mod history;
@@ -16,5 +15,5 @@ mod state;
 
 pub(crate) use adoption::Known;
 pub(crate) use deletion::{handle_deletion_notice, update_last_refresh};
-pub(crate) use history::{is_last_failure, status_for};
-pub(crate) use state::{Call, Executor, STORED};
+pub(crate) use history::status_for;
+pub(crate) use state::{Call, Executor};

@@ -17,6 +17,7 @@ use core_agents::{ExecStatus, ocf};
 use core_messages::{
     cib::CallOptions,
     controller::{Header, data_in, part, task, user_of},
+    departure::Departure,
 };
 use core_status::Task;
 use core_types::Level;
@@ -173,7 +174,9 @@ impl Executor {
         let is_meant = |failed: &Operation| key.is_none_or(|key| failed.key() == key);
         if open.is_some_and(|failed| is_meant(failed) && (failed.interval == 0 || failed.is_on_connection())) {
             self.cancel_recurring(|operation| operation.is_for(node, resource), context);
-            return self.empty_history(node, resource, "", context);
+            context.depart(Departure::ClearedFailuresAreRechecked, format!("{resource} on {node}"));
+            self.empty_history(node, resource, context);
+            return;
         }
         delete_failure_entry(node, resource, key, context);
         let Some(history) = self.history_mut(node, resource) else { return };

@@ -2,12 +2,13 @@
 
 use super::{
     history::{History, append_resource, status_for, write_result},
-    state::{Executor, Pending, Requester, STORED},
+    state::{Executor, Pending, Requester},
 };
 use crate::{
     cib::{IS_REMOTE, NODE_STATE, ORIGIN, STATUS, modify},
     context::Context,
     decision::Decision,
+    history::STORED,
     interface::{Action, Alert},
     message::Message,
     operation::{Finished, Operation},
@@ -17,6 +18,7 @@ use core_agents::{ExecStatus, ocf, output_lines};
 use core_messages::{
     cib::{CallOptions, Command},
     controller::{part, task},
+    departure::Departure,
     executor::{Registration, ResultNotice},
 };
 use core_status::Task;
@@ -24,7 +26,6 @@ use core_transition::history::REPEATED;
 use core_types::Level;
 use core_values::format_millis;
 use core_xml::{Document, Element};
-use std::collections::{BTreeMap, BTreeSet};
 
 impl Executor {
     /// Matches an executor's result with its pending operation, and records it. Tracks an operation that it announces.
@@ -125,6 +126,10 @@ impl Executor {
                 finished.operation.is_reload() && !finished.has_failed() && history.is_promoted();
         }
         let operation = &finished.operation;
+        if finished.keeps_promotion {
+            context.depart(Departure::ReloadKeepsPromotion, &operation.resource);
+        }
+
         // a reload does not show the role. Without an earlier result it is not recorded, so that a probe follows
         let is_known = !operation.agent.kind.is_empty() && (history.is_some() || !operation.is_reload());
         if operation.is_recorded() && is_known {
@@ -201,33 +206,10 @@ impl Executor {
     }
 
     /// Appends the histories of all resources on this node or a remote one, for a join. They have only what has happened.
-    ///
-    /// A history that a start or promotion under way may have made false stays empty, unless it ends with a failure. Whoever misses the
-    /// result then probes the resource, as the reference's DC does. A migration has a pending entry of its own, which makes the
-    /// scheduler stop the resource on the target if this node is lost.
     pub(crate) fn append_histories(&self, node: &str, document: &mut Document, parent: Element, context: &Context) {
-        let running =
-            self.pending.values().map(|pending| &pending.operation).filter(|operation| operation.node == node);
-        let running =
-            running.filter(|operation| matches!(operation.task, Task::Start | Task::Promote | Task::MigrateTo));
-        let running: BTreeMap<&String, &Operation> =
-            running.map(|operation| (&operation.resource, operation)).collect();
-        let histories = self.histories.get(node);
-        let ids: BTreeSet<&String> =
-            histories.into_iter().flat_map(BTreeMap::keys).chain(running.keys().copied()).collect();
-        for id in ids {
-            let (history, operation) = (self.history(node, id), running.get(id).copied());
-            let Some(agent) = history.map(|history| &history.agent).or(operation.map(|operation| &operation.agent))
-            else {
-                continue;
-            };
-            let resource = append_resource(document, parent, id, agent);
-            let migration = operation.filter(|operation| operation.task == Task::MigrateTo);
-            let history =
-                history.filter(|history| operation.is_none() || migration.is_some() || history.ends_with_failure());
-            let results = history.into_iter().flat_map(History::results);
-            let pending = migration.map(|operation| Finished::pending(operation.clone(), context.now.epoch));
-            for finished in results.chain(&pending) {
+        for (id, history) in self.histories.get(node).into_iter().flatten() {
+            let resource = append_resource(document, parent, id, &history.agent);
+            for finished in history.results() {
                 write_result(document, resource, finished, REPEATED, node, &self.metadata, context);
             }
         }

@@ -12,8 +12,10 @@ use crate::{
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
     controller::TransitionKey,
+    departure::Departure,
     executor::{Command, Registration, options},
 };
+use core_status::Task;
 use std::time::Duration;
 
 /// Time by which this controller lets an operation time out before the DC would. Only its own record outlasts the next join.
@@ -50,8 +52,12 @@ impl Executor {
     /// on its resource, and then has its timeout and `cluster-delay`.
     pub(super) fn track(&mut self, number: u32, pending: Pending, elapsed: Duration, context: &mut Context) {
         let operation = &pending.operation;
+        context.evidence.record_order(operation);
+
         if operation.interval == 0 {
-            let ahead = self.pending_numbers(|other| other.is_for(&operation.node, &operation.resource));
+            // Behind an agent that hangs, a late result of a notification would abort each transition before the stop.
+            let may_wait = operation.task != Task::Notify;
+            let ahead = self.pending_numbers(|other| may_wait && other.is_for(&operation.node, &operation.resource));
             let queue = ahead
                 .into_iter()
                 .filter_map(|other| context.timers.time_left(Timer::Operation(other), context.now))
@@ -80,6 +86,8 @@ impl Executor {
     /// Records a timeout for a pending operation. Its agent may run on, as one that cannot be killed does.
     pub(crate) fn give_up(&mut self, number: u32, reason: &str, context: &mut Context) {
         let Some((operation, call, locked_since)) = self.end_pending(number, true, context) else { return };
+        context.depart(Departure::UnfinishedOperationsFail, operation.key());
+
         let call = if call > 0 { call } else { self.next_call_id(&operation) };
         let result = (ocf::UNKNOWN_ERROR, ExecStatus::Timeout);
         self.record_result(

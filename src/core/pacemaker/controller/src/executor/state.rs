@@ -9,11 +9,8 @@ use crate::{
 use core_messages::exit;
 use core_status::Task;
 use core_types::Level;
-use core_values::NodeName;
 use std::collections::BTreeMap;
 
-/// Origin of a result that a node stores in the CIB when it gets it.
-pub(crate) const STORED: &str = "do_update_resource";
 /// The operations after which a resource is active, or promoted.
 pub(super) const ACTIVATING: [Task; 4] = [Task::Start, Task::Promote, Task::MigrateTo, Task::MigrateFrom];
 
@@ -121,16 +118,6 @@ impl Deletions {
     }
 }
 
-/// The nodes of a resource's latest migration.
-#[derive(Clone, Debug)]
-pub(super) struct Route {
-    pub(super) source: NodeName,
-    pub(super) target: NodeName,
-}
-
-/// Histories by resource.
-pub(super) type Histories = BTreeMap<String, History>;
-
 /// What the controller knows about the executors.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Executor {
@@ -138,14 +125,12 @@ pub(crate) struct Executor {
     pub(super) last: u32,
     pub(super) calls: BTreeMap<u32, Call>,
     pub(super) pending: BTreeMap<u32, Pending>,
-    /// Histories by node.
-    pub(super) histories: BTreeMap<String, Histories>,
+    /// Histories by node and resource.
+    pub(super) histories: BTreeMap<String, BTreeMap<String, History>>,
     /// The agents that resources are registered with, by node and resource.
     pub(super) registered: BTreeMap<(String, String), Agent>,
     /// Operations that wait for meta-data, a deletion or their entries, in the order of their arrival.
     pub(super) waiting: Vec<Waiting>,
-    /// The latest migration of each resource.
-    pub(super) routes: BTreeMap<String, Route>,
     pub(super) deletions: Deletions,
     pub(super) metadata: Metadata,
 }

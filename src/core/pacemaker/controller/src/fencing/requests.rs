@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     context::Context,
-    decision::{Decision, FencingDecision, Next},
+    decision::{Decision, Next},
     graph::FencingOrder,
     interface::Action,
     leadership::Leadership,
@@ -19,7 +19,11 @@ use crate::{
     timers::{FencingTimer, Timer},
 };
 use core_agents::{ExecStatus, Outcome};
-use core_messages::fencer::{Call, Event, FenceResult, Notification, Options, Request, code, history_in};
+use core_messages::{
+    attributes::UNFENCED_ATTRIBUTE,
+    departure::Departure,
+    fencer::{Call, Event, FenceResult, Notification, Options, Request, code, history_in},
+};
 use core_transition::graph::Action as GraphAction;
 use core_types::Level;
 use core_xml::Document;
@@ -83,6 +87,8 @@ impl Fencing {
                         history_in(message).iter().any(|entry| !entry.state.has_ended() && entry.action != "on");
                     if !is_busy {
                         self.send_request(number, context);
+                    } else if let Some(open) = self.requests.open.get(&number) {
+                        context.depart(Departure::OtherFencingIsAwaited, &open.order.target);
                     }
                 }
                 Some(Purpose::Watchdog) => handle_watchdog_nodes(&result, remotes, context),
@@ -161,7 +167,7 @@ impl Fencing {
         let open = self.requests.open.get_mut(&number);
         let Some(open) = open.filter(|open| open.phase == Phase::Waiting) else { return };
         open.phase = Phase::Sent;
-        let (FencingOrder { target, action, timeout, delay }, id) = (open.order.clone(), open.action.id);
+        let (FencingOrder { target, action, timeout, delay, .. }, id) = (open.order.clone(), open.action.id);
         let text = format!("Requesting fencing ({action}) of node {target} | action={id} timeout={timeout}s");
         context.log(Level::Notice, "controld_execute_fence_action", text);
         // the last node may fence itself
@@ -240,7 +246,7 @@ impl Fencing {
         context.log(Level::Info, FUNCTION, format!("Fence operation {number} for {target} succeeded"));
         self.forget_failures(target);
         if order.is_unfencing() {
-            context.decide(FencingDecision::RecordUnfenced { host: target.to_string(), action });
+            record_unfenced(&order, context);
         } else {
             self.requests.recorded.insert(target.to_ascii_lowercase());
             record_fenced(target, context);
@@ -254,6 +260,7 @@ impl Fencing {
         let has_no_device = status == ExecStatus::NoFenceDevice;
         if let Some(delay) = DEVICE_DELAYS.get(failures.without_device).filter(|_| has_no_device) {
             failures.without_device += 1;
+            context.depart(Departure::MissingDevicesAreRetried, target);
             context.start_timer(Timer::Fencing(FencingTimer::Device), *delay);
             return Next::Wait;
         }
@@ -291,4 +298,15 @@ impl Fencing {
 fn start_result_timer(number: u32, seconds: i32, context: &mut Context) {
     let timeout = Duration::from_secs(seconds.max(0).unsigned_abs().into());
     context.start_timer(Timer::Fencing(FencingTimer::Result(number)), timeout + ANSWER_GRACE);
+}
+
+/// Sets the node attributes with the time of an unfencing and with the digests of the devices' parameters.
+fn record_unfenced(order: &FencingOrder, context: &mut Context) {
+    let now = context.now.epoch.to_string();
+    let values = [
+        (UNFENCED_ATTRIBUTE, Some(now.as_str())),
+        ("#digests-all", order.all_digests.as_deref()),
+        ("#digests-secure", order.secure_digests.as_deref()),
+    ];
+    context.set_node_attributes(&order.target, &values);
 }

@@ -5,9 +5,9 @@ use crate::{
     cib::{AS_DC, Call, Fields, STATUS, append_state, modify, query},
     context::Context,
     decision::{Decision, JoinDecision, RemoteDecision},
-    forgotten::{Keep, delete_state},
     interface::{Action, Alert},
     leadership::Leadership,
+    node_entries::delete_state,
     peers::{Expected, Peer, Progress},
     remote::{Remotes, record_fenced_remote},
     state::State,
@@ -16,6 +16,7 @@ use crate::{
 use core_messages::{
     attributes::UNFENCED_ATTRIBUTE,
     cib::CallOptions,
+    departure::Departure,
     exit::FATAL,
     fencer::{Details, errno},
 };
@@ -101,9 +102,13 @@ impl Fencing {
             context.decide(Decision::Exit(FATAL));
             return;
         }
-        if is_done {
-            context.decide(Decision::ForgetArrivals(target.clone()));
+
+        // A node that is back has started its resources since. The DC goes by what it records.
+        let is_back = details.was_absent && context.peers.is_active(&target);
+        if is_done && !is_back && !context.leads {
+            context.decide(Decision::EndActivity(target.clone()));
         }
+
         let negation = if is_done { "" } else { " not" };
         let text = format!(
             "Peer {target} was{negation} terminated ({action}) by {delegate} on behalf of {client}@{origin}: {result}{reason}"
@@ -164,6 +169,7 @@ pub(super) fn can_continue_after_fencing(fencing: &Details, context: &Context) -
 /// Handles the end of a fencing that was about this node's previous boot. The DC may have recorded that the node has not joined.
 pub(crate) fn join_after_fencing(context: &mut Context) {
     context.log(Level::Notice, "handle_fence_notification", "This node was fenced before it started");
+    context.depart(Departure::EarlierBootWasFenced, &context.own.name);
     if context.state == State::Member {
         context.decide(Decision::LookForLeader { input: "I_PENDING" });
     }
@@ -181,7 +187,7 @@ pub(super) fn look_for_own_fencing(context: &mut Context) {
 /// to a node that was joining. Returns false if the node is unknown.
 pub(super) fn record_fenced(host: &str, context: &mut Context) -> bool {
     const ORIGIN: &str = "send_stonith_update";
-    context.decide(Decision::ForgetInFlight(host.into()));
+    context.decide(Decision::EndActivity(host.into()));
     if let Some(node) = context.remote_name(host).map(str::to_owned) {
         record_fenced_remote(&node, context);
         return true;
@@ -196,7 +202,7 @@ pub(super) fn record_fenced(host: &str, context: &mut Context) -> bool {
     let mut status = Document::new(STATUS);
     append_state(&mut status, &entry, peer, Fields::all(), form, ORIGIN);
     context.write_cib("the state of a fenced node", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
-    delete_state(host, Keep::Locked, AS_DC, context);
+    delete_state(host, AS_DC, context);
     // the node can be back before the result arrives
     if was_joining && matches!(context.state, State::Integrating | State::Finalizing) {
         context.decide(JoinDecision::SendOffers);

@@ -9,11 +9,11 @@ use crate::{
     cib::{AS_DC, Call, Fields, STATUS, modify},
     context::Context,
     decision::{Decision, JoinDecision},
+    evidence::Evidence,
     executor::Executor,
-    forgotten::{Keep, arrivals_path, former_history_path},
     leadership::IS_NEW,
     membership::READY_TIMEOUT,
-    node_entries::{expect_member, write_nodes, write_states},
+    node_entries::{expect_member, former_history_path, write_nodes, write_states},
     peers::{Expected, Health, Progress},
     remote::Remotes,
     state::State,
@@ -153,7 +153,7 @@ impl DcJoin {
         }
         let text = format!("Rejecting join-{} request from node {name}: {reason}", self.number);
         context.log(Level::Error, "do_dc_join_filter_offer", text);
-        let refusal = Answer::message(self.round(context), name, Verdict::Rejected);
+        let refusal = Answer::message(self.round(context), name, Verdict::Rejected, &Evidence::default());
         context.send(refusal);
     }
 
@@ -230,13 +230,8 @@ impl DcJoin {
             return;
         }
         write_nodes(context);
-        // their connections' owners report the true ones. If an owner is lost, the resources count as forgotten
-        if std::mem::take(&mut context.remote_nodes.are_histories_replaced) {
-            let path = "//node_state[@remote_node='true' and @in_ccm!='false' and @in_ccm!='0']//lrm_rsc_op";
-            context.delete_from_cib("the restored histories of remote nodes", path.to_owned(), AS_DC);
-        }
         for name in context.peers.advance(Progress::Integrated, Progress::Finalized) {
-            let message = Answer::message(self.round(context), &name, Verdict::Accepted);
+            let message = Answer::message(self.round(context), &name, Verdict::Accepted, context.evidence);
             context.send(message);
         }
     }
@@ -250,7 +245,7 @@ impl DcJoin {
         remotes: &Remotes,
         context: &mut Context,
     ) {
-        let Confirmation { sender, number, is_restarted, history, reports } = confirmation;
+        let Confirmation { sender, number, is_restarted, history, reports, evidence } = confirmation;
         let peer = context.peers.find_mut(&sender).filter(|peer| peer.progress() == Progress::Finalized);
         let (Some(peer), Some(Reported { status, is_empty })) = (peer.filter(|_| number == self.number), history)
         else {
@@ -258,35 +253,34 @@ impl DcJoin {
             context.log(Level::Info, "do_dc_join_ack", text);
             return;
         };
-        peer.confirm(is_restarted == Some(true));
+        peer.confirm(is_restarted);
         let is_leaving = peer.is_leaving();
-        let path = context.state_path(&sender);
+        context.evidence.merge(evidence);
+
         // the next plan needs the node's attributes
         context.decide(Decision::AwaitAttribute {
             node: sender.clone(),
             name: FEATURE_SET_ATTRIBUTE.to_owned(),
             value: None,
         });
-        let may_have_forgotten = is_empty || is_restarted == Some(true) || !context.options.has_probes;
-        let keep = if may_have_forgotten { Keep::Active } else { Keep::Locked };
-        let mut old = vec![former_history_path(&path, keep, context)];
-        if is_empty || is_restarted == Some(true) {
-            old.extend(context.peers.entry_of(&sender).as_ref().map(arrivals_path));
-        }
+
+        let mut old = vec![former_history_path(&sender, context)];
         let attribute = |name: &str| context.attribute_path(&sender, name);
         // the CIB may still have the request of an earlier controller. One that wants to stop asks again after its join
         old.extend((!is_leaving).then(|| attribute(stop::ATTRIBUTE)));
         // a node may reboot so fast that corosync never reports its loss
         old.extend((is_empty && is_restarted == Some(false)).then(|| attribute(UNFENCED_ATTRIBUTE)));
         context.delete_from_cib(format!("the former history of {sender}"), old.join("|"), AS_DC);
+
         // operations may have ended since this node confirmed its join
         let is_own = context.is_local_node(&sender);
         let (status, reports) = if is_own { own_states(executor, remotes, context) } else { (status, reports) };
         // the reference's controller reports nothing
         context.decide(Decision::ForgetInFlight(sender.as_str().into()));
         context.decide(Decision::ReplaceInFlight { member: sender.clone(), reports });
+
         for remote in status.elements(status.root()).skip(1).filter_map(|state| status.id(state)) {
-            let old = former_history_path(&context.state_path(remote), Keep::Locked, context);
+            let old = former_history_path(remote, context);
             context.delete_from_cib(format!("the former history of {remote}"), old, AS_DC);
         }
         context.call_cib(Call::Join(sender), modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
@@ -315,7 +309,6 @@ impl DcJoin {
 pub(crate) fn handle_replaced(notification: &Document, context: &mut Context) {
     // any node may be the DC of the next join
     if is_replaced_by_user(notification) && changes_status(notification) {
-        context.remote_nodes.are_histories_replaced = true;
         declared_down(notification).into_iter().for_each(|id| expect_member(id, context));
     }
     if context.leads && context.state != State::Stopping && are_nodes_replaced(notification, context.settings.release) {

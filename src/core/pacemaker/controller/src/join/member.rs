@@ -111,7 +111,7 @@ impl MemberJoin {
     /// If rejected, exits.
     pub(crate) fn handle_answer(&mut self, answer: Answer, leadership: &mut Leadership, context: &mut Context) {
         const FUNCTION: &str = "do_cl_join_finalize_respond";
-        let Answer { dc, number, verdict, is_dc_leaving } = answer;
+        let Answer { dc, number, verdict, is_dc_leaving, evidence } = answer;
         if verdict == Verdict::Rejected {
             let text = format!("Shutting down because cluster join with leader {} failed", dc.name);
             context.log(Level::Error, FUNCTION, text);
@@ -128,6 +128,8 @@ impl MemberJoin {
         if is_dc_leaving {
             mark_leaving_dc(&dc, context);
         }
+        context.evidence.merge(evidence);
+
         self.unconfirmed = Some(number);
         if context.calls.has(|call| matches!(call, Call::ReadStartState | Call::WriteStartState)) {
             return;
@@ -151,8 +153,6 @@ impl MemberJoin {
         context: &mut Context,
     ) {
         let (Some(number), Some(dc)) = (self.unconfirmed.take(), leadership.dc()) else { return };
-        // the DC has dealt with them
-        context.remote_nodes.are_histories_replaced = false;
         if !std::mem::replace(&mut self.has_joined, true) && !context.is_stopping {
             // The CIB may still have the request of an earlier controller, which the reference's DC would carry out.
             context.delete_from_cib(
@@ -164,7 +164,7 @@ impl MemberJoin {
         context.set_node_attribute(&context.own.name, FEATURE_SET_ATTRIBUTE, Some(&context.feature_set()));
         context.decide(Decision::RepeatLoadReport);
         let (status, reports) = own_states(executor, remotes, context);
-        context.send(Confirmation::message(dc, number, context.settings, status, &reports));
+        context.send(Confirmation::message(dc, number, context.settings, status, &reports, context.evidence));
         if !context.leads {
             context.decide(Decision::EnterState { state: State::Member, input: "I_NOT_DC" });
             context.decide(FencingDecision::ForgetFencedLeaders);

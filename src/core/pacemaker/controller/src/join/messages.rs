@@ -2,6 +2,7 @@
 
 use crate::{
     cib::{NODE_STATE, STATUS, descendants},
+    evidence::Evidence,
     interface::Settings,
     leadership::Dc,
     message::Message,
@@ -139,6 +140,7 @@ pub(crate) struct Answer {
     pub(super) dc: Dc,
     pub(super) number: i32,
     pub(super) verdict: Verdict,
+    pub(super) evidence: Evidence,
     pub(super) is_dc_leaving: bool,
 }
 
@@ -149,13 +151,16 @@ impl Answer {
             dc: Dc::of(header),
             number: number_in(message).unwrap_or(NO_JOIN),
             verdict: if has_flag(message, task::WELCOME) { Verdict::Accepted } else { Verdict::Rejected },
+            evidence: Evidence::read(message),
             is_dc_leaving: has_flag(message, IS_LEAVING),
         }
     }
 
     /// Creates the answer for the node `to`.
-    pub(super) fn message(round: Round, to: &str, verdict: Verdict) -> Message {
-        round.message(task::WELCOME, to).with(task::WELCOME, verdict == Verdict::Accepted)
+    pub(super) fn message(round: Round, to: &str, verdict: Verdict, evidence: &Evidence) -> Message {
+        let mut data = Document::new(STATUS);
+        evidence.append_to(&mut data);
+        round.message(task::WELCOME, to).with(task::WELCOME, verdict == Verdict::Accepted).with_elements(data)
     }
 }
 
@@ -179,6 +184,7 @@ pub(crate) struct Confirmation {
     pub(super) history: Option<Reported>,
     /// What is under way on the sender and its remote nodes.
     pub(super) reports: Vec<Report>,
+    pub(super) evidence: Evidence,
 }
 
 impl Confirmation {
@@ -197,6 +203,7 @@ impl Confirmation {
             is_restarted: message.attribute(message.root(), IS_RESTARTED).map(core_values::is_true),
             history,
             reports: Report::read_all(message),
+            evidence: Evidence::read(message),
         }
     }
 
@@ -207,8 +214,10 @@ impl Confirmation {
         settings: &Settings,
         mut status: Document,
         reports: &[Report],
+        evidence: &Evidence,
     ) -> Message {
         reports.iter().for_each(|report| report.append_to(&mut status));
+        evidence.append_to(&mut status);
         let message = Message::new(task::CONFIRM, part::LEADER, part::CONTROLLER, Some(&dc.name));
         message.with(JOIN_ID, number).with(IS_RESTARTED, settings.is_restarted).with_elements(status)
     }
@@ -243,7 +252,7 @@ mod tests {
         assert_eq!((&*offer.dc.name, &*offer.feature_set), ("n1", "3.16.1"));
         assert_eq!((offer.number, offer.is_dc_leaving), (Some(7), true));
         for verdict in [Verdict::Accepted, Verdict::Rejected] {
-            let answer = receive(Answer::message(ROUND, "n2", verdict), Answer::read);
+            let answer = receive(Answer::message(ROUND, "n2", verdict, &Evidence::default()), Answer::read);
             assert_eq!((answer.number, answer.verdict, answer.is_dc_leaving), (7, verdict, true));
         }
     }
@@ -262,8 +271,10 @@ mod tests {
     #[test]
     fn resources_on_remote_nodes_do_not_count_as_the_senders_history() {
         let status = xml("<status><node_state id='1'/><node_state id='r'><lrm_resource/></node_state></status>");
-        let confirmation =
-            receive(Confirmation::message(&dc(), 7, &Settings::default(), status, &[]), Confirmation::read);
+        let confirmation = receive(
+            Confirmation::message(&dc(), 7, &Settings::default(), status, &[], &Evidence::default()),
+            Confirmation::read,
+        );
         let Reported { status, is_empty } = confirmation.history.expect("a history");
         assert!(is_empty);
         assert_eq!(status.elements(status.root()).count(), 2);

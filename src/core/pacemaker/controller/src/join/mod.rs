@@ -2,7 +2,7 @@
 //!
 //! The DC offers all nodes to join. They answer with the versions of their CIBs. The newest CIB becomes that of all nodes. Then the
 //! DC accepts the nodes, and each sends the history of its executor, which replaces the one in the CIB. The states of
-//! its remote nodes follow its own, and then the operations under way; the reference ignores both.
+//! its remote nodes follow its own, then the operations under way and its evidence. Upstream ignores all three.
 
 mod common;
 mod leader;

@@ -2,8 +2,8 @@
 //!
 //! Up to 2.1.6, the CIB manager has a notification for that. Later, the controller infers it from each patch (`do_cib_updated()`).
 
-use crate::cib::descendants;
-use core_messages::cib::{CLIENT_NAME, Notification, OPERATION, Operation, SECTIONS, SUBTYPE, may_have_lost_states};
+use crate::{cib::descendants, diff::is_replacement};
+use core_messages::cib::{CLIENT_NAME, Notification, SECTIONS, SUBTYPE, may_have_lost_states};
 use core_types::{Change, Release};
 use core_xml::Document;
 
@@ -13,7 +13,7 @@ const RELEVANT: [&str; 2] = ["nodes", "status"];
 /// Returns whether a notification reports a replacement that a user has requested, and no controller.
 pub(crate) fn is_replaced_by_user(notification: &Document) -> bool {
     let attribute = |name| notification.attribute(notification.root(), name);
-    attribute(OPERATION) == Some(Operation::Replace.name()) && attribute(CLIENT_NAME).is_some_and(|name| name != "crmd")
+    is_replacement(notification) && attribute(CLIENT_NAME).is_some_and(|name| name != "crmd")
 }
 
 /// Returns whether a notification reports that nodes or states were replaced, or were changed by an unknown program.

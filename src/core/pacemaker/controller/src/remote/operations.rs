@@ -8,6 +8,7 @@ use crate::{
     timers::{ConnectionTimer, Timer},
 };
 use core_agents::{ExecStatus, ocf};
+use core_messages::departure::Departure;
 use core_status::Task;
 use std::time::Duration;
 
@@ -94,6 +95,7 @@ impl Remotes {
             end_on_connection(number, FAILED, reason, executor, context);
         }
         if !executor.ends_with_failure(&context.own.name, node) && !self.is_moving(node) {
+            context.depart(Departure::LostConnectionsFail, node);
             record_unordered(node, Task::of("asyncmon"), FAILED, reason, executor, context);
         }
     }

@@ -6,11 +6,11 @@ use crate::{
     context::Context,
     decision::{Decision, RemoteDecision},
     executor::Executor,
-    forgotten::{Keep, delete_state, former_history_path},
     graph::Maintenance,
     interface::{Action, Alert, Greeting},
     leadership::Leadership,
     message::Message,
+    node_entries::{delete_state, former_history_path},
     remote_nodes::{IS_MEMBER, RemoteState},
     start_state::write_remote_start_state,
     transition::Run,
@@ -95,19 +95,19 @@ impl Remotes {
     }
 }
 
-/// Records a newly connected remote node as up, in the CIB and at the DC. What was active there counts as forgotten until it
-/// is probed. Its attributes stay only if nothing but the host of its last connection has failed.
+/// Records a newly connected remote node as up, in the CIB and at the DC. Its history is deleted, so that it is probed.
+/// Its attributes stay only if nothing but the host of its last connection has failed.
 pub(super) fn record_remote_up(node: &str, greeting: &Greeting, context: &mut Context) {
     context.log(Level::Info, "remote_node_up", format!("Announcing Pacemaker Remote node {node}"));
     let release = context.settings.release;
     let uptime = greeting.uptime.filter(|_| release.has(Change::RemoteAttributesOutliveHost));
     let options = context.history_options();
     if uptime.is_some_and(|uptime| context.remote_nodes.has_outlived_host(node, uptime, context.now.monotonic)) {
-        let history = former_history_path(&context.state_path(node), Keep::Active, context);
+        let history = former_history_path(node, context);
         context.delete_from_cib(format!("the former history of {node}"), history, options);
     } else {
         forget_attributes(node, context);
-        delete_state(node, Keep::Active, options, context);
+        delete_state(node, options, context);
     }
     if let Some(state) = greeting.start_state.as_deref().filter(|_| release.has(Change::RemoteStartState)) {
         write_remote_start_state(node, state, context);
@@ -134,9 +134,9 @@ pub(super) fn record_remote_down(node: &str, context: &mut Context) {
 
 /// Records a guest as down that was fenced with its host, and deletes its attributes and its history.
 pub(crate) fn record_fenced_guest(node: &str, context: &mut Context) {
-    context.decide(Decision::ForgetInFlight(node.into()));
+    context.decide(Decision::EndActivity(node.into()));
     forget_attributes(node, context);
-    delete_state(node, Keep::Locked, context.history_options(), context);
+    delete_state(node, context.history_options(), context);
     announce_down(node, context);
 }
 
@@ -215,5 +215,5 @@ fn write_remote_state(node: &str, attributes: &[(&str, &str)], origin: &str, con
 pub(crate) fn record_fenced_remote(node: &str, context: &mut Context) {
     let now = context.now.epoch.to_string();
     write_remote_state(node, &[(FENCED, &now)], "send_stonith_update", context);
-    delete_state(node, Keep::Locked, CallOptions::SCOPE_LOCAL, context);
+    delete_state(node, CallOptions::SCOPE_LOCAL, context);
 }

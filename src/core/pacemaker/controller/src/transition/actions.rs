@@ -1,290 +1,222 @@
 //! Carries out the actions of a transition.
 
-use super::run::{Graph, Run, downed_nodes};
+use super::run::Run;
 use crate::{
-    cib::{AS_DC, STATUS, modify, task_of},
+    cib::{AS_DC, STATUS, modify},
     context::Context,
     decision::{Decision, FencingDecision, Next, RemoteDecision},
     executor::status_for,
-    graph::{FencingOrder, Maintenance},
+    graph::{Graph, Maintenance, Step},
     message::Message,
-    operation::Agent,
+    operation::Operation,
     peers::{Entry, Expected},
     timers::Timer,
 };
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
-    attributes::UNFENCED_ATTRIBUTE,
     cib::CallOptions,
     controller::{TRANSITION_KEY, TransitionKey, part, task},
+    scheduler::{AWAIT_RESULT, PLAN_AGAIN},
 };
 use core_status::Task;
 use core_transition::{
-    graph::{Action, ActionKind},
+    graph::ActionKind,
     history::{Record, Run as Details},
 };
 use core_types::Level;
-use core_values::{NodeName, pairs_in};
-use core_xml::{Document, Element};
-use std::{collections::BTreeMap, time::Duration};
-
-/// Timeout of an action that has none.
-const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
-
-impl Graph {
-    /// Returns the parameters and meta-attributes of an action.
-    pub(super) fn parameters(&self, action: &Action) -> BTreeMap<String, String> {
-        pairs_in(&self.document, action.element).map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
-    }
-
-    /// Returns the id of an operation's resource, a status section with its empty history on the operation's node, and that history.
-    fn status_for(&self, action: &Action) -> Option<(&str, Document, Element)> {
-        let primitive = self.document.child(action.element, Some("primitive"))?;
-        let text = |name| self.attribute(action, name).unwrap_or_default();
-        let node = Entry { id: text("on_node_uuid").to_owned(), name: text("on_node").into() };
-        let id = self.document.id(primitive)?;
-        let (status, history) = status_for(&node, id, &Agent::of(&self.document, primitive)?);
-        Some((id, status, history))
-    }
-
-    /// Returns how long the DC waits for an action's result: its timeout, its start delay and `cluster-delay`.
-    fn timeout(&self, parameters: &BTreeMap<String, String>) -> Duration {
-        let millis = |name: &str| parameters.get(name).and_then(|text| text.parse().ok()).unwrap_or(0);
-        let own = Duration::from_millis(millis("CRM_meta_timeout"));
-        let own = if own.is_zero() { self.network_delay.max(DEFAULT_TIMEOUT) } else { own };
-        own + Duration::from_millis(millis("CRM_meta_start_delay")) + self.network_delay
-    }
-}
+use core_values::NodeName;
 
 impl Run {
-    /// Marks an action as started. Then completes it if it is a pseudo action, or sends it to the fencer or to its
-    /// node.
-    pub(super) fn start_action(&mut self, action: Action, context: &mut Context) {
-        self.started.insert(action.id);
-        self.active.insert(action.id, action);
-        match action.kind {
-            ActionKind::Pseudo => self.run_pseudo_action(&action, context),
-            ActionKind::Fencing => {
-                context.decide(FencingDecision::Request { action, order: self.fencing_order(&action) });
-            }
-            ActionKind::Cluster | ActionKind::Resource => self.send_action(&action, context),
-        }
-    }
+    /// Marks an action as started. Then completes it if it is a pseudo action, or sends it to the fencer or to its node.
+    pub(super) fn start_action(&mut self, graph: &Graph, step: &Step, context: &mut Context) {
+        self.started.insert(step.action.id);
 
-    /// Completes a pseudo action. For `stonith`, records the guests in it as fenced. For a change of maintenance mode,
-    /// notifies all controllers.
-    fn run_pseudo_action(&self, action: &Action, context: &mut Context) {
-        let Some(graph) = &self.graph else { return };
-        let operation = graph.attribute(action, "operation");
-        if operation == Some("stonith") {
-            for guest in downed_nodes(&graph.document, action) {
-                context.decide(RemoteDecision::RecordFencedGuest(guest.to_owned()));
+        // A hold never completes, because what it holds back was planned for an assumed state.
+        match (step.action.kind, step.task.name()) {
+            (ActionKind::Pseudo, AWAIT_RESULT) => return,
+            (ActionKind::Pseudo, PLAN_AGAIN) => {
+                self.abort_transition("A resource's state is known again", context);
+                return;
             }
-        } else if operation == Some(task::MAINTENANCE) {
-            let data = graph.document.extract(action.element);
-            context.decide(RemoteDecision::SetMaintenance(Maintenance::read_all(&data, data.root())));
-            for name in context.peers.names(|peer| peer.is_active() && peer.id() != context.own.node) {
-                let message = Message::new(task::MAINTENANCE, part::CONTROLLER, part::TRANSITION, Some(&name));
-                context.send(message.with_data(data.clone()));
-            }
+            _ => {}
         }
-        context.decide(Decision::FinishAction { number: action.id, has_failed: false });
+
+        self.active.insert(step.action.id);
+        match step.action.kind {
+            ActionKind::Pseudo => run_pseudo_action(graph, step, context),
+            ActionKind::Fencing => {
+                context.decide(FencingDecision::Request { action: step.action, order: graph.fencing_order(step) })
+            }
+            ActionKind::Cluster | ActionKind::Resource => self.send_action(graph, step, context),
+        }
     }
 
     /// Returns the key with which the result of an action comes back.
-    fn transition_key(
-        &self,
-        action: &Action,
-        parameters: &BTreeMap<String, String>,
-        context: &Context,
-    ) -> TransitionKey {
-        let code = parameters.get("CRM_meta_op_target_rc").and_then(|code| code.parse().ok());
-        let (transition, controller) = (self.number(), context.settings.id.clone());
-        TransitionKey { action: action.id, transition, expected_code: code.unwrap_or(ocf::OK).max(0), controller }
+    fn transition_key(&self, step: &Step) -> TransitionKey {
+        TransitionKey {
+            action: step.action.id,
+            transition: self.number(),
+            expected_code: step.expected_code,
+            controller: self.controller.clone(),
+        }
     }
 
-    /// Sends an action to the controller of its node and starts its timer. Fails the action if the node is not
-    /// active. The DC's own shutdown follows the transition instead.
-    fn send_action(&mut self, action: &Action, context: &mut Context) {
-        let is_operation = action.kind == ActionKind::Resource;
-        let Some(graph) = &self.graph else { return };
-        let text = |name| graph.attribute(action, name).unwrap_or_default().to_owned();
-        let (name, operation_key, host) = (text("operation"), text("operation_key"), text("on_node"));
-        let only_history = name == task::DELETE && graph.attribute(action, "mode") == Some("cib");
-        let router = graph.attribute(action, "router_node").map(str::to_owned);
-        let router = router.unwrap_or_else(|| if only_history { context.own.name.to_string() } else { host.clone() });
-        let parameters = graph.parameters(action);
-        let timeout = graph.timeout(&parameters);
-        let mut data = graph.document.extract(action.element);
-        let key = self.transition_key(action, &parameters, context).to_string();
-        let is_awaited = !parameters.get("CRM_meta_op_no_wait").is_some_and(|value| core_values::is_true(value));
-        let (is_local, wait) = (context.is_local_node(&router), if is_awaited { "" } else { " without waiting" });
-        let place = if is_local { " locally" } else { "" };
-        if is_operation {
-            let text =
-                format!("Initiating {name} operation {operation_key}{place} on {host}{wait} | action {}", action.id);
-            context.log(Level::Notice, "execute_rsc_action", text);
-        } else {
-            let text = format!("Handling controller request '{}' ({name} on {host}){place}{wait}", action.id);
-            context.log(Level::Info, "execute_cluster_action", text);
-        }
-        if name == task::SHUTDOWN {
-            if is_local {
+    /// Sends an action to the controller of its node and starts its timer. Fails the action if the node is not active. The DC's own
+    /// shutdown follows the transition instead.
+    fn send_action(&mut self, graph: &Graph, step: &Step, context: &mut Context) {
+        let number = step.action.id;
+        let host = if step.is_cib_only { context.own.name.as_str() } else { &step.node };
+        let router = step.router.as_deref().unwrap_or(host);
+        log_action(step, context.is_local_node(router), context);
+
+        if step.task == Task::Shutdown {
+            if context.is_local_node(router) {
                 self.next = Next::Stop;
-                self.finish_action(action.id, false, context);
+                self.finish_action(number, false, context);
                 return;
             }
-            if let Some(peer) = context.peers.find_mut(&router) {
+            if let Some(peer) = context.peers.find_mut(router) {
                 peer.set_expected(Expected::Down);
             }
         }
-        if !context.peers.is_active(&router) {
-            context.log(
-                Level::Info,
-                "execute_rsc_action",
-                format!("Action {} is scheduled for {host} (offline)", action.id),
-            );
-            self.finish_action(action.id, true, context);
-            // only an abort stops what waits for the action. Nothing needs a notification, and the next plan would have it again
-            if Task::of(&name) != Task::Notify {
+
+        if !context.peers.is_active(router) {
+            let text = format!("Action {number} is scheduled for {} (offline)", step.node);
+            context.log(Level::Info, "execute_rsc_action", text);
+            self.finish_action(number, true, context);
+
+            // Only an abort stops what waits for the action. Nothing needs a notification, and the next plan would have it again.
+            if step.task != Task::Notify {
                 self.abort_transition("Node failure", context);
             }
             return;
         }
-        let (task, to) = if is_operation { (task::INVOKE, part::EXECUTOR) } else { (name.as_str(), part::CONTROLLER) };
-        let mut message = Message::new(task, to, part::TRANSITION, Some(&router));
 
-        if is_operation {
+        let key = self.transition_key(step).to_string();
+        let mut data = graph.data(step);
+        let message = if step.action.kind == ActionKind::Resource {
             data.set_attribute(data.root(), TRANSITION_KEY, &key);
+            Message::new(task::INVOKE, part::EXECUTOR, part::TRANSITION, Some(router))
         } else {
-            message = message.with(TRANSITION_KEY, key);
-        }
-        if is_awaited {
-            context.start_timer(Timer::Action(action.id), timeout);
+            Message::new(step.task.name(), part::CONTROLLER, part::TRANSITION, Some(router)).with(TRANSITION_KEY, key)
+        };
+
+        if step.is_awaited {
+            context.start_timer(Timer::Action(number), graph.timeout(step));
         } else {
-            self.finish_action(action.id, false, context);
+            self.finish_action(number, false, context);
         }
         context.send(message.with_data(data));
     }
 
-    /// Fails an action whose result has not arrived in time, and aborts the transition. Records the timeout in the CIB
-    /// if it is an operation whose result belongs there.
+    /// Fails an action whose result has not arrived in time, and aborts the transition. Records the timeout in the CIB if it is an
+    /// operation whose result belongs there.
     pub(crate) fn handle_action_timeout(&mut self, number: i64, context: &mut Context) {
-        let Some(action) = self.finish_action(number, true, context) else { return };
-        let Some(graph) = &self.graph else { return };
-        let text = |name| graph.attribute(&action, name).unwrap_or_default().to_owned();
-        let (name, host, parameters) = (text("operation"), text("on_node"), graph.parameters(&action));
-        let timeout = graph.timeout(&parameters).as_millis();
+        let Some(graph) = self.graph.clone() else { return };
+        let Some(step @ Step { node, task, .. }) = graph.step(number) else { return };
+        if !self.finish_action(number, true, context) {
+            return;
+        }
+
+        let timeout = graph.timeout(step).as_millis();
         let text =
-            format!("Node {host} did not send {name} result within {timeout}ms (action timeout plus cluster-delay)");
+            format!("Node {node} did not send {task} result within {timeout}ms (action timeout plus cluster-delay)");
         context.log(Level::Error, "action_timer_callback", text);
         self.abort_transition("Action lost", context);
-        if action.kind == ActionKind::Resource && !matches!(Task::of(&name), Task::Cancel | Task::Delete | Task::Notify)
+
+        if step.action.kind == ActionKind::Resource
+            && let Some(operation) = graph.operation(step, &self.transition_key(step)).filter(Operation::is_recorded)
         {
-            self.record_action_timeout(&action, &parameters, context);
+            record_timeout(step, &operation, context);
         }
     }
 
-    /// Records in the history of its node that an operation timed out.
-    fn record_action_timeout(&self, action: &Action, parameters: &BTreeMap<String, String>, context: &mut Context) {
-        let key = self.transition_key(action, parameters, context);
-        let Some(graph) = &self.graph else { return };
-        let text = |name| graph.attribute(action, name).unwrap_or_default();
-        let Some((id, mut status, resource)) = graph.status_for(action) else { return };
-        let host = text("on_node");
-        let interval = parameters.get("CRM_meta_interval").and_then(|text| text.parse().ok()).unwrap_or(0);
-        let transition = key.to_string();
-        let record = Record {
-            rsc: id,
-            task: text("operation"),
-            interval,
-            status: ExecStatus::Timeout,
-            code: ocf::UNKNOWN_ERROR,
-            expected_code: key.expected_code,
-            exit_reason: &format!("Controller on {host} did not return result in time"),
-            call: -1,
-            time: context.now.epoch,
-            parameters: Some(parameters),
-            origin: "controld_record_action_event",
-            node: Some(host),
-            run: Some(Details {
-                transition: Some(&transition),
-                dc_feature_set: &context.dc_feature_set,
-                execution: 0,
-                queue: 0,
-                agent: None,
-            }),
-        };
-        record.write(&mut status, resource);
-        context.write_cib("a lost operation", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
-    }
-
-    /// Empties a resource's history on a remote node if an operation through the `lost` member may have activated it, and the CIB has
-    /// no entry of that: the member may have been cut off, or be the reference. The resource then counts as forgotten.
-    fn record_lost_activation(&self, action: &Action, lost: &NodeName, context: &mut Context) {
-        let Some(graph) = &self.graph else { return };
-        let task = task_of(&graph.document, action.element);
-        if matches!(task, Some(Task::Start | Task::Promote | Task::MigrateTo | Task::MigrateFrom))
-            && graph.attribute(action, "router_node").is_some_and(|router| *lost == router)
-            && let Some((id, status, _)) = graph.status_for(action)
-        {
-            let key = self.transition_key(action, &graph.parameters(action), context);
-            let history = context.history_path(graph.attribute(action, "on_node").unwrap_or_default(), id);
-            let path = format!("{history}[not(lrm_rsc_op[@transition-key='{key}'])]/lrm_rsc_op");
-            context.write_cib("a lost operation", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
-            context.delete_from_cib(format!("the former history of {id}"), path, AS_DC);
-        }
-    }
-
-    /// Fails the running actions on the node with this id in the CIB, or routed through it, except for fencing. Aborts
-    /// the transition if there were any.
+    /// Fails the running actions on the node with this id in the CIB, or routed through it, except for fencing. Aborts the
+    /// transition if there were any.
     pub(crate) fn fail_actions_on(&mut self, id: &str, reason: &str, context: &mut Context) {
-        let Some(graph) = &self.graph else { return };
+        let Some(graph) = self.graph.clone() else { return };
         let name = NodeName::from(context.peers.name_of(id).unwrap_or(id));
-        let is_there = |action: &&Action| {
-            let router = graph.attribute(action, "router_node");
-            let is_routed = router.is_some_and(|router| name == router);
-            action.kind != ActionKind::Fencing && (is_routed || graph.attribute(action, "on_node_uuid") == Some(id))
+        let is_there = |step: &&Step| {
+            let is_routed = step.router.as_ref().is_some_and(|router| name == router);
+            step.action.kind != ActionKind::Fencing && (is_routed || step.node_id == id)
         };
-        let lost: Vec<i64> = self.active.values().filter(is_there).map(|action| action.id).collect();
-        for number in &lost {
-            context.log(
-                Level::Notice,
-                "fail_incompletable_actions",
-                format!("Action {number} was pending on {name}: {reason}"),
-            );
-            if let Some(action) = self.finish_action(*number, true, context) {
-                self.record_lost_activation(&action, &name, context);
+        let lost: Vec<&Step> = self.active.iter().filter_map(|number| graph.step(*number)).filter(is_there).collect();
+
+        for step in &lost {
+            let text = format!("Action {} was pending on {name}: {reason}", step.action.id);
+            context.log(Level::Notice, "fail_incompletable_actions", text);
+            self.finish_action(step.action.id, true, context);
+
+            // The node may have been lost before its pending entry reached the CIB.
+            if let Some(operation) = graph.operation(step, &self.transition_key(step)) {
+                context.evidence.record_order(&operation);
             }
         }
         if !lost.is_empty() {
             self.abort_transition("Node failure", context);
         }
     }
+}
 
-    /// Reads the action that fences a node. Returns `None` if it is incomplete.
-    fn fencing_order(&self, action: &Action) -> Option<FencingOrder> {
-        let graph = self.graph.as_ref()?;
-        let parameters = graph.parameters(action);
-        let delay = parameters.get("CRM_meta_priority_fencing_delay").and_then(|text| text.parse().ok());
-        Some(FencingOrder {
-            target: graph.attribute(action, "on_node")?.into(),
-            action: parameters.get("CRM_meta_stonith_action")?.clone(),
-            timeout: i32::try_from(graph.fencing_timeout.as_secs()).unwrap_or(i32::MAX),
-            delay: delay.unwrap_or(0),
-        })
+/// Completes a pseudo action. For `stonith`, records the guests in it as fenced. For a change of maintenance mode, notifies all
+/// controllers.
+fn run_pseudo_action(graph: &Graph, step: &Step, context: &mut Context) {
+    if step.task == Task::Fence {
+        for guest in &step.downed {
+            context.decide(RemoteDecision::RecordFencedGuest(guest.clone()));
+        }
+    } else if step.task.name() == task::MAINTENANCE {
+        let data = graph.data(step);
+        context.decide(RemoteDecision::SetMaintenance(Maintenance::read_all(&data, data.root())));
+        for name in context.peers.names(|peer| peer.is_active() && peer.id() != context.own.node) {
+            let message = Message::new(task::MAINTENANCE, part::CONTROLLER, part::TRANSITION, Some(&name));
+            context.send(message.with_data(data.clone()));
+        }
     }
 
-    /// Sets the node attributes with the time of an unfencing and with the digests of the devices' parameters.
-    pub(crate) fn record_unfenced(&self, host: &str, action: &Action, context: &mut Context) {
-        let parameters = self.graph.as_ref().map(|graph| graph.parameters(action)).unwrap_or_default();
-        let digests = |kind: &str| parameters.get(&format!("CRM_meta_digests_{kind}")).map(String::as_str);
-        let now = context.now.epoch.to_string();
-        let values = [
-            (UNFENCED_ATTRIBUTE, Some(now.as_str())),
-            ("#digests-all", digests("all")),
-            ("#digests-secure", digests("secure")),
-        ];
-        context.set_node_attributes(host, &values);
+    context.decide(Decision::FinishAction { number: step.action.id, has_failed: false });
+}
+
+fn log_action(step: &Step, is_local: bool, context: &mut Context) {
+    let Step { action, task, key, node, .. } = step;
+    let place = if is_local { " locally" } else { "" };
+    let wait = if step.is_awaited { "" } else { " without waiting" };
+
+    if action.kind == ActionKind::Resource {
+        let text = format!("Initiating {task} operation {key}{place} on {node}{wait} | action {}", action.id);
+        context.log(Level::Notice, "execute_rsc_action", text);
+    } else {
+        let text = format!("Handling controller request '{}' ({task} on {node}){place}{wait}", action.id);
+        context.log(Level::Info, "execute_cluster_action", text);
     }
+}
+
+/// Records in the history of its node that an operation timed out.
+fn record_timeout(step: &Step, operation: &Operation, context: &mut Context) {
+    let record = Record {
+        rsc: &operation.resource,
+        task: operation.task.name(),
+        interval: operation.interval,
+        status: ExecStatus::Timeout,
+        code: ocf::UNKNOWN_ERROR,
+        expected_code: step.expected_code,
+        exit_reason: &format!("Controller on {} did not return result in time", step.node),
+        call: -1,
+        time: context.now.epoch,
+        parameters: Some(&operation.parameters),
+        origin: "controld_record_action_event",
+        node: Some(&step.node),
+        run: Some(Details {
+            transition: operation.key.as_deref(),
+            dc_feature_set: &context.dc_feature_set,
+            execution: 0,
+            queue: 0,
+            agent: None,
+        }),
+    };
+
+    let node = Entry { id: step.node_id.clone(), name: step.node.as_str().into() };
+    let (mut status, history) = status_for(&node, &operation.resource, &operation.agent);
+    record.write(&mut status, history);
+    context.write_cib("a lost operation", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
 }

@@ -1,30 +1,30 @@
 //! Results of operations, and other events that a transition expects or not (`controld_te_events.c`, 2.1.5).
 
-use super::{
-    diff::{Finding, findings},
-    run::Run,
-};
+use super::run::Run;
 use crate::{
-    cib::{ORIGIN, task_of},
+    cib::ORIGIN,
     context::{Context, INCREMENT},
     decision::{JoinDecision, Next},
-    executor::STORED,
+    diff::{ATTRIBUTES, Finding, is_replacement},
+    history::{HistoryEntry, Origin, STORED},
     peers::Progress,
+    state::State,
+    timers::Timer,
 };
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
-    cib::{OPERATION, Operation},
     controller::{TRANSITION_KEY, TransitionKey, data_in},
+    departure::Departure,
 };
-use core_status::{Task, operation_key, split_operation_key};
-use core_transition::{graph::Action, history::REPEATED};
+use core_status::Task;
 use core_types::Level;
 use core_values::{INFINITY, format_score};
 use core_xml::{Document, Element};
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, time::Duration};
 
-/// Codes of agents whose resource runs, but may fail soon. They count as successes.
-const DEGRADED: [(i32, i32); 2] = [(ocf::DEGRADED, ocf::OK), (191, ocf::PROMOTED)];
+/// Time for an agent to exit after it has changed a promotion score. A monitor that lowers the score is about to report a failure.
+/// A plan before that would cancel the monitor, and only demote the instance. Upstream avoids that by being slower.
+const SCORE_DELAY: Duration = Duration::from_millis(250);
 
 /// A message with results of operations.
 struct Report<'a> {
@@ -35,46 +35,6 @@ struct Report<'a> {
     failures: BTreeSet<(String, String, i32)>,
 }
 
-/// The result of an operation in the CIB or in a message.
-#[derive(Clone, Debug)]
-struct Outcome {
-    key: TransitionKey,
-    /// The operation's key: resource, task and interval.
-    operation: String,
-    interval: u32,
-    status: ExecStatus,
-    code: i32,
-    call: i32,
-    is_repeated: bool,
-}
-
-impl Outcome {
-    /// Reads a result. Returns `None` for an operation that runs, and for other elements.
-    fn read(document: &Document, node: Element) -> Option<Outcome> {
-        let number = |name| document.integer(node, name);
-        let text = |name| document.attribute(node, name);
-        let status = ExecStatus::of(number("op-status")?);
-        let operation = text("operation_key")?.to_owned();
-        let code = number("rc-code").unwrap_or(-1);
-        let code = DEGRADED.iter().find(|(degraded, _)| *degraded == code).map_or(code, |(_, code)| *code);
-        (status != ExecStatus::Pending).then_some(())?;
-        Some(Outcome {
-            key: TransitionKey::parse(text(TRANSITION_KEY)?)?,
-            interval: split_operation_key(&operation).map_or(0, |(_, _, interval)| interval),
-            operation,
-            status,
-            code,
-            call: number("call-id").unwrap_or(-1),
-            is_repeated: text(ORIGIN) == Some(REPEATED),
-        })
-    }
-
-    /// Returns whether the exit code differs from the one that the transition key expects.
-    fn has_failed(&self) -> bool {
-        self.code != self.key.expected_code
-    }
-}
-
 /// Returns whether an element is a result whose transition key cannot be read.
 fn is_result_with_bad_key(document: &Document, entry: Element) -> bool {
     document.attribute(entry, TRANSITION_KEY).is_some_and(|key| TransitionKey::parse(key).is_none())
@@ -83,9 +43,8 @@ fn is_result_with_bad_key(document: &Document, entry: Element) -> bool {
 impl Run {
     /// Applies the results and events in a patchset to the transition, as the DC. Repeats the join of nodes whose new
     /// results their join would overwrite.
-    pub(crate) fn handle_cib_change(&mut self, notification: &Document, context: &mut Context) {
-        let is_copy = notification.attribute(notification.root(), OPERATION) == Some(Operation::Replace.name());
-        let found = findings(notification);
+    pub(crate) fn handle_cib_change(&mut self, notification: &Document, found: Vec<Finding>, context: &mut Context) {
+        let is_copy = is_replacement(notification);
         let is_new = |entry| !is_copy && notification.attribute(entry, ORIGIN) == Some(STORED);
         let results = found.iter().flat_map(Finding::results).filter(|(entry, _)| is_new(*entry));
         let ids: BTreeSet<Option<u32>> = results.map(|(_, node)| node.parse().ok()).collect();
@@ -101,6 +60,13 @@ impl Run {
     /// Passes results and confirmed cancellations to the transition. Aborts it for any change that it does not expect.
     fn handle_finding(&mut self, report: &mut Report<'_>, finding: Finding, context: &mut Context) {
         match finding {
+            Finding::Score if context.state == State::Idle && context.options.delay.is_zero() => {
+                if !context.timers.is_running(Timer::Score) {
+                    context.depart(Departure::ScoresAwaitResults, format!("{SCORE_DELAY:?}"));
+                    context.start_timer(Timer::Score, SCORE_DELAY);
+                }
+            }
+            Finding::Score => self.abort_transition(ATTRIBUTES, context),
             Finding::Event(reason) => self.abort_transition(reason, context),
             Finding::Result(entry, node) => self.handle_outcome(report, entry, &node, context),
             Finding::Results(_) if self.active.is_empty() => self.abort_transition("History refresh", context),
@@ -136,71 +102,42 @@ impl Run {
     /// is no such action, or if the transition is over: the next plan may still have seen the operation.
     fn confirm_cancel(&mut self, operation: &str, node: &str, context: &mut Context) -> bool {
         let Some(graph) = self.graph.as_ref().filter(|_| !self.is_over) else { return false };
-        let is_meant = |action: &&Action| {
-            let attribute = |name| graph.attribute(action, name);
-            task_of(&graph.document, action.element) == Some(Task::Cancel)
-                && attribute("operation_key") == Some(operation)
-                && attribute("on_node_uuid") == Some(node)
-        };
-        let Some(number) = graph.transition.actions().find(is_meant).map(|action| action.id) else { return false };
-        if self.finish_action(number, false, context).is_some() {
+        let found =
+            graph.steps().find(|step| step.task == Task::Cancel && step.key == operation && step.node_id == node);
+        let Some(step) = found else { return false };
+
+        let number = step.action.id;
+        if self.finish_action(number, false, context) {
             let text = format!("Cancellation of {operation} confirmed (action {number})");
             context.log(Level::Info, "confirm_cancel_action", text);
         }
         true
     }
 
-    /// Completes the action that the result in `entry` belongs to, and updates fail counts. Aborts the transition if
-    /// the action failed or the result was not expected. `node` is the node's id in the CIB.
+    /// Completes the action that the result in `entry` belongs to, and updates fail counts. Aborts the transition if the action failed
+    /// or the result was not expected. `node` is the node's id in the CIB.
     fn handle_outcome(&mut self, report: &mut Report<'_>, entry: Element, node: &str, context: &mut Context) {
-        const FUNCTION: &str = "process_graph_event";
-        let Some(outcome) = Outcome::read(report.document, entry) else {
+        let Some(outcome) = HistoryEntry::read(report.document, entry).filter(|entry| !entry.is_pending()) else {
             if is_result_with_bad_key(report.document, entry) {
                 self.abort_transition("Bad event", context);
             }
             return;
         };
-        if outcome.has_failed() && !report.failures.insert((node.to_owned(), outcome.operation.clone(), outcome.call)) {
+        if outcome.has_failed()
+            && !report.failures.insert((node.to_owned(), outcome.operation.to_owned(), outcome.call))
+        {
             return;
         }
-        let key = &outcome.key;
-        let is_own = key.controller == context.settings.id && key.action >= 0;
-        let is_current = key.transition == self.number();
-        let is_active = is_own && is_current && self.active.contains_key(&key.action);
+
+        let number = outcome.key.action;
+        let is_active = self.is_current(&outcome.key) && self.active.contains(&number);
         if outcome.interval != 0 && outcome.status == ExecStatus::Cancelled && !is_active {
-            self.confirm_cancel(&outcome.operation, node, context);
+            self.confirm_cancel(outcome.operation, node, context);
             return;
         }
-        let unexpected = if key.transition == -1 {
-            Some("Unexpected event")
-        } else if !is_own {
-            Some("Foreign event")
-        } else if !is_current || self.is_over() {
-            Some(match (outcome.interval, is_current) {
-                (1.., _) => "Change in recurring result",
-                (_, false) => "Old event",
-                (_, true) => "Inactive graph",
-            })
-        } else if !self.started.contains(&key.action) {
-            Some("Unknown event")
-        } else {
-            let former = self.codes.insert(key.action, outcome.code).unwrap_or(key.expected_code);
-            // some results come twice: as a message, too
-            (!is_active && former != outcome.code).then_some("Change in recurring result")
-        };
-        let text = format!(
-            "Transition {} action {} ({} on {}): expected '{}' but got '{}' | rc={} call-id={}",
-            key.transition,
-            key.action,
-            outcome.operation,
-            context.peers.name_of(node).unwrap_or(node),
-            ocf::describe(key.expected_code),
-            ocf::describe(outcome.code),
-            outcome.code,
-            outcome.call
-        );
-        if let Some(reason) = unexpected {
-            context.log(if outcome.has_failed() { Level::Notice } else { Level::Info }, FUNCTION, text);
+
+        if let Some(reason) = self.find_surprise(&outcome, context) {
+            log_outcome(&outcome, node, context);
             self.abort_transition(reason, context);
             // when partitions merge, all their DCs see the result
             if is_in_charge_of(node, context) && !report.is_copy {
@@ -208,53 +145,82 @@ impl Run {
             }
             return;
         }
-        let Some(action) = self.active.get(&key.action).copied() else { return };
-        let is_cancel =
-            self.graph.as_ref().is_some_and(|graph| task_of(&graph.document, action.element) == Some(Task::Cancel));
-        if outcome.status == ExecStatus::Cancelled && !is_cancel {
+        if !is_active {
+            return;
+        }
+
+        let graph = self.graph.clone();
+        let Some(step) = graph.as_ref().and_then(|graph| graph.step(number)) else { return };
+        if outcome.status == ExecStatus::Cancelled && step.task != Task::Cancel {
             // whatever its code says, the operation has not run
-            self.finish_action(action.id, true, context);
-            return self.abort_transition("Operation cancelled", context);
+            self.finish_action(number, true, context);
+            self.abort_transition("Operation cancelled", context);
+            return;
         }
-        let parameters = self.graph.as_ref().map(|graph| graph.parameters(&action)).unwrap_or_default();
-        let is_ignored = parameters.get("CRM_meta_on_fail").is_some_and(|value| value.eq_ignore_ascii_case("ignore"));
-        let has_failed = outcome.has_failed() && !is_ignored;
-        context.log(if outcome.has_failed() { Level::Notice } else { Level::Info }, FUNCTION, text);
-        self.finish_action(action.id, has_failed, context);
+
+        let has_failed = outcome.has_failed() && !step.is_failure_ignored;
+        log_outcome(&outcome, node, context);
+        self.finish_action(number, has_failed, context);
         if has_failed {
-            self.abort_transition_with(
-                Next::Plan,
-                action.priority.saturating_add(1).min(INFINITY),
-                "Event failed",
-                context,
-            );
+            let priority = step.action.priority.saturating_add(1).min(INFINITY);
+            self.abort_transition_with(Next::Plan, priority, "Event failed", context);
         }
-        self.count_failure(&outcome, node, is_ignored, context);
+        self.count_failure(&outcome, node, step.is_failure_ignored, context);
+    }
+
+    /// Returns whether a key is from the latest transition.
+    fn is_current(&self, key: &TransitionKey) -> bool {
+        key.controller == self.controller && key.transition == self.number()
+    }
+
+    /// Returns why the transition does not expect a result, in upstream's words. Remembers the exit code of one that it does expect.
+    fn find_surprise(&mut self, outcome: &HistoryEntry, context: &Context) -> Option<&'static str> {
+        let key = &outcome.key;
+        if key.transition == -1 {
+            return Some("Unexpected event");
+        }
+        if key.action < 0 || !key.is_from(&context.settings.id) {
+            return Some("Foreign event");
+        }
+        if !self.is_current(key) || self.is_over() {
+            return Some(match (outcome.interval, self.is_current(key)) {
+                (1.., _) => "Change in recurring result",
+                (_, false) => "Old event",
+                (_, true) => "Inactive graph",
+            });
+        }
+        if !self.started.contains(&key.action) {
+            return Some("Unknown event");
+        }
+
+        // some results come twice: as a message, too
+        let former = self.codes.insert(key.action, outcome.code).unwrap_or(key.expected_code);
+        (!self.active.contains(&key.action) && former != outcome.code).then_some("Change in recurring result")
     }
 
     /// Updates the node attributes `fail-count` and `last-failure` for a failed operation; with `is_ignored`, only the
     /// latter. Skips successes, operations that did not run, results that a join repeats, and one-time operations such as
     /// probes, unless the failure is simulated. Starts, stops, promotions and demotions count.
-    fn count_failure(&self, outcome: &Outcome, node: &str, is_ignored: bool, context: &mut Context) {
+    fn count_failure(&self, outcome: &HistoryEntry, node: &str, is_ignored: bool, context: &mut Context) {
         let has_run = !matches!(outcome.status, ExecStatus::Invalid | ExecStatus::Cancelled);
-        if !outcome.has_failed() || outcome.is_repeated || !has_run {
+        if !outcome.has_failed() || outcome.origin == Origin::Join || !has_run {
             return;
         }
-        let Some((resource, task, interval)) = split_operation_key(&outcome.operation) else { return };
+
+        let HistoryEntry { resource, task, interval, .. } = outcome;
         let host = context.peers.name_of(node).unwrap_or(node).to_owned();
         let graph = self.graph.as_ref();
-        let fixed = match Task::of(task) {
+        let fixed = match task {
             Task::Start => graph.map_or(INFINITY, |graph| graph.start_failures),
             Task::Stop => graph.map_or(INFINITY, |graph| graph.stop_failures),
             Task::Promote | Task::Demote => 0,
             // a probe only finds out what there is, unless a user made it up
-            _ if interval > 0 || outcome.key.transition == -1 => 0,
+            _ if *interval > 0 || outcome.key.transition == -1 => 0,
             _ => return,
         };
         let value = if fixed >= INFINITY { format_score(INFINITY).into_owned() } else { INCREMENT.to_owned() };
-        let operation = operation_key(resource, task, interval);
-        let operation = operation.strip_prefix(&format!("{resource}_")).unwrap_or_default();
-        let names = ["fail-count", "last-failure"].map(|kind| format!("{kind}-{resource}#{operation}"));
+
+        let names = ["fail-count", "last-failure"].map(|kind| format!("{kind}-{resource}#{task}_{interval}"));
         let now = context.now.epoch.to_string();
         let text = format!("Updating failcount for {resource} on {host} after failed {task}: rc={}", outcome.code);
         context.log(Level::Info, "update_failcount", text);
@@ -267,4 +233,17 @@ impl Run {
 fn is_in_charge_of(node: &str, context: &Context) -> bool {
     let peer = node.parse().ok().filter(|id| *id != context.own.node).and_then(|id| context.peers.get(id));
     peer.is_none_or(|peer| matches!(peer.progress(), Progress::Integrated | Progress::Finalized | Progress::Confirmed))
+}
+
+fn log_outcome(outcome: &HistoryEntry, node: &str, context: &mut Context) {
+    let HistoryEntry { key, operation, code, call, .. } = outcome;
+    let text = format!(
+        "Transition {} action {} ({operation} on {}): expected '{}' but got '{}' | rc={code} call-id={call}",
+        key.transition,
+        key.action,
+        context.peers.name_of(node).unwrap_or(node),
+        ocf::describe(key.expected_code),
+        ocf::describe(*code)
+    );
+    context.log(if outcome.has_failed() { Level::Notice } else { Level::Info }, "process_graph_event", text);
 }

@@ -1,7 +1,6 @@
 //! The transition that the DC runs: a graph of actions on all nodes (`controld_te_*.c`, 2.1.5).
 
 mod actions;
-mod diff;
 mod events;
 mod order;
 mod run;

@@ -8,4 +8,5 @@ mod plans;
 mod races;
 mod releases;
 mod remote;
+mod safety;
 mod waits;

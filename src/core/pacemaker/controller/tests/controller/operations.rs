@@ -1,7 +1,7 @@
 //! Every action gets a result, and every result its consequence.
 
 use crate::{
-    cluster::{Cluster, agent, operation},
+    cluster::{Cluster, agent, first_dc, operation},
     races::has_counted_failure,
 };
 use core_agents::ExecStatus;
@@ -185,8 +185,11 @@ fn a_changed_job_limit_counts_at_once() {
 fn a_busy_node_ends_outages_first_and_then_interruptions() {
     let mut cluster = Cluster::with_agents();
     cluster.set_option("node-action-limit", "1");
-    cluster.run(&["a_stop_0", "b_stop_0", "b_start_0", "c_start_0", "d_promote_0"].map(|key| operation(key, 2, "")));
-    for key in ["c_start_0", "d_promote_0", "b_start_0", "a_stop_0", "b_stop_0"] {
+    let actions = [("b_stop_0", 3), ("a_stop_0", 2), ("b_start_0", 2), ("c_start_0", 2), ("d_promote_0", 2)];
+    cluster.run(&actions.map(|(key, node)| operation(key, node, "")));
+    cluster.executors.runs.retain(|run| run.key != "b_stop_0");
+
+    for key in ["c_start_0", "d_promote_0", "b_start_0", "a_stop_0"] {
         assert_eq!(cluster.executors.runs.last().map(|run| run.key.as_str()), Some(key));
         cluster.finish(key, 0);
     }
@@ -226,7 +229,7 @@ fn a_plan_follows_each_transition_with_actions_but_does_not_repeat_it() {
 
 #[test]
 fn results_that_the_transition_does_not_expect_start_another() {
-    let own = format!("{:036}", 1);
+    let own = first_dc();
     for (key, interval, reason) in [
         ("nonsense".to_owned(), 0, "Bad event"),
         (format!("0:-1:0:{own}"), 0, "Unexpected event"),
@@ -290,16 +293,6 @@ fn a_probe_that_finds_its_resource_active_leaves_no_failure() {
 }
 
 #[test]
-fn a_stop_waits_for_probes_and_is_dropped_if_they_find_a_resource() {
-    for (code, last) in [(7, "db_stop_0"), (0, "store_monitor_0")] {
-        let mut cluster = with_db();
-        cluster.run(&[operation("db_stop_0", 2, ""), operation("store_monitor_0", 2, "CRM_meta_op_target_rc='7'")]);
-        cluster.finish("store_monitor_0", code);
-        assert_eq!(cluster.executors.runs.last().unwrap().key, last);
-    }
-}
-
-#[test]
 fn a_monitor_that_still_fails_when_its_failure_expires_is_ordered_again() {
     for (code, is_kept) in [(0, true), (7, false)] {
         let mut cluster = with_db();
@@ -338,17 +331,6 @@ fn the_late_result_of_a_monitor_that_a_refresh_has_cancelled_is_not_recorded() {
 }
 
 #[test]
-fn demotions_promotions_and_migrations_wait_for_probes() {
-    for key in ["db_demote_0", "db_promote_0", "db_migrate_to_0"] {
-        let mut cluster = with_db();
-        cluster.run(&[operation(key, 2, ""), operation("store_monitor_0", 2, "CRM_meta_op_target_rc='7'")]);
-        assert!(cluster.executors.runs.iter().all(|run| run.key != key), "{key}");
-        cluster.finish("store_monitor_0", 7);
-        assert_eq!(cluster.executors.runs.last().unwrap().key, key);
-    }
-}
-
-#[test]
 fn at_most_four_plans_follow_each_other_without_an_event() {
     let mut cluster = with_db();
     for number in 0..5 {
@@ -360,22 +342,17 @@ fn at_most_four_plans_follow_each_other_without_an_event() {
 }
 
 #[test]
-fn a_failure_without_a_fail_count_does_not_age_in_the_scheduler_s_input() {
-    for has_count in [true, false] {
-        let mut cluster = with_db();
-        cluster.run(&[operation(MONITOR, 2, "")]);
-        [0, 7].into_iter().for_each(|code| cluster.finish(MONITOR, code));
-        if !has_count {
-            cluster.delete("//nvpair[@name='fail-count-db#monitor_5000']");
-        }
-        cluster.clock_offset += 3600;
-        cluster.change_configuration();
-        let stored = cluster.read("//lrm_rsc_op[@id='db_last_failure_0']", "last-rc-change").unwrap();
-        let (_, input) = cluster.plan_request.as_ref().unwrap();
-        let failure = input.walk(input.root()).nodes().find(|node| input.id(*node) == Some("db_last_failure_0"));
-        let planned = input.attribute(failure.unwrap(), "last-rc-change").unwrap();
-        assert_eq!(planned == stored, has_count, "{planned} {stored}");
-    }
+fn a_failure_that_no_dc_has_counted_does_not_expire() {
+    let mut cluster = with_db();
+    let timeout = "<meta_attributes id='m'><nvpair id='t' name='failure-timeout' value='60s'/></meta_attributes>";
+    cluster.configure("resources", &format!("<primitive id='db'>{timeout}</primitive>"));
+    cluster.run(&[operation(MONITOR, 2, "")]);
+    [0, 7].into_iter().for_each(|code| cluster.finish(MONITOR, code));
+
+    cluster.delete("//nvpair[@name='fail-count-db#monitor_5000']");
+    cluster.clock_offset += 3600;
+    cluster.change_configuration();
+    assert!(cluster.has_db_failed());
 }
 
 #[test]
@@ -402,18 +379,6 @@ fn only_an_overloaded_cib_manager_slows_other_nodes_down() {
         cluster.run(&starts);
         assert_eq!(cluster.executors.runs.len(), running, "{load:?}");
     }
-}
-
-#[test]
-fn the_target_of_a_migration_forgets_its_probe_if_a_user_fences_the_source() {
-    const PROBE: &str = "//node_state[@id='3']//lrm_rsc_op[@id='db_last_0']";
-    let mut cluster = with_db();
-    cluster.run(&[operation("db_monitor_0", 3, "CRM_meta_op_target_rc='7'")]);
-    cluster.finish("db_monitor_0", 7);
-    cluster.run(&[operation("db_migrate_to_0", 2, "CRM_meta_migrate_source='n2' CRM_meta_migrate_target='n3'")]);
-    assert!(cluster.read(PROBE, "id").is_some());
-    cluster.report_fencing("n2", "user", true, false);
-    assert_eq!(cluster.read(PROBE, "id"), None);
 }
 
 #[test]

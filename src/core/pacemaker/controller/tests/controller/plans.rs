@@ -1,7 +1,7 @@
 //! When the DC plans, and from what.
 
 use crate::{
-    cluster::{ALL, Cluster, hosts, operation, parse},
+    cluster::{ALL, Cluster, attribute_of, first_dc, hosts, operation, parse},
     races::{failure_on, has_counted_failure},
 };
 use core_controller::State;
@@ -17,13 +17,6 @@ fn with_waiting_join() -> Cluster {
     cluster.report_controllers(&ALL);
     assert!(cluster.state(1) == State::Integrating && cluster.has_logged("aborted: Node join"));
     cluster
-}
-
-/// Restarts a node's controller.
-fn restart(cluster: &mut Cluster, node: u32) {
-    cluster.start(node, true);
-    cluster.report_members(&ALL);
-    cluster.report_controllers(&ALL);
 }
 
 #[test]
@@ -51,7 +44,7 @@ fn an_election_aborts_the_transition() {
 
 #[test]
 fn results_without_a_running_transition_start_one() {
-    let key = format!("transition-key='0:0:0:{:036}'", 1);
+    let key = format!("transition-key='0:0:0:{}'", first_dc());
     let resource = |id: &str| {
         format!(
             "<lrm_resource id='{id}'><lrm_rsc_op id='{id}' operation_key='{id}_start_0' op-status='0' rc-code='0' {key}/></lrm_resource>"
@@ -176,28 +169,13 @@ fn an_idle_dc_plans_again_after_the_recheck_interval_unless_it_is_0() {
 }
 
 #[test]
-fn a_resource_that_a_restarted_controller_forgets_is_probed_or_stopped() {
-    for is_probed in [true, false] {
-        let mut cluster = Cluster::with_agents();
-        cluster.start_db(2);
-        restart(&mut cluster, 2);
-        let action = if is_probed { operation("db_monitor_0", 2, "") } else { operation("db_start_0", 3, "") };
-        cluster.run(&[action]);
-        assert_eq!(cluster.state(1), if is_probed { State::Running } else { State::Planning });
-        assert!(is_probed || (cluster.has_db_failed() && cluster.executors.runs.len() == 1));
-        assert!(!has_counted_failure(&cluster));
-    }
-}
-
-#[test]
 fn without_probes_a_start_is_known_even_if_pending_operations_are_not_recorded() {
     let mut cluster = Cluster::with_agents();
     cluster.configure("resources", "<primitive id='db' class='ocf' provider='test' type='Test'/>");
     cluster.set_option("enable-startup-probes", "false");
     cluster.run(&[operation("db_start_0", 2, "CRM_meta_record_pending='false'")]);
-    restart(&mut cluster, 2);
-    cluster.run(&[]);
-    assert!(cluster.has_db_failed());
+    cluster.restart(2);
+    assert_eq!(cluster.doubts(), ["db@n2"]);
 }
 
 #[test]
@@ -206,20 +184,18 @@ fn a_forgotten_resource_that_was_stopped_needs_nothing() {
     cluster.start_db(2);
     cluster.run(&[operation("db_stop_0", 2, "")]);
     cluster.finish("db_stop_0", 0);
-    restart(&mut cluster, 2);
-    cluster.run(&[]);
-    assert_eq!(cluster.state(1), State::Idle);
+    cluster.restart(2);
+    assert!(cluster.doubts().is_empty());
 }
 
 #[test]
 fn the_next_dc_knows_what_a_restarted_controller_has_forgotten() {
     let mut cluster = Cluster::with_agents();
     cluster.start_db(2);
-    restart(&mut cluster, 2);
-    restart(&mut cluster, 1);
+    cluster.restart(2);
+    cluster.restart(1);
     cluster.pass_seconds(21);
-    cluster.run(&[]);
-    assert!(cluster.has_db_failed());
+    assert_eq!(cluster.doubts(), ["db@n2"]);
 }
 
 #[test]
@@ -227,7 +203,7 @@ fn a_restarted_controller_turns_probes_on_even_if_the_status_is_lost() {
     let mut cluster = Cluster::with_agents();
     cluster.set_option("enable-startup-probes", "false");
     assert!(!cluster.planned().options.startup_probes);
-    restart(&mut cluster, 2);
+    cluster.restart(2);
     assert!(cluster.planned().options.startup_probes);
 }
 
@@ -290,4 +266,28 @@ fn an_outdated_answer_of_the_scheduler_does_not_abort_the_transition() {
     cluster.with(1, |controller, now| controller.handle_graph(&outdated, graph, "a file", now));
     cluster.finish("db_stop_0", 0);
     assert_eq!((cluster.state(1), cluster.executors.runs.len()), (State::Running, 2));
+}
+
+#[test]
+fn a_changed_promotion_score_leaves_its_agent_time_to_report_a_failure() {
+    for (name, state) in [("master-db", State::Idle), ("colour", State::Planning)] {
+        let mut cluster = Cluster::of(&ALL);
+        cluster.add_to_state(2, &attribute_of(2, name, "10"));
+        cluster.run(&[]);
+
+        cluster.add_to_state(2, &attribute_of(2, name, "1"));
+        assert_eq!(cluster.state(1), state, "{name}");
+        cluster.pass_seconds(1);
+        assert_eq!(cluster.state(1), State::Planning, "{name}");
+    }
+}
+
+#[test]
+fn no_plan_follows_the_stop_of_a_resource_that_was_active_twice() {
+    let mut cluster = Cluster::with_agents();
+    cluster.run(&[operation("db_stop_0", 2, ""), operation("db_stop_0", 3, "")]);
+    cluster.finish("db_stop_0", 0);
+    cluster.executors.runs.pop();
+    cluster.finish("db_stop_0", 0);
+    assert_eq!(cluster.state(1), State::Idle);
 }

@@ -68,20 +68,16 @@ fn a_join_restores_the_state_of_a_remote_node() {
 }
 
 #[test]
-fn a_new_connection_keeps_the_active_resources_of_its_node_in_the_cib() {
-    for has_probes in ["true", "false"] {
-        let mut cluster = Cluster::with_agents();
-        let history = "<lrm id='far'><lrm_resources><lrm_resource id='db'/></lrm_resources></lrm>";
-        cluster.configure(
-            "status",
-            &format!("<node_state id='far' uname='far' remote_node='true'>{history}</node_state>"),
-        );
-        cluster.set_option("enable-startup-probes", has_probes);
-        cluster.run(&[on_connection("far_start_0", "")]);
-        cluster.with(2, |controller, now| controller.handle_remote_connected("far", Ok(()), now));
-        cluster.run_until_idle();
-        assert_eq!(cluster.read("//lrm_resource[@id='db']", "id").as_deref(), Some("db"));
-    }
+fn a_new_connection_does_not_forget_the_active_resources_of_its_node() {
+    let mut cluster = connected();
+    cluster.run(&[on_remote_node("db_start_0")]);
+    cluster.finish("db_start_0", 0);
+    cluster.restart(2);
+
+    cluster.run(&[on_connection("far_start_0", "")]);
+    cluster.with(2, |controller, now| controller.handle_remote_connected("far", Ok(()), now));
+    cluster.run_until_idle();
+    assert_eq!(cluster.doubts(), ["db@far"]);
 }
 
 #[test]
@@ -212,7 +208,6 @@ fn clients_on_a_remote_node_reach_only_the_daemons_that_they_need() {
 
 #[test]
 fn a_remote_target_of_a_migration_is_probed_again_if_the_source_has_its_connection_and_is_fenced() {
-    const PROBE: &str = "//node_state[@id='far']//lrm_rsc_op[@id='db_last_0']";
     let mut cluster = connected();
     cluster.run(&[on_remote_node("db_monitor_0").replace("<attributes ", "<attributes CRM_meta_op_target_rc='7' ")]);
     cluster.finish("db_monitor_0", 7);
@@ -221,14 +216,13 @@ fn a_remote_target_of_a_migration_is_probed_again_if_the_source_has_its_connecti
     cluster.isolated.insert(2);
     cluster.report_controllers(&[1, 3]);
     cluster.report_members(&[1, 3]);
-    assert!(cluster.read(PROBE, "id").is_some());
+
     cluster.report_fencing("n2", "user", true, false);
-    assert_eq!(cluster.read(PROBE, "id"), None);
+    assert_eq!(cluster.doubts(), ["db@far"]);
 }
 
 #[test]
 fn a_remote_target_of_a_migration_is_probed_again_if_the_source_reboots_unfenced() {
-    const PROBE: &str = "//node_state[@id='far']//lrm_rsc_op[@id='db_last_0']";
     for has_migrated in [false, true] {
         let mut cluster = connected();
         cluster
@@ -245,6 +239,6 @@ fn a_remote_target_of_a_migration_is_probed_again_if_the_source_reboots_unfenced
         cluster.report_controllers(&[1, 3]);
         cluster.start(2, false);
         cluster.report_controllers(&[1, 2, 3]);
-        assert_eq!(cluster.read(PROBE, "id").is_none(), has_migrated);
+        assert_eq!(cluster.doubts().contains(&"db@far".to_owned()), has_migrated);
     }
 }

@@ -101,20 +101,23 @@ impl Offers {
         }
     }
 
-    /// Returns the name of the fencer that should run the device. Prefers one other than the target with verified
-    /// access. Unless `is_querying`, falls back to any other one, and then to the target, except for turning it back
-    /// on.
-    pub(super) fn choose(&self, wanted: &Requirement, is_querying: bool) -> Option<String> {
-        let find = |is_target: bool, is_verified: bool| {
-            let is_suitable = |peer: &&Peer| {
-                (peer.name == wanted.target) == is_target
-                    && peer.usable_offers(wanted).any(|offer| offer.verified || !is_verified)
-            };
-            self.peers.iter().find(is_suitable)
+    /// Returns the name of the fencer that should run the device. Prefers one other than the target with verified access. Unless
+    /// `is_querying`, falls back to any other one, then to the `hung` ones in their order, and then to the target, except for turning
+    /// it back on.
+    pub(super) fn choose(&self, wanted: &Requirement, hung: &[NodeName], is_querying: bool) -> Option<String> {
+        let rank = |peer: &Peer| {
+            let is_unverified = peer.usable_offers(wanted).all(|offer| !offer.verified);
+            (peer.name == wanted.target, hung.iter().position(|name| *name == peer.name), is_unverified)
         };
-        let unverified = || if is_querying { None } else { find(false, false) };
-        let target = || if is_querying || wanted.phase == Phase::On { None } else { find(true, false) };
-        find(false, true).or_else(unverified).or_else(target).map(|peer| peer.name.to_string())
+        let capable = self.peers.iter().filter(|peer| peer.usable_offers(wanted).next().is_some());
+        let best = capable.min_by_key(|peer| rank(peer))?;
+
+        let is_acceptable = match rank(best) {
+            (false, None, false) => true,
+            (true, ..) if wanted.phase == Phase::On => false,
+            _ => !is_querying,
+        };
+        is_acceptable.then(|| best.name.to_string())
     }
 
     /// Returns whether a fencer other than the target offers the device.

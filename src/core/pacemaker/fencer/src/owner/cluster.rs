@@ -1,6 +1,8 @@
 //! What an owner knows about its cluster.
 
 use crate::nodes::Nodes;
+use core_agents::ExecStatus;
+use core_messages::fencer::FenceResult;
 use core_types::Release;
 use core_values::NodeName;
 use std::collections::BTreeSet;
@@ -27,12 +29,24 @@ pub(super) struct Cluster {
     pub(super) watchdog: Watchdog,
     /// Local devices that are configured to leave nodes off.
     pub(super) devices_staying_off: BTreeSet<String>,
+    /// The delegates whose attempts have timed out since the last successful fencing, the latest one last.
+    pub(super) hung_delegates: Vec<NodeName>,
 }
 
 impl Cluster {
     /// Returns whether `node` is the name of this node, ignoring case.
     pub(super) fn is_local(&self, node: &str) -> bool {
         self.node == node
+    }
+
+    /// Records how an operation of this owner has ended.
+    pub(super) fn record_result(&mut self, delegate: Option<&str>, result: &FenceResult) {
+        if result.is_success() {
+            self.hung_delegates.clear();
+        } else if let (Some(delegate), ExecStatus::Timeout) = (delegate, result.outcome.status) {
+            self.hung_delegates.retain(|other| other != delegate);
+            self.hung_delegates.push(delegate.into());
+        }
     }
 
     /// Returns whether a node's fencer is in the group.

@@ -140,6 +140,9 @@ impl Owner {
         let Stage::Active(work) = &mut operation.stage else { return };
         let (fencing, cluster, output) = (&operation.fencing, &self.cluster, &mut self.output);
         let end = step(work, &mut Context { fencing, cluster, output, now: now.monotonic });
+        if let Some(end) = &end {
+            self.cluster.record_result(end.delegate.as_deref(), &end.result);
+        }
         if let Some(seconds) = work.take_new_total() {
             self.report_total(id, seconds);
         }

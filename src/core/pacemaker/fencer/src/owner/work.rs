@@ -8,6 +8,7 @@ use super::phase::{Phase, Plan};
 use super::timeouts::{Times, duration, with_margin};
 use crate::WATCHDOG_DEVICE;
 use core_agents::{ExecStatus, Outcome};
+use core_messages::departure::Departure;
 use core_messages::fencer::{FenceResult, Fencing, Offer, Report, code};
 use core_types::{Change, Level};
 use core_values::NodeName;
@@ -328,7 +329,11 @@ impl ActiveOperation {
                 continue;
             }
             let wanted = Requirement { device: device.as_deref(), phase, action: phase.action(action), target };
-            if let Some(peer) = self.offers.choose(&wanted, is_querying) {
+            if let Some(peer) = self.offers.choose(&wanted, &context.cluster.hung_delegates, is_querying) {
+                if self.offers.choose(&wanted, &[], false).as_ref() != Some(&peer) {
+                    let line = Departure::HungDelegatesComeLast.line(&peer);
+                    context.output.log(line.level, line.function, line.text);
+                }
                 self.send_order(&peer, &wanted, context);
                 return None;
             }

@@ -31,6 +31,7 @@ pub(crate) fn create_all(draft: &mut Draft) -> Notifications {
     if draft.status.options.startup_probes {
         probe::schedule_probes(draft);
     }
+    probe::schedule_remedies(draft);
     let resources = draft.status.resources.outermost().to_vec();
     if draft.status.options.stop_orphans {
         resources.iter().for_each(|rsc| cleanup::forget_orphan_failures(draft, *rsc));

@@ -3,7 +3,7 @@
 use super::{fence::order_after_unfencing, remote::has_lost_connection};
 use crate::{Draft, Key, OrderFlags, assign::sort_by_number};
 use core_agents::ocf;
-use core_status::{Discovery, Kind, NodeIndex, Role, RscFlags, RscId, Status, Task};
+use core_status::{Discovery, Kind, NodeIndex, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled};
 use core_types::Change;
 use core_values::is_true;
 
@@ -28,6 +28,33 @@ pub(super) fn schedule_probes(draft: &mut Draft) {
                 }
                 Prober { draft, node }.probe(rsc);
             }
+        }
+    }
+}
+
+/// Creates the actions that settle doubts, wherever they can run. The agent has run there before, so no option forbids them.
+pub(super) fn schedule_remedies(draft: &mut Draft) {
+    for Unsettled { rsc, node, remedy } in draft.status.unsettled.clone() {
+        let status = &draft.status;
+        let guest = status.guest_container(node).map(|container| Guest::of(status, node, container));
+        let is_reachable =
+            status[node].online && !status[node].is_unclean() && matches!(guest, None | Some(Guest::Reachable));
+        let is_disconnected =
+            status[node].connection.is_some_and(|connection| status[connection].running_on.is_empty());
+
+        match remedy {
+            Remedy::Probe if is_reachable => {
+                let probe = draft.ensure_operation(rsc, Task::Monitor, Some(node), false);
+                draft[probe].expect_code(ocf::NOT_RUNNING);
+                order_after_unfencing(draft, rsc, node, probe, OrderFlags::OPTIONAL);
+            }
+            Remedy::Refresh if is_reachable => {
+                draft.ensure_operation(rsc, Task::Delete, Some(node), false);
+            }
+            _ if guest.is_some() && is_disconnected && !is_reachable => {
+                draft.fence_node(node, "its resources cannot be stopped without a connection");
+            }
+            _ => {}
         }
     }
 }

@@ -4,9 +4,10 @@
 
 use super::{
     connections::untangle_connections,
-    waits::{awaited_by, inputs, planned},
+    waits::{awaited_by, break_link, inputs, planned},
 };
 use crate::{ActionFlags, ActionId, Draft, LinkId, Reason, action::Origin, graph::belongs_in_graph};
+use core_messages::departure::Departure;
 use core_status::{RscFlags, Task};
 
 /// Breaks the loops in a plan. Returns whether that has ended migrations; the rules of links must then apply again.
@@ -33,11 +34,11 @@ fn drop_unused_step(draft: &mut Draft, step: ActionId) {
 
 /// Resources stop before their node is unfenced again, and probes there follow. A probe that such a stop waits for comes first.
 fn probe_before_unfencing(draft: &mut Draft, unfencing: ActionId) {
-    let earlier = awaited_by(draft, unfencing);
+    let earlier = awaited_by(draft, vec![unfencing]);
     for link in draft.links.after(unfencing).to_vec() {
         let later = draft.links[link].then;
         if draft[later].key.is_once(&Task::Monitor) && earlier.contains(&later) {
-            draft.links[link].disable();
+            break_link(draft, link);
         }
     }
 }
@@ -51,8 +52,9 @@ fn end_stuck_migrations(draft: &mut Draft) -> bool {
             continue;
         }
         let Some(departure) = planned(draft, rsc, Task::MigrateTo).pop() else { continue };
-        let is_loop = |link: &LinkId| awaited_by(draft, draft.links[*link].first).contains(&departure);
+        let is_loop = |link: &LinkId| awaited_by(draft, vec![draft.links[*link].first]).contains(&departure);
         let Some(link) = inputs(draft, departure).find(is_loop).map(|link| draft.links[link]) else { continue };
+        draft.status.note_departure(Departure::LoopsAreBroken, rsc, None);
         for stop in draft.actions.with_task(rsc, Task::Stop) {
             has_ended |= draft[stop].is(ActionFlags::MIGRATABLE);
             draft[stop].flags.remove(ActionFlags::MIGRATABLE);

@@ -3,6 +3,7 @@
 mod apply;
 mod collective;
 mod connections;
+mod holds;
 mod loops;
 mod probes;
 mod propagate;
@@ -29,6 +30,7 @@ pub(crate) fn link_all(draft: &mut Draft, colocations: &Colocations, assignments
     while draft.status.has(Change::TransitionsDoNotWaitForThemselves) && loops::break_loops(draft) {
         Propagation::new(draft, colocations, assignments).update_all();
     }
+    holds::hold_dependents(draft);
 }
 
 /// Returns whether a resource that migrates stops on its source, although it does not arrive on its target.

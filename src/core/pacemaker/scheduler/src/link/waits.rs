@@ -5,6 +5,7 @@ use crate::{
     action::is_planned_round,
     graph::{belongs_in_graph, will_be_input},
 };
+use core_messages::departure::Departure;
 use core_status::{RscId, Task};
 use std::collections::BTreeSet;
 
@@ -22,11 +23,20 @@ pub(super) fn inputs(draft: &Draft, action: ActionId) -> impl Iterator<Item = Li
     })
 }
 
-/// Returns all actions that one waits for, also through others.
-pub(super) fn awaited_by(draft: &Draft, action: ActionId) -> BTreeSet<ActionId> {
-    let (mut left, mut found) = (vec![action], BTreeSet::new());
+/// Returns all actions that those in `left` wait for, also through others.
+pub(super) fn awaited_by(draft: &Draft, mut left: Vec<ActionId>) -> BTreeSet<ActionId> {
+    let mut found = BTreeSet::new();
     while let Some(action) = left.pop() {
         left.extend(inputs(draft, action).map(|link| draft.links[link].first).filter(|first| found.insert(*first)));
     }
     found
+}
+
+/// Drops a link through which the transition would wait for itself.
+pub(super) fn break_link(draft: &mut Draft, link: LinkId) {
+    draft.links[link].disable();
+    let waiting = &draft.actions[draft.links[link].then];
+    if let Some(rsc) = waiting.rsc {
+        draft.status.note_departure(Departure::LoopsAreBroken, rsc, waiting.node);
+    }
 }

@@ -82,7 +82,9 @@ impl Plan {
             }
         }
         let is_complete = transition.end() == End::Complete;
-        Simulation { steps: simulator.steps, cib: simulator.section.finish(), is_complete }
+        let mut cib = simulator.section.finish();
+        core_status::Doubt::remove_all(&mut cib);
+        Simulation { steps: simulator.steps, cib, is_complete }
     }
 }
 

@@ -5,6 +5,7 @@ use crate::{
     Status, Task,
 };
 use core_agents::{ExecStatus, ocf};
+use core_messages::departure::Departure;
 use core_types::Change;
 
 /// Why a fail count is reset after a change of the configuration.
@@ -59,7 +60,10 @@ fn age_of(status: &mut Status, rsc: RscId, node: NodeIndex, entry: &HistoryEntry
     } else if is_young && expires_without_fail_count(status, entry) {
         status.recheck.add(changed.saturating_add(timeout).saturating_add(1));
     }
-    if is_young || alive.count != 0 || ignores_timeout(status, rsc, entry) || awaits_recovery(status, rsc, entry) {
+    if is_young || alive.count != 0 || ignores_timeout(status, rsc, entry) {
+        Age::Current
+    } else if awaits_recovery(status, rsc, node, entry) {
+        status.note_departure(Departure::FailuresAwaitRecovery, rsc, Some(node));
         Age::Current
     } else if status.recorded_failures(node, rsc).count == 0 {
         Age::Expired
@@ -87,19 +91,26 @@ fn ignores_timeout(status: &Status, rsc: RscId, entry: &HistoryEntry) -> bool {
         && status.nodes.find(&status[rsc].id).is_some_and(|remote| !status[remote].remote.was_fenced)
 }
 
-/// Returns whether a result is a failed action whose recovery has yet to begin. The resource may be active, however long ago that was.
-fn awaits_recovery(status: &Status, rsc: RscId, entry: &HistoryEntry) -> bool {
+/// Returns whether a result is a failure whose recovery has yet to begin. After a failed action, the resource may be active,
+/// however long ago that was. A monitor reports only changes, so its failure must count if no DC has seen it.
+fn awaits_recovery(status: &Status, rsc: RscId, node: NodeIndex, entry: &HistoryEntry) -> bool {
+    let is_failure = !matches!(entry.code, ocf::OK | ocf::DEGRADED | ocf::DEGRADED_PROMOTED);
+    if !is_failure || !status.has(Change::FailuresAwaitRecovery) || !status[rsc].is(RscFlags::MANAGED) {
+        return false;
+    }
+
     let cib = &status.input.cib;
-    let mut others = cib.parent(entry.element).into_iter().flat_map(|history| cib.elements(history));
-    let is_later =
-        |other| cib.integer(other, "interval") == Some(0) && cib.integer(other, "call-id") > Some(entry.call);
-    let on_fail = || status.operations(rsc).settings(entry.task.name(), 0, &entry.task).on_fail;
-    entry.task != Task::Monitor
-        && !matches!(entry.code, ocf::OK | ocf::DEGRADED | ocf::DEGRADED_PROMOTED)
-        && status.has(Change::FailuresAwaitRecovery)
-        && status[rsc].is(RscFlags::MANAGED)
-        && !matches!(on_fail(), OnFail::Ignore | OnFail::Block)
-        && !others.any(is_later)
+    let siblings = cib.parent(entry.element).into_iter().flat_map(|history| cib.elements(history));
+    let mut others = siblings.filter_map(|other| HistoryEntry::read(&status.input, other));
+    let is_open = if entry.task == Task::Monitor {
+        let is_unseen = entry.interval > 0 && entry.is_last_failure() && status.recorded_failures(node, rsc).count == 0;
+        is_unseen && others.all(|other| (other.call, other.changed) <= (entry.call, entry.changed))
+    } else {
+        others.all(|other| other.interval > 0 || other.call <= entry.call)
+    };
+
+    let on_fail = || status.operations(rsc).settings(entry.task.name(), entry.interval, &entry.task).on_fail;
+    is_open && !matches!(on_fail(), OnFail::Ignore | OnFail::Block)
 }
 
 /// Returns whether the resource's parameters changed since a start or monitor failed. If they depend on a container's node, queues a [`DeferredCheck`] and

@@ -3,7 +3,7 @@
 //! A migration is `migrate_to` on the source, `migrate_from` on the target, and a stop on the source. Where the result of a
 //! step is not known, the resource counts as active.
 
-use super::{PENDING, node_of, presence::Membership};
+use super::PENDING;
 use crate::{HistoryEntry, NodeIndex, RscId, Status, Task};
 use core_agents::ocf;
 use core_messages::controller::TransitionKey;
@@ -21,9 +21,8 @@ pub(super) enum Aftermath {
     Stranded,
     /// The resource may be active on the other node, too.
     AlsoActive { on: NodeIndex, has_failed: bool },
-    /// The resource has been recovered here, but may still be active on the other node. It `is_doubtful` if only the clocks say that
-    /// the stop there is older than the migration. Stops on both nodes in one transition end that doubt, also if a clock is behind.
-    LeftBehind { on: NodeIndex, is_doubtful: bool },
+    /// The resource has been recovered here, but may still be active on the other node.
+    LeftBehind { on: NodeIndex },
     /// The migration can continue.
     UnderWay { source: NodeIndex, target: NodeIndex },
     /// The target is gone, so the resource must restart.
@@ -51,14 +50,6 @@ fn has_ended_with(entry: &HistoryEntry, code: i32) -> bool {
     entry.code == code && entry.status == 0
 }
 
-/// Returns whether a remote node or guest may yet turn out to be online. That is only known after the histories of the members.
-fn may_be_connected(status: &Status, node: NodeIndex) -> bool {
-    let is_up = |state| node_of(status, state) == Some(node) && Membership::read(&status.input, state).is_in_cluster();
-    status.is_guest_or_remote(node)
-        && !status[node].is_history_read
-        && status.input.status_elements("node_state").any(is_up)
-}
-
 impl<'a> Migration<'a> {
     /// Returns the migration that an entry in a node's history belongs to. Returns `None` if the entry names other nodes.
     pub(super) fn of(
@@ -69,7 +60,7 @@ impl<'a> Migration<'a> {
     ) -> Option<Migration<'a>> {
         let side = |attribute| {
             let name = status.input.cib.attribute(entry.element, attribute)?;
-            let node = status.nodes.find(name).filter(|node| status[*node].online || may_be_connected(status, *node));
+            let node = status.nodes.find(name).filter(|node| status[*node].online);
             Some(Side { name, node, operations: status.input.recorded_operations(name, &status[rsc].id) })
         };
         let (source, target) = (side("migrate_source")?, side("migrate_target")?);
@@ -112,12 +103,9 @@ impl<'a> Migration<'a> {
         if self.may_be_active(&self.target, arrival) {
             let is_recovered = self.has_later_action(&self.source, self.entry, true)
                 && self.status.has(Change::InterruptedMigrationsEndCleanly);
-            let is_doubtful = self.stop(&self.target).is_some_and(|stop| self.follows(stop, self.entry).is_none());
             match self.target.node {
                 Some(on) if !is_recovered => Aftermath::AlsoActive { on, has_failed: false },
-                Some(_) if self.is_started_on_target() => Aftermath::ActiveHere,
-                Some(on) if !is_doubtful || self.source.node.is_some() => Aftermath::LeftBehind { on, is_doubtful },
-                // the source only shuts down after the recovery
+                Some(on) if !self.is_started_on_target() => Aftermath::LeftBehind { on },
                 _ => Aftermath::ActiveHere,
             }
         } else if self.has_later_action(&self.source, self.entry, true) {
@@ -139,13 +127,13 @@ impl<'a> Migration<'a> {
         source.map_or(Aftermath::ActiveHere, |on| Aftermath::AlsoActive { on, has_failed: true })
     }
 
-    /// Returns whether a start or a probe shows the resource on the target. Nothing migrates to where it runs, so that is newer,
-    /// whatever the two clocks say.
+    /// Returns whether a start, a probe or an arrival shows the resource on the target. Nothing migrates to where it runs, so that
+    /// is newer, whatever the two clocks say.
     fn is_started_on_target(&self) -> bool {
-        self.target.operations.iter().any(|entry| {
-            let is_probe = entry.task == Task::Monitor && entry.interval == 0;
-            has_ended_with(entry, ocf::OK)
-                && (entry.task == Task::Start || (is_probe && !self.has_later_action(&self.target, entry, true)))
+        let is_last = |entry| !self.has_later_action(&self.target, entry, true);
+        let mut successes = self.target.operations.iter().filter(|entry| has_ended_with(entry, ocf::OK));
+        successes.any(|entry| {
+            entry.task == Task::Start || ((entry.is_probe() || entry.task == Task::MigrateFrom) && is_last(entry))
         })
     }
 
@@ -208,13 +196,12 @@ impl<'a> Migration<'a> {
         known.unwrap_or_else(|| entry.compare(step, &self.status.input, is_same_node) == Ordering::Greater)
     }
 
-    /// Returns whether an entry of the other node follows a step, as far as the numbers of transitions show that.
+    /// Returns whether an entry of the other node follows a step, as far as terms and transition numbers show that.
     fn follows(&self, entry: &HistoryEntry, step: &HistoryEntry) -> Option<bool> {
         let key =
             |entry| TransitionKey::parse(self.attribute(entry, "transition-key")?).filter(|key| key.transition >= 0);
         let (own, other) = (key(step)?, key(entry)?);
-        let order =
-            |key: TransitionKey| (key.controller == other.controller).then(|| other.transition.cmp(&key.transition));
+        let order = |key: TransitionKey| other.compare_transitions(&key);
         if let Some(order) = order(own) {
             return Some(order.is_gt() || (order.is_eq() && !matches!(entry.task, Task::Monitor | Task::MigrateTo)));
         }

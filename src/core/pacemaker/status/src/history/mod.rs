@@ -5,6 +5,7 @@
 //! clone instances and of actions follow from it.
 
 mod active;
+mod doubts;
 mod entry;
 mod expiry;
 mod migration;
@@ -19,7 +20,7 @@ mod verdict;
 pub use entry::{History, HistoryEntry};
 pub use expiry::PARAMETER_CHANGE;
 
-use crate::{NodeIndex, Role, RscFlags, RscId, Status, Task};
+use crate::{Doubt, NodeIndex, Role, RscFlags, RscId, Status, Task};
 use core_types::{Change, leading_integer};
 use core_xml::Element;
 use replay::Replay;
@@ -57,9 +58,11 @@ pub(crate) fn read(status: &mut Status) {
         }
     }
     let mut reader = Reader { status, containers_to_stop: Vec::new() };
-    // a guest's history only counts once the history of its host shows that it runs
-    while reader.read_ready_nodes(false) {}
-    while reader.read_ready_nodes(true) {}
+    let mut doubts = Doubt::read_all(cib).unwrap_or_default();
+    // a guest's history only counts once its host's history, or a doubt, shows that it runs
+    for is_last in [false, true] {
+        while reader.read_ready_nodes(is_last) || doubts::apply_ready(reader.status, &mut doubts) {}
+    }
     reader.finish();
 }
 
@@ -126,13 +129,7 @@ impl Reader<'_> {
         let on_fail = Replay::run(status, rsc, node, &history);
         keep_recurring_operations(status, rsc, node, &history);
         self.containers_to_stop.extend(outcome::Outcome::apply(status, rsc, node, on_fail));
-        let resource = &mut status[rsc];
-        if let Some(limit) = resource.target_role
-            && (resource.next_role == Role::Unknown || limit < resource.next_role)
-        {
-            resource.next_role = limit;
-        }
-        resource.role = resource.role.max(role_elsewhere);
+        outcome::merge_role(status, rsc, role_elsewhere);
         Some(rsc)
     }
 

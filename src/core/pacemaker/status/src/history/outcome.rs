@@ -6,7 +6,11 @@
 //! - A resource is listed on the node exactly if it is active there. Otherwise it needs no stop there.
 
 use super::active::add_running;
-use crate::{NodeIndex, OnFail, RequiredAction, Role, RscFlags, RscId, Standby, Status, Task, Trust};
+use crate::{
+    NodeIndex, OnFail, Remedy, RequiredAction, Role, RscFlags, RscId, Standby, Status, Task, Trust, Unsettled,
+    doubt::can_hold,
+};
+use core_messages::departure::Departure;
 use core_values::INFINITY;
 
 /// What brings a failed resource back to health where it is.
@@ -33,7 +37,17 @@ impl Outcome {
         let is_active = status[rsc].role > Role::Stopped;
         remember_known_state(status, rsc, node);
         if is_active {
-            fence_lost_host(status, rsc, node);
+            let is_guest_spared = can_reconnect(status, node);
+            if !is_guest_spared {
+                fence_lost_host(status, rsc, node);
+            }
+
+            // The failure is ignored below because the node is unclean, but a new connection will revoke that.
+            let is_overlooked = due != OnFail::Ignore && status.is_remote(node) && status[node].trust == Trust::Suspect;
+            if status[rsc].is(RscFlags::MANAGED) && (is_guest_spared || (is_overlooked && can_hold(&status.input))) {
+                status.note_departure(Departure::ReconnectComesFirst, rsc, Some(node));
+                status.unsettled.push(Unsettled { rsc, node, remedy: Remedy::Probe });
+            }
         }
         let outcome =
             Outcome { rsc, node, is_active, reaction: if status[node].is_unclean() { OnFail::Ignore } else { due } };
@@ -116,6 +130,27 @@ impl Outcome {
             resource.role = Role::Started;
         }
     }
+}
+
+/// Combines a resource's role on the node that was just read with its `target-role` and its role on the other nodes.
+pub(super) fn merge_role(status: &mut Status, rsc: RscId, role_elsewhere: Role) {
+    let resource = &mut status[rsc];
+    if let Some(limit) = resource.target_role
+        && (resource.next_role == Role::Unknown || limit < resource.next_role)
+    {
+        resource.next_role = limit;
+    }
+    resource.role = resource.role.max(role_elsewhere);
+}
+
+/// Returns whether a node is a guest that only lacks its connection, as after a restart of Pacemaker on its host.
+pub(super) fn can_reconnect(status: &Status, node: NodeIndex) -> bool {
+    let Some((container, connection)) = status.guest_container(node).zip(status[node].connection) else { return false };
+    let has_failed = [container, connection].into_iter().any(|rsc| status[rsc].is(RscFlags::FAILED));
+    let is_running =
+        matches!(status[container].running_on[..], [host] if status[host].online && !status[host].is_unclean());
+
+    is_running && !has_failed && status[connection].running_on.is_empty() && can_hold(&status.input)
 }
 
 /// Returns the node that a resource is the connection to.

@@ -69,11 +69,6 @@ impl Membership {
         self.member_since.filter(|_| !self.has_controller)
     }
 
-    /// Returns whether the node is in corosync's ring or, for a remote node, connected.
-    pub(super) fn is_in_cluster(&self) -> bool {
-        self.in_cluster == Some(true)
-    }
-
     /// Returns whether the node counts as online. With fencing, every member does, because it is fenced if it is faulty.
     /// During its shutdown, only its controller counts.
     pub(super) fn is_online(self, has_fencing: bool, is_leaving: bool) -> bool {

@@ -11,6 +11,7 @@ use super::{
 };
 use crate::{History, HistoryEntry, NodeIndex, OnFail, Resource, Role, RscFlags, RscId, Settings, Status, Task};
 use core_agents::ocf;
+use core_messages::departure::Departure;
 use core_types::Change;
 use core_values::INFINITY;
 
@@ -252,12 +253,10 @@ impl<'a> Replay<'a> {
             Aftermath::ActiveHere => {}
             Aftermath::Moved | Aftermath::Stranded => self.resource().dangling_migrations.insert(0, node),
             Aftermath::AlsoActive { on, has_failed } => add_running(self.status, rsc, on, has_failed),
-            Aftermath::LeftBehind { on, is_doubtful } => {
+            Aftermath::LeftBehind { on } => {
                 add_running(self.status, rsc, on, false);
                 self.status.require(rsc, Task::Stop, on);
-                if is_doubtful {
-                    self.resource().dangling_migrations.insert(0, node);
-                }
+                self.status.note_departure(Departure::InterruptedMigrationsEndCleanly, rsc, Some(on));
             }
             Aftermath::UnderWay { source, target } => {
                 add_running(self.status, rsc, target, false);

@@ -11,7 +11,7 @@ const NO_RESOURCE: i32 = -19;
 /// An operation that an executor has accepted.
 #[derive(Clone, Debug)]
 pub(crate) struct Run {
-    node: u32,
+    pub(super) node: u32,
     remote: Option<String>,
     /// Resource, action and interval, as in `db_monitor_5000`.
     pub(crate) key: String,

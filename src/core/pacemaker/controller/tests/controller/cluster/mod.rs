@@ -9,11 +9,11 @@ use core_controller::{Action, Agent, Controller, Now, RemoteAction, Settings, St
 use core_messages::{
     attributes::changes_in,
     cib::{self as messages, CallOptions, CibError, Command, Operation},
-    controller::{Request, add_data},
+    controller::{Request, TransitionKey, add_data},
     fencer::Call,
 };
 use core_peers::Host;
-use core_status::{Input, Node, RscFlags, Status, split_operation_key};
+use core_status::{Doubt, Input, Node, RscFlags, Status, split_operation_key};
 use core_types::Level;
 use core_values::DateTime;
 use core_xml::{Document, Limits};
@@ -89,6 +89,11 @@ pub(crate) fn operation(key: &str, node: u32, more: &str) -> String {
          <primitive id='{resource}' class='ocf' provider='test' type='Test'/>\
          <attributes CRM_meta_timeout='600000' CRM_meta_interval='{interval}' {more}/></rsc_op>"
     )
+}
+
+/// Returns the id of the first DC in its transition keys.
+pub(crate) fn first_dc() -> String {
+    TransitionKey::controller_in_term(&format!("{:036}", 1), 1)
 }
 
 pub(crate) fn hosts(nodes: &[u32]) -> Vec<Host> {
@@ -453,6 +458,41 @@ impl Cluster {
     pub(crate) fn run(&mut self, actions: &[String]) {
         self.order(actions);
         self.run_until_idle();
+    }
+
+    /// Gives the DC the real scheduler's graph. Returns the operations that begin at once, as in `db_start_0@n2`.
+    pub(crate) fn run_plan(&mut self) -> Vec<String> {
+        let graph =
+            core_scheduler::schedule(self.planned(), core_scheduler::Settings::default()).write_graph(self.transitions);
+        self.transitions += 1;
+        let (reference, _) = self.plan_request.take().unwrap();
+        let dc = self.controllers.keys().copied().find(|node| self.state(*node) == State::Planning).unwrap();
+
+        let known = self.executors.runs.len();
+        self.with(dc, |controller, now| controller.handle_graph(&reference, graph, "a file", now));
+        self.run_until_idle();
+        self.executors.runs[known..].iter().map(|run| format!("{}@n{}", run.key, run.node)).collect()
+    }
+
+    /// Returns the doubts in the scheduler's last input, as in `db@n2`.
+    pub(crate) fn doubts(&self) -> Vec<String> {
+        let (_, input) = self.plan_request.as_ref().expect("a request to the scheduler");
+        Doubt::read_all(input).unwrap().iter().map(|doubt| format!("{}@{}", doubt.resource, doubt.node)).collect()
+    }
+
+    /// Ends a node, and reports its loss to the others.
+    pub(crate) fn power_off(&mut self, node: u32) {
+        self.controllers.remove(&node);
+        let others: Vec<u32> = self.controllers.keys().copied().collect();
+        self.report_controllers(&others);
+        self.report_members(&others);
+    }
+
+    /// Restarts a node's controller.
+    pub(crate) fn restart(&mut self, node: u32) {
+        self.start(node, true);
+        self.report_members(&ALL);
+        self.report_controllers(&ALL);
     }
 
     /// Makes the DC ask the scheduler again.

@@ -1,37 +1,44 @@
-//! The list of the operations.
+//! The operations under way that the DC's transition has not ordered: those of a former DC, or of a controller that was lost.
+//!
+//! Members report them when they join, and when they learn of them from an executor. The scheduler holds back what depends on
+//! them. Each wait ends with the operation's result, at the latest after its timeout.
+//!
+//! Upstream's controller reports nothing. The DC then repeats the action, which the executor runs after the first one.
 
 use crate::{
     cib::descendants,
     context::Context,
     decision::JoinDecision,
+    evidence::Evidence,
     peers::Progress,
     report::{Report, Running},
     timers::Timer,
 };
 use core_agents::ExecStatus;
 use core_messages::controller::TRANSITION_KEY;
+use core_status::Doubt;
 use core_types::Level;
 use core_values::NodeName;
 use core_xml::Document;
 use std::time::Duration;
 
 /// Time for a result to get from its node to the DC.
-pub(super) const GRACE: Duration = Duration::from_secs(10);
+const GRACE: Duration = Duration::from_secs(10);
 
 /// An operation that the DC waits for.
 #[derive(Clone, Debug)]
-pub(super) struct Entry {
+struct Entry {
     /// Name of the member that has reported it.
-    pub(super) member: NodeName,
-    pub(super) node: NodeName,
-    pub(super) resource: String,
-    pub(super) key: String,
-    pub(super) deadline: Duration,
+    member: NodeName,
+    node: NodeName,
+    resource: String,
+    key: String,
+    deadline: Duration,
 }
 
 /// The operations under way, as the DC knows them.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct InFlight(pub(super) Vec<Entry>);
+pub(crate) struct InFlight(Vec<Entry>);
 
 impl InFlight {
     /// Returns whether nothing is under way.
@@ -42,6 +49,17 @@ impl InFlight {
     /// Returns whether an operation of a resource is under way on a node.
     pub(crate) fn has(&self, node: &str, resource: &str) -> bool {
         self.0.iter().any(|entry| entry.resource == resource && entry.node == node)
+    }
+
+    /// Returns a doubt for each operation, which its result will settle.
+    pub(crate) fn doubts(&self, evidence: &Evidence) -> Vec<Doubt> {
+        let doubt = |Entry { node, resource, key, .. }: &Entry| Doubt {
+            node: node.to_string(),
+            resource: resource.clone(),
+            role: evidence.role(node, resource),
+            awaits: Some(key.clone()),
+        };
+        self.0.iter().map(doubt).collect()
     }
 
     /// Replaces what is known about the nodes in a member's reports, as the DC.
@@ -92,14 +110,14 @@ impl InFlight {
     }
 
     /// Removes the operations that match `is_meant`.
-    pub(super) fn remove(&mut self, is_meant: impl Fn(&Entry) -> bool, context: &mut Context) {
+    fn remove(&mut self, is_meant: impl Fn(&Entry) -> bool, context: &mut Context) {
         if self.0.extract_if(.., |entry| is_meant(entry)).count() > 0 {
             self.plan_again(context);
         }
     }
 
     /// Aborts the transition after a change, and sets the timer for the first deadline.
-    pub(super) fn plan_again(&self, context: &mut Context) {
+    fn plan_again(&self, context: &mut Context) {
         match self.0.iter().map(|entry| entry.deadline).min() {
             Some(deadline) => context.start_timer(Timer::InFlight, deadline.saturating_sub(context.now.monotonic)),
             None => context.stop_timer(Timer::InFlight),

@@ -1,17 +1,19 @@
 //! What a change of the CIB means for the transition: results of its actions, or a reason for another transition.
 
-use core_messages::cib::UPDATE_RESULT;
+use core_messages::cib::{OPERATION, Operation, UPDATE_RESULT};
 use core_xml::{Document, Element, Kind};
 
 /// Reasons for a new transition.
 const TICKETS: &str = "Ticket attribute change";
-const ATTRIBUTES: &str = "Transient attribute change";
+pub(crate) const ATTRIBUTES: &str = "Transient attribute change";
 
 /// A part of a change.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Finding {
+pub(crate) enum Finding {
     /// Something that a transition does not expect.
     Event(&'static str),
+    /// A transient attribute has changed that is a promotion score.
+    Score,
     /// The result of an operation: the element, and the id of its node.
     Result(Element, String),
     /// Results of many operations, because a node has joined or a user has cleaned up. They only count if actions are in flight.
@@ -24,7 +26,7 @@ pub(super) enum Finding {
 
 impl Finding {
     /// Returns the `lrm_rsc_op` elements in this finding, each with the id of its node.
-    pub(super) fn results(&self) -> Vec<(Element, &str)> {
+    pub(crate) fn results(&self) -> Vec<(Element, &str)> {
         match self {
             Finding::Result(entry, node) => vec![(*entry, node)],
             Finding::Results(results) => results.iter().map(|(entry, node)| (*entry, node.as_str())).collect(),
@@ -41,7 +43,7 @@ fn id_in<'a>(path: &'a str, element: &str) -> Option<&'a str> {
 
 /// Returns what the patchset in a CIB notification means for the transition. Of several changes of the
 /// configuration, of tickets or of transient attributes, only the first is an event.
-pub(super) fn findings(notification: &Document) -> Vec<Finding> {
+pub(crate) fn findings(notification: &Document) -> Vec<Finding> {
     let root = notification.root();
     let diff = notification.child(root, Some(UPDATE_RESULT)).and_then(|holder| notification.child(holder, None));
     let Some(diff) = diff else { return Vec::new() };
@@ -68,6 +70,13 @@ pub(super) fn findings(notification: &Document) -> Vec<Finding> {
         }
         let name = result.and_then(|result| notification.name(result)).unwrap_or_default();
         let is_deletion = operation == "delete";
+        let is_score = result
+            .and_then(|pair| notification.attribute(pair, "name"))
+            .is_some_and(|name| name.starts_with("master-"));
+        if is_score && path.contains("/transient_attributes") {
+            found.push(Finding::Score);
+            continue;
+        }
         let event = if path.starts_with("/cib/configuration") || name == "configuration" {
             "Configuration change"
         } else if path.contains("/tickets") || name == "tickets" {
@@ -88,6 +97,11 @@ pub(super) fn findings(notification: &Document) -> Vec<Finding> {
     }
     found.dedup();
     found
+}
+
+/// Returns whether a notification is about a replacement. The results in it may have any age.
+pub(crate) fn is_replacement(notification: &Document) -> bool {
+    notification.attribute(notification.root(), OPERATION) == Some(Operation::Replace.name())
 }
 
 /// Returns the finding for the deleted part of the status at `path`.

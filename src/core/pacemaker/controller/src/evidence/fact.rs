@@ -1,0 +1,126 @@
+//! What one operation says about its resource, and which of two such facts is the later one.
+
+use crate::history::HistoryEntry;
+use core_agents::{ExecStatus, ocf};
+use core_messages::controller::TransitionKey;
+use core_status::{Role, Task};
+use core_values::NodeName;
+use core_xml::{Document, Element};
+use std::cmp::Ordering;
+
+/// How far the operation behind a fact has got.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Stage {
+    /// A start, a promotion or a `migrate_from` was sent.
+    Sent,
+    /// A migration to this other node was sent.
+    Leaving(NodeName),
+    /// A migration was sent on another node, and this node is its target.
+    Arriving,
+    /// The operation has a result with this call id.
+    Ended(u32),
+    /// The node was fenced after the operation.
+    Fenced,
+}
+
+/// The highest role that a resource may have on a node, and the operation that says so.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Fact {
+    pub(super) role: Role,
+    pub(super) key: TransitionKey,
+    pub(super) stage: Stage,
+}
+
+impl Fact {
+    /// Returns what follows from sending an operation. A stop, a demotion or a probe says nothing until it has ended.
+    pub(super) fn of_order(task: &Task, key: &TransitionKey, migration_target: Option<&str>) -> Option<Fact> {
+        let (role, stage) = match task {
+            Task::Start | Task::MigrateFrom => (Role::Started, Stage::Sent),
+            Task::Promote => (Role::Promoted, Stage::Sent),
+            Task::MigrateTo => (Role::Started, Stage::Leaving(migration_target?.into())),
+            _ => return None,
+        };
+        Some(Fact { role, key: key.clone(), stage })
+    }
+
+    /// Returns what follows from a one-time operation in a history. One that has failed may or may not have had its effect.
+    pub(super) fn of_entry(entry: &HistoryEntry) -> Option<Fact> {
+        if entry.is_pending() {
+            return Fact::of_order(&entry.task, &entry.key, entry.migration_target);
+        }
+
+        let has_succeeded = entry.status == ExecStatus::Done && entry.code == ocf::OK;
+        let role = match (&entry.task, entry.code) {
+            // Upstream also concludes that a resource is not running where it cannot run.
+            (Task::Monitor, ocf::NOT_RUNNING | ocf::NOT_INSTALLED | ocf::INVALID_PARAMETER) => Role::Stopped,
+            (Task::Monitor, ocf::PROMOTED | ocf::FAILED_PROMOTED) | (Task::Promote, _) => Role::Promoted,
+            (Task::Stop, _) if has_succeeded => Role::Stopped,
+            (Task::Demote, _) if !has_succeeded => Role::Promoted,
+            (Task::Monitor | Task::Start | Task::Stop | Task::Demote | Task::MigrateTo | Task::MigrateFrom, _) => {
+                Role::Started
+            }
+            _ => return None,
+        };
+        Some(Fact { role, key: entry.key.clone(), stage: Stage::Ended(u32::try_from(entry.call).unwrap_or(u32::MAX)) })
+    }
+
+    /// Returns what a migration with this key says about its target.
+    pub(super) fn of_arrival(key: &TransitionKey) -> Fact {
+        Fact { role: Role::Started, key: key.clone(), stage: Stage::Arriving }
+    }
+
+    pub(super) fn is_active(&self) -> bool {
+        self.role > Role::Stopped
+    }
+
+    /// Returns whether this fact is at least as recent as another one, or `None` if their keys do not tell.
+    pub(super) fn follows(&self, old: &Fact) -> Option<bool> {
+        let order = self.key.compare_transitions(&old.key)?;
+        if order != Ordering::Equal {
+            return Some(order == Ordering::Greater);
+        }
+
+        Some(match (&self.stage, &old.stage) {
+            (_, Stage::Fenced) => false,
+            (Stage::Ended(call), Stage::Ended(old_call)) => call >= old_call,
+            // A migration comes before everything else that a transition does on its source.
+            (Stage::Ended(_), Stage::Leaving(_)) => true,
+            (Stage::Leaving(_), _) => false,
+            // Apart from that, a transition first lowers a role and then raises it.
+            (Stage::Ended(_), _) => self.role >= old.role,
+            _ => self.role > old.role,
+        })
+    }
+
+    /// Returns whether this fact from a history replaces another one. Without terms the history is trusted, as upstream trusts it,
+    /// except that it cannot settle an operation whose result is missing.
+    pub(super) fn supersedes(&self, old: &Fact) -> bool {
+        self.follows(old).unwrap_or_else(|| {
+            self.key.term().is_some() || (old.key.term().is_none() && matches!(old.stage, Stage::Ended(_)))
+        })
+    }
+
+    /// Adds the fact to an element of a message.
+    pub(super) fn write(&self, data: &mut Document, element: Element) {
+        data.set_attribute(element, "role", &format!("{:?}", self.role));
+        data.set_attribute(element, "key", &self.key.to_string());
+        match &self.stage {
+            Stage::Sent | Stage::Fenced => {}
+            Stage::Leaving(target) => data.set_attribute(element, "target", target),
+            Stage::Arriving => data.set_attribute(element, "arriving", "true"),
+            Stage::Ended(call) => data.set_attribute(element, "call", &call.to_string()),
+        }
+    }
+
+    /// Reads what [`Fact::write`] has added. Returns `None` if it is incomplete.
+    pub(super) fn read(message: &Document, element: Element) -> Option<Fact> {
+        let text = |name| message.attribute(element, name);
+        let stage = match (text("call"), text("target"), text("arriving")) {
+            (Some(call), ..) => Stage::Ended(call.parse().ok()?),
+            (_, Some(target), _) => Stage::Leaving(target.into()),
+            (.., Some(_)) => Stage::Arriving,
+            _ => Stage::Sent,
+        };
+        Some(Fact { role: Role::parse(text("role")?)?, key: TransitionKey::parse(text("key")?)?, stage })
+    }
+}

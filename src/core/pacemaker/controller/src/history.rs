@@ -1,0 +1,140 @@
+//! Reads resource histories from the CIB, its patchsets and messages into types. `executor` writes them.
+
+use crate::{
+    cib::{ORIGIN, STATUS, descendants, elements_at},
+    diff::Finding,
+    peers::Peers,
+};
+use core_agents::{ExecStatus, ocf};
+use core_messages::controller::{TRANSITION_KEY, TransitionKey};
+use core_status::{Task, split_operation_key};
+use core_transition::history::REPEATED;
+use core_values::NodeName;
+use core_xml::{Document, Element};
+use std::collections::BTreeMap;
+
+/// Origin of a result that a node stores in the CIB when it gets it.
+pub(crate) const STORED: &str = "do_update_resource";
+
+/// Why an entry was written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Origin {
+    /// The operation has just begun or ended.
+    Executor,
+    /// A join has repeated an earlier result.
+    Join,
+    Other,
+}
+
+/// An operation in a history (`lrm_rsc_op`).
+#[derive(Clone, Debug)]
+pub(crate) struct HistoryEntry<'a> {
+    /// Resource, task and interval, as in `web_monitor_10000`.
+    pub(crate) operation: &'a str,
+    pub(crate) resource: &'a str,
+    pub(crate) task: Task,
+    /// The interval in milliseconds; 0 if the operation runs once.
+    pub(crate) interval: u32,
+    pub(crate) key: TransitionKey,
+    pub(crate) status: ExecStatus,
+    /// The exit code. A degraded result has the code of the healthy one.
+    pub(crate) code: i32,
+    /// The executor's call id; -1 if the operation is pending, or the DC has given it up.
+    pub(crate) call: i32,
+    pub(crate) migration_target: Option<&'a str>,
+    pub(crate) origin: Origin,
+}
+
+impl<'a> HistoryEntry<'a> {
+    /// Reads an entry. Returns `None` if it is incomplete.
+    pub(crate) fn read(document: &'a Document, element: Element) -> Option<HistoryEntry<'a>> {
+        let text = |name| document.attribute(element, name);
+        let number = |name| document.integer(element, name);
+
+        let operation = text("operation_key")?;
+        let (resource, task, interval) = split_operation_key(operation)?;
+        let task = Task::of(task);
+        Some(HistoryEntry {
+            key: TransitionKey::parse(text(TRANSITION_KEY)?)?,
+            status: ExecStatus::of(number("op-status")?),
+            code: match number("rc-code").unwrap_or(-1) {
+                ocf::DEGRADED => ocf::OK,
+                ocf::DEGRADED_PROMOTED => ocf::PROMOTED,
+                code => code,
+            },
+            call: number("call-id").unwrap_or(-1),
+            migration_target: if task == Task::MigrateTo { text("migrate_target") } else { None },
+            origin: match text(ORIGIN) {
+                Some(STORED) => Origin::Executor,
+                Some(REPEATED) => Origin::Join,
+                _ => Origin::Other,
+            },
+            operation,
+            resource,
+            task,
+            interval,
+        })
+    }
+
+    pub(crate) fn is_pending(&self) -> bool {
+        self.status == ExecStatus::Pending
+    }
+
+    /// Returns whether the exit code differs from the one that the transition key expects.
+    pub(crate) fn has_failed(&self) -> bool {
+        self.code != self.key.expected_code
+    }
+
+    /// Compares two entries of one history in time.
+    pub(crate) fn compare(&self, other: &HistoryEntry) -> std::cmp::Ordering {
+        // An operation without a call id is later than all that have one.
+        let call = |entry: &HistoryEntry| u32::try_from(entry.call).unwrap_or(u32::MAX);
+        let transitions = self.key.compare_transitions(&other.key).filter(|order| order.is_ne());
+        transitions.unwrap_or_else(|| call(self).cmp(&call(other)))
+    }
+}
+
+/// The one-time operations in a document, by node and resource.
+#[derive(Debug, Default)]
+pub(crate) struct Histories<'a>(BTreeMap<NodeName, BTreeMap<&'a str, Vec<HistoryEntry<'a>>>>);
+
+impl<'a> Histories<'a> {
+    /// Reads all histories in a CIB.
+    pub(crate) fn of_cib(cib: &'a Document) -> Histories<'a> {
+        let mut histories = Histories::default();
+        for state in elements_at(cib, &[STATUS]) {
+            if let Some(node) = cib.attribute(state, "uname") {
+                histories.add(node, cib, descendants(cib, state, "lrm_rsc_op"));
+            }
+        }
+        histories
+    }
+
+    /// Reads the entries that a patchset creates or changes. It names nodes by their ids, and a remote node's id is its name.
+    pub(crate) fn of_change(notification: &'a Document, findings: &[Finding], peers: &Peers) -> Histories<'a> {
+        let mut histories = Histories::default();
+        for (element, id) in findings.iter().flat_map(Finding::results) {
+            histories.add(peers.name_of(id).unwrap_or(id), notification, [element].into_iter());
+        }
+        histories
+    }
+
+    fn add(&mut self, node: &str, document: &'a Document, elements: impl Iterator<Item = Element>) {
+        let of_node = self.0.entry(node.into()).or_default();
+        for entry in elements.filter_map(|element| HistoryEntry::read(document, element)) {
+            if entry.interval == 0 {
+                of_node.entry(entry.resource).or_default().push(entry);
+            }
+        }
+    }
+
+    /// Returns the entries of a resource on a node, in no particular order.
+    pub(crate) fn get(&self, node: &NodeName, resource: &str) -> &[HistoryEntry<'a>] {
+        self.0.get(node).and_then(|of_node| of_node.get(resource)).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns each history with its node.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&NodeName, &[HistoryEntry<'a>])> {
+        self.0.iter().flat_map(|(node, of_node)| of_node.values().map(move |entries| (node, entries.as_slice())))
+    }
+}

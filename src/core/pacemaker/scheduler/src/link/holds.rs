@@ -1,0 +1,157 @@
+//! Holds back the actions that depend on a resource in doubt. Upstream has no counterpart.
+//!
+//! The plan assumes a state for such a resource. Each action that would be wrong in another state gets a *hold* as an input: a
+//! pseudo action that names what it waits for. The controller plans again when that has ended, so a held action is only delayed.
+//!
+//! Fencing, pseudo actions and notifications are not held. They would not be in the next plan.
+
+use super::waits::{awaited_by, planned};
+use crate::{ActionFlags, ActionId, Draft, OrderFlags, graph::belongs_in_graph};
+use core_messages::scheduler::{AWAIT_RESULT, PLAN_AGAIN};
+use core_status::{NodeIndex, Remedy, RscId, Task, Unsettled};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The way in which an action changes a role.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Direction {
+    Up,
+    Down,
+}
+
+impl Direction {
+    fn of(task: &Task) -> Option<Direction> {
+        match task {
+            Task::Start | Task::Promote => Some(Direction::Up),
+            Task::Stop | Task::Demote => Some(Direction::Down),
+            _ => None,
+        }
+    }
+}
+
+/// Adds a hold for each doubt that an operation under way or an action of this transition will settle.
+pub(super) fn hold_dependents(draft: &mut Draft) {
+    let unsettled = draft.status.unsettled.clone();
+    if unsettled.is_empty() {
+        return;
+    }
+    let mut holder = Holder::new(draft);
+
+    for doubt in &unsettled {
+        if let Remedy::Await(key) = &doubt.remedy {
+            let hold = create_hold(draft, AWAIT_RESULT, doubt);
+            draft[hold].set_meta("awaits", key.clone());
+            holder.hold_all(draft, doubt, hold);
+        }
+    }
+
+    // A remedy must not wait for itself. On a remote node, it does wait for that of the connection.
+    let remedies: Vec<(&Unsettled, ActionId)> =
+        unsettled.iter().filter_map(|doubt| Some((doubt, find_remedy(draft, doubt)?))).collect();
+    let doubted: BTreeSet<RscId> = remedies.iter().map(|(doubt, _)| doubt.rsc).collect();
+    let is_first = |node| !gateways(draft, node).any(|rsc| doubted.contains(&rsc));
+    let first: Vec<ActionId> =
+        remedies.iter().filter(|(doubt, _)| is_first(doubt.node)).map(|(_, remedy)| *remedy).collect();
+    holder.decided.extend(awaited_by(draft, first.clone()).into_iter().chain(first));
+
+    for (doubt, remedy) in remedies {
+        let hold = create_hold(draft, PLAN_AGAIN, doubt);
+        draft.link(remedy, hold, OrderFlags::OPTIONAL);
+        holder.hold_all(draft, doubt, hold);
+    }
+}
+
+/// Returns the connection and the container through which a node is reached.
+fn gateways(draft: &Draft, node: NodeIndex) -> impl Iterator<Item = RscId> {
+    draft.status[node].connection.into_iter().chain(draft.status.guest_container(node))
+}
+
+/// Returns the action of the graph that settles a doubt.
+fn find_remedy(draft: &Draft, doubt: &Unsettled) -> Option<ActionId> {
+    let task = match doubt.remedy {
+        Remedy::Await(_) => return None,
+        Remedy::Probe => Task::Monitor,
+        Remedy::Refresh => Task::Delete,
+    };
+    planned(draft, doubt.rsc, task).into_iter().find(|action| draft[*action].node == Some(doubt.node))
+}
+
+fn create_hold(draft: &mut Draft, task: &str, doubt: &Unsettled) -> ActionId {
+    let key = format!("{task}-{}-{}", draft.status[doubt.rsc].id, draft.status[doubt.node].name);
+    let hold = draft.actions.ensure_for_cluster(&key, Task::of(task), None);
+    draft[hold].make_pseudo();
+    draft[hold].require();
+    hold
+}
+
+/// Finds the dependents of all doubts, and visits each action once in each direction.
+#[derive(Default)]
+struct Holder {
+    /// The actions that have a hold already, or must not get one.
+    decided: BTreeSet<ActionId>,
+    visited: BTreeSet<(ActionId, Direction)>,
+    /// The actions on the node behind each connection and container.
+    behind: BTreeMap<RscId, Vec<ActionId>>,
+    shutdowns: BTreeMap<NodeIndex, ActionId>,
+}
+
+impl Holder {
+    fn new(draft: &Draft) -> Holder {
+        let mut holder = Holder::default();
+        for action in draft.actions.newest_first() {
+            let Some(node) = draft[action].node else { continue };
+            for gateway in gateways(draft, node) {
+                holder.behind.entry(gateway).or_default().push(action);
+            }
+            if draft[action].task == Task::Shutdown {
+                holder.shutdowns.insert(node, action);
+            }
+        }
+        holder
+    }
+
+    /// Holds the actions of a resource in doubt, and those that are ordered after a change of its role.
+    fn hold_all(&mut self, draft: &mut Draft, doubt: &Unsettled, hold: ActionId) {
+        let mut own = draft.actions.of(doubt.rsc).to_vec();
+        if !draft.status[doubt.rsc].running_on.contains(&doubt.node) {
+            // The plan does not count this copy, so nothing orders the other instances around it.
+            own.extend(draft.actions.of(draft.status.resources.top_level(doubt.rsc)));
+        }
+
+        let mut dependents = self.behind.remove(&doubt.rsc).unwrap_or_default();
+        dependents.extend(self.shutdowns.remove(&doubt.node));
+        for action in own {
+            match Direction::of(&draft[action].task) {
+                Some(direction) => self.collect_followers(draft, action, direction, &mut dependents),
+                // Other probes are only wrong while an operation can still change what they find.
+                None if draft[action].key.is_once(&Task::Monitor) && !matches!(doubt.remedy, Remedy::Await(_)) => {}
+                None => dependents.push(action),
+            }
+        }
+
+        for id in dependents {
+            let action = &draft[id];
+            let is_exempt = action.is(ActionFlags::PSEUDO) || matches!(action.task, Task::Notify | Task::Fence);
+            if !is_exempt && belongs_in_graph(&draft.status, action) && self.decided.insert(id) {
+                draft.link(hold, id, OrderFlags::OPTIONAL);
+            }
+        }
+    }
+
+    /// Adds an action and all that follow it in its direction, whether they are planned or not. A stop that is not planned
+    /// restarts nothing, so the search never turns from stops to starts.
+    fn collect_followers(&mut self, draft: &Draft, first: ActionId, direction: Direction, found: &mut Vec<ActionId>) {
+        let mut left = vec![first];
+        while let Some(action) = left.pop() {
+            let task = &draft[action].task;
+            let is_turn = Direction::of(task).is_some_and(|own| own != direction);
+            if is_turn || *task == Task::Fence || !self.visited.insert((action, direction)) {
+                continue;
+            }
+            found.push(action);
+
+            let links = draft.links.after(action).iter().map(|link| draft.links[*link]);
+            let orders = links.filter(|link| !(OrderFlags::LOAD | OrderFlags::ANTI_COLOCATION).contains(link.kinds));
+            left.extend(orders.map(|link| link.then));
+        }
+    }
+}

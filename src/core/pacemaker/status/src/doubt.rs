@@ -1,0 +1,89 @@
+//! What Systole's controller knows beyond the histories. Upstream has no counterpart.
+//!
+//! The DC lists its doubts in the status section of the scheduler's input, where upstream's scheduler and tools ignore them. The
+//! list is never stored in the CIB. Even an empty one says that the controller understands holds in a graph.
+
+use crate::{Input, NodeIndex, Role, RscId};
+use core_xml::{Document, Element};
+
+const LIST: &str = "doubts";
+
+/// A resource whose history on a node may be out of date.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Doubt {
+    /// The name of the node.
+    pub node: String,
+    /// The resource's name in histories.
+    pub resource: String,
+    /// The highest role that it may have there.
+    pub role: Role,
+    /// The transition key of an operation under way, whose result will settle the doubt.
+    pub awaits: Option<String>,
+}
+
+impl Doubt {
+    /// Makes these the doubts in a scheduler input.
+    pub fn write_all(doubts: &[Doubt], cib: &mut Document) {
+        Doubt::remove_all(cib);
+        let Some(status) = cib.child(cib.root(), Some("status")) else { return };
+
+        let list = cib.append_element(status, LIST);
+        for Doubt { node, resource, role, awaits } in doubts {
+            let role = format!("{role:?}");
+            let element =
+                cib.append_element_with(list, "doubt", [("node", &**node), ("resource", resource), ("role", &role)]);
+            if let Some(key) = awaits {
+                cib.set_attribute(element, "awaits", key);
+            }
+        }
+    }
+
+    /// Removes the list from a scheduler input, whose histories are about to change.
+    pub fn remove_all(cib: &mut Document) {
+        if let Some(list) = find_list(cib) {
+            cib.remove(list);
+        }
+    }
+
+    /// Returns the doubts in a scheduler input, or `None` if it does not come from Systole's controller.
+    #[must_use]
+    pub fn read_all(cib: &Document) -> Option<Vec<Doubt>> {
+        let read = |element| {
+            let text = |name| cib.attribute(element, name).map(str::to_owned);
+            let role = Role::parse(cib.attribute(element, "role")?)?;
+            Some(Doubt { node: text("node")?, resource: text("resource")?, role, awaits: text("awaits") })
+        };
+        Some(cib.elements(find_list(cib)?).filter_map(read).collect())
+    }
+}
+
+fn find_list(cib: &Document) -> Option<Element> {
+    cib.child(cib.child(cib.root(), Some("status"))?, Some(LIST))
+}
+
+/// Returns whether the controller that has sent an input can hold actions back.
+pub(crate) fn can_hold(input: &Input) -> bool {
+    find_list(&input.cib).is_some()
+}
+
+/// What shows the true state of a resource in doubt.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Remedy {
+    /// The result of the operation with this transition key.
+    Await(String),
+    /// A probe.
+    Probe,
+    /// The deletion of its outdated history. The next transition probes it.
+    Refresh,
+}
+
+/// A resource in doubt on a node. What depends on it waits for the remedy, if that is possible.
+#[derive(Clone, Debug)]
+pub struct Unsettled {
+    /// The primitive.
+    pub rsc: RscId,
+    /// The node.
+    pub node: NodeIndex,
+    /// See [`Remedy`].
+    pub remedy: Remedy,
+}

@@ -1,0 +1,128 @@
+//! Applies the controller's doubts, after the histories of their nodes. Upstream has no counterpart.
+//!
+//! A resource in doubt counts as active, so the plan is the one that its lost history would have given. In particular, an
+//! unreachable node is fenced exactly if upstream would fence it for an active resource.
+
+use super::{
+    PENDING,
+    orphan::find_recorded_resource,
+    outcome::{Outcome, can_reconnect, merge_role},
+};
+use crate::{
+    Doubt, Intent, NodeIndex, OnFail, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled, without_instance,
+};
+use core_messages::{attributes::UNFENCED_ATTRIBUTE, departure::Departure};
+
+/// Applies and removes the doubts about nodes whose histories have been read. Returns whether there were any.
+pub(super) fn apply_ready(status: &mut Status, doubts: &mut Vec<Doubt>) -> bool {
+    let count = doubts.len();
+    doubts.retain(|doubt| match status.nodes.find(&doubt.node) {
+        Some(node) if status[node].is_history_read => {
+            apply(status, doubt, node);
+            false
+        }
+        _ => true,
+    });
+    doubts.len() < count
+}
+
+fn apply(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
+    if status[node].maintenance || is_known_to_be_down(status, node) {
+        return;
+    }
+    let shown = find_active(status, node, &doubt.resource);
+    let Some(rsc) = shown.or_else(|| find_recorded_resource(status, node, &doubt.resource)) else { return };
+    if !status[rsc].is(RscFlags::MANAGED) || (doubt.awaits.is_none() && is_left_to_history(status, rsc, node)) {
+        return;
+    }
+
+    // A second copy is not assumed, because that would restart the first one. Its node is probed, or fenced anyway. Only a
+    // remote node needs an active resource as the reason to fence it.
+    let needs_reason = status.is_remote(node) && !is_reachable(status, node);
+    let is_plausible = !is_second_copy(status, rsc, node, doubt.role) && !awaits_unfencing(status, rsc, node);
+    if doubt.role > Role::Stopped && (needs_reason || is_plausible) {
+        assume_role(status, rsc, node, doubt.role);
+    }
+
+    let history = status.input.recorded_operations(&status[node].name, &doubt.resource);
+    let (departure, remedy) = match &doubt.awaits {
+        Some(key) => (Departure::OperationsAreAwaited, Remedy::Await(key.clone())),
+        None if history.iter().all(|entry| entry.status == PENDING) => {
+            (Departure::EvidenceOutlivesHistory, Remedy::Probe)
+        }
+        None => (Departure::EvidenceOutlivesHistory, Remedy::Refresh),
+    };
+    status.note_departure(departure, rsc, Some(node));
+    status.unsettled.push(Unsettled { rsc, node, remedy });
+}
+
+/// Returns whether nothing can be active on a node: a member was fenced or has shut down, or a guest goes down with its container.
+fn is_known_to_be_down(status: &Status, id: NodeIndex) -> bool {
+    let node = &status[id];
+    if status.is_guest(id) {
+        return !node.online && !can_reconnect(status, id);
+    }
+
+    let has_joined = node.online && (!node.pending || node.intent != Intent::None);
+    !status.is_remote(id) && !node.is_unclean() && !has_joined
+}
+
+/// Returns whether a node can run an operation without a new connection.
+fn is_reachable(status: &Status, node: NodeIndex) -> bool {
+    let hosts = status[node].connection.iter().flat_map(|connection| status[*connection].running_on.iter());
+    hosts.chain([&node]).all(|node| status[*node].online && !status[*node].is_unclean())
+}
+
+/// Returns whether a resource can only be probed after its node's unfencing. If it counted as active, it would be stopped first.
+fn awaits_unfencing(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
+    let is_fenced = status[node].attribute(UNFENCED_ATTRIBUTE).is_none_or(|time| time == "0");
+    status[rsc].is(RscFlags::NEEDS_UNFENCING) && is_fenced && is_reachable(status, node)
+}
+
+/// Returns the primitive with this name in histories, if they show it as active on a node.
+fn find_active(status: &Status, node: NodeIndex, name: &str) -> Option<RscId> {
+    match status.resources.find(name) {
+        Some(rsc) if status[rsc].is(RscFlags::UNIQUE) => status[rsc].running_on.contains(&node).then_some(rsc),
+        _ => status[node]
+            .running
+            .iter()
+            .copied()
+            .find(|rsc| without_instance(&status[*rsc].id) == without_instance(name)),
+    }
+}
+
+/// Returns whether upstream's rules take care of a resource on a node.
+fn is_left_to_history(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
+    let resource = &status[rsc];
+
+    // An interrupted migration is completed, or stopped on both nodes.
+    let is_migrating =
+        resource.running_on.contains(&node) && (resource.running_on.len() > 1 || resource.partial_migration.is_some());
+    // Upstream's controller does not report what is under way, and a probe would time out behind it.
+    let is_pending = resource.pending.as_ref().is_some_and(|(task, on)| *task != Task::Monitor && *on == node);
+    // Without its parameters, a resource can be neither probed nor stopped.
+    let is_removed = status[status.resources.top_level(rsc)].is(RscFlags::ORPHAN);
+
+    is_migrating || is_removed || (is_pending && is_reachable(status, node))
+}
+
+/// Returns whether a role on a node would be one too many.
+fn is_second_copy(status: &Status, rsc: RscId, node: NodeIndex, role: Role) -> bool {
+    let is_elsewhere = |rsc: RscId| status[rsc].running_on.iter().any(|other| *other != node);
+    if role != Role::Promoted {
+        return is_elsewhere(rsc);
+    }
+
+    let mut parts = status.resources.tree(status.resources.top_level(rsc)).into_iter();
+    parts.any(|part| status[part].is_primitive() && status[part].role == Role::Promoted && is_elsewhere(part))
+}
+
+/// Makes a resource active on a node, as a successful operation in its history would.
+fn assume_role(status: &mut Status, rsc: RscId, node: NodeIndex, role: Role) {
+    let is_promotable = status[status.resources.top_level(rsc)].is(RscFlags::PROMOTABLE);
+    let role = if is_promotable { role.max(Role::Unpromoted) } else { Role::Started };
+
+    let role_elsewhere = std::mem::replace(&mut status[rsc].role, role);
+    Outcome::apply(status, rsc, node, OnFail::Ignore);
+    merge_role(status, rsc, role_elsewhere);
+}
