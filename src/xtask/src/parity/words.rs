@@ -83,7 +83,8 @@ pub(super) static WORDS: &[Word] = &[
     word(Size, "trio", |s, _| set_size(s, 3)),
     word(Kind::Service, "web", |s, _| add_service(s, Service::Web)),
     word(Kind::Service, "group", |s, _| add_service(s, Service::Group)),
-    word(Kind::Service, "database", |s, _| add_service(s, Service::Database)),
+    // Upstream loses the promotion score with the controller, so the stacks would go on from different states.
+    word(Kind::Service, "database", |s, _| add_service(s, Service::Database)).excludes("killed=controld"),
     word(Kind::Service, "vm", |s, _| add_service(s, Service::Vm)),
     word(Kind::Service, "guest", |s, _| add_service(s, Service::Guest)),
     word(Kind::Service, "bundle", |s, _| add_service(s, Service::Bundle)),

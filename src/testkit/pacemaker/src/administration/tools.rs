@@ -363,3 +363,13 @@ impl Tools {
         });
     }
 }
+
+impl Cluster {
+    /// Makes the DC plan, as a cleanup does. Nothing else tells it that a remote node is back after a clean stop.
+    pub(crate) fn request_reconnection(&mut self) {
+        let Some(dc) = self.find_dc() else { return };
+        let set =
+            write_set("cluster_property_set", "cib-bootstrap-options", "last-lrm-refresh", self.queue.now.as_millis());
+        modify(self, dc, "crm_config", &set);
+    }
+}

@@ -24,6 +24,10 @@ impl Cluster {
 
     /// Starts `pacemakerd`, or the executor of a remote node.
     pub(crate) fn start_pacemaker(&mut self, node: usize) {
+        if self.nodes[node].is_remote() && self.nodes[node].is_stopping {
+            self.request_reconnection();
+        }
+
         let own = &mut self.nodes[node];
         own.is_stopped = false;
         own.is_stopping = false;

@@ -1,11 +1,13 @@
 //! The latest fact about each resource on each node.
 
 use super::fact::{Fact, Stage};
-use crate::operation::Operation;
+
 use crate::{
     cib::{append, descendants},
     history::{Histories, HistoryEntry, Origin},
+    operation::Operation,
 };
+use core_agents::ocf;
 use core_messages::controller::TransitionKey;
 use core_status::{Doubt, Role};
 use core_values::NodeName;
@@ -25,6 +27,16 @@ pub(crate) struct Evidence(BTreeMap<NodeName, BTreeMap<String, Fact>>);
 fn latest<'a, 'd>(entries: impl Iterator<Item = &'a HistoryEntry<'d>>) -> Option<(&'a HistoryEntry<'d>, Fact)> {
     let facts = entries.filter_map(|entry| Some((entry, Fact::of_entry(entry)?)));
     facts.max_by(|(one, _), (other, _)| one.compare(other))
+}
+
+/// Returns whether a history is at least as recent as a fact.
+fn is_shown(fact: &Fact, history: &[HistoryEntry]) -> bool {
+    let results = || history.iter().filter(|entry| !entry.is_pending());
+
+    // A failure that no DC has ordered, as from `crm_resource --fail`, replaces the last result. The scheduler recovers from it.
+    let last = results().max_by_key(|entry| entry.call);
+    last.is_some_and(|entry| entry.code != ocf::OK && Fact::of_entry(entry).is_none())
+        || latest(results()).is_some_and(|(_, result)| result.supersedes(fact))
 }
 
 impl Evidence {
@@ -149,10 +161,8 @@ impl Evidence {
     pub(crate) fn doubts(&self, histories: &Histories, may_be_busy: impl Fn(&NodeName) -> bool) -> Vec<Doubt> {
         let mut doubts = Vec::new();
         for (node, resource, fact) in self.facts().filter(|(.., fact)| fact.is_active()) {
-            let results = histories.get(node, resource).iter().filter(|entry| !entry.is_pending());
-            let is_shown = latest(results).is_some_and(|(_, result)| result.supersedes(fact));
             let is_repeated = matches!(fact.stage, Stage::Sent | Stage::Leaving(_)) && may_be_busy(node);
-            if !is_shown && !is_repeated {
+            if !is_shown(fact, histories.get(node, resource)) && !is_repeated {
                 doubts.push(Doubt {
                     node: node.to_string(),
                     resource: resource.clone(),

@@ -19,13 +19,15 @@ use std::{rc::Rc, time::Duration};
 /// Delay from which on a recurring operation counts as successful before it runs, in milliseconds.
 const LONG_DELAY: i32 = 5 * 60 * 1000;
 
-/// Returns why an operation cannot run now. Shutdown refuses starts, and a node that has not joined refuses all but stops.
+/// Returns why an operation cannot run now. Shutdown refuses starts, and a node that has not joined refuses all but stops
+/// and notifications. No later transition would repeat a notification.
 fn refusal_of(operation: &Operation, context: &Context) -> Option<&'static str> {
     let is_member = matches!(context.state, State::Member | State::Planning | State::Running);
     if context.is_stopping && operation.task == Task::Start {
         Some("Not attempting start due to shutdown in progress")
     } else {
-        (!is_member && operation.task != Task::Stop).then_some("Controller cannot attempt actions at this time")
+        (!is_member && !matches!(operation.task, Task::Stop | Task::Notify))
+            .then_some("Controller cannot attempt actions at this time")
     }
 }
 

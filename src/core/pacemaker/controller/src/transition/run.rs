@@ -142,14 +142,20 @@ impl Run {
 
     /// Returns whether another plan should look for work that the transition has left, such as the monitor after a demotion.
     fn needs_follow_up(&self) -> bool {
-        let operations = || self.started_steps().filter(|step| step.action.kind == ActionKind::Resource);
-        let mut stopped = BTreeSet::new();
-        let mut stopped_twice = operations().filter(|step| step.task == Task::Stop && !stopped.insert(step.instance()));
+        work_of(self.started_steps()).next().is_some() && !self.has_final_stop()
+    }
 
-        // With `multiple-active=stop_only`, a resource stays stopped only until the next plan.
-        let is_started =
-            |stop: &Step| operations().any(|step| step.task == Task::Start && step.instance() == stop.instance());
-        work_of(self.started_steps()).next().is_some() && stopped_twice.all(is_started)
+    /// Returns whether the transition has stopped something that only stays stopped until the next plan: a resource with
+    /// `multiple-active=stop_only`, or the connection to a remote node that shuts down.
+    fn has_final_stop(&self) -> bool {
+        let operations = || self.started_steps().filter(|step| step.action.kind == ActionKind::Resource);
+        let starts = operations().filter(|step| matches!(step.task, Task::Start | Task::MigrateFrom));
+        let started: BTreeSet<&str> = starts.map(Step::instance).collect();
+        let has_fenced = self.started_steps().any(|step| step.task == Task::Fence && !step.is_unfencing);
+
+        let mut seen = BTreeSet::new();
+        let mut stops = operations().filter(|step| step.task == Task::Stop && !started.contains(step.instance()));
+        stops.any(|step| !seen.insert(step.instance()) || (step.is_on_connection && !has_fenced))
     }
 
     /// Aborts the running transition with the highest priority, and has a new one computed. Only has an effect on the

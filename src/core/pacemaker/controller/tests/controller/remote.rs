@@ -242,3 +242,10 @@ fn a_remote_target_of_a_migration_is_probed_again_if_the_source_reboots_unfenced
         assert_eq!(cluster.doubts().contains(&"db@far".to_owned()), has_migrated);
     }
 }
+
+#[test]
+fn no_plan_follows_the_stop_of_a_connection() {
+    let mut cluster = connected();
+    cluster.run(&[on_connection("far_stop_0", "").replace("</rsc_op>", "<downed><node id='far'/></downed></rsc_op>")]);
+    assert_eq!(cluster.state(1), State::Idle);
+}

@@ -122,3 +122,15 @@ fn the_fencing_of_a_source_leaves_doubt_about_the_target_until_that_has_stopped(
         assert_eq!(cluster.doubts(), doubts);
     }
 }
+
+#[test]
+fn a_reload_and_a_failure_that_a_user_reports_leave_no_doubt() {
+    let mut cluster = running(&["db"]);
+    play(&mut cluster, "db_reload-agent_0", 2, "", 0);
+    assert!(cluster.doubts().is_empty());
+
+    cluster.request(2, "lrm_fail", "db");
+    cluster.run_until_idle();
+    assert!(cluster.doubts().is_empty());
+    assert_eq!(cluster.run_plan(), ["db_stop_0@n2"]);
+}

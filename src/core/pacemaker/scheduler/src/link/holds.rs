@@ -8,7 +8,7 @@
 use super::waits::{awaited_by, planned};
 use crate::{ActionFlags, ActionId, Draft, OrderFlags, graph::belongs_in_graph};
 use core_messages::scheduler::{AWAIT_RESULT, PLAN_AGAIN};
-use core_status::{NodeIndex, Remedy, RscId, Task, Unsettled};
+use core_status::{NodeIndex, Remedy, RscFlags, RscId, Task, Unsettled};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The way in which an action changes a role.
@@ -126,6 +126,12 @@ impl Holder {
                 None if draft[action].key.is_once(&Task::Monitor) && !matches!(doubt.remedy, Remedy::Await(_)) => {}
                 None => dependents.push(action),
             }
+        }
+
+        // A failed copy on another node stops whatever the probe finds. If it waited, the resource would count as active twice.
+        if draft.status[doubt.rsc].is(RscFlags::FAILED) && !matches!(doubt.remedy, Remedy::Await(_)) {
+            let stops = draft.actions.with_task(doubt.rsc, Task::Stop);
+            dependents.retain(|id| !stops.contains(id) || draft[*id].node == Some(doubt.node));
         }
 
         for id in dependents {
