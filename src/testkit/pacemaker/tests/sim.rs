@@ -4,7 +4,7 @@ use pacemaker_sim::{
     FIRST_WITH_CLIENTS, Kind, Mutation, Outcome, Rule, UPGRADE_WITH_FAULTS, Violation, moments::Selection, run,
     run_twice,
 };
-use scenario::Story;
+use scenario::{FIRST_WIDE_SEED, Story};
 use std::{
     sync::atomic::{AtomicUsize, Ordering},
     thread,
@@ -171,7 +171,10 @@ fn every_guarantee_holds_during_and_after_a_rolling_upgrade() {
 
 #[test]
 fn every_guarantee_holds_with_an_administrator() {
-    assert_guarantees(&FIXED_ADMINISTERED.into_iter().chain(0..SCENARIOS).collect::<Vec<u64>>(), Kind::Administration);
+    assert_guarantees(
+        &FIXED_ADMINISTERED.into_iter().chain(FIRST_WIDE_SEED..FIRST_WIDE_SEED + SCENARIOS).collect::<Vec<u64>>(),
+        Kind::Administration,
+    );
 }
 
 #[test]

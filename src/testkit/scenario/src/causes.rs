@@ -111,12 +111,13 @@ impl Causes {
             Command::Promote(_) => drop(self.resources.insert(Resource::Store)),
             // a cancelled monitor takes its later success out of the history, so that its failure counts again
             Command::Cleanup(_) | Command::Refresh(_) | Command::RefreshOn(..) | Command::Maintenance(_) => {
-                self.resources.extend(&self.failed)
+                self.resources.extend(&self.failed);
             }
             Command::Standby(..) | Command::RestoreCib(_) | Command::Connect(_) => self.is_general = true,
             Command::Fence(host) | Command::Confirm(host) => self.record_loss(host),
             // a changed parameter clears the failures
             Command::SetNote(resource, _) => self.resources.extend(self.failed.get(&resource)),
+            Command::MoveConnection(target) if !self.connected.is_empty() => self.record_connection(target),
             Command::SaveCib | Command::ClearStatus | Command::Push(..) | Command::MoveConnection(_) => {}
         }
     }

@@ -155,7 +155,8 @@ pub(super) static WORDS: &[Word] = &[
         .excludes(INERT),
     word(Meanwhile, "long-start", |s, _| s.raise_slowly(["SUBJECT", "PRIMITIVE"], "start", "HOME", 5 * SLOW))
         .needs("web trio power-loss=n1")
-        .excludes(INERT),
+        // After `killed`, upstream has another DC than n1.
+        .excludes("unmanaged disabled killed"),
     word(Meanwhile, "slow-promotion", |s, _| s.raise_slowly(["SUBJECT", "PRIMITIVE"], "promote", "HOME", SLOW))
         .needs("database")
         .excludes(INERT)

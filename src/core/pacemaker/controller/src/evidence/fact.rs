@@ -82,7 +82,8 @@ impl Fact {
 
         Some(match (&self.stage, &old.stage) {
             (_, Stage::Fenced) => false,
-            (Stage::Ended(call), Stage::Ended(old_call)) => call >= old_call,
+            // A late result replaces the timeout that the DC has recorded for the same action.
+            (Stage::Ended(call), Stage::Ended(old_call)) => call >= old_call || self.key == old.key,
             // A migration comes before everything else that a transition does on its source.
             (Stage::Ended(_), Stage::Leaving(_)) => true,
             (Stage::Leaving(_), _) => false,

@@ -3,6 +3,7 @@
 use super::{
     deletion::delete_failure_entry,
     results::announce_result,
+    running::result_timeout,
     state::{Call, Executor, Pending, Request},
 };
 use crate::{
@@ -16,10 +17,6 @@ use core_agents::{ExecStatus, ocf};
 use core_messages::{cib::CallOptions, executor::Command};
 use core_types::Level;
 use core_xml::XPath;
-use std::time::Duration;
-
-/// Time for which upstream waits for a remote executor's reply. Without a monitor, nothing else notices a dead connection.
-const REMOTE_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Executor {
     /// Cancels the operation that a request names, and deletes its history entry. `call` limits that to one call id. Answers at
@@ -74,7 +71,8 @@ impl Executor {
         let command = Command::cancel(Some(&operation.resource), Some(operation.task.name()), operation.interval);
         let node = operation.node.clone();
         if !context.is_local_node(&node) {
-            context.start_timer(Timer::Cancellation(number), REMOTE_TIMEOUT);
+            // Without a monitor of the connection, nothing else notices that it is dead.
+            context.start_timer(Timer::Cancellation(number), result_timeout(operation, context));
         }
         self.call_executor(&node, Call::Cancel(number), command, context);
     }

@@ -20,14 +20,14 @@ use std::{rc::Rc, time::Duration};
 const LONG_DELAY: i32 = 5 * 60 * 1000;
 
 /// Returns why an operation cannot run now. Shutdown refuses starts, and a node that has not joined refuses all but stops
-/// and notifications. No later transition would repeat a notification.
-fn refusal_of(operation: &Operation, context: &Context) -> Option<&'static str> {
+/// and notifications. No later transition would repeat a notification, but it needs a resource that `is_known` here.
+fn refusal_of(operation: &Operation, is_known: bool, context: &Context) -> Option<&'static str> {
     let is_member = matches!(context.state, State::Member | State::Planning | State::Running);
     if context.is_stopping && operation.task == Task::Start {
         Some("Not attempting start due to shutdown in progress")
     } else {
-        (!is_member && !matches!(operation.task, Task::Stop | Task::Notify))
-            .then_some("Controller cannot attempt actions at this time")
+        let is_exempt = operation.task == Task::Stop || (operation.task == Task::Notify && is_known);
+        (!is_member && !is_exempt).then_some("Controller cannot attempt actions at this time")
     }
 }
 
@@ -64,9 +64,10 @@ impl Executor {
             self.waiting.iter().any(|earlier| earlier.operation.is_for(&operation.node, &operation.resource));
         // no executor keeps the operations on a connection in order
         let is_busy = operation.is_on_connection() && self.is_busy_with(operation);
+        let is_known = self.history(&operation.node, &operation.resource).is_some();
         if is_behind || is_busy || self.metadata.blocks(operation) || self.deletions.block(operation) {
             self.waiting.push(waiting);
-        } else if let Some(reason) = refusal_of(operation, context) {
+        } else if let Some(reason) = refusal_of(operation, is_known, context) {
             // a DC that does not know about the stop would order this start again and again
             context.decide(Decision::RepeatStopRequest);
             context.decide(Decision::RefuseOperation { operation: waiting.operation, reason });

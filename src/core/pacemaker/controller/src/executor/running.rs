@@ -25,6 +25,11 @@ fn duration(millis: i32) -> Duration {
     Duration::from_millis(millis.max(0).unsigned_abs().into())
 }
 
+/// Returns how long this controller waits for the result of an operation that has begun.
+pub(super) fn result_timeout(operation: &Operation, context: &Context) -> Duration {
+    duration(operation.timeout) + context.options.network_delay.saturating_sub(LEAD).max(LEAD)
+}
+
 impl Executor {
     /// Asks a node's executor for its operations. `connecting` is the number of the pending operation that waits for the answer.
     pub(crate) fn ask_for_running(&mut self, node: &str, connecting: Option<u32>, context: &mut Context) {
@@ -62,8 +67,7 @@ impl Executor {
                 .into_iter()
                 .filter_map(|other| context.timers.time_left(Timer::Operation(other), context.now))
                 .max();
-            let grace = context.options.network_delay.saturating_sub(LEAD).max(LEAD);
-            let own = duration(operation.start_delay) + duration(operation.timeout) + grace;
+            let own = duration(operation.start_delay) + result_timeout(operation, context);
             context.start_timer(Timer::Operation(number), queue.unwrap_or_default() + own.saturating_sub(elapsed));
         }
         self.pending.insert(number, pending);

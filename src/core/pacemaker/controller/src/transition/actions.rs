@@ -45,7 +45,7 @@ impl Run {
         match step.action.kind {
             ActionKind::Pseudo => run_pseudo_action(graph, step, context),
             ActionKind::Fencing => {
-                context.decide(FencingDecision::Request { action: step.action, order: graph.fencing_order(step) })
+                context.decide(FencingDecision::Request { action: step.action, order: graph.fencing_order(step) });
             }
             ActionKind::Cluster | ActionKind::Resource => self.send_action(graph, step, context),
         }

@@ -147,8 +147,9 @@ pub(super) fn merge_role(status: &mut Status, rsc: RscId, role_elsewhere: Role) 
 pub(super) fn can_reconnect(status: &Status, node: NodeIndex) -> bool {
     let Some((container, connection)) = status.guest_container(node).zip(status[node].connection) else { return false };
     let has_failed = [container, connection].into_iter().any(|rsc| status[rsc].is(RscFlags::FAILED));
-    let is_running =
-        matches!(status[container].running_on[..], [host] if status[host].online && !status[host].is_unclean());
+    let hosts = &status[container].running_on;
+    let runs_once = hosts.len() == 1 || status[container].partial_migration.is_some();
+    let is_running = runs_once && hosts.iter().all(|host| status[*host].online && !status[*host].is_unclean());
 
     is_running && !has_failed && status[connection].running_on.is_empty() && can_hold(&status.input)
 }
