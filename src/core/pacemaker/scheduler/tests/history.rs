@@ -175,7 +175,8 @@ fn an_interrupted_migration_to_a_remote_node_is_looked_for_there_before_its_reco
         let graph = plan(&cib.replace("have-quorum='1'", quorum)).write_graph(0);
         let graph = graph.text(graph.root(), Form::Compact);
         assert!(graph.contains(r#"operation_key="web_delete_0" on_node="far""#), "{graph}");
-        assert!(graph.matches("-web-far").count() > 1, "nothing waits for the hold: {graph}");
+        let waiting = usize::from(graph.contains("web_start_0"));
+        assert!(graph.matches("-web-far").count() > waiting, "the hold is missing, or no start waits for it: {graph}");
     }
 }
 

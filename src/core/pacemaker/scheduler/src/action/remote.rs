@@ -135,9 +135,10 @@ fn order_on_remote(draft: &mut Draft, action: ActionId, node: NodeIndex, connect
     let cannot_start = |start: &ActionId| !draft[*start].is(ActionFlags::RUNNABLE);
     let is_blocked = draft.status.has(Change::TransitionsDoNotWaitForThemselves)
         && draft.actions.with_task(connection, Task::Start).iter().any(cannot_start);
+    let is_search = matches!(purpose, Purpose::Probe) || draft[action].task == Task::Delete;
     let timing = match (purpose, state) {
         // without quorum, what runs there must still be found and stopped
-        (Purpose::Probe, Connection::Alive) if is_blocked => {
+        (_, Connection::Alive) if is_blocked && is_search => {
             draft[action].flags |= ActionFlags::ON_OLD_CONNECTION;
             Timing::BeforeStop(OrderFlags::OPTIONAL)
         }
