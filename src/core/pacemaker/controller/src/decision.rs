@@ -214,6 +214,8 @@ pub(crate) enum Next {
     Wait,
     /// Another transition.
     Plan,
+    /// An election, after which all nodes join again.
+    Election,
     /// The end of this controller.
     Stop,
 }

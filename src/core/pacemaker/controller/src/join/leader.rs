@@ -8,7 +8,7 @@ use super::{
 use crate::{
     cib::{AS_DC, Call, Fields, STATUS, modify},
     context::Context,
-    decision::{Decision, JoinDecision},
+    decision::{Decision, JoinDecision, Next},
     evidence::Evidence,
     executor::Executor,
     leadership::IS_NEW,
@@ -368,6 +368,11 @@ fn handle_replaced_status(context: &mut Context) {
         // this may be the join's own synchronization, and all histories follow it
         State::Finalizing if is_synchronizing(context) && context.peers.count(Progress::Confirmed) == 0 => {}
         State::Integrating | State::Finalizing => context.decide(JoinDecision::Start { input: "I_ELECTION_DC" }),
+        // The join would wait for the transition anyway, and upstream's members would refuse its last notifications meanwhile.
+        State::Running => {
+            write_nodes(context);
+            context.decide(Decision::Abort { next: Next::Election, reason: "CIB replacement" });
+        }
         _ => {
             write_nodes(context);
             context.decide(Decision::CallElection { input: "I_ELECTION" });

@@ -203,20 +203,19 @@ impl Run {
         context.log(level, "run_graph", text);
         self.is_over = true;
         let next = std::mem::take(&mut self.next);
-        match context.state {
-            State::Running => match next {
-                Next::Idle if self.needs_follow_up() => context.decide(Decision::FollowUp),
-                Next::Idle | Next::Wait => context.decide(Decision::BecomeIdle),
-                Next::Plan => context.decide(Decision::PlanAfterDelay),
-                Next::Stop if context.is_stopping => context.decide(Decision::FinishStop),
-                Next::Stop => {
-                    let text = "We didn't ask to be shut down, yet the scheduler is telling us to";
-                    context.log(Level::Error, "notify_crmd", text);
-                    context.decide(Decision::Exit(exit::ERROR));
-                }
-            },
+        match next {
+            Next::Election => context.decide(Decision::CallElection { input: "I_ELECTION" }),
             // nodes have waited for the end of the transition
-            _ => context.decide(JoinDecision::Continue),
+            _ if context.state != State::Running => context.decide(JoinDecision::Continue),
+            Next::Idle if self.needs_follow_up() => context.decide(Decision::FollowUp),
+            Next::Idle | Next::Wait => context.decide(Decision::BecomeIdle),
+            Next::Plan => context.decide(Decision::PlanAfterDelay),
+            Next::Stop if context.is_stopping => context.decide(Decision::FinishStop),
+            Next::Stop => {
+                let text = "We didn't ask to be shut down, yet the scheduler is telling us to";
+                context.log(Level::Error, "notify_crmd", text);
+                context.decide(Decision::Exit(exit::ERROR));
+            }
         }
     }
 

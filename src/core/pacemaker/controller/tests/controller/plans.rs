@@ -291,3 +291,16 @@ fn no_plan_follows_the_stop_of_a_resource_that_was_active_twice() {
     cluster.finish("db_stop_0", 0);
     assert_eq!(cluster.state(1), State::Idle);
 }
+
+#[test]
+fn after_a_replaced_status_members_stay_joined_until_the_transition_ends() {
+    let mut cluster = Cluster::with_agents();
+    cluster.start_db(2);
+    cluster.run(&[operation("slow_start_0", 3, "")]);
+    cluster.replace_without("//lrm_resource[@id='db']");
+    assert_eq!(cluster.state(3), State::Member);
+
+    cluster.finish("slow_start_0", 0);
+    assert_eq!(cluster.state(1), State::Planning);
+    assert!(cluster.read("//lrm_resource[@id='db']", "id").is_some());
+}
