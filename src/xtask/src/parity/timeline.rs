@@ -142,7 +142,10 @@ impl<'a> Replay<'a> {
 
             ["call", resource, action] => {
                 self.outcome.role_changes.insert(self.role_change(resource, action, node));
-                if matches!(action, "stop" | "demote" | "start" | "migrate_to") {
+
+                // Upstream's new DC repeats a start that was under way. That changes nothing, and elections decide whether it happens.
+                let is_repeated = action == "start" && self.roles.contains_key(&(resource, node));
+                if matches!(action, "stop" | "demote" | "start" | "migrate_to") && !is_repeated {
                     self.add_harm(&format!("{action} {resource} on {node}"));
                 }
             }
