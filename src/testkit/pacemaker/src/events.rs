@@ -97,6 +97,8 @@ pub(crate) enum Segment {
     Event(Rc<Document>),
     /// The connection is closed or refused.
     Closed,
+    /// A watched port has accepted the connection.
+    Listening,
     /// The time to connect is up.
     Timeout,
 }

@@ -65,6 +65,8 @@ const SINGLE: [Resource; 3] = [Resource::Address, Resource::Database, Resource::
 #[derive(Clone, Default)]
 pub(crate) struct Judge {
     violation: Option<Flaw>,
+    /// The first violation of [`Rule::Evidence`]. The run goes on, to show whether that does harm.
+    pub(crate) lack_of_evidence: Option<String>,
     /// The judge of resources and of fencing, if the run follows a scenario.
     pub(crate) scenario: Option<scenario::Judge>,
     /// Nodes on which pacemaker has ended as a user wanted, and when.

@@ -125,7 +125,9 @@ pub(crate) fn observe(
     run: impl FnOnce(&mut Cluster) -> Result<Duration, Flaw>,
 ) -> Result<Outcome, Violation> {
     let result = catch_unwind(AssertUnwindSafe(|| run(cluster)));
-    match result.unwrap_or_else(|_| Err((Rule::Panic, "a daemon panicked".to_owned()))) {
+    let result = result.unwrap_or_else(|_| Err((Rule::Panic, "a daemon panicked".to_owned())));
+    let lack = cluster.judge.lack_of_evidence.take().map(|text| (Rule::Evidence, text));
+    match result.and_then(|recovery| lack.map_or(Ok(recovery), Err)) {
         Ok(recovery) => Ok(Outcome {
             digest: cluster.digest,
             starts: cluster.judge.starts,

@@ -374,7 +374,10 @@ impl Judge {
         }
         // an expired fail count has no effect. If its entry was lost or a clock has jumped, no timer is set for its removal
         let expires = self.configuration.has_option("failure-timeout", "20s");
-        if actions.iter().any(|action| !(expires && action.contains("_clear_failcount_"))) {
+        // The scheduler always wants to connect to the remote node. After its shutdown, the DC waits until it is back.
+        let awaits_remote =
+            self.off.contains(&Host::REMOTE) && actions.iter().any(|action| action.starts_with("remote_start_0"));
+        if !awaits_remote && actions.iter().any(|action| !(expires && action.contains("_clear_failcount_"))) {
             return Err((Rule::Calm, format!("the scheduler still wants {}", actions.join(", "))));
         }
         if roles != self.activity.roles() {

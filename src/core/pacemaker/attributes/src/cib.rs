@@ -6,7 +6,7 @@ use crate::{
 };
 use core_messages::{
     attributes::{Change, NAME, Task, UTILIZATION},
-    cib::{CLIENT_NAME, CallOptions, Command, OPERATION, ORIGIN, Operation, UPDATE_RESULT, changes_in},
+    cib::{CLIENT_NAME, CallOptions, Command, ORIGIN, Operation, UPDATE_RESULT, changes_in, is_replacement},
 };
 use core_peers::Host;
 use core_types::Release;
@@ -290,11 +290,6 @@ pub(crate) fn try_write(mut pairs: Vec<Pair>, user: &str) -> Command {
         }
     }
     command
-}
-
-/// Returns whether a notification is about a replacement, as when the DC spreads the newest CIB.
-fn is_replacement(notification: &Document) -> bool {
-    notification.attribute(notification.root(), OPERATION) == Some(Operation::Replace.name())
 }
 
 /// Returns the names of the attributes that a client other than an attribute daemon has written to the status.

@@ -106,7 +106,7 @@ pub(crate) enum Decision {
     /// Forget the operations under way on the node with this name.
     ForgetInFlight(NodeName),
     /// Record that nothing runs on the node with this name any more, because it was fenced.
-    EndActivity(NodeName),
+    RecordFencing(NodeName),
 
     /// Carry out a decision about fencing.
     Fencing(FencingDecision),

@@ -1,6 +1,6 @@
 //! What a change of the CIB means for the transition: results of its actions, or a reason for another transition.
 
-use core_messages::cib::{OPERATION, Operation, UPDATE_RESULT};
+use core_messages::cib::UPDATE_RESULT;
 use core_xml::{Document, Element, Kind};
 
 /// Reasons for a new transition.
@@ -97,11 +97,6 @@ pub(crate) fn findings(notification: &Document) -> Vec<Finding> {
     }
     found.dedup();
     found
-}
-
-/// Returns whether a notification is about a replacement. The results in it may have any age.
-pub(crate) fn is_replacement(notification: &Document) -> bool {
-    notification.attribute(notification.root(), OPERATION) == Some(Operation::Replace.name())
 }
 
 /// Returns the finding for the deleted part of the status at `path`.

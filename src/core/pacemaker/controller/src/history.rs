@@ -101,9 +101,14 @@ pub(crate) struct Histories<'a>(BTreeMap<NodeName, BTreeMap<&'a str, Vec<History
 impl<'a> Histories<'a> {
     /// Reads all histories in a CIB.
     pub(crate) fn of_cib(cib: &'a Document) -> Histories<'a> {
+        Histories::of_nodes(cib, |_| true)
+    }
+
+    /// Reads the histories of the nodes whose names match.
+    pub(crate) fn of_nodes(cib: &'a Document, is_meant: impl Fn(&str) -> bool) -> Histories<'a> {
         let mut histories = Histories::default();
         for state in elements_at(cib, &[STATUS]) {
-            if let Some(node) = cib.attribute(state, "uname") {
+            if let Some(node) = cib.attribute(state, "uname").filter(|node| is_meant(node)) {
                 histories.add(node, cib, descendants(cib, state, "lrm_rsc_op"));
             }
         }

@@ -10,6 +10,7 @@ use crate::{
     },
     context::Context,
     decision::JoinDecision,
+    history::Histories,
     peers::{Entry, Expected, Peer, Progress},
 };
 use core_messages::{cib::CallOptions, departure::Departure};
@@ -91,7 +92,9 @@ pub(crate) fn correct_nodes(cib: &Document, context: &mut Context) -> bool {
     let has_joined = context.peers.ids(|peer| peer.progress() == Progress::Confirmed && peer.is_active());
     let missing: Vec<u32> = has_joined.into_iter().filter(|id| !is_listed(*id) || !has_state(*id)).collect();
     let has_new_names = context.peers.set_entries(entries);
-    let has_changed = delete_former_identities(cib, context) || record_absent_nodes(cib, context);
+    let has_changed = delete_former_identities(cib, context)
+        || record_absent_nodes(cib, context)
+        || delete_refuted_histories(cib, context);
     for peer in context.peers.iter_mut().filter(|peer| missing.contains(&peer.id())) {
         peer.set_progress(Progress::None);
     }
@@ -127,6 +130,23 @@ fn record_absent_nodes(cib: &Document, context: &mut Context) -> bool {
         delete_attributes(&entry.name, context);
     }
     !absent.is_empty()
+}
+
+/// Deletes what a restored CIB shows as active on nodes that have stopped it and left. No join replaces their histories. Returns
+/// whether there was anything.
+fn delete_refuted_histories(cib: &Document, context: &mut Context) -> bool {
+    let has_left = |node: &str| {
+        context.peers.find(node).is_some_and(|peer| !peer.is_online() && peer.expected() == Expected::Down)
+    };
+    let histories = Histories::of_nodes(cib, has_left);
+
+    let refuted = context.evidence.refuted(&histories);
+    for (node, resource) in &refuted {
+        context.depart(Departure::StopsOutliveHistory, format!("{resource} on {node}"));
+        let path = format!("{}//lrm_resource[@id={}]", context.state_path(node), XPath::literal(resource));
+        context.delete_from_cib(format!("the outdated history of {resource}"), path, AS_DC);
+    }
+    !refuted.is_empty()
 }
 
 /// Deletes the entries and states that have the name of a node but another id. Returns whether there were any.

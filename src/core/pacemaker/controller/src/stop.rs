@@ -116,14 +116,14 @@ impl Stop {
         }
     }
 
-    /// Ends this controller without the DC's order. That is no clean shutdown if a resource may be active without a history that
-    /// says so, because the next plan would start it elsewhere.
+    /// Ends this controller without the DC's order. That is no clean shutdown while an agent changes a resource, or if one
+    /// may be active without a history that says so. The next plan could start it elsewhere.
     pub(crate) fn escalate(&self, executor: &Executor, context: &mut Context) {
         let shown = executor.active_resources(context);
         let is_hidden =
             |resource: &str| !shown.contains(&resource) && !executor.ends_with_failure(&context.own.name, resource);
 
-        if context.evidence.active_on(&context.own.name).any(is_hidden) {
+        if executor.changes_resources() || context.evidence.active_on(&context.own.name).any(is_hidden) {
             context.depart(Departure::UnaccountedNodesAreLost, &context.own.name);
             context.decide(Decision::ReleaseLeadership);
             self.leave(context);

@@ -4,13 +4,16 @@
 //! keeps its watchdog alive when it is cut off. Here, sbd gets the answers of a `pacemakerd`, so that it guards the node:
 //!
 //! - From the first controller on. Before that, sbd waits for the socket, and resets nothing.
-//! - Until the newest controller leaves a node on which no resource is active, or whose monitors it has all cancelled, as in
-//!   maintenance mode. sbd then waits for the socket again. A controller that is cut off does not leave: its connection stays open.
+//! - Until the newest controller leaves a node on which no resource is active, or that is in maintenance mode. sbd then waits for
+//!   the socket again. A controller that is cut off does not leave: its connection stays open.
 //!
 //! Left to sbd: the reset, when it has not seen the node online in the CIB for its timeout.
 
 use core_agents::ocf;
-use core_messages::launcher::{self, Health};
+use core_messages::{
+    executor::{Operation, options},
+    launcher::{self, Health},
+};
 use core_types::Release;
 use core_xml::Document;
 use std::collections::BTreeSet;
@@ -35,8 +38,11 @@ pub(crate) struct Guard {
     active: BTreeSet<String>,
     /// Whether the newest controller has left while no operation was under way.
     is_left: bool,
-    /// Whether the last request about a resource has cancelled a monitor, and no other monitor was left when the controller went.
-    is_unmanaged: bool,
+    /// Whether the node is in maintenance mode, if the newest controller has said so.
+    is_in_maintenance: Option<bool>,
+    /// Whether its last request about a resource has cancelled the last monitor. Upstream's controller gives no other sign of
+    /// maintenance mode.
+    has_cancelled_all: bool,
     /// Whether a controller has sent something since the last ping.
     has_contact: bool,
     /// The time of the last ping that followed a contact, in seconds since 1970.
@@ -46,25 +52,31 @@ pub(crate) struct Guard {
 impl Guard {
     /// Returns whether the cluster has left the node with nothing that it could start a second time.
     pub(crate) fn is_released(&self) -> bool {
-        self.is_left && (self.active.is_empty() || self.is_unmanaged)
+        self.is_left && (self.active.is_empty() || self.is_in_maintenance.unwrap_or(self.has_cancelled_all))
     }
 
     /// Records that a controller has signed on.
     pub(crate) fn handle_arrival(&mut self) {
         self.is_left = false;
-        self.is_unmanaged = false;
+        self.is_in_maintenance = None;
+        self.has_cancelled_all = false;
         self.record_contact();
     }
 
     /// Records that the newest controller has left.
     pub(crate) fn handle_departure(&mut self, workload: Workload) {
         self.is_left = workload != Workload::Busy;
-        self.is_unmanaged &= workload == Workload::Idle;
+        self.has_cancelled_all &= workload == Workload::Idle;
     }
 
-    /// Records a request to cancel an operation, or to run one.
-    pub(crate) fn handle_request(&mut self, is_cancellation: bool) {
-        self.is_unmanaged = is_cancellation;
+    /// Records what a request with these option bits says about maintenance mode.
+    pub(crate) fn handle_request(&mut self, operation: Operation, bits: i32) {
+        if bits & (options::MANAGED | options::IN_MAINTENANCE) != 0 {
+            self.is_in_maintenance = Some(bits & options::IN_MAINTENANCE != 0);
+        }
+        if matches!(operation, Operation::Execute | Operation::Cancel) {
+            self.has_cancelled_all = operation == Operation::Cancel;
+        }
     }
 
     /// Records that a controller has sent something.
@@ -129,15 +141,22 @@ mod tests {
     }
 
     #[test]
-    fn a_node_with_an_active_resource_is_released_only_after_all_monitors_were_cancelled() {
+    fn a_node_with_an_active_resource_is_released_only_in_maintenance_mode() {
+        let (run, cancel) = ((Operation::Execute, 0), (Operation::Cancel, 0));
+        let (managed, in_maintenance) =
+            ((Operation::Poke, options::MANAGED), (Operation::Poke, options::IN_MAINTENANCE));
         for (requests, workload, is_released) in [
-            (&[false, true], Workload::Idle, true),
-            (&[false, true], Workload::Monitoring, false),
-            (&[true, false], Workload::Idle, false),
+            ([managed, in_maintenance], Workload::Idle, true),
+            ([in_maintenance, managed], Workload::Idle, false),
+            // The controller has crashed just before a stop.
+            ([managed, cancel], Workload::Idle, false),
+            ([run, cancel], Workload::Idle, true),
+            ([run, cancel], Workload::Monitoring, false),
+            ([cancel, run], Workload::Idle, false),
         ] {
             let mut guard = Guard::default();
             guard.handle_result("r", "start", false, ocf::OK);
-            requests.iter().for_each(|is_cancellation| guard.handle_request(*is_cancellation));
+            requests.iter().for_each(|(operation, bits)| guard.handle_request(*operation, *bits));
             assert!(!guard.is_released());
 
             guard.handle_departure(workload);

@@ -28,6 +28,7 @@ macro_rules! departures {
 departures! {
     // Where a resource may be active
     EvidenceOutlivesHistory: "A resource may be active although its history does not show that",
+    StopsOutliveHistory: "A history is deleted because its resource has stopped since",
     OperationsAreAwaited: "Dependent actions wait for an operation that is still under way",
     ReconnectComesFirst: "A node is reconnected and probed before its resource is recovered",
     RestartForcesProbes: "Probes are enabled because a controller has crashed",
@@ -44,6 +45,9 @@ departures! {
     PlansAwaitAttributes: "The scheduler waits for node attributes that are on their way to the CIB",
     ScoresAwaitResults: "The scheduler waits briefly for the result of the agent that has changed a promotion score",
     FollowUp: "Work that the last transition has left is done without waiting for an event",
+    ReturningRemotesAreConnected: "A remote node is reconnected without waiting for an event",
+    TransitionsOutlastReplacement: "The election after a replaced CIB waits for the running transition",
+    NotificationsOutlastElections: "An instance is notified although its node is joining again",
     OutagesComeFirst: "On a busy node, resources that are down start before others move",
     ShutdownAwaitsProbes: "A node shuts down only after its other operations",
     InterruptedMigrationsEndCleanly: "A migration that cannot be completed is stopped on its target, too",

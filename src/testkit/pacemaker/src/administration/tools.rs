@@ -365,7 +365,7 @@ impl Tools {
 }
 
 impl Cluster {
-    /// Makes the DC plan, as a cleanup does. Nothing else tells it that a remote node is back after a clean stop.
+    /// Makes the DC plan, as a cleanup does. A remote node needs that after a clean stop if the controller that watched it has ended.
     pub(crate) fn request_reconnection(&mut self) {
         let Some(dc) = self.find_dc() else { return };
         let set =

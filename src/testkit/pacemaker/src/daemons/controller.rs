@@ -52,6 +52,8 @@ pub(crate) struct Controller {
     fencer: Option<ClientId>,
     /// Its connection to the remote node.
     pub(crate) link: Option<Link>,
+    /// Whether it watches the port of that node.
+    pub(super) is_watching: bool,
 
     exit: Option<Exit>,
 }
@@ -101,6 +103,7 @@ impl Cluster {
             running: None,
             fencer: None,
             link: None,
+            is_watching: false,
 
             exit: None,
         });
@@ -394,7 +397,7 @@ impl Cluster {
                 if own.machine.possible_role(&member.name, resource.id()) == core_status::Role::Stopped {
                     let text =
                         format!("{} has no evidence of {} on {}", self.nodes[dc].name, resource.id(), member.name);
-                    self.judge.record_violation(Rule::Evidence, text);
+                    self.judge.lack_of_evidence.get_or_insert(text);
                 }
             }
         }

@@ -166,7 +166,13 @@ impl Cluster {
         }
         for ((node, _), process) in &self.processes {
             let (AgentAction::Resource(_, work) | AgentAction::Job(work)) = &process.work else { continue };
+            // If the executor dies before the pending entry is written, the CIB never learns what the agent does.
+            let begin = now - Millis::try_from((self.queue.now - process.since).as_millis()).expect("a short run");
+            let executor_kill = Step::Kill(Host(*node), Daemon::Executor);
+            let is_orphan =
+                witnesses.steps.iter().any(|(at, step)| *step == executor_kill && (at - begin).abs() <= DELAY);
             match (state.get_mut(&(work.resource, *node)), work.action) {
+                (Some(service), Some(Action::Stop | Action::Demote)) if is_orphan => service.is_doubtful = true,
                 (Some(service), Some(Action::Stop)) => service.level = Level::Down,
                 (Some(service), Some(Action::Demote)) => service.level = Level::Started,
                 _ => {}
@@ -254,8 +260,12 @@ impl Cluster {
             Origin::Configuration => {
                 is_any_troubled || has_step(&|step| matches!(step, Step::Run(_, command) if is_a_change(command)))
             }
-            // a node was lost with the record of the action's begin
-            Origin::Unseen => is_any_troubled && own.fall.unnoticed.is_none_or(|time| time > DETECTION),
+            // a node was lost with the record of the action's begin, or the acting node's controller was
+            Origin::Unseen => {
+                let was_lost_at_begin =
+                    |time: Millis| since(&truth.troubled).is_some_and(|lost| (at - time - lost).abs() <= DELAY);
+                is_any_troubled && own.fall.unnoticed.is_none_or(|time| time > DETECTION || was_lost_at_begin(time))
+            }
         };
         let place = Host::named(&own.fall.place.node);
         let is_powered_off =

@@ -78,7 +78,7 @@ impl Controller {
             Decision::ReplaceInFlight { member, reports } => {
                 self.step(|parts, context| parts.in_flight.handle_reports(&member, reports, context));
             }
-            Decision::EndActivity(node) => self.step(|parts, context| {
+            Decision::RecordFencing(node) => self.step(|parts, context| {
                 parts.in_flight.forget_node(&node, context);
                 if context.evidence.record_fencing(&node) {
                     context.abort_transition("The source of a migration was fenced");
@@ -164,7 +164,7 @@ impl Controller {
             }
             RemoteDecision::RecordFencedGuest(node) => self.step(|_, context| record_fenced_guest(&node, context)),
             RemoteDecision::SetMaintenance(changes) => {
-                self.step(|parts, context| parts.remotes.set_maintenance(changes, context));
+                self.step(|parts, context| parts.remotes.set_maintenance(changes, &mut parts.executor, context));
             }
         }
     }

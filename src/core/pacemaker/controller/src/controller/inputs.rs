@@ -3,7 +3,7 @@
 use super::machine::Controller;
 use crate::{
     cib::{Call, query},
-    diff::{ATTRIBUTES, findings, is_replacement},
+    diff::{ATTRIBUTES, findings},
     fencing::join_after_fencing,
     graph::Graph,
     history::Histories,
@@ -20,12 +20,13 @@ use crate::{
     plan::check_clock,
     properties::{are_changed, options_in_reply, read_options},
     quorum::QuorumReport,
+    remote::announce_return,
     state::State,
     stop::withdraw_stop_request,
     timers::Timer,
 };
 use core_messages::{
-    cib::{CallOptions, CibError, Notification, SUBTYPE, concerns, rc_of},
+    cib::{CallOptions, CibError, Notification, SUBTYPE, concerns, is_replacement, rc_of},
     controller::{part, task},
     executor::{Event, Operation as ExecutorOperation, is_relayed},
     exit,
@@ -271,7 +272,8 @@ impl Controller {
     pub fn handle_executor_event(&mut self, remote: Option<&str>, notice: &Document, now: Now) {
         self.handle_input(now, |controller| match (Event::of(notice).map(|event| event.operation), remote) {
             (_, Some(node)) if is_relayed(notice) => {
-                controller.step(|parts, context| parts.sessions.handle_relayed(node, notice, &parts.remotes, context));
+                controller
+                    .step(|parts, context| parts.sessions.handle_relayed(node, notice, &mut parts.remotes, context));
             }
             (Some(ExecutorOperation::Execute), _) => controller.step(|parts, context| {
                 parts.executor.handle_result_notice(remote.unwrap_or(&context.own.name), notice, context);
@@ -311,6 +313,11 @@ impl Controller {
         self.handle_step(now, |parts, context| {
             parts.remotes.handle_connect_result(node, result, &mut parts.executor, context);
         });
+    }
+
+    /// Handles a remote node whose watched port accepts connections again.
+    pub fn handle_remote_listening(&mut self, node: &str, now: Now) {
+        self.handle_step(now, |_, context| announce_return(node, context));
     }
 
     /// Handles a connection to a remote node that was lost.
@@ -390,7 +397,6 @@ impl Controller {
             }
             Timer::Escalation => {
                 self.log(Level::Error, "crm_timer_popped", "Shutdown Escalation just popped: stopping without the DC");
-                self.step(|parts, context| parts.executor.give_up_all("Pacemaker has stopped before its end", context));
                 self.step(|parts, context| parts.stop.escalate(&parts.executor, context));
             }
         }

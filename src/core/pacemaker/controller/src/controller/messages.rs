@@ -9,7 +9,7 @@ use crate::{
     load::Throttle,
     membership::mark_ready,
     message::Message,
-    remote::handle_remote_state,
+    remote::{handle_remote_state, handle_return_notice},
     remote_nodes::RemoteState,
     report::Report,
     requests::{answer_node_info, answer_node_list, answer_ping, clear_failures, handle_deletion, handle_forget},
@@ -140,6 +140,7 @@ impl Controller {
             task::SHUTDOWN_LOCAL => self.step(|parts, context| parts.stop.begin_stop(context)),
             task::NOOP => self.step(|parts, context| {
                 handle_noop(sender, message, context);
+                handle_return_notice(message, context);
                 handle_deletion_notice(sender, message, context);
                 parts.executor.handle_intent_notice(sender, message, context);
                 let reports = Report::read_all(message);
@@ -181,7 +182,9 @@ impl Controller {
             }
             task::MAINTENANCE => {
                 let changes = data_in(message).map(|action| Maintenance::read_all(message, action));
-                self.step(|parts, context| parts.remotes.set_maintenance(changes.unwrap_or_default(), context));
+                self.step(|parts, context| {
+                    parts.remotes.set_maintenance(changes.unwrap_or_default(), &mut parts.executor, context)
+                });
             }
             other => self.log(Level::Error, "handle_request", format!("Unexpected request ({other}) from {sender}")),
         }

@@ -106,7 +106,8 @@ impl Fact {
         data.set_attribute(element, "role", &format!("{:?}", self.role));
         data.set_attribute(element, "key", &self.key.to_string());
         match &self.stage {
-            Stage::Sent | Stage::Fenced => {}
+            Stage::Sent => {}
+            Stage::Fenced => data.set_attribute(element, "fenced", "true"),
             Stage::Leaving(target) => data.set_attribute(element, "target", target),
             Stage::Arriving => data.set_attribute(element, "arriving", "true"),
             Stage::Ended(call) => data.set_attribute(element, "call", &call.to_string()),
@@ -120,6 +121,7 @@ impl Fact {
             (Some(call), ..) => Stage::Ended(call.parse().ok()?),
             (_, Some(target), _) => Stage::Leaving(target.into()),
             (.., Some(_)) => Stage::Arriving,
+            _ if text("fenced").is_some() => Stage::Fenced,
             _ => Stage::Sent,
         };
         Some(Fact { role: Role::parse(text("role")?)?, key: TransitionKey::parse(text("key")?)?, stage })

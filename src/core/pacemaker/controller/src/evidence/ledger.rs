@@ -9,7 +9,7 @@ use crate::{
 };
 use core_agents::ocf;
 use core_messages::controller::TransitionKey;
-use core_status::{Doubt, Role};
+use core_status::{Doubt, Role, Task};
 use core_values::NodeName;
 use core_xml::Document;
 use std::collections::BTreeMap;
@@ -110,11 +110,11 @@ impl Evidence {
         self.record(&operation.node.as_str().into(), &operation.resource, fact, true);
     }
 
-    /// Records a resource that an executor has kept from a crashed controller, unless anything else is known about it there.
-    pub(crate) fn record_registered(&mut self, node: &NodeName, resource: &str) {
-        let key = TransitionKey { action: 0, transition: -1, expected_code: 0, controller: "unknown".to_owned() };
-        let fact = Fact { role: Role::Started, key, stage: Stage::Ended(0) };
-        self.0.entry(node.clone()).or_default().entry(resource.to_owned()).or_insert(fact);
+    /// Records an operation that an executor has run for a crashed controller.
+    pub(crate) fn record_activation(&mut self, node: &NodeName, resource: &str, task: &Task, key: &str) {
+        if let Some(fact) = TransitionKey::parse(key).and_then(|key| Fact::of_order(task, &key, None)) {
+            self.record(node, resource, fact, false);
+        }
     }
 
     /// Records what the histories in a CIB say. They may have any age.
@@ -174,12 +174,34 @@ impl Evidence {
         doubts
     }
 
-    /// Appends the facts about active resources to the root of a message's data.
+    /// Returns the histories that show a resource as active although it has certainly stopped since, by node and resource.
+    pub(crate) fn refuted<'a>(&self, histories: &'a Histories) -> Vec<(&'a NodeName, &'a str)> {
+        let refute = |(node, entries): (&'a NodeName, &'a [HistoryEntry])| {
+            let (entry, shown) = latest(entries.iter())?;
+            let known = self.fact(node, entry.resource)?;
+            (shown.is_active() && !known.is_active() && shown.follows(known) == Some(false))
+                .then_some((node, entry.resource))
+        };
+        histories.iter().filter_map(refute).collect()
+    }
+
+    /// Appends the facts about active resources to the root of a message's data, and one from the latest term. A DC that missed
+    /// that term would use its number again.
     pub(crate) fn append_to(&self, data: &mut Document) {
+        let newest = self
+            .facts()
+            .max_by_key(|(.., fact)| (fact.key.term(), fact.is_active()))
+            .map(|(node, resource, _)| (node, resource));
+
         for (node, facts) in &self.0 {
             let mut list = None;
-            for (resource, fact) in facts.iter().filter(|(_, fact)| fact.is_active()) {
-                debug_assert_ne!(fact.stage, Stage::Fenced, "{resource} is active on the fenced node {node}");
+            for (resource, fact) in
+                facts.iter().filter(|(resource, fact)| fact.is_active() || newest == Some((node, resource)))
+            {
+                debug_assert!(
+                    !fact.is_active() || fact.stage != Stage::Fenced,
+                    "{resource} is active on the fenced node {node}"
+                );
                 let list = *list.get_or_insert_with(|| append(data, data.root(), LIST, &[("id", node)]));
                 let element = append(data, list, "fact", &[("id", resource)]);
                 fact.write(data, element);

@@ -9,7 +9,8 @@ use crate::{
     state::State,
 };
 use core_agents::{ExecStatus, ocf};
-use core_messages::executor::{Command, Execution, Registration, options, rc_of, recurring_in};
+use core_messages::departure::Departure;
+use core_messages::executor::{Activation, Command, Execution, Registration, activations_in, options, rc_of};
 use core_status::Task;
 use core_transition::history::AgentMetadata;
 use core_types::Level;
@@ -19,15 +20,19 @@ use std::{rc::Rc, time::Duration};
 /// Delay from which on a recurring operation counts as successful before it runs, in milliseconds.
 const LONG_DELAY: i32 = 5 * 60 * 1000;
 
-/// Returns why an operation cannot run now. Shutdown refuses starts, and a node that has not joined refuses all but stops
+/// Returns why an operation cannot run now. Shutdown refuses starts, and a node that is no member refuses all but stops
 /// and notifications. No later transition would repeat a notification, but it needs a resource that `is_known` here.
-fn refusal_of(operation: &Operation, is_known: bool, context: &Context) -> Option<&'static str> {
+fn refusal_of(operation: &Operation, is_known: bool, context: &mut Context) -> Option<&'static str> {
     let is_member = matches!(context.state, State::Member | State::Planning | State::Running);
-    if context.is_stopping && operation.task == Task::Start {
-        Some("Not attempting start due to shutdown in progress")
-    } else {
-        let is_exempt = operation.task == Task::Stop || (operation.task == Task::Notify && is_known);
-        (!is_member && !is_exempt).then_some("Controller cannot attempt actions at this time")
+    match operation.task {
+        Task::Start if context.is_stopping => Some("Not attempting start due to shutdown in progress"),
+        _ if is_member => None,
+        Task::Stop => None,
+        Task::Notify if is_known && context.has_joined => {
+            context.depart(Departure::NotificationsOutlastElections, operation.key());
+            None
+        }
+        _ => Some("Controller cannot attempt actions at this time"),
     }
 }
 
@@ -260,8 +265,8 @@ impl Executor {
                 context.decide(RemoteDecision::FinishConnecting { number, reply: reply.cloned() });
             }
             Some(Call::List(None)) if context.settings.is_restarted => {
-                for resource in reply.into_iter().flat_map(recurring_in).filter_map(|(resource, _)| resource) {
-                    context.evidence.record_registered(&context.own.name, resource);
+                for (resource, Activation { action, user_data }) in reply.into_iter().flat_map(activations_in) {
+                    context.evidence.record_activation(&context.own.name, resource, &Task::of(&action), &user_data);
                 }
             }
             Some(Call::Prepare | Call::List(None) | Call::Check | Call::Cancel(_)) | None => {}

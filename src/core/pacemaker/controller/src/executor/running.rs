@@ -33,7 +33,8 @@ pub(super) fn result_timeout(operation: &Operation, context: &Context) -> Durati
 impl Executor {
     /// Asks a node's executor for its operations. `connecting` is the number of the pending operation that waits for the answer.
     pub(crate) fn ask_for_running(&mut self, node: &str, connecting: Option<u32>, context: &mut Context) {
-        let command = Command::recurring(None).with_options(options::ANNOUNCE_RUNNING.cast_unsigned());
+        let command =
+            Command::recurring(None).with_options((options::ANNOUNCE_RUNNING | options::MANAGED).cast_unsigned());
         self.call_executor(node, Call::List(connecting), command, context);
     }
 
@@ -73,6 +74,13 @@ impl Executor {
         self.pending.insert(number, pending);
     }
 
+    /// Returns whether an operation that changes a resource is under way on any node.
+    pub(crate) fn changes_resources(&self) -> bool {
+        self.pending.values().any(|pending| {
+            pending.operation.interval == 0 && !matches!(pending.operation.task, Task::Monitor | Task::Notify)
+        })
+    }
+
     /// Returns what is under way on a node. Probes change nothing, and are left out.
     pub(crate) fn report_running(&self, node: String, context: &Context) -> Report {
         let is_meant =
@@ -99,12 +107,5 @@ impl Executor {
             locked_since,
             context,
         );
-    }
-
-    /// Does the same for all operations that change a resource.
-    pub(crate) fn give_up_all(&mut self, reason: &str, context: &mut Context) {
-        for number in self.pending_numbers(|operation| operation.interval == 0 && !operation.is_probe()) {
-            self.give_up(number, reason, context);
-        }
     }
 }

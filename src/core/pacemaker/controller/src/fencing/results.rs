@@ -106,7 +106,7 @@ impl Fencing {
         // A node that is back has started its resources since. The DC goes by what it records.
         let is_back = details.was_absent && context.peers.is_active(&target);
         if is_done && !is_back && !context.leads {
-            context.decide(Decision::EndActivity(target.clone()));
+            context.decide(Decision::RecordFencing(target.clone()));
         }
 
         let negation = if is_done { "" } else { " not" };
@@ -187,7 +187,7 @@ pub(super) fn look_for_own_fencing(context: &mut Context) {
 /// to a node that was joining. Returns false if the node is unknown.
 pub(super) fn record_fenced(host: &str, context: &mut Context) -> bool {
     const ORIGIN: &str = "send_stonith_update";
-    context.decide(Decision::EndActivity(host.into()));
+    context.decide(Decision::RecordFencing(host.into()));
     if let Some(node) = context.remote_name(host).map(str::to_owned) {
         record_fenced_remote(&node, context);
         return true;

@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    pub(super) fn members_may_be_newer_than_the_dc() {
+    fn members_may_be_newer_than_the_dc() {
         for (leader, member, fits) in [
             ("3.16.1", "3.16.1", true),
             ("3.16.1", "3.20.0", true),

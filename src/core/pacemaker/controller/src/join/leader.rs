@@ -24,6 +24,7 @@ use crate::{
 use core_messages::{
     attributes::{FEATURE_SET_ATTRIBUTE, UNFENCED_ATTRIBUTE},
     cib::{CallOptions, CibError, Command, Operation, changes_status},
+    departure::Departure,
 };
 use core_types::Level;
 use core_values::NodeName;
@@ -371,6 +372,7 @@ fn handle_replaced_status(context: &mut Context) {
         // The join would wait for the transition anyway, and upstream's members would refuse its last notifications meanwhile.
         State::Running => {
             write_nodes(context);
+            context.depart(Departure::TransitionsOutlastReplacement, &context.own.name);
             context.decide(Decision::Abort { next: Next::Election, reason: "CIB replacement" });
         }
         _ => {

@@ -2,8 +2,8 @@
 //!
 //! Up to 2.1.6, the CIB manager has a notification for that. Later, the controller infers it from each patch (`do_cib_updated()`).
 
-use crate::{cib::descendants, diff::is_replacement};
-use core_messages::cib::{CLIENT_NAME, Notification, SECTIONS, SUBTYPE, may_have_lost_states};
+use crate::cib::descendants;
+use core_messages::cib::{CLIENT_NAME, Notification, SECTIONS, SUBTYPE, is_replacement, may_have_lost_states};
 use core_types::{Change, Release};
 use core_xml::Document;
 

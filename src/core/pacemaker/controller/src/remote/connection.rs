@@ -11,6 +11,7 @@ use crate::{
     decision::{FencingDecision, RemoteDecision},
     executor::{Executor, Known},
     interface::{Action, ConnectFailure, Greeting, RemoteAction},
+    operation::Operation,
     timers::{ConnectionTimer, Timer},
 };
 use core_agents::{ExecStatus, ocf};
@@ -29,6 +30,19 @@ const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Time that must be left for another attempt.
 const LEAST_TIME: Duration = Duration::from_secs(3);
+
+/// How long the port of a node that has shut down is watched. After that, `cluster-recheck-interval` has usually expired.
+const WATCH_TIMEOUT: Duration = Duration::from_secs(3600);
+
+/// Returns the address and the port in an operation on a connection.
+fn endpoint(operation: &Operation, context: &Context) -> (String, u16) {
+    let parameter = |name: &str| operation.parameters.get(name).filter(|value| !value.is_empty()).cloned();
+    let address = parameter("server").or_else(|| parameter("addr")).unwrap_or_else(|| operation.resource.clone());
+
+    let parse_port = |text: &str| text.trim().parse().ok().filter(|port| *port > 0);
+    let default = context.settings.remote_port.as_deref().and_then(parse_port).unwrap_or(REMOTE_PORT);
+    (address, parameter("port").and_then(|port| parse_port(&port)).unwrap_or(default))
+}
 
 impl Remotes {
     /// Returns whether this controller has an open connection to a remote node.
@@ -74,11 +88,7 @@ impl Remotes {
     pub(super) fn try_to_connect(&self, number: u32, executor: &Executor, context: &mut Context) {
         let Some(operation) = executor.operation(number) else { return };
         let node = operation.resource.clone();
-        let parameter = |name: &str| operation.parameters.get(name).filter(|value| !value.is_empty()).cloned();
-        let address = parameter("server").or_else(|| parameter("addr")).unwrap_or_else(|| node.clone());
-        let parse_port = |text: &str| text.trim().parse().ok().filter(|port| *port > 0);
-        let default = context.settings.remote_port.as_deref().and_then(parse_port).unwrap_or(REMOTE_PORT);
-        let port = parameter("port").and_then(|port| parse_port(&port)).unwrap_or(default);
+        let (address, port) = endpoint(operation, context);
         let Some(Phase::Opening { until, .. }) = self.connections.get(&node).map(|known| known.phase) else {
             return;
         };
@@ -250,6 +260,13 @@ impl Remotes {
         self.drop_connection(&node, executor, context);
     }
 
+    /// Records that a node has asked for its shutdown. It no longer listens.
+    pub(super) fn expect_shutdown(&mut self, node: &str) {
+        if let Some(connection) = self.connections.get_mut(node) {
+            connection.is_leaving = true;
+        }
+    }
+
     /// Records that another controller will connect to the remote node, after `migrate_to`.
     pub(super) fn expect_takeover(&mut self, node: &str) {
         if let Some(connection) = self.connections.get_mut(node) {
@@ -293,10 +310,19 @@ impl Remotes {
     /// Closes a connection for the pending stop with this number, and records the success. Announces the node as down
     /// unless another controller has taken the connection over.
     pub(super) fn close_connection(&mut self, number: u32, executor: &mut Executor, context: &mut Context) {
-        let Some(node) = executor.operation(number).map(|operation| operation.resource.clone()) else { return };
+        let Some(operation) = executor.operation(number) else { return };
+        let node = operation.resource.clone();
         let was_taken = self.connections.get(&node).is_some_and(|known| known.takeover == Takeover::Done);
         context.add_action(Action::Remote(node.clone(), RemoteAction::Disconnect));
-        self.connections.remove(&node);
+
+        if self.connections.remove(&node).is_some_and(|known| known.is_leaving) {
+            let (address, port) = endpoint(operation, context);
+            context.add_action(Action::Remote(
+                node.clone(),
+                RemoteAction::Watch { address, port, timeout: WATCH_TIMEOUT },
+            ));
+        }
+
         executor.forget_executor(&node, context);
         context.decide(RemoteDecision::CloseSessions(node.clone()));
         if !was_taken {

@@ -5,7 +5,7 @@ use crate::{
     cib::{IN_MAINTENANCE, IS_REMOTE, NODE_STATE, ORIGIN, STATUS, append, append_history, modify},
     context::Context,
     decision::{Decision, RemoteDecision},
-    executor::Executor,
+    executor::{Call, Executor},
     graph::Maintenance,
     interface::{Action, Alert, Greeting},
     leadership::Leadership,
@@ -19,6 +19,7 @@ use core_messages::{
     attributes::{self, Task},
     cib::CallOptions,
     controller::{part, task},
+    executor::{Command, options},
 };
 use core_peers::Host;
 use core_types::{Change, Level};
@@ -79,9 +80,14 @@ impl Remotes {
         }
     }
 
-    /// Stores the maintenance mode of remote nodes, also in the CIB. Skips nodes that this
+    /// Stores the maintenance mode of remote nodes, also in the CIB, and tells their executors for sbd. Skips nodes that this
     /// controller is not connected to.
-    pub(crate) fn set_maintenance(&mut self, changes: Vec<Maintenance>, context: &mut Context) {
+    pub(crate) fn set_maintenance(
+        &mut self,
+        changes: Vec<Maintenance>,
+        executor: &mut Executor,
+        context: &mut Context,
+    ) {
         for Maintenance { node, is_in_maintenance } in changes {
             if !self.is_connected(&node) {
                 continue;
@@ -89,6 +95,10 @@ impl Remotes {
             if let Some(connection) = self.connections.get_mut(&node) {
                 connection.is_in_maintenance = is_in_maintenance;
             }
+
+            let mode = if is_in_maintenance { options::IN_MAINTENANCE } else { options::MANAGED };
+            executor.call_executor(&node, Call::Check, Command::poke().with_options(mode.cast_unsigned()), context);
+
             let value = if is_in_maintenance { "1" } else { "0" };
             write_remote_state(&node, &[(IN_MAINTENANCE, value)], "remote_ra_maintenance", context);
         }
@@ -134,7 +144,7 @@ pub(super) fn record_remote_down(node: &str, context: &mut Context) {
 
 /// Records a guest as down that was fenced with its host, and deletes its attributes and its history.
 pub(crate) fn record_fenced_guest(node: &str, context: &mut Context) {
-    context.decide(Decision::EndActivity(node.into()));
+    context.decide(Decision::RecordFencing(node.into()));
     forget_attributes(node, context);
     delete_state(node, context.history_options(), context);
     announce_down(node, context);

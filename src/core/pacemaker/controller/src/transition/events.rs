@@ -5,7 +5,7 @@ use crate::{
     cib::ORIGIN,
     context::{Context, INCREMENT},
     decision::{JoinDecision, Next},
-    diff::{ATTRIBUTES, Finding, is_replacement},
+    diff::{ATTRIBUTES, Finding},
     history::{HistoryEntry, Origin, STORED},
     peers::Progress,
     state::State,
@@ -13,6 +13,7 @@ use crate::{
 };
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
+    cib::is_replacement,
     controller::{TRANSITION_KEY, TransitionKey, data_in},
     departure::Departure,
 };

@@ -244,8 +244,12 @@ fn a_remote_target_of_a_migration_is_probed_again_if_the_source_reboots_unfenced
 }
 
 #[test]
-fn no_plan_follows_the_stop_of_a_connection() {
+fn no_plan_follows_the_stop_of_a_connection_until_its_node_is_back() {
     let mut cluster = connected();
     cluster.run(&[on_connection("far_stop_0", "").replace("</rsc_op>", "<downed><node id='far'/></downed></rsc_op>")]);
     assert_eq!(cluster.state(1), State::Idle);
+
+    cluster.with(2, |controller, now| controller.handle_remote_listening("far", now));
+    cluster.run_until_idle();
+    assert_eq!(cluster.state(1), State::Planning);
 }

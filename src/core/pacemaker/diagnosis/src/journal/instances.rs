@@ -13,6 +13,8 @@ pub(super) struct Instance {
     pub(super) is_unsettled: bool,
     /// Whether the last thing that happened to it is the failure of its recurring monitor.
     pub(super) has_failed_monitor: bool,
+    /// Whether its node was fenced since its last action. The CIB may show the loss of the node only afterwards.
+    is_fenced: bool,
 }
 
 /// What is known about a resource.
@@ -89,6 +91,7 @@ impl Instances {
                 let instance = self.at_mut(place);
                 instance.is_unsettled = true;
                 instance.has_failed_monitor = false;
+                instance.is_fenced = false;
             }
             Fact::End { place, task, failure, .. } => {
                 let instance = self.at_mut(place);
@@ -99,7 +102,7 @@ impl Instances {
             Fact::Fall(fall) => {
                 let instance = self.at_mut(&fall.place);
                 instance.level = fall.to;
-                instance.presumed_from = fall.is_presumed.then_some(fall.from);
+                instance.presumed_from = (fall.is_presumed && !instance.is_fenced).then_some(fall.from);
                 if let Some(resource) = self.0.get_mut(&fall.place.resource).filter(|_| fall.is_outage()) {
                     resource.outage.get_or_insert_with(|| fall.clone());
                 }
@@ -109,6 +112,7 @@ impl Instances {
             Fact::Fencing { node, failure: None, .. } => {
                 for instance in self.0.values_mut().filter_map(|own| own.instances.get_mut(node)) {
                     instance.presumed_from = None;
+                    instance.is_fenced = true;
                 }
             }
             Fact::Removal(resource) => drop(self.0.remove(resource)),

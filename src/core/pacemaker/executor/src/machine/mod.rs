@@ -15,9 +15,9 @@ mod unit;
 use crate::Relay;
 use crate::sbd::Workload;
 use alert::Alert;
-use core_agents::{ActionQueues, Invocation};
+use core_agents::{ActionQueues, Invocation, ocf};
 use core_ipc::ClientId;
-use core_messages::executor::{new_client, options::DROP_RECURRING_BIT};
+use core_messages::executor::{Activation, new_client, options::DROP_RECURRING_BIT};
 use core_messages::fencer::Call;
 use core_types::{Level, LogLine, Now, Release};
 use core_xml::Document;
@@ -99,9 +99,23 @@ struct Resource {
     pending: VecDeque<OperationId>,
     /// Recurring operations that have started at least once.
     recurring: Vec<OperationId>,
+    /// For the successor of a controller that crashes before the CIB has the result.
+    activation: Option<Activation>,
 }
 
 impl Resource {
+    /// Keeps the activation up to date. One that has failed may still have had its effect.
+    fn record_result(&mut self, operation: &Operation) {
+        match operation.requested_action() {
+            action @ ("start" | "promote" | "migrate_from") => {
+                self.activation =
+                    operation.user_data.clone().map(|user_data| Activation { action: action.to_owned(), user_data });
+            }
+            "stop" if operation.code == ocf::OK => self.activation = None,
+            _ => {}
+        }
+    }
+
     fn is_fence_device(&self) -> bool {
         self.has_class("stonith")
     }

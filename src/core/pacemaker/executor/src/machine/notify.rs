@@ -48,6 +48,9 @@ impl Executor {
             let (resource, action) = (&operation.resource, operation.requested_action());
             relay.guard.handle_result(resource, action, operation.is_recurring(), operation.code);
         }
+        if let Some(resource) = self.resources.get_mut(&operation.resource) {
+            resource.record_result(operation);
+        }
         let execution = operation.run.map_or(0, |run| millis(now.monotonic.saturating_sub(run)));
         let queue = operation.run.zip(operation.queued);
         let queue = queue.map_or(0, |(run, queued)| millis(run.saturating_sub(queued)));

@@ -60,9 +60,8 @@ impl Executor {
         let call = self.last_call;
         let operation = request.operation().unwrap_or_default();
         let requested = Requested::named(operation);
-        if let (Some(relay), Some(Requested::Execute | Requested::Cancel), true) = (&mut self.relay, requested, allowed)
-        {
-            relay.guard.handle_request(requested == Some(Requested::Cancel));
+        if let Some((relay, requested)) = self.relay.as_mut().zip(requested).filter(|_| allowed) {
+            relay.guard.handle_request(requested, request.options());
         }
         let handled = match requested {
             Some(Requested::SignOn) => self.sign_on(from, &request, call, &uuid, now),
@@ -187,6 +186,7 @@ impl Executor {
             active: None,
             pending: VecDeque::new(),
             recurring: Vec::new(),
+            activation: None,
         };
         if let Some(old) = self.resources.insert(name.to_owned(), resource) {
             self.drop_resource(old, now);
@@ -376,7 +376,9 @@ impl Executor {
             let operations = resource.recurring.iter().filter_map(|id| self.operations.get(id));
             let operations = operations.filter(|operation| !operation.cancelled);
             let rows = operations.map(|operation| (operation.action.as_str(), operation.interval, operation.timeout));
-            messages::list_recurring(&mut reply, name, rows);
+            let activation =
+                resource.activation.as_ref().filter(|_| request.options() & messages::options::ANNOUNCE_RUNNING != 0);
+            messages::list_recurring(&mut reply, name, activation, rows);
         }
         Handled { reply: Some(reply), ..Handled::with_code(OK) }
     }

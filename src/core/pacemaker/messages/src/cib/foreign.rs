@@ -40,7 +40,7 @@ const STATUS: Section = ("/cib", "status");
 pub fn may_have_lost_states(notification: &Document) -> bool {
     let attribute = |name| notification.attribute(notification.root(), name);
     let is_trusted = attribute(CLIENT_NAME).is_some_and(|name| TRUSTED_CLIENTS.contains(&name));
-    if is_trusted && attribute(OPERATION).and_then(Operation::named) != Some(Operation::Replace) {
+    if is_trusted && !is_replacement(notification) {
         return false;
     }
     changes(notification, NODES) || changes_status(notification)
@@ -67,6 +67,12 @@ fn changes(notification: &Document, (parent, name): Section) -> bool {
     let holder = notification.child(notification.root(), Some(UPDATE_RESULT));
     let patch = holder.and_then(|holder| notification.child(holder, None));
     patch.is_some_and(|patch| notification.elements(patch).any(is_within))
+}
+
+/// Returns whether a notification reports the replacement of the CIB or of a section.
+#[must_use]
+pub fn is_replacement(notification: &Document) -> bool {
+    notification.attribute(notification.root(), OPERATION).and_then(Operation::named) == Some(Operation::Replace)
 }
 
 #[cfg(test)]

@@ -12,8 +12,8 @@ pub use proxy::{
     is_relayed, lacks_node, payload_of,
 };
 pub use reply::{
-    RecurringOperation, Welcome, call_of, describe_node, information, list_recurring, rc_of, recurring_in, reply,
-    signed_on,
+    Activation, RecurringOperation, Welcome, activations_in, call_of, describe_node, information, list_recurring,
+    rc_of, recurring_in, reply, signed_on,
 };
 pub use request::{AlertRequest, Command, Execution, Registration, Request, registration};
 
@@ -95,8 +95,12 @@ pub mod options {
     /// The bit that distinguishes [`DROP_RECURRING`] from the other options. Clients of pacemaker 3.0 send only this one.
     pub const DROP_RECURRING_BIT: i32 = 1;
     /// Option of a query for recurring operations, which only Systole's executor knows: it first announces each other operation that
-    /// has not ended ([`super::under_way`]).
+    /// has not ended ([`super::under_way`]), and lists each [`super::Activation`].
     pub const ANNOUNCE_RUNNING: i32 = 1 << 30;
+    /// Option of any request, which only Systole's executor knows: the cluster manages the resources on this remote node.
+    pub const MANAGED: i32 = 1 << 29;
+    /// The opposite of [`MANAGED`]: the node is in maintenance mode.
+    pub const IN_MAINTENANCE: i32 = 1 << 28;
 }
 
 /// The operation of a request or notification.
