@@ -225,5 +225,6 @@ fn write_remote_state(node: &str, attributes: &[(&str, &str)], origin: &str, con
 pub(crate) fn record_fenced_remote(node: &str, context: &mut Context) {
     let now = context.now.epoch.to_string();
     write_remote_state(node, &[(FENCED, &now)], "send_stonith_update", context);
+    forget_attributes(node, context);
     delete_state(node, CallOptions::SCOPE_LOCAL, context);
 }

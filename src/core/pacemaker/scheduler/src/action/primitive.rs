@@ -69,8 +69,12 @@ pub(super) fn create_actions(draft: &mut Draft, rsc: RscId) {
     if has_copies {
         report_multiply_active(&mut draft.status, rsc);
     }
-    if !matches!(course, Course::Migrate(_)) {
-        draft.status[rsc].partial_migration = None;
+    if !matches!(course, Course::Migrate(_))
+        && let Some((source, _)) = draft.status[rsc].partial_migration.take()
+        && draft.status.resources.definition(rsc).is_connection()
+    {
+        // The target has not connected, so the stops on the remote node must go through the source.
+        draft.status[rsc].running_on.sort_by_key(|node| *node != source);
     }
     let assigned = draft.status[rsc].assigned;
     if draft.status[rsc].is(RscFlags::START_PENDING) {
