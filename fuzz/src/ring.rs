@@ -229,6 +229,7 @@ pub fn frame(input: &[u8]) {
         wire::Packet::MergeDetect { from, ring } => wire::put_merge_detect(&mut out, *from, *ring),
         wire::Packet::Join(join) => wire::put_join(&mut out, join),
         wire::Packet::Commit(token) => wire::put_commit(&mut out, sender, NodeId(0), token),
+        wire::Packet::Beacon(beacon) => wire::put_beacon(&mut out, beacon),
         wire::Packet::HoldCancel { ring } => wire::put_hold_cancel(&mut out, sender, *ring),
     }
     let again = wire::parse(&out).expect("what was read can be written");

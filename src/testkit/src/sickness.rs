@@ -23,6 +23,14 @@ pub enum Sickness {
     BlackHole,
     /// The first host's port is dead again and again; see [`FLAP`].
     FlappingPort,
+    /// The first host reaches nobody, and nobody reaches it.
+    PulledCable,
+    /// The first host can send, but not receive.
+    Deaf,
+    /// The first host can receive, but not send.
+    Mute,
+    /// Only packets of up to 400 bytes reach the first host.
+    FullQueue,
 }
 
 impl Sickness {
@@ -37,6 +45,10 @@ impl Sickness {
             Sickness::Loss => "one node loses 20 % of its packets",
             Sickness::BlackHole => "one node loses packets above 1,000 bytes",
             Sickness::FlappingPort => "one port is dead for 14 s of every 22 s",
+            Sickness::PulledCable => "one node is cut off",
+            Sickness::Deaf => "one node cannot receive",
+            Sickness::Mute => "one node cannot send",
+            Sickness::FullQueue => "one node receives only short packets",
         }
     }
 
@@ -63,7 +75,11 @@ impl Sickness {
             Sickness::Loss if low == 0 => PathConditions { loss: 200, ..PathConditions::OPEN },
             Sickness::BlackHole if low == 0 => PathConditions { mtu: 1000, ..PathConditions::OPEN },
             Sickness::FlappingPort => cut_if(low == 0 && elapsed % FLAP.1 < FLAP.0),
-            Sickness::Loss | Sickness::BlackHole => PathConditions::OPEN,
+            Sickness::PulledCable => cut_if(low == 0),
+            Sickness::Deaf => cut_if(to == 0),
+            Sickness::Mute => cut_if(from == 0),
+            Sickness::FullQueue if to == 0 => PathConditions { mtu: 400, ..PathConditions::OPEN },
+            Sickness::Loss | Sickness::BlackHole | Sickness::FullQueue => PathConditions::OPEN,
         }
     }
 

@@ -57,15 +57,17 @@ fn every_guarantee_holds() {
 
 #[test]
 fn every_rule_holds_on_sick_networks() {
-    let mut outcomes = run_in_parallel(SICK_SEEDS, |seed| sick::run_seed(seed, false));
+    let mut outcomes = run_in_parallel(SICK_SEEDS, |seed| sick::run_seed(sick::SEQUELS_FROM + seed, false));
     let fixed = [
-        91,   // with short timers, the usual pauses between frames ended each backoff
-        523,  // after a pause, a node went on with an old token
-        2040, // a node entered commit before it had sent its accusation
-        3326, // an outdated join message made a healthy node wait for five minutes
-        3852, // a node that had failed to receive gathered for ever
-        6415, // after a pause, a node committed a ring that the others had given up
-        6752, // the frames of a node that had restarted unnoticed counted as duplicates
+        91,    // with short timers, the usual pauses between frames ended each backoff
+        523,   // after a pause, a node went on with an old token
+        2040,  // a node entered commit before it had sent its accusation
+        3326,  // an outdated join message made a healthy node wait for five minutes
+        3852,  // a node that had failed to receive gathered for ever
+        6415,  // after a pause, a node committed a ring that the others had given up
+        6752,  // the frames of a node that had restarted unnoticed counted as duplicates
+        10336, // a node that had agreed and then stalled was excluded sooner than upstream would
+        10428, // a node that was accused during its commit claimed quorum for too long
     ];
     outcomes.extend(fixed.map(|seed| sick::run_seed(seed, false)));
     assert_no_violations(outcomes.into_iter().filter_map(Result::err));

@@ -216,7 +216,25 @@ const AIS_TRAPS: [Trap; 8] = [
 ];
 
 /// Mistakes of corosync that sick networks reveal.
-const RING_TRAPS: [Trap; 4] = [
+const RING_TRAPS: [Trap; 7] = [
+    Trap {
+        name: "beacons end no backoff",
+        file: "../corosync/totem/src/srp/backoff.rs",
+        place: "if «reaches_all» && now - since >= needed {",
+        wrong: "false",
+    },
+    Trap {
+        name: "a waiting node is no candidate",
+        file: "../corosync/totem/src/srp/gather.rs",
+        place: "&self.backoffs.waiting_nodes(self.now)«»);",
+        wrong: "[..0]",
+    },
+    Trap {
+        name: "a new ping timeout counts from the last pong",
+        file: "../corosync/knet/src/link.rs",
+        place: "self.pinger.restart(pings, now);\n            «self.last_pong = now;»",
+        wrong: "",
+    },
     Trap {
         name: "a restart of the gather moves the deadlines",
         file: "../corosync/totem/src/srp/gather.rs",
@@ -271,7 +289,8 @@ impl Trap {
     /// that one also fails without the mistake.
     fn find_violation(&self, simulation: &Path, kind: &[&str]) -> Result<String> {
         let mut command = Command::new(simulation);
-        let seeds = kind.ends_with(&["seeds"]).then_some(["0", SEEDS]);
+        let first = if kind.contains(&"sick") { testkit::sim::sick::SEQUELS_FROM } else { 0 }.to_string();
+        let seeds = kind.ends_with(&["seeds"]).then_some([first.as_str(), SEEDS]);
         command
             .args(kind)
             .args(seeds.into_iter().flatten())

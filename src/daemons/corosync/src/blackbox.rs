@@ -45,14 +45,9 @@ pub(crate) fn set_enabled(on: bool) {
     }
 }
 
-/// Sets the directory for flight data and stores the data there when the process crashes. A panic counts as a crash
-/// ([`sys_os::abort_on_panic`]).
-pub(crate) fn install_crash_hooks(directory: &Path) {
-    if DIRECTORY.set(directory.to_owned()).is_ok() {
-        sys_os::on_crash(|| {
-            let _ignored = store(); // the process is about to end
-        });
-    }
+/// Sets the directory for flight data. Only the first call counts.
+pub(crate) fn set_directory(directory: &Path) {
+    DIRECTORY.get_or_init(|| directory.to_owned());
 }
 
 /// Adds a log line with the current time to the flight data. Does nothing if recording is disabled.

@@ -12,13 +12,41 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 use sys_os::{Spool, Syslog};
 
 /// Maximum number of lines that wait for each thread.
 const WAITING_MAX: usize = 10_000;
 /// Time for which a daemon that ends waits for its last lines.
-const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The number of lines that the threads have yet to write. It is global, as a crash handler can reach nothing else.
+static UNWRITTEN: AtomicUsize = AtomicUsize::new(0);
+
+/// Counts a line in [`UNWRITTEN`] until it is written or dropped.
+struct Unwritten;
+
+impl Unwritten {
+    fn new() -> Unwritten {
+        UNWRITTEN.fetch_add(1, Ordering::Relaxed);
+        Unwritten
+    }
+}
+
+impl Drop for Unwritten {
+    fn drop(&mut self) {
+        UNWRITTEN.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+/// Waits until all lines are written, or for [`FLUSH_TIMEOUT`]. Neither allocates nor locks, so a signal handler may call it.
+pub(crate) fn flush() {
+    let deadline = Instant::now() + FLUSH_TIMEOUT;
+    while UNWRITTEN.load(Ordering::Relaxed) > 0 && Instant::now() < deadline {
+        std::thread::sleep(Duration::from_millis(1));
+    }
+}
 
 /// Where a line goes.
 enum Sink {
@@ -44,7 +72,7 @@ pub(crate) struct Logger {
     files: HashMap<String, Arc<File>>,
     host: String,
     /// One for each kind of [`Sink`], in that order. Empty until [`Logger::start_threads`].
-    threads: Vec<Spool<(Sink, String)>>,
+    threads: Vec<Spool<(Sink, String, Unwritten)>>,
 }
 
 impl Logger {
@@ -56,15 +84,10 @@ impl Logger {
 
     /// Leaves all further writes to threads. The process must not fork afterwards.
     pub(crate) fn start_threads(&mut self) -> io::Result<()> {
-        let start = |_| Spool::start(WAITING_MAX, |(sink, line): (Sink, String)| sink.write(line));
+        let start =
+            |_| Spool::start(WAITING_MAX, |(sink, line, _unwritten): (Sink, String, Unwritten)| sink.write(line));
         self.threads = (0..3).map(start).collect::<io::Result<_>>()?;
         Ok(())
-    }
-
-    /// Waits briefly until all lines are written.
-    pub(crate) fn flush(&self) {
-        let deadline = Instant::now() + FLUSH_TIMEOUT;
-        self.threads.iter().for_each(|thread| thread.flush(deadline));
     }
 
     /// Applies `logging.*`, opens its files and logs warnings. After an error, the old configuration stays.
@@ -158,7 +181,7 @@ impl Logger {
             let mut line = String::new();
             self.logging.line(target, &record, &mut line);
             match self.threads.get(index) {
-                Some(thread) => thread.send_line(line, |line| (sink, line)),
+                Some(thread) => thread.send_line(line, |line| (sink, line, Unwritten::new())),
                 None => sink.write(line),
             }
         }

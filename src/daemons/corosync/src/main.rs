@@ -104,7 +104,7 @@ fn create_event_loop() -> std::io::Result<(Runtime, Signals)> {
 /// Loads the services and runs the main loop until the daemon ends. Then stores the last ring id and releases the lock
 /// file. Returns the exit code.
 fn serve(ready: Ready, runtime: &Runtime, signals: Signals) -> i32 {
-    let Ready { mut engine, mut shell, services, running, links, lock } = ready;
+    let Ready { mut engine, mut shell, services, running, links, lock, files, written } = ready;
     if let Err(reason) = engine.load(&mut shell, services) {
         shell.log("SERV", Level::Error, format_args!("{reason}"));
         return log_exit(&mut shell.logger, exit::SERVICE);
@@ -113,11 +113,19 @@ fn serve(ready: Ready, runtime: &Runtime, signals: Signals) -> i32 {
     engine.start(&mut shell);
     let daemon = Rc::new(Daemon::new(engine, shell));
     let local = tokio::task::LocalSet::new();
-    let code = local.block_on(runtime, run::run(daemon.clone(), running, signals));
+    let code = local.block_on(runtime, run::run(daemon.clone(), running, signals, written));
     drop(local);
-    let _ignored = daemon.with(|_, shell| shell.ring_ids.close()); // the number on disk is safe, only too large
+
+    // Clients must learn of the end before the daemon waits for its disk and its log.
+    let mut logger = daemon.with(|_, shell| {
+        shell.ring_ids.close();
+        std::mem::replace(&mut shell.logger, Logger::new())
+    });
+    drop(daemon);
+
+    files.flush();
     drop(lock);
-    daemon.with(|_, shell| log_exit(&mut shell.logger, code))
+    log_exit(&mut logger, code)
 }
 
 /// Logs the end of the daemon with its exit code, and returns that code.
@@ -127,6 +135,6 @@ fn log_exit(logger: &mut Logger, code: i32) -> i32 {
     } else {
         logger.log("MAIN", Level::Error, format_args!("Corosync Cluster Engine exiting with status {code}."));
     }
-    logger.flush();
+    logger::flush();
     code
 }

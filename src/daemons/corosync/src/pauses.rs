@@ -7,12 +7,12 @@ use core_types::{Level, MILLIS, Nanos};
 use std::rc::Rc;
 use std::time::Duration;
 
-/// Checks three times per token timeout how late this task runs. `token` is in milliseconds.
-pub(crate) async fn watch(daemon: Rc<Daemon>, token: u32) {
-    let token = Nanos::from(token) * MILLIS;
-    let threshold = token * 4 / 5;
+/// Checks three times per token timeout how late this task runs. A reload may change that timeout.
+pub(crate) async fn watch(daemon: Rc<Daemon>) {
     let mut before = clock::monotonic();
-    loop {
+    while let Some(token) = daemon.with(|engine, _| engine.map().u32("runtime.config.totem.token")) {
+        let token = Nanos::from(token) * MILLIS;
+        let threshold = token * 4 / 5;
         tokio::time::sleep(Duration::from_nanos(token / 3)).await;
         let now = clock::monotonic();
         let pause = now - before;

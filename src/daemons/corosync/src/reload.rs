@@ -31,7 +31,7 @@ pub(crate) fn reload(engine: &mut Engine, shell: &mut DaemonShell, running: &mut
     if let Err(error) = shell.logger.configure(engine.map()) {
         shell.log("MAIN", Level::Error, format_args!("{}", reload.sources.locate(error)));
     }
-    engine.reconfigure_totem(&totem_config(&new, 0, 0));
+    engine.reconfigure_totem(shell, &totem_config(&new, 0, 0));
     let changes = transport_changes(Some(&running.totem), &new);
     running.totem = new;
     let lines = apply_transport_changes(shell, running, &changes);
@@ -91,7 +91,7 @@ pub(crate) fn apply_settings(engine: &mut Engine, shell: &mut DaemonShell, runni
         let old = running.totem.clone();
         let Some(result) = running.totem.map_changed(engine.map(), change) else { continue };
         match result {
-            Ok(()) => engine.reconfigure_totem(&totem_config(&running.totem, 0, 0)),
+            Ok(()) => engine.reconfigure_totem(shell, &totem_config(&running.totem, 0, 0)),
             Err(error) => shell.log("TOTEM", Level::Error, format_args!("{error}")),
         }
         let changes = setting_changes(&old, &running.totem);

@@ -1,142 +1,101 @@
 //! Stores the ring's sequence number on disk (`ringid_N` in the state directory), in the reference's format of eight
-//! bytes in native byte order. A crash can neither truncate nor lose it.
-//!
-//! A busy disk may take longer to sync than the token timeout. So a thread stores numbers ahead. After a crash, the
-//! next start continues above all stored numbers. An orderly end stores the last used number.
+//! bytes in native byte order. A crash cannot truncate it. [`RingReserve`] decides which number is stored.
 
+use crate::state_file::StateFiles;
+use core_service::StateDirectory;
+use core_totem::RingReserve;
 use core_types::NodeId;
-use std::fs;
 use std::io;
-use std::path::{Path, PathBuf};
-use std::thread::JoinHandle;
 
-/// How far ahead numbers are stored. The next ones are stored when half of that is used.
-const AHEAD: u64 = 2 * core_totem::RESTART_SEQ_GAP;
+const MODE: u32 = 0o600;
 
-/// The numbers that rings used and that are stored.
-#[derive(Debug)]
+/// The file with the ring's sequence number.
 pub(crate) struct RingIds {
-    directory: PathBuf,
-    node: NodeId,
-    used: u64,
-    /// The number on disk. No number above it may be used.
-    safe: u64,
-    /// The next number and the thread that stores it.
-    storing: Option<(u64, JoinHandle<io::Result<()>>)>,
+    files: StateFiles,
+    name: String,
+    reserve: RingReserve,
 }
 
 impl RingIds {
     /// Reads the last number (0 if there is none) and stores the first numbers ahead, so that an unwritable directory
     /// is an error at start.
-    pub(crate) fn open(directory: &Path, node: NodeId) -> io::Result<RingIds> {
-        let read = fs::read(directory.join(file_name(node))).ok().and_then(|bytes| bytes.try_into().ok());
-        let used = read.map_or(0, u64::from_ne_bytes);
-        let mut ids = RingIds { directory: directory.to_owned(), node, used, safe: used, storing: None };
-        ids.store_ahead(used)?;
-        Ok(ids)
+    pub(crate) fn open(files: StateFiles, node: NodeId) -> io::Result<RingIds> {
+        let name = format!("ringid_{node}");
+        let read = files.load(&name).and_then(|bytes| bytes.try_into().ok());
+        let mut reserve = RingReserve::new(read.map_or(0, u64::from_ne_bytes));
+
+        if let Some(seq) = reserve.begin_write() {
+            files.write_now(&name, MODE, &seq.to_ne_bytes())?;
+            reserve.end_write(true);
+        }
+        Ok(RingIds { files, name, reserve })
     }
 
     /// Returns the last number that a ring used, as far as known.
     pub(crate) fn last(&self) -> u64 {
-        self.used
+        self.reserve.used()
     }
 
-    /// Records that a new ring uses a number. Once this returns, the number is not used again, even after a crash.
-    pub(crate) fn record_use(&mut self, seq: u64) -> io::Result<()> {
-        self.used = self.used.max(seq);
-        self.collect_stored(false);
-        if seq > self.safe {
-            self.collect_stored(true);
-        }
-        if seq > self.safe {
-            self.store_ahead(seq)?;
-        }
-        if self.safe - seq < AHEAD / 2 && self.storing.is_none() {
-            let (directory, node, safe) = (self.directory.clone(), self.node, seq.saturating_add(AHEAD));
-            self.storing = Some((safe, std::thread::spawn(move || store(&directory, node, safe))));
-        }
-        Ok(())
-    }
-
-    /// Stores the last used number. No ring may use a number after this.
-    pub(crate) fn close(&mut self) -> io::Result<()> {
-        self.collect_stored(true);
-        store(&self.directory, self.node, self.used)
-    }
-
-    /// Stores the number [`AHEAD`] above `seq`, and blocks until it is on disk.
-    fn store_ahead(&mut self, seq: u64) -> io::Result<()> {
-        let safe = seq.saturating_add(AHEAD);
-        store(&self.directory, self.node, safe)?;
-        self.safe = safe;
-        Ok(())
-    }
-
-    /// Records the thread's result if it ended or `wait` is set. After an error, the next used number starts another
-    /// attempt.
-    fn collect_stored(&mut self, wait: bool) {
-        if let Some((safe, thread)) = self.storing.take_if(|(_, thread)| wait || thread.is_finished())
-            && matches!(thread.join(), Ok(Ok(())))
-        {
-            self.safe = safe;
+    /// Records that a new ring uses a number, and has more numbers stored if few are left.
+    pub(crate) fn record_use(&mut self, seq: u64) {
+        self.reserve.record_use(seq);
+        if self.reserve.begin_write().is_some_and(|seq| !self.files.write(&self.name, MODE, &seq.to_ne_bytes())) {
+            self.reserve.end_write(false);
         }
     }
-}
 
-fn file_name(node: NodeId) -> String {
-    format!("ringid_{node}")
-}
+    /// Handles the end of any file's write. Returns false if a used number could not be stored. After another failure, the next
+    /// ring starts a new attempt.
+    pub(crate) fn handle_result(&mut self, name: &str, is_stored: bool) -> bool {
+        if name != self.name {
+            return true;
+        }
 
-/// Stores a number. Once this returns, the number survives a crash.
-fn store(directory: &Path, node: NodeId, seq: u64) -> io::Result<()> {
-    sys_os::store_file(directory, &file_name(node), 0o600, &seq.to_ne_bytes())
+        self.reserve.end_write(is_stored);
+        if is_stored {
+            self.record_use(self.last());
+        }
+        is_stored || !self.reserve.is_overdrawn()
+    }
+
+    /// Has the last used number stored. No ring may use a number after this.
+    pub(crate) fn close(&self) {
+        self.files.write(&self.name, MODE, &self.last().to_ne_bytes());
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn directory(name: &str) -> PathBuf {
-        let directory = std::env::temp_dir().join(format!("systole-ringid-{name}-{}", std::process::id()));
-        fs::create_dir_all(&directory).unwrap();
-        directory
-    }
+    use std::fs;
 
     #[test]
     fn numbers_are_not_reused_after_a_crash_or_an_orderly_end() {
-        let directory = directory("lives");
-        let open = || RingIds::open(&directory, NodeId(7)).unwrap();
-        let mut ids = open();
-        assert_eq!(ids.last(), 0);
-        for seq in (4..=4 * AHEAD).step_by(4) {
-            ids.record_use(seq).unwrap();
-            let stored = fs::read(directory.join("ringid_7")).unwrap();
-            assert!(u64::from_ne_bytes(stored.try_into().unwrap()) >= seq, "{seq} could be used again");
-        }
-        ids.record_use(1 << 32).unwrap();
-        drop(ids);
+        let directory = std::env::temp_dir().join(format!("systole-ringid-{}", std::process::id()));
+        fs::create_dir_all(&directory).unwrap();
+        let (files, mut results) = StateFiles::start(directory.clone()).unwrap();
+        let open = || {
+            files.flush();
+            RingIds::open(files.clone(), NodeId(7)).unwrap()
+        };
+
+        open().record_use(1 << 32);
         let mut ids = open();
         assert!(ids.last() >= 1 << 32, "after a crash: {}", ids.last());
-        let seq = ids.last() + 4;
-        ids.record_use(seq).unwrap();
-        ids.close().unwrap();
-        assert_eq!(open().last(), seq, "after an orderly end");
-        fs::write(directory.join("ringid_7"), [1, 2, 3]).unwrap();
-        assert_eq!(open().last(), 0, "a torn file counts as none");
-        fs::remove_dir_all(&directory).unwrap();
-    }
 
-    #[test]
-    fn a_failed_disk_causes_an_error_only_after_the_numbers_stored_ahead() {
-        let directory = directory("fails");
-        let mut ids = RingIds::open(&directory, NodeId(7)).unwrap();
+        let seq = ids.last() + 4;
+        ids.record_use(seq);
+        ids.close();
+        assert_eq!(open().last(), seq, "after an orderly end");
+
+        fs::write(directory.join("ringid_7"), [1, 2, 3]).unwrap();
+        let mut ids = open();
+        assert_eq!(ids.last(), 0, "a torn file counts as none");
+
         fs::remove_dir_all(&directory).unwrap();
-        for seq in (4..=AHEAD).step_by(4) {
-            ids.record_use(seq).unwrap();
-        }
-        assert!(ids.record_use(AHEAD + 4).is_err());
-        fs::create_dir_all(&directory).unwrap();
-        ids.record_use(AHEAD + 8).unwrap();
-        fs::remove_dir_all(&directory).unwrap();
+        ids.record_use(1 << 32);
+        files.flush();
+        let (name, result) = std::iter::from_fn(|| results.try_recv().ok()).last().unwrap();
+        assert!(!ids.handle_result(&name, result.is_ok()), "a used number is lost");
     }
 }

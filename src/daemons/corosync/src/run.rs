@@ -4,7 +4,7 @@ use crate::daemon::Daemon;
 use crate::network::FRAME_MAX;
 use crate::reload::RunningConfig;
 use crate::shell::DaemonShell;
-use crate::{clock, exit, ipc, pauses, reload};
+use crate::{clock, exit, ipc, pauses, reload, state_file};
 use core_config::TransportKind;
 use core_engine::{Engine, Shell};
 use core_service::Request;
@@ -31,7 +31,12 @@ const SENT_INTERVAL: Duration = Duration::from_millis(1);
 const FRAMES_MAX: usize = 64;
 
 /// Runs until the daemon is to exit. Returns its exit code.
-pub(crate) async fn run(daemon: Rc<Daemon>, mut running: RunningConfig, mut signals: Signals) -> i32 {
+pub(crate) async fn run(
+    daemon: Rc<Daemon>,
+    mut running: RunningConfig,
+    mut signals: Signals,
+    mut written: state_file::Results,
+) -> i32 {
     let mut frame = vec![0; FRAME_MAX];
     for (service, server) in daemon.with(|_, shell| std::mem::take(&mut shell.servers)) {
         spawn_local(listen(daemon.clone(), service, server));
@@ -40,7 +45,7 @@ pub(crate) async fn run(daemon: Rc<Daemon>, mut running: RunningConfig, mut sign
     if matches!(running.totem.transport, TransportKind::Udp | TransportKind::Udpu) {
         spawn_local(watch_interface(daemon.clone(), running.totem.timers.downcheck));
     }
-    spawn_local(pauses::watch(daemon.clone(), running.totem.timers.token));
+    spawn_local(pauses::watch(daemon.clone()));
     let mut receives = false;
     loop {
         if !receives && daemon.with(|_, shell| shell.io.network.fd().is_some()) {
@@ -62,6 +67,7 @@ pub(crate) async fn run(daemon: Rc<Daemon>, mut running: RunningConfig, mut sign
                 engine.run(shell);
             }),
             () = daemon.changed.notified() => {}
+            Some((name, result)) = written.recv() => daemon.with(|_, shell| shell.handle_written(&name, result)),
             exit = signals.exit_or_dump() => {
                 if exit {
                     log(&daemon, Level::Notice, "Node was shut down by a signal");

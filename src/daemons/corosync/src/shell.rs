@@ -69,6 +69,24 @@ impl DaemonShell {
         changed && self.io.network.last_node_became_reachable()
     }
 
+    /// Handles the end of a write in the state directory. Exits if the number of the current ring cannot be stored.
+    pub(crate) fn handle_written(&mut self, name: &str, result: std::io::Result<()>) {
+        let is_safe = self.ring_ids.handle_result(name, result.is_ok());
+        let Err(cause) = result.map_err(|error| error_with_errno(&error)) else { return };
+
+        if is_safe {
+            self.log("MAIN", Level::Error, format_args!("Couldn't write {name} in the state directory: {cause}"));
+        } else {
+            let seq = self.ring_ids.last();
+            self.log(
+                "MAIN",
+                Level::Error,
+                format_args!("Couldn't store new ring id {seq:x} to stable storage: {cause}"),
+            );
+            self.requests.push_back(Request::Exit(crate::exit::STORE_RING_ID));
+        }
+    }
+
     /// Checks the network interface. Returns whether it went down or came up.
     pub(crate) fn poll_interface(&mut self, token_lost: bool) -> bool {
         let mut lines = Vec::new();
@@ -102,15 +120,8 @@ impl Shell for DaemonShell {
     }
 
     fn store_ring_id(&mut self, ring: RingId) -> bool {
-        let stored = self.ring_ids.record_use(ring.seq);
-        if let Err(error) = &stored {
-            let seq = ring.seq;
-            let failed =
-                format_args!("Couldn't store new ring id {seq:x} to stable storage: {}", error_with_errno(error));
-            self.logger.log("MAIN", Level::Error, failed);
-            self.requests.push_back(Request::Exit(crate::exit::STORE_RING_ID));
-        }
-        stored.is_ok()
+        self.ring_ids.record_use(ring.seq);
+        true
     }
 
     fn reopen_logs(&mut self) -> Result<(), CsError> {

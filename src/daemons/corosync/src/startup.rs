@@ -2,13 +2,13 @@
 
 use crate::buffers::SharedFiles;
 use crate::configuration::{Machine, read_files};
-use crate::logger::Logger;
+use crate::logger::{self, Logger};
 use crate::machine::HardwareWatchdog;
 use crate::network::Network;
 use crate::reload::RunningConfig;
 use crate::ring_id::RingIds;
 use crate::shell::DaemonShell;
-use crate::state_file::ServiceState;
+use crate::state_file::{self, StateFiles};
 use crate::stats::DaemonIo;
 use crate::totem_config::totem_config;
 use crate::{blackbox, clock, exit};
@@ -48,6 +48,8 @@ pub(crate) struct Ready {
     /// Log lines about the links, for after the services are loaded.
     pub(crate) links: Vec<(Level, String)>,
     pub(crate) lock: LockFile,
+    pub(crate) files: StateFiles,
+    pub(crate) written: state_file::Results,
 }
 
 /// Reads and checks the configuration, opens the log and changes to the state directory. With `test` (`-t`), logs no
@@ -76,7 +78,11 @@ pub(crate) fn configure(file: &Path, test: bool) -> Result<Configured, Failed> {
         logger.log("MAIN", Level::Error, format_args!("Cannot chdir to state directory {directory}. {reason}"));
         return Err(Failed(exit::STATE_DIR));
     }
-    blackbox::install_crash_hooks(&state_dir);
+    blackbox::set_directory(&state_dir);
+    sys_os::on_crash(|| {
+        let _ignored = blackbox::store(); // the process is about to end
+        logger::flush();
+    });
     let (totem, options) = read_totem(&machine, &mut map, &sources, &mut logger)?;
     Ok(Configured { machine, map, totem, options, logger, state_dir, links: Vec::new() })
 }
@@ -178,7 +184,18 @@ impl Configured {
                 return Err(Box::new((Failed(code), self.logger)));
             }
         };
-        match self.open() {
+        let (files, written) = match StateFiles::start(self.state_dir.clone()) {
+            Ok(started) => started,
+            Err(error) => {
+                self.logger.log(
+                    "MAIN",
+                    Level::Error,
+                    format_args!("Can't start the thread for the state directory: {error}"),
+                );
+                return Err(Box::new((Failed(exit::FATAL), self.logger)));
+            }
+        };
+        match self.open(&files) {
             Ok((engine, network, services, ring_ids)) => {
                 // the transport has loaded its libraries by now
                 if let Ok(Err(error)) = locked.map(|()| sys_os::lock_code()) {
@@ -188,7 +205,7 @@ impl Configured {
                 let ipc = if self.options.socket_ipc { TransportType::Socket } else { TransportType::Shm };
                 let shell = DaemonShell::new(io, self.logger, ring_ids, ipc);
                 let running = RunningConfig { machine: self.machine, totem: self.totem };
-                Ok(Ready { engine, shell, services, running, links: self.links, lock })
+                Ok(Ready { engine, shell, services, running, links: self.links, lock, files, written })
             }
             Err(failed) => Err(Box::new((failed, self.logger))),
         }
@@ -197,7 +214,7 @@ impl Configured {
     /// Opens the ring id file and the transport, and creates the engine and the services. Moves the map into the
     /// engine. Logs the reason of a failure.
     #[allow(clippy::type_complexity, reason = "its only caller destructures the result")]
-    fn open(&mut self) -> Result<(Engine, Network, Vec<Box<dyn Service>>, RingIds), Failed> {
+    fn open(&mut self, files: &StateFiles) -> Result<(Engine, Network, Vec<Box<dyn Service>>, RingIds), Failed> {
         let name = match self.totem.transport {
             core_config::TransportKind::Knet => "Kronosnet",
             core_config::TransportKind::Udpu => "UDP/IP Unicast",
@@ -206,7 +223,7 @@ impl Configured {
         };
         self.logger.log("TOTEM", Level::Notice, format_args!("Initializing transport ({name})."));
         let nodeid = self.totem.nodeid;
-        let ring_ids = RingIds::open(&self.state_dir, nodeid).map_err(|error| {
+        let ring_ids = RingIds::open(files.clone(), nodeid).map_err(|error| {
             let (directory, reason) = (self.state_dir.display(), crate::configuration::error_with_errno(&error));
             let line = format_args!("Couldn't create ringid file '{directory}/ringid_{nodeid}': {reason}");
             self.logger.log("MAIN", Level::Error, line);
@@ -223,7 +240,7 @@ impl Configured {
             Failed(exit::FATAL)
         })?;
         let map = std::mem::take(&mut self.map);
-        let services = services(&map, &self.state_dir);
+        let services = services(&map, files);
         let totem = Totem::new(totem_config(&self.totem, ring_ids.last(), clock::wall()), clock::monotonic());
         Ok((Engine::new(nodeid, map, totem), network, services, ring_ids))
     }
@@ -237,7 +254,7 @@ pub(crate) fn log_links(logger: &mut Logger, lines: &[(Level, String)]) {
 }
 
 /// Returns the configured services in their start order.
-fn services(map: &Map, state_dir: &Path) -> Vec<Box<dyn Service>> {
+fn services(map: &Map, files: &StateFiles) -> Vec<Box<dyn Service>> {
     let mut services: Vec<Box<dyn Service>> = vec![
         Box::new(core_cmap::Cmap::new()),
         Box::new(core_cfg::Cfg::new()),
@@ -248,7 +265,7 @@ fn services(map: &Map, state_dir: &Path) -> Vec<Box<dyn Service>> {
         Box::new(core_quorum::Quorum::new()),
     ];
     if map.text("quorum.provider") == Some("corosync_votequorum") {
-        services.push(Box::new(core_votequorum::Votequorum::new(ServiceState(state_dir.to_owned()))));
+        services.push(Box::new(core_votequorum::Votequorum::new(files.clone())));
     }
     services
 }

@@ -295,7 +295,7 @@ impl Links for UdpLinks {
     }
 
     fn set_pings(&mut self, node: NodeId, link: u8, pings: Pings) -> io::Result<()> {
-        self.machine.set_pings(node, link, pings).map_err(to_libknet_error)?;
+        self.machine.set_pings(node, link, pings, now()).map_err(to_libknet_error)?;
         self.arm_timer()
     }
 

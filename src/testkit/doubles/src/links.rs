@@ -121,7 +121,7 @@ impl SimulatedNetwork {
                 let pings = Pings { interval: 250, timeout: 500, precision: 2048 };
                 let on = knet
                     .add_link(node_id(node), link, ends, now)
-                    .and_then(|()| knet.set_pings(node_id(node), link, pings))
+                    .and_then(|()| knet.set_pings(node_id(node), link, pings, 0))
                     .and_then(|()| knet.set_pong_count(node_id(node), link, 2))
                     .and_then(|()| knet.enable_link(node_id(node), link, true, &mut shell));
                 on.expect("a new link");

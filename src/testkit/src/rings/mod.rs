@@ -4,6 +4,7 @@ pub mod check;
 pub mod faults;
 pub mod log;
 pub mod measure;
+pub mod repair;
 pub mod sick;
 pub mod trials;
 pub mod witnessed;

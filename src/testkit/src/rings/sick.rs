@@ -22,7 +22,7 @@ use std::{
 };
 
 /// Interval between samples.
-const SAMPLE_INTERVAL: Duration = Duration::from_millis(25);
+pub(super) const SAMPLE_INTERVAL: Duration = Duration::from_millis(25);
 /// Messages per second from each host, and their maximum length in bytes. Some are longer than a black hole allows.
 const TRAFFIC: (u32, usize) = (3, 1400);
 /// Time after which the timeouts of new links have their usual length.
@@ -95,21 +95,14 @@ pub struct Course {
 pub fn measure(ring: &mut WitnessedRing, ailment: Ailment) -> Result<Course, String> {
     let hosts: Vec<usize> = (0..ring.cluster.size()).collect();
     ring.await_agreement(&hosts)?;
-    // Under some faults, the reference retransmits without a pause. With its real-time priority, it would stop the other rings.
-    for host in &hosts {
-        require_success(ring, *host, "chrt --all-tasks --other --pid 0 $(pidof corosync)")?;
-    }
-    ring.set_traffic(TRAFFIC.0, TRAFFIC.1).map_err(to_text)?;
-    thread::sleep(LINKS_SETTLED);
+    settle(ring, TRAFFIC)?;
     let views = |ring: &mut WitnessedRing| hosts.iter().map(|host| ring.view(*host)).collect::<io::Result<Vec<_>>>();
     let mut before = views(ring).map_err(to_text)?;
     let _blocked = block_log(ring, ailment)?;
     let (begin, mut last, mut meter) = (Instant::now(), 0, ServiceMeter::new(hosts.len()));
     loop {
         if let Ailment::Network(sickness) = ailment {
-            let set =
-                |(from, to)| ring.cluster.lan().set_path(0, from, to, sickness.path((from, to), hosts.len(), last));
-            all_paths(hosts.len()).for_each(set);
+            set_paths(ring, sickness, last);
         }
         thread::sleep(SAMPLE_INTERVAL);
         let (views, now) = (views(ring).map_err(to_text)?, begin.elapsed().as_nanos() as Nanos);
@@ -125,8 +118,27 @@ pub fn measure(ring: &mut WitnessedRing, ailment: Ailment) -> Result<Course, Str
     }
 }
 
+/// Starts this traffic in a complete ring, and waits until the links have their usual timeouts.
+pub(super) fn settle(ring: &mut WitnessedRing, (rate, length): (u32, usize)) -> Result<(), String> {
+    // Under some faults, the reference retransmits without a pause. With its real-time priority, it would stop the other rings.
+    for host in 0..ring.cluster.size() {
+        require_success(ring, host, "chrt --all-tasks --other --pid 0 $(pidof corosync)")?;
+    }
+    ring.set_traffic(rate, length).map_err(to_text)?;
+    thread::sleep(LINKS_SETTLED);
+    Ok(())
+}
+
+/// Gives all paths the conditions that a fault has after this time.
+pub(super) fn set_paths(ring: &WitnessedRing, sickness: Sickness, elapsed: Nanos) {
+    let hosts = ring.cluster.size();
+    for (from, to) in all_paths(hosts) {
+        ring.cluster.lan().set_path(0, from, to, sickness.path((from, to), hosts, elapsed));
+    }
+}
+
 /// Returns what a witness knows.
-fn sample(view: &View) -> Sample {
+pub(super) fn sample(view: &View) -> Sample {
     let Some(quorum) = &view.quorum else { return Sample::default() };
     Sample {
         ring: quorum.ring.seq,

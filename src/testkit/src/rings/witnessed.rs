@@ -117,9 +117,14 @@ impl WitnessedRing {
     /// With more than two members, one that was stopped in order no longer counts.
     pub fn start(builds: &[Build], settings: NetworkSettings, program: &Path, folder: &Path) -> Result<Self, String> {
         let quorum = if builds.len() > 2 { "\tallow_downscale: 1\n" } else { "" };
-        let (cluster, program) = (Cluster::start(builds, settings, quorum, folder)?, program.display().to_string());
+        WitnessedRing::start_on(Cluster::start(builds, settings, quorum, folder)?, program)
+    }
+
+    /// Does the same on hosts that run no daemons yet.
+    pub fn start_on(cluster: Cluster, program: &Path) -> Result<Self, String> {
+        let program = program.display().to_string();
         let mut ring = WitnessedRing { witnesses: Vec::new(), program, traffic: (0, 0), cluster };
-        (0..builds.len()).try_for_each(|host| ring.start_programs(host))?;
+        (0..ring.cluster.size()).try_for_each(|host| ring.start_programs(host))?;
         Ok(ring)
     }
 

@@ -33,6 +33,8 @@ pub struct Plan {
     pub default_timers: bool,
     /// What each host from the third on adds to the default token timeout, in milliseconds.
     pub token_coefficient: u32,
+    /// The token timeout in milliseconds, if a reload has changed it.
+    pub token: Option<u32>,
     /// For each host, whether its knet takes part in the relay. Empty if frames travel without knet.
     pub relays: Vec<bool>,
 }
@@ -71,6 +73,7 @@ impl Plan {
             voting: Voting::draw(&mut random, hosts),
             default_timers: false,
             token_coefficient: 650,
+            token: None,
             relays: Vec::new(),
         }
     }
@@ -86,6 +89,7 @@ impl Plan {
     pub fn totem(&self, nodeid: NodeId, ring_seq: u64) -> Config {
         let more = self.hosts.saturating_sub(2) as u32;
         let token = if self.default_timers { 3000 + self.token_coefficient * more } else { 300 + 30 * more };
+        let token = self.token.unwrap_or(token);
         let defaults = Config::new(nodeid);
         Config {
             ring_seq,

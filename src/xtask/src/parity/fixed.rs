@@ -15,6 +15,20 @@ pub(super) struct Case {
 }
 
 impl Case {
+    /// Returns whether the scenario is for Corosync alone.
+    pub(super) fn is_ring(&self) -> bool {
+        self.name.starts_with(super::rings::PREFIX)
+    }
+
+    /// Fails unless the name describes a scenario.
+    pub(super) fn check_name(&self) -> crate::Result<()> {
+        if self.is_ring() {
+            super::rings::Scenario::parse(&self.name).map(drop)
+        } else {
+            super::words::parse(&self.name).map(drop)
+        }
+    }
+
     /// Returns the fixed set's case with this name, or else one without any rules of its own.
     pub(super) fn named(name: &str) -> Case {
         let fixed = all().into_iter().find(|case| case.name == name);
@@ -43,16 +57,17 @@ pub(super) fn all() -> Vec<Case> {
 #[cfg(test)]
 mod tests {
     use super::all;
-    use crate::parity::words::{WORDS, parse};
+    use crate::parity::words::WORDS;
 
     #[test]
     fn the_fixed_set_is_valid_and_has_every_word_and_setting() {
         let cases = all();
         for case in &cases {
-            assert_eq!(parse(&case.name).err(), None);
+            assert_eq!(case.check_name().err(), None);
         }
 
-        let used: Vec<&str> = cases.iter().flat_map(|case| case.name.split(',')).collect();
+        let used: Vec<&str> =
+            cases.iter().filter(|case| !case.is_ring()).flat_map(|case| case.name.split(',')).collect();
         for word in WORDS {
             assert!(used.iter().any(|text| text.split('=').next() == Some(word.name)), "{}", word.name);
             for value in word.values.iter().filter(|_| !word.values.contains(&"n1")) {

@@ -7,11 +7,13 @@
 //! | `run`, `status` | one run on real daemons |
 //! | `timeline`, `verdict` | what happened, and whether it is worse |
 //! | `lab` | the runs that a scenario needs, and the cache of upstream's |
+//! | `rings` | scenarios for Corosync alone |
 
 mod configuration;
 mod fixed;
 mod generator;
 mod lab;
+mod rings;
 mod run;
 mod scenario;
 mod status;
@@ -26,13 +28,14 @@ use crate::{
 };
 use fixed::Case;
 use lab::{Lab, Lineup};
+use rings::RingLab;
 use std::time::Instant;
 use testkit::lan;
 
 /// The scenarios and the programs to compare.
 #[derive(clap::Args)]
 pub(crate) struct Choice {
-    /// Run these scenarios, with spaces between them, or `sample`. The timelines of a single one are printed.
+    /// Run these scenarios, with spaces between them, or `sample`, `rings` or `clusters`. The timelines of a single one are printed.
     #[arg(long, default_value = "")]
     only: String,
     /// Generate this many scenarios instead of running the fixed set.
@@ -68,6 +71,9 @@ impl Choice {
                 (self.from..).take(count).map(|seed| Case::named(&generator::generate(seed))).collect()
             }
             ("sample", _) => fixed::all().into_iter().filter(|case| case.is_in_sample).collect(),
+            (kind @ ("rings" | "clusters"), _) => {
+                fixed::all().into_iter().filter(|case| case.is_ring() == (kind == "rings")).collect()
+            }
             (names, _) => names.split_whitespace().map(Case::named).collect(),
         }
     }
@@ -77,7 +83,7 @@ impl Choice {
 pub(crate) fn parity(choice: &Choice) -> Result<()> {
     let cases = choice.cases();
     for case in &cases {
-        words::parse(&case.name)?;
+        case.check_name()?;
     }
     if choice.list {
         for case in &cases {
@@ -100,6 +106,13 @@ pub(crate) fn parity(choice: &Choice) -> Result<()> {
 
     println!("comparing {} scenarios with upstream; the first results take some minutes", cases.len());
     let mut tally = Tally::default();
+    let (rings, cases): (Vec<Case>, _) = cases.into_iter().partition(Case::is_ring);
+    if !rings.is_empty() {
+        let names: Vec<&str> = rings.iter().map(|case| case.name.as_str()).collect();
+        let results = RingLab::new(&lab.stage)?.examine(&names, width)?;
+        names.iter().zip(results).for_each(|(name, result)| tally.record(name, result));
+    }
+
     let examine = |case: Case| {
         let begin = Instant::now();
         let result = lab.examine(&case);

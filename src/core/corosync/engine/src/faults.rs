@@ -59,7 +59,7 @@ fn describe_backoff((node, backoff): (NodeId, Backoff)) -> (String, String) {
         ),
         Backoff::Quarantine => (
             "the ring has lost it three times in ten minutes",
-            format!("Check the port, the cable and the load of node {node}; it joins after a minute without a gap"),
+            format!("Check the port, the cable and the load of node {node}; it joins after 10 s without a gap"),
         ),
     };
     (format!("runtime.faults.backoff.{node}"), format!("Node {node} is ignored for now, because {reason}. {advice}"))

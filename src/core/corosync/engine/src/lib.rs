@@ -208,8 +208,9 @@ impl Engine {
     }
 
     /// Applies the totem parameters that can change at run time.
-    pub fn reconfigure_totem(&mut self, config: &core_totem::Config) {
-        self.state.totem.reconfigure(config);
+    pub fn reconfigure_totem(&mut self, shell: &dyn Shell, config: &core_totem::Config) {
+        self.state.now = shell.now();
+        self.state.totem.reconfigure(config, self.state.now);
     }
 
     /// Resets totem's counters.

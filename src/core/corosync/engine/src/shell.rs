@@ -29,8 +29,8 @@ pub trait Shell {
     fn discard_received(&mut self);
     /// Checks whether the network interface is still up, after the token was lost and before the ring forms anew.
     fn check_interface(&mut self) {}
-    /// Stores the ring id durably, so that this node does not reuse it after a crash. If this returns false, the engine does
-    /// nothing more, and the process must exit.
+    /// Has the ring id stored, so that this node does not reuse it after a crash. If this returns false, the engine does nothing
+    /// more, and the process must exit.
     fn store_ring_id(&mut self, ring: RingId) -> bool;
     /// Opens the log files again; see `core_service::Host::reopen_logs`.
     fn reopen_logs(&mut self) -> Result<(), CsError>;

@@ -269,11 +269,11 @@ impl Knet {
     }
 
     /// Sets a link's ping parameters. Refuses values of 0.
-    pub fn set_pings(&mut self, node: NodeId, link: u8, pings: Pings) -> Result<(), Refused> {
+    pub fn set_pings(&mut self, node: NodeId, link: u8, pings: Pings, now: Nanos) -> Result<(), Refused> {
         if pings.interval == 0 || pings.timeout == 0 || pings.precision == 0 {
             return Err(Refused::Invalid);
         }
-        self.link_mut(node, link)?.pinger.settings = pings;
+        self.link_mut(node, link)?.set_pings(pings, now);
         self.due = 0;
         Ok(())
     }
@@ -325,12 +325,18 @@ impl Knet {
     }
 
     /// Selects each node's links and relay anew, and the length of packets that fits all of them.
+    ///
+    /// Beside libknet there are no quick pings, no checks of the MTU and no relay. If only Systole's nodes coped with a faulty
+    /// node, libknet's would seem to be the faulty ones, and totem would exclude them.
     pub(crate) fn apply_link_changes(&mut self, shell: &mut dyn Shell) {
+        let is_mixed = self.links_mut().any(|link| link.enabled && link.is_peer_upstream);
+        self.links_mut().for_each(|link| link.is_mixed = is_mixed);
+
         for (&id, node) in &mut self.nodes {
             node.choose_links(id, &self.crypto, shell);
         }
         if let Some(relay) = &mut self.relay {
-            relay.update(self.local, &mut self.nodes, &self.crypto, shell.clock());
+            relay.update(self.local, &mut self.nodes, &self.crypto, is_mixed, shell.clock());
             self.due = self.due.min(relay.report_due);
         }
         for (&id, node) in &mut self.nodes {

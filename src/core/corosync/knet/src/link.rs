@@ -2,7 +2,7 @@
 
 use crate::packet_crypto::PacketCrypto;
 use crate::path::{self, Path, SearchParams, SearchStep};
-use crate::pinger::Pinger;
+use crate::pinger::{Pinger, Pings};
 use crate::shell::{Endpoints, SendError, Shell};
 use crate::statistics::LinkStatistics;
 use crate::wire::{self, Ping, Probe};
@@ -50,7 +50,8 @@ impl SendContext<'_> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Health {
     payload: Option<usize>,
-    is_overdue: bool,
+    is_failing: bool,
+    is_peer_upstream: bool,
 }
 
 /// A link's settings and state.
@@ -71,6 +72,10 @@ pub(crate) struct Link {
     /// When the link was created or went down.
     since: Nanos,
     path: Path,
+    /// Whether the last ping has come from libknet.
+    pub(crate) is_peer_upstream: bool,
+    /// Whether that holds for any link to any node; see [`crate::Knet::apply_link_changes`].
+    pub(crate) is_mixed: bool,
     pub(crate) stats: LinkStatistics,
 }
 
@@ -89,6 +94,8 @@ impl Link {
             last_pong: now,
             since: now,
             path: Path::default(),
+            is_peer_upstream: false,
+            is_mixed: false,
             stats: LinkStatistics { latency_min: u32::MAX, ..Default::default() },
         }
     }
@@ -114,13 +121,21 @@ impl Link {
 
     /// Returns what the choice of links and relays depends on.
     pub(crate) fn health(&self, crypto: &PacketCrypto) -> Health {
-        Health { payload: self.payload(crypto), is_overdue: self.connected && self.pinger.is_overdue() }
+        Health {
+            payload: self.payload(crypto),
+            is_failing: self.connected && self.is_failing(),
+            is_peer_upstream: self.is_peer_upstream,
+        }
     }
 
     /// Returns when the next ping is due. A link that is up is pinged quickly while a pong or a probe's reply is missing.
     fn ping_due(&self) -> Nanos {
+        if self.is_mixed && self.connected {
+            return self.pinger.coarse_ping_due();
+        }
         let is_in_doubt = self.pinger.is_waiting() || self.path.is_in_doubt();
-        self.pinger.ping_due(if self.connected { is_in_doubt } else { self.rescue_pings > 0 })
+        let is_hurried = if self.connected { is_in_doubt } else { self.rescue_pings > 0 };
+        self.pinger.ping_due(is_hurried && !self.is_mixed)
     }
 
     /// Returns the packet overhead and the reply timeout that the MTU search uses on this link.
@@ -139,6 +154,19 @@ impl Link {
         }
         let pong_limit = self.pinger.overdue_at().min(self.last_pong + self.pong_timeout(now));
         self.ping_due().min(self.path.next_timeout(self.reply_timeout())).min(pong_limit)
+    }
+
+    /// Applies ping settings. A new timeout counts from now, because the last pong can be a whole old interval ago.
+    pub(crate) fn set_pings(&mut self, pings: Pings, now: Nanos) {
+        if self.pinger.settings != pings {
+            self.pinger.restart(pings, now);
+            self.last_pong = now;
+        }
+    }
+
+    /// Returns whether frames should take another way as well: a pong is overdue, or even short frames may not fit the path.
+    pub(crate) fn is_failing(&self) -> bool {
+        self.pinger.is_overdue() || self.path.is_too_narrow()
     }
 
     /// Extends the pong deadline by a pause in which this process did not read packets.
@@ -167,9 +195,17 @@ impl Link {
         }
     }
 
-    /// Sends a probe of the length in use. Its reply must arrive before the pong for the next ping.
+    /// Sends a probe of a length that the path has lost, and one of the length in use. The reply to the latter must arrive before
+    /// the pong for the next ping.
     fn check_mtu(&mut self, link: u8, context: &mut SendContext<'_>) {
         if !self.connected || context.fixed_mtu.is_some() {
+            return;
+        }
+        if let Some(size) = self.path.lost_length() {
+            let _ignored = self.send_probe(link, size, self.search_params(context), context); // only a reply matters
+        }
+
+        if self.is_mixed {
             return;
         }
         let Some(size) = self.path.begin_check() else { return };
@@ -193,6 +229,7 @@ impl Link {
 
     /// Replies to a ping with a pong, and counts both. `length` is the ping's length in bytes.
     pub(crate) fn handle_ping(&mut self, ping: Ping, length: usize, context: &mut SendContext<'_>) {
+        self.is_peer_upstream = !ping.is_from_systole();
         self.stats.rx_ping_packets += 1;
         self.stats.rx_ping_bytes += length as u64;
         let (length, result) = context.send_packet(&self.endpoints, &wire::ping(context.local, ping, true), 0);
@@ -264,7 +301,8 @@ impl Link {
         if self.connected || !self.enabled {
             return self.enabled && !self.path.has_mtu();
         }
-        let answers = self.pongs > 0 && !self.has_pong_timed_out(now);
+        // In a mixed cluster, only newer versions of libknet need this. Other links must not recover sooner than its own.
+        let answers = (self.is_peer_upstream || !self.is_mixed) && self.pongs > 0 && !self.has_pong_timed_out(now);
         if answers {
             self.mark_up(id, now, context);
         }
@@ -313,7 +351,7 @@ impl Link {
             next = match next {
                 SearchStep::Wait => return,
                 SearchStep::Found => {
-                    if self.payload(context.crypto).is_none() {
+                    if self.path.is_too_narrow() {
                         let line = format_args!("Invalid MTU detected for host: {node} link: {link}");
                         context.shell.log(Level::Warning, "pmtud", line);
                     }

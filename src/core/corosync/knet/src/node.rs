@@ -81,9 +81,9 @@ impl Node {
         self.has_usable_link() || self.route.is_some()
     }
 
-    /// Returns whether a usable link has no overdue pong.
+    /// Returns whether a usable link is not failing.
     pub(crate) fn is_answering(&self) -> bool {
-        self.usable.iter().any(|number| !self.links[number].pinger.is_overdue())
+        self.usable.iter().any(|number| !self.links[number].is_failing())
     }
 
     /// Returns the maximum frame data in a packet that fits all usable links, or `None` if there are none.
@@ -214,11 +214,11 @@ impl Node {
             let Some(link) = self.links.get_mut(number) else { continue };
             let result = link.send(packets, size, shell);
             too_long |= matches!(result, Err(SendError::TooLong(_)));
-            answers |= result.is_ok() && !link.pinger.is_overdue() && !link.pinger.is_distrusted(now);
+            answers |= result.is_ok() && !link.is_failing() && !link.pinger.is_distrusted(now);
         }
         if !answers {
             let others = self.usable.iter().filter(|number| !chosen.contains(number));
-            let spare = others.copied().find(|number| !self.links[number].pinger.is_overdue());
+            let spare = others.copied().find(|number| !self.links[number].is_failing());
             if let Some(link) = spare.and_then(|number| self.links.get_mut(&number)) {
                 too_long |= matches!(link.send(packets, size, shell), Err(SendError::TooLong(_)));
             }

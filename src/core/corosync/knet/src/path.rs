@@ -4,7 +4,8 @@
 //! sending fails at once. If it is lost on the path, the search waits for a timeout.
 //!
 //! libknet notices a path that narrows only in its next search. Here each ping also checks the length in use. If that is lost,
-//! frames use the shortest length until a search has ended, as in RFC 8899.
+//! frames use the shortest length until a search has ended, as in RFC 8899. The loss may be brief, so each ping also tries the
+//! lost length, and its first reply discards what was measured meanwhile.
 
 use crate::crypto::Overhead;
 use crate::shell::SendError;
@@ -63,6 +64,10 @@ pub(crate) struct Path {
     /// Whether a probe that checks `mtu` has no reply yet, and how many of them were lost in a row.
     is_checking: bool,
     lost_checks: u32,
+    /// A length that fits the interface but was lost on the path.
+    lost: Option<u32>,
+    /// Whether the last search has found less than every network must carry.
+    was_too_narrow: bool,
 }
 
 /// The next step of a search.
@@ -141,7 +146,18 @@ impl Path {
         self.lost_checks += u32::from(std::mem::take(&mut self.is_checking));
         let lost = self.checked_length().filter(|_| self.lost_checks >= CHECKS_LOST_MAX)?;
         self.handle_smaller_mtu(Some(SHORTEST));
+        self.lost = Some(lost);
         Some(lost)
+    }
+
+    /// Returns the length whose arrival would show that the path has recovered.
+    pub(crate) fn lost_length(&self) -> Option<u32> {
+        self.lost
+    }
+
+    /// Returns whether the path loses packets that every network must carry.
+    pub(crate) fn is_too_narrow(&self) -> bool {
+        self.was_too_narrow || self.search.as_ref().is_some_and(|search| search.bad < SHORTEST)
     }
 
     /// Returns whether the last check has failed.
@@ -188,6 +204,7 @@ impl Path {
             return SearchStep::Lost(search.size);
         }
         search.bad = search.size;
+        self.lost.get_or_insert(search.size);
         // each further lost length takes a ping timeout
         self.mtu.get_or_insert(SHORTEST);
         self.try_next_length(now, None, params)
@@ -209,6 +226,10 @@ impl Path {
     /// Records that a probe of `size` bytes arrived, and returns the next step. Ignores replies to other probes than
     /// the current one.
     pub(crate) fn handle_reply(&mut self, now: Nanos, size: u16, params: SearchParams) -> SearchStep {
+        if self.lost == Some(size.into()) {
+            self.mtu = self.lost;
+            self.restart_search();
+        }
         if self.checked_length() == Some(size.into()) {
             self.is_checking = false;
             self.lost_checks = 0;
@@ -235,7 +256,11 @@ impl Path {
                 SearchStep::Probe(size)
             }
             None => {
-                self.mtu = Some(search.good);
+                // Such a result takes the link out of use, so the next search must confirm it.
+                let is_too_narrow = payload((search.good as usize).saturating_sub(params.headers), params.overhead)
+                    < min_payload(params.overhead);
+                self.mtu = Some(if is_too_narrow && !self.was_too_narrow { SHORTEST } else { search.good });
+                self.was_too_narrow = is_too_narrow;
                 self.search = None;
                 SearchStep::Found
             }

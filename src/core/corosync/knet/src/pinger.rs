@@ -1,6 +1,6 @@
 //! Decides when a link is pinged, and judges it by the pongs that are late or lost.
 //!
-//! libknet pings at a fixed interval, so that two lost pings in a row take a link down. Here an unanswered ping is repeated
+//! libknet pings at a fixed interval, so that one or two lost pings take a link down. Here an unanswered ping is repeated
 //! quickly. A link that loses a few packets stays up, and one that has failed is known to be overdue long before it is down.
 
 use core_types::{MILLIS, Nanos};
@@ -64,6 +64,12 @@ impl Pinger {
         }
     }
 
+    /// Applies other settings, and makes a ping due.
+    pub(crate) fn restart(&mut self, settings: Pings, now: Nanos) {
+        self.settings = settings;
+        self.regular_due = now;
+    }
+
     /// Returns the interval between regular pings.
     pub(crate) fn interval(&self) -> Nanos {
         Nanos::from(self.settings.interval) * MILLIS
@@ -83,6 +89,11 @@ impl Pinger {
     pub(crate) fn ping_due(&self, is_hurried: bool) -> Nanos {
         let quick = self.last_sent + self.with_latency(QUICK_MAX.min(self.timeout() / QUICK_FRACTION).max(MILLIS));
         if is_hurried { self.regular_due.min(quick) } else { self.regular_due }
+    }
+
+    /// Returns when libknet would send the next ping. Its coarse timer is late, so with default timers one lost ping takes a link down.
+    pub(crate) fn coarse_ping_due(&self) -> Nanos {
+        self.regular_due + (self.timeout().saturating_sub(self.interval()) / 8).min(QUICK_MAX)
     }
 
     /// Returns when the awaited pong becomes overdue, or [`Nanos::MAX`].

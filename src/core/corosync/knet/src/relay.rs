@@ -32,9 +32,16 @@ impl Relay {
     }
 
     /// Gives each node without an answering link a route, if there is a relay for it. Makes a report due if this node's own
-    /// reach has changed.
-    pub(crate) fn update(&mut self, local: u16, nodes: &mut BTreeMap<NodeId, Node>, crypto: &PacketCrypto, now: Nanos) {
-        let answering = nodes.iter().filter(|(_, node)| node.offer.is_marked() && node.is_answering());
+    /// reach has changed. While the relay `is_suspended`, it uses and offers no route.
+    pub(crate) fn update(
+        &mut self,
+        local: u16,
+        nodes: &mut BTreeMap<NodeId, Node>,
+        crypto: &PacketCrypto,
+        is_suspended: bool,
+        now: Nanos,
+    ) {
+        let answering = nodes.iter().filter(|(_, node)| !is_suspended && node.offer.is_marked() && node.is_answering());
         let reach = |(id, node): (&NodeId, &Node)| {
             Some(Reach { node: u16::try_from(id.0).ok()?, payload: u16::try_from(node.link_payload(crypto)?).ok()? })
         };

@@ -74,6 +74,11 @@ impl Ping {
     pub fn has_relay_marker(&self) -> bool {
         self.time.ends_with(&RELAY_MARKER)
     }
+
+    /// Returns whether a ping has the marker with any version. Version 0 stands for a node that takes no part in the relay.
+    pub fn is_from_systole(&self) -> bool {
+        self.time[8..15] == RELAY_MARKER[..7]
+    }
 }
 
 /// The two ends of a relayed packet.
@@ -174,8 +179,9 @@ pub fn report(sender: u16, report: &Report) -> Vec<u8> {
 pub fn ping_time(now: Nanos, is_relaying: bool) -> [u8; 16] {
     let mut time = [0; 16];
     time[..8].copy_from_slice(&now.to_ne_bytes());
-    if is_relaying {
-        time[8..].copy_from_slice(&RELAY_MARKER);
+    time[8..].copy_from_slice(&RELAY_MARKER);
+    if !is_relaying {
+        time[15] = 0;
     }
     time
 }

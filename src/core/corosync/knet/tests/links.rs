@@ -204,8 +204,8 @@ fn a_pause_of_the_process_takes_no_link_down() {
 fn packet_loss_takes_no_link_down() {
     let mut network = SimulatedNetwork::new(2, 1, Policy::Passive);
     network.await_links();
-    network.with_node(0, |knet, _| {
-        knet.set_pings(NodeId(2), 0, Pings { interval: 100, timeout: 2000, precision: 100 }).unwrap();
+    network.with_node(0, |knet, shell| {
+        knet.set_pings(NodeId(2), 0, Pings { interval: 100, timeout: 2000, precision: 100 }, shell.clock()).unwrap();
     });
     network.lose(30);
     network.run(60_000 * MILLIS);
@@ -233,8 +233,8 @@ fn frames_from_a_node_that_does_not_answer_are_dropped() {
     let mut network = SimulatedNetwork::new(2, 1, Policy::Passive);
     network.await_links();
     // node 0 still counts its link as up
-    network.with_node(0, |knet, _| {
-        knet.set_pings(NodeId(2), 0, Pings { interval: 250, timeout: 60_000, precision: 1 }).unwrap();
+    network.with_node(0, |knet, shell| {
+        knet.set_pings(NodeId(2), 0, Pings { interval: 250, timeout: 60_000, precision: 1 }, shell.clock()).unwrap();
     });
     network.cut(1, 0, 0, true);
     while network.reaches(1, 0) {
@@ -303,4 +303,30 @@ fn a_path_that_narrows_is_used_with_short_packets_within_a_ping_timeout() {
     assert_eq!(network.take_received(1).len(), 1);
     network.run(10_000 * MILLIS);
     assert_eq!(network.status(0, 1).mtu, 946);
+}
+
+#[test]
+fn a_loss_of_long_packets_leaves_the_link_in_use_and_ends_with_the_next_ping() {
+    for seconds in 1..20 {
+        let mut network = settled(1);
+        network.set_path_mtu(1, 400);
+        network.run(seconds * 1000 * MILLIS);
+        assert!(network.reaches(0, 1), "after {seconds} s");
+
+        network.set_path_mtu(1, ETHERNET);
+        network.run(500 * MILLIS);
+        assert_eq!(network.status(0, 1).mtu, 1446, "after {seconds} s");
+    }
+}
+
+#[test]
+fn a_path_that_stays_too_narrow_is_taken_out_of_use_until_its_repair() {
+    let mut network = settled(1);
+    network.set_path_mtu(1, 400);
+    network.run(100_000 * MILLIS);
+    assert!(!network.reaches(0, 1));
+
+    network.set_path_mtu(1, ETHERNET);
+    network.run(500 * MILLIS);
+    assert!(network.reaches(0, 1));
 }

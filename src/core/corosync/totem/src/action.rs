@@ -48,8 +48,7 @@ pub enum Action {
         /// The frame.
         frame: Bytes,
     },
-    /// Write the ring's sequence number to disk and sync it before the next action, since no other ring may ever use the
-    /// same number. If that fails, stop the daemon.
+    /// Store the ring's sequence number, so that no other ring uses it; see [`crate::RingReserve`].
     StoreRingId(RingId),
     /// Deliver a message to the services or to sync.
     Deliver(Delivery),

@@ -12,11 +12,13 @@
 #![forbid(unsafe_code)]
 
 mod action;
+mod beacon;
 mod buffer;
 mod config;
 mod interface;
 mod nodes;
 mod pg;
+mod reserve;
 mod sort_queue;
 mod srp;
 mod stats;
@@ -29,7 +31,8 @@ pub use buffer::Bytes;
 pub use config::Config;
 pub use interface::{Interface, InterfaceMonitor, Rebind};
 pub use pg::Group;
-pub use srp::{Backoff, RESTART_SEQ_GAP, State};
+pub use reserve::RingReserve;
+pub use srp::{Backoff, State};
 pub use stats::{PgStats, SrpStats};
 pub use timers::Timer;
 pub use totem::{Refused, Totem};

@@ -28,9 +28,11 @@ pub enum Timer {
     Heartbeat,
     /// Random delay of a join message (`send_join`).
     SendJoin,
+    /// Interval between beacons.
+    Beacon,
 }
 
-const ALL: [Timer; 11] = [
+const ALL: [Timer; 12] = [
     Timer::Pause,
     Timer::TokenLoss,
     Timer::TokenWarning,
@@ -42,6 +44,7 @@ const ALL: [Timer; 11] = [
     Timer::Consensus,
     Timer::Heartbeat,
     Timer::SendJoin,
+    Timer::Beacon,
 ];
 
 /// The expiry time of each timer, or [`Nanos::MAX`] if it is not armed.

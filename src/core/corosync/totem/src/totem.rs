@@ -78,8 +78,8 @@ impl Totem {
     }
 
     /// Applies new parameters, except for `nodeid`, `ring_seq`, `seed` and `mtu`, which are fixed at run time.
-    pub fn reconfigure(&mut self, config: &Config) {
-        self.srp.reconfigure(config);
+    pub fn reconfigure(&mut self, config: &Config, now: Nanos) {
+        self.srp.reconfigure(config, now);
     }
 
     /// Handles a frame from the network.

@@ -4,9 +4,12 @@
 //! fields have alignment 1 here, so that there is no padding. [`parse`] checks lengths and counts. The state machine
 //! checks whether a frame is valid in its state.
 
+use crate::beacon::{parse_run, put_run};
 use core_types::{NodeId, PROCESSOR_COUNT_MAX, RingId};
 use zerocopy::byteorder::{BigEndian, LittleEndian, NativeEndian, U16, U32, U64};
 use zerocopy::{ByteOrder, FromBytes, Immutable, IntoBytes, KnownLayout, Unaligned};
+
+pub use crate::beacon::Beacon;
 
 /// The first field of every frame (`TOTEM_MH_MAGIC`).
 pub const MAGIC: u16 = 0xC070;
@@ -203,6 +206,8 @@ pub struct Join {
     pub failed: Vec<NodeId>,
     /// The sequence number of its newest ring.
     pub ring_seq: u64,
+    /// A number that changes when the sender's daemon restarts; `None` if it knows no beacons.
+    pub run: Option<u32>,
 }
 
 /// A future member's progress in its old ring (`memb_commit_token_memb_entry`).
@@ -253,6 +258,8 @@ pub enum Packet {
     Join(Join),
     /// The commit token.
     Commit(CommitToken),
+    /// A test of the paths between nodes.
+    Beacon(Beacon),
     /// A request to release the held token.
     HoldCancel {
         /// The ring of that token.
@@ -401,8 +408,8 @@ fn parse_merge_detect<O: ByteOrder>(bytes: &[u8]) -> Result<Packet, BadFrame> {
 
 /// Parses a token hold cancel message. Fails only if it is too short.
 fn parse_hold_cancel<O: ByteOrder>(bytes: &[u8]) -> Result<Packet, BadFrame> {
-    let (raw, _) = read_struct::<RawHoldCancel<O>>(bytes, "token_hold_cancel")?;
-    Ok(Packet::HoldCancel { ring: decode_ring_id(&raw.ring) })
+    let (raw, end) = read_struct::<RawHoldCancel<O>>(bytes, "token_hold_cancel")?;
+    Ok(Beacon::parse(&bytes[end..]).map_or(Packet::HoldCancel { ring: decode_ring_id(&raw.ring) }, Packet::Beacon))
 }
 
 /// Parses a join or leave message. Refuses lists of more than [`PROCESSOR_COUNT_MAX`] nodes.
@@ -412,6 +419,7 @@ fn parse_join<O: ByteOrder>(bytes: &[u8]) -> Result<Join, BadFrame> {
     let procs = check_count(raw.proc_entries.get(), PROCESSOR_COUNT_MAX, KIND)?;
     let failed = check_count(raw.failed_entries.get(), PROCESSOR_COUNT_MAX, KIND)?;
     let mut nodes = read_list(&bytes[end..], procs + failed, KIND, |id: &U32<O>| decode_node_id(id))?;
+    let run = parse_run(&bytes[end + nodes.len() * size_of::<u32>()..]);
     let failed = nodes.split_off(procs);
     Ok(Join {
         nodeid: decode_node_id(&raw.header.nodeid),
@@ -419,6 +427,7 @@ fn parse_join<O: ByteOrder>(bytes: &[u8]) -> Result<Join, BadFrame> {
         procs: nodes,
         failed,
         ring_seq: raw.ring_seq.get(),
+        run,
     })
 }
 
@@ -514,6 +523,9 @@ pub fn put_join(out: &mut Vec<u8>, join: &Join) {
     for node in join.procs.iter().chain(&join.failed) {
         out.extend_from_slice(&node.0.to_ne_bytes());
     }
+    if let Some(run) = join.run {
+        put_run(out, run);
+    }
 }
 
 /// Appends a commit token from `me` to `target`.
@@ -553,4 +565,10 @@ pub fn put_hold_cancel(out: &mut Vec<u8>, me: NodeId, ring: RingId) {
     let header = raw_header(Kind::HoldCancel, 0, me, NodeId(0));
     let raw = RawHoldCancel::<NativeEndian> { header, ring: encode_ring_id(ring) };
     out.extend_from_slice(raw.as_bytes());
+}
+
+/// Appends a beacon.
+pub fn put_beacon(out: &mut Vec<u8>, beacon: &Beacon) {
+    put_hold_cancel(out, beacon.from, RingId::default());
+    beacon.put(out);
 }

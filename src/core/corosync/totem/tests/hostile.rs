@@ -99,8 +99,14 @@ fn joins_with_many_nodes_do_not_overflow_the_lists() {
     let mut ring = Ring::formed(NODES);
     for chunk in 0..10u32 {
         let procs = (0..380).map(|id| NodeId(1000 + chunk * 380 + id)).collect::<Vec<_>>();
-        let join =
-            core_totem::wire::Join { nodeid: NodeId(9), from: NodeId(9), failed: procs.clone(), procs, ring_seq: 5 };
+        let join = core_totem::wire::Join {
+            run: None,
+            nodeid: NodeId(9),
+            from: NodeId(9),
+            failed: procs.clone(),
+            procs,
+            ring_seq: 5,
+        };
         let mut frame = Vec::new();
         core_totem::wire::put_join(&mut frame, &join);
         ring.nodes[0].handle_frame(ring.now, &frame);
@@ -122,8 +128,14 @@ fn a_join_without_new_nodes_is_not_answered() {
     totem.start(0);
     while totem.next_action(0).is_some() {}
     let procs = vec![NodeId(1), NodeId(2), NodeId(3)];
-    let join =
-        core_totem::wire::Join { nodeid: NodeId(2), from: NodeId(2), procs, failed: vec![NodeId(3)], ring_seq: 8 };
+    let join = core_totem::wire::Join {
+        run: None,
+        nodeid: NodeId(2),
+        from: NodeId(2),
+        procs,
+        failed: vec![NodeId(3)],
+        ring_seq: 8,
+    };
     let mut frame = Vec::new();
     core_totem::wire::put_join(&mut frame, &join);
     let mut answers = Vec::new();
@@ -139,6 +151,7 @@ fn a_join_without_new_nodes_is_not_answered() {
 fn an_own_leave_message_is_ignored() {
     let mut ring = Ring::formed(NODES);
     let join = core_totem::wire::Join {
+        run: None,
         nodeid: NodeId(1),
         from: NodeId(1),
         procs: Vec::new(),
@@ -158,6 +171,7 @@ fn the_ring_forms_again_after_invalid_sequence_numbers() {
     let mut ring = Ring::formed(NODES);
     for seq in [u64::MAX, 1 << 62, 1 << 41, 1 << 40, 1 << 39] {
         let join = core_totem::wire::Join {
+            run: None,
             nodeid: NodeId(2),
             from: NodeId(2),
             procs: vec![NodeId(1), NodeId(2)],
@@ -201,8 +215,14 @@ fn a_node_marked_as_failed_waits_before_it_forms_a_ring_of_one() {
     ring.nodes[0].force_gather(ring.now);
     let (me, other) = (NodeId(1), NodeId(2));
     let ring_seq = ring.nodes[0].ring().seq;
-    let join =
-        core_totem::wire::Join { nodeid: other, from: other, procs: vec![me, other], failed: vec![me], ring_seq };
+    let join = core_totem::wire::Join {
+        run: None,
+        nodeid: other,
+        from: other,
+        procs: vec![me, other],
+        failed: vec![me],
+        ring_seq,
+    };
     let mut frame = Vec::new();
     core_totem::wire::put_join(&mut frame, &join);
     assert_eq!(state_after(&mut ring, 0, &frame), State::Gather);

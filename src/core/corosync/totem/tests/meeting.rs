@@ -20,7 +20,7 @@ fn alone() -> Totem {
 /// Handles a join message from node 2 with these known nodes. Returns the resulting actions.
 fn receive_join(totem: &mut Totem, now: Nanos, procs: &[u32]) -> Vec<Action> {
     let procs = procs.iter().copied().map(NodeId).collect();
-    let join = Join { nodeid: NodeId(2), from: NodeId(2), procs, failed: Vec::new(), ring_seq: 0 };
+    let join = Join { run: None, nodeid: NodeId(2), from: NodeId(2), procs, failed: Vec::new(), ring_seq: 0 };
     let mut frame = Vec::new();
     put_join(&mut frame, &join);
     totem.handle_frame(now, &frame);

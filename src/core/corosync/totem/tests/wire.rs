@@ -26,6 +26,7 @@ fn encode(packet: &Packet, sender: NodeId, contents: &[u8]) -> Vec<u8> {
             out.extend_from_slice(&wire::mcast_header(mcast));
             out.extend_from_slice(contents);
         }
+        Packet::Beacon(beacon) => wire::put_beacon(&mut out, beacon),
         Packet::MergeDetect { from, ring } => wire::put_merge_detect(&mut out, *from, *ring),
         Packet::Join(join) => wire::put_join(&mut out, join),
         Packet::Commit(token) => wire::put_commit(&mut out, sender, NodeId(0), token),
@@ -97,8 +98,14 @@ fn captured_frames_have_the_expected_contents() {
         panic!("another token");
     };
     assert_eq!(retransmit.iter().map(|item| (item.ring, item.seq)).collect::<Vec<_>>(), [(ring(1, 13), 0x32)]);
-    let leave =
-        Join { nodeid: NodeId(0), from: NodeId(1), procs: vec![NodeId(2)], failed: vec![NodeId(1)], ring_seq: 17 };
+    let leave = Join {
+        run: None,
+        nodeid: NodeId(0),
+        from: NodeId(1),
+        procs: vec![NodeId(2)],
+        failed: vec![NodeId(1)],
+        ring_seq: 17,
+    };
     assert_eq!(of("leave", 0), Packet::Join(leave));
     let Packet::Mcast(Mcast {
         seq: 0x01, nodeid: NodeId(2), from: NodeId(2), encapsulated: false, guarantee: 0, ..

@@ -6,6 +6,7 @@ use crate::sim::event_log::{HostEvent, Process};
 use crate::sim::host::{Client, ClientAction};
 use crate::sim::message::Id;
 use crate::sim::plan::Plan;
+use core_types::Nanos;
 
 impl Cluster {
     /// Creates a cluster in which no host runs yet, and that keeps events for [`Cluster::take_events`]. With `trace`, prints
@@ -35,6 +36,26 @@ impl Cluster {
         running.shell.now = now;
         host.send_probe_message(length);
         self.run_host(index)
+    }
+
+    /// Makes all hosts reload their configuration with another token timeout, in milliseconds.
+    pub fn reload(&mut self, token: u32) -> Result<(), BrokenGuarantee> {
+        self.plan.token = Some(token);
+        for index in 0..self.hosts.len() {
+            let host = &mut self.hosts[index];
+            let Some(running) = &mut host.running else { continue };
+            running.shell.now = self.moment.now;
+            running.reload(&self.plan, host.id);
+            self.run_host_if_awake(index)?;
+        }
+        Ok(())
+    }
+
+    /// Sets the time that each write of a running host takes.
+    pub fn set_disk_latency(&mut self, index: usize, latency: Nanos) {
+        if let Some(running) = &mut self.hosts[index].running {
+            running.shell.disk.latency = latency;
+        }
     }
 
     /// Returns the identity that a process's next message will have, or `None` if the process has ended.

@@ -104,7 +104,7 @@ impl Host {
         let (id, mut engine, mut shell) = (self.id, None, SimulatedShell::new(now, event_log.clone(), disk, watched));
         let services = create_services(plan, id, &event_log, &shell.disk, mutation);
         let map = plan.voting.map(plan.hosts, index);
-        let config = plan.totem(id, shell.disk.ring_seq);
+        let config = plan.totem(id, shell.reserve.used());
         let transport = Transport::new(plan, index, config.token, now, watched);
         let info = allocation_counter::measure(|| {
             let totem = Totem::new(config, now);
@@ -139,9 +139,11 @@ impl Host {
 
     /// Ends the host. Its disk is kept or lost. `forgets` is a bug: the disk is empty although it was kept.
     pub fn end(&mut self, keep_disk: bool, forgets: bool) {
-        if let Some(running) = self.running.take() {
+        if let Some(mut running) = self.running.take() {
+            running.shell.run_disk();
+            // A number that had not reached the disk is lost like all numbers of a lost disk.
+            self.kept_disk = keep_disk && running.shell.reserve.used() <= running.shell.disk.ring_seq;
             self.disk = if keep_disk && !forgets { running.shell.disk } else { Disk::default() };
-            self.kept_disk = keep_disk;
         }
         self.asleep_until = 0;
     }
@@ -286,6 +288,16 @@ impl Running {
             engine.stop(shell);
             engine.leave(shell);
         });
+        self.shell.disk.ring_seq = self.shell.reserve.used();
+    }
+
+    /// Applies the plan's timers, as a reload does.
+    pub fn reload(&mut self, plan: &Plan, id: NodeId) {
+        let config = plan.totem(id, 0);
+        self.call_engine(|engine, shell| engine.reconfigure_totem(shell, &config));
+        if let Some(transport) = &mut self.transport {
+            transport.reconfigure(config.token, self.shell.now);
+        }
     }
 
     /// Passes a client's request to the engine. [`Admission::Later`] means that the client must send it again.

@@ -5,6 +5,7 @@ use core_engine::statistics::Statistics;
 use core_engine::{Destination, Shell};
 use core_icmap::Change;
 use core_service::{Link, NodeStatus, Request, StateDirectory};
+use core_totem::RingReserve;
 use core_types::{ConnId, CsError, Level, Nanos, NodeId, RingId, ServiceId};
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
@@ -21,8 +22,10 @@ const BACKLOG_HIGH: usize = 256 << 10;
 /// Data that survive a crash.
 #[derive(Clone, Debug, Default)]
 pub struct Disk {
-    /// The sequence number of the last ring.
+    /// The stored sequence number of a ring.
     pub ring_seq: u64,
+    /// The time that a write takes.
+    pub latency: Nanos,
     /// The state directory.
     pub files: Shared<FakeStateDirectory>,
 }
@@ -81,6 +84,10 @@ pub struct SimulatedShell {
     pub event_log: SharedEventLog,
     /// The content of the disk.
     pub disk: Disk,
+    /// The ring numbers that the daemon has used and stored.
+    pub reserve: RingReserve,
+    /// The number that is being written, and when it will be on the disk.
+    writing: Option<(u64, Nanos)>,
     /// Frames to be sent.
     pub sent: Vec<Sent>,
     /// The ring's members, as reported to the transport.
@@ -102,11 +109,17 @@ pub struct SimulatedShell {
 
 impl SimulatedShell {
     /// Creates the environment with a disk, before the engine starts.
-    pub fn new(now: Nanos, event_log: SharedEventLog, disk: Disk, watched: bool) -> SimulatedShell {
+    pub fn new(now: Nanos, event_log: SharedEventLog, mut disk: Disk, watched: bool) -> SimulatedShell {
+        let mut reserve = RingReserve::new(disk.ring_seq);
+        disk.ring_seq = reserve.begin_write().expect("a new reserve is empty");
+        reserve.end_write(true);
+
         SimulatedShell {
             now,
             event_log,
             disk,
+            reserve,
+            writing: None,
             sent: Vec::new(),
             members: Vec::new(),
             discard: false,
@@ -116,6 +129,16 @@ impl SimulatedShell {
             lines: Vec::new(),
             watched,
             statistics: NoStatistics::default(),
+        }
+    }
+
+    /// Ends the write of a ring number if the disk has had the time, and begins the next one.
+    pub(super) fn run_disk(&mut self) {
+        loop {
+            self.writing = self.writing.or_else(|| Some((self.reserve.begin_write()?, self.now + self.disk.latency)));
+            let Some((seq, _)) = self.writing.take_if(|(_, end)| *end <= self.now) else { return };
+            self.disk.ring_seq = seq;
+            self.reserve.end_write(true);
         }
     }
 
@@ -154,7 +177,8 @@ impl Shell for SimulatedShell {
         let stored = self.is_alive();
         self.record(|| HostEvent::Stored(ring));
         if stored {
-            self.disk.ring_seq = ring.seq;
+            self.reserve.record_use(ring.seq);
+            self.run_disk();
         }
         stored
     }

@@ -44,6 +44,11 @@ impl Shell for Interface {
     }
 }
 
+/// Returns the ping timers that corosync derives from `token`.
+fn pings_for(token: u32) -> Pings {
+    Pings { interval: token / 4, timeout: token / 2, precision: 2048 }
+}
+
 /// The links of one host.
 pub struct Transport {
     knet: Knet,
@@ -57,7 +62,6 @@ impl Transport {
         let is_relaying = *plan.relays.get(own)?;
         let mut interface = Interface { now, sent: Vec::new(), lines: watched.then(Vec::new) };
         let mut knet = Knet::new(own as u16 + 1);
-        let pings = Pings { interval: token / 4, timeout: token / 2, precision: 2048 };
         knet.set_mtu_interval(30);
         for other in (0..plan.hosts).filter(|&other| other != own) {
             let node = NodeId(other as u32 + 1);
@@ -65,13 +69,20 @@ impl Transport {
             let added = knet
                 .add_node(node, Policy::Passive)
                 .and_then(|()| knet.add_link(node, 0, endpoints, now))
-                .and_then(|()| knet.set_pings(node, 0, pings))
+                .and_then(|()| knet.set_pings(node, 0, pings_for(token), now))
                 .and_then(|()| knet.set_pong_count(node, 0, 2))
                 .and_then(|()| knet.enable_link(node, 0, true, &mut interface));
             added.expect("a new link");
         }
         knet.set_relay(is_relaying, &mut interface);
         Some(Transport { knet, interface })
+    }
+
+    /// Applies another token timeout.
+    pub fn reconfigure(&mut self, token: u32, now: Nanos) {
+        for (node, link) in self.knet.links().collect::<Vec<_>>() {
+            self.knet.set_pings(node, link, pings_for(token), now).expect("a known link");
+        }
     }
 
     /// Returns when [`Transport::send`] must be called even without frames.

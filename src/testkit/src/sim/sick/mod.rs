@@ -7,11 +7,14 @@
 //! | R3 | Without it, and with a flapping port, a majority has service for nine tenths of the time after the third minute. |
 //! | R4 | Loss at one node changes no ring, and stops none for longer than `token` / 2. For a narrowed path, that is `token`. |
 //! | R5 | A cut or a pause below `token` + `consensus` / 2 excludes no node. |
-//! | R6 | If a member dies while a healthy node waits, the next ring has that node, and quorum. |
-//! | R7 | After the faults, one ring forms within twice `token` and `consensus`, plus any backoff of the majority. |
+//! | R6 | If a member dies or stops while a healthy node waits, the next ring has that node, and quorum. |
+//! | R7 | After the faults, one ring forms within twice `token` and `consensus`, or 20 s if that is more. |
 //! | R8 | A node that has lost its power joins as fast as its links come up, however often that happens. |
 //! | R9 | Without a majority, no ring waits long for another. |
 //! | R10 | A node that takes no part in the relay gets none of its packets. |
+//! | R11 | After a single fault, one ring forms within `token` + 5 s. The links need most of `token` to come up. |
+//! | R12 | A reload changes no ring, whether it raises or lowers the timers. |
+//! | R13 | A slow disk excludes no node, and neither does a stall below `token` + `consensus` / 2 while a ring forms. |
 
 mod scenarios;
 mod trial;
@@ -22,6 +25,8 @@ use super::run::{Outcome, run};
 use super::voting::Voting;
 use crate::random::Random;
 use trial::Trial;
+
+pub use scenarios::SEQUELS_FROM;
 
 /// Returns a number of hosts from 3 to 64. Small rings are the most likely.
 fn draw_hosts(random: &mut Random) -> usize {
@@ -38,7 +43,7 @@ fn draw_hosts(random: &mut Random) -> usize {
 pub fn run_seed(seed: u64, trace: bool) -> Result<Outcome, Box<Violation>> {
     let mut random = Random::new(seed ^ 0x7369_636b);
     let hosts = draw_hosts(&mut random);
-    let Some(scenario) = scenarios::draw(&mut random, hosts) else {
+    let Some(scenario) = scenarios::draw(&mut random, hosts, seed) else {
         // the random faults of the rings without knet, some of whose nodes stand in for the reference
         let hosts = hosts.min(12);
         let relays = (0..hosts).map(|_| random.below(4) != 0).collect();
@@ -48,7 +53,7 @@ pub fn run_seed(seed: u64, trace: bool) -> Result<Outcome, Box<Violation>> {
         voting: Voting::Plain,
         default_timers: true,
         token_coefficient: if hosts > 8 || random.below(3) == 0 { 0 } else { 650 },
-        relays: (0..hosts).map(|_| random.permille(scenario.relays)).collect(),
+        relays: (0..hosts).filter_map(|_| Some(random.permille(scenario.relays?))).collect(),
         ..Plan::without_faults(seed, hosts)
     };
     if trace {

@@ -10,8 +10,8 @@ use crate::sim::check::broken;
 use core_types::{MILLIS, Nanos};
 
 const MINUTE: Nanos = 60 * SECOND;
-/// The default of `rejoin_backoff`.
-const BACKOFF_MAX: Nanos = 5 * MINUTE;
+/// Lower seeds have no repairs, reloads and slow disks, so that those in tests keep their meaning.
+pub const SEQUELS_FROM: u64 = 10_000;
 /// Maximum number of hosts in a scenario that takes minutes.
 const LONG_HOSTS_MAX: usize = 16;
 /// The faults that consist of broken paths.
@@ -21,35 +21,63 @@ const CUTS: [Sickness; 4] = [Sickness::BrokenPath, Sickness::OneWayPath, Sicknes
 #[derive(Clone, Copy)]
 pub(super) struct Scenario {
     pub(super) name: &'static str,
-    /// Probability per mille that a host takes part in the relay.
-    pub(super) relays: u32,
+    /// Probability per mille that a host takes part in the relay; `None` for a ring without knet.
+    pub(super) relays: Option<u32>,
     pub(super) run: fn(&mut Trial) -> Verdict,
 }
 
 const SHORT: [Scenario; 7] = [
-    Scenario { name: "broken paths with the relay", relays: 1000, run: relay_round_cuts },
-    Scenario { name: "random cuts with the relay", relays: 1000, run: relay_round_random_cuts },
-    Scenario { name: "a broken path beside nodes without the relay", relays: 600, run: relay_among_others },
-    Scenario { name: "loss", relays: 500, run: |trial| keep_ring(trial, Sickness::Loss, trial.token / 2) },
-    Scenario { name: "a narrowed path", relays: 500, run: |trial| keep_ring(trial, Sickness::BlackHole, trial.token) },
-    Scenario { name: "a short cut or pause", relays: 500, run: survive_short_absence },
-    Scenario { name: "a long cut or pause", relays: 500, run: exclude_absent_host },
+    Scenario { name: "broken paths with the relay", relays: Some(1000), run: relay_round_cuts },
+    Scenario { name: "random cuts with the relay", relays: Some(1000), run: relay_round_random_cuts },
+    Scenario { name: "a broken path beside nodes without the relay", relays: Some(600), run: relay_among_others },
+    Scenario { name: "loss", relays: Some(500), run: |trial| keep_ring(trial, Sickness::Loss, trial.token / 2) },
+    Scenario {
+        name: "a narrowed path",
+        relays: Some(500),
+        run: |trial| keep_ring(trial, Sickness::BlackHole, trial.token),
+    },
+    Scenario { name: "a short cut or pause", relays: Some(500), run: survive_short_absence },
+    Scenario { name: "a long cut or pause", relays: Some(500), run: exclude_absent_host },
 ];
 
 const LONG: [Scenario; 6] = [
-    Scenario { name: "broken paths without the relay", relays: 0, run: calm_down_after_cuts },
-    Scenario { name: "a flapping port", relays: 500, run: |trial| calm_down(trial, Sickness::FlappingPort) },
-    Scenario { name: "random cuts", relays: 500, run: endure_random_cuts },
-    Scenario { name: "a death during a quarantine", relays: 500, run: admit_waiting_host },
-    Scenario { name: "repeated power losses", relays: 500, run: admit_rebooted_host },
-    Scenario { name: "a flapping network", relays: 500, run: reunite_minorities },
+    Scenario { name: "broken paths without the relay", relays: Some(0), run: calm_down_after_cuts },
+    Scenario { name: "a flapping port", relays: Some(500), run: |trial| calm_down(trial, Sickness::FlappingPort) },
+    Scenario { name: "random cuts", relays: Some(500), run: endure_random_cuts },
+    Scenario {
+        name: "a death during a quarantine",
+        relays: Some(500),
+        run: |trial| admit_waiting_host(trial, Trial::power_off),
+    },
+    Scenario { name: "repeated power losses", relays: Some(500), run: admit_rebooted_host },
+    Scenario { name: "a flapping network", relays: Some(500), run: reunite_minorities },
+];
+
+/// Repairs, and the ordinary events that follow them.
+const SEQUELS: [Scenario; 7] = [
+    Scenario { name: "a repair", relays: Some(300), run: recover_quickly },
+    Scenario { name: "a repair without knet", relays: None, run: recover_quickly },
+    Scenario {
+        name: "a stop during a quarantine",
+        relays: Some(500),
+        run: |trial| admit_waiting_host(trial, Trial::stop),
+    },
+    Scenario {
+        name: "a stop during a quarantine without knet",
+        relays: None,
+        run: |trial| admit_waiting_host(trial, Trial::stop),
+    },
+    Scenario { name: "a brief loss of long packets", relays: Some(500), run: outlast_narrow_path },
+    Scenario { name: "reloads", relays: Some(500), run: reload_timers },
+    Scenario { name: "a slow disk", relays: Some(500), run: return_to_slow_disk },
 ];
 
 /// Returns a random scenario for a ring of this size, or `None` for random faults of all kinds.
-pub(super) fn draw(random: &mut Random, hosts: usize) -> Option<Scenario> {
+pub(super) fn draw(random: &mut Random, hosts: usize, seed: u64) -> Option<Scenario> {
     match random.below(10) {
         0 => None,
         1..=3 if hosts <= LONG_HOSTS_MAX => Some(random.choose(&LONG)),
+        4..=6 if hosts <= LONG_HOSTS_MAX && seed >= SEQUELS_FROM => Some(random.choose(&SEQUELS)),
         _ => Some(random.choose(&SHORT)),
     }
 }
@@ -183,7 +211,6 @@ fn calm_down_after_cuts(trial: &mut Trial) -> Verdict {
 fn calm_down(trial: &mut Trial, sickness: Sickness) -> Verdict {
     let (first, calm, end) = (trial.draw_host(), 3 * MINUTE, 10 * MINUTE);
     trial.period = 5 * SECOND;
-    trial.backoff = BACKOFF_MAX;
     run_sick(trial, sickness, first, 0..calm)?;
     trial.restart_meter();
     run_sick(trial, sickness, first, calm..end)?;
@@ -199,7 +226,6 @@ fn calm_down(trial: &mut Trial, sickness: Sickness) -> Verdict {
 
 fn endure_random_cuts(trial: &mut Trial) -> Verdict {
     trial.period = trial.random.choose(&[5 * SECOND, Nanos::MAX]);
-    trial.backoff = BACKOFF_MAX;
     for _ in 0..3 {
         cut_at_random(trial, None);
         let time = trial.random.below(MINUTE);
@@ -219,17 +245,17 @@ fn exclude_three_times(trial: &mut Trial, rule: &'static str, is_cut: impl Fn(us
     Ok(())
 }
 
-fn admit_waiting_host(trial: &mut Trial) -> Verdict {
+fn admit_waiting_host(trial: &mut Trial, remove: fn(&mut Trial, usize) -> Verdict) -> Verdict {
     let waiting = trial.draw_host();
     let dying = (waiting + 1 + trial.random.below(trial.hosts as u64 - 1) as usize) % trial.hosts;
     exclude_three_times(trial, "R7", |from, to| from == waiting || to == waiting)?;
-    let time = trial.token + trial.random.below(20 * SECOND);
+    let time = trial.token + trial.random.below((10 * SECOND).saturating_sub(trial.token).max(1));
     trial.run(time)?;
     let old_ring = trial.samples[dying].ring;
     if trial.samples[dying].members.contains(&waiting) {
         return Err(broken!("R3", "host {} is not in quarantine after its third exclusion", waiting + 1));
     }
-    trial.power_off(dying)?;
+    remove(trial, dying)?;
     let (witness, limit) = ((0..3).find(|host| ![waiting, dying].contains(host)).unwrap_or(0), time_to_notice(trial));
     let end = trial.now() + limit;
     while trial.samples[witness].ring == old_ring && trial.now() < end {
@@ -262,4 +288,70 @@ fn reunite_minorities(trial: &mut Trial) -> Verdict {
     let parts = if trial.hosts.is_multiple_of(2) { 2 } else { 3 };
     exclude_three_times(trial, "R9", |from, to| from % parts != to % parts)?;
     trial.await_one_ring("R9", time_to_notice(trial)).map(drop)
+}
+
+/// Repairs a lasting fault at a random time.
+fn recover_quickly(trial: &mut Trial) -> Verdict {
+    trial.period = trial.random.choose(&[3 * SECOND, Nanos::MAX]);
+    let sickness = trial.random.choose(&[Sickness::Deaf, Sickness::Mute, Sickness::PulledCable]);
+    let (first, time) = (trial.draw_host(), time_to_notice(trial) + trial.random.below(2 * MINUTE));
+    run_sick(trial, sickness, first, 0..time)?;
+
+    trial.cluster.heal();
+    trial.await_one_ring("R11", trial.token + 5 * SECOND).map(drop)
+}
+
+/// Loses all but short packets for a while, in an idle ring.
+fn outlast_narrow_path(trial: &mut Trial) -> Verdict {
+    let (first, time) = (trial.draw_host(), trial.random.below(25 * SECOND));
+    check_ring_stays(trial, "R4", trial.token, |trial| {
+        let period = std::mem::replace(&mut trial.period, Nanos::MAX);
+        run_sick(trial, Sickness::FullQueue, first, 0..time)?;
+
+        trial.cluster.heal();
+        trial.period = period;
+        trial.run(time_to_notice(trial))
+    })
+}
+
+fn reload_timers(trial: &mut Trial) -> Verdict {
+    let usual = (trial.token / MILLIS) as u32;
+    check_ring_stays(trial, "R12", SECOND, |trial| {
+        for _ in 0..3 {
+            let token = trial.random.choose(&[500, 1000, 10_000, 60_000]);
+            trial.cluster.reload(token)?;
+            let time = trial.random.below(20 * SECOND);
+            trial.run(time)?;
+        }
+        trial.cluster.reload(usual)?;
+        trial.run(time_to_notice(trial))
+    })
+}
+
+/// A crashed host returns with a much higher ring number, which a member with a slow disk must store. Upstream's would stall.
+fn return_to_slow_disk(trial: &mut Trial) -> Verdict {
+    let crashed = trial.draw_host();
+    let slow = (crashed + 1 + trial.random.below(trial.hosts as u64 - 1) as usize) % trial.hosts;
+    trial.power_off(crashed)?;
+    trial.run(time_to_notice(trial))?;
+
+    let latency = trial.random.below(MINUTE);
+    trial.cluster.set_disk_latency(slow, latency);
+    let stall = trial.random.below(trial.token + trial.consensus / 2);
+    trial.cluster.start(crashed)?;
+    trial.run(MILLIS)?;
+    trial.stall_in_commit = trial.random.choose(&[None, Some((slow, stall))]);
+
+    let witness = (0..3).find(|host| ![crashed, slow].contains(host)).unwrap_or(0);
+    let end = trial.now() + time_to_notice(trial);
+    while trial.now() < end {
+        trial.run(MILLIS)?;
+        if !trial.samples[witness].members.contains(&slow) {
+            return Err(broken!("R13", "host {} was excluded", slow + 1));
+        }
+    }
+
+    // Its last ring number may not be on the disk yet.
+    trial.power_off(slow)?;
+    trial.run(time_to_notice(trial))
 }

@@ -18,6 +18,9 @@ const LENGTH: usize = 1200;
 /// Time after which the links' timeouts have their usual length.
 const LINKS_SETTLED: Nanos = 11 * SECOND;
 
+/// Time after a repair within which even a host that has flapped must be back, unless the timers are longer.
+const RECOVERY_MAX: Nanos = 20 * SECOND;
+
 pub(super) type Verdict = Result<(), BrokenGuarantee>;
 
 /// A host's client. It sends its next message only after the last one has returned.
@@ -40,8 +43,8 @@ pub(super) struct Trial {
     pub(super) consensus: Nanos,
     /// Interval between the clients' messages, or [`Nanos::MAX`] for none.
     pub(super) period: Nanos,
-    /// The longest backoff that can be running when the faults end.
-    pub(super) backoff: Nanos,
+    /// A host whose process stalls for this time once the next ring is being committed.
+    pub(super) stall_in_commit: Option<(usize, Nanos)>,
     pub(super) meter: ServiceMeter,
     /// Each host's latest sample.
     pub(super) samples: Vec<Sample>,
@@ -64,7 +67,7 @@ impl Trial {
             token: Nanos::from(config.token) * MILLIS,
             consensus: Nanos::from(config.consensus) * MILLIS,
             period: Nanos::MAX,
-            backoff: 0,
+            stall_in_commit: None,
             meter: ServiceMeter::new(hosts),
             samples: vec![Sample::default(); hosts],
             smallest_ring: hosts,
@@ -116,6 +119,13 @@ impl Trial {
         self.cluster.crash_host(host, true)
     }
 
+    /// Stops a host cleanly.
+    pub(super) fn stop(&mut self, host: usize) -> Verdict {
+        self.clients[host] = Client::default();
+        self.samples[host] = Sample::default();
+        self.cluster.stop(host)
+    }
+
     /// Runs the ring, its clients and the meter for at least this time.
     pub(super) fn run(&mut self, time: Nanos) -> Verdict {
         for _ in 0..time.div_ceil(STEP) {
@@ -153,6 +163,11 @@ impl Trial {
                         client.awaited = Some(id);
                     }
                     HostEvent::Delivered { message, .. } if Id::of(&message) == client.awaited => client.awaited = None,
+                    HostEvent::Stored(_) => {
+                        if let Some((host, time)) = self.stall_in_commit.take() {
+                            self.pause(host, time)?;
+                        }
+                    }
                     HostEvent::Configured { members, .. } => self.smallest_ring = self.smallest_ring.min(members.len()),
                     HostEvent::Quorum { quorate, members, ring } => {
                         client.is_quorate = quorate;
@@ -195,7 +210,8 @@ impl Trial {
         self.cluster.start_all()?;
         // a host may not have noticed the last fault yet
         self.run(self.token)?;
-        let time = self.await_one_ring("R7", self.token + 2 * self.consensus + self.backoff)?;
+        let time =
+            self.await_one_ring("R7", (self.token + 2 * self.consensus).max(RECOVERY_MAX.saturating_sub(self.token)))?;
         self.period = Nanos::MAX;
         self.run(self.token)?;
         check_limit("R1", "a node has claimed quorum after its exclusion", self.stale_quorum(), self.token + SECOND)?;

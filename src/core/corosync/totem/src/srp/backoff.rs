@@ -1,20 +1,22 @@
 //! Keeps nodes that a ring has excluded from stopping it again and again.
 //!
-//! Each frame of such a node starts a gather, in which nothing is delivered until `consensus` has passed. The reference repeats
-//! this without end. Here an operational ring ignores the node for a time:
+//! Each frame of such a node starts a gather, in which nothing is delivered until `consensus` has passed. Upstream repeats this
+//! without end. Here an operational ring ignores the node:
 //!
 //! - after each exclusion, until the sync has ended. Only then do both sides know whether they have quorum;
 //! - after a failed attempt to join, twice as long each time;
-//! - after its third exclusion in ten minutes, until it has been heard for a minute without a gap. This is the quarantine.
+//! - after its third exclusion in ten minutes. This is the quarantine.
 //!
-//! The last two hold only in a quorate ring with most of the configured nodes, so two rings never wait for each other. After a
-//! failed attempt, any other ring only stops to begin attempts itself: it still answers join messages.
+//! The last two end as soon as the node's beacons show that it and all members hear each other steadily, or when it restarts.
+//! Upstream's nodes send no beacons, so neither applies to them or in their rings.
 //!
-//! A backoff only delays the start of a gather. In one, every node is heard, and its vote counts.
+//! Only a quorate ring with most of the configured nodes ignores join messages for long, so two rings never wait for each other.
+//! A backoff only delays the start of a gather: a waiting node that can be heard is a candidate in each one.
 
+use super::contacts::GAP;
 use super::pace::doubled;
-use super::{RESTART_SEQ_GAP, RING_SEQ_STEP};
 use crate::config::{Config, millis_to_nanos};
+use crate::wire::{Beacon, Join};
 use core_types::{MILLIS, Nanos, NodeId, PROCESSOR_COUNT_MAX};
 use std::collections::BTreeMap;
 
@@ -26,10 +28,10 @@ const EXCLUSION_MEMORY: Nanos = 600_000 * MILLIS;
 const EXCLUSIONS_MAX: usize = 3;
 /// Maximum number of times that the backoff of a ring without a majority doubles.
 const MINORITY_DOUBLINGS_MAX: u32 = 4;
-/// Minimum silence that counts as a gap, also with a shorter `token`. An idle ring can be silent for nearly as long.
-const GAP_MIN: Nanos = 1000 * MILLIS;
-/// Time for which a node in quarantine must be heard without a gap.
-const PROBATION: Nanos = 60_000 * MILLIS;
+/// Time for which a node that has failed to join must reach all members.
+const STEADY: Nanos = 500 * MILLIS;
+/// The same for a node whose paths come and go. It is well below the 60 s for which a watchdog tolerates a lack of quorum.
+const PROBATION: Nanos = 10_000 * MILLIS;
 
 /// Why a ring ignores a node for a long time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,8 +50,8 @@ pub(super) struct Exclusion<'a> {
     pub(super) old_seq: u64,
     /// When that ring stopped.
     pub(super) interrupted_at: Nanos,
-    /// The failed nodes without those that have left on purpose, each with the time since which it has been silent.
-    pub(super) failed: Vec<(NodeId, Nanos)>,
+    /// The failed nodes without those that have left on purpose.
+    pub(super) failed: Vec<NodeId>,
 }
 
 /// What a ring remembers about a node that it has excluded.
@@ -59,15 +61,16 @@ struct Record {
     backoff: Option<(Backoff, Nanos)>,
     /// Number of attempts to join that have failed in a row.
     failed_attempts: u32,
-    /// Whether the last backoff after such an attempt has ended early.
+    /// Whether beacons have ended the last backoff. If the attempt has failed all the same, they must hold for longer.
     has_ended_early: bool,
     /// When the node was excluded as a member, within [`EXCLUSION_MEMORY`].
     exclusions: Vec<Nanos>,
     /// Sequence number of the last ring that had the node; 0 if it is a member again.
     shared_seq: u64,
-    /// The time of its last frame, and of the first one after a gap.
-    last_heard: Nanos,
-    heard_since: Nanos,
+    /// The time of its last frame since the current ring has formed.
+    last_heard: Option<Nanos>,
+    /// The times of the first and the last beacon in a row in which it has reached all members.
+    reach: Option<(Nanos, Nanos)>,
 }
 
 impl Record {
@@ -84,6 +87,7 @@ impl Record {
 
     /// Starts a backoff that is twice as long as the last one.
     fn record_failed_attempt(&mut self, has_majority: bool, now: Nanos, config: &Config) {
+        self.has_ended_early &= self.backoff.is_none();
         self.failed_attempts = self.failed_attempts.saturating_add(1);
         let doublings =
             if has_majority { self.failed_attempts } else { self.failed_attempts.min(MINORITY_DOUBLINGS_MAX) };
@@ -91,41 +95,31 @@ impl Record {
         self.backoff = Some((Backoff::FailedToJoin, now + length.min(millis_to_nanos(config.rejoin_backoff))));
     }
 
-    /// Handles a frame of the node, whose ring has the number `seq`. Ends a backoff whose reason seems to be gone.
-    fn record_frame(&mut self, seq: u64, now: Nanos, config: &Config) {
-        let is_after_gap = now.saturating_sub(self.last_heard) > millis_to_nanos(config.token).max(GAP_MIN);
-        self.last_heard = now;
-        if is_after_gap {
-            self.heard_since = now;
-        }
-        // what was wrong before its restart says nothing about it
-        if (1..seq).contains(&self.shared_seq) && !self.is_later_ring_of_same_run(seq) {
+    /// Handles a frame of the node, whose ring has the number `seq`.
+    fn record_frame(&mut self, seq: u64, now: Nanos) {
+        self.last_heard = Some(now);
+
+        // A node that has formed no ring since its exclusion still claims quorum, and must learn the truth at once.
+        if seq <= self.shared_seq && self.backoff.take_if(|(backoff, _)| *backoff == Backoff::Quarantine).is_some() {
             self.exclusions.clear();
-        }
-        match self.backoff {
-            Some((Backoff::FailedToJoin, until)) if now >= until => {
-                self.has_ended_early = false;
-                self.backoff = None;
-            }
-            // a broken path works again
-            Some((Backoff::FailedToJoin, _)) if is_after_gap && !self.has_ended_early => {
-                self.has_ended_early = true;
-                self.backoff = None;
-            }
-            Some((Backoff::Quarantine, _)) if !self.is_later_ring_of_same_run(seq) => {
-                self.exclusions.clear();
-                self.backoff = None;
-            }
-            Some((Backoff::Quarantine, _)) if now - self.heard_since >= PROBATION => self.backoff = None,
-            _ => {}
         }
     }
 
-    /// Returns whether the node has formed the ring `seq` since its exclusion, without a restart. A node that has formed none
-    /// still claims quorum, and must learn the truth at once. A node that has restarted, as after its fencing, may be healthy.
-    fn is_later_ring_of_same_run(&self, seq: u64) -> bool {
-        let ahead = seq.saturating_sub(self.shared_seq);
-        (1..RESTART_SEQ_GAP).contains(&ahead) && ahead.is_multiple_of(RING_SEQ_STEP)
+    /// Handles a beacon of the node. Ends its backoff once it has reached all members for long enough.
+    fn record_beacon(&mut self, reaches_all: bool, now: Nanos) {
+        self.last_heard = Some(now);
+        let since = self.reach.filter(|(_, last)| now - last <= GAP).map_or(now, |(since, _)| since);
+        self.reach = reaches_all.then_some((since, now));
+
+        let needed = match self.backoff {
+            Some((Backoff::FailedToJoin, _)) if !self.has_ended_early => STEADY,
+            Some(_) => PROBATION,
+            None => return,
+        };
+        if reaches_all && now - since >= needed {
+            self.backoff = None;
+            self.has_ended_early = true;
+        }
     }
 }
 
@@ -136,6 +130,10 @@ pub(super) struct Backoffs {
     just_excluded: Vec<NodeId>,
     just_excluded_until: Nanos,
     records: BTreeMap<NodeId, Record>,
+    /// The run in each node's last join message; `None` for a node of upstream's.
+    runs: BTreeMap<NodeId, Option<u32>>,
+    /// Whether a member is upstream's.
+    pub(super) is_mixed: bool,
     has_majority: bool,
     pub(super) is_quorate: bool,
 }
@@ -143,7 +141,8 @@ pub(super) struct Backoffs {
 impl Backoffs {
     /// Ends the backoffs of a new ring's members, and starts those of the failed nodes.
     pub(super) fn record_ring(&mut self, ring: &Exclusion<'_>, now: Nanos, config: &Config) {
-        self.just_excluded = ring.failed.iter().map(|(node, _)| *node).collect();
+        self.is_mixed = ring.members.iter().any(|node| self.is_upstream(*node));
+        self.just_excluded.clone_from(&ring.failed);
         self.just_excluded_until = now + millis_to_nanos(config.consensus) / 2;
         self.has_majority = 2 * ring.members.len() > config.nodes;
         self.records.retain(|node, record| {
@@ -154,13 +153,13 @@ impl Backoffs {
         });
         // an attempt that fails at once has only met an outdated join message
         let was_costly = now - ring.interrupted_at >= millis_to_nanos(config.consensus) / 2;
-        for &(node, silent_since) in &ring.failed {
+        for &node in &ring.failed {
             if self.records.len() >= PROCESSOR_COUNT_MAX && !self.records.contains_key(&node) {
                 continue;
             }
             let record = self.records.entry(node).or_default();
-            record.last_heard = silent_since;
-            record.heard_since = now;
+            record.last_heard = None;
+            record.reach = None;
             match ring.old_members.contains(&node) {
                 true if self.has_majority => record.record_exclusion(ring.old_seq, now, config),
                 false if was_costly => record.record_failed_attempt(self.has_majority, now, config),
@@ -175,15 +174,41 @@ impl Backoffs {
     }
 
     /// Handles a frame that a node has sent in the ring with the number `seq`.
-    pub(super) fn record_frame(&mut self, node: NodeId, seq: u64, now: Nanos, config: &Config) {
+    pub(super) fn record_frame(&mut self, node: NodeId, seq: u64, now: Nanos) {
         if let Some(record) = self.records.get_mut(&node) {
-            record.record_frame(seq, now, config);
+            record.record_frame(seq, now);
         }
     }
 
-    /// Forgets a node that was stopped in order. An administrator can end a backoff in this way.
-    pub(super) fn record_leave(&mut self, node: NodeId) {
-        self.records.remove(&node);
+    /// Handles a join or leave message. What was wrong before a node's restart says nothing about it.
+    pub(super) fn record_join(&mut self, join: &Join, now: Nanos) {
+        if self.runs.len() >= PROCESSOR_COUNT_MAX && !self.runs.contains_key(&join.from) {
+            self.runs.pop_first();
+        }
+
+        let has_restarted = self.runs.insert(join.from, join.run).is_some_and(|run| run != join.run);
+        if has_restarted || join.nodeid == NodeId(0) {
+            self.records.remove(&join.from);
+        }
+        self.record_frame(join.from, join.ring_seq, now);
+    }
+
+    /// Handles a beacon in a ring of these members.
+    pub(super) fn record_beacon(&mut self, beacon: &Beacon, members: &[NodeId], now: Nanos) {
+        if let Some(record) = self.records.get_mut(&beacon.from) {
+            record.record_beacon(members.iter().all(|member| beacon.heard.contains(&(*member, true))), now);
+        }
+    }
+
+    /// Returns whether beacons could end a backoff.
+    pub(super) fn needs_beacons(&self, now: Nanos) -> bool {
+        self.records.keys().any(|node| self.running_backoff(*node, now).is_some())
+    }
+
+    /// Returns the excluded nodes that can be heard. Upstream would have begun a gather with them.
+    pub(super) fn waiting_nodes(&self, now: Nanos) -> Vec<NodeId> {
+        let heard = self.records.iter().filter(|(_, record)| record.last_heard.is_some_and(|at| now - at <= GAP));
+        heard.map(|(node, _)| *node).collect()
     }
 
     /// Returns whether an operational ring ignores a node's multicasts and announcements.
@@ -207,6 +232,71 @@ impl Backoffs {
 
     fn running_backoff(&self, node: NodeId, now: Nanos) -> Option<Backoff> {
         let (backoff, until) = self.records.get(&node)?.backoff?;
-        (now < until).then_some(backoff)
+        (now < until && !self.is_mixed && !self.is_upstream(node)).then_some(backoff)
+    }
+
+    fn is_upstream(&self, node: NodeId) -> bool {
+        self.runs.get(&node) == Some(&None)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MEMBERS: [NodeId; 2] = [NodeId(1), NodeId(2)];
+    const WAITING: NodeId = NodeId(3);
+    /// A time at which only the long backoff still runs.
+    const LATER: Nanos = 7000 * MILLIS;
+
+    fn join(from: NodeId, run: Option<u32>) -> Join {
+        Join { nodeid: from, from, procs: Vec::new(), failed: Vec::new(), ring_seq: 8, run }
+    }
+
+    /// Returns the backoffs after a failed attempt to join. `upstream` is a node that knows no beacons.
+    fn after_failed_attempt(upstream: Option<NodeId>) -> Backoffs {
+        let mut backoffs = Backoffs { is_quorate: true, ..Backoffs::default() };
+        for node in [MEMBERS[1], WAITING] {
+            backoffs.record_join(&join(node, (upstream != Some(node)).then_some(1)), 0);
+        }
+
+        let ring = Exclusion {
+            members: &MEMBERS,
+            old_members: &MEMBERS,
+            old_seq: 4,
+            interrupted_at: 0,
+            failed: vec![WAITING],
+        };
+        backoffs.record_ring(&ring, 4000 * MILLIS, &Config { nodes: 3, ..Config::new(MEMBERS[0]) });
+        backoffs
+    }
+
+    #[test]
+    fn a_backoff_ends_once_the_node_and_all_members_hear_each_other_without_a_gap() {
+        for (is_mutual, pause, is_ignored) in [(true, STEADY, false), (false, STEADY, true), (true, 2 * GAP, true)] {
+            let mut backoffs = after_failed_attempt(None);
+            let beacon =
+                Beacon { from: WAITING, is_request: false, heard: vec![(MEMBERS[0], true), (MEMBERS[1], is_mutual)] };
+            backoffs.record_beacon(&beacon, &MEMBERS, LATER);
+            backoffs.record_beacon(&beacon, &MEMBERS, LATER + pause);
+            assert_eq!(backoffs.ignores_joins(WAITING, LATER + pause), is_ignored, "{is_mutual} {pause}");
+        }
+    }
+
+    #[test]
+    fn a_restart_ends_a_backoff() {
+        let mut backoffs = after_failed_attempt(None);
+        for run in [1, 2] {
+            backoffs.record_join(&join(WAITING, Some(run)), LATER);
+            assert_eq!(backoffs.ignores_joins(WAITING, LATER), run == 1);
+        }
+    }
+
+    #[test]
+    fn there_is_no_backoff_that_beacons_could_not_end() {
+        for upstream in [MEMBERS[1], WAITING] {
+            let backoffs = after_failed_attempt(Some(upstream));
+            assert!(!backoffs.ignores_frames(WAITING, LATER) && !backoffs.needs_beacons(LATER));
+        }
     }
 }

@@ -10,7 +10,7 @@ use core_types::{Level, MILLIS, Nanos, NodeId, PROCESSOR_COUNT_MAX};
 
 /// Minimum number of join messages within `consensus`.
 const JOINS_PER_CONSENSUS: Nanos = 20;
-/// Divisor of `consensus`. After a failed commit, in which nobody sends join messages, each candidate has at least that time.
+/// Divisor of `consensus`. After a failed commit, in which nobody sends join messages, an accused node gives each candidate that time.
 const TIME_AFTER_COMMIT: Nanos = 6;
 
 /// Why a node starts to gather (`enum gather_state_from`).
@@ -63,10 +63,11 @@ impl Srp {
         self.discard_tokens = true;
         self.originated = false;
         merge(&mut self.procs, &[self.me]);
-        self.watch_candidates();
         if self.state == State::Operational {
             self.interrupted_at = self.now;
+            merge(&mut self.procs, &self.backoffs.waiting_nodes(self.now));
         }
+        self.watch_candidates();
         if self.state != State::Gather {
             self.join_pace = JoinPace::default();
         }
@@ -110,18 +111,22 @@ impl Srp {
         others.filter_map(move |node| Some((node, self.silences.since(node)? + consensus)))
     }
 
-    /// Arms the timer for the earliest deadline of a candidate.
+    /// Arms the timer for the earliest deadline of a candidate, if this node is accused.
     fn arm_silence(&mut self) {
-        match self.deadlines().map(|(_, deadline)| deadline).min() {
+        match self.deadlines().map(|(_, deadline)| deadline).min().filter(|_| self.silences.is_accused) {
             Some(deadline) => self.timers.arm(Timer::Silence, deadline),
             None => self.timers.disarm(Timer::Silence),
         }
     }
 
-    /// Marks the candidates as failed that have been silent for `consensus`, and gathers again if there are any.
+    /// Returns the candidates that have been silent for `consensus`.
+    fn silent_nodes(&self) -> Vec<NodeId> {
+        self.deadlines().filter(|(_, deadline)| *deadline <= self.now).map(|(node, _)| node).collect()
+    }
+
+    /// Marks the silent candidates as failed, and gathers again if there are any.
     pub(super) fn fail_silent_nodes(&mut self) {
-        let silent: Vec<NodeId> =
-            self.deadlines().filter(|(_, deadline)| *deadline <= self.now).map(|(node, _)| node).collect();
+        let silent = self.silent_nodes();
         if silent.is_empty() {
             self.arm_silence();
         } else {
@@ -152,8 +157,9 @@ impl Srp {
             self.consensus.push(self.me);
             self.arm_token_loss();
         } else {
-            let silent = subtract(&self.procs, &self.consensus);
-            merge(&mut self.failed, &silent);
+            // Those that still talk may only disagree about the silent ones.
+            let (silent, dissenting) = (self.silent_nodes(), subtract(&self.procs, &self.consensus));
+            merge(&mut self.failed, if silent.is_empty() { &dissenting } else { &silent });
             self.enter_gather(GatherFrom::ConsensusTimeout);
         }
     }
@@ -213,6 +219,7 @@ impl Srp {
             procs: self.procs.clone(),
             failed: self.failed.clone(),
             ring_seq: self.ring.seq,
+            run: Some(self.run),
         };
         self.stats.memb_join_tx += 1;
         let frame = self.pool.filled(|out| wire::put_join(out, &join));
@@ -234,6 +241,7 @@ impl Srp {
             procs: subtract(&self.procs, &[self.me]),
             failed,
             ring_seq: self.ring.seq,
+            run: Some(self.run),
         };
         self.stats.memb_join_tx += 1;
         let frame = self.pool.filled(|out| wire::put_join(out, &join));
@@ -255,10 +263,11 @@ impl Srp {
         }
         self.ring_seq = self.ring_seq.max(join.ring_seq);
         self.silences.record_join(join.from, self.now);
+        self.silences.is_accused |= join.failed.contains(&self.me) && self.members.contains(&join.from);
         if join.nodeid == NodeId(0) {
-            self.backoffs.record_leave(join.from);
+            self.record_leave(join);
         }
-        self.backoffs.record_frame(join.from, join.ring_seq, self.now, &self.config);
+        self.backoffs.record_join(join, self.now);
         let of_new_ring = self.new_members.contains(&join.from) && join.ring_seq >= self.ring.seq;
         let moved_on = self.state == State::Commit && self.knows_more_nodes(join);
         match self.state {
@@ -301,9 +310,6 @@ impl Srp {
     /// nodes are merged and restart the gather. An operational node always leaves that state.
     fn process_join(&mut self, join: &Join) {
         let leaves = join.nodeid == NodeId(0);
-        if leaves {
-            self.record_leave(join);
-        }
         if is_same_set(&join.procs, &self.procs) && is_same_set(&join.failed, &self.failed) {
             if !leaves && !self.consensus.contains(&join.from) && self.consensus.len() < PROCESSOR_COUNT_MAX {
                 self.consensus.push(join.from);
@@ -340,6 +346,15 @@ impl Srp {
             merge(&mut self.failed, &[join.from]);
         } else if self.members.contains(&join.from) {
             merge(&mut self.failed, &join.failed);
+        } else {
+            // Another ring's accusations do not count, but nobody needs to wait for a node that has said goodbye.
+            let gone: Vec<NodeId> = join
+                .failed
+                .iter()
+                .copied()
+                .filter(|node| self.leaving.contains(node) && join.procs.contains(node))
+                .collect();
+            merge(&mut self.failed, &gone);
         }
         before != (self.procs.len(), self.failed.len())
     }

@@ -54,7 +54,7 @@ impl Srp {
         operational: GatherFrom,
         gather: GatherFrom,
     ) {
-        self.backoffs.record_frame(node, ring.seq, self.now, &self.config);
+        self.backoffs.record_frame(node, ring.seq, self.now);
         match self.state {
             State::Operational if self.backoffs.ignores_frames(node, self.now) => self.stats.rx_msg_dropped += 1,
             State::Operational => {

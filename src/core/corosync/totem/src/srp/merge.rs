@@ -1,8 +1,10 @@
-//! Announces the ring to other rings.
+//! Announces the ring to other rings, and exchanges beacons with them.
 
+use super::contacts::BEACON_INTERVAL;
 use super::gather::GatherFrom;
 use super::{Srp, State};
-use crate::wire;
+use crate::timers::Timer;
+use crate::wire::{self, Beacon};
 use core_types::{Nanos, NodeId, RingId};
 
 impl Srp {
@@ -22,6 +24,25 @@ impl Srp {
         let (me, ring) = (self.me, self.ring);
         let frame = self.pool.filled(|out| wire::put_merge_detect(out, me, ring));
         self.send_to_all(frame);
+    }
+
+    /// Sends a beacon and schedules the next one, if any node wants them.
+    pub(super) fn send_beacon(&mut self) {
+        let is_request = self.backoffs.needs_beacons(self.now);
+        let Some(beacon) = self.contacts.next_beacon(self.me, is_request, self.now) else { return };
+
+        let frame = self.pool.filled(|out| wire::put_beacon(out, &beacon));
+        self.send_to_all(frame);
+        self.timers.arm(Timer::Beacon, self.now + BEACON_INTERVAL);
+    }
+
+    /// Handles a beacon. It starts no gather: the sender's next frame does that, once its backoff has ended.
+    pub(super) fn receive_beacon(&mut self, beacon: &Beacon) {
+        self.contacts.record(beacon, self.me, self.now);
+        self.backoffs.record_beacon(beacon, &self.members, self.now);
+        if !self.timers.is_armed(Timer::Beacon) {
+            self.send_beacon();
+        }
     }
 
     /// Handles another ring's announcement, which may start a gather. Ignores announcements of this node's own ring.

@@ -4,10 +4,12 @@
 //! from the wire are checked where the reference asserts. Multicasts of the old and the new ring never share a queue. A
 //! ring id is stored before the first frame that contains it. Each recovery starts with new counters.
 //!
-//! `backoff`, `pace` and `silence` keep a ring working on a sick network. They only change when a frame is sent or ignored.
+//! `backoff`, `contacts`, `pace` and `silence` keep a ring working on a degraded network. They only change when a frame is sent
+//! or ignored.
 
 mod backoff;
 mod commit;
+mod contacts;
 mod gather;
 mod mcast;
 mod merge;
@@ -26,6 +28,7 @@ use crate::stats::SrpStats;
 use crate::timers::{Timer, Timers};
 use crate::wire::{self, BadFrame, Packet};
 use backoff::Backoffs;
+use contacts::Contacts;
 use core_types::{Level, Nanos, NodeId, RingId};
 use gather::GatherFrom;
 use pace::{JoinPace, TokenPace};
@@ -77,8 +80,6 @@ struct OldRing {
 const RING_SEQ_JUMP: u64 = 1 << 40;
 /// Distance of a new ring's sequence number from the highest known one. Each start of a daemon adds 1.
 const RING_SEQ_STEP: u64 = 4;
-/// Minimum distance by which a host that stores ring numbers ahead must do so. Other nodes notice a restart by this gap.
-pub const RESTART_SEQ_GAP: u64 = 128 * RING_SEQ_STEP;
 /// A timer that fires this late shows that the process was not running in between.
 const PAUSE_THRESHOLD: Nanos = 100 * core_types::MILLIS;
 /// Minimum time between log lines about invalid frames.
@@ -165,6 +166,9 @@ pub(crate) struct Srp {
     install_seq: u32,
 
     backoffs: Backoffs,
+    contacts: Contacts,
+    /// The number by which other nodes notice a restart of this daemon.
+    run: u32,
     /// When this node last left the operational state.
     interrupted_at: Nanos,
     /// The last time at which the process was known to run.
@@ -236,6 +240,8 @@ impl Srp {
             rotation_counter: 0,
             install_seq: 0,
             backoffs: Backoffs::default(),
+            contacts: Contacts::default(),
+            run: (config.seed ^ seq) as u32,
             interrupted_at: now,
             pause_stamp: now,
             next_invalid_frame_log: now,
@@ -261,10 +267,16 @@ impl Srp {
     }
 
     /// Applies and logs new parameters. Keeps the old `nodeid`, `ring_seq`, `seed` and `mtu`.
-    pub(crate) fn reconfigure(&mut self, config: &Config) {
+    pub(crate) fn reconfigure(&mut self, config: &Config, now: Nanos) {
+        self.now = now;
         let Config { nodeid, ring_seq, seed, mtu, .. } = self.config;
         self.config = Config { nodeid, ring_seq, seed, mtu, ..config.clone() };
         self.log_config();
+
+        // No new timeout may apply to a time that has passed under the old ones. Other members have armed their token timeouts
+        // before the change, so the token rotates again before it is held for longer.
+        self.restart_pause_detection();
+        self.seq_unchanged = 0;
     }
 
     /// Records whether this node's partition is quorate.
@@ -374,6 +386,7 @@ impl Srp {
                 stats.memb_commit_token_rx += 1;
                 self.receive_commit(token);
             }
+            Packet::Beacon(beacon) => self.receive_beacon(&beacon),
             Packet::HoldCancel { ring } => {
                 stats.token_hold_cancel_rx += 1;
                 self.receive_hold_cancel(ring);
@@ -417,6 +430,7 @@ impl Srp {
             Timer::TokenHold if matches!(self.state, State::Operational | State::Recovery) => self.send_stored_token(),
             Timer::TokenRetransmit | Timer::TokenHold => {}
             Timer::MergeDetect => self.send_merge_detect(),
+            Timer::Beacon => self.send_beacon(),
             Timer::Join => self.repeat_join(),
             Timer::SendJoin => self.send_delayed_join(),
             Timer::Silence => self.fail_silent_nodes(),

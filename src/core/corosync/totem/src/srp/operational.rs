@@ -57,15 +57,15 @@ impl Srp {
 
     /// Starts the backoffs of the nodes that the new ring leaves out. The old ring must still be the current one.
     fn start_backoffs(&mut self) {
-        let with_silence = |node| (node, self.silences.since(node).unwrap_or(self.now));
         let ring = Exclusion {
             members: &self.new_members,
             old_members: &self.members,
             old_seq: self.old_ring.seq,
             interrupted_at: self.interrupted_at,
-            failed: subtract(&self.failed, &self.leaving).into_iter().map(with_silence).collect(),
+            failed: subtract(&self.failed, &self.leaving),
         };
         self.backoffs.record_ring(&ring, self.now, &self.config);
+        self.send_beacon();
     }
 
     /// Replaces the old ring's queue with the new one's, and drops the recovery frames in it.

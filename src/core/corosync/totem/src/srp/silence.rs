@@ -1,45 +1,51 @@
 //! Measures for how long each candidate for a ring has been silent.
 //!
-//! The reference has one consensus timer, which each change of the lists restarts. A node that the others have just excluded then
-//! waits a second time for a node that it cannot hear, and claims quorum meanwhile. Here each candidate has its own time limit.
+//! Upstream has one consensus timer, which each change of the lists restarts. A node that the others have just excluded then waits
+//! a second time for a node that it cannot hear, and claims quorum meanwhile. So once this node is accused, each candidate has its
+//! own deadline. Until then, only upstream's timer marks nodes as failed.
 
 use core_types::{Nanos, NodeId};
 use std::collections::BTreeMap;
 
-/// For each known node, the time of its last join message, or else the time at which it became a candidate.
+/// The silences since a ring has last run.
 #[derive(Debug, Default)]
-pub(super) struct Silences(BTreeMap<NodeId, Nanos>);
+pub(super) struct Silences {
+    /// For each known node, the time of its last join message, or else the time at which it became a candidate.
+    since: BTreeMap<NodeId, Nanos>,
+    /// Whether a member has marked this node as failed.
+    pub(super) is_accused: bool,
+}
 
 impl Silences {
-    /// Forgets all nodes.
+    /// Forgets everything.
     pub(super) fn clear(&mut self) {
-        self.0.clear();
+        *self = Silences::default();
     }
 
     /// Starts to measure the silence of new candidates. That of the others continues.
     pub(super) fn watch(&mut self, candidates: &[NodeId], now: Nanos) {
         for &node in candidates {
-            self.0.entry(node).or_insert(now);
+            self.since.entry(node).or_insert(now);
         }
     }
 
     /// Ends the silence of a watched node.
     pub(super) fn record_join(&mut self, node: NodeId, now: Nanos) {
-        self.0.entry(node).and_modify(|since| *since = now);
+        self.since.entry(node).and_modify(|since| *since = now);
     }
 
     /// Returns when a node's silence began, or `None` if it is not watched.
     pub(super) fn since(&self, node: NodeId) -> Option<Nanos> {
-        self.0.get(&node).copied()
+        self.since.get(&node).copied()
     }
 
     /// Leaves a time in which this process did not run out of each silence.
     pub(super) fn skip_pause(&mut self, pause: Nanos, now: Nanos) {
-        self.0.values_mut().for_each(|since| *since = (*since + pause).min(now));
+        self.since.values_mut().for_each(|since| *since = (*since + pause).min(now));
     }
 
     /// Shortens the silences that began before `earliest`.
     pub(super) fn limit(&mut self, earliest: Nanos) {
-        self.0.values_mut().for_each(|since| *since = earliest.max(*since));
+        self.since.values_mut().for_each(|since| *since = earliest.max(*since));
     }
 }

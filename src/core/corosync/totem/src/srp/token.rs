@@ -102,6 +102,8 @@ impl Srp {
     fn arm_retransmit(&mut self, hold: u32) {
         let retransmit = millis_to_nanos(self.config.token_retransmit);
         let delay = match self.state {
+            // Early repeats would keep a lossy node in a ring that upstream's members then stall with each loss.
+            _ if self.backoffs.is_mixed => retransmit,
             State::Commit => millis_to_nanos(self.config.join.max(1)),
             _ => millis_to_nanos(hold) + self.token_pace.delay(retransmit),
         };
