@@ -76,29 +76,29 @@ const FIXED_ON_MODEL: [u64; 16] = [
 ];
 
 /// The same with an administrator.
-const FIXED_ADMINISTERED: [u64; 48] = [
-    101_345, // a join removed the entry of an interrupted migration before the stop on its target
-    200_268, // a machine restarted for ever after a migration between two DCs, with a wrong clock
-    210_065, // a failure during a long join did not count
-    220_053, // a failure without a fail count expired before its recovery
-    220_330, // a machine ran twice because a user had fenced the source of its migration
-    241_182, // a machine ran twice because the source of its migration was fenced with the connection to the target
-    241_537, // a stop waited for a probe, which waited for the unfencing after that stop
-    245_002, // a failed stop expired before its node was fenced
-    245_253, // a remote node was fenced because a join had removed the arrival of its connection
-    245_273, // a node that had been there under a new id for seconds was fenced again and again
-    245_541, // a failed reload was cleared before its recovery, and its resource lost its monitor
-    245_663, // the same with a lost connection, whose remote node was then fenced again and again
-    245_732, // a failed start expired before its stop, and the resource started elsewhere
-    248_116, // without quorum, a remote node was not probed, and its group stopped in the wrong order
-    248_948, // the list of nodes raised the epoch of a joining node's old CIB, which then refused the DC's
-    250_678, // the simulation delivered the requests of a host that had lost its power
-    251_079, // a resource ran twice: a restored CIB had an old history of a remote node, whose connection was lost
-    251_268, // an expired failure without a fail count stayed, and its monitor was started again and again
-    252_631, // the scenario ended maintenance on a node that had just been fenced
-    254_010, // a backup of the attributes said that a remote node was unfenced, although it had rebooted since
-    256_115, // a machine ran twice because the source of its migration rebooted with the connection to the target
-    257_021, // a failure on a remote node expired after its connection had moved, and the resource stayed down
+const FIXED_ADMINISTERED: [u64; 50] = [
+    101_345,    // a join removed the entry of an interrupted migration before the stop on its target
+    200_268,    // a machine restarted for ever after a migration between two DCs, with a wrong clock
+    210_065,    // a failure during a long join did not count
+    220_053,    // a failure without a fail count expired before its recovery
+    220_330,    // a machine ran twice because a user had fenced the source of its migration
+    241_182,    // a machine ran twice because the source of its migration was fenced with the connection to the target
+    241_537,    // a stop waited for a probe, which waited for the unfencing after that stop
+    245_002,    // a failed stop expired before its node was fenced
+    245_253,    // a remote node was fenced because a join had removed the arrival of its connection
+    245_273,    // a node that had been there under a new id for seconds was fenced again and again
+    245_541,    // a failed reload was cleared before its recovery, and its resource lost its monitor
+    245_663,    // the same with a lost connection, whose remote node was then fenced again and again
+    245_732,    // a failed start expired before its stop, and the resource started elsewhere
+    248_116,    // without quorum, a remote node was not probed, and its group stopped in the wrong order
+    248_948,    // the list of nodes raised the epoch of a joining node's old CIB, which then refused the DC's
+    250_678,    // the simulation delivered the requests of a host that had lost its power
+    251_079,    // a resource ran twice: a restored CIB had an old history of a remote node, whose connection was lost
+    251_268,    // an expired failure without a fail count stayed, and its monitor was started again and again
+    252_631,    // the scenario ended maintenance on a node that had just been fenced
+    254_010,    // a backup of the attributes said that a remote node was unfenced, although it had rebooted since
+    256_115,    // a machine ran twice because the source of its migration rebooted with the connection to the target
+    257_021,    // a failure on a remote node expired after its connection had moved, and the resource stayed down
     257_094, // an attribute daemon that died before its first membership got the values from before its node's reboot
     257_267, // a machine restarted for ever after a failed migration, with a new DC and a wrong clock
     259_021, // a machine that had half migrated had no stickiness, and restarted on a third node
@@ -125,6 +125,8 @@ const FIXED_ADMINISTERED: [u64; 48] = [
     322_439, // a restarted controller's late removal of `shutdown` undid its request to stop
     323_594, // no transition followed the expiry of a failure that no DC had counted
     325_820, // a start on the target of a failed migration seemed older than that, with a wrong clock
+    10_011_924, // a start was forgotten because its controller had crashed before the CIB had the result
+    10_031_914, // stops went through the target of an abandoned connection move
 ];
 
 /// The same with a prediction of `cluster-status check`.

@@ -157,6 +157,8 @@ impl Scenario {
         let disconnects = node == REMOTE && !self.is_debian_13;
         if disconnects {
             self.set_meta(REMOTE, "target-role", "Stopped").settle();
+            // With a migratable resource there, upstream's DC stops the connection only in its next transition.
+            self.set_meta(REMOTE, "description", "stopped").settle();
         }
 
         self.then(Step::Stop(node)).settle().steps.extend(step);

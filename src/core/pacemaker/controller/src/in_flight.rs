@@ -10,6 +10,7 @@ use crate::{
     context::Context,
     decision::JoinDecision,
     evidence::Evidence,
+    history::HistoryEntry,
     peers::Progress,
     report::{Report, Running},
     timers::Timer,
@@ -90,6 +91,26 @@ impl InFlight {
         self.remove(|entry| keys.contains(&entry.key.as_str()), context);
     }
 
+    /// Ends a successful operation without a new plan, if the transition has an action that `is_queued` behind another one, by node
+    /// and resource. An abort could not end the transition before that, and would only keep unrelated actions from starting.
+    /// Returns whether it did.
+    pub(crate) fn end_quietly(
+        &mut self,
+        result: &HistoryEntry,
+        is_queued: impl Fn(&str, &str) -> bool,
+        context: &mut Context,
+    ) -> bool {
+        if result.status != ExecStatus::Done || result.has_failed() {
+            return false;
+        }
+
+        let key = result.key.to_string();
+        let is_blocked = self.0.iter().any(|entry| entry.key != key && is_queued(&entry.node, &entry.resource));
+        let has_ended = is_blocked && self.0.extract_if(.., |entry| entry.key == key).count() > 0;
+        self.set_timer(context);
+        has_ended
+    }
+
     /// Forgets the operations on a node. If it is lost, the scheduler has it fenced.
     pub(crate) fn forget_node(&mut self, node: &str, context: &mut Context) {
         self.remove(|entry| entry.node == node, context);
@@ -116,12 +137,17 @@ impl InFlight {
         }
     }
 
-    /// Aborts the transition after a change, and sets the timer for the first deadline.
+    /// Aborts the transition after a change.
     fn plan_again(&self, context: &mut Context) {
+        self.set_timer(context);
+        context.abort_transition("Change of the operations in flight");
+    }
+
+    /// Sets the timer for the first deadline.
+    fn set_timer(&self, context: &mut Context) {
         match self.0.iter().map(|entry| entry.deadline).min() {
             Some(deadline) => context.start_timer(Timer::InFlight, deadline.saturating_sub(context.now.monotonic)),
             None => context.stop_timer(Timer::InFlight),
         }
-        context.abort_transition("Change of the operations in flight");
     }
 }

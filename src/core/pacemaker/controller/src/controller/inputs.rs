@@ -22,7 +22,6 @@ use crate::{
     quorum::QuorumReport,
     remote::announce_return,
     state::State,
-    stop::withdraw_stop_request,
     timers::Timer,
 };
 use core_messages::{
@@ -44,7 +43,7 @@ impl Controller {
             if context.settings.is_restarted {
                 context.call_cib(Call::Evidence, query(None, CallOptions::empty()));
             }
-            withdraw_stop_request(&context.own.name, context);
+            parts.stop.withdraw_former_request(context);
             read_options(context);
         });
     }
@@ -203,8 +202,9 @@ impl Controller {
                 controller.step(|parts, context| parts.fencing.handle_changed_configuration(&parts.remotes, context));
             }
             if controller.is_leader() {
-                controller.step(|parts, context| parts.in_flight.handle_results(notification, context));
-                controller.step(|parts, context| parts.run.handle_cib_change(notification, found, context));
+                controller.step(|parts, context| {
+                    parts.run.handle_cib_change(notification, found, &mut parts.in_flight, context);
+                });
             }
             controller.step(|_, context| handle_replaced(notification, context));
         });

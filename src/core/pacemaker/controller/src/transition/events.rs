@@ -7,6 +7,7 @@ use crate::{
     decision::{JoinDecision, Next},
     diff::{ATTRIBUTES, Finding},
     history::{HistoryEntry, Origin, STORED},
+    in_flight::InFlight,
     peers::Progress,
     state::State,
     timers::Timer,
@@ -17,7 +18,7 @@ use core_messages::{
     controller::{TRANSITION_KEY, TransitionKey, data_in},
     departure::Departure,
 };
-use core_status::Task;
+use core_status::{Task, without_instance};
 use core_types::Level;
 use core_values::{INFINITY, format_score};
 use core_xml::{Document, Element};
@@ -44,13 +45,28 @@ fn is_result_with_bad_key(document: &Document, entry: Element) -> bool {
 impl Run {
     /// Applies the results and events in a patchset to the transition, as the DC. Repeats the join of nodes whose new
     /// results their join would overwrite.
-    pub(crate) fn handle_cib_change(&mut self, notification: &Document, found: Vec<Finding>, context: &mut Context) {
+    pub(crate) fn handle_cib_change(
+        &mut self,
+        notification: &Document,
+        mut found: Vec<Finding>,
+        in_flight: &mut InFlight,
+        context: &mut Context,
+    ) {
         let is_copy = is_replacement(notification);
         let is_new = |entry| !is_copy && notification.attribute(entry, ORIGIN) == Some(STORED);
         let results = found.iter().flat_map(Finding::results).filter(|(entry, _)| is_new(*entry));
         let ids: BTreeSet<Option<u32>> = results.map(|(_, node)| node.parse().ok()).collect();
         // any node may have the connection to a remote one
         let nodes = context.peers.ids(|peer| ids.contains(&Some(peer.id())) || ids.contains(&None));
+
+        found.retain(|finding| {
+            let Finding::Result(entry, _) = finding else { return true };
+            let result = if in_flight.is_empty() { None } else { HistoryEntry::read(notification, *entry) };
+            !result
+                .is_some_and(|result| in_flight.end_quietly(&result, |node, id| self.is_notifying(node, id), context))
+        });
+        in_flight.handle_results(notification, context);
+
         let mut report = Report { document: notification, is_copy, failures: BTreeSet::new() };
         found.into_iter().for_each(|finding| self.handle_finding(&mut report, finding, context));
         for node in nodes {
@@ -167,6 +183,16 @@ impl Run {
             self.abort_transition_with(Next::Plan, priority, "Event failed", context);
         }
         self.count_failure(&outcome, node, step.is_failure_ignored, context);
+    }
+
+    /// Returns whether the transition waits for a notification of a resource on a node. Nothing else is sent to a busy resource.
+    fn is_notifying(&self, node: &str, resource: &str) -> bool {
+        let mut active = self.active.iter().filter_map(|number| self.graph.as_ref()?.step(*number));
+        active.any(|step| {
+            step.task == Task::Notify
+                && step.node == node
+                && without_instance(step.instance()) == without_instance(resource)
+        })
     }
 
     /// Returns whether a key is from the latest transition.

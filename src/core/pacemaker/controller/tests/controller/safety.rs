@@ -134,3 +134,18 @@ fn a_reload_and_a_failure_that_a_user_reports_leave_no_doubt() {
     assert!(cluster.doubts().is_empty());
     assert_eq!(cluster.run_plan(), ["db_stop_0@n2"]);
 }
+
+#[test]
+fn a_restored_history_is_deleted_only_if_its_node_is_known_to_be_down() {
+    for is_fenced in [true, false] {
+        let mut cluster = running(&["db"]);
+        cluster.restore_cib_after(|cluster| {
+            cluster.power_off(2);
+            if is_fenced {
+                cluster.report_fencing("n2", "user", true, false);
+            }
+        });
+        assert_eq!(cluster.read("//node_state[@id='2']//lrm_resource", "id").is_none(), is_fenced);
+        assert_eq!(cluster.has_logged("rule=StopsOutliveHistory"), is_fenced);
+    }
+}

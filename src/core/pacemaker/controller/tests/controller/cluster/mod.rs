@@ -335,6 +335,14 @@ impl Cluster {
         self.run_until_idle();
     }
 
+    /// Runs some steps, and then restores the CIB from before them.
+    pub(crate) fn restore_cib_after(&mut self, steps: impl FnOnce(&mut Cluster)) {
+        let saved = self.cib.clone();
+        steps(self);
+        self.cib = saved;
+        self.change_configuration();
+    }
+
     /// Replaces the CIB with that of another partition, in which a node's state has more XML.
     pub(crate) fn receive_cib(&mut self, node: u32, content: &str) {
         let mut other = self.cib.clone();
