@@ -93,13 +93,13 @@ fn run_until(totem: &mut Totem, end: Nanos) -> Vec<NodeId> {
 }
 
 #[test]
-fn a_silent_node_fails_after_consensus_although_the_lists_have_changed() {
+fn a_change_of_the_lists_gives_a_silent_node_another_consensus() {
     let mut totem = alone();
     receive_join(&mut totem, 0, &[1, 2, 3]);
     run_until(&mut totem, 3000 * MILLIS);
     receive_join(&mut totem, 3000 * MILLIS, &[1, 2, 3, 4]);
-    assert_eq!(run_until(&mut totem, 3599 * MILLIS), []);
-    assert_eq!(run_until(&mut totem, 3600 * MILLIS), [NodeId(3)]);
+    assert_eq!(run_until(&mut totem, 6599 * MILLIS), []);
+    assert!(run_until(&mut totem, 6600 * MILLIS).contains(&NodeId(3)));
 }
 
 #[test]

@@ -49,6 +49,12 @@ impl Executor {
         let made_up = TransitionKey { action: number.into(), transition: -1, expected_code: ocf::OK, controller };
         operation.key.get_or_insert_with(|| made_up.to_string());
         self.request_metadata(&operation, context);
+
+        // The lost controller may not have written the entry, by which tools see that an outage has begun.
+        if matches!(operation.task, Task::Stop | Task::Demote) && context.is_local_node(&operation.node) {
+            self.record_pending(&operation, context);
+        }
+
         let node = operation.node.clone();
         self.track(number, Pending::new(operation, Some(call), None), duration(execution), context);
         context.send(self.report_running(node, context).message());

@@ -340,7 +340,7 @@ impl Cluster {
         let saved = self.cib.clone();
         steps(self);
         self.cib = saved;
-        self.change_configuration();
+        self.set_option("restored", "true");
     }
 
     /// Replaces the CIB with that of another partition, in which a node's state has more XML.
