@@ -68,6 +68,7 @@ fn every_rule_holds_on_sick_networks() {
         6752,  // the frames of a node that had restarted unnoticed counted as duplicates
         10336, // a node that had agreed and then stalled was excluded sooner than upstream would
         10428, // a node that was accused during its commit claimed quorum for too long
+        24564, // misleading beacons ended one backoff after another
     ];
     outcomes.extend(fixed.map(|seed| sick::run_seed(seed, false)));
     assert_no_violations(outcomes.into_iter().filter_map(Result::err));

@@ -61,7 +61,7 @@ struct Record {
     backoff: Option<(Backoff, Nanos)>,
     /// Number of attempts to join that have failed in a row.
     failed_attempts: u32,
-    /// Whether beacons have ended the last backoff. If the attempt has failed all the same, they must hold for longer.
+    /// Whether beacons have ended a backoff. If the attempt has failed all the same, they must hold for longer.
     has_ended_early: bool,
     /// When the node was excluded as a member, within [`EXCLUSION_MEMORY`].
     exclusions: Vec<Nanos>,
@@ -87,7 +87,6 @@ impl Record {
 
     /// Starts a backoff that is twice as long as the last one.
     fn record_failed_attempt(&mut self, has_majority: bool, now: Nanos, config: &Config) {
-        self.has_ended_early &= self.backoff.is_none();
         self.failed_attempts = self.failed_attempts.saturating_add(1);
         let doublings =
             if has_majority { self.failed_attempts } else { self.failed_attempts.min(MINORITY_DOUBLINGS_MAX) };

@@ -262,8 +262,11 @@ impl Srp {
             return;
         }
         self.ring_seq = self.ring_seq.max(join.ring_seq);
-        self.silences.record_join(join.from, self.now);
-        self.silences.is_accused |= join.failed.contains(&self.me) && self.members.contains(&join.from);
+        if join.failed.contains(&self.me) {
+            self.silences.is_accused |= self.members.contains(&join.from);
+        } else {
+            self.silences.record_join(join.from, self.now);
+        }
         if join.nodeid == NodeId(0) {
             self.record_leave(join);
         }

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 /// The silences since a ring has last run.
 #[derive(Debug, Default)]
 pub(super) struct Silences {
-    /// For each known node, the time of its last join message, or else the time at which it became a candidate.
+    /// For each known node, the time of its last join message that has not accused this one, or else when it became a candidate.
     since: BTreeMap<NodeId, Nanos>,
     /// Whether a member has marked this node as failed.
     pub(super) is_accused: bool,
