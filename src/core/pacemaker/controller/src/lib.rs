@@ -42,6 +42,7 @@ mod operation;
 mod options;
 mod peers;
 mod plan;
+mod port;
 mod properties;
 mod quorum;
 mod remote;

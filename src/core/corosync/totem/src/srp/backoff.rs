@@ -30,7 +30,9 @@ const EXCLUSIONS_MAX: usize = 3;
 const MINORITY_DOUBLINGS_MAX: u32 = 4;
 /// Time for which a node that has failed to join must reach all members.
 const STEADY: Nanos = 500 * MILLIS;
-/// The same for a node whose paths come and go. It is well below the 60 s for which a watchdog tolerates a lack of quorum.
+/// Number of attempts for which that is enough. Beacons can mislead, but attempts also fail while several rings merge.
+const EARLY_ENDS_MAX: u32 = 3;
+/// The time after those attempts, and for a node whose paths come and go. A watchdog tolerates 60 s without quorum.
 const PROBATION: Nanos = 10_000 * MILLIS;
 
 /// Why a ring ignores a node for a long time.
@@ -61,8 +63,8 @@ struct Record {
     backoff: Option<(Backoff, Nanos)>,
     /// Number of attempts to join that have failed in a row.
     failed_attempts: u32,
-    /// Whether beacons have ended a backoff. If the attempt has failed all the same, they must hold for longer.
-    has_ended_early: bool,
+    /// Number of backoffs that beacons have ended since it was a member.
+    early_ends: u32,
     /// When the node was excluded as a member, within [`EXCLUSION_MEMORY`].
     exclusions: Vec<Nanos>,
     /// Sequence number of the last ring that had the node; 0 if it is a member again.
@@ -111,13 +113,13 @@ impl Record {
         self.reach = reaches_all.then_some((since, now));
 
         let needed = match self.backoff {
-            Some((Backoff::FailedToJoin, _)) if !self.has_ended_early => STEADY,
+            Some((Backoff::FailedToJoin, _)) if self.early_ends < EARLY_ENDS_MAX => STEADY,
             Some(_) => PROBATION,
             None => return,
         };
         if reaches_all && now - since >= needed {
             self.backoff = None;
-            self.has_ended_early = true;
+            self.early_ends = self.early_ends.saturating_add(1);
         }
     }
 }

@@ -11,14 +11,11 @@ use crate::{
     decision::{FencingDecision, RemoteDecision},
     executor::{Executor, Known},
     interface::{Action, ConnectFailure, Greeting, RemoteAction},
-    operation::Operation,
+    port::{endpoint, watch_port},
     timers::{ConnectionTimer, Timer},
 };
 use core_agents::{ExecStatus, ocf};
-use core_messages::{
-    cib::CallOptions,
-    executor::{Command, REMOTE_PORT},
-};
+use core_messages::{cib::CallOptions, executor::Command};
 use core_status::Task;
 use core_types::Level;
 use core_xml::Document;
@@ -30,19 +27,6 @@ const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Time that must be left for another attempt.
 const LEAST_TIME: Duration = Duration::from_secs(3);
-
-/// How long the port of a node that has shut down is watched. After that, `cluster-recheck-interval` has usually expired.
-const WATCH_TIMEOUT: Duration = Duration::from_secs(3600);
-
-/// Returns the address and the port in an operation on a connection.
-fn endpoint(operation: &Operation, context: &Context) -> (String, u16) {
-    let parameter = |name: &str| operation.parameters.get(name).filter(|value| !value.is_empty()).cloned();
-    let address = parameter("server").or_else(|| parameter("addr")).unwrap_or_else(|| operation.resource.clone());
-
-    let parse_port = |text: &str| text.trim().parse().ok().filter(|port| *port > 0);
-    let default = context.settings.remote_port.as_deref().and_then(parse_port).unwrap_or(REMOTE_PORT);
-    (address, parameter("port").and_then(|port| parse_port(&port)).unwrap_or(default))
-}
 
 impl Remotes {
     /// Returns whether this controller has an open connection to a remote node.
@@ -316,11 +300,7 @@ impl Remotes {
         context.add_action(Action::Remote(node.clone(), RemoteAction::Disconnect));
 
         if self.connections.remove(&node).is_some_and(|known| known.is_leaving) {
-            let (address, port) = endpoint(operation, context);
-            context.add_action(Action::Remote(
-                node.clone(),
-                RemoteAction::Watch { address, port, timeout: WATCH_TIMEOUT },
-            ));
+            watch_port(operation, context);
         }
 
         executor.forget_executor(&node, context);

@@ -1,7 +1,7 @@
 //! Notices that a remote node is back after its shutdown. Upstream waits for an unrelated event.
 //!
 //! A plan right after the shutdown would start the connection too early, and its failure would fence the node. So the connection's
-//! last owner watches the node's port, and then tells the DC.
+//! last owner watches the node's port, and then tells the DC. If that owner is upstream's, the DC watches.
 
 use crate::{context::Context, message::Message};
 use core_messages::{controller::task, departure::Departure};
