@@ -15,6 +15,8 @@ use std::{
 const VARIABLE: &str = "SYSTOLE_TRAP";
 /// Number of seeds within which a mistake must be noticed.
 const SEEDS: &str = "2000";
+/// The first seed on sick networks that can have any scenario.
+const FIRST_SICK_SEED: &str = "10000";
 /// The folder of the files that the mistakes name.
 const SOURCES: &str = "src/core/pacemaker";
 
@@ -289,8 +291,8 @@ impl Trap {
     /// that one also fails without the mistake.
     fn find_violation(&self, simulation: &Path, kind: &[&str]) -> Result<String> {
         let mut command = Command::new(simulation);
-        let first = if kind.contains(&"sick") { testkit::sim::sick::SEQUELS_FROM } else { 0 }.to_string();
-        let seeds = kind.ends_with(&["seeds"]).then_some([first.as_str(), SEEDS]);
+        let first = if kind.contains(&"sick") { FIRST_SICK_SEED } else { "0" };
+        let seeds = kind.ends_with(&["seeds"]).then_some([first, SEEDS]);
         command
             .args(kind)
             .args(seeds.into_iter().flatten())
