@@ -347,3 +347,16 @@ fn text_is_stripped_also_if_it_has_come_back_or_was_added_later() {
         document.append_text(root, "new");
     }
 }
+
+#[test]
+fn a_format_1_deletion_keeps_the_order_of_the_version_attributes() {
+    let text = "<cib epoch='1' num_updates='1' admin_epoch='0'><configuration><group id='shop'/></configuration></cib>";
+    let mut old = Document::parse(text, Limits::default()).unwrap();
+    let mut new = old.clone();
+    new.track();
+    new.remove(new.with_id("shop")[0]);
+
+    let patchset = new.patchset_v1(&old, "3.0.0").unwrap();
+    old.apply(&patchset.diff, false).unwrap();
+    assert!(old.with_id("shop").is_empty());
+}

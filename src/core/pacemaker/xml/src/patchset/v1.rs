@@ -64,7 +64,8 @@ impl Document {
             for field in FIELDS {
                 let Some(value) = cib.attribute(cib.root(), field) else { continue };
                 diff.set_attribute(half, field, value);
-                if configuration || field == "num_updates" {
+                // The added half gets all attributes below, in the CIB's own order, on which the digest depends.
+                if name == "diff-removed" && (configuration || field == "num_updates") {
                     diff.set_attribute(top, field, value);
                 }
             }
