@@ -192,3 +192,18 @@ fn the_map_matches_the_reference() {
     }
     assert!(cases > 15);
 }
+
+#[test]
+fn a_node_beyond_the_limit_is_refused() {
+    let node =
+        |id: usize| format!("node {{\nname: n{id}\nnodeid: {id}\nring0_addr: 127.0.{}.{}\n}}\n", id / 256, id % 256);
+    let check = |count| {
+        let nodes: String = (1..=count).map(node).collect();
+        check_with_systole(format!("totem {{\nversion: 2\ncluster_name: c\n}}\nnodelist {{\n{nodes}}}\n").as_bytes())
+    };
+    assert_eq!(check(384).0, 0);
+
+    let (code, messages) = check(385);
+    assert_eq!(code, 8);
+    assert!(messages.concat().contains("more than 384 nodes on link 0"), "{messages:?}");
+}

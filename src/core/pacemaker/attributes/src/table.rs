@@ -415,3 +415,14 @@ pub(crate) enum SetResult {
     /// The node had another value, or none.
     Changed(Option<String>),
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_dampening_beyond_the_limit_is_shortened_to_it() {
+        let change = Change { dampening: Some("2147483648ms".to_owned()), ..Change::default() };
+        assert_eq!(parse_dampening(&change), Some(DAMPENING_MAX));
+    }
+}

@@ -2,10 +2,11 @@
 //!
 //! A rule is an XPath that allows or denies access to the elements it finds. These elements are marked. An element without marks
 //! uses those of its nearest marked ancestor. On the same element, denial takes precedence over permission. Without any mark,
-//! access is denied.
+//! access is denied. If a `deny` rule cannot be evaluated, nobody knows what it protects, so its users are denied everything.
 
 use crate::{CibError, merge::Data};
 use bitflags::bitflags;
+use core_rules::{limits::denies_all, permission_kind, permission_xpath};
 use core_xml::{Attribute, Document, Element, Step, Touched, XPath, XPathError};
 use std::{
     cell::RefCell,
@@ -17,9 +18,6 @@ use std::{
 const CHECK: &str = "pcmk__check_acl";
 /// See [`CHECK`]; for new elements.
 const CREATION: &str = "pcmk__apply_creation_acl";
-
-/// Maximum depth of roles that refer to other roles.
-const ROLE_DEPTH_MAX: usize = 16;
 
 bitflags! {
     /// The kinds of rules that find an element.
@@ -35,8 +33,8 @@ bitflags! {
 #[derive(Clone, Debug)]
 pub struct Access {
     user: String,
-    /// Each rule's mode and XPath. A rule whose XPath is invalid has none: it matches nothing, but the user has rules.
-    rules: Vec<(Marks, Option<XPath>)>,
+    /// Each rule's mode and XPath.
+    rules: Vec<(Marks, Result<XPath, XPathError>)>,
     decisions: RefCell<Vec<Decision>>,
 }
 
@@ -86,27 +84,25 @@ impl Access {
                 _ => false,
             };
             if is_applicable {
-                access.add_entry(cib, *acls, entry, 0);
+                access.add_entry(cib, *acls, entry);
             }
         }
         access
     }
 
     /// Adds the rules of a user, group or role, and of the roles that it refers to.
-    fn add_entry(&mut self, cib: &Document, acls: Element, entry: Element, depth: usize) {
-        if depth > ROLE_DEPTH_MAX {
-            return;
-        }
-        for child in cib.elements(entry) {
-            let kind = match cib.name(child) {
-                Some("acl_permission") => cib.attribute(child, "kind"),
-                name => name,
-            };
-            let marks = match kind {
+    fn add_entry(&mut self, cib: &Document, acls: Element, entry: Element) {
+        // Without a schema, roles can refer to each other.
+        let mut seen = HashSet::new();
+        let mut pending: Vec<Element> = cib.elements(entry).collect();
+        while let Some(child) = pending.pop() {
+            let marks = match permission_kind(cib, child) {
                 Some("role" | "role_ref") => {
                     let role = |node: &Element| cib.name(*node) == Some("acl_role") && cib.id(*node) == cib.id(child);
-                    if let Some(role) = cib.elements(acls).find(role).filter(|_| cib.id(child).is_some()) {
-                        self.add_entry(cib, acls, role, depth + 1);
+                    if let Some(role) = cib.elements(acls).find(role).filter(|_| cib.id(child).is_some())
+                        && seen.insert(role)
+                    {
+                        pending.extend(cib.elements(role));
                     }
                     continue;
                 }
@@ -116,7 +112,7 @@ impl Access {
                 _ => continue,
             };
             if let Some(text) = permission_xpath(cib, child) {
-                self.rules.push((marks, XPath::parse(&text).ok()));
+                self.rules.push((marks, XPath::parse(&text)));
             }
         }
     }
@@ -211,7 +207,7 @@ impl Access {
     /// Evaluates the rules on a CIB.
     ///
     /// # Errors
-    /// [`CibError::Denied`] if the evaluation of a rule costs too much.
+    /// [`CibError::Denied`] if a rule cannot be evaluated.
     pub(crate) fn evaluate<'a>(&'a self, cib: &Document) -> Result<Allowed<'a>, CibError> {
         let marks = self.mark_elements(cib)?;
         Ok(Allowed { access: self, marks, known: cib.walk(cib.root()).nodes().collect() })
@@ -228,7 +224,7 @@ impl Access {
     /// Returns what the user may do with each element and comment.
     ///
     /// # Errors
-    /// [`CibError::Denied`] if the evaluation of a rule costs too much.
+    /// [`CibError::Denied`] if a rule cannot be evaluated.
     pub fn permissions(&self, cib: &Document) -> Result<HashMap<Element, Permission>, CibError> {
         let allowed = self.evaluate(cib)?;
         let permission =
@@ -240,40 +236,19 @@ impl Access {
         Ok(cib.walk(cib.root()).nodes().map(|node| (node, permission(node))).collect())
     }
 
-    /// Returns the elements that the rules select, each with the kinds of its rules. Skips invalid XPaths. Returns
-    /// [`CibError::Denied`] if an XPath costs too much.
+    /// Returns the elements that the rules select, each with the kinds of its rules. Returns [`CibError::Denied`] after an
+    /// error that [`denies_all`].
     fn mark_elements(&self, cib: &Document) -> Result<HashMap<Element, Marks>, CibError> {
         let mut marks: HashMap<Element, Marks> = HashMap::new();
         for (mode, xpath) in &self.rules {
-            let Some(xpath) = xpath else { continue };
-            match xpath.elements(cib) {
+            match xpath.as_ref().map_err(XPathError::clone).and_then(|xpath| xpath.elements(cib)) {
                 Ok(found) => found.into_iter().for_each(|element| *marks.entry(element).or_default() |= *mode),
-                Err(XPathError::TooCostly) => return Err(CibError::Denied),
-                Err(XPathError::Syntax { .. } | XPathError::Type(_)) => {}
+                Err(error) if denies_all(*mode == Marks::DENY, &error) => return Err(CibError::Denied),
+                Err(_) => {}
             }
         }
         Ok(marks)
     }
-}
-
-/// Returns the XPath of a permission, or builds one from its object type, reference and attribute. Returns `None` if it
-/// has no XPath, object type or reference.
-fn permission_xpath(cib: &Document, permission: Element) -> Option<String> {
-    let attribute = |names: [&str; 2]| names.into_iter().find_map(|name| cib.attribute(permission, name));
-    if let Some(xpath) = cib.attribute(permission, "xpath") {
-        return Some(xpath.to_owned());
-    }
-    let (tag, reference) = (attribute(["object-type", "tag"]), attribute(["reference", "ref"]));
-    if tag.is_none() && reference.is_none() {
-        return None;
-    }
-    let tag = tag.unwrap_or("*");
-    Some(match (reference, cib.attribute(permission, "attribute")) {
-        (Some(id), Some(attribute)) => format!("//{tag}[@id='{id}' and @{attribute}]"),
-        (Some(id), None) => format!("//{tag}[@id='{id}']"),
-        (None, Some(attribute)) => format!("//{tag}[@{attribute}]"),
-        (None, None) => format!("//{tag}"),
-    })
 }
 
 impl Allowed<'_> {

@@ -67,7 +67,7 @@ pub struct Change {
 pub struct Failure {
     /// The error for the reply.
     pub error: CibError,
-    /// `<failed>`, if the reference adds it to the reply.
+    /// `<failed>`, if upstream adds it to the reply, or the output for [`crate::refusal_reason`].
     pub answer: Option<Box<Document>>,
     /// The resulting CIB if it does not match its schema. Tools show it.
     pub rejected: Option<Box<Document>>,
@@ -404,7 +404,8 @@ impl Cib {
         let section = self.section_or_new(request.section).ok_or(CibError::Invalid)?;
         self.merge_or_create(section, data, request.options, increments, release)?;
         if request.options.contains(CallOptions::MIXED_UPDATE) {
-            for marked in self.find_xpath("//@__delete__").unwrap_or_default() {
+            let is_marked = |node: &Element| self.document.attribute(*node, "__delete__").is_some();
+            for marked in self.document.walk(self.document.root()).nodes().filter(is_marked).collect::<Vec<_>>() {
                 self.remove_if_attached(marked);
             }
         }
@@ -504,26 +505,26 @@ impl Cib {
 
     /// Modifies, replaces or deletes the first element that the request's XPath finds, or with `MULTIPLE` all. No match
     /// is an error, except for a deletion. The root cannot be replaced or deleted.
-    fn perform_at_xpath(&mut self, request: &Request<'_>, increments: Increments) -> Result<(), CibError> {
+    fn perform_at_xpath(&mut self, request: &Request<'_>, increments: Increments) -> Result<(), Failure> {
         let multiple = request.options.contains(CallOptions::MULTIPLE);
         let found = match self.find_xpath(request.section.unwrap_or_default()) {
-            Err(CibError::NotFound) if request.operation == Operation::Delete => return Ok(()),
+            Err(Failure { error: CibError::NotFound, .. }) if request.operation == Operation::Delete => return Ok(()),
             found => found?,
         };
         let root = self.document.root();
         let mut outcome = Ok(());
         for element in found {
             match (request.operation, request.data) {
-                (Operation::Delete | Operation::Replace, _) if element == root => return Err(CibError::Invalid),
+                (Operation::Delete | Operation::Replace, _) if element == root => return Err(CibError::Invalid.into()),
                 (Operation::Delete, _) => self.remove_if_attached(element),
                 (Operation::Modify, Some(data)) => {
                     if !Merger::new(increments).merge_into_match(&mut self.document, element, data)? {
-                        outcome = Err(CibError::NotFound);
+                        outcome = Err(CibError::NotFound.into());
                         continue;
                     }
                 }
                 (Operation::Replace, data) => self.replace_at(element, data),
-                _ => return Err(CibError::Invalid),
+                _ => return Err(CibError::Invalid.into()),
             }
             if !multiple {
                 break;

@@ -8,6 +8,7 @@
 #![forbid(unsafe_code)]
 
 mod access;
+mod admission;
 pub mod attribute;
 mod change;
 pub mod cluster_options;
@@ -21,6 +22,7 @@ pub mod startup;
 pub mod stored;
 
 pub use access::{Access, Decision, Permission};
+pub use admission::refusal_reason;
 pub use change::{Change, Failure, Origin, Request, Schemas, Upgraded, Versioning};
 pub use difference::{Checks, difference, needs_old_patchset, versioned_digest};
 pub use follower::{Follower, Update};

@@ -1,7 +1,7 @@
 //! Queries of a CIB.
 
-use crate::{Access, CallOptions, Cib, CibError, section};
-use core_xml::{Document, Element, XPath, XPathError};
+use crate::{Access, CallOptions, Cib, CibError, Failure, section};
+use core_xml::{Document, Element, XPath};
 
 /// The result of a query.
 #[derive(Clone, Debug)]
@@ -16,7 +16,7 @@ impl Cib {
     /// Returns a copy of the CIB with only the parts that a user may read; `None` if there are none.
     ///
     /// # Errors
-    /// [`CibError::Denied`] if the evaluation of a rule costs too much.
+    /// [`CibError::Denied`] if a rule cannot be evaluated.
     pub fn readable_by(&self, access: &Access) -> Result<Option<Cib>, CibError> {
         let readable = access.evaluate(&self.document)?.readable(&self.document);
         Ok(readable.map(|document| Cib { document, valid_schema: None }))
@@ -26,7 +26,7 @@ impl Cib {
     ///
     /// # Errors
     /// [`CibError::NotFound`] if nothing matches.
-    pub fn query(&self, section: Option<&str>, options: CallOptions) -> Result<Answer, CibError> {
+    pub fn query(&self, section: Option<&str>, options: CallOptions) -> Result<Answer, Failure> {
         if options.contains(CallOptions::XPATH) {
             return self.query_xpath(section.unwrap_or_default(), options);
         }
@@ -42,19 +42,19 @@ impl Cib {
     ///
     /// # Errors
     /// [`CibError::NotFound`] if there are none or the XPath is invalid, as in the reference. [`CibError::Invalid`] if the
-    /// evaluation costs too much.
-    pub(crate) fn find_xpath(&self, xpath: &str) -> Result<Vec<Element>, CibError> {
+    /// XPath exceeds a limit.
+    pub(crate) fn find_xpath(&self, xpath: &str) -> Result<Vec<Element>, Failure> {
         let found = XPath::parse(xpath).and_then(|xpath| xpath.elements(&self.document));
         match found {
             Ok(elements) if !elements.is_empty() => Ok(elements),
-            Ok(_) | Err(XPathError::Syntax { .. } | XPathError::Type(_)) => Err(CibError::NotFound),
-            Err(XPathError::TooCostly) => Err(CibError::Invalid),
+            Err(error) if error.is_limit() => Err(Failure::refusal(error)),
+            _ => Err(CibError::NotFound.into()),
         }
     }
 
     /// Returns the only match of an XPath, or several in `<xpath-query>`. `NO_CHILDREN` leaves out their children.
     /// Otherwise, `XPATH_ADDRESS` returns their paths instead, always in `<xpath-query>`.
-    fn query_xpath(&self, xpath: &str, options: CallOptions) -> Result<Answer, CibError> {
+    fn query_xpath(&self, xpath: &str, options: CallOptions) -> Result<Answer, Failure> {
         let found = self.find_xpath(xpath)?;
         let shallow = options.contains(CallOptions::NO_CHILDREN);
         let paths = options.contains(CallOptions::XPATH_ADDRESS) && !shallow;

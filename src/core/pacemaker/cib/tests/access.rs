@@ -57,6 +57,9 @@ fn permission() -> impl Strategy<Value = String> {
         Just("object-type=\"crm_config\""),
     ];
     (kind, what, 0..1_000_000_u32)
+        .prop_filter("only upstream ignores an invalid denial", |(kind, what, _)| {
+            *kind != "deny" || !what.ends_with("[\"")
+        })
         .prop_map(|(kind, what, id)| format!("<acl_permission id=\"p{id}\" kind=\"{kind}\" {what}/>"))
 }
 
@@ -189,4 +192,22 @@ fn users_can_read_and_change_the_same_as_in_the_reference() {
     let _ = fs::remove_file(&file);
     assert!(partly > RULES / 5 && allowed > 10 && denied > 10, "partly {partly}, allowed {allowed}, denied {denied}");
     assert!(with_failed_update > 0, "no reply contained an element that a user without rules could not create");
+}
+
+#[test]
+fn a_denial_is_applied_or_denies_everything() {
+    let read = |xpath: &str| {
+        let permission = |kind, xpath| format!("<acl_permission id='{kind}' kind='{kind}' xpath=\"{xpath}\"/>");
+        let start = cib(&[permission("read", "/cib"), permission("deny", xpath)]);
+        let start = Cib::new(Document::parse(&start, Limits::default()).unwrap()).unwrap();
+        let readable = start.readable_by(&Access::of(start.document(), "joe", &|_| false))?;
+        Ok(text(&readable.unwrap()).contains("target-role"))
+    };
+    assert_eq!(read("//primitive[@id='x']"), Ok(true));
+    assert_eq!(read(&format!("//primitive[{}@id='a']", "@id='x' or ".repeat(600))), Ok(false));
+
+    let deep = format!("{}//primitive{}", "(".repeat(128), ")".repeat(128));
+    for xpath in ["//primitive[", "//primitive[count(1)]", &deep] {
+        assert_eq!(read(xpath), Err(CibError::Denied), "{xpath}");
+    }
 }

@@ -465,3 +465,88 @@ fn a_request_with_too_many_attributes_gets_an_error() {
     let reply = Table::new().request(ONE, "cib_modify", "", &format!("<status{attributes}/>"));
     assert!(reply.contains(&format!("cib_rc=\"{}\"", CibError::TooLong.rc())), "{reply}");
 }
+
+fn clone_max(count: usize) -> String {
+    format!("<nvpair id='max' name='clone-max' value='{count}'/>")
+}
+
+/// Returns rules that refer to each other to this depth.
+fn rule_chain(depth: usize) -> String {
+    let link = |index| format!("<rule id='r{index}'><rule id-ref='r{}'/></rule>", index + 1);
+    format!("{}<rule id='r{depth}'/>", (1..depth).map(link).collect::<String>())
+}
+
+#[test]
+fn a_change_just_beyond_a_limit_is_refused_with_that_limit() {
+    let check = |limit: usize, content: &dyn Fn(usize) -> String| {
+        let mut table = Table::new();
+        let mut create = |count| {
+            table.request(ONE, "cib_create", "cib_section='resources'", &format!("<x id='x'>{}</x>", content(count)))
+        };
+        let refusal = create(limit + 1);
+        assert!(refusal.contains("cib_rc=\"-22\""), "{refusal}");
+        assert!(refusal.contains(&format!("of {limit}")), "{refusal}");
+
+        // This would fail if the refused element had been created.
+        let reply = create(limit);
+        assert!(reply.contains("cib_rc=\"0\""), "{reply}");
+    };
+    let nested = |depth| format!("{}a{}", "(".repeat(depth), ")".repeat(depth));
+
+    check(10_000, &clone_max);
+    check(256, &rule_chain);
+    check(1000, &|count| format!("<podman replicas='{count}'/>"));
+    check(65_535, &|count| format!("<nodes>{}</nodes>", "<node/>".repeat(count)));
+    check(100, &|depth| format!("<rsc_location rsc-pattern='{}'/>", nested(depth)));
+    check(100, &|depth| format!("<fencing-level target-pattern='{}'/>", nested(depth)));
+    check(100, &|count| format!("<fencing-level devices='{}'/>", vec!["d"; count].join(",")));
+    check(16_384, &|length| format!("<fencing-level target='{}'/>", "n".repeat(length)));
+    check(128, &|depth| format!("<acl_permission kind='read' xpath='{}'/>", nested(depth - 1)));
+}
+
+#[test]
+fn a_violation_is_found_together_with_the_stored_cib_and_in_a_transaction() {
+    let mut table = Table::new();
+    let section = "cib_section='resources'";
+    table.request(ONE, "cib_create", section, &format!("<x>{}{}</x>", clone_max(2), rule_chain(2)));
+
+    let value = "<nvpair id='max' value='10001'/>";
+    let transaction = format!("<cib_transaction>{}</cib_transaction>", command("cib_modify", 0, section, value));
+    for (operation, data, reason) in [
+        ("cib_modify", value, "limit of 10000"),
+        ("cib_commit_transact", &transaction, "limit of 10000"),
+        ("cib_replace", "<rule id='r2'><rule id-ref='r1'/></rule>", "cycle"),
+    ] {
+        let reply = table.request(ONE, operation, section, data);
+        assert!(reply.contains(reason), "{reply}");
+    }
+}
+
+#[test]
+fn a_violation_from_a_peer_is_stored_and_blocks_no_other_change() {
+    let mut table = Table::new();
+    let section = "cib_section='resources'";
+    let request = Document::parse(&command("cib_create", 0, section, &clone_max(10_001)), Limits::default()).unwrap();
+    let system =
+        System { now: Now::at(Duration::ZERO), local_time: DateTime::EPOCH, time_text: "now", host: &AnySchema };
+    table.manager.receive_from_peer("upstream", request, system);
+    assert!(table.request(ONE, "cib_query", section, "").contains("10001"));
+
+    let reply =
+        table.request(ONE, "cib_replace", section, &format!("<resources>{}{PRIMITIVE}</resources>", clone_max(10_001)));
+    assert!(reply.contains("cib_rc=\"0\""), "{reply}");
+}
+
+#[test]
+fn an_unusable_xpath_does_not_count_as_no_match() {
+    let deep = format!("{}/cib{}", "(".repeat(128), ")".repeat(128));
+    for (operation, xpath, expected) in [
+        ("cib_delete", "//missing", "cib_rc=\"0\""),
+        ("cib_delete", "//primitive[", "at character 13"),
+        ("cib_delete", &deep, "limit of 128"),
+        ("cib_query", &deep, "limit of 128"),
+    ] {
+        let reply = Table::new().request_with(ONE, operation, 4096 | 2, &format!("cib_section='{xpath}'"));
+        assert!(reply.contains(expected), "{reply}");
+    }
+}

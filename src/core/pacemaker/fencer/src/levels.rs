@@ -3,16 +3,15 @@
 //! Replaces the functions for levels in `fenced_commands.c` and the lookup in `fenced_remote.c` (2.1.5). Levels come from the CIB
 //! and from clients of this node. Other fencers do not get them.
 
-use crate::{Output, TEXT_MAX};
+use crate::Output;
 use core_messages::fencer::{FenceResult, Level, Target, code};
+use core_rules::limits::{LEVEL_DEVICES_MAX, LEVEL_TEXT_MAX};
 use core_types::Level as Priority;
 use core_values::{Pattern, PatternError};
 use std::collections::BTreeMap;
 
 /// Highest index of a level. The lowest is 1.
 const INDEX_MAX: i32 = 9;
-/// Maximum number of devices at a level.
-const DEVICES_MAX: usize = 100;
 /// Maximum number of targets, each of which is a node name, a pattern or an attribute.
 const TARGETS_MAX: usize = 10_000;
 
@@ -60,8 +59,9 @@ impl Levels {
             output.log(Priority::Warning, "fenced_register_level", text);
             return invalid_index(*index);
         }
-        if devices.iter().map(String::len).chain([describe(target).len()]).any(|length| length > TEXT_MAX) {
-            return FenceResult::refused(code::INVALID_PARAMETER, "A name in the fencing level is too long");
+        if devices.iter().map(String::len).chain([describe(target).len()]).sum::<usize>() > LEVEL_TEXT_MAX {
+            let reason = format!("The names in a fencing level cannot have more than {LEVEL_TEXT_MAX} bytes");
+            return FenceResult::refused(code::INVALID_PARAMETER, reason);
         }
         if let Target::Pattern(pattern) = target
             && let Err(error) = pattern.parse::<Pattern>()
@@ -74,8 +74,8 @@ impl Levels {
         }
         let levels = self.targets.entry(target.clone()).or_default();
         let known = levels.entry(*index).or_default();
-        if known.len() + devices.len() > DEVICES_MAX {
-            let reason = format!("A fencing level cannot have more than {DEVICES_MAX} devices");
+        if known.len() + devices.len() > LEVEL_DEVICES_MAX {
+            let reason = format!("A fencing level cannot have more than {LEVEL_DEVICES_MAX} devices");
             return FenceResult::refused(code::ERROR, reason);
         }
         known.extend(devices.iter().cloned());
@@ -199,9 +199,9 @@ mod tests {
         for index in [0, 10, -1] {
             assert!(!levels.add(&level(name("n1"), index, &["a"]), &mut output).is_success(), "{index}");
         }
-        assert!(levels.add(&level(name("n1"), 9, &["a"; DEVICES_MAX]), &mut output).is_success());
+        assert!(levels.add(&level(name("n1"), 9, &["a"; LEVEL_DEVICES_MAX]), &mut output).is_success());
         assert!(!levels.add(&level(name("n1"), 9, &["a"]), &mut output).is_success());
-        assert!(!levels.add(&level(name("n1"), 1, &[&"x".repeat(TEXT_MAX + 1)]), &mut output).is_success());
+        assert!(!levels.add(&level(name("n1"), 1, &[&"x".repeat(LEVEL_TEXT_MAX + 1)]), &mut output).is_success());
         for number in 1..TARGETS_MAX {
             levels.add(&level(name(&format!("x{number}")), 1, &["a"]), &mut output);
         }

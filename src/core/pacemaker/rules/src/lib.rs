@@ -6,6 +6,8 @@
 
 mod context;
 mod expression;
+pub mod limits;
+mod permission;
 mod role;
 mod rule;
 mod sets;
@@ -14,6 +16,7 @@ mod strict;
 
 pub use context::{Agent, Context, Location, expand_captures};
 pub use expression::Timing;
+pub use permission::{permission_kind, permission_xpath};
 pub use role::Role;
 pub use rule::{referenced, rules_hold};
 pub use sets::{FIRST_OPTION_SET, effective_values, sets_among, sets_in};

@@ -1,13 +1,9 @@
 //! Evaluates rules and their parts.
 
-use crate::{Context, expression, is_valid_rule};
+use crate::{Context, expression, is_valid_rule, limits::RULE_DEPTH_MAX};
 use core_values::DateTime;
 use core_xml::{Document, Element};
-
-/// Maximum depth of nested rules. Rules can refer to each other in a cycle.
-const DEPTH_MAX: usize = 64;
-/// Maximum number of rules per block.
-const RULES_MAX: usize = 1000;
+use std::collections::HashMap;
 
 /// Returns whether a block is in effect at a time. Expressions about anything but the time are false.
 #[must_use]
@@ -21,14 +17,14 @@ impl Context<'_> {
     pub fn is_in_effect(&self, document: &Document, block: Element) -> bool {
         let rules = document.elements(block).filter(|node| document.name(*node) == Some("rule"));
         let mut rules = rules.take(if self.is_strict { 1 } else { usize::MAX }).peekable();
-        let mut left = RULES_MAX;
-        rules.peek().is_none() || rules.any(|rule| holds(document, rule, self, DEPTH_MAX, &mut left))
+        let mut evaluation = Evaluation::new(document, self);
+        rules.peek().is_none() || rules.any(|rule| evaluation.holds(rule, RULE_DEPTH_MAX))
     }
 
     /// Returns whether a rule is true (`pe_eval_expr()`).
     #[must_use]
     pub fn matches(&self, document: &Document, rule: Element) -> bool {
-        holds(document, rule, self, DEPTH_MAX, &mut { RULES_MAX })
+        Evaluation::new(document, self).holds(rule, RULE_DEPTH_MAX)
     }
 
     /// Returns whether a part of a rule is true: an expression, or another rule (`pe_eval_subexpr()`).
@@ -50,31 +46,75 @@ pub fn referenced(document: &Document, node: Element) -> Option<Element> {
     found.next().is_none().then_some(*first)
 }
 
-/// Returns whether a rule is true (`pe_eval_expr()`): all of its parts, or with `or` at least one. A rule whose
-/// `id-ref` cannot be resolved is true. A rule is false once `depth` or `left`, the remaining levels and rules, is used
-/// up.
-fn holds(document: &Document, rule: Element, context: &Context<'_>, depth: usize, left: &mut usize) -> bool {
-    let (Some(depth), Some(remaining)) = (depth.checked_sub(1), left.checked_sub(1)) else { return false };
-    *left = remaining;
-    if context.is_strict && !is_valid_rule(document, rule) {
-        return false;
+/// The evaluation of rules in one context.
+struct Evaluation<'a, 'b> {
+    document: &'a Document,
+    context: &'a Context<'b>,
+    /// Results of referenced rules. Evaluating each reference anew could take exponential time.
+    shared: HashMap<Element, bool>,
+}
+
+impl<'a, 'b> Evaluation<'a, 'b> {
+    fn new(document: &'a Document, context: &'a Context<'b>) -> Self {
+        Evaluation { document, context, shared: HashMap::new() }
     }
-    let Some(rule) = referenced(document, rule) else { return true };
-    if context.is_strict && document.child(rule, None).is_none() {
-        return true;
+
+    /// Returns whether a rule or a reference to one is true. An unresolved reference is true. A rule is false if it is nested
+    /// more than `levels` deep or inside itself, which [`crate::limits`] reports.
+    fn holds(&mut self, rule: Element, levels: usize) -> bool {
+        if levels == 0 || (self.context.is_strict && !is_valid_rule(self.document, rule)) {
+            return false;
+        }
+        let Some(target) = referenced(self.document, rule) else { return true };
+        if target == rule {
+            return self.combine_parts(rule, levels);
+        }
+
+        if let Some(result) = self.shared.get(&target) {
+            return *result;
+        }
+        self.shared.insert(target, false);
+        let result = self.combine_parts(target, levels);
+        self.shared.insert(target, result);
+        result
     }
-    let any = document.attribute(rule, "boolean-op").is_some_and(|word| word.eq_ignore_ascii_case("or"));
-    let mut parts = document.elements(rule).map(|part| match document.name(part) {
-        Some("rule") => holds(document, part, context, depth, left),
-        _ => expression::holds(document, part, context),
-    });
-    if any { parts.any(|held| held) } else { parts.all(|held| held) }
+
+    /// Returns whether all parts of a rule are true, or with `or` at least one.
+    fn combine_parts(&mut self, rule: Element, levels: usize) -> bool {
+        let document = self.document;
+        if self.context.is_strict && document.child(rule, None).is_none() {
+            return true;
+        }
+
+        let is_or = document.attribute(rule, "boolean-op").is_some_and(|word| word.eq_ignore_ascii_case("or"));
+        let mut parts = document.elements(rule).map(|part| match document.name(part) {
+            Some("rule") => self.holds(part, levels - 1),
+            _ => expression::holds(document, part, self.context),
+        });
+        if is_or { parts.any(|held| held) } else { parts.all(|held| held) }
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use core_xml::Limits;
+
+    #[test]
+    fn the_number_of_rules_is_not_limited() {
+        let holds = |text: String| {
+            let document = Document::parse(&text, Limits::default()).unwrap();
+            rules_hold(&document, document.root(), &DateTime::EPOCH)
+        };
+        let never = "<rule boolean-op='or'/>".repeat(5000);
+        assert!(holds(format!("<a><rule boolean-op='or'>{never}<rule/></rule></a>")));
+        assert!(!holds(format!("<a><rule boolean-op='or'>{never}</rule></a>")));
+
+        // written out, these are 2^100 rules
+        let double = |id| format!("<rule id='r{id}'><rule id-ref='r{0}'/><rule id-ref='r{0}'/></rule>", id + 1);
+        let shared: String = (0..100).map(double).collect();
+        assert!(holds(format!("<a><rule id-ref='r0'/><b>{shared}<rule id='r100'/></b></a>")));
+    }
 
     #[test]
     fn circular_rules_are_limited() {

@@ -4,6 +4,7 @@
 //! was planned, once for each definition, so that reading the configuration stays simple.
 
 use core_placement::{Target, parse_resource_pattern, resolve, sets_of};
+use core_rules::limits::{self, Violation};
 use core_status::{DefinitionId, Operation, Role, RscFlags, RscId, Status};
 use core_types::{Change, Level, LogLine};
 use core_values::{Pattern, parse_boolean, parse_score};
@@ -87,7 +88,16 @@ pub fn errors_and_warnings(status: &Status, is_planned: bool) -> Vec<LogLine> {
             && (is_planned || !OF_OPERATIONS.contains(&line.function))
             && !(status.has(Change::VerifyListsProblems) && OF_STATE.contains(&line.function))
     };
-    remarks.chain(config_problems(status).cloned()).filter(counts).collect()
+    let permissions = limits::failing_permissions(&status.input.cib);
+    remarks
+        .chain(config_problems(status).cloned())
+        .filter(counts)
+        .chain(permissions.iter().map(describe_violation))
+        .collect()
+}
+
+fn describe_violation(violation: &Violation) -> LogLine {
+    LogLine::new(Level::Error, "unpack_config", format!("Cannot apply {violation}"))
 }
 
 /// Reports invalid and deprecated cluster options, disabled schema validation, and fencing without a device.
@@ -152,6 +162,9 @@ pub(crate) fn remarks(status: &Status) -> Vec<Remark> {
     }
     audit_constraints(status, &mut audit);
     audit_fencing_levels(status, &mut audit);
+    for violation in &limits::violations(&status.input.cib) {
+        audit.add(describe_violation(violation), None);
+    }
     if status.has(Change::MoreWarnings) {
         audit_old_values(status, &mut audit);
     }
@@ -216,6 +229,10 @@ fn audit_old_values(status: &Status, audit: &mut Audit) {
 fn audit_nodes(status: &Status, audit: &mut Audit) {
     let input = &status.input;
     let cib = &input.cib;
+    if status.nodes.count() > limits::NODES_MAX {
+        audit.error("unpack_nodes", format!("Ignoring nodes beyond the limit of {}", limits::NODES_MAX));
+    }
+
     let mut names = HashSet::new();
     for node in input.section("nodes").into_iter().flat_map(|section| cib.elements(section)) {
         let field = |name| cib.attribute(node, name);

@@ -154,3 +154,19 @@ fn many_references_to_one_set_take_little_work() {
     let last = plan.status().resources.find("r1999").expect("the resource");
     assert_eq!(plan.status()[last].priority, 5);
 }
+
+#[test]
+fn a_stored_cib_with_violations_is_planned_and_fails_verification() {
+    let cycle = "<rsc_location id='l' rsc='r0'><rule id='loop' score='1'><rule id-ref='loop'/></rule></rsc_location>";
+    let mut cib = cib(&primitives(1), cycle);
+    let acls = "<acls><acl_permission id='typo' kind='deny' xpath='//a['/>\
+                <acl_permission id='type' kind='deny' xpath='count(1)'/></acls>";
+    let acls = Document::parse(acls, Limits::default()).unwrap();
+    cib.insert_copy(cib.child(cib.root(), Some("configuration")).unwrap(), None, &acls, acls.root());
+
+    let mut plan = plan(cib, None);
+    assert!(actions(&mut plan) >= 4);
+    let problems = core_scheduler::errors_and_warnings(plan.status(), true);
+    let named: Vec<_> = problems.iter().filter_map(|line| line.text.split('\'').nth(1)).collect();
+    assert_eq!(named, ["loop", "typo", "type"]);
+}

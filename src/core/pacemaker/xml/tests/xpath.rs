@@ -266,26 +266,32 @@ fn invalid_xpaths_are_refused_with_the_position() {
 }
 
 #[test]
-fn operators_in_all_parentheses_count_for_the_depth() {
-    let nested = |levels| (0..levels).fold("1".to_owned(), |inside, _| format!("({inside}{})", "+1".repeat(128)));
-    let evaluate = |text: &str| XPath::parse(text).and_then(|xpath| xpath.elements(&document()));
-    assert_eq!(evaluate(&nested(4)), Ok(Vec::new()));
-    assert_eq!(evaluate(&format!("concat({0}, {0})", nested(4))), Ok(Vec::new()), "operands side by side");
-    for text in [nested(120), format!("{}+1", nested(4)), format!("/cib[{}][1] | /cib", nested(4))] {
-        assert!(matches!(evaluate(&text), Err(XPathError::Syntax { .. })), "{} bytes", text.len());
+fn long_lists_of_operands_are_evaluated() {
+    let cib = document();
+    let evaluate = |text: &str| XPath::parse(text).and_then(|xpath| xpath.elements(&cib));
+    for text in [
+        format!("/cib[{}true()]", "@id='a-rather-long-name' or ".repeat(20_000)),
+        format!("/cib[{}0 = 2e4]", "1+".repeat(20_000)),
+        format!("{}/cib", "/cib|".repeat(20_000)),
+        format!("/cib[concat({}'a')]", "'a',".repeat(20_000)),
+    ] {
+        assert_eq!(evaluate(&text), Ok(vec![cib.root()]), "{}", &text[..40]);
     }
 }
 
 #[test]
+fn length_and_depth_are_limited() {
+    let evaluate = |text: String| XPath::parse(&text).and_then(|xpath| xpath.elements(&document())).map(drop);
+    let nested = |levels: usize| format!("{}1{}", "(1+".repeat(levels - 1), ")".repeat(levels - 1));
+    assert_eq!(evaluate(nested(128)), Ok(()));
+    assert_eq!(evaluate(nested(129)), Err(XPathError::TooDeep));
+
+    assert_eq!(evaluate("x".repeat(1 << 20)), Ok(()));
+    assert_eq!(evaluate("x".repeat((1 << 20) + 1)), Err(XPathError::TooLong));
+}
+
+#[test]
 fn costly_expressions_are_refused() {
-    let deep = format!("{}1{}", "(".repeat(1000), ")".repeat(1000));
-    assert!(matches!(XPath::parse(&deep), Err(XPathError::Syntax { .. })));
-    let long = "1+".repeat(1000) + "1";
-    assert!(matches!(XPath::parse(&long), Err(XPathError::Syntax { .. })));
-    let union = "//a|".repeat(1000) + "//a";
-    assert!(matches!(XPath::parse(&union), Err(XPathError::Syntax { .. })));
-    let huge = format!("'{}'", "x".repeat(70_000));
-    assert!(matches!(XPath::parse(&huge), Err(XPathError::Syntax { .. })));
     let all = "ancestor-or-self::cib//*".to_owned();
     let nested = (0..6).fold(all, |inside, _| format!("ancestor-or-self::cib//*[count({inside}) > 0]"));
     let costly = [

@@ -105,3 +105,15 @@ fn a_client_that_sends_before_it_reads_is_served_over_sockets() {
     let conf = Conf { system: "qb_ipc_type: socket", ..Conf::default() };
     send_before_reading("senders::a_client_that_sends_before_it_reads_is_served_over_sockets", conf);
 }
+
+#[test]
+fn a_message_of_too_many_buffers_is_refused() {
+    in_namespaces("senders::a_message_of_too_many_buffers_is_refused", || {
+        Conf::default().write();
+        let daemon = Daemon::start_serving();
+        let client = Cpg::connect(0).expect("a connection");
+        assert_ne!(client.mcast(2, &[b"x".as_slice(); 63]), Err(CsError::InvalidParam));
+        assert_eq!(client.mcast(2, &[b"x".as_slice(); 64]), Err(CsError::InvalidParam));
+        daemon.stop(Signal::SIGTERM).assert("a sender", 0, "exiting normally");
+    });
+}

@@ -127,6 +127,7 @@ impl CibFile {
             access: access.as_ref(),
             newest_schema: None,
         };
+        self.cib.admit(&request)?;
         let change = match operation {
             Operation::CommitTransaction => {
                 let result = self.try_transaction(command.data.as_ref().ok_or(CibError::Invalid)?, schemas)?;
@@ -159,7 +160,7 @@ impl CibFile {
     }
 
     /// Returns a copy of the queried part, as far as the access rules allow.
-    fn query(&self, command: &Command, access: Option<Access>) -> Result<Document, CibError> {
+    fn query(&self, command: &Command, access: Option<Access>) -> Result<Document, Failure> {
         let readable = access.map(|access| self.cib.readable_by(&access)?.ok_or(CibError::Denied)).transpose()?;
         let cib = readable.as_ref().unwrap_or(&self.cib);
         let section = command.section.as_deref().filter(|section| !section.eq_ignore_ascii_case("all"));

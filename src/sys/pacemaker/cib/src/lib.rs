@@ -102,15 +102,15 @@ fn to_stored_digest<'a>(content: &'a io::Result<Vec<u8>>, path: &Path, lines: &m
     }
 }
 
-/// Returns the first [`SIZE_MAX`] bytes of a file. The rest is left out without an error.
+/// Reads a file with [`read_limited`].
 fn read(path: &Path) -> io::Result<Vec<u8>> {
     read_limited(File::open(path)?)
 }
 
-/// Returns the first [`SIZE_MAX`] bytes of a stream.
+/// Reads at most one byte more than [`SIZE_MAX`], so that the parser refuses a longer stream and names the limit.
 fn read_limited(stream: impl Read) -> io::Result<Vec<u8>> {
     let mut content = Vec::new();
-    stream.take(SIZE_MAX).read_to_end(&mut content)?;
+    stream.take(SIZE_MAX + 1).read_to_end(&mut content)?;
     Ok(content)
 }
 
@@ -159,4 +159,16 @@ fn write_new(directory: &Path, content: &str, owner: Option<Owner>) -> io::Resul
 /// Writes a directory's renamed and linked files to disk.
 fn sync_directory(directory: &Path) -> io::Result<()> {
     File::open(directory)?.sync_all()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_stream_beyond_the_limit_is_refused_and_not_truncated() {
+        let content = read_limited(b"<cib/>".chain(io::repeat(b' '))).unwrap();
+        let error = Document::parse(str::from_utf8(&content).unwrap(), core_xml::Limits::default()).unwrap_err();
+        assert!(error.to_string().contains("exceed the limit of 268435456"), "{error}");
+    }
 }

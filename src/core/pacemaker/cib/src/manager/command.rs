@@ -63,7 +63,15 @@ impl Manager {
         match route {
             Route::Ignore => {}
             Route::Forward => {
-                self.log_forwarding(&RequestContext::of(&request, operation, system), fields.host);
+                let context = RequestContext::of(&request, operation, system);
+                if let Err(failure) = self.cib.admit(&context.change_request(None)) {
+                    self.log_failure(&failure);
+                    let outcome = self.refusal_outcome(failure, None);
+                    self.send_reply(&context, &outcome, ReplyTargets { client: true, peer: false }, from);
+                    return;
+                }
+
+                self.log_forwarding(&context, fields.host);
                 if let Some(caller) = from {
                     self.open_call(caller, &request, system.now);
                 }
@@ -223,7 +231,7 @@ impl Manager {
                 let section = context.section.filter(|_| !whole);
                 let answer = readable.as_ref().unwrap_or(&self.cib).query(section, context.options);
                 match (answer, readable) {
-                    (Err(error), _) => Err(error).into(),
+                    (Err(failure), _) => self.refusal_outcome(failure, None),
                     (Ok(Answer::Made(made)), _) => Outcome { output: Some(Output::whole(made)), ..Ok(()).into() },
                     (Ok(Answer::Element(node)), None) => {
                         Outcome { output: Some(Output::Element(node)), ..Ok(()).into() }
@@ -384,9 +392,14 @@ impl Manager {
         }
     }
 
-    /// Logs the elements that could not be created.
+    /// Logs the reason of a refusal, or the elements that could not be created.
     fn log_failure(&mut self, failure: &Failure) {
         let Some(answer) = &failure.answer else { return };
+        if let Some(reason) = crate::refusal_reason(answer) {
+            self.log(Level::Error, "cib_process_request", format!("Refusing a change: {reason}"));
+            return;
+        }
+
         let text = format!("Action cib_create failed: {} (cde={})", failure.error, failure.error.rc());
         self.log(Level::Warning, "update_results", text);
         for line in answer.text(answer.root(), Form::Formatted).lines() {

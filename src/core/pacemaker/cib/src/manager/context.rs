@@ -96,6 +96,11 @@ impl<'a> RequestContext<'a> {
 fn uses_data(operation: Operation) -> bool {
     matches!(
         operation,
-        Operation::Modify | Operation::ApplyPatch | Operation::Replace | Operation::Create | Operation::Delete
+        Operation::Modify
+            | Operation::ApplyPatch
+            | Operation::Replace
+            | Operation::Create
+            | Operation::Delete
+            | Operation::CommitTransaction
     )
 }

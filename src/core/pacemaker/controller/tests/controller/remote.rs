@@ -253,3 +253,15 @@ fn no_plan_follows_the_stop_of_a_connection_until_its_node_is_back() {
     cluster.run_until_idle();
     assert_eq!(cluster.state(1), State::Planning);
 }
+
+#[test]
+fn clients_on_a_remote_node_beyond_the_limit_are_refused() {
+    connected().with(2, |controller, now| {
+        for session in 0..1001 {
+            let notice = parse(&format!("<m lrmd_ipc_op='new' lrmd_ipc_session='{session}' lrmd_ipc_server='attrd'/>"));
+            controller.handle_executor_event(Some("far"), &notice, now);
+        }
+        let opens = |action: &Action| matches!(action, Action::Remote(_, RemoteAction::OpenSession { .. }));
+        assert_eq!(controller.take_actions().into_iter().filter(opens).count(), 1000);
+    });
+}

@@ -2,12 +2,10 @@
 
 use super::{create_configured, parse_count};
 use crate::{CloneKind, Kind, RscFlags, RscId, Status};
+use core_rules::limits::INSTANCES_MAX;
 use core_types::Level;
 use core_values::is_true;
 use core_xml::Element;
-
-/// Maximum number of instances of a clone that the configuration can ask for.
-const INSTANCES_MAX: u32 = 10_000;
 
 /// Reads a clone's options and creates its instances.
 pub(super) fn read_clone(status: &mut Status, clone: RscId, element: Element) -> Option<()> {

@@ -3,15 +3,13 @@
 //! A changed parameter restarts a container, so they equal the reference's, blank for blank.
 
 use core_messages::executor::REMOTE_PORT;
+use core_rules::limits::REPLICAS_MAX;
 use core_types::paths;
 use core_values::parse_boolean;
 use core_xml::{Document, Element};
 use std::{collections::BTreeMap, fmt::Write as _};
 
 use super::{parse_count, to_map};
-
-/// Maximum number of replicas that the configuration can ask for.
-const REPLICAS_MAX: u32 = 1000;
 
 /// What a bundle's elements for the technology, the network and the storage say.
 #[derive(Debug, Default)]

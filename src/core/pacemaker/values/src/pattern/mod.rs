@@ -25,7 +25,9 @@ pub enum PatternError {
     #[error("{0}")]
     Invalid(&'static str),
     /// The pattern exceeds a limit.
-    #[error("it is too large or has too many nested parentheses")]
+    #[error(
+        "it exceeds the limit of {SIZE_MAX} characters, with repetitions written out, or of {DEPTH_MAX} nested parentheses"
+    )]
     TooLarge,
     /// A search exceeds the limit of steps.
     #[error("it needs too many steps; use fewer repetitions and back references")]

@@ -42,14 +42,23 @@ impl<'a> Evaluation<'a> {
     /// Evaluates an expression in a context. An absolute path in a predicate is evaluated only once.
     pub(super) fn evaluate(&mut self, expression: &Expression, context: Context) -> Result<Value, XPathError> {
         match expression {
-            Expression::Number(number) => Ok(Value::Number(*number)),
-            Expression::Literal(text) => Ok(Value::Text(text.to_string())),
+            Expression::Number(number) => self.budget.spend(1).map(|()| Value::Number(*number)),
+            Expression::Literal(text) => self.budget.spend_text(text.len()).map(|()| Value::Text(text.to_string())),
             Expression::Negate(inside) => {
                 let number = self.evaluate(inside, context)?.number(self.document, &mut self.budget)?;
                 Ok(Value::Number(-number))
             }
-            Expression::Binary(operator, sides) => self.evaluate_binary(*operator, &sides.0, &sides.1, context),
-            Expression::Call(function, arguments) => self.call(*function, arguments, context),
+            Expression::Chain(first, rest) => self.evaluate_chain(first, rest, context),
+            Expression::Union(paths) => self.evaluate_union(paths, context).map(Value::Nodes),
+            Expression::AttributeEquals { name, value } => {
+                self.budget.spend_text(value.len())?;
+                let is_equal = matches!(context.item, Some(Item::Node(node)) if self.document.attribute(node, name) == Some(value));
+                Ok(Value::Boolean(is_equal))
+            }
+            Expression::Call(function, arguments) => {
+                self.budget.spend(1)?;
+                self.call(*function, arguments, context)
+            }
             Expression::Path(path) if matches!(path.start, Start::Document) && context.item.is_some() => {
                 let known = std::ptr::from_ref(path);
                 if !self.found.contains_key(&known) {
@@ -64,21 +73,40 @@ impl<'a> Evaluation<'a> {
         }
     }
 
-    /// Applies an operator. `and` and `or` skip the right side if the left one decides the result.
-    fn evaluate_binary(
+    /// Applies operators from left to right. `and` and `or` end at the first operand that decides the result.
+    fn evaluate_chain(
         &mut self,
-        operator: Operator,
-        left: &Expression,
-        right: &Expression,
+        first: &Expression,
+        rest: &[(Operator, Expression)],
         context: Context,
     ) -> Result<Value, XPathError> {
-        let left = self.evaluate(left, context)?;
-        match operator {
-            Operator::Or if left.boolean() => return Ok(Value::Boolean(true)),
-            Operator::And if !left.boolean() => return Ok(Value::Boolean(false)),
-            _ => {}
+        let mut left = self.evaluate(first, context)?;
+        for (operator, operand) in rest {
+            match operator {
+                Operator::Or if left.boolean() => return Ok(Value::Boolean(true)),
+                Operator::And if !left.boolean() => return Ok(Value::Boolean(false)),
+                _ => {}
+            }
+            let right = self.evaluate(operand, context)?;
+            left = self.apply(*operator, &left, &right)?;
         }
-        let right = self.evaluate(right, context)?;
+        Ok(left)
+    }
+
+    /// Returns the nodes of all paths in document order, without duplicates.
+    fn evaluate_union(&mut self, paths: &[Expression], context: Context) -> Result<Vec<Item>, XPathError> {
+        let mut items = Vec::new();
+        for path in paths {
+            let found = self.evaluate(path, context)?.nodes()?;
+            self.budget.spend(found.len())?;
+            items.extend(found);
+        }
+        self.order.sort(self.document, &mut items, &mut self.budget)?;
+        Ok(items)
+    }
+
+    /// Applies an operator. For `and` and `or`, the left value has not decided the result.
+    fn apply(&mut self, operator: Operator, left: &Value, right: &Value) -> Result<Value, XPathError> {
         let (document, budget) = (self.document, &mut self.budget);
         let mut numbers = || Ok((left.number(document, budget)?, right.number(document, budget)?));
         let number = match operator {
@@ -88,13 +116,7 @@ impl<'a> Evaluation<'a> {
             Operator::Divide => numbers().map(|(left, right)| left / right),
             Operator::Modulo => numbers().map(|(left, right)| left % right),
             Operator::Or | Operator::And => return Ok(Value::Boolean(right.boolean())),
-            Operator::Union => {
-                let mut items = left.nodes()?;
-                items.extend(right.nodes()?);
-                self.order.sort(document, &mut items, budget)?;
-                return Ok(Value::Nodes(items));
-            }
-            _ => return compare(document, operator, &left, &right, budget).map(Value::Boolean),
+            _ => return compare(document, operator, left, right, budget).map(Value::Boolean),
         };
         number.map(Value::Number)
     }
@@ -112,6 +134,7 @@ impl<'a> Evaluation<'a> {
                 items
             }
         };
+        self.budget.spend(path.steps.len())?;
         for step in &path.steps {
             items = self.evaluate_step(step, &items)?;
         }
@@ -147,6 +170,7 @@ impl<'a> Evaluation<'a> {
 
     /// Returns the nodes for which a predicate is true or equal to their position.
     fn filter(&mut self, items: Vec<Item>, predicate: &Expression) -> Result<Vec<Item>, XPathError> {
+        self.budget.spend(1)?;
         let size = items.len();
         let mut kept = Vec::new();
         for (index, item) in items.into_iter().enumerate() {

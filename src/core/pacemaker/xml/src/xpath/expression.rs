@@ -2,7 +2,15 @@
 
 #[derive(Clone, Debug)]
 pub(super) enum Expression {
-    Binary(Operator, Box<(Expression, Expression)>),
+    /// Operands joined by operators of equal precedence. The list is flat, so its length needs no stack.
+    Chain(Box<Expression>, Vec<(Operator, Expression)>),
+    /// Node sets joined by `|`.
+    Union(Vec<Expression>),
+    /// `@name = 'value'`, which most predicates consist of.
+    AttributeEquals {
+        name: Box<str>,
+        value: Box<str>,
+    },
     Negate(Box<Expression>),
     Number(f64),
     Literal(Box<str>),
@@ -25,7 +33,6 @@ pub(super) enum Operator {
     Multiply,
     Divide,
     Modulo,
-    Union,
 }
 
 #[derive(Clone, Debug)]
@@ -114,7 +121,7 @@ functions! {
     NamespaceUri "namespace-uri" 0..=1,
     Name "name" 0..=1,
     String "string" 0..=1,
-    Concat "concat" 2..=1000,
+    Concat "concat" 2..=1_000_000,
     StartsWith "starts-with" 2..=2,
     Contains "contains" 2..=2,
     SubstringBefore "substring-before" 2..=2,

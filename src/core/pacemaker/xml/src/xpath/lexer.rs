@@ -76,14 +76,17 @@ fn next_token(rest: &str, after_operand: bool) -> Result<(Token<'_>, usize), &'s
     }
 }
 
-/// Returns the length of the digits and the optional fraction at the start of a text.
+/// Returns the length of the number at the start of a text. Like libxml2, accepts an exponent, which XPath 1.0 lacks.
 fn number_length(text: &str) -> usize {
-    let digits = |text: &str| text.bytes().take_while(u8::is_ascii_digit).count();
-    let whole = digits(text);
-    match text[whole..].strip_prefix('.') {
-        Some(fraction) => whole + 1 + digits(fraction),
-        None => whole,
+    let is_digit = |character: char| character.is_ascii_digit();
+    let mut rest = text.trim_start_matches(is_digit);
+    if let Some(fraction) = rest.strip_prefix('.') {
+        rest = fraction.trim_start_matches(is_digit);
     }
+    if let Some(exponent) = rest.strip_prefix(['e', 'E']) {
+        rest = exponent.strip_prefix(['+', '-']).unwrap_or(exponent).trim_start_matches(is_digit);
+    }
+    text.len() - rest.len()
 }
 
 /// Returns the length of the name at the start of a text in bytes, or 0. Names contain no colon.

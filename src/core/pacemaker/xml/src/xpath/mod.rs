@@ -22,11 +22,9 @@ use nodes::Item;
 use value::Value;
 
 /// Maximum length of an expression in bytes.
-const LENGTH_MAX: usize = 64 * 1024;
+const LENGTH_MAX: usize = 1 << 20;
 /// Maximum depth of nested parentheses, predicates and calls.
 const DEPTH_MAX: usize = 128;
-/// Maximum depth of nested binary operators, through all parentheses. `a or b or c` has two levels.
-const OPERATOR_DEPTH_MAX: usize = 512;
 /// Maximum number of steps of a query: visited nodes, compared pairs and text (see [`budget::StepBudget`]). A search of
 /// the whole CIB, such as `//*[@id='x']`, takes about two steps for each element and attribute. The CIB of a cluster
 /// with 5000 resources on 32 nodes has a million of them.
@@ -51,8 +49,22 @@ pub enum XPathError {
     #[error("{0}")]
     Type(&'static str),
     /// The evaluation exceeds the maximum number of steps.
-    #[error("the query takes more than {STEPS_MAX} steps")]
+    #[error("the XPath exceeds the limit of {STEPS_MAX} steps")]
     TooCostly,
+    /// The expression exceeds the maximum length.
+    #[error("the XPath exceeds the limit of {LENGTH_MAX} bytes")]
+    TooLong,
+    /// The expression exceeds the maximum depth.
+    #[error("the XPath exceeds the limit of {DEPTH_MAX} levels of parentheses, predicates and calls")]
+    TooDeep,
+}
+
+impl XPathError {
+    /// Returns whether the expression may be valid, but exceeds one of Systole's limits.
+    #[must_use]
+    pub fn is_limit(&self) -> bool {
+        matches!(self, XPathError::TooCostly | XPathError::TooLong | XPathError::TooDeep)
+    }
 }
 
 impl XPath {
@@ -65,7 +77,7 @@ impl XPath {
     /// Compiles an expression.
     ///
     /// # Errors
-    /// [`XPathError::Syntax`] if it is invalid, too long or too deep.
+    /// It is invalid, too long or too deep.
     pub fn parse(text: &str) -> Result<XPath, XPathError> {
         parser::parse(text).map(XPath)
     }

@@ -1,7 +1,7 @@
 //! Parses tokens into a tree of expressions (XPath 1.0, 2 and 3).
 
 use super::{
-    DEPTH_MAX, LENGTH_MAX, OPERATOR_DEPTH_MAX, XPathError,
+    DEPTH_MAX, LENGTH_MAX, XPathError,
     expression::{Axis, Expression, Function, Operator, Path, Start, Step, Test},
     lexer::{Placed, Token, tokens},
 };
@@ -23,25 +23,21 @@ const AXES: [(&str, Axis); 13] = [
 ];
 
 /// Binary operators from lowest to highest precedence. Those in one row are left-associative.
-const LEVELS: [&[(&str, Operator)]; 7] = [
+const LEVELS: [&[(&str, Operator)]; 6] = [
     &[("or", Operator::Or)],
     &[("and", Operator::And)],
     &[("=", Operator::Equal), ("!=", Operator::NotEqual)],
     &[("<", Operator::Less), ("<=", Operator::LessOrEqual), (">", Operator::Greater), (">=", Operator::GreaterOrEqual)],
     &[("+", Operator::Add), ("-", Operator::Subtract)],
     &[("*", Operator::Multiply), ("div", Operator::Divide), ("mod", Operator::Modulo)],
-    &[("|", Operator::Union)],
 ];
-/// Level of the unary minus sign.
-const UNARY: usize = 6;
 
-/// Parses a whole expression. Returns a syntax error if it is invalid, too long or too deep.
+/// Parses a whole expression. Fails if it is invalid, too long or too deep.
 pub(super) fn parse(text: &str) -> Result<Expression, XPathError> {
     if text.len() > LENGTH_MAX {
-        let reason = format!("{} bytes exceed the limit of {LENGTH_MAX}", text.len());
-        return Err(XPathError::Syntax { position: 1, reason });
+        return Err(XPathError::TooLong);
     }
-    let mut parser = Parser { tokens: tokens(text)?, next: 0, end: text.len(), depth: 0, operator_depth: 0 };
+    let mut parser = Parser { tokens: tokens(text)?, next: 0, end: text.len(), depth: 0 };
     let expression = parser.parse_expression()?;
     if parser.peek().is_some() { Err(parser.error("expected the end of the expression")) } else { Ok(expression) }
 }
@@ -51,8 +47,6 @@ struct Parser<'a> {
     next: usize,
     end: usize,
     depth: usize,
-    /// Greatest depth of binary operators in what was parsed of the current operand.
-    operator_depth: usize,
 }
 
 impl<'a> Parser<'a> {
@@ -87,7 +81,7 @@ impl<'a> Parser<'a> {
     fn parse_expression(&mut self) -> Result<Expression, XPathError> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
-            return Err(self.error("too deep"));
+            return Err(XPathError::TooDeep);
         }
         let expression = self.parse_level(0)?;
         self.depth -= 1;
@@ -96,31 +90,16 @@ impl<'a> Parser<'a> {
 
     /// Parses an expression whose operators have at least the precedence of row `level` of [`LEVELS`].
     fn parse_level(&mut self, level: usize) -> Result<Expression, XPathError> {
-        if level == UNARY {
+        if level == LEVELS.len() {
             return self.parse_unary();
         }
-        self.parse_operands(level, |parser| parser.parse_level(level + 1))
-    }
 
-    /// Parses operands that are joined by the operators in row `level` of [`LEVELS`], from left to right. Fails beyond
-    /// [`OPERATOR_DEPTH_MAX`], because evaluating and dropping the tree are recursive.
-    fn parse_operands(
-        &mut self,
-        level: usize,
-        parse_operand: impl Fn(&mut Self) -> Result<Expression, XPathError>,
-    ) -> Result<Expression, XPathError> {
-        let sibling_depth = std::mem::take(&mut self.operator_depth);
-        let mut left = parse_operand(self)?;
+        let first = self.parse_level(level + 1)?;
+        let mut rest = Vec::new();
         while let Some(operator) = self.accept_operator(level) {
-            let right = parse_operand(self)?;
-            self.operator_depth += 1;
-            if self.operator_depth > OPERATOR_DEPTH_MAX {
-                return Err(self.error(&format!("more than {OPERATOR_DEPTH_MAX} nested operators")));
-            }
-            left = Expression::Binary(operator, Box::new((left, right)));
+            rest.push((operator, self.parse_level(level + 1)?));
         }
-        self.operator_depth = self.operator_depth.max(sibling_depth);
-        Ok(left)
+        Ok(join(first, rest))
     }
 
     /// Consumes and returns the next token if it is an operator in row `level` of [`LEVELS`].
@@ -140,12 +119,26 @@ impl<'a> Parser<'a> {
         while self.accept("-") {
             signs += 1;
         }
-        let mut left = self.parse_operands(UNARY, Self::parse_path)?;
+        let mut left = self.parse_union()?;
         // each sign converts to a number; two signs cancel each other out
         for _ in 0..signs.min(2 - signs % 2) {
             left = Expression::Negate(Box::new(left));
         }
         Ok(left)
+    }
+
+    /// Parses one path, or several that are joined by `|`.
+    fn parse_union(&mut self) -> Result<Expression, XPathError> {
+        let first = self.parse_path()?;
+        if !self.is_next("|") {
+            return Ok(first);
+        }
+
+        let mut paths = vec![first];
+        while self.accept("|") {
+            paths.push(self.parse_path()?);
+        }
+        Ok(Expression::Union(paths))
     }
 
     /// Parses a location path, or a primary expression with the predicates and steps after it.
@@ -325,6 +318,18 @@ impl<'a> Parser<'a> {
     }
 }
 
+/// Joins operands into the simplest expression that has their meaning.
+fn join(first: Expression, rest: Vec<(Operator, Expression)>) -> Expression {
+    if let (Expression::Path(Path { start: Start::Context, steps }), [(Operator::Equal, Expression::Literal(value))]) =
+        (&first, rest.as_slice())
+        && let [Step { axis: Axis::Attribute, test: Test::Name(name), predicates }] = steps.as_slice()
+        && predicates.is_empty()
+    {
+        return Expression::AttributeEquals { name: name.clone(), value: value.clone() };
+    }
+    if rest.is_empty() { first } else { Expression::Chain(Box::new(first), rest) }
+}
+
 /// Adds a step. Combines `//name` into one step over all descendants if no predicate depends on the position among siblings.
 fn push_step(steps: &mut Vec<Step>, step: Step) {
     let is_after_slashes = steps.last().is_some_and(|last| {
@@ -348,12 +353,18 @@ impl Expression {
     fn may_be_number(&self) -> bool {
         match self {
             Expression::Negate(_) | Expression::Number(_) => true,
-            Expression::Binary(operator, _) => matches!(
-                operator,
-                Operator::Add | Operator::Subtract | Operator::Multiply | Operator::Divide | Operator::Modulo
+            Expression::Chain(_, rest) => matches!(
+                rest.last(),
+                Some((
+                    Operator::Add | Operator::Subtract | Operator::Multiply | Operator::Divide | Operator::Modulo,
+                    _
+                ))
             ),
             Expression::Call(function, _) => function.yields_number(),
-            Expression::Literal(_) | Expression::Path(_) => false,
+            Expression::Union(_)
+            | Expression::Literal(_)
+            | Expression::Path(_)
+            | Expression::AttributeEquals { .. } => false,
         }
     }
 
@@ -361,13 +372,19 @@ impl Expression {
     fn uses_position(&self) -> bool {
         match self {
             Expression::Negate(inner) => inner.uses_position(),
-            Expression::Binary(_, sides) => sides.0.uses_position() || sides.1.uses_position(),
+            Expression::Chain(first, rest) => {
+                first.uses_position() || rest.iter().any(|(_, operand)| operand.uses_position())
+            }
+            Expression::Union(paths) => paths.iter().any(Expression::uses_position),
             Expression::Call(function, arguments) => {
                 function.is_position() || arguments.iter().any(Expression::uses_position)
             }
             // the predicates of a path have positions of their own
             Expression::Path(Path { start: Start::Filter(inner, _), .. }) => inner.uses_position(),
-            Expression::Number(_) | Expression::Literal(_) | Expression::Path(_) => false,
+            Expression::Number(_)
+            | Expression::Literal(_)
+            | Expression::Path(_)
+            | Expression::AttributeEquals { .. } => false,
         }
     }
 }

@@ -1,0 +1,56 @@
+//! Refuses changes that Systole could not honour, and gives the reason. Upstream has no counterpart.
+//!
+//! Only the node that has the client decides, before it forwards the request. If each node decided, upstream's nodes would perform
+//! a change that ours refuse, and their CIBs would differ.
+
+use crate::{CallOptions, Cib, CibError, Failure, Operation, Request};
+use core_rules::limits;
+use core_xml::{Document, XPath};
+use std::{collections::HashSet, fmt::Display};
+
+/// The output of a refused request. Upstream's `cibadmin` prints it, too.
+const REFUSED: &str = "refused";
+
+/// Returns the reason in the output of a failed request, if it has one.
+#[must_use]
+pub fn refusal_reason(output: &Document) -> Option<&str> {
+    output.attribute(output.root(), "reason").filter(|_| output.is_named(output.root(), REFUSED))
+}
+
+impl Failure {
+    /// Creates a [`CibError::Invalid`] whose output contains the reason.
+    pub(crate) fn refusal(reason: impl Display) -> Failure {
+        let mut output = Document::new(REFUSED);
+        output.set_attribute(output.root(), "reason", &reason.to_string());
+        Failure { answer: Some(Box::new(output)), ..CibError::Invalid.into() }
+    }
+}
+
+impl Cib {
+    /// Checks a client's change before any node performs it.
+    ///
+    /// # Errors
+    /// The request's XPath is unusable, or its data adds a [`limits::Violation`].
+    pub fn admit(&self, request: &Request<'_>) -> Result<(), Failure> {
+        // An invalid XPath matches nothing, and a deletion without a match would report success.
+        if request.options.contains(CallOptions::XPATH)
+            && let Err(error) = XPath::parse(request.section.unwrap_or_default())
+            && (error.is_limit() || request.operation == Operation::Delete)
+        {
+            return Err(Failure::refusal(error));
+        }
+
+        let Some((data, top)) = request.data else { return Ok(()) };
+        if request.operation == Operation::Delete || request.section == Some("status") {
+            return Ok(());
+        }
+        let found = limits::violations_in(data, top, &self.document);
+        if found.is_empty() {
+            return Ok(());
+        }
+
+        // pcs and crmsh replace whole sections. A violation that is already stored must not block their other changes.
+        let stored: HashSet<_> = limits::violations(&self.document).into_iter().collect();
+        found.iter().find(|violation| !stored.contains(violation)).map_or(Ok(()), |new| Err(Failure::refusal(new)))
+    }
+}
