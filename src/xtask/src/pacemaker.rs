@@ -18,7 +18,7 @@ const LONG: &str = "long";
 type Suite = (&'static str, fn(&Stage) -> Result<()>);
 
 /// They run one after another. `make help` says what each is for.
-const SUITES: [Suite; 12] = [
+const SUITES: [Suite; 13] = [
     ("shells", |_| test_shells()),
     ("tools", cts_cli::run),
     ("crmsh", crmsh::run),
@@ -30,6 +30,7 @@ const SUITES: [Suite; 12] = [
     ("guide", guide::follow),
     ("service", viewer::run),
     ("forecasts", forecasts::run),
+    ("breakages", forecasts::breakages::run),
     ("incidents", forecasts::run_incidents),
 ];
 

@@ -45,6 +45,10 @@ pub(crate) enum Question {
         /// A CIB to check instead of the running cluster.
         file: Option<PathBuf>,
     },
+    /// Could this node take over? Validates resources and queries fence devices, and sends the results to all nodes.
+    ///
+    /// It starts, stops and fences nothing. Run it as root on each node; `check` then uses the results.
+    Verify,
     /// What will this change do? Shows what a new configuration would stop, restart, move or fence.
     Preview {
         /// The new configuration: a CIB, or its element `configuration`.

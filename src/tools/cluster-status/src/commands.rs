@@ -10,6 +10,7 @@ use crate::{
     questions::{self, Progress},
     surroundings,
     terminal::Terminal,
+    verify,
     why::{Explanation, Why},
 };
 use core_diagnosis::Surroundings;
@@ -63,7 +64,8 @@ async fn read_cluster(upgrader: &Upgrader, file: Option<&Path>) -> Result<(Input
             let mut reader = corosync::Reader::default();
             let (cib, corosync) = tokio::join!(cibs::query(), reader.read());
             let input = input_of(upgrader.upgrade(cib?), sys_cib::now());
-            (input, surroundings::of_host(corosync.as_ref(), &Default::default()).await)
+            let host = surroundings::of_host(corosync.as_ref(), &Default::default()).await;
+            (input, surroundings::with_evidence(host).await)
         }
     };
     found.accepted = surroundings::read_accepted()?;
@@ -103,6 +105,13 @@ pub(crate) async fn answer(
             let checked = questions::check(input, &surroundings, "Simulating faults", progress);
             let text = if is_json { json::line(&json::check(&checked)) } else { terminal.check(&checked) };
             Ok((text, checked.severity().code()))
+        }
+        Question::Verify => {
+            let _lock = verify::lock()?;
+            let (input, surroundings) = read_cluster(upgrader, None).await?;
+            let verified = verify::run(input, surroundings).await?;
+            let text = if is_json { json::line(&verified.json()) } else { terminal.verify(&verified) };
+            Ok((text, verified.severity().code()))
         }
         Question::Preview { file, max_disruptions, current } => {
             let (input, mut surroundings) = read_cluster(upgrader, current.as_deref()).await?;

@@ -14,8 +14,13 @@ const HISTORY_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Returns the history, the newest first. It is empty if the fencer does not answer soon.
 pub(crate) async fn read_history() -> Vec<HistoryEntry> {
+    read_history_within(HISTORY_TIMEOUT).await.unwrap_or_default()
+}
+
+/// Returns the history, the newest first. `None` if the fencer does not answer in time.
+pub(crate) async fn read_history_within(time: Duration) -> Option<Vec<HistoryEntry>> {
     let history = async { query_history(&FencerClient::connect(NAME, BUFFER, &[]).await?).await };
-    timeout(HISTORY_TIMEOUT, history).await.ok().flatten().unwrap_or_default()
+    timeout(time, history).await.ok().flatten()
 }
 
 /// Returns the history, the newest first. Fencing that has not ended counts as the newest.

@@ -36,7 +36,7 @@ fn optional(text: &str) -> Option<&str> {
     Some(text).filter(|text| !text.is_empty())
 }
 
-fn finding(finding: &Finding) -> Value {
+pub(crate) fn finding(finding: &Finding) -> Value {
     json!({
         "id": finding.id(),
         "severity": finding.severity.name(),
@@ -148,6 +148,8 @@ fn outlook(outlook: &Outlook) -> Value {
         "subject": outlook.fault.subject(),
         "node": outlook.fault.node(),
         "survived": outlook.is_survived(),
+        "certainty": outlook.certainty().name(),
+        "assumptions": outlook.assumptions,
         "quorate": outlook.has_quorum,
         "fenced": outlook.fenced,
         "unfenced": outlook.unfenced,
@@ -161,6 +163,9 @@ pub(crate) fn check(checked: &Checked) -> Value {
     json!({
         "verdict": checked.severity().name(),
         "survives_node_loss": checked.survives_any_loss,
+        "certainty": checked.certainty.map(core_diagnosis::Certainty::name),
+        "summary": checked.headline(),
+        "readiness": crate::verify::output::readiness_json(&checked.readiness),
         "complete": checked.left == 0,
         "findings": list(&checked.findings, finding),
         "faults": list(&checked.outlooks, outlook),

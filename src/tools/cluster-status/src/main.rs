@@ -23,6 +23,7 @@ mod server;
 mod surroundings;
 mod terminal;
 mod text;
+mod verify;
 mod watcher;
 mod why;
 

@@ -3,8 +3,10 @@
 use crate::{
     disks::{self, Device, Drbd},
     journal::StoredJournal,
+    questions::Checked,
     report::{Node, Report, Resource},
     text::seconds,
+    verify::output::{age, tally, tally_node},
 };
 use core_diagnosis::journal::{Millis, downtime};
 use core_values::INFINITY;
@@ -59,11 +61,11 @@ fn number_value(value: i64) -> f64 {
     value as f64
 }
 
-/// Returns all metrics in Prometheus' text format. A cluster that is down has metrics that say so. `survives` is the
+/// Returns all metrics in Prometheus' text format. A cluster that is down has metrics that say so. `checked` is the
 /// result of the last check, if there is one.
 pub(crate) fn metrics(
     report: &Report,
-    survives: Option<bool>,
+    checked: Option<&Checked>,
     disks: &disks::State,
     stored: &StoredJournal,
     now: i64,
@@ -73,9 +75,8 @@ pub(crate) fn metrics(
     add_scrape_metrics(&collector, report, disks);
     let help = "The verdict on the cluster: 0 is well, 1 a warning, 2 critical, 3 unknown";
     collector.add_one("verdict", help, f64::from(report.verdict.severity().code()));
-    if let Some(survives) = survives.filter(|_| is_up) {
-        let help = "Whether all services come back after the loss of any one node";
-        collector.add_one("survives_node_loss", help, flag_value(survives));
+    if let Some(checked) = checked.filter(|_| is_up) {
+        add_check(&collector, checked);
     }
     if is_up {
         add_cluster(&collector, report, now);
@@ -93,6 +94,33 @@ pub(crate) fn metrics(
     let text = TextEncoder::new().encode_to_string(&collector.0.gather()).unwrap_or_default();
     // as the exporter writes infinite numbers
     text.replace(" inf\n", " +Inf\n").replace(" -inf\n", " -Inf\n")
+}
+
+/// Adds the result of a check, and the readiness of each node.
+fn add_check(collector: &Collector, checked: &Checked) {
+    let Some(survives) = checked.survives_any_loss else { return };
+    let help = "Whether all services come back after the loss of any one node";
+    collector.add_one("survives_node_loss", help, flag_value(survives));
+
+    let samples = |node: &str, tally: [(core_diagnosis::Certainty, usize); 3]| {
+        tally.map(|(certainty, count)| {
+            ([node, certainty.name()].map(str::to_owned), number_value(count.try_into().unwrap_or(0)))
+        })
+    };
+    let losses = checked.losses().flat_map(|loss| samples(loss.fault.node(), tally([loss.certainty()].into_iter())));
+    let help = "Whether the recovery from the loss of a node is verified, assumed or broken";
+    collector.add("node_loss", help, ["node", "certainty"], losses);
+
+    let readiness = &checked.readiness;
+    let tests = readiness.nodes().flat_map(|(node, _)| samples(node, tally_node(readiness, node)));
+    collector.add(
+        "verify_tests",
+        "The number of a node's readiness tests, by their result",
+        ["node", "certainty"],
+        tests,
+    );
+    let ages = readiness.nodes().filter_map(|(node, at)| Some(([node.to_owned()], number_value(age(at?)))));
+    collector.add("verify_age_seconds", "The time since verify last ran on a node", ["node"], ages);
 }
 
 /// Adds the metrics `scrape_success` and `scrape_duration_seconds` for pacemaker and corosync, and for sbd and DRBD if

@@ -3,12 +3,15 @@
 use crate::{
     cibs::{self, Upgrader},
     text::count,
+    verify::output::{describe_tally, tally},
 };
-use core_diagnosis::{Check, Finding, Outlook, Preview, Severity, Surroundings, Trial, with_configuration};
+use core_diagnosis::{
+    Certainty, Check, Fault, Finding, Outlook, Preview, Readiness, Severity, Surroundings, Trial, with_configuration,
+};
 use core_scheduler::enumerate;
 use core_status::Input;
 use core_xml::Document;
-use std::{panic::resume_unwind, path::Path, thread};
+use std::{panic::resume_unwind, path::Path, sync::Arc, thread};
 
 /// Maximum number of faults that are simulated at the same time. The node has other work, too.
 const THREADS_MAX: usize = 4;
@@ -22,6 +25,9 @@ pub(crate) struct Checked {
     pub(crate) findings: Vec<Finding>,
     pub(crate) outlooks: Vec<Outlook>,
     pub(crate) survives_any_loss: Option<bool>,
+    pub(crate) certainty: Option<Certainty>,
+    pub(crate) readiness: Arc<Readiness>,
+    headline: String,
     /// The number of faults that are still to be simulated.
     pub(crate) left: usize,
 }
@@ -30,7 +36,22 @@ impl Checked {
     pub(crate) fn of(check: &Check) -> Checked {
         let (done, all) = check.progress();
         let (findings, outlooks) = (check.findings(), check.outlooks().to_vec());
-        Checked { findings, outlooks, survives_any_loss: check.survives_any_loss(), left: all - done }
+        let mut checked = Checked {
+            findings,
+            outlooks,
+            survives_any_loss: check.survives_any_loss(),
+            certainty: check.certainty(),
+            readiness: check.readiness(),
+            headline: String::new(),
+            left: all - done,
+        };
+        checked.headline = checked.summarize();
+        checked
+    }
+
+    /// Returns what follows the loss of each node.
+    pub(crate) fn losses(&self) -> impl Iterator<Item = &Outlook> {
+        self.outlooks.iter().filter(|outlook| matches!(outlook.fault, Fault::Loss { .. }))
     }
 
     pub(crate) fn severity(&self) -> Severity {
@@ -38,12 +59,28 @@ impl Checked {
     }
 
     /// Returns the result in a sentence.
-    pub(crate) fn headline(&self) -> &'static str {
-        match self.survives_any_loss {
-            Some(true) => "The cluster survives the loss of any one node.",
-            Some(false) => "The cluster does not survive the loss of every node.",
-            None => "The check has not ended yet.",
-        }
+    pub(crate) fn headline(&self) -> &str {
+        &self.headline
+    }
+
+    fn summarize(&self) -> String {
+        let fatal: Vec<&str> = self.losses().filter(|loss| !loss.is_survived()).map(|loss| loss.fault.node()).collect();
+        let found = |severity| self.findings.iter().filter(|finding| finding.severity == severity).count();
+        let verdict = match self.certainty {
+            None => return "The check has not ended yet.".to_owned(),
+            Some(Certainty::Verified) => "The cluster survives the loss of any one node".to_owned(),
+            Some(Certainty::Assumed) => "Failover is not verified, only assumed to work".to_owned(),
+            Some(Certainty::Broken) if fatal.is_empty() => {
+                format!("Failover is not safe because of {}", count(found(Severity::Critical), "critical finding"))
+            }
+            Some(Certainty::Broken) => format!("The cluster does not survive the loss of {}", fatal.join(" or ")),
+        };
+
+        let warnings = match found(Severity::Warning) {
+            0 => String::new(),
+            number => format!("; {}", count(number, "warning")),
+        };
+        format!("{verdict} (node losses: {}{warnings}).", describe_tally(tally(self.losses().map(Outlook::certainty))))
     }
 }
 
@@ -86,7 +123,7 @@ pub(crate) fn describe_outlook(outlook: &Outlook) -> String {
 /// Runs each trial in a thread of its own.
 fn run_together(trials: Vec<Trial>) -> Vec<Outlook> {
     let threads: Vec<_> = trials.into_iter().map(|trial| thread::spawn(|| trial.run())).collect();
-    threads.into_iter().map(|thread| thread.join().unwrap_or_else(|payload| resume_unwind(payload))).collect()
+    threads.into_iter().flat_map(|thread| thread.join().unwrap_or_else(|payload| resume_unwind(payload))).collect()
 }
 
 /// Runs a whole check. `what` names it for `progress`.

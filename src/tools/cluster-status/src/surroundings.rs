@@ -1,13 +1,23 @@
 //! Collects what a check needs from this host: sbd's settings, the metadata of agents, and the accepted findings.
 
 use crate::{
+    cibs::ANSWER_TIMEOUT,
     corosync::Corosync,
     disks::{Disks, sbd_configuration, sbd_variable},
+    fencer,
+    verify::exchange,
 };
 use core_agents::{AgentDescription, Class, ocf_variables};
 use core_diagnosis::{Accepted, Sbd, Surroundings};
+use core_types::paths::FENCE_AGENTS;
 use core_xml::Document;
-use std::{collections::BTreeSet, fs, io::ErrorKind, process::Stdio, time::Duration};
+use std::{
+    collections::BTreeSet,
+    fs,
+    io::{self, ErrorKind, Write},
+    process::Stdio,
+    time::Duration,
+};
 use tokio::{process::Command, task::JoinSet, time::timeout};
 
 /// Time limit for an agent's metadata.
@@ -41,12 +51,19 @@ pub(crate) async fn of_host(corosync: Option<&Corosync>, disks: &Disks) -> Surro
     Surroundings { corosync: corosync.map(|corosync| corosync.facts.clone()), sbd, ..Surroundings::default() }
 }
 
-/// Adds the metadata of a CIB's OCF agents that is still missing. An agent that gives none counts as one without advice.
+/// Adds the results of `verify` and the fencing history.
+pub(crate) async fn with_evidence(surroundings: Surroundings) -> Surroundings {
+    let (reports, fencing) = tokio::join!(exchange::read(), fencer::read_history_within(ANSWER_TIMEOUT));
+    Surroundings { reports, fencing: fencing.unwrap_or_default(), ..surroundings }
+}
+
+/// Adds the metadata of a CIB's OCF and fence agents that is still missing. An agent that gives none counts as one without advice.
 pub(crate) async fn add_agents(surroundings: &mut Surroundings, cib: &Document) {
     let configuration = cib.child(cib.root(), Some("configuration"));
     let elements = configuration.into_iter().flat_map(|section| cib.walk(section).nodes());
-    let agents = elements.filter(|element| cib.attribute(*element, "class") == Some("ocf")).filter_map(|element| {
-        Some((cib.attribute(element, "provider")?.to_owned(), cib.attribute(element, "type")?.to_owned()))
+    let agents = elements.filter_map(|element| {
+        let get = |name| cib.attribute(element, name);
+        Surroundings::agent_key(get("class")?, get("provider"), get("type")?)
     });
     let mut missing: BTreeSet<(String, String)> =
         agents.filter(|agent| !surroundings.agents.contains_key(agent)).collect();
@@ -56,8 +73,7 @@ pub(crate) async fn add_agents(surroundings: &mut Surroundings, cib: &Document) 
             && let Some((provider, name)) = missing.pop_first()
         {
             running.spawn(async move {
-                let is_installed =
-                    core_agents::path(Class::Ocf, &provider, &name).is_some_and(|path| fs::metadata(path).is_ok());
+                let is_installed = path_of(&provider, &name).is_some_and(|path| fs::metadata(path).is_ok());
                 let description =
                     if is_installed { Some(describe(&provider, &name).await.unwrap_or_default()) } else { None };
                 ((provider, name), description)
@@ -68,11 +84,28 @@ pub(crate) async fn add_agents(surroundings: &mut Surroundings, cib: &Document) 
     }
 }
 
-/// Runs an agent's action `meta-data`.
+/// Returns the file of an OCF agent, or of a fence agent if the provider is empty.
+fn path_of(provider: &str, name: &str) -> Option<String> {
+    if provider.is_empty() {
+        Some(format!("{FENCE_AGENTS}/{name}"))
+    } else {
+        core_agents::path(Class::Ocf, provider, name)
+    }
+}
+
+/// Asks an agent for its metadata.
 async fn describe(provider: &str, name: &str) -> Option<AgentDescription> {
-    let mut command = Command::new(core_agents::path(Class::Ocf, provider, name)?);
-    command.arg("meta-data").envs(ocf_variables(name, provider, name));
-    command.stdin(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true);
+    let mut command = Command::new(path_of(provider, name)?);
+    if provider.is_empty() {
+        // The action is in the pipe before the agent starts, because an agent's default is to fence.
+        let (input, mut writer) = io::pipe().ok()?;
+        writer.write_all(b"action=metadata\n").ok()?;
+        command.stdin(input);
+    } else {
+        command.arg("meta-data").envs(ocf_variables(name, provider, name)).stdin(Stdio::null());
+    }
+
+    command.stderr(Stdio::null()).kill_on_drop(true);
     let output = timeout(METADATA_TIMEOUT, command.output()).await.ok()?.ok()?;
     AgentDescription::parse(&String::from_utf8_lossy(&output.stdout)).ok()
 }

@@ -4,8 +4,9 @@ use crate::{
     questions::{Checked, Previewed, describe_outlook},
     report::Report,
     text::{count, time},
+    verify::{Verified, output::describe_nodes},
 };
-use core_diagnosis::{Disruption, Fault, Finding, Severity};
+use core_diagnosis::{Certainty, Disruption, Fault, Finding, Readiness, Severity};
 use core_status::printable;
 
 /// ANSI codes.
@@ -14,6 +15,17 @@ const GREEN: &str = "32";
 const YELLOW: &str = "1;33";
 const RED: &str = "1;31";
 const PLAIN: &str = "";
+
+/// Number of assumptions that are shown for the loss of a node. The JSON has all.
+const ASSUMPTIONS_SHOWN: usize = 5;
+
+fn colour_of(certainty: Certainty) -> &'static str {
+    match certainty {
+        Certainty::Verified => GREEN,
+        Certainty::Assumed => YELLOW,
+        Certainty::Broken => RED,
+    }
+}
 
 /// A terminal with colours or without.
 #[derive(Clone, Copy, Debug)]
@@ -68,6 +80,20 @@ impl Lines {
                 self.add(&format!("  {}", finding.advice));
             }
         }
+    }
+
+    /// Adds findings, and for each problem the id by which it can be accepted.
+    fn add_findings_with_ids(&mut self, findings: &[Finding]) {
+        let with_id = |finding: &Finding| match finding.severity {
+            Severity::Ok => finding.clone(),
+            _ => Finding { text: format!("{} [{}]", finding.text, finding.id()), ..finding.clone() },
+        };
+        self.add_findings(&findings.iter().map(with_id).collect::<Vec<_>>());
+    }
+
+    fn add_readiness(&mut self, readiness: &Readiness) {
+        self.section("Readiness of nodes");
+        describe_nodes(readiness).for_each(|line| self.add(&format!("  {line}")));
     }
 
     fn add_disruptions(&mut self, disruptions: &[Disruption]) {
@@ -146,16 +172,27 @@ impl Terminal {
     /// Returns the findings of a check, what follows the loss of each node, and what restarts after other faults.
     pub(crate) fn check(self, checked: &Checked) -> String {
         let mut lines = self.lines();
-        lines.add_pieces(&[(if checked.survives_any_loss == Some(true) { GREEN } else { RED }, checked.headline())]);
-        let with_id = |finding: &Finding| match finding.severity {
-            Severity::Ok => finding.clone(),
-            _ => Finding { text: format!("{} [{}]", finding.text, finding.id()), ..finding.clone() },
-        };
-        lines.add_findings(&checked.findings.iter().map(with_id).collect::<Vec<_>>());
+        lines.add_pieces(&[(checked.certainty.map_or(PLAIN, colour_of), checked.headline())]);
+        lines.add_findings_with_ids(&checked.findings);
+
+        // Without any results, one remark says all that is assumed.
+        let has_results = checked.readiness.nodes().any(|(_, at)| at.is_some());
         lines.section("Losses of nodes");
-        for outlook in checked.outlooks.iter().filter(|outlook| matches!(outlook.fault, Fault::Loss { .. })) {
-            lines.add(&format!("  {}: {}", outlook.fault.node(), describe_outlook(outlook)));
+        for outlook in checked.losses() {
+            let certainty = outlook.certainty();
+            let text = format!("  {}: {} ", outlook.fault.node(), describe_outlook(outlook));
+            lines.add_pieces(&[(PLAIN, &text), (colour_of(certainty), &format!("({})", certainty.name()))]);
+            if has_results && certainty == Certainty::Assumed {
+                outlook.assumptions.iter().take(ASSUMPTIONS_SHOWN).for_each(|doubt| lines.add(&format!("    {doubt}")));
+                if outlook.assumptions.len() > ASSUMPTIONS_SHOWN {
+                    lines.add(&format!("    and {} more", outlook.assumptions.len() - ASSUMPTIONS_SHOWN));
+                }
+            }
         }
+        if has_results {
+            lines.add_readiness(&checked.readiness);
+        }
+
         lines.section("Failures that affect other resources");
         for outlook in checked.outlooks.iter().filter(|outlook| matches!(outlook.fault, Fault::Failure { .. })) {
             if outlook.changed.len() + outlook.restarted.len() > 1 || !outlook.fenced.is_empty() {
@@ -163,6 +200,24 @@ impl Terminal {
             }
         }
         lines.text + &format!("\n{} simulated.\n", count(checked.outlooks.len(), "fault"))
+    }
+
+    /// Returns the findings about all nodes, and the tests of this one.
+    pub(crate) fn verify(self, verified: &Verified) -> String {
+        let mut lines = self.lines();
+        lines.add_pieces(&[(colour_of(verified.certainty()), &verified.headline())]);
+        lines.add_findings_with_ids(&verified.findings);
+
+        lines.section("Tests on this node");
+        for (subject, evidence) in verified.readiness.tests(&verified.node) {
+            let separator = if evidence.reason.is_empty() { "" } else { ": " };
+            lines.add_pieces(&[
+                (colour_of(evidence.certainty), &format!("  {:<10}", evidence.certainty.name())),
+                (PLAIN, &format!("{subject}{separator}{}", evidence.reason)),
+            ]);
+        }
+        lines.add_readiness(&verified.readiness);
+        lines.text
     }
 
     /// Returns the effects of a change. `exceeded` is the limit of disruptions if there are more.

@@ -12,6 +12,7 @@ use crate::{
     questions::Checked,
     report::Report,
     surroundings,
+    verify::exchange,
 };
 use core_cib::Update;
 use core_diagnosis::{
@@ -103,6 +104,7 @@ struct Known {
     version: String,
     fencing: Vec<HistoryEntry>,
     corosync: Option<Corosync>,
+    reports: exchange::Reports,
     incidents: Incidents,
     recent: VecDeque<(i64, String)>,
 }
@@ -178,6 +180,7 @@ impl Watcher {
             self.publish_checks(),
             self.follow(),
             self.poll_corosync(),
+            exchange::follow(|reports| self.update(|known| known.reports = reports)),
             self.answer_cib_requests()
         );
     }
@@ -397,6 +400,8 @@ impl Watcher {
             });
             let host = surroundings::of_host(corosync.as_ref(), &self.disks).await;
             found = Surroundings { agents: found.agents, accepted, ..host };
+            found.reports.clone_from(&self.known.borrow().reports);
+            found.fencing.clone_from(&self.known.borrow().fencing);
             surroundings::add_agents(&mut found, &cib).await;
             let mut used = thread_time();
             let mut check = Check::new(input_of(cib, sys_cib::now()), &found);

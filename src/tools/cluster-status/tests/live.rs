@@ -239,3 +239,23 @@ fn the_journal_of_a_large_cluster_costs_little() {
     assert!(shell(&host, "cibadmin --query > /dev/null").success());
     println!("cibadmin --query: {:.2} s", begin.elapsed().as_secs_f64());
 }
+
+#[test]
+fn verify_kills_an_agent_that_hangs_and_the_service_gets_the_result() {
+    const ATTRIBUTES: &str = "/usr/lib/pacemaker/pacemaker-attrd";
+    let needed = [COROSYNC, MANAGER, ATTRIBUTES, "/usr/sbin/cibadmin", "/usr/bin/curl"];
+    let Some(host) = pacemaker::host("cluster-status verify", &needed, &[]) else { return };
+    let _corosync = pacemaker::corosync(&host, COROSYNC).expect("corosync starts");
+    let _manager = pacemaker::cib_manager(&host, MANAGER, Stdio::null()).expect("the CIB manager starts");
+    pacemaker::await_changes(&host).expect("the CIB can be changed");
+    let _attributes = Running::start(&host, "env", &[&pacemaker::IN_CLUSTER[1..], &[ATTRIBUTES]].concat());
+
+    let script = host.command("timeout").args(["90", "sh", "-c", include_str!("verify.sh"), PROGRAM]).output();
+    let script = script.expect("a shell");
+    assert!(script.status.success(), "{}", String::from_utf8_lossy(&script.stderr));
+
+    let _server = Running::start(&host, PROGRAM, &["--serve", JOURNAL]);
+    let metrics = until(&host, "curl -s http://127.0.0.1:9664/metrics", "ha_cluster_verify_age_seconds{");
+    let broken = metrics.lines().find(|line| line.starts_with("ha_cluster_verify_tests{certainty=\"broken\""));
+    assert!(broken.is_some_and(|line| line.ends_with(" 1")), "{metrics}");
+}

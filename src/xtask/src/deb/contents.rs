@@ -104,6 +104,7 @@ impl Package {
                 let unit = Layout::default().fill(include_str!("../../../../conf/cluster-status.service.in"));
                 let mut items = program_items(&layout, VIEWER, stage.program(VIEWER));
                 items.push(Item::new(layout.with_destdir(&layout.unit_of(VIEWER)), Content::Text(unit), 0o644));
+                items.extend(crate::install::verify_units::items(&layout));
                 items
             }
         }

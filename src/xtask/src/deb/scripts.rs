@@ -100,6 +100,8 @@ pub(super) fn items(package: &Package, tree: &Path) -> Result<Vec<Item>> {
             let postinst = include_str!("viewer-postinst").replace("@UNIT@", &format!("{VIEWER}.service"));
             scripts.add("postinst", &postinst.replace("@SETTINGS@", &settings));
             scripts.stop(VIEWER);
+            let timer = format!("{}.timer", crate::install::verify_units::NAME);
+            scripts.add("prerm", &include_str!("unit-prerm").replace("@UNIT@", &timer));
             scripts.add("postrm", &format!("[ \"$1\" != purge ] || rm -rf {settings} {JOURNAL}\n"));
             let template = include_str!("../../../../conf/cluster-status.default");
             vec![text(&format!("usr/share/{}/default", package.name), template), overrides(UNIT_OVERRIDES)]

@@ -1,5 +1,6 @@
 //! `make pacemaker ONLY=forecasts` and `ONLY=incidents`: compares the answers of `cluster-status` with what real clusters do.
 
+pub(crate) mod breakages;
 mod causes;
 mod changes;
 mod incidents;
@@ -48,9 +49,14 @@ impl Lab {
         (0..members.len()).try_for_each(|host| cluster.replace(host, &agent, AGENT_PATH))?;
         cluster.start_all()?;
         let lab = Lab { cluster, viewer: stage.program(VIEWER).to_string_lossy().into_owned(), calls };
-        lab.shell(0, &format!("crm --force configure load update - <<'END'\n{configuration}\nEND"))?;
-        lab.settle(0)?;
+        lab.configure(configuration)?;
         Ok(lab)
+    }
+
+    /// Adds to the configuration, and waits until that has taken effect.
+    fn configure(&self, configuration: &str) -> Result<()> {
+        self.shell(0, &format!("crm --force configure load update - <<'END'\n{configuration}\nEND"))?;
+        self.settle(0)
     }
 
     /// Runs a script on a host, with the same abbreviations as in configurations.

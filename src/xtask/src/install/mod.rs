@@ -2,6 +2,7 @@
 
 pub(crate) mod families;
 pub(crate) mod stack;
+pub(crate) mod verify_units;
 
 use crate::{
     Result, build, former,
@@ -119,6 +120,7 @@ fn cluster_items(layout: &Layout, built: &Path) -> Result<Vec<Item>> {
     items.extend(corosync_settings(layout)?);
     let viewer = filled(layout, "conf/cluster-status.service.in")?;
     items.push(Item::new(layout.with_destdir(&layout.unit_of(VIEWER)), Content::Text(viewer), 0o644));
+    items.extend(verify_units::items(layout));
     let settings = layout.with_destdir(&format!("{}/default/{VIEWER}", layout.sysconfdir()));
     items.push(Item::configuration(settings, filled(layout, "conf/cluster-status.default")?));
     items.extend(pkgconfig_items(layout, generation, &layout.standalone_libdir())?);

@@ -2,6 +2,7 @@
 //! handler, fencing or quorum.
 
 use core_scheduler::{Bond, Chapter, Ground, Motive, NodeState, enumerate};
+use std::borrow::Cow;
 
 /// The beginning of the ids of the constraints with which DRBD keeps outdated copies from being promoted.
 const FENCE_HANDLER: &str = "drbd-fence-by-handler";
@@ -11,20 +12,27 @@ pub(crate) const QUORUM: &str = "Start the missing nodes, or add a node or a quo
 /// What to do about a quorum device that does not vote.
 pub(crate) const QUORUM_DEVICE: &str = "Repair the quorum device. For its state, run: corosync-qdevice-tool -s";
 
+/// Quotes a name or a path for a command that a user may paste into a shell.
+#[must_use]
+pub fn shell_word(text: &str) -> Cow<'_, str> {
+    // Only NUL cannot be quoted, and no name or path has one.
+    shlex::try_quote(text).unwrap_or(Cow::Borrowed("''"))
+}
+
 /// Returns what to do about the location constraint `id`, which keeps a resource from some nodes.
 pub(crate) fn for_ban(id: &str, resource: &str, nodes: &str) -> String {
     if id.starts_with(FENCE_HANDLER) {
         format!("Repair the replication to {nodes}. {id} protects the data until then: do not remove it")
     } else if id.starts_with("cli-") {
-        format!("If {id} is no longer needed, run: crm_resource --clear --resource {resource}")
+        format!("If {id} is no longer needed, run: crm_resource --clear --resource {}", shell_word(resource))
     } else {
-        format!("Make {nodes} fit for {resource}, so that {id} no longer has to apply")
+        format!("Constraint {id} bans {resource} from {nodes}. Remove it only once {nodes} can run {resource}")
     }
 }
 
 /// Returns what to do about a resource that has failed on some nodes.
 pub(crate) fn for_failure(resource: &str, nodes: &str) -> String {
-    format!("Repair {resource} on {nodes}, then run: crm_resource --cleanup --resource {resource}")
+    format!("Repair {resource} on {nodes}, then run: crm_resource --cleanup --resource {}", shell_word(resource))
 }
 
 /// Returns what lets a resource run that stays stopped. `is_given` selects the motives that cannot be helped.
@@ -48,7 +56,10 @@ pub(crate) fn for_stopped(chapter: &Chapter, is_given: impl Fn(&Motive) -> bool)
             Ground::Unmanaged => format!("Let the cluster manage {resource} again"),
             Ground::Disabled => format!("Set the target-role of {resource} to Started"),
             Ground::Locked => {
-                format!("Start the node, or run: crm_resource --refresh --resource {resource} --node NODE")
+                format!(
+                    "Start the node, or run: crm_resource --refresh --resource {} --node NODE",
+                    shell_word(resource)
+                )
             }
             _ => return None,
         })
@@ -58,7 +69,8 @@ pub(crate) fn for_stopped(chapter: &Chapter, is_given: impl Fn(&Motive) -> bool)
     remedies.dedup();
     if remedies.is_empty() {
         return format!(
-            "Give {resource} another node to run on. For its scores, run: crm_simulate -LQ --explain {resource}"
+            "Give {resource} another node to run on. For its scores, run: crm_simulate -LQ --explain {}",
+            shell_word(resource)
         );
     }
     remedies.join(". Or: ")

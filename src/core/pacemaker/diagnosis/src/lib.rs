@@ -2,11 +2,12 @@
 //!
 //! - [`Verdict`]: what is wrong now.
 //! - [`Check`]: what would go wrong after a failure, and mistakes in the configuration.
+//! - [`verify`] and [`Readiness`]: whether each node could take over.
 //! - [`Preview`]: what a new configuration would do.
 //! - [`journal`]: what has happened, and why.
 //! - [`Inquiry`]: why a resource has stopped or moved, without a journal.
 //!
-//! All of them run the scheduler on copies of the CIB. They assume that agents succeed, and cannot know which attributes
+//! The forecasts run the scheduler on copies of the CIB. They assume that untested agents succeed, and cannot know which attributes
 //! agents will set, such as promotion scores. No result contains the value of a resource's parameter.
 #![forbid(unsafe_code)]
 
@@ -17,13 +18,18 @@ mod forecast;
 mod inquiry;
 pub mod journal;
 mod preview;
+mod readiness;
+mod ties;
 mod verdict;
+pub mod verify;
 
+pub use advice::shell_word;
 pub use check::{Accepted, Check, Corosync, Down, Fault, Outlook, Sbd, Surroundings, Trial, Votes};
 pub use finding::{Finding, Severity};
 pub use forecast::{Call, Instance, Services};
 pub use inquiry::{Answer, Awaited, Elsewhere, Inquiry, Tale};
 pub use preview::{Disruption, Edit, EditKind, Preview, with_configuration};
+pub use readiness::{Certainty, Evidence, Readiness, Subject, report::NodeReport};
 pub use verdict::{NetworkFault, Reach, Verdict};
 
 use core_scheduler::{Plan, Settings, schedule};

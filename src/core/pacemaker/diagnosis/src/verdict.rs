@@ -1,6 +1,6 @@
 //! Decides what is wrong with a cluster now. The terminal, the page, the metrics and the exit status all show this verdict.
 
-use crate::{Finding, Severity, advice, plan};
+use crate::{Finding, Severity, advice, plan, shell_word};
 use core_agents::ocf;
 use core_messages::fencer::{HistoryEntry, State};
 use core_scheduler::{Ground, Happening, Plan, Tense, enumerate, with_ticket_losses};
@@ -221,9 +221,10 @@ fn of_fencing(status: &Status, entry: &HistoryEntry, later: &[HistoryEntry]) -> 
     };
     let finding = Finding::new(severity, "fencing", target, format!("Fencing of {target} ({action}) {end}"));
     Some(match (entry.state, severity) {
-        (State::Failed, Severity::Warning | Severity::Critical) => {
-            finding.advise(format!("Repair the fence device, then run: stonith_admin --cleanup --history {target}"))
-        }
+        (State::Failed, Severity::Warning | Severity::Critical) => finding.advise(format!(
+            "Repair the fence device, then run: stonith_admin --cleanup --history {}",
+            shell_word(target)
+        )),
         _ => finding,
     })
 }
@@ -258,7 +259,7 @@ fn of_resource(status: &Status, plan: &Plan, top: RscId) -> Vec<Symptom> {
             let is_coming = kin(rsc).any(|other| plan.status()[other].next_role == Role::Promoted);
             let severity = if is_coming { Severity::Warning } else { Severity::Critical };
             let text = format!("No instance of {name} is promoted{}", if is_coming { " yet" } else { "" });
-            let advice = format!("For the promotion scores, run: crm_simulate -LQ --explain {name}");
+            let advice = format!("For the promotion scores, run: crm_simulate -LQ --explain {}", shell_word(name));
             let finding = Finding::new(severity, "not-promoted", name, text).advise(advice);
             findings.push(Symptom { finding, cause: name.to_owned(), is_secondary: false });
         }
@@ -333,7 +334,7 @@ fn of_failures(status: &Status) -> Vec<Finding> {
     let resources = &status.resources;
     let finding = |rsc: RscId, text: String| {
         let name = resources.printable_id(rsc);
-        let advice = format!("When the cause is gone, run: crm_resource --cleanup --resource {name}");
+        let advice = format!("When the cause is gone, run: crm_resource --cleanup --resource {}", shell_word(name));
         Finding::new(Severity::Warning, "failure", name, format!("{name} {text}")).advise(advice)
     };
     let mut findings = Vec::new();

@@ -1,7 +1,7 @@
 //! Which nodes the configured devices can fence, without asking any agent.
 
 use crate::{
-    Output, Settings, WATCHDOG_DEVICE,
+    DeviceQuery, Output, Settings, WATCHDOG_DEVICE,
     configuration::{Configuration, device_of, placed_status},
     device::{Answer, Device, Task},
     levels::Levels,
@@ -9,11 +9,14 @@ use crate::{
 use core_agents::targets_in;
 use core_status::Input;
 use core_values::NodeName;
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 /// The fence devices of all nodes, with the levels and the watchdog. A device whose agent decides which nodes it can fence
 /// counts for all nodes.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Coverage {
     /// The devices that each node may use, by the node's name.
     devices: BTreeMap<String, Vec<Device>>,
@@ -22,6 +25,10 @@ pub struct Coverage {
     levels: Levels,
     /// The nodes that fence themselves by their watchdog. An empty list means all nodes, and `None` means no node.
     watchdog_nodes: Option<Vec<NodeName>>,
+    /// The ids of the devices that do not work for a target, by the names of the delegate and the target.
+    broken_routes: BTreeMap<[String; 2], BTreeSet<String>>,
+    /// The nodes whose fencing fails whatever is configured.
+    broken_targets: BTreeSet<String>,
 }
 
 /// A device that can fence a node.
@@ -33,7 +40,7 @@ pub struct Means {
     pub agent: String,
     /// Whether only the agent knows if it can fence the node.
     pub is_assumed: bool,
-    /// The fixed delay in seconds.
+    /// The fixed delay in seconds, with the agent's own.
     pub delay_base: i32,
     /// The limit of the delay with its random part in seconds; 0 if there is none.
     pub delay_max: i32,
@@ -51,8 +58,7 @@ impl Coverage {
         configured.dedup_by_key(|rsc| status[*rsc].definition);
         let read = |rsc| Device::new(device_of(&status, rsc, None), input.release, &mut Vec::new());
         let configured = configured.into_iter().map(read).collect();
-        let mut coverage =
-            Coverage { devices: BTreeMap::new(), configured, levels: Levels::default(), watchdog_nodes: None };
+        let mut coverage = Coverage { configured, ..Coverage::default() };
         for node in status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node)) {
             let (node, sbd_timeout) = (status[node].name.clone(), sbd_timeout.map(str::to_owned));
             let settings = Settings { node: node.into(), sbd_timeout, release: input.release, ..Settings::default() };
@@ -75,6 +81,28 @@ impl Coverage {
         if let Some(devices) = self.devices.get_mut(node) {
             devices.retain(|own| own.definition.id != device);
         }
+    }
+
+    /// Records that a node cannot fence one target with a device.
+    pub fn remove_route(&mut self, device: &str, node: &str, target: &str) {
+        self.broken_routes.entry([node, target].map(str::to_owned)).or_default().insert(device.to_owned());
+    }
+
+    /// Records that the fencing of a node fails.
+    pub fn remove_target(&mut self, target: &str) {
+        self.broken_targets.insert(target.to_owned());
+    }
+
+    /// Returns the devices that a node may use.
+    #[must_use]
+    pub fn queries(&self, node: &str) -> Vec<DeviceQuery> {
+        self.devices.get(node).into_iter().flatten().map(|device| DeviceQuery::new(device, node)).collect()
+    }
+
+    /// Returns a device as it is configured for no particular node.
+    #[must_use]
+    pub fn definition(&self, id: &str) -> Option<DeviceQuery> {
+        self.configured.iter().find(|device| device.definition.id == id).map(|device| DeviceQuery::new(device, ""))
     }
 
     /// Returns the ids of the devices that are configured for a target, but that none of the nodes `delegates` can use.
@@ -109,13 +137,19 @@ impl Coverage {
             |device: &&Device| levels.is_empty() || levels.iter().flatten().any(|id| *id == device.definition.id);
         let mut found = Vec::new();
         for local_node in delegates {
+            let broken = self.broken_routes.get(&[*local_node, target].map(str::to_owned));
             for device in self.devices.get(*local_node).into_iter().flatten().filter(is_used) {
+                if broken.is_some_and(|broken| broken.contains(&device.definition.id)) {
+                    continue;
+                }
                 let task = Task { action: "off", target, local_node: &NodeName::from(*local_node), allows_self };
                 let is_assumed = match device.can_fence(task, Duration::ZERO) {
                     Answer::No(_) => continue,
                     answer => matches!(answer, Answer::Ask(_)),
                 };
                 let (delay_base, delay_max) = device.parameters.delays(Some(target));
+                let of_agent = device.parameters.get("delay").and_then(|seconds| seconds.parse().ok());
+                let delay_base = delay_base.saturating_add(of_agent.unwrap_or(0));
                 let timeout =
                     ["reboot", "off"].into_iter().filter_map(|action| device.parameters.timeout(action)).max();
                 let (device, agent) = (device.definition.id.clone(), device.definition.agent.clone());
@@ -134,7 +168,13 @@ impl Coverage {
         let means = self.find_means(target, delegates, delegates == [target]);
         let mut usable: Vec<String> = means.into_iter().map(|means| means.device).collect();
         usable.retain(|device| Some(device.as_str()) != broken);
-        usable.extend(self.has_watchdog(target).then(|| WATCHDOG_DEVICE.to_owned()));
+        !self.broken_targets.contains(target) && self.are_enough(target, usable, self.has_watchdog(target))
+    }
+
+    /// Returns whether the devices `usable`, and perhaps the watchdog, complete a level of a target. Without levels, one is enough.
+    #[must_use]
+    pub fn are_enough(&self, target: &str, mut usable: Vec<String>, has_watchdog: bool) -> bool {
+        usable.extend(has_watchdog.then(|| WATCHDOG_DEVICE.to_owned()));
         let levels = self.levels.of(target, &mut Output::default());
         let is_complete = |level: &Vec<String>| level.iter().all(|device| usable.contains(device));
         if levels.is_empty() { !usable.is_empty() } else { levels.iter().any(is_complete) }

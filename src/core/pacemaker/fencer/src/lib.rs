@@ -21,6 +21,7 @@ mod metadata;
 mod nodes;
 mod output;
 mod owner;
+mod query;
 #[cfg(test)]
 mod tests;
 
@@ -32,6 +33,7 @@ pub use coverage::{Coverage, Means};
 pub use machine::{Fencer, Settings};
 pub use metadata::{ADVANCED, PARAMETERS_PURPOSE, PARAMETERS_TITLE, metadata, with_parameters};
 use output::Output;
+pub use query::{DeviceQuery, READ_ONLY_ACTIONS};
 
 /// Maximum length of a stored text in bytes. Requests and messages with longer names are refused; reasons are cut.
 const TEXT_MAX: usize = 1_024;

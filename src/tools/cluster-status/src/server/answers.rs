@@ -143,6 +143,7 @@ async fn serve_preview(State(shared): State<Shared>, Path(name): Path<String>, q
     };
     let new = Upgrader::open().and_then(|upgrader| questions::read_change(&upgrader, &cib, &path)).map_err(refusal)?;
     let mut found = surroundings::of_host(shared.viewer.view().report.corosync.as_ref(), &shared.viewer.disks).await;
+    found = surroundings::with_evidence(found).await;
     found.accepted = surroundings::read_accepted().map_err(|reason| unavailable(&reason))?;
     for document in [&cib, &new] {
         surroundings::add_agents(&mut found, document).await;

@@ -91,9 +91,9 @@ pub(crate) fn metrics_on(address: SocketAddr, viewer: Viewer) -> Router {
 fn only_metrics(viewer: Viewer) -> Router {
     let answer = |State(viewer): State<Viewer>| async move {
         let view = viewer.view();
-        let survives = view.checked.as_ref().and_then(|checked| checked.survives_any_loss);
+        let checked = view.checked.as_deref();
         let disks = viewer.disks.state().await;
-        let text = metrics(&view.report, survives, &disks, &viewer.journal.lock(), sys_cib::now().timestamp());
+        let text = metrics(&view.report, checked, &disks, &viewer.journal.lock(), sys_cib::now().timestamp());
         ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], text)
     };
     Router::new().route("/metrics", get(answer)).with_state(viewer)

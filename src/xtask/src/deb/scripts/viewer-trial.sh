@@ -18,3 +18,6 @@ get() { curl -sS --noproxy '*' --retry 20 --retry-delay 1 --retry-all-errors --u
 get /metrics | grep 'sbd_timeouts{.*type="watchdog"} 7'
 get /metrics | grep -x 'ha_cluster_journal_stored 1'
 get / | grep -q 'does not run on this node'
+# The timer is off until the user enables it, and its service is skipped while the cluster is stopped.
+[ "$(systemctl is-enabled cluster-status-verify.timer)" = disabled ]
+systemctl start cluster-status-verify.timer cluster-status-verify.service

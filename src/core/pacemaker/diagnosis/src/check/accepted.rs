@@ -27,7 +27,8 @@ impl Accepted {
     }
 
     /// Turns a finding into a remark if it is accepted.
-    pub(super) fn apply(&self, finding: Finding) -> Finding {
+    #[must_use]
+    pub fn apply(&self, finding: Finding) -> Finding {
         let Some(reason) = self.0.get(&finding.id()) else { return finding };
         let text = format!("{} (accepted: {reason})", finding.text);
         Finding { severity: Severity::Ok, text, advice: String::new(), ..finding }

@@ -1,7 +1,7 @@
 //! Finds out why services stay down after a fault, and why a node is not fenced.
 
-use super::{Bench, Down, Fault, Outlook, timeouts::timeout_of};
-use crate::{Instance, advice, forecast::service_of};
+use super::{Bench, Down, Fault, Outlook, evidence, timeouts::timeout_of};
+use crate::{Instance, advice, forecast::service_of, shell_word};
 use core_scheduler::{Bond, Ground, Motive, Plan, Tense, enumerate};
 use core_status::{Role, RscId, Status, Task};
 use core_values::INFINITY;
@@ -10,6 +10,14 @@ use std::collections::BTreeSet;
 /// Returns a reason without services.
 fn cause(reason: String, advice: impl Into<String>) -> Down {
     Down { resources: Vec::new(), reason, advice: advice.into() }
+}
+
+/// Adds a service to the entry with the same reason, or as a new entry.
+pub(super) fn add_down(all: &mut Vec<Down>, name: &str, down: Down) {
+    match all.iter_mut().find(|known| known.reason == down.reason) {
+        Some(known) => known.resources.push(name.to_owned()),
+        None => all.push(Down { resources: vec![name.to_owned()], ..down }),
+    }
 }
 
 /// Returns the nodes on which a fence device has failed, and has not been started since.
@@ -35,10 +43,7 @@ impl Bench {
         let mut all: Vec<Down> = general.iter().filter(|_| !outlook.unfenced.is_empty()).cloned().collect();
         for name in outlook.changed.keys().filter(|name| self.is_down(outlook, name)) {
             let Some(down) = general.clone().or_else(|| self.why_down(outlook, plan, name)) else { continue };
-            match all.iter_mut().find(|known| known.reason == down.reason) {
-                Some(known) => known.resources.push(name.clone()),
-                None => all.push(Down { resources: vec![name.clone()], ..down }),
-            }
+            add_down(&mut all, name, down);
         }
         if all.is_empty() && !matches!(outlook.fault, Fault::Failure { .. }) {
             all.extend(self.find_endless_wait(outlook.fault.node(), survivors.len()));
@@ -67,7 +72,7 @@ impl Bench {
     }
 
     /// Returns whether a service has lost all its instances, or its last promoted one.
-    fn is_down(&self, outlook: &Outlook, name: &str) -> bool {
+    pub(super) fn is_down(&self, outlook: &Outlook, name: &str) -> bool {
         let has_promoted = |instances: &[Instance]| instances.iter().any(|instance| instance.is_promoted);
         let was_promoted = self.services.get(name).is_some_and(|before| has_promoted(before));
         outlook.changed.get(name).is_some_and(|now| now.is_empty() || (was_promoted && !has_promoted(now)))
@@ -127,7 +132,16 @@ impl Bench {
     /// Returns what keeps the nodes `delegates` from using the devices of a node, as an addition to a sentence, and what to do.
     pub(super) fn why_unfenceable(&self, node: &str, delegates: &[&str]) -> (String, String) {
         let status = &self.status;
+        if self.failed_fencings.get(node) == Some(&true) {
+            let advice =
+                format!("Repair the fence device, then run: stonith_admin --cleanup --history {}", shell_word(node));
+            return (" (its last fencing failed)".to_owned(), advice);
+        }
+
         let explain = |id: &str| {
+            if let Some(obstacle) = evidence::fencing_obstacle(self, id, node, delegates) {
+                return Some(obstacle);
+            }
             let device = status.resources.find_for_user(id)?;
             let mut failed = nodes_of_failed_device(status, device);
             failed.retain(|host| *host != node && delegates.contains(host));

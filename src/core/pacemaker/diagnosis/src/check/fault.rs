@@ -1,8 +1,12 @@
 //! Simulates one fault, and compares the services before and afterwards.
 
-use super::{Bench, after};
+use super::{
+    Bench, after,
+    causes::add_down,
+    evidence::{self, FailedStarts},
+};
 use crate::{
-    Finding, Services, Severity,
+    Call, Certainty, Finding, Services, Severity,
     forecast::{Forecast, delegates, service_of},
 };
 use core_scheduler::{Events, enumerate};
@@ -50,6 +54,11 @@ impl Fault {
     pub fn node(&self) -> &str {
         let (Fault::Loss { node } | Fault::LossWithoutDevice { node, .. } | Fault::Failure { node, .. }) = self;
         node
+    }
+
+    /// Returns the fence device that does not work.
+    pub(super) fn broken_device(&self) -> Option<&str> {
+        matches!(self, Fault::LossWithoutDevice { .. }).then(|| self.subject())
     }
 
     /// Returns the node, the device or the resource that fails.
@@ -100,6 +109,8 @@ pub struct Outlook {
     pub restarted: Vec<String>,
     /// The services whose instances differ afterwards, with those that work then.
     pub changed: Services,
+    /// What the recovery relies on, but is not verified, as clauses.
+    pub assumptions: Vec<String>,
     /// Whether only the broken device makes it worse than the plain loss.
     is_due_to_device: bool,
 }
@@ -109,6 +120,31 @@ impl Outlook {
     #[must_use]
     pub fn is_survived(&self) -> bool {
         self.down.is_empty() && self.unfenced.is_empty()
+    }
+
+    /// Returns how well the recovery is known to work.
+    #[must_use]
+    pub fn certainty(&self) -> Certainty {
+        match (self.is_survived(), self.assumptions.is_empty()) {
+            (false, _) => Certainty::Broken,
+            (true, false) => Certainty::Assumed,
+            (true, true) => Certainty::Verified,
+        }
+    }
+
+    /// Returns the changes of some services as the outlook of a fault, without any reasons.
+    fn part(&self, fault: &Fault, is_own: impl Fn(&str) -> bool) -> Outlook {
+        let changed = self.changed.iter().filter(|(name, _)| is_own(name));
+        Outlook {
+            fault: fault.clone(),
+            fenced: self.fenced.clone(),
+            unfenced: self.unfenced.clone(),
+            down: Vec::new(),
+            restarted: self.restarted.iter().filter(|name| is_own(name)).cloned().collect(),
+            changed: changed.map(|(name, instances)| (name.clone(), instances.clone())).collect(),
+            assumptions: Vec::new(),
+            ..*self
+        }
     }
 
     /// Returns what goes wrong. The failure of a device adds nothing to a loss that is not survived for the same reason.
@@ -210,16 +246,107 @@ impl Bench {
         })
     }
 
-    /// Simulates a fault. For the failure of a device, `loss` is what follows the same loss while it works.
-    pub(super) fn try_fault(&self, fault: Fault, loss: Option<Outlook>) -> Outlook {
-        let broken = matches!(fault, Fault::LossWithoutDevice { .. }).then(|| fault.subject());
+    /// Simulates one fault, or failures of different families at once. For the failure of a device, `loss` is what follows the
+    /// same loss while it works.
+    pub(super) fn try_faults(&self, faults: &[Fault], loss: Option<Outlook>) -> Vec<Outlook> {
+        let Some(first) = faults.first() else { return Vec::new() };
         let mut survivors = delegates(&self.status);
-        survivors.retain(|node| matches!(fault, Fault::Failure { .. }) || *node != fault.node());
-        let can_fence = |node: &str| self.coverage.can_fence(node, &survivors, broken);
+        survivors.retain(|node| matches!(first, Fault::Failure { .. }) || *node != first.node());
+        let can_fence = |node: &str| self.coverage.can_fence(node, &survivors, first.broken_device());
         if let Some(loss) = loss.filter(|loss| loss.fenced.iter().all(|node| can_fence(node))) {
-            return Outlook { fault, ..loss };
+            let mut outlook = Outlook { fault: first.clone(), ..loss };
+            let mut added = evidence::assumptions(self, &outlook, &[], &FailedStarts::new(), &survivors);
+            added.retain(|doubt| !outlook.assumptions.contains(doubt));
+            outlook.assumptions.extend(added);
+            return vec![outlook];
         }
-        let forecast = Forecast::of(after(&self.status, &self.events(&fault).unwrap_or_default()), &can_fence);
+
+        let mut events = self.events(first).unwrap_or_default();
+        for more in faults[1..].iter().filter_map(|fault| self.events(fault)) {
+            events.results.extend(more.results);
+            events.exhausted.extend(more.exhausted);
+        }
+        let hoped = Forecast::of(after(&self.status, &events), &can_fence);
+        let (corrected, failed) = self.fail_starts(&hoped, events, &can_fence);
+        let actual = corrected.as_ref().unwrap_or(&hoped);
+
+        if faults.len() > 1 && self.has_side_effects(faults, actual) {
+            return faults.chunks(faults.len().div_ceil(2)).flat_map(|half| self.try_faults(half, None)).collect();
+        }
+
+        let [if_ready, whole] = [&hoped, actual].map(|forecast| self.compare(first.clone(), forecast));
+        let judge = |fault: &Fault| {
+            let family = self.families.members(fault.subject());
+            let is_own = |name: &str| faults.len() == 1 || family.contains(name);
+            let calls: Vec<Call> = actual.calls.iter().filter(|call| is_own(&call.resource)).cloned().collect();
+            let failed: FailedStarts = failed.iter().filter(|(resource, _)| is_own(resource)).cloned().collect();
+
+            // What stays down even if all nodes are ready keeps the scheduler's reason.
+            let mut outlook = whole.part(fault, is_own);
+            outlook.down = self.explain_down(&if_ready.part(fault, is_own), &hoped.last, &survivors);
+            self.add_unready(&mut outlook, &calls, &failed);
+            outlook.assumptions = evidence::assumptions(self, &outlook, &calls, &failed, &survivors);
+            outlook
+        };
+        faults.iter().map(judge).collect()
+    }
+
+    /// Repeats a simulation while it has new starts on nodes that are not ready. Returns the last repetition, and those starts.
+    fn fail_starts(
+        &self,
+        hoped: &Forecast,
+        mut events: Events,
+        can_fence: &dyn Fn(&str) -> bool,
+    ) -> (Option<Forecast>, FailedStarts) {
+        let (mut last, mut failed) = (None, FailedStarts::new());
+        loop {
+            let new = &evidence::failed_starts(self, &last.as_ref().unwrap_or(hoped).calls) - &failed;
+            if new.is_empty() {
+                return (last, failed);
+            }
+
+            events.exhausted.extend(new.iter().flat_map(|(resource, node)| evidence::given_up(self, resource, node)));
+            failed.extend(new);
+            last = Some(Forecast::of(after(&self.status, &events), can_fence));
+        }
+    }
+
+    /// Adds the services that stay down because of failed starts.
+    fn add_unready(&self, outlook: &mut Outlook, calls: &[Call], failed: &FailedStarts) {
+        if failed.is_empty() {
+            return;
+        }
+        // With migration-threshold=0, the scheduler insists on a start however often it has failed.
+        for (resource, node) in evidence::failed_starts(self, calls) {
+            let before = self.services.get(&resource).cloned().unwrap_or_default();
+            outlook.changed.entry(resource).or_insert(before).retain(|instance| instance.node != node);
+        }
+
+        let is_explained = |name: &String| outlook.down.iter().any(|down| down.resources.contains(name));
+        let names: Vec<String> =
+            outlook.changed.keys().filter(|name| self.is_down(outlook, name) && !is_explained(name)).cloned().collect();
+        for name in names {
+            add_down(&mut outlook.down, &name, evidence::blame(self, &name, failed));
+        }
+    }
+
+    /// Returns whether simultaneous failures have effects that belong to none of their families.
+    fn has_side_effects(&self, faults: &[Fault], forecast: &Forecast) -> bool {
+        let usable = |status: &Status| {
+            status.nodes.ids().filter(|node| !status[*node].is_standby() && !status[*node].is_unclean()).count()
+        };
+        let failing: HashSet<_> = faults.iter().map(|fault| self.families.of(fault.subject())).collect();
+        let is_victim =
+            |name: &String| !forecast.services.contains_key(name) && !failing.contains(&self.families.of(name));
+
+        !forecast.fenced.is_empty()
+            || usable(forecast.last.status()) != usable(&self.status)
+            || self.services.keys().any(is_victim)
+            || forecast.calls.iter().any(|call| call.task == "stop" && self.families.is_base(&call.resource))
+    }
+
+    /// Returns what differs after a simulation, without any reasons.
+    fn compare(&self, fault: Fault, forecast: &Forecast) -> Outlook {
         let status = forecast.last.status();
         let is_unfenced =
             |node: &NodeIndex| status[*node].is_unclean() && !status.is_guest(*node) && status.options.fencing_enabled;
@@ -236,7 +363,7 @@ impl Bench {
         restarted.dedup();
         let afterwards = |name: &String| forecast.services.get(name).cloned().unwrap_or_default();
         let names = self.services.keys().chain(forecast.services.keys());
-        let mut outlook = Outlook {
+        Outlook {
             has_quorum: status.options.has_quorum,
             unfenced: status
                 .nodes
@@ -252,10 +379,9 @@ impl Bench {
             fenced: forecast.fenced.clone(),
             down: Vec::new(),
             restarted,
-            is_due_to_device: broken.is_some(),
+            assumptions: Vec::new(),
+            is_due_to_device: fault.broken_device().is_some(),
             fault,
-        };
-        outlook.down = self.explain_down(&outlook, &forecast.last, &survivors);
-        outlook
+        }
     }
 }

@@ -1,7 +1,7 @@
 //! Finds well-known mistakes in the configuration.
 
-use super::{Bench, Surroundings, disks, fault::monitor_of, timeouts};
-use crate::{Finding, Severity, forecast::service_of};
+use super::{Bench, Surroundings, disks, evidence, fault::monitor_of, hazards, spelling, timeouts};
+use crate::{Finding, Severity, forecast::service_of, shell_word};
 use core_fencer::Means;
 use core_scheduler::{Plan, enumerate};
 use core_status::{NoQuorumPolicy, Role, RscFlags, RscId, Status};
@@ -21,6 +21,10 @@ pub(super) fn find(bench: &Bench, surroundings: &Surroundings, plan: &Plan) -> V
     findings.extend(of_options(status, members.len()));
     findings.extend(of_leftovers(status));
     findings.extend(disks::find(status));
+    findings.extend(hazards::find(bench, &members));
+    findings.extend(spelling::find(status));
+    findings.extend_from_slice(bench.readiness.findings());
+    findings.extend(evidence::find_untested(bench));
     let mut seen = HashSet::new();
     for rsc in status.resources.all_primitives() {
         let is_configured = !status[rsc].is(RscFlags::ORPHAN)
@@ -71,6 +75,10 @@ fn of_fencing(bench: &Bench, members: &[&str]) -> Vec<Finding> {
             findings.push(Finding::new(Severity::Critical, "unfenceable", node, text).advise(advice));
         }
         for Means { device, .. } in bench.coverage.means(node, members).iter().filter(|means| means.is_assumed) {
+            let is_tested = |member: &&str| bench.readiness.of(device, member).is_some_and(|own| own.at.is_some());
+            if members.iter().any(is_tested) {
+                continue;
+            }
             let text = format!("Only its agent knows which nodes {device} can fence. The check assumes all");
             let finding = Finding::new(Severity::Ok, "assumption", device, text)
                 .advise("Set its pcmk_host_list or pcmk_host_map");
@@ -95,8 +103,10 @@ fn of_fence_race(bench: &Bench, members: &[&str]) -> Option<Finding> {
     let is_race = delay(&first).is_some() && delay(&first) == delay(&second) && !is_random && !has_priorities;
     (options.fencing_enabled && can_both_go_on && is_race).then(|| {
         let text = format!("After a network split, {one} and {other} fence each other at the same moment");
-        let advice =
-            format!("Set pcmk_delay_base=\"{one}:10s\" or pcmk_delay_max on the device, or add a quorum device");
+        let advice = format!(
+            "Set pcmk_delay_base={} or pcmk_delay_max on the device, or add a quorum device",
+            shell_word(&format!("{one}:10s"))
+        );
         Finding::new(Severity::Warning, "fence-race", "", text).advise(advice)
     })
 }
@@ -110,16 +120,17 @@ fn of_options(status: &Status, members: usize) -> impl Iterator<Item = Finding> 
     let invalid = status.options.invalid.iter().map(|(name, value)| {
         let text = format!("The option {name} has the invalid value '{value}', so its default counts");
         Finding::new(Severity::Warning, "invalid-option", name, text)
-            .advise(format!("Run: crm_attribute --name {name} --update VALUE"))
+            .advise(format!("Run: crm_attribute --name {} --update VALUE", shell_word(name)))
     });
     is_ignored.then_some(ignored).into_iter().chain(invalid)
 }
 
-/// Finds that a primitive's OCF agent is missing, or does not know some of its parameters.
+/// Finds that a primitive's OCF or fence agent is missing, or does not know some of its parameters.
 fn of_agent(status: &Status, rsc: RscId, surroundings: &Surroundings) -> Option<Finding> {
     let definition = status.resources.definition(rsc);
     let (id, key) = (&definition.id, Surroundings::agent_of(definition)?);
-    let name = format!("ocf:{}:{}", key.0, key.1);
+    let is_device = definition.is_of_class("stonith");
+    let name = if is_device { format!("stonith:{}", key.1) } else { format!("ocf:{}:{}", key.0, key.1) };
     let Some(agent) = surroundings.agents.get(&key)? else {
         let text = format!("The agent {name} of {id} is not installed on this host");
         return Some(
@@ -128,15 +139,23 @@ fn of_agent(status: &Status, rsc: RscId, surroundings: &Surroundings) -> Option<
     };
     let is_known = |name: &str| {
         COMMON_PARAMETERS.contains(&name)
+            || (is_device && is_fencer_parameter(name))
             || agent.parameters.iter().any(|known| known.name == name || known.obsoletes.as_deref() == Some(name))
     };
     let parameters = status.parameters(rsc, None);
     let unknown: Vec<&String> = parameters.keys().filter(|name| !is_known(name)).collect();
     let text = format!("The agent {name} of {id} has no parameter {}", enumerate(&unknown));
-    let advice = format!("Correct the spelling. For its parameters, run: crm_resource --show-metadata {name}");
+    let advice =
+        format!("Correct the spelling. For its parameters, run: crm_resource --show-metadata {}", shell_word(&name));
     // an agent that lists no parameter may have given no metadata
     (!unknown.is_empty() && !agent.parameters.is_empty())
         .then(|| Finding::new(Severity::Warning, "unknown-parameter", id, text).advise(advice))
+}
+
+/// Returns whether the fencer itself reads a parameter of a device.
+fn is_fencer_parameter(name: &str) -> bool {
+    ["provides", "stonith-timeout", "action"].contains(&name)
+        || core_fencer::with_parameters(|known| known.iter().any(|parameter| parameter.name == name))
 }
 
 /// Finds the constraints that `crm_resource --move` and `--ban` leave behind.
@@ -148,7 +167,7 @@ fn of_leftovers(status: &Status) -> impl Iterator<Item = Finding> {
         let text = format!("The constraint {id} is left over from moving {rsc}");
         Some(
             Finding::new(Severity::Warning, "leftover", id, text)
-                .advise(format!("Run: crm_resource --clear --resource {rsc}")),
+                .advise(format!("Run: crm_resource --clear --resource {}", shell_word(rsc))),
         )
     })
 }

@@ -3,23 +3,36 @@
 mod accepted;
 mod causes;
 mod disks;
+mod evidence;
+mod families;
 mod fault;
+mod hazards;
 mod mistakes;
+mod spelling;
 mod surroundings;
 mod timeouts;
 
 pub use accepted::Accepted;
 pub use fault::{Down, Fault, Outlook};
 pub use surroundings::{Corosync, Sbd, Surroundings, Votes};
+pub(crate) use timeouts::timeout_of;
 
 use crate::{
-    Finding, Services, Severity,
+    Certainty, Finding, Readiness, Services, Severity,
     forecast::{Forecast, delegates, input_like},
+    readiness::subjects::configured,
 };
 use core_fencer::Coverage;
 use core_scheduler::{Events, inject};
 use core_status::{Input, RscFlags, Status};
-use std::{collections::VecDeque, sync::Arc};
+use families::Families;
+use std::{
+    collections::{BTreeMap, VecDeque},
+    sync::Arc,
+};
+
+/// The promotion score of each instance in a CIB without a status.
+const ASSUMED_PROMOTION_SCORE: &str = "1000";
 
 /// A cluster at rest, on which faults are tried.
 #[derive(Clone, Debug)]
@@ -28,6 +41,12 @@ struct Bench {
     services: Services,
     coverage: Arc<Coverage>,
     votes: Votes,
+    readiness: Arc<Readiness>,
+    families: Arc<Families>,
+    /// The nodes whose last fencing has failed, and whether that was recent.
+    failed_fencings: BTreeMap<String, bool>,
+    /// The mistakes that are neither remarks nor accepted.
+    problems: Arc<[Finding]>,
 }
 
 /// A check that is under way or complete.
@@ -39,24 +58,25 @@ pub struct Check {
     bench: Bench,
     mistakes: Vec<Finding>,
     accepted: Accepted,
-    faults: VecDeque<Fault>,
+    /// The faults of each simulation that is still to come.
+    faults: VecDeque<Vec<Fault>>,
     outlooks: Vec<Outlook>,
 }
 
-/// The simulation of one fault. It can run in any thread.
+/// The simulation of one fault, or of unrelated resource failures. It can run in any thread.
 #[derive(Debug)]
 pub struct Trial {
     bench: Bench,
-    fault: Fault,
+    faults: Vec<Fault>,
     /// For the failure of a device: what follows the same loss while it works.
     loss: Option<Outlook>,
 }
 
 impl Trial {
-    /// Simulates the fault.
+    /// Simulates the faults.
     #[must_use]
-    pub fn run(self) -> Outlook {
-        self.bench.try_fault(self.fault, self.loss)
+    pub fn run(self) -> Vec<Outlook> {
+        self.bench.try_faults(&self.faults, self.loss)
     }
 }
 
@@ -73,7 +93,32 @@ pub(crate) fn started(input: Input) -> Status {
         up: members.map(|node| status[node].name.clone()).collect(),
         ..Events::default()
     };
-    after(&status, &events)
+    with_promotion_scores(after(&status, &events))
+}
+
+/// Gives promotable clones the scores that their agents would set, unless the configuration has some.
+fn with_promotion_scores(status: Status) -> Status {
+    let promotable =
+        configured(&status).into_iter().filter(|rsc| status[status.resources.top_level(*rsc)].is(RscFlags::PROMOTABLE));
+    let mut names: Vec<String> =
+        promotable.map(|rsc| format!("master-{}", status.resources.definition(rsc).id)).collect();
+    names.retain(|name| status.nodes.ids().all(|node| status[node].attribute(name).is_none()));
+    if names.is_empty() {
+        return status;
+    }
+
+    let mut cib = status.input.cib.clone();
+    for state in status.input.status_elements("node_state") {
+        let set = ["transient_attributes", "instance_attributes"].into_iter().fold(state, |parent, name| {
+            cib.child(parent, Some(name)).unwrap_or_else(|| cib.append_element(parent, name))
+        });
+        for name in &names {
+            let pair = cib.append_element(set, "nvpair");
+            cib.set_attribute(pair, "name", name);
+            cib.set_attribute(pair, "value", ASSUMED_PROMOTION_SCORE);
+        }
+    }
+    Status::read(input_like(&status.input, cib))
 }
 
 /// Returns the state after events that only name the cluster's nodes.
@@ -103,6 +148,9 @@ impl Check {
     pub fn new(input: Input, surroundings: &Surroundings) -> Check {
         let status = started(input);
         let mut coverage = Coverage::read(&status.input, surroundings.sbd_timeout());
+        let readiness = Arc::new(Readiness::new(&status, &coverage, &surroundings.reports));
+        let failed_fencings = evidence::failed_fencings(&status, &surroundings.fencing);
+        evidence::restrict(&mut coverage, &readiness, &failed_fencings);
         for device in
             status.resources.all_primitives().into_iter().filter(|rsc| status[*rsc].is(RscFlags::FENCE_DEVICE))
         {
@@ -116,27 +164,45 @@ impl Check {
         let status =
             if forecast.plans.is_empty() { status } else { Status::read(input_like(input, input.cib.clone())) };
         let votes = surroundings.corosync.as_ref().map_or_else(|| Votes::assume(&status), |own| own.votes.clone());
-        let bench = Bench { status, services: forecast.services, coverage: Arc::new(coverage), votes };
+
+        let mut bench = Bench {
+            families: Arc::new(Families::find(&status)),
+            status,
+            services: forecast.services,
+            coverage: Arc::new(coverage),
+            votes,
+            readiness,
+            failed_fencings,
+            problems: Arc::default(),
+        };
         let mistakes = mistakes::find(&bench, surroundings, &forecast.last);
         let accepted = surroundings.accepted.clone();
-        Check { faults: bench.faults().into(), mistakes, accepted, bench, outlooks: Vec::new() }
+        let judged = mistakes.iter().map(|finding| accepted.apply(finding.clone()));
+        bench.problems = judged.filter(|finding| finding.severity > Severity::Ok).collect();
+
+        let faults = bench.families.batch(&bench.status, bench.faults()).into();
+        Check { faults, mistakes, accepted, bench, outlooks: Vec::new() }
     }
 
-    /// Simulates the next fault. Returns false if none was left.
+    /// Runs the next simulation. Returns false if none was left.
     pub fn step(&mut self) -> bool {
-        let Some(fault) = self.faults.pop_front() else { return false };
-        let loss = plain_loss(&self.outlooks, &fault);
-        self.outlooks.push(self.bench.try_fault(fault, loss));
+        let Some(faults) = self.faults.pop_front() else { return false };
+        let loss = plain_loss(&self.outlooks, &faults[0]);
+        self.outlooks.extend(self.bench.try_faults(&faults, loss));
         true
     }
 
-    /// Has `run` simulate up to `count` faults of one kind, and return their outlooks in the same order. Returns false if no
+    /// Has `run` do up to `count` simulations of one kind, and return their outlooks in the same order. Returns false if no
     /// fault was left.
     pub fn step_by(&mut self, count: usize, run: impl FnOnce(Vec<Trial>) -> Vec<Outlook>) -> bool {
-        let Some(kind) = self.faults.front().map(Fault::kind) else { return false };
-        let count = self.faults.iter().take(count).take_while(|fault| fault.kind() == kind).count();
+        let Some(kind) = self.faults.front().map(|faults| faults[0].kind()) else { return false };
+        let count = self.faults.iter().take(count).take_while(|faults| faults[0].kind() == kind).count();
         // threads cannot share a state, because it has caches
-        let prepare = |fault| Trial { bench: self.bench.clone(), loss: plain_loss(&self.outlooks, &fault), fault };
+        let prepare = |faults: Vec<Fault>| Trial {
+            bench: self.bench.clone(),
+            loss: plain_loss(&self.outlooks, &faults[0]),
+            faults,
+        };
         let outlooks = run(self.faults.drain(..count).map(prepare).collect());
         self.outlooks.extend(outlooks);
         true
@@ -145,14 +211,34 @@ impl Check {
     /// Returns the number of faults that were simulated, and the number of all.
     #[must_use]
     pub fn progress(&self) -> (usize, usize) {
-        (self.outlooks.len(), self.outlooks.len() + self.faults.len())
+        (self.outlooks.len(), self.outlooks.len() + self.faults.iter().map(Vec::len).sum::<usize>())
     }
 
-    /// Returns whether all services come back after the loss of any one node. `None` until all losses were simulated.
+    /// Returns whether nothing is known against surviving the loss of any one node. `None` until all losses were simulated.
     #[must_use]
     pub fn survives_any_loss(&self) -> Option<bool> {
-        let mut losses = self.outlooks.iter().filter(|outlook| matches!(outlook.fault, Fault::Loss { .. }));
-        (!matches!(self.faults.front(), Some(Fault::Loss { .. }))).then(|| losses.all(Outlook::is_survived))
+        self.certainty().map(|certainty| certainty != Certainty::Broken)
+    }
+
+    /// Returns the worst certainty of all node losses. A critical mistake counts as broken, because the simulation does not
+    /// show damaged data or a fencing timeout. `None` until all losses were simulated.
+    #[must_use]
+    pub fn certainty(&self) -> Option<Certainty> {
+        if self.faults.front().is_some_and(|faults| matches!(faults[0], Fault::Loss { .. })) {
+            return None;
+        }
+        if Severity::of(&self.bench.problems) >= Severity::Critical {
+            return Some(Certainty::Broken);
+        }
+
+        let losses = self.outlooks.iter().filter(|outlook| matches!(outlook.fault, Fault::Loss { .. }));
+        Some(losses.map(Outlook::certainty).max().unwrap_or(Certainty::Assumed))
+    }
+
+    /// Returns what `verify` has found on each node.
+    #[must_use]
+    pub fn readiness(&self) -> Arc<Readiness> {
+        self.bench.readiness.clone()
     }
 
     /// Returns what happens after each fault that was simulated.

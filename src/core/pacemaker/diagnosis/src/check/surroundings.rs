@@ -1,7 +1,9 @@
 //! What a check needs to know beside the CIB.
 
 use super::Accepted;
-use core_agents::AgentDescription;
+use crate::NodeReport;
+use core_agents::{AgentDescription, FENCE_PREFIX};
+use core_messages::fencer::HistoryEntry;
 use core_status::{Definition, Status};
 use std::collections::BTreeMap;
 
@@ -76,20 +78,42 @@ pub struct Surroundings {
     pub corosync: Option<Corosync>,
     /// `None` if sbd is not configured on this host.
     pub sbd: Option<Sbd>,
-    /// The metadata of OCF agents, by provider and name. `None` for an agent that is not installed.
+    /// The metadata of agents, by the result of [`Surroundings::agent_of`]. `None` for an agent that is not installed.
     pub agents: BTreeMap<(String, String), Option<AgentDescription>>,
     /// See [`Accepted`].
     pub accepted: Accepted,
+    /// The results of `verify`, by the names of the nodes.
+    pub reports: BTreeMap<String, NodeReport>,
+    /// The fencer's history.
+    pub fencing: Vec<HistoryEntry>,
 }
 
 impl Surroundings {
-    /// Returns the provider and the name of a resource's agent, if it is an OCF agent.
+    /// Returns the provider and the name of a resource's agent, if it is an OCF agent or a fence agent.
     #[must_use]
     pub fn agent_of(definition: &Definition) -> Option<(String, String)> {
-        definition.provider.clone().zip(definition.agent.clone()).filter(|_| definition.is_of_class("ocf"))
+        Surroundings::agent_key(
+            definition.class.as_deref()?,
+            definition.provider.as_deref(),
+            definition.agent.as_deref()?,
+        )
     }
 
-    pub(super) fn sbd_timeout(&self) -> Option<&str> {
+    /// Does the same as [`Surroundings::agent_of`] for the parts of a name. A fence agent has an empty provider.
+    #[must_use]
+    pub fn agent_key(class: &str, provider: Option<&str>, name: &str) -> Option<(String, String)> {
+        // The fencer itself provides fence_watchdog, and fence_legacy has the parameters of its plugin.
+        let is_program = name.starts_with(FENCE_PREFIX)
+            && !name.contains('/')
+            && !["fence_watchdog", "fence_legacy"].contains(&name);
+        match class {
+            "ocf" => Some((provider.filter(|provider| !provider.is_empty())?.to_owned(), name.to_owned())),
+            "stonith" if is_program => Some((String::new(), name.to_owned())),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn sbd_timeout(&self) -> Option<&str> {
         // sbd's default
         Some(self.sbd.as_ref().and_then(|sbd| sbd.watchdog_timeout.as_deref()).unwrap_or("5"))
     }

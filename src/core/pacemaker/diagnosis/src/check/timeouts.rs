@@ -1,7 +1,7 @@
 //! Finds timeouts that do not fit together, or that are below an agent's advice. All times are in milliseconds.
 
 use super::{Bench, Corosync, Surroundings};
-use crate::{Finding, Severity};
+use crate::{Finding, Severity, readiness::subjects::is_sbd_agent};
 use core_scheduler::enumerate;
 use core_status::{RscFlags, RscId, Status, Task};
 use core_values::{parse_millis, watchdog_timeout};
@@ -35,13 +35,14 @@ impl Rule {
     }
 }
 
-/// Finds that a lost node stops the ring for nearly as long as a watchdog of 60 s allows.
+/// Finds that a lost node stops the ring for nearly as long as a watchdog of 60 s allows. Cloud providers require such a
+/// token, also together with sbd, so this is only a remark.
 pub(super) fn of_detection(corosync: &Corosync) -> Option<Finding> {
     let time = seconds(corosync.detection);
-    let text =
-        format!("Corosync stops for {time} s when a node is lost (token and consensus), which can trigger watchdogs");
-    let finding = Finding::new(Severity::Warning, "timeouts", "token", text);
-    (time > DETECTION_MAX).then(|| finding.advise("Lower token_coefficient or token in corosync.conf"))
+    let text = format!("Corosync stops for {time} s when a node is lost (token and consensus)");
+    let finding = Finding::new(Severity::Ok, "timeouts", "token", text);
+    (time > DETECTION_MAX)
+        .then(|| finding.advise("Keep the values that your platform requires. A watchdog must allow for that time"))
 }
 
 /// Compares the timeouts of sbd, corosync and pacemaker's fencing.
@@ -66,12 +67,19 @@ pub(super) fn of_fencing(bench: &Bench, members: &[&str], surroundings: &Surroun
         add(severity, &format!("msgwait of {path}"), *msgwait, 2 * watchdog, reason);
     }
     if let Some(msgwait) = disks.iter().map(|(_, [_, msgwait])| *msgwait).max() {
-        for means in means.iter().filter(|means| ["fence_sbd", "external/sbd"].contains(&means.agent.as_str())) {
+        for means in means.iter().filter(|means| is_sbd_agent(&means.agent)) {
             let name = means
                 .timeout
                 .map_or_else(|| "stonith-timeout".to_owned(), |_| format!("The timeout of {}", means.device));
             let actual = means.timeout.map_or(fencing, |time| i64::from(time) * 1000);
-            let severity = if actual <= msgwait { Severity::Critical } else { Severity::Warning };
+            let severity = if actual <= msgwait {
+                Severity::Critical
+            } else if actual < msgwait + msgwait / 5 {
+                Severity::Warning
+            } else {
+                // vendors' guides ask for no more than this
+                Severity::Ok
+            };
             add(
                 severity,
                 &name,
@@ -123,13 +131,16 @@ pub(super) fn of_fencing(bench: &Bench, members: &[&str], surroundings: &Surroun
 }
 
 /// Returns the timeout of a primitive's operation.
-pub(super) fn timeout_of(status: &Status, rsc: RscId, task: &Task, interval: u32) -> Option<i64> {
+pub(crate) fn timeout_of(status: &Status, rsc: RscId, task: &Task, interval: u32) -> Option<i64> {
     status.operations(rsc).settings(task.name(), interval, task).meta.get("timeout")?.parse().ok()
 }
 
 /// Compares the timeouts of a primitive's operations with the advice in its agent's metadata.
 pub(super) fn of_operations(status: &Status, rsc: RscId, surroundings: &Surroundings) -> Option<Finding> {
     let definition = status.resources.definition(rsc);
+    if !definition.is_of_class("ocf") {
+        return None;
+    }
     let agent = surroundings.agents.get(&Surroundings::agent_of(definition)?)?.as_ref()?;
     let monitors = definition.operations.iter().filter(|operation| operation.is_enabled && operation.name == "monitor");
     let mut operations: Vec<(Task, u32)> = vec![(Task::Start, 0), (Task::Stop, 0)];

@@ -8,7 +8,7 @@ fn check_with(setup: &Setup, surroundings: &Surroundings) -> Check {
     check_cib(&setup.cib(), surroundings)
 }
 
-fn check_cib(cib: &Document, surroundings: &Surroundings) -> Check {
+pub(crate) fn check_cib(cib: &Document, surroundings: &Surroundings) -> Check {
     let mut check = Check::new(input(cib), surroundings);
     assert_eq!(check.survives_any_loss(), None);
     while check.step() {}
@@ -20,7 +20,7 @@ fn check(setup: &Setup) -> Check {
 }
 
 /// Returns the texts of the findings of one kind. Each must say what to do.
-fn found(check: &Check, kind: &str) -> Vec<String> {
+pub(crate) fn found(check: &Check, kind: &str) -> Vec<String> {
     let findings = check.findings().into_iter().filter(|finding| finding.kind == kind);
     findings.inspect(|finding| assert!(!finding.advice.is_empty(), "{finding:?}")).map(|finding| finding.text).collect()
 }
@@ -41,7 +41,7 @@ fn a_sound_cluster_only_depends_on_its_fence_device() {
     let check = check(&Setup::shop());
     assert_eq!((check.survives_any_loss(), check.severity()), (Some(true), Severity::Ok));
     let kinds: Vec<&str> = check.findings().iter().map(|finding| finding.kind).collect();
-    assert_eq!(kinds, ["device-failure", "device-failure", "device-failure", "assumption"]);
+    assert_eq!(kinds, ["device-failure", "device-failure", "device-failure", "unverified", "assumption"]);
     assert_eq!(
         found(&check, "device-failure")[0],
         "If n1 is lost while power does not work, db and web stay down: nothing else can fence n1"
@@ -193,7 +193,7 @@ fn well_known_mistakes_are_found() {
     let agents = [(("test".to_owned(), "Other".to_owned()), metadata.ok())].into();
     let check = check_with(&setup, &Surroundings { agents, ..with(Corosync { links: 1, ..corosync(3, 2) }) });
     let kinds: Vec<&str> = check.findings().iter().map(|finding| finding.kind).collect();
-    assert_eq!(kinds, ["no-fencing", "leftover", "no-monitor", "short-timeout", "single-link"]);
+    assert_eq!(kinds, ["no-fencing", "leftover", "no-monitor", "short-timeout", "unverified", "single-link"]);
     assert_eq!(
         found(&check, "short-timeout"),
         ["Timeouts of blind are below its agent's advice: stop (20 s instead of 120 s)"]
@@ -201,9 +201,10 @@ fn well_known_mistakes_are_found() {
 }
 
 #[test]
-fn a_ring_that_stops_for_nearly_a_minute_is_a_warning() {
+fn the_long_token_of_a_cloud_is_only_a_remark() {
     let check = check_with(&Setup::shop(), &with(Corosync { detection: 49_500, ..corosync(3, 2) }));
     assert!(found(&check, "timeouts")[0].starts_with("Corosync stops for 50 s"));
+    assert_eq!(check.severity(), Severity::Ok);
 }
 
 /// Returns the advice of the findings about losses.
@@ -340,4 +341,48 @@ fn an_accepted_finding_is_a_remark_with_its_reason() {
         Err("line 2: write after single-link why you accept it".to_owned())
     );
     assert!(Accepted::parse(b"\xff\xfes\0").is_err_and(|error| error.contains("UTF-16")));
+}
+
+#[test]
+fn a_backup_is_judged_as_if_its_clones_were_promoted() {
+    let backup = Setup { nodes: 2, node_content: String::new(), ..Setup::replicated() };
+    assert_eq!(check(&backup).survives_any_loss(), Some(true));
+    let pinned = backup.and("<rsc_location id='never' rsc='dbs' role='Promoted' node='n2' score='-INFINITY'/>");
+    assert!(found(&check(&pinned), "node-loss")[0].ends_with("(on n2: location never)"));
+}
+
+#[test]
+fn names_in_suggested_commands_are_quoted() {
+    let check = check(&Setup::shop().and(&location("cli-prefer-x", "a $(b)", "n1", "1")));
+    assert_eq!(check.findings()[0].advice, "Run: crm_resource --clear --resource 'a $(b)'");
+}
+
+#[test]
+fn shared_simulations_of_a_large_cluster_agree_with_separate_ones() {
+    let mut small =
+        Setup::shop().and(&(location("a", "db", "n2", "-INFINITY") + &location("b", "db", "n3", "-INFINITY")));
+    small.resources += &format!("<clone id='bases'>{}</clone>", primitive("base", ""));
+    small.resources += &primitive("harsh", "").replace("interval='10s'", "interval='10s' on-fail='fence'");
+    small.constraints += &location("c", "harsh", "n3", "9");
+    small.constraints += &location("d", "harsh", "n2", "5");
+    let mut large = small.clone();
+    for id in (0..60).map(|index| format!("r{index}")) {
+        large.resources += &primitive(&id, "");
+        large.constraints += &location(&format!("{id}-home"), &id, "n2", "9");
+        large.constraints += &format!("<rsc_order id='{id}-order' first='bases' then='{id}'/>");
+    }
+
+    let mut shared = Check::new(input(&large.cib()), &Surroundings::default());
+    assert_eq!(std::iter::from_fn(|| shared.step().then_some(())).count(), 9);
+    let separate = check(&small);
+    let outlook = |check: &Check, id: &str| {
+        check.outlooks().iter().find(|own| own.fault.subject() == id).cloned().expect("a fault")
+    };
+    for id in ["db", "web", "harsh"] {
+        assert_eq!(outlook(&shared, id), outlook(&separate, id));
+    }
+    for id in (0..60).map(|index| format!("r{index}")) {
+        let own = outlook(&shared, &id);
+        assert_eq!((own.restarted, own.fenced, own.down), (vec![id], Vec::new(), Vec::new()));
+    }
 }

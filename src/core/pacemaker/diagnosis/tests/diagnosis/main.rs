@@ -4,8 +4,10 @@
 mod check;
 mod inquiry;
 mod journal;
+mod mistakes;
 mod preview;
 mod verdict;
+mod verify;
 
 use core_scheduler::{Events, Plan, Settings, inject, schedule};
 use core_status::{Input, Status};
@@ -33,6 +35,10 @@ fn primitive(id: &str, content: &str) -> String {
     format!(
         "<primitive id='{id}' class='ocf' provider='test' type='Agent'>{content}<operations>{monitors}</operations></primitive>"
     )
+}
+
+fn with_agent(id: &str, agent: &str, parameters: &[(&str, &str)]) -> String {
+    primitive(id, &pairs("instance_attributes", id, parameters)).replace("Agent", agent)
 }
 
 fn device(id: &str, parameters: &[(&str, &str)]) -> String {

@@ -1,0 +1,297 @@
+//! Matches the reports of `verify` with today's configuration: what is verified, assumed or broken on each node.
+//!
+//! Nothing is verified without a recent test of the same agent with the same parameters. What is broken stays so until it is
+//! tested again or its parameters change.
+
+pub(crate) mod report;
+pub(crate) mod subjects;
+
+use crate::{Finding, Severity, Surroundings, shell_word};
+use core_fencer::Coverage;
+use core_scheduler::enumerate;
+use core_status::{NodeIndex, RscId, Status};
+use report::{NodeReport, Tested};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use subjects::{SBD_KEY, candidates, devices, epoch_of, is_sensitive, key_of};
+
+/// How well something is known to work, from the best to the worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Certainty {
+    /// Its tests have passed.
+    Verified,
+    /// It was not tested, or cannot be.
+    Assumed,
+    /// It is known to fail.
+    Broken,
+}
+
+impl Certainty {
+    /// All values, from the best to the worst.
+    pub const ALL: [Certainty; 3] = [Certainty::Verified, Certainty::Assumed, Certainty::Broken];
+
+    /// Returns the name in lower case.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        ["verified", "assumed", "broken"][self as usize]
+    }
+}
+
+/// What is known about a [`Subject`] on a node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Evidence {
+    /// See [`Certainty`].
+    pub certainty: Certainty,
+    /// Why it is not verified, as a clause.
+    pub reason: String,
+    /// When it was tested, in seconds since 1970. `None` if it was not.
+    pub at: Option<i64>,
+    /// Whether a start that fails like this stops the resource on all nodes.
+    pub(crate) is_fatal: bool,
+}
+
+/// Something that a node must be ready for.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Subject {
+    /// Starting a primitive, or reaching a fence device.
+    Resource(String),
+    /// Fencing another node.
+    Fencing {
+        /// The fence device.
+        device: String,
+        /// The other node.
+        target: String,
+    },
+    /// Being reset by its own sbd.
+    Sbd,
+}
+
+impl std::fmt::Display for Subject {
+    fn fmt(&self, to: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Subject::Resource(id) => to.write_str(id),
+            Subject::Fencing { device, target } => write!(to, "fencing of {target} with {device}"),
+            Subject::Sbd => to.write_str("sbd"),
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+struct NodeReadiness {
+    at: Option<i64>,
+    tests: BTreeMap<Subject, Evidence>,
+}
+
+/// The readiness of all nodes.
+#[derive(Clone, Debug, Default)]
+pub struct Readiness {
+    nodes: BTreeMap<String, NodeReadiness>,
+    /// For each node, the fencings that a device with a dynamic host list does not offer. That alone is no defect.
+    foreign: Vec<(String, Subject)>,
+    findings: Vec<Finding>,
+}
+
+/// Returns what a report says about the test with a key. `has_secret` says that the key would not show a change.
+fn look_up(status: &Status, report: &NodeReport, key: &str, has_secret: bool) -> Evidence {
+    let found = report.results.get(key);
+    let Tested { certainty, reason, is_fatal } = match found {
+        None => Tested::assumed("verify has not tested its current configuration"),
+        Some(tested) if tested.certainty != Certainty::Verified => tested.clone(),
+        Some(_) if report.is_expired(status.input.now.timestamp()) => {
+            Tested::assumed("its test is more than a day old")
+        }
+        Some(_) if has_secret && report.epoch != epoch_of(status) => {
+            Tested::assumed("the configuration has changed since its test, perhaps also its secret")
+        }
+        Some(_) => Tested::PASSED,
+    };
+    Evidence { certainty, reason, at: found.map(|_| report.at), is_fatal }
+}
+
+/// Returns the clause for a node without a report.
+pub(crate) fn not_run_on(node: &str) -> String {
+    format!("verify has not run on {node}")
+}
+
+/// Returns what to do about something that is broken on some nodes.
+pub(crate) fn repair_advice(what: &str, nodes: &str) -> String {
+    format!("Repair {what} on {nodes}, then run there: cluster-status verify")
+}
+
+impl Readiness {
+    /// Matches the reports in `surroundings` with a cluster.
+    #[must_use]
+    pub fn read(status: &Status, surroundings: &Surroundings) -> Readiness {
+        Readiness::new(status, &Coverage::read(&status.input, surroundings.sbd_timeout()), &surroundings.reports)
+    }
+
+    pub(crate) fn new(status: &Status, coverage: &Coverage, reports: &BTreeMap<String, NodeReport>) -> Readiness {
+        // The attribute daemons ignore the case of names, and can remember a node that the CIB no longer has.
+        let reports: BTreeMap<NodeIndex, &NodeReport> =
+            reports.iter().filter_map(|(name, report)| Some((status.nodes.find(name)?, report))).collect();
+        let evidence = |rsc: RscId, node: NodeIndex, target: Option<&str>| {
+            let Some(report) = reports.get(&node) else {
+                let reason = not_run_on(&status[node].name);
+                return Evidence { certainty: Certainty::Assumed, reason, at: None, is_fatal: false };
+            };
+            let has_secret = status.parameters(rsc, Some(node)).iter().any(|(name, value)| is_sensitive(name, value));
+            look_up(status, report, &key_of(status, rsc, node, target), has_secret)
+        };
+
+        let (candidates, devices) = (candidates(status), devices(status));
+        let mut readiness = Readiness::default();
+        for node in status.nodes.ids().filter(|node| !status.is_bundle_node(*node)) {
+            let name = &status[node].name;
+            let mut tests = BTreeMap::new();
+            for (rsc, _) in candidates.iter().filter(|(_, nodes)| nodes.contains(&node)) {
+                tests.insert(
+                    Subject::Resource(status.resources.definition(*rsc).id.clone()),
+                    evidence(*rsc, node, None),
+                );
+            }
+
+            for query in coverage.queries(name) {
+                let Some(&rsc) = devices.get(query.id()) else { continue };
+                for target in crate::verify::targets_of(status, &query) {
+                    let target = &status[target].name;
+                    let whole = tests
+                        .entry(Subject::Resource(query.id().to_owned()))
+                        .or_insert_with(|| evidence(rsc, node, None));
+                    let subject = Subject::Fencing { device: query.id().to_owned(), target: target.clone() };
+                    let own = evidence(rsc, node, Some(target));
+                    if own.certainty == Certainty::Broken
+                        && whole.certainty != Certainty::Broken
+                        && query.serves(target).is_none()
+                    {
+                        readiness.foreign.push((name.clone(), subject));
+                    } else {
+                        tests.insert(subject, own);
+                    }
+                }
+            }
+
+            let report = reports.get(&node);
+            if let Some(report) = report.filter(|report| report.results.contains_key(SBD_KEY)) {
+                tests.insert(Subject::Sbd, look_up(status, report, SBD_KEY, false));
+            }
+            readiness.nodes.insert(name.clone(), NodeReadiness { at: report.map(|report| report.at), tests });
+        }
+
+        readiness.findings = readiness.find_defects(&devices);
+        readiness.findings.extend(compare_hosts(status, &reports));
+        readiness
+    }
+
+    /// Returns what is known about a primitive or a fence device on a node. `None` if the node would not use it.
+    #[must_use]
+    pub fn of(&self, resource: &str, node: &str) -> Option<&Evidence> {
+        self.get(&Subject::Resource(resource.to_owned()), node)
+    }
+
+    pub(crate) fn get(&self, subject: &Subject, node: &str) -> Option<&Evidence> {
+        self.nodes.get(node)?.tests.get(subject)
+    }
+
+    /// Returns each node, and when `verify` last ran there in seconds since 1970.
+    pub fn nodes(&self) -> impl Iterator<Item = (&str, Option<i64>)> {
+        self.nodes.iter().map(|(name, node)| (name.as_str(), node.at))
+    }
+
+    /// Returns all that a node must be ready for.
+    pub fn tests<'a>(&'a self, node: &str) -> impl Iterator<Item = (&'a Subject, &'a Evidence)> + use<'a> {
+        self.nodes.get(node).into_iter().flat_map(|node| &node.tests)
+    }
+
+    /// Returns what is broken, the risky settings of hosts, and their differences.
+    #[must_use]
+    pub fn findings(&self) -> &[Finding] {
+        &self.findings
+    }
+
+    /// Returns the broken tests, each with its node and its reason.
+    fn defects(&self) -> impl Iterator<Item = (&str, &Subject, &str)> {
+        self.nodes.iter().flat_map(|(name, node)| {
+            let broken = node.tests.iter().filter(|(_, evidence)| evidence.certainty == Certainty::Broken);
+            broken.map(move |(subject, evidence)| (name.as_str(), subject, evidence.reason.as_str()))
+        })
+    }
+
+    /// Returns all that would not work, each with its node and its reason.
+    pub(crate) fn obstacles(&self) -> impl Iterator<Item = (&str, &Subject, &str)> {
+        let foreign =
+            self.foreign.iter().map(|(node, subject)| (node.as_str(), subject, "the device does not know that node"));
+        self.defects().chain(foreign)
+    }
+
+    /// Returns why something is not verified on a node, as a clause. `None` if it is verified.
+    pub(crate) fn doubt(&self, subject: &Subject, node: &str) -> Option<String> {
+        if self.nodes.get(node).is_some_and(|node| node.at.is_none()) {
+            return Some(not_run_on(node));
+        }
+        match self.get(subject, node) {
+            Some(Evidence { certainty: Certainty::Verified, .. }) => None,
+            Some(evidence) => Some(format!("{subject} on {node}: {}", evidence.reason)),
+            None => Some(format!("{subject} was not tested on {node}")),
+        }
+    }
+
+    fn find_defects(&self, devices: &BTreeMap<&str, RscId>) -> Vec<Finding> {
+        let mut grouped: BTreeMap<(&Subject, &str), Vec<&str>> = BTreeMap::new();
+        for (node, subject, reason) in self.defects() {
+            let is_repeated = matches!(subject, Subject::Fencing { device, .. }
+                if self.of(device, node).is_some_and(|whole| whole.certainty == Certainty::Broken));
+            if !is_repeated {
+                grouped.entry((subject, reason)).or_default().push(node);
+            }
+        }
+
+        let describe = |((subject, reason), nodes): ((&Subject, &str), Vec<&str>)| {
+            let (severity, id) = match subject {
+                // The others would take the node for fenced while it runs on.
+                Subject::Sbd => (Severity::Critical, "sbd"),
+                Subject::Resource(id) | Subject::Fencing { device: id, .. } => (Severity::Warning, id.as_str()),
+            };
+            let verb = if nodes.len() == 1 { "is" } else { "are" };
+            let nodes = enumerate(&nodes);
+            let mut advice = repair_advice(id, &nodes);
+            if reason.starts_with(crate::verify::INVALID) && !devices.contains_key(id) {
+                advice +=
+                    &format!(". For the agent's output, run: crm_resource --validate=10 --resource {}", shell_word(id));
+            }
+            Finding::new(severity, "not-ready", id, format!("{nodes} {verb} not ready for {subject}: {reason}"))
+                .advise(advice)
+        };
+        grouped.into_iter().map(describe).collect()
+    }
+}
+
+/// Finds the warnings in recent reports, and the facts that differ between them.
+fn compare_hosts(status: &Status, reports: &BTreeMap<NodeIndex, &NodeReport>) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    let mut facts: BTreeMap<&str, BTreeMap<&str, Vec<&str>>> = BTreeMap::new();
+    for (node, report) in reports.iter().filter(|(_, report)| !report.is_expired(status.input.now.timestamp())) {
+        let node = &status[*node].name;
+        for warning in &report.warnings {
+            let text = format!("On {node}, {}", warning.text);
+            findings
+                .push(Finding::new(Severity::Warning, "host-setting", &warning.subject, text).advise(&warning.advice));
+        }
+        for (name, value) in &report.facts {
+            facts.entry(name).or_default().entry(value).or_default().push(node);
+        }
+    }
+
+    for (name, values) in facts.into_iter().filter(|(_, values)| values.len() > 1) {
+        let describe = |(value, nodes): (&&str, &Vec<&str>)| match value.starts_with(crate::verify::CHECKSUM_MARK) {
+            true => format!("one on {}", enumerate(nodes)),
+            false => format!("{value} on {}", enumerate(nodes)),
+        };
+        let mut variants: Vec<String> = values.iter().map(describe).collect();
+        variants.sort();
+        let text = format!("The {name} differs between nodes: {}", variants.join("; "));
+        let advice = "Unless an upgrade is under way, make them equal. Then run on each node: cluster-status verify";
+        findings.push(Finding::new(Severity::Warning, "difference", name, text).advise(advice));
+    }
+    findings
+}

@@ -1,0 +1,125 @@
+//! What `verify` has found on one node, in the form that the attribute daemons carry to all nodes.
+//!
+//! The daemons log the value, and each member of `haclient` can read it. It has no value of a parameter.
+
+use super::Certainty;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// Maximum size of the results in an encoded report, in bytes. Results beyond it count as not tested.
+const RESULTS_MAX: usize = 32 << 10;
+/// Bytes of JSON around the reason and the keys of a group.
+const GROUP_OVERHEAD: usize = 80;
+/// Maximum number of warnings, and of facts.
+const ENTRIES_MAX: usize = 100;
+/// Age in seconds after which a passed test no longer counts.
+const AGE_MAX: u64 = 24 * 3600;
+
+/// The result of one test.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Tested {
+    pub(crate) certainty: Certainty,
+    pub(crate) reason: String,
+    /// Whether the same result of a start would stop the resource on all nodes.
+    pub(crate) is_fatal: bool,
+}
+
+impl Tested {
+    pub(crate) const PASSED: Tested = Tested { certainty: Certainty::Verified, reason: String::new(), is_fatal: false };
+
+    pub(crate) fn assumed(reason: impl Into<String>) -> Tested {
+        Tested { certainty: Certainty::Assumed, reason: reason.into(), is_fatal: false }
+    }
+
+    pub(crate) fn broken(reason: impl Into<String>) -> Tested {
+        Tested { certainty: Certainty::Broken, reason: reason.into(), is_fatal: false }
+    }
+}
+
+/// A risky setting of a host.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Warning {
+    pub(crate) subject: String,
+    pub(crate) text: String,
+    pub(crate) advice: String,
+}
+
+/// The results of one run of `verify`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeReport {
+    /// When it began, in seconds since 1970.
+    pub(crate) at: i64,
+    /// The version of the configuration.
+    pub(crate) epoch: String,
+    /// What should be equal on all nodes, by its description: a version or a short checksum.
+    pub(crate) facts: BTreeMap<String, String>,
+    pub(crate) warnings: Vec<Warning>,
+    /// The results by the keys of their tests.
+    #[serde(skip)]
+    pub(crate) results: BTreeMap<String, Tested>,
+}
+
+/// A report in which tests with the same result share an entry.
+#[derive(Serialize, Deserialize)]
+struct Encoded {
+    report: NodeReport,
+    groups: Vec<(Tested, String)>,
+}
+
+impl NodeReport {
+    /// Name of the private node attribute. An incompatible format needs another name.
+    pub const ATTRIBUTE: &str = "cluster-status-verify";
+
+    /// Returns whether passed tests no longer count at `now`. Neither do those of a clock that is far ahead.
+    #[must_use]
+    pub fn is_expired(&self, now: i64) -> bool {
+        self.at.abs_diff(now) > AGE_MAX
+    }
+
+    /// Returns the value of the attribute. If it gets too long, passed tests are left out first.
+    #[must_use]
+    pub fn encode(&self) -> String {
+        let mut results: Vec<(&Tested, &String)> = self.results.iter().map(|(key, tested)| (tested, key)).collect();
+        results.sort();
+
+        let mut groups: BTreeMap<Tested, String> = BTreeMap::new();
+        let mut size = 0;
+        for (tested, key) in results.into_iter().rev() {
+            size += key.len() + 1;
+            if !groups.contains_key(tested) {
+                size += tested.reason.len() + GROUP_OVERHEAD;
+            }
+            if size > RESULTS_MAX {
+                break;
+            }
+            groups.entry(tested.clone()).or_default().extend([key, " "]);
+        }
+
+        let mut report = self.clone();
+        report.warnings.truncate(ENTRIES_MAX);
+        report.facts = report.facts.into_iter().take(ENTRIES_MAX).collect();
+        let json = serde_json::to_string(&Encoded { report, groups: groups.into_iter().collect() }).unwrap_or_default();
+
+        // Only printable ASCII passes through the XML of all releases unchanged.
+        let escape = |unit: u16| match u8::try_from(unit) {
+            Ok(byte @ b' '..=b'~') => char::from(byte).to_string(),
+            _ => format!("\\u{unit:04x}"),
+        };
+        json.encode_utf16().map(escape).collect()
+    }
+
+    /// Reads the value of the attribute. `None` if it is no report.
+    #[must_use]
+    pub fn decode(value: &str) -> Option<NodeReport> {
+        let Encoded { mut report, groups } = serde_json::from_str(value).ok()?;
+        let size: usize = groups.iter().map(|(tested, keys)| tested.reason.len() + keys.len()).sum();
+        if size > RESULTS_MAX || report.warnings.len().max(report.facts.len()) > ENTRIES_MAX {
+            return None;
+        }
+
+        for (tested, keys) in groups {
+            report.results.extend(keys.split_whitespace().map(|key| (key.to_owned(), tested.clone())));
+        }
+        Some(report)
+    }
+}

@@ -1,0 +1,114 @@
+//! Decides what a node must be ready for, and names each test by a key that changes with its configuration.
+
+use crate::ties::{Graph, outermost, read_ties};
+use core_agents::SECRET;
+use core_placement::{Locations, is_in_effect};
+use core_status::{Discovery, NodeIndex, Role, RscFlags, RscId, Status};
+use core_values::INFINITY;
+use sha2::{Digest, Sha256};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+
+/// The key of the test of a node's sbd.
+pub(crate) const SBD_KEY: &str = "sbd";
+/// Length of other keys in bytes.
+const KEY_LENGTH: usize = 5;
+
+/// Returns the first `length` bytes of a SHA-256 checksum in hexadecimal.
+pub(crate) fn checksum(content: &[u8], length: usize) -> String {
+    Sha256::digest(content).iter().take(length).map(|byte| format!("{byte:02x}")).collect()
+}
+
+/// Returns whether a parameter looks as if it had a secret, also inside a list of options or a URL.
+pub(crate) fn is_sensitive(name: &str, value: &str) -> bool {
+    const MARKS: [&str; 9] = ["pass", "pwd", "secret", "token", "key", "credential", "community", "auth", "@"];
+    let text = format!("{name}={value}").to_lowercase();
+    value == SECRET || MARKS.iter().any(|mark| text.contains(mark))
+}
+
+/// Returns the key for a primitive on a node, or for a fence device and its target. It does not depend on secrets, so that
+/// nobody can test guesses against it.
+pub(crate) fn key_of(status: &Status, rsc: RscId, node: NodeIndex, target: Option<&str>) -> String {
+    let definition = status.resources.definition(rsc);
+    let parameters = status.parameters(rsc, Some(node));
+
+    let mut parts = vec![definition.id.as_str(), target.unwrap_or_default()];
+    parts
+        .extend([&definition.class, &definition.provider, &definition.agent].into_iter().flatten().map(String::as_str));
+    for (name, value) in parameters.iter() {
+        parts.extend([name.as_str(), if is_sensitive(name, value) { "" } else { value }]);
+    }
+    checksum(parts.join("\0").as_bytes(), KEY_LENGTH)
+}
+
+/// Returns the version of the configuration.
+pub(crate) fn epoch_of(status: &Status) -> String {
+    let cib = &status.input.cib;
+    ["admin_epoch", "epoch"].map(|name| cib.attribute(cib.root(), name).unwrap_or("0")).join(".")
+}
+
+/// Returns one instance of each configured primitive.
+pub(crate) fn configured(status: &Status) -> Vec<RscId> {
+    let mut seen = HashSet::new();
+    let mut found = status.resources.all_primitives();
+    found.retain(|rsc| !status[*rsc].is(RscFlags::ORPHAN) && seen.insert(&status.resources.definition(*rsc).id));
+    found
+}
+
+/// Returns the fence devices by their ids.
+pub(crate) fn devices(status: &Status) -> BTreeMap<&str, RscId> {
+    let found = configured(status).into_iter().filter(|rsc| status.resources.definition(*rsc).is_of_class("stonith"));
+    found.map(|rsc| (status.resources.definition(rsc).id.as_str(), rsc)).collect()
+}
+
+/// Returns the name of a primitive's agent, without its class and provider.
+pub(crate) fn agent_name(status: &Status, rsc: RscId) -> &str {
+    status.resources.definition(rsc).agent.as_deref().unwrap_or_default()
+}
+
+/// Returns whether a fence agent relies on the target's sbd.
+pub(crate) fn is_sbd_agent(agent: &str) -> bool {
+    matches!(agent, "fence_sbd" | "external/sbd")
+}
+
+/// Returns each primitive that is no fence device, with the nodes that it could move to. Failures and standby exclude no node,
+/// because they end. A ban does, also that of a group's member or of a resource that it must run with.
+pub(crate) fn candidates(status: &Status) -> Vec<(RscId, Vec<NodeIndex>)> {
+    let (mut scratch, mut locations) = (status.clone(), Locations::default());
+    let cib = &status.input.cib;
+    for element in status.input.section("constraints").into_iter().flat_map(|section| cib.elements(section)) {
+        if cib.is_named(element, "rsc_location") && is_in_effect(&mut scratch, element) {
+            locations.unpack(&mut scratch, element);
+        }
+    }
+
+    let (mut banned, mut invited, mut exclusive) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    for location in locations.all().filter(|location| location.role != Role::Promoted) {
+        let top = outermost(status, location.rsc);
+        if location.discovery == Discovery::Exclusive {
+            exclusive.insert(top);
+        }
+        for (node, score) in &location.nodes {
+            let set = if *score <= -INFINITY { &mut banned } else { &mut invited };
+            set.insert((top, *node));
+        }
+    }
+    let may_run = |top: RscId, node: NodeIndex| {
+        let is_open = status.options.is_symmetric && !exclusive.contains(&top);
+        !banned.contains(&(top, node)) && (is_open || invited.contains(&(top, node)))
+    };
+
+    let colocations = Graph::of_needs(read_ties(status, false));
+    let with_nodes = |rsc: RscId| {
+        let partners = colocations.reach(outermost(status, rsc));
+        let needs_cluster_node = status[rsc].is_connection || status.resources.meta(rsc, "remote-node").is_some();
+        let is_possible = |node: &NodeIndex| {
+            let is_wrong_kind =
+                status.is_bundle_node(*node) || (needs_cluster_node && status.is_guest_or_remote(*node));
+            !is_wrong_kind && partners.iter().all(|top| may_run(*top, *node))
+        };
+        (rsc, status.nodes.ids().filter(is_possible).collect())
+    };
+    let is_on_host =
+        |rsc: &RscId| !status.resources.definition(*rsc).is_of_class("stonith") && !status.resources.is_content(*rsc);
+    configured(status).into_iter().filter(is_on_host).map(with_nodes).collect()
+}

@@ -1,0 +1,97 @@
+//! Reads how colocations and orders tie outermost resources together.
+
+use core_status::{Role, RscId, Status};
+use core_values::{INFINITY, parse_score};
+use core_xml::Element;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A constraint between two outermost resources.
+pub(crate) struct Tie {
+    pub(crate) dependent: RscId,
+    pub(crate) primary: RscId,
+    /// Whether it is about the promotion of the primary.
+    pub(crate) is_on_promoted: bool,
+    /// Whether the dependent cannot run without the primary.
+    pub(crate) is_mandatory: bool,
+}
+
+/// Returns the outermost resource around one, which can be a bundle.
+pub(crate) fn outermost(status: &Status, rsc: RscId) -> RscId {
+    std::iter::successors(Some(rsc), |rsc| status[*rsc].parent).last().unwrap_or(rsc)
+}
+
+/// Returns the ties of the colocations, or of the orders. The resources in the sets of one constraint count as tied both ways.
+pub(crate) fn read_ties(status: &Status, is_order: bool) -> Vec<Tie> {
+    let cib = &status.input.cib;
+    let (name, dependent, primary, of_primary, of_set) = match is_order {
+        true => ("rsc_order", "then", "first", "first-action", "action"),
+        false => ("rsc_colocation", "rsc", "with-rsc", "with-rsc-role", "role"),
+    };
+    let is_mandatory = |element: Element| match cib.attribute(element, "kind") {
+        Some(kind) => kind == "Mandatory",
+        None => cib
+            .attribute(element, "score")
+            .map_or(is_order, |score| parse_score(score) >= if is_order { 1 } else { INFINITY }),
+    };
+    // an id can be that of a tag
+    let resolve = |id: Option<&str>| -> Vec<RscId> {
+        let members = id.and_then(|id| status.tags.members(id)).into_iter().flatten().map(String::as_str);
+        let found = id.into_iter().chain(members).filter_map(|id| status.resources.find_for_user(id));
+        found.map(|rsc| outermost(status, rsc)).collect()
+    };
+    let is_promotion =
+        |text: Option<&str>| text.is_some_and(|text| text == "promote" || Role::parse(text) == Some(Role::Promoted));
+    let mut ties = Vec::new();
+    let constraints = status.input.section("constraints").into_iter().flat_map(|section| cib.elements(section));
+    for element in constraints.filter(|element| cib.is_named(*element, name)) {
+        let is_mandatory = is_mandatory(element);
+        let mut dependents = resolve(cib.attribute(element, dependent));
+        let mut primaries =
+            vec![(resolve(cib.attribute(element, primary)), is_promotion(cib.attribute(element, of_primary)))];
+        for set in cib.elements(element) {
+            let members: Vec<RscId> = cib.elements(set).flat_map(|member| resolve(cib.id(member))).collect();
+            dependents.extend(&members);
+            primaries.push((members, is_promotion(cib.attribute(set, of_set))));
+        }
+        for (members, is_on_promoted) in primaries {
+            let pairs =
+                dependents.iter().flat_map(|dependent| members.iter().map(move |primary| (*dependent, *primary)));
+            ties.extend(pairs.map(|(dependent, primary)| Tie { dependent, primary, is_on_promoted, is_mandatory }));
+        }
+    }
+    ties
+}
+
+/// Directed edges between outermost resources.
+#[derive(Debug, Default)]
+pub(crate) struct Graph(BTreeMap<RscId, BTreeSet<RscId>>);
+
+impl Graph {
+    /// Returns the edges from each dependent to the primaries that it cannot run without.
+    pub(crate) fn of_needs(ties: impl IntoIterator<Item = Tie>) -> Graph {
+        let mut graph = Graph::default();
+        for tie in ties.into_iter().filter(|tie| tie.is_mandatory) {
+            graph.add(tie.dependent, tie.primary);
+        }
+        graph
+    }
+
+    pub(crate) fn add(&mut self, from: RscId, to: RscId) {
+        self.0.entry(from).or_default().insert(to);
+    }
+
+    /// Returns a resource and all that its edges lead to, also through others.
+    pub(crate) fn reach(&self, start: RscId) -> BTreeSet<RscId> {
+        let mut found = BTreeSet::from([start]);
+        let mut open = vec![start];
+        while let Some(next) = open.pop() {
+            open.extend(self.0.get(&next).into_iter().flatten().filter(|rsc| found.insert(**rsc)));
+        }
+        found
+    }
+}
+
+/// Returns the ties of all colocations and orders.
+pub(crate) fn all_ties(status: &Status) -> impl Iterator<Item = Tie> {
+    [false, true].into_iter().flat_map(|is_order| read_ties(status, is_order))
+}

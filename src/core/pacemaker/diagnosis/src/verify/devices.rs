@@ -1,0 +1,164 @@
+//! Queries the fence devices that a node would use, about each node that it would fence with them.
+
+use super::{
+    Query, Reply, Site, agent_timeout,
+    messages::{NO_SECRET, explain, without_reply},
+    node::fingerprint,
+};
+use crate::{
+    Certainty, NodeReport,
+    readiness::{
+        report::Tested,
+        subjects::{agent_name, devices, key_of},
+    },
+};
+use core_agents::{AgentDescription, targets_in};
+use core_fencer::{Agent, Coverage, DeviceQuery};
+use core_status::{NodeIndex, RscId, Status};
+use core_values::parse_millis;
+use std::cell::OnceCell;
+
+/// The exit status of `status` for a node without power.
+const IS_OFF: i32 = 2;
+/// What the library of fence-agents prints, and what that means. Unlike the output itself, the meaning cannot contain a secret.
+const KNOWN_ERRORS: [(&str, &str); 3] = [
+    ("Unable to connect/login", "it cannot connect or log in"),
+    ("Connection timed out", "the connection timed out"),
+    ("Unable to obtain correct plug status", "the plug is unknown"),
+];
+
+/// Returns the nodes for which a node may use a device. A node need not reach its own management board.
+pub(crate) fn targets_of(status: &Status, query: &DeviceQuery) -> Vec<NodeIndex> {
+    let is_target = |node: &NodeIndex| !status.is_guest(*node) && query.serves(&status[*node].name) != Some(false);
+    status.nodes.ids().filter(is_target).collect()
+}
+
+/// Adds the results for all devices of a node.
+pub(super) fn test(site: Site<'_>, coverage: &Coverage, report: &mut NodeReport) {
+    let Site { status, node, .. } = site;
+    let configured = devices(status);
+    for query in coverage.queries(&status[node].name) {
+        let targets = targets_of(status, &query);
+        let Some(&rsc) = configured.get(query.id()).filter(|_| !targets.is_empty()) else { continue };
+        if let Some(content) = site.host.read(&query.metadata().path).filter(|_| !query.is_plugin()) {
+            report.facts.insert(format!("fence agent {}", agent_name(status, rsc)), fingerprint(&content));
+        }
+
+        let mut device = Device { site, rsc, query, description: AgentDescription::default(), list: OnceCell::new() };
+        let whole = device.test_access().err().unwrap_or(Tested::PASSED);
+        for target in targets {
+            let tested = match whole.certainty {
+                Certainty::Broken => whole.clone(),
+                _ => device.test_target(target).err().unwrap_or(Tested::PASSED),
+            };
+            report.results.insert(key_of(status, rsc, node, Some(&status[target].name)), tested);
+        }
+        report.results.insert(key_of(status, rsc, node, None), whole);
+    }
+}
+
+/// A fence device under test. The errors of its methods are the results of tests that have not passed.
+struct Device<'a> {
+    site: Site<'a>,
+    rsc: RscId,
+    query: DeviceQuery,
+    description: AgentDescription,
+    /// The output of `list`, once a target has needed it. `None` if that has failed.
+    list: OnceCell<Option<String>>,
+}
+
+impl Device<'_> {
+    fn has_action(&self, name: &str) -> bool {
+        self.description.actions.iter().any(|action| action.name == name)
+    }
+
+    fn run(&self, agent: &Agent, action: &str) -> Result<Reply, Tested> {
+        let Site { status, host, .. } = self.site;
+        // Some devices allow only one session, and real fencing needs it.
+        if host.is_fencing() {
+            return Err(Tested::assumed("it was not queried, because the fencer was busy"));
+        }
+
+        let input = agent.input(|name| host.secret(&agent.device, name)).map_err(|_| Tested::broken(NO_SECRET))?;
+        let own = self.query.timeout(action).map(|seconds| i64::from(seconds) * 1000);
+        let timeout = agent_timeout(own.or_else(|| status.options.text("stonith-timeout").and_then(parse_millis)));
+        let query = Query { program: agent.path.clone(), input, timeout, ..Query::default() };
+        host.run(&query).map_err(|cause| without_reply(cause, &query))
+    }
+
+    /// Runs an action, and once more if it fails, as the fencer does.
+    fn ask(&self, action: &str, target: Option<NodeIndex>) -> Result<Reply, Tested> {
+        let target = target.map(|node| &self.site.status[node]);
+        let agent =
+            self.query.run(action, target.map(|node| node.name.as_str()), target.and_then(|node| node.id.parse().ok()));
+        let Some(agent) =
+            agent.filter(|agent| agent.action() == action || (target.is_none() && agent.action() != "metadata"))
+        else {
+            return Err(Tested::assumed(format!(
+                "it was not queried, because its parameters change the action {action}"
+            )));
+        };
+
+        let first = self.run(&agent, action)?;
+        if first.code == 0 { Ok(first) } else { self.run(&agent, action) }
+    }
+
+    fn failure(&self, summary: &str, reply: &Reply) -> Tested {
+        let parameters = self.site.status.parameters(self.rsc, Some(self.site.node));
+        Tested::broken(match KNOWN_ERRORS.iter().find(|(text, _)| reply.stderr.contains(text)) {
+            Some((_, meaning)) => format!("{summary}: {meaning}"),
+            None => explain(summary, reply, &parameters, Some(&self.description)),
+        })
+    }
+
+    /// Tests that the agent is installed and reaches the device.
+    fn test_access(&mut self) -> Result<(), Tested> {
+        let metadata = self.run(&self.query.metadata(), "metadata")?.stdout;
+        self.query.store_metadata(&metadata);
+        self.description = AgentDescription::parse(&metadata).unwrap_or_default();
+
+        let action = self.query.action(&self.site.status.options.fence_action);
+        let is_usual = ["off", "reboot", "poweroff"].contains(&action);
+        if !is_usual && !self.description.actions.is_empty() && !self.has_action(action) {
+            return Err(Tested::broken("its agent lacks the action in pcmk_reboot_action or pcmk_off_action"));
+        }
+
+        let reply = self.ask("monitor", None)?;
+        if reply.code == 0 { Ok(()) } else { Err(self.failure("the device's monitor fails", &reply)) }
+    }
+
+    /// Returns whether the device lists a node or its port. `None` if it gives no list.
+    fn is_listed(&self, target: &str) -> Option<bool> {
+        let list = self.list.get_or_init(|| {
+            let reply = (self.has_action("list") || self.query.is_plugin()).then(|| self.ask("list", None))?.ok()?;
+            (reply.code == 0).then_some(reply.stdout)
+        });
+        let port = self.query.port(target).unwrap_or(target);
+        Some(targets_in(list.as_ref()?).iter().any(|name| name == port))
+    }
+
+    /// Tests that the device knows a node.
+    fn test_target(&self, target: NodeIndex) -> Result<(), Tested> {
+        let node = &self.site.status[target];
+        let name = &node.name;
+        if self.query.needs_list(name) && self.is_listed(name) == Some(false) {
+            return Err(Tested::broken(format!("the device does not list {name}")));
+        }
+        if !self.has_action("status") || self.query.is_plugin() {
+            return match self.is_listed(name) {
+                Some(true) => Ok(()),
+                _ => Err(Tested::assumed("its agent cannot report the status of a node")),
+            };
+        }
+
+        let reply = self.ask("status", Some(target))?;
+        match reply.code {
+            0 => Ok(()),
+            IS_OFF if node.online && !node.is_unclean() => {
+                Err(Tested::broken(format!("the device reports that {name} is off, so it would switch something else")))
+            }
+            IS_OFF => Err(Tested::assumed(format!("{name} was off"))),
+            _ => Err(self.failure(&format!("the device cannot report the status of {name}"), &reply)),
+        }
+    }
+}

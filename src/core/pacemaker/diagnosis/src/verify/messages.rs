@@ -1,0 +1,81 @@
+//! Turns the output of agents into reasons that every local user may read.
+
+use super::{NoReply, Query, Reply};
+use crate::readiness::{report::Tested, subjects::is_sensitive};
+use core_agents::{AgentDescription, reason_in};
+use std::{cmp::Reverse, collections::BTreeMap};
+
+/// Maximum length of an agent's message in characters.
+const MESSAGE_MAX: usize = 200;
+/// Length from which a value is hidden inside a word, too, and from which a part of a value is hidden.
+const DISTINCT_LENGTH: usize = 4;
+
+/// The reason for a secret that the node lacks.
+pub(super) const NO_SECRET: &str = "a secret of cibsecret is missing or damaged";
+
+/// Returns the result for an agent that has not answered.
+pub(super) fn without_reply(cause: NoReply, query: &Query) -> Tested {
+    let agent = query.program.rsplit('/').next().unwrap_or_default();
+    match cause {
+        NoReply::Missing => Tested::broken(format!("the agent {agent} is not installed")),
+        NoReply::NotExecutable => Tested::broken(format!("the agent {agent} cannot be executed")),
+        NoReply::Timeout => Tested::broken(format!("the agent {agent} timed out after {} s", query.timeout.as_secs())),
+        NoReply::NotStarted => Tested::assumed("verify ran out of time or processes"),
+    }
+}
+
+/// Returns why an agent says that it has failed: its exit reason, its last logged error, or its last line.
+pub(super) fn complaint(reply: &Reply) -> &str {
+    let lines = || reply.stderr.lines().rev().filter(|line| !line.trim().is_empty());
+    let logged =
+        || lines().filter_map(|line| Some(line.split_once("ERROR: ")?.1)).find(|text| !text.contains("for usage"));
+    reason_in(&reply.stderr).or_else(logged).or_else(|| lines().next()).unwrap_or_default().trim()
+}
+
+/// Returns `summary` with the agent's complaint, in which the names of parameters replace their values.
+///
+/// An agent that has got a secret is never quoted, because it could print the secret in any encoding.
+pub(super) fn explain(
+    summary: &str,
+    reply: &Reply,
+    parameters: &BTreeMap<String, String>,
+    description: Option<&AgentDescription>,
+) -> String {
+    let mut declared = description.into_iter().flat_map(|description| &description.parameters);
+    let has_secret = parameters.iter().any(|(name, value)| is_sensitive(name, value))
+        || declared.any(|parameter| parameter.is_private && parameters.contains_key(&parameter.name));
+    let text = complaint(reply);
+
+    // The agent can also have read a secret from a file.
+    if has_secret || text.is_empty() || is_sensitive("", text) {
+        return summary.to_owned();
+    }
+    format!("{summary}: {}", hide_values(text.trim_end_matches(['.', '!']), parameters))
+}
+
+fn hide_values(text: &str, parameters: &BTreeMap<String, String>) -> String {
+    let mut values: Vec<(&str, &str)> = Vec::new();
+    for (name, value) in parameters.iter().filter(|(name, value)| !value.is_empty() && !name.starts_with("pcmk_")) {
+        let parts = value.split([' ', '\n', ',', ';', '=']).filter(|part| part.len() >= DISTINCT_LENGTH);
+        values.extend(parts.chain([value.as_str()]).map(|part| (part, name.as_str())));
+    }
+    values.sort_by_key(|(value, _)| Reverse(value.len()));
+
+    // The text is cut after the replacement, so that the beginning of a value cannot remain.
+    let (mut shown, mut rest) = (String::new(), text);
+    while let Some(next) = rest.chars().next().filter(|_| shown.chars().count() < MESSAGE_MAX) {
+        let found = values.iter().find_map(|(value, name)| {
+            let after = rest.strip_prefix(value)?;
+            let is_word = !shown.ends_with(char::is_alphanumeric) && !after.starts_with(char::is_alphanumeric);
+            (is_word || value.len() >= DISTINCT_LENGTH).then_some((*name, after))
+        });
+        if let Some((name, after)) = found {
+            shown.extend(["<", name, ">"]);
+            rest = after;
+        } else {
+            shown.push(if next.is_control() { ' ' } else { next });
+            rest = &rest[next.len_utf8()..];
+        }
+    }
+    shown
+}

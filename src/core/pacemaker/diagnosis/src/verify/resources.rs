@@ -1,0 +1,198 @@
+//! Tests the resources that could move to a node.
+
+use super::{
+    NoReply, Query, Site, agent_timeout,
+    messages::{NO_SECRET, complaint, explain, without_reply},
+    needs,
+    node::fingerprint,
+    storage::{Absent, local_instance},
+    warning,
+};
+use crate::{
+    NodeReport, Surroundings,
+    check::timeout_of,
+    readiness::{
+        report::Tested,
+        subjects::{agent_name, candidates, key_of},
+    },
+    shell_word,
+};
+use core_agents::{Agent, Backend, Class, ocf, unit_file};
+use core_status::{RscFlags, RscId, Task};
+use core_values::meta_parameter;
+use std::{collections::BTreeMap, time::Duration};
+
+/// The beginning of the reason for a failed validation.
+pub(crate) const INVALID: &str = "validation fails";
+const VALIDATE: &str = "validate-all";
+
+/// Adds the results for all resources that could move to a node.
+pub(super) fn test(site: Site<'_>, report: &mut NodeReport) {
+    let Site { status, node, .. } = site;
+    let absent = Absent::find(site);
+    for (rsc, _) in candidates(status).into_iter().filter(|(_, nodes)| nodes.contains(&node)) {
+        let tested = if status.resources.is_disabled(rsc) {
+            Tested::assumed("it was disabled, and therefore not tested")
+        } else if !status[rsc].is(RscFlags::MANAGED) || status[node].maintenance {
+            Tested::assumed("it was unmanaged or in maintenance, and therefore not tested")
+        } else if status[rsc].is_connection {
+            Tested::assumed("a test would disturb the connection to the remote node")
+        } else {
+            test_primitive(site, rsc, &absent, report)
+        };
+        report.results.insert(key_of(status, rsc, node, None), tested);
+    }
+}
+
+fn test_primitive(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut NodeReport) -> Tested {
+    let definition = site.status.resources.definition(rsc);
+    let agent = agent_name(site.status, rsc);
+    let class = Class::of(definition.class.as_deref().unwrap_or_default());
+    let file_class = if class == Class::Service { Class::Lsb } else { class };
+    let path =
+        core_agents::path(file_class, definition.provider.as_deref().unwrap_or_default(), agent).unwrap_or_default();
+
+    let content = site.host.read(&path);
+    if class == Class::Systemd || (class == Class::Service && content.is_none()) {
+        return test_unit(site, rsc, absent, report);
+    }
+    let Some(content) = content else {
+        return absent.judge(rsc, Tested::broken(format!("the agent {agent} is not installed")), &path, &path);
+    };
+    let provider = definition.provider.as_deref().unwrap_or(file_class.name());
+    report.facts.entry(format!("resource agent {provider}:{agent}")).or_insert_with(|| fingerprint(&content));
+
+    if class != Class::Ocf {
+        return match site.fails("test", &["-x", &path]) {
+            true => Tested::broken(format!("the agent {agent} cannot be executed")),
+            false => Tested::assumed("its agent is installed, but has no validation"),
+        };
+    }
+    let validated = validate(site, rsc, absent);
+    match needs::test(site, rsc, absent, report) {
+        Err(unmet) if unmet.certainty > validated.certainty => unmet,
+        _ => validated,
+    }
+}
+
+/// Returns the parameters and meta-attributes that a start would have. Agents of clones validate the latter, too.
+fn start_parameters(site: Site<'_>, rsc: RscId, timeout: Duration) -> BTreeMap<String, String> {
+    let Site { status, node, .. } = site;
+    let mut meta = status.resources.definition(rsc).meta.clone();
+    let mut set = |name: &str, value: &dyn ToString| meta.insert(name.to_owned(), value.to_string());
+    set("timeout", &timeout.as_millis());
+    set("on_node", &status[node].name);
+    set("on_node_uuid", &status[node].id);
+
+    let top = &status[status.resources.top_level(rsc)];
+    if let Some(clone) = top.clone_kind() {
+        set("clone", &status[rsc].instance.unwrap_or(0));
+        set("clone-max", &clone.max);
+        set("clone-node-max", &clone.node_max);
+        set("notify", &top.is(RscFlags::NOTIFY));
+        set("globally-unique", &top.is(RscFlags::UNIQUE));
+        if top.is(RscFlags::PROMOTABLE) {
+            for role in ["promoted", "master"] {
+                set(&format!("{role}-max"), &clone.promoted_max);
+                set(&format!("{role}-node-max"), &clone.promoted_node_max);
+            }
+        }
+    }
+
+    let mut parameters = status.parameters(rsc, Some(node)).into_owned();
+    // A trace would write the secrets to a file.
+    parameters.remove("trace_ra");
+    parameters.extend(meta.into_iter().map(|(name, value)| (meta_parameter(&name), value)));
+    parameters.insert("crm_feature_set".to_owned(), status.input.release.feature_set().to_string());
+    // Since OCF 1.1, only this level validates the host, and not just the parameters.
+    parameters.insert("OCF_CHECK_LEVEL".to_owned(), "10".to_owned());
+    parameters
+}
+
+/// Runs the validation of an OCF agent.
+fn validate(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Tested {
+    let Site { status, node, host, surroundings } = site;
+    let definition = status.resources.definition(rsc);
+    let timeout = agent_timeout(timeout_of(status, rsc, &Task::Start, 0));
+    let resource = if status[rsc].is(RscFlags::UNIQUE) { &status[rsc].id } else { &definition.id };
+    let agent = Agent {
+        resource,
+        class: Some("ocf"),
+        provider: definition.provider.as_deref(),
+        kind: definition.agent.as_deref(),
+    };
+    let Ok(Backend::Process(_, invocation)) =
+        agent.select_backend(VALIDATE, false, &start_parameters(site, rsc, timeout))
+    else {
+        return Tested::broken("the name of its agent is incomplete");
+    };
+    let Some(environment) = invocation.with_secrets(|resource, name| host.secret(resource, name)) else {
+        return Tested { is_fatal: true, ..Tested::broken(NO_SECRET) };
+    };
+
+    let variables = environment.variables.iter().map(|(name, value)| (name.to_vec(), value.to_vec())).collect();
+    let query =
+        Query { program: invocation.path, arguments: invocation.arguments, variables, input: Vec::new(), timeout };
+    let reply = match host.run(&query) {
+        Ok(reply) => reply,
+        Err(NoReply::Timeout) => return absent.judge(rsc, without_reply(NoReply::Timeout, &query), "", ""),
+        Err(cause) => return without_reply(cause, &query),
+    };
+
+    // Agents without a validation answer an unknown action with success or with a usage error.
+    let description = Surroundings::agent_of(definition).and_then(|key| surroundings.agents.get(&key)?.as_ref());
+    let is_offered = description.is_some_and(|own| own.actions.iter().any(|action| action.name == VALIDATE));
+    let is_unspecific = [ocf::OK, ocf::UNKNOWN_ERROR, ocf::INVALID_PARAMETER].contains(&reply.code);
+    if reply.code == ocf::UNIMPLEMENTED || (!is_offered && is_unspecific) {
+        return Tested::assumed("its agent is installed, but has no validation");
+    }
+    if reply.code == ocf::OK {
+        return Tested::PASSED;
+    }
+
+    let remark = if local_instance(site, rsc).is_some() { " although it is active" } else { "" };
+    let summary = format!("{INVALID}{remark} ({})", ocf::describe(reply.code));
+    let reason = explain(&summary, &reply, &status.parameters(rsc, Some(node)), description);
+    let failure = Tested { is_fatal: reply.code == ocf::NOT_CONFIGURED, ..Tested::broken(reason) };
+    absent.judge(rsc, failure, complaint(&reply), &format!("{}\n{}", reply.stderr, reply.stdout))
+}
+
+/// Tests that systemd can load a unit, and that its program exists.
+fn test_unit(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut NodeReport) -> Tested {
+    let status = site.status;
+    let unit = unit_file(agent_name(status, rsc), false);
+    if site.fails("test", &["-d", "/run/systemd/system"]) {
+        return Tested::broken(format!("the unit {unit} is not available, because systemd does not run"));
+    }
+    let properties = "--property=LoadState,UnitFileState,ExecStart,RootDirectory,RootImage";
+    let Some(reply) = site.run_tool("systemctl", &["show", properties, "--", &unit]).filter(|reply| reply.code == 0)
+    else {
+        return Tested::assumed("systemd did not answer");
+    };
+    let get = |name: &str| {
+        reply.stdout.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix('=')).unwrap_or_default()
+    };
+
+    match get("LoadState") {
+        "loaded" => {}
+        "not-found" => return Tested::broken(format!("the unit {unit} is not installed")),
+        state => return Tested::broken(format!("systemd cannot load the unit {unit} ({state})")),
+    }
+    if get("UnitFileState") == "enabled" && !status[status.resources.top_level(rsc)].is_clone() {
+        let id = &status.resources.definition(rsc).id;
+        let text = format!("systemd starts {unit} at boot, so {id} can run twice");
+        report.warnings.push(warning(id, text, format!("Run there: systemctl disable -- {}", shell_word(&unit))));
+    }
+
+    let has_own_root = !get("RootDirectory").is_empty() || !get("RootImage").is_empty();
+    let program = get("ExecStart").strip_prefix("{ path=").and_then(|rest| rest.split(" ;").next()).unwrap_or_default();
+    if program.starts_with('/') && !has_own_root && site.fails("test", &["-x", program]) {
+        return absent.judge(
+            rsc,
+            Tested::broken(format!("the program {program} of {unit} is not installed")),
+            program,
+            program,
+        );
+    }
+    Tested::assumed("its unit is installed, but systemd cannot validate the service")
+}

@@ -1,0 +1,275 @@
+//! `verify` on scripted hosts, and what the check makes of it. `make pacemaker ONLY=breakages` uses real ones.
+
+use crate::{
+    Setup,
+    check::{check_cib, found},
+    device, edited, input, input_at, location, primitive, with_agent,
+};
+use core_agents::{AgentDescription, ExecStatus, Outcome};
+use core_diagnosis::{
+    Certainty::{Assumed, Broken, Verified},
+    Check, NodeReport, Readiness, Sbd, Severity, Surroundings,
+    verify::{Host, NoReply, Query, Reply, verify},
+};
+use core_messages::fencer::{HistoryEntry, State};
+use core_status::Status;
+use core_xml::Document;
+use std::cell::RefCell;
+
+const METADATA: &str =
+    "<resource-agent><actions><action name='validate-all'/><action name='status'/></actions></resource-agent>";
+
+/// Parts of a call such as `n2 /usr/sbin/fence_x action=status`, and the exit status and output for a call that has them all.
+type Rule<'a> = (&'a [&'a str], i32, &'a str);
+
+/// A host on which everything works, unless a rule says otherwise.
+struct Scripted<'a> {
+    node: &'a str,
+    rules: &'a [Rule<'a>],
+    calls: &'a RefCell<Vec<String>>,
+}
+
+impl Scripted<'_> {
+    fn answer(&self, call: &str) -> Option<(i32, &str)> {
+        let call = format!("{}: {call}", self.node);
+        let rule = self.rules.iter().find(|(parts, ..)| parts.iter().all(|part| call.contains(part)));
+        self.calls.borrow_mut().push(call);
+        rule.map(|(_, code, text)| (*code, *text))
+    }
+}
+
+impl Host for Scripted<'_> {
+    fn run(&self, query: &Query) -> Result<Reply, NoReply> {
+        let variables = query.variables.iter().flat_map(|(name, value)| [name, &b"="[..], value, b"\n"].concat());
+        let given = String::from_utf8(variables.chain(query.input.clone()).collect()).expect("text");
+        let usual = if given == "action=metadata\n" { METADATA } else { "" };
+        let (code, text) =
+            self.answer(&format!("{} {} {given}", query.program, query.arguments.join(" "))).unwrap_or((0, usual));
+        Ok(Reply { code, stdout: text.to_owned(), stderr: text.to_owned() })
+    }
+
+    fn read(&self, path: &str) -> Option<Vec<u8>> {
+        Some(self.answer(&format!("read {path}")).unwrap_or_default().1.into())
+    }
+
+    fn secret(&self, _: &str, _: &str) -> Option<Vec<u8>> {
+        Some(b"hunter2".into())
+    }
+
+    fn has_sbd(&self) -> bool {
+        self.answer("no sbd").is_none()
+    }
+
+    fn is_fencing(&self) -> bool {
+        self.answer("busy fencer").is_some()
+    }
+}
+
+fn shop_with(parameters: &[(&str, &str)]) -> Setup {
+    let devices = device("power", &[&[("pcmk_host_list", "n1 n2 n3")], parameters].concat());
+    Setup { devices: devices.replace("fence_sbd", "fence_x"), ..Setup::shop() }
+}
+
+/// Runs `verify` on all nodes. Returns the reports as other nodes get them, and all calls.
+fn verify_all(cib: &Document, rules: &[Rule<'_>]) -> (Surroundings, Vec<String>) {
+    let (status, calls) = (Status::read(input(cib)), RefCell::default());
+    let agents = [(("test".to_owned(), "Agent".to_owned()), AgentDescription::parse(METADATA).ok())].into();
+    let sbd = Some(Sbd { watchdog_timeout: None, devices: vec![("/dev/a".to_owned(), Some([5, 10]))] });
+    let mut surroundings = Surroundings { agents, sbd, ..Surroundings::default() };
+    for node in status.nodes.ids() {
+        let name = &status[node].name;
+        let value = verify(&status, node, &surroundings, &Scripted { node: name, rules, calls: &calls }).encode();
+        assert!(value.is_ascii());
+        surroundings.reports.insert(name.clone(), NodeReport::decode(&value).expect("a report"));
+    }
+    (surroundings, calls.into_inner())
+}
+
+fn check(setup: &Setup, rules: &[Rule<'_>]) -> Check {
+    let cib = setup.running();
+    check_cib(&cib, &verify_all(&cib, rules).0)
+}
+
+#[test]
+fn only_recent_tests_of_the_same_parameters_verify_a_loss() {
+    let cib = shop_with(&[("ip", "board")]).running();
+    let (mut surroundings, _) = verify_all(&cib, &[]);
+    let certainty = |cib: &Document| check_cib(cib, &surroundings).certainty();
+    assert_eq!(certainty(&cib), Some(Verified));
+    assert_eq!(certainty(&edited(&cib, "board", "other")), Some(Assumed));
+    // the secret of web may have changed
+    assert_eq!(certainty(&edited(&cib, "<cib ", "<cib admin_epoch='7' ")), Some(Assumed));
+
+    let later = Readiness::read(&Status::read(input_at(&cib, 90_000)), &surroundings);
+    assert_eq!(later.of("db", "n2").map(|own| (own.certainty, own.at)), Some((Assumed, Some(1000))));
+    surroundings.reports.remove("n2");
+    assert_eq!(check_cib(&cib, &surroundings).outlooks()[0].assumptions, ["verify has not run on n2"]);
+}
+
+#[test]
+fn a_failed_validation_sends_a_resource_to_the_next_node_unless_it_is_fatal() {
+    let on_n2 = |setup: &Setup, code| check(setup, &[(&["n2:", "INSTANCE=db"], code, "ocf-exit-reason:café closed")]);
+    let setup = shop_with(&[]);
+    let detour = on_n2(&setup, 5);
+    assert_eq!(detour.outlooks()[0].changed["web"][0].node, "n3");
+    assert_eq!(detour.outlooks()[0].assumptions, ["db first fails to start on n2"]);
+    assert_eq!(found(&detour, "not-ready"), ["n2 is not ready for db: validation fails (not installed): café closed"]);
+
+    assert!(
+        found(&on_n2(&setup, 6), "node-loss")[0]
+            .starts_with("If n1 is lost, db and web stay down: db cannot start on n2")
+    );
+    assert_eq!(on_n2(&setup, 3).severity(), Severity::Ok);
+    let stubborn = Setup { resources: setup.resources.replace("value='3'", "value='0'"), ..setup };
+    assert_eq!(on_n2(&stubborn, 5).certainty(), Some(Broken));
+}
+
+#[test]
+fn one_peer_must_reach_the_device_and_find_the_target_on() {
+    let setup = shop_with(&[]);
+    let cut_off: [Rule<'_>; 2] = [(&["n2:", "action=monitor"], 1, ""), (&["n3:", "action=monitor"], 1, "")];
+    assert_eq!(check(&setup, &cut_off[..1]).certainty(), Some(Verified));
+    assert!(
+        found(&check(&setup, &cut_off), "node-loss")[0].ends_with("(power on n2 and n3: the device's monitor fails)")
+    );
+
+    let wrong_plug = check(&setup, &[(&["nodename=n3", "action=status"], 2, "")]);
+    assert!(found(&wrong_plug, "unfenceable")[0].contains("reports that n3 is off"));
+    assert_eq!(check(&setup, &[(&["action=metadata"], 0, "<resource-agent/>")]).certainty(), Some(Assumed));
+}
+
+#[test]
+fn nothing_runs_that_could_switch_a_node_or_disturb_work() {
+    let count = |setup: &Setup, rules: &[Rule<'_>], part: &str| {
+        verify_all(&setup.running(), rules).1.iter().filter(|call| call.contains(part)).count()
+    };
+    for name in ["pcmk_status_action", "pcmk_monitor_action", "action", " Action", "option"] {
+        assert_eq!(count(&shop_with(&[(name, "reboot")]), &[], "=reboot"), 0, "{name}");
+    }
+    let setup = shop_with(&[]);
+    assert_eq!(count(&setup, &[], "action=status"), 6);
+    assert_eq!(count(&setup, &[(&["busy fencer"], 0, "")], "action="), 0);
+
+    assert_eq!(count(&setup, &[], "validate-all"), 6);
+    assert_eq!(count(&setup.clone().and(&location("no", "db", "n3", "-INFINITY")), &[], "validate-all"), 4);
+    assert_eq!(count(&Setup { options: vec![("maintenance-mode", "true")], ..setup }, &[], "validate-all"), 0);
+}
+
+#[test]
+fn a_report_neither_shows_a_value_nor_depends_on_a_secret() {
+    let report = |name, value, output| {
+        let cib = shop_with(&[(name, value)]).running();
+        verify_all(&cib, &[(&["action=monitor"], 1, output)]).0.reports["n1"].encode()
+    };
+    assert!(report("ip", "board", "no route to board:623").contains("no route to <ip>:623"));
+    assert!(!report("pin", "lrm://", "hunter2 was refused").contains("hunter2"));
+    assert_eq!(report("password", "one", "b25l was refused"), report("password", "two", "dHdv was refused"));
+}
+
+#[test]
+fn only_a_failure_that_absent_storage_explains_is_excused() {
+    let fs = with_agent("fs", "Filesystem", &[("device", "/dev/b"), ("directory", "/srv")]);
+    let resources = format!("<group id='g'>{fs}{}</group>", primitive("db", ""));
+    let setup = Setup { resources, constraints: location("home", "g", "n1", "9"), ..shop_with(&[]) };
+    for (output, expected) in [
+        ("ocf-exit-reason:/srv/db/conf does not exist", Assumed),
+        ("ocf-exit-reason:/etc/link does not exist", Assumed),
+        ("cannot open \"/srv/log\"\nocf-exit-reason:/etc/conf is wrong", Assumed),
+        ("ocf-exit-reason:no data", Assumed),
+        ("ocf-exit-reason:/srv2/conf does not exist", Broken),
+        ("cat: /srv/version\nocf-exit-reason:Setup problem: couldn't find command: psql", Broken),
+    ] {
+        let readiness =
+            check(&setup, &[(&["INSTANCE=db"], 5, output), (&["realpath", "/etc/link"], 0, "/srv/conf")]).readiness();
+        let on = |node| readiness.of("db", node).expect("a candidate").certainty;
+        assert_eq!([on("n1"), on("n2")], [Broken, expected], "{output}");
+    }
+}
+
+#[test]
+fn a_unit_must_be_installed_and_not_enabled() {
+    let resources = primitive("app", "").replace("class='ocf' provider='test'", "class='systemd'");
+    let setup = Setup { resources, constraints: String::new(), ..shop_with(&[]) };
+    let check = check(
+        &setup,
+        &[
+            (&["n1: systemctl"], 0, "LoadState=loaded\nUnitFileState=enabled"),
+            (&["n2: systemctl"], 0, "LoadState=not-found"),
+            (&["n3: systemctl"], 0, "LoadState=loaded\nExecStart={ path=/opt/app ; argv[]=/opt/app }"),
+            (&["test -x /opt/app"], 1, ""),
+        ],
+    );
+    assert_eq!(found(&check, "host-setting"), ["On n1, systemd starts Agent.service at boot, so app can run twice"]);
+    assert_eq!(found(&check, "not-ready").len(), 2);
+}
+
+#[test]
+fn fencing_by_sbd_needs_sbd_on_the_target() {
+    assert_eq!(check(&Setup::shop(), &[]).certainty(), Some(Verified));
+    assert_eq!(check(&Setup::shop(), &[(&["n1: test -c /dev/watchdog"], 1, "")]).certainty(), Some(Assumed));
+    assert_eq!(check(&Setup::shop(), &[(&["n1: no sbd"], 0, "")]).certainty(), Some(Broken));
+}
+
+#[test]
+fn settings_keys_agents_and_versions_are_compared() {
+    let check = check(
+        &shop_with(&[]),
+        &[
+            (&["n1:", "corosync.conf"], 0, "totem {\ntoken: 1\nsecauth: on\n}"),
+            (
+                &["n2:", "corosync.conf"],
+                0,
+                "# ours\r\ntotem{\r\n secauth:on\r\n token: 1\r\n}\nlogging {\ndebug: on\n}",
+            ),
+            (&["n3:", "corosync.conf"], 0, "totem {\ntoken: 2\nsecauth: on\n}"),
+            (&["n1:", "authkey"], 0, "other"),
+            (&["n2: read", "/Agent"], 0, "edited"),
+            (&["n3: pacemakerd"], 0, "Pacemaker 3.0.0\n"),
+            (&["pacemakerd"], 0, "Pacemaker 2.1.5\n"),
+        ],
+    );
+    assert_eq!(
+        found(&check, "difference"),
+        [
+            "The Corosync key differs between nodes: one on n1; one on n2 and n3",
+            "The Pacemaker version differs between nodes: 2.1.5 on n1 and n2; 3.0.0 on n3",
+            "The corosync.conf differs between nodes: one on n1 and n2; one on n3",
+            "The resource agent test:Agent differs between nodes: one on n1 and n3; one on n2",
+        ]
+    );
+    assert_eq!(check.certainty(), Some(Assumed));
+}
+
+#[test]
+fn a_failed_fencing_counts_until_a_device_succeeds() {
+    let cib = shop_with(&[]).running();
+    let entry = |state, time, delegate: &str| HistoryEntry {
+        id: None,
+        target: "n1".into(),
+        action: "reboot".to_owned(),
+        origin: None,
+        delegate: Some(delegate.to_owned()),
+        client_name: None,
+        ended: (time, 0),
+        state,
+        result: Outcome::new(0, ExecStatus::Unknown).into(),
+    };
+    let certainty = |fencing| check_cib(&cib, &Surroundings { fencing, ..verify_all(&cib, &[]).0 }).certainty();
+    assert_eq!(certainty(vec![entry(State::Failed, 900, "n2"), entry(State::Done, 950, "a human")]), Some(Broken));
+    assert_eq!(certainty(vec![entry(State::Failed, 900, "n2"), entry(State::Done, 950, "n2")]), Some(Verified));
+    assert_eq!(certainty(vec![entry(State::Failed, -900_000, "n2")]), Some(Assumed));
+}
+
+#[test]
+fn a_report_beyond_its_limit_keeps_what_is_broken() {
+    let resources =
+        (0..3100).map(|index| primitive(&format!("r{index}"), "")).collect::<String>() + &primitive("db", "");
+    let cib = Setup { nodes: 1, resources, constraints: String::new(), ..shop_with(&[]) }.cib();
+    let (surroundings, _) = verify_all(&cib, &[(&["INSTANCE=db"], 5, &"long ".repeat(100))]);
+    let readiness = Readiness::read(&Status::read(input(&cib)), &surroundings);
+
+    let db = readiness.of("db", "n1").expect("a candidate");
+    assert_eq!((db.certainty, db.reason.matches("long").count()), (Broken, 40));
+    assert!((100..200).contains(&readiness.tests("n1").filter(|(_, own)| own.certainty == Assumed).count()));
+    assert_eq!(NodeReport::decode("{}"), None);
+}

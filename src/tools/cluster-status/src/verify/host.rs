@@ -1,0 +1,132 @@
+//! Runs the queries of `verify` on this host, each with a deadline.
+
+use crate::{cibs::ANSWER_TIMEOUT, fencer};
+use core_diagnosis::verify::{Host, NoReply, PACEMAKER_SETTINGS, Query, Reply, variables_in};
+use core_messages::fencer::State;
+use std::{
+    collections::BTreeMap,
+    env,
+    ffi::{OsStr, OsString},
+    fs::{self, File},
+    io::Read,
+    os::unix::ffi::OsStrExt,
+    path::Path,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+        mpsc,
+    },
+    thread,
+    time::{Duration, Instant},
+};
+use sys_process::{Exit, Input, OUTPUT_MAX, Program, SpawnError, Spawner, Stream};
+use tokio::runtime::Handle;
+
+/// Time after which no further program is started.
+const RUN_TIMEOUT: Duration = Duration::from_secs(15 * 60);
+/// Timeout for reading a file, and for the exit of a killed process. Both can hang on broken storage.
+const STORAGE_TIMEOUT: Duration = Duration::from_secs(5);
+/// Interval at which the wait for a program looks whether `verify` was interrupted.
+const INTERRUPT_INTERVAL: Duration = Duration::from_millis(200);
+/// Maximum number of bytes that are read from a file.
+const READ_MAX: u64 = 16 << 20;
+/// The search path of systemd's services.
+const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+/// This host. Its methods block, and so must not run on the thread of the runtime.
+pub(super) struct LocalHost {
+    /// The changes that turn this process's environment into that of Pacemaker's daemons. `None` removes a variable.
+    environment: BTreeMap<OsString, Option<OsString>>,
+    deadline: Instant,
+    is_interrupted: Arc<AtomicBool>,
+    runtime: Handle,
+}
+
+impl LocalHost {
+    /// Begins a run. Setting `is_interrupted` kills the current program, and starts no other.
+    pub(super) fn new(is_interrupted: Arc<AtomicBool>) -> LocalHost {
+        // What works only with the administrator's search path or proxy would fail in the cluster.
+        let mut environment: BTreeMap<_, _> = env::vars_os().map(|(name, _)| (name, None)).collect();
+        let settings: String =
+            PACEMAKER_SETTINGS.iter().map(|path| fs::read_to_string(path).unwrap_or_default() + "\n").collect();
+        let defaults = [("PATH", PATH), ("HA_cluster_type", "corosync"), ("HA_quorum_type", "corosync")];
+        // Agents then log to standard error, and an expected failure alarms nobody who watches the logs.
+        let overrides = [("HA_LOGFACILITY", "none"), ("HA_LOGFILE", ""), ("HA_debug", "0"), ("LC_ALL", "C")];
+        for (name, value) in defaults.into_iter().chain(variables_in(&settings)).chain(overrides) {
+            environment.insert(name.into(), Some(value.into()));
+        }
+        LocalHost { environment, deadline: Instant::now() + RUN_TIMEOUT, is_interrupted, runtime: Handle::current() }
+    }
+}
+
+impl Host for LocalHost {
+    fn run(&self, query: &Query) -> Result<Reply, NoReply> {
+        let may_go_on = |deadline| Instant::now() < deadline && !self.is_interrupted.load(Ordering::Relaxed);
+        if !may_go_on(self.deadline) {
+            return Err(NoReply::NotStarted);
+        }
+
+        // An absolute path replaces the directory.
+        let mut paths = PATH.split(':').map(|directory| Path::new(directory).join(&query.program));
+        let path = paths.find(|path| path.exists()).ok_or(NoReply::Missing)?;
+        let mut environment: BTreeMap<&OsStr, Option<&OsStr>> =
+            self.environment.iter().map(|(name, value)| (name.as_os_str(), value.as_deref())).collect();
+        environment.extend(
+            query.variables.iter().map(|(name, value)| (OsStr::from_bytes(name), Some(OsStr::from_bytes(value)))),
+        );
+        let program = Program {
+            path: &path,
+            arguments: &query.arguments.iter().map(OsStr::new).collect::<Vec<_>>(),
+            environment: &environment.into_iter().collect::<Vec<_>>(),
+            user: None,
+            input: Input::Text(&query.input),
+        };
+        let mut child = Spawner::for_library(OUTPUT_MAX).spawn(program).map_err(|error| match error {
+            SpawnError::NotRun(_) | SpawnError::StatFailed(_) => NoReply::NotExecutable,
+            SpawnError::NoProcess(_) => NoReply::NotStarted,
+        })?;
+
+        let deadline = Instant::now() + query.timeout;
+        let code = loop {
+            match child.wait(Some(INTERRUPT_INTERVAL)) {
+                Ok(Some(Exit::Code(code))) => break code,
+                Ok(Some(Exit::Signal(signal))) => break 128 + signal,
+                Ok(None) if may_go_on(deadline) => {}
+                _ => {
+                    child.kill(true);
+                    let _ignored = child.wait(Some(STORAGE_TIMEOUT)); // nothing more can be done about it
+                    return Err(NoReply::Timeout);
+                }
+            }
+        };
+        Ok(Reply { code, stdout: child.output(Stream::Out), stderr: child.output(Stream::Err) })
+    }
+
+    fn read(&self, path: &str) -> Option<Vec<u8>> {
+        let path = path.to_owned();
+        let read = move || {
+            // Opening a device, such as a watchdog, can have effects.
+            fs::metadata(&path).ok().filter(fs::Metadata::is_file)?;
+            let mut content = Vec::new();
+            File::open(&path).ok()?.take(READ_MAX).read_to_end(&mut content).ok()?;
+            Some(content)
+        };
+
+        let (sender, receiver) = mpsc::channel();
+        thread::Builder::new().spawn(move || sender.send(read())).ok()?;
+        receiver.recv_timeout(STORAGE_TIMEOUT).ok()?
+    }
+
+    fn secret(&self, resource: &str, parameter: &str) -> Option<Vec<u8>> {
+        sys_agents::secret(resource, parameter).ok()
+    }
+
+    fn has_sbd(&self) -> bool {
+        sys_pacemaker_daemon::sbd_pid().is_some()
+    }
+
+    fn is_fencing(&self) -> bool {
+        let history = self.runtime.block_on(fencer::read_history_within(ANSWER_TIMEOUT));
+        history.is_none_or(|all| all.iter().any(|entry| matches!(entry.state, State::Query | State::Running)))
+    }
+}

@@ -1,0 +1,80 @@
+//! Describes the readiness of nodes in words and as JSON.
+
+use super::Verified;
+use crate::{json, text::count};
+use core_diagnosis::{Certainty, Evidence, Readiness, Subject};
+use serde_json::{Value, json};
+
+/// Returns how often each certainty occurs.
+pub(crate) fn tally(all: impl Iterator<Item = Certainty>) -> [(Certainty, usize); 3] {
+    let all: Vec<Certainty> = all.collect();
+    Certainty::ALL.map(|wanted| (wanted, all.iter().filter(|own| **own == wanted).count()))
+}
+
+/// Returns the tally of a node's tests.
+pub(crate) fn tally_node(readiness: &Readiness, node: &str) -> [(Certainty, usize); 3] {
+    tally(readiness.tests(node).map(|(_, evidence)| evidence.certainty))
+}
+
+/// Formats a tally as `2 verified, 1 assumed, 0 broken`.
+pub(crate) fn describe_tally(tally: [(Certainty, usize); 3]) -> String {
+    tally.map(|(certainty, number)| format!("{number} {}", certainty.name())).join(", ")
+}
+
+/// Returns the seconds since a time, or 0 if another node's clock is ahead.
+pub(crate) fn age(at: i64) -> i64 {
+    sys_cib::now().timestamp().saturating_sub(at).max(0)
+}
+
+/// Returns a line for each node, with the age of its results.
+pub(crate) fn describe_nodes(readiness: &Readiness) -> impl Iterator<Item = String> {
+    readiness.nodes().map(|(node, at)| {
+        let Some(at) = at else { return format!("{node}: not tested") };
+        let time = match usize::try_from(age(at) / 60).unwrap_or(usize::MAX) {
+            0 => "less than a minute".to_owned(),
+            minutes @ 1..120 => count(minutes, "minute"),
+            minutes => count(minutes / 60, "hour"),
+        };
+        format!("{node}: {} (tested {time} ago)", describe_tally(tally_node(readiness, node)))
+    })
+}
+
+/// Returns the readiness of each node. A node that was never tested has no tests.
+pub(crate) fn readiness_json(readiness: &Readiness) -> Value {
+    let test = |(subject, evidence): (&Subject, &Evidence)| {
+        let (kind, resource, target) = match subject {
+            Subject::Resource(id) => ("resource", Some(id), None),
+            Subject::Fencing { device, target } => ("fencing", Some(device), Some(target)),
+            Subject::Sbd => ("sbd", None, None),
+        };
+        let reason = Some(&evidence.reason).filter(|reason| !reason.is_empty());
+        json!({ "kind": kind, "resource": resource, "target": target, "certainty": evidence.certainty.name(), "reason": reason })
+    };
+    let node = |(node, at): (&str, Option<i64>)| {
+        let tests: Vec<Value> = if at.is_some() { readiness.tests(node).map(test).collect() } else { Vec::new() };
+        json!({ "node": node, "time": at, "age_seconds": at.map(age), "tests": tests })
+    };
+    readiness.nodes().map(node).collect()
+}
+
+impl Verified {
+    /// Returns the result in a sentence.
+    pub(crate) fn headline(&self) -> String {
+        let state = match self.certainty() {
+            Certainty::Verified => "is ready to take over",
+            Certainty::Assumed => "has failed no test, but not everything could be verified",
+            Certainty::Broken => "is not ready to take over",
+        };
+        format!("{} {state}: {}.", self.node, describe_tally(tally_node(&self.readiness, &self.node)))
+    }
+
+    pub(crate) fn json(&self) -> Value {
+        json!({
+            "node": self.node,
+            "verdict": self.severity().name(),
+            "certainty": self.certainty().name(),
+            "findings": self.findings.iter().map(json::finding).collect::<Value>(),
+            "readiness": readiness_json(&self.readiness),
+        })
+    }
+}
