@@ -3,10 +3,9 @@
 use std::{
     env, fs,
     io::{Write, stderr},
-    os::unix::fs::symlink,
+    os::unix::fs::{PermissionsExt, symlink},
     path::{Path, PathBuf},
     process::Command,
-    sync::atomic::{AtomicU32, Ordering},
 };
 
 /// Prints why a test is skipped. `make check` finds the line in the test's captured output, and counts the test as skipped. Without
@@ -35,11 +34,10 @@ impl Folder {
     /// Creates a folder. The name is for readers only.
     #[must_use]
     pub fn new(name: &str) -> Folder {
-        static MADE: AtomicU32 = AtomicU32::new(0);
-        let number = MADE.fetch_add(1, Ordering::Relaxed);
-        let path = env::temp_dir().join(format!("systole-{name}-{}-{number}", std::process::id()));
-        fs::create_dir_all(&path).expect("a temporary folder");
-        Folder(path)
+        // Daemons and clients that run as other users read these files.
+        let mode = fs::Permissions::from_mode(0o755);
+        let directory = tempfile::Builder::new().prefix(&format!("systole-{name}-")).permissions(mode).tempdir();
+        Folder(directory.expect("a temporary directory").keep())
     }
 }
 

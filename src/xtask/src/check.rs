@@ -76,6 +76,22 @@ pub(crate) fn check(only: &str) -> Result<()> {
     tally.print_summary()
 }
 
+/// `make test`: runs the tests that need neither root nor upstream, in the programs whose names contain `only`.
+pub(crate) fn test(only: &str) -> Result<()> {
+    packages::for_build()?;
+    let mut programs = test_programs::build()?;
+    programs.retain(|program| !program.is_system_test() && program.name.contains(only));
+    if programs.is_empty() {
+        return Err(format!(
+            "no test program's name contains `{only}`; try a crate's directory, such as core/pacemaker/cib"
+        ));
+    }
+
+    let mut tally = Tally::default();
+    run_programs(&mut tally, programs)?;
+    tally.print_summary()
+}
+
 /// Runs the tests for which [`check`] has no time: some test programs, and those of the Debian packages.
 pub(crate) fn run_long_tests(tally: &mut Tally) -> Result<()> {
     install_reference()?;

@@ -52,7 +52,8 @@ mod tests {
 
     #[test]
     fn only_former_files_of_systole_are_removed() {
-        let root = std::env::temp_dir().join(format!("xtask-former-{}", std::process::id()));
+        let temporary = tempfile::tempdir().expect("a temporary directory");
+        let root = temporary.path().join("former");
         let layout = Layout::below(&root).with_prefix("/usr/local");
         let former = layout.former();
         let (old, new) = (former.with_destdir(&former.libdir()), layout.with_destdir(&layout.libdir()));
@@ -70,6 +71,5 @@ mod tests {
         assert!(!old.join("libcpg.so.4.1.0").exists());
         assert!(old.join("libcfg.so.7.3.0").exists());
         assert!(new.join("libcpg.so.4.1.0").exists());
-        fs::remove_dir_all(root).expect("the test's folder");
     }
 }

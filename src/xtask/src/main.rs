@@ -112,6 +112,12 @@ enum Task {
         #[arg(long, default_value = "")]
         only: String,
     },
+    /// Runs the tests that need neither root nor upstream.
+    Test {
+        /// Run only the test programs whose names contain this text, such as `controller`.
+        #[arg(long, default_value = "")]
+        only: String,
+    },
     /// Runs only the C programs and Debian's tools, on the staged files.
     Compare {
         /// Run only the programs of this folder of capi-tests, without tools and headers.
@@ -199,6 +205,7 @@ fn main() -> ExitCode {
         Task::Demo => demo::demo(),
         Task::Check { only } => check::check(&only),
         Task::Everything { only } => everything::everything(&only),
+        Task::Test { only } => check::test(&only),
         Task::Compare { only } => check::compare_only(only.as_deref()),
         Task::Fuzz { target, seconds, keep } => {
             fuzz::fuzz(Some(target.as_str()).filter(|target| !target.is_empty()), seconds, keep)

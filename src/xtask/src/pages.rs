@@ -106,12 +106,12 @@ mod tests {
 
     #[test]
     fn each_program_has_an_installed_page_and_a_missing_one_is_named() {
-        let root = std::env::temp_dir().join(format!("xtask-pages-{}", std::process::id()));
+        let temporary = tempfile::tempdir().expect("a temporary directory");
+        let root = temporary.path().join("pages");
         install::install_manuals(&Layout::below(&root)).expect("installed pages");
         assert_eq!(check_programs(&root), Ok(()));
         fs::remove_file(root.join("usr/share/man/man8/pacemakerd.8")).expect("a page");
         assert!(check_programs(&root).is_err_and(|reason| reason.contains("pacemakerd")));
-        fs::remove_dir_all(root).expect("the test's folder");
         assert!(ProgramPage::find("no-such-program").is_err());
     }
 }

@@ -1,5 +1,6 @@
 //! Builds the workspace's test programs and runs them in parallel. `cargo test` runs one after the other, and most of them
-//! wait: for daemons, virtual hosts and time limits.
+//! wait: for daemons, virtual hosts and timeouts. nextest would do that, too, but Debian does not package it, and it cannot count a test
+//! that finds at run time that it must be skipped.
 
 use crate::{Result, layout, pool, run};
 use serde_json::Value;
@@ -8,12 +9,36 @@ use std::{
     fs::{self, File},
     path::{Path, PathBuf},
     process::{Command, Stdio},
+    thread,
     time::{Duration, Instant},
 };
 use testkit::library::BUILT;
 
 /// Programs that run at the same time, for each processor.
 const PER_PROCESSOR: usize = 2;
+
+/// Time after which a program is killed and counts as failed. The slowest needs a few minutes on a busy machine.
+const TIMEOUT: Duration = Duration::from_secs(20 * 60);
+
+/// Interval between checks whether a program has exited.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Prefixes of the integration tests that consist of real daemons or of comparisons with upstream.
+const SYSTEM_TESTS: [&str; 13] = [
+    "capi/",
+    "daemons/",
+    "tools/cluster-status",
+    "tools/corosync",
+    "tools/pacemaker",
+    "testkit lan",
+    "testkit/ais ",
+    "testkit/heartbeat",
+    "sys/xml changes",
+    "sys/xml folders",
+    "sys/xml reference",
+    "core/corosync/votequorum vqsim",
+    "core/pacemaker/rules reference",
+];
 
 /// Programs that `make check` leaves to `make pacemaker`. They take about a minute or more, or need a system with Debian 13. So do
 /// all programs whose names begin with `slow`.
@@ -54,6 +79,8 @@ pub(crate) struct TestProgram {
     executable: PathBuf,
     /// The crate's folder, where its tests run.
     folder: PathBuf,
+    /// Whether it was built from the crate's `tests` directory.
+    is_integration_test: bool,
 }
 
 /// What a test program printed and how it ended.
@@ -97,7 +124,8 @@ fn parse_test_program(message: &str) -> Option<TestProgram> {
     let place = folder.strip_prefix(layout::root()).unwrap_or(&folder);
     let name =
         format!("{} {}", place.strip_prefix("src").unwrap_or(place).display(), message["target"]["name"].as_str()?);
-    Some(TestProgram { name, executable: executable.into(), folder })
+    let is_integration_test = message["target"]["kind"][0] == "test";
+    Some(TestProgram { name, executable: executable.into(), folder, is_integration_test })
 }
 
 /// Runs all programs, several at a time. `report` gets each outcome as soon as it is there.
@@ -112,6 +140,12 @@ impl TestProgram {
     /// Returns whether `make check` leaves the program out.
     pub(crate) fn is_long(&self) -> bool {
         LONG.contains(&self.name.as_str()) || self.name.contains(" slow")
+    }
+
+    /// Returns whether `make test` leaves the program out, because it needs root or upstream.
+    pub(crate) fn is_system_test(&self) -> bool {
+        self.is_integration_test
+            && (self.name.contains(" slow") || SYSTEM_TESTS.iter().any(|prefix| self.name.starts_with(prefix)))
     }
 
     /// Returns whether the program has more to compare if the system with Debian 13 exists, which only the long tests make.
@@ -137,14 +171,36 @@ impl TestProgram {
         // also shows the output of passed tests, in which they report that they were skipped
         command.arg("--show-output").env(BUILT, "1").current_dir(&self.folder).stdin(Stdio::null());
         command.stdout(output.try_clone().map_err(to_text)?).stderr(output);
-        let status = command.status().map_err(to_text)?;
-        if status.success() { Ok(()) } else { Err(status.to_string()) }
+        run_with_timeout(&mut command, TIMEOUT)
     }
+}
+
+/// Runs a command, and kills it after the timeout. A test program's output then names the tests that were still running.
+fn run_with_timeout(command: &mut Command, timeout: Duration) -> Result<()> {
+    let to_text = |error: std::io::Error| error.to_string();
+    let deadline = Instant::now() + timeout;
+    let mut child = command.spawn().map_err(to_text)?;
+    while Instant::now() < deadline {
+        match child.try_wait().map_err(to_text)? {
+            Some(status) if status.success() => return Ok(()),
+            Some(status) => return Err(status.to_string()),
+            None => thread::sleep(POLL_INTERVAL),
+        }
+    }
+
+    child.kill().and_then(|()| child.wait()).map_err(to_text)?;
+    Err(format!("timed out after {} s", timeout.as_secs()))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{layout, parse_test_program};
+    use super::*;
+
+    #[test]
+    fn a_program_that_hangs_is_killed_and_fails() {
+        let outcome = run_with_timeout(Command::new("sleep").arg("60"), Duration::ZERO);
+        assert_eq!(outcome, Err("timed out after 0 s".to_owned()));
+    }
 
     #[test]
     fn test_programs_are_found_in_cargos_messages() {

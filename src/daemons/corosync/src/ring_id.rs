@@ -71,7 +71,8 @@ mod tests {
 
     #[test]
     fn numbers_are_not_reused_after_a_crash_or_an_orderly_end() {
-        let directory = std::env::temp_dir().join(format!("systole-ringid-{}", std::process::id()));
+        let temporary = tempfile::tempdir().expect("a temporary directory");
+        let directory = temporary.path().join("ringid");
         fs::create_dir_all(&directory).unwrap();
         let (files, mut results) = StateFiles::start(directory.clone()).unwrap();
         let open = || {
@@ -92,7 +93,6 @@ mod tests {
         let mut ids = open();
         assert_eq!(ids.last(), 0, "a torn file counts as none");
 
-        fs::remove_dir_all(&directory).unwrap();
         ids.record_use(1 << 32);
         files.flush();
         let (name, result) = std::iter::from_fn(|| results.try_recv().ok()).last().unwrap();

@@ -111,14 +111,14 @@ mod tests {
 
     #[test]
     fn an_input_is_saved_again_only_after_a_failed_write() {
-        let folder = std::env::temp_dir().join(format!("systole-inputs-{}", std::process::id()));
+        let temporary = tempfile::tempdir().expect("a temporary directory");
+        let folder = temporary.path().join("inputs");
         let mut inputs = Inputs::new(folder.clone());
         let cib = Document::new("cib");
         let mut save = || inputs.reserve(&cib, OTHERS, None).map(|slot| inputs.save(slot, cib.clone(), 0).is_ok());
         let without_folder = save();
         fs::create_dir(&folder).unwrap();
         let (with_folder, repeated) = (save(), save());
-        fs::remove_dir_all(&folder).unwrap();
         assert_eq!([without_folder, with_folder, repeated], [Ok(false), Ok(true), Err(Unsaved::Unchanged)]);
     }
 

@@ -146,8 +146,8 @@ fn a_too_complex_cib_is_refused_and_the_next_one_planned() {
     let colocation =
         |(one, other)| format!("<rsc_colocation id='{one}-{other}' rsc='{one}' with-rsc='{other}' score='7'/>");
     let colocations: String = pairs.filter(|(one, other)| one != other).map(colocation).collect();
-    let folder = std::env::temp_dir().join(format!("schedulerd-{}", std::process::id()));
-    fs::create_dir_all(&folder).expect("a temporary folder");
+    let temporary = testkit::library::Folder::new("schedulerd");
+    let folder = temporary.0.clone();
     for (name, constraints) in [("1.xml", colocations.as_str()), ("2.xml", "")] {
         let resources: String = resources.iter().map(primitive).collect();
         let cib = format!(
@@ -161,7 +161,6 @@ fn a_too_complex_cib_is_refused_and_the_next_one_planned() {
         fs::write(folder.join(name), cib).expect("a temporary file");
     }
     let replies = replies_of(SYSTOLE, &folder);
-    fs::remove_dir_all(&folder).expect("a temporary folder");
     let Some(replies) = replies else { return };
     let graphs: Vec<&String> = replies.iter().filter(|reply| reply.contains("<transition_graph")).collect();
     assert!(graphs[0].contains("graph-errors=\"1\"") && !graphs[0].contains("<synapse"), "{}", graphs[0]);
@@ -194,8 +193,8 @@ fn replies_as_3_0_count_from_one_and_name_no_problems() {
 
 #[test]
 fn an_empty_plan_is_not_saved_if_it_only_follows_a_transition() {
-    let folder = std::env::temp_dir().join(format!("schedulerd-follow-up-{}", std::process::id()));
-    fs::create_dir_all(&folder).expect("a temporary folder");
+    let temporary = testkit::library::Folder::new("schedulerd");
+    let folder = temporary.0.clone();
     for (epoch, name) in [(1, "1.xml"), (2, "2-follow-up.xml")] {
         let cib = format!(
             "<cib validate-with='pacemaker-3.9' crm_feature_set='3.16.1' epoch='{epoch}' num_updates='0' admin_epoch='0' \
@@ -204,7 +203,6 @@ fn an_empty_plan_is_not_saved_if_it_only_follows_a_transition() {
         fs::write(folder.join(name), cib).expect("a temporary file");
     }
     let replies = replies_of(SYSTOLE, &folder);
-    fs::remove_dir_all(&folder).expect("a temporary folder");
     let Some(replies) = replies else { return };
     let graphs: Vec<&String> = replies.iter().filter(|reply| reply.contains("<transition_graph")).collect();
     assert_eq!([0, 1].map(|index| graphs[index].contains("crm-tgraph-in")), [true, false], "{graphs:?}");

@@ -78,7 +78,8 @@ mod tests {
 
     #[test]
     fn the_file_holds_the_pid_while_the_lock_is_held() {
-        let path = std::env::temp_dir().join(format!("systole-lock-{}", std::process::id()));
+        let temporary = tempfile::tempdir().expect("a temporary directory");
+        let path = temporary.path().join("lock");
         fs::write(&path, "1234567890").unwrap();
         let lock = LockFile::acquire(&path).unwrap();
         assert_eq!(fs::read_to_string(&path).unwrap(), format!("{}\n", std::process::id()));

@@ -11,30 +11,22 @@ use std::path::{Path, PathBuf};
 use sys_process::{Child, Exit, Input, OUTPUT_MAX, Program, SpawnError, Spawner, Stream};
 
 /// A folder that is removed after the test.
-struct Folder(PathBuf);
+struct Folder(tempfile::TempDir);
 
 impl Folder {
-    fn new(name: &str) -> Folder {
-        let path = std::env::temp_dir().join(format!("sys-process-{}-{name}", std::process::id()));
-        fs::create_dir_all(&path).expect("a folder for the test");
-        Folder(path)
+    fn new() -> Folder {
+        Folder(tempfile::tempdir().expect("a temporary directory"))
     }
 
     fn script(&self, name: &str, text: &str, mode: u32) -> PathBuf {
-        let path = self.0.join(name);
+        let path = self.0.path().join(name);
         // a child of another test must not inherit a writable descriptor of it, which would make it busy: written elsewhere,
         // then moved
-        let draft = self.0.join(format!("{name}.draft"));
+        let draft = self.0.path().join(format!("{name}.draft"));
         fs::write(&draft, text).expect("a script");
         fs::set_permissions(&draft, fs::Permissions::from_mode(mode)).expect("its mode");
         fs::rename(draft, &path).expect("its name");
         path
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ignored = fs::remove_dir_all(&self.0); // temporary files
     }
 }
 
@@ -180,13 +172,13 @@ fn the_end_is_reported_while_others_keep_the_pipes_open() {
 
 #[test]
 fn programs_that_cannot_run_return_a_reason() {
-    let folder = Folder::new("errors");
+    let folder = Folder::new();
     let spawner = Spawner::new(Vec::new()).expect("a spawner");
     let spawn = |path: &Path| spawner.spawn(plain(path, &[OsStr::new("x")])).map(|mut child| end(&mut child));
     assert_eq!(spawn(Path::new("/no/such")), Err(SpawnError::StatFailed(Errno::ENOENT)));
     let text = folder.script("text", "echo $0 $1", 0o644);
     assert_eq!(spawn(&text), Err(SpawnError::NotRun(Errno::EACCES)));
-    assert_eq!(spawn(&folder.0), Err(SpawnError::NotRun(Errno::EACCES)));
+    assert_eq!(spawn(folder.0.path()), Err(SpawnError::NotRun(Errno::EACCES)));
     let interpreter = folder.script("interpreter", "#!/no/such\n", 0o755);
     assert_eq!(spawn(&interpreter), Err(SpawnError::NotRun(Errno::ENOENT)));
     let bare = folder.script("bare", "echo $0 $1", 0o755);

@@ -341,7 +341,8 @@ mod tests {
 
     #[test]
     fn both_ends_need_a_valid_certificate() {
-        let folder = std::env::temp_dir().join(format!("systole-certificates-{}", std::process::id()));
+        let temporary = tempfile::tempdir().expect("a temporary directory");
+        let folder = temporary.path().join("certificates");
         let made = Command::new("sh").args(["-ec", MAKE_CERTIFICATES]).arg(&folder).output().expect("a shell");
         assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
         let path = |name: &str| folder.join(name).display().to_string();
@@ -369,12 +370,12 @@ mod tests {
         let error = Identity::read(&Certificates { key: path("server.key"), ..files("client") }).unwrap_err();
         assert!(error.to_string().contains("server.key"), "{error}");
         assert!(Identity::read(&Certificates { authority: path("index"), ..files("client") }).is_err());
-        fs::remove_dir_all(&folder).expect("the test's folder");
     }
 
     #[test]
     fn a_server_with_keys_admits_only_who_has_one() {
-        let file = std::env::temp_dir().join(format!("systole-keys-{}", std::process::id()));
+        let temporary = tempfile::tempdir().expect("a temporary directory");
+        let file = temporary.path().join("keys");
         fs::write(&file, format!("alice:{}\n", "61".repeat(16))).expect("a file");
         let serving = Server::with_keys("NORMAL", &file.display().to_string()).expect("a valid file");
         for (user, key, is_admitted) in [(c"alice", b'a', true), (c"alice", b'b', false), (c"bob", b'a', false)] {
@@ -383,7 +384,6 @@ mod tests {
             let mut server = serving.session(accepted(&listener)).expect("valid priorities");
             assert_eq!(shake_hands(&mut client, &mut server).1.is_ok(), is_admitted, "{user:?}");
         }
-        fs::remove_file(file).expect("the test's file");
     }
 
     #[test]

@@ -4,11 +4,7 @@
 use core_cib::{CallOptions, Cib, Operation, Origin, Request, Versioning};
 use core_schema::Acceptance;
 use core_xml::{Document, Form, Limits};
-use std::{
-    fs,
-    path::{Path, PathBuf},
-    process::Command,
-};
+use std::{fs, path::Path, process::Command};
 use sys_xml::Folder;
 
 const ANYTHING: &str = "<grammar xmlns='http://relaxng.org/ns/structure/1.0'><start><ref name='any'/></start><define name='any'>\
@@ -101,14 +97,6 @@ fn folders() -> Vec<(&'static str, Vec<(&'static str, String)>)> {
     ]
 }
 
-struct Scratch(PathBuf);
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
-    }
-}
-
 fn tool(name: &str, schemas: &Path) -> Command {
     let mut command = Command::new(name);
     command.env("PCMK_schema_directory", schemas);
@@ -134,15 +122,15 @@ fn unusual_folders_have_the_same_results_as_in_the_reference() {
         println!("skipped: cibadmin is missing: apt-get install pacemaker-cli-utils");
         return;
     }
-    let scratch = Scratch(std::env::temp_dir().join(format!("sys-xml-folders-{}", std::process::id())));
+    let scratch = tempfile::tempdir().expect("a temporary directory");
     let (mut refusals, mut failures, mut transformed) = (0, 0, 0);
     for (what, files) in folders() {
-        let folder = scratch.0.join(what);
+        let folder = scratch.path().join(what);
         fs::create_dir_all(&folder).expect("a temporary folder");
         for (name, text) in files {
             fs::write(folder.join(name), text).expect("a file");
         }
-        let file = scratch.0.join("cib.xml");
+        let file = scratch.path().join("cib.xml");
         fs::write(&file, CIB).expect("a file");
         let schemas = Folder::open(&folder).expect("a folder");
         let document = Document::parse(CIB, Limits::default()).expect("XML");

@@ -3,7 +3,7 @@
 
 use core_schema::{MESSAGES_MAX, UpgradeMode};
 use core_xml::{Document, Limits};
-use std::{fs, net::TcpListener, path::PathBuf, thread};
+use std::{fs, net::TcpListener, thread};
 use sys_xml::Folder;
 
 const NESTED: &str = "<grammar xmlns='http://relaxng.org/ns/structure/1.0'><start><ref name='cib'/></start><define name='cib'>\
@@ -13,13 +13,12 @@ const COPY: &str = "<xsl:stylesheet version='1.0' xmlns:xsl='http://www.w3.org/1
     match='@*|node()'><xsl:copy><xsl:apply-templates select='@*|node()'/></xsl:copy></xsl:template></xsl:stylesheet>";
 const CIB: &str = "<cib validate-with=\"pacemaker-1.1\"/>";
 
-struct Scratch(PathBuf);
+struct Scratch(tempfile::TempDir);
 
 impl Scratch {
     /// Creates a folder of schemas: 1.0 and 1.1 accept `<cib>` in `<cib>`, 2.0 accepts nothing.
-    fn new(name: &str) -> Scratch {
-        let folder = std::env::temp_dir().join(format!("sys-xml-{name}-{}", std::process::id()));
-        fs::create_dir_all(&folder).expect("a temporary folder");
+    fn new() -> Scratch {
+        let folder = tempfile::tempdir().expect("a temporary directory");
         let nothing = NESTED.replace("<start><ref name='cib'/>", "<start><element name='never'><empty/></element>");
         for (file, text) in [
             ("pacemaker-1.0.rng", NESTED),
@@ -27,15 +26,9 @@ impl Scratch {
             ("pacemaker-2.0.rng", &nothing),
             ("upgrade-1.1.xsl", COPY),
         ] {
-            fs::write(folder.join(file), text).expect("a file");
+            fs::write(folder.path().join(file), text).expect("a file");
         }
         Scratch(folder)
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
     }
 }
 
@@ -55,8 +48,8 @@ fn nested_cibs(levels: usize) -> Document {
 
 #[test]
 fn documents_that_nest_too_deep_do_not_reach_libxml2() {
-    let scratch = Scratch::new("deep");
-    let schemas = Folder::open(&scratch.0).expect("a folder");
+    let scratch = Scratch::new();
+    let schemas = Folder::open(scratch.0.path()).expect("a folder");
     assert!(schemas.is_valid(&nested_cibs(256)));
     assert!(schemas.take_messages().is_empty());
     for levels in [257, 1_000_000] {
@@ -69,8 +62,8 @@ fn documents_that_nest_too_deep_do_not_reach_libxml2() {
 
 #[test]
 fn number_and_length_of_messages_are_limited() {
-    let scratch = Scratch::new("long");
-    let schemas = Folder::open(&scratch.0).expect("a folder");
+    let scratch = Scratch::new();
+    let schemas = Folder::open(scratch.0.path()).expect("a folder");
     let name = "x".repeat(1 << 20);
     let many = format!("<{name}/>").repeat(3) + &"<y z=\"\"/>".repeat(10_000);
     let document = parse(&CIB.replace("/>", &format!(">{many}</cib>")));
@@ -89,15 +82,15 @@ fn number_and_length_of_messages_are_limited() {
 
 #[test]
 fn schemas_are_not_loaded_from_the_network() {
-    let scratch = Scratch::new("network");
+    let scratch = Scratch::new();
     let server = TcpListener::bind(("127.0.0.1", 0)).expect("a free port");
     server.set_nonblocking(true).expect("a socket");
     let include = format!(
         "<grammar xmlns='http://relaxng.org/ns/structure/1.0'><include href='http://{}/x.rng'/></grammar>",
         server.local_addr().expect("a bound socket")
     );
-    fs::write(scratch.0.join("pacemaker-1.1.rng"), include).expect("a file");
-    let schemas = Folder::open(&scratch.0).expect("a folder");
+    fs::write(scratch.0.path().join("pacemaker-1.1.rng"), include).expect("a file");
+    let schemas = Folder::open(scratch.0.path()).expect("a folder");
     assert!(schemas.is_valid(&parse(CIB)), "without a decision, a document counts as valid");
     let messages: Vec<String> = schemas.take_messages().into_iter().map(|message| message.text).collect();
     assert!(messages.iter().any(|text| text.contains("network")), "{messages:?}");
@@ -106,8 +99,8 @@ fn schemas_are_not_loaded_from_the_network() {
 
 #[test]
 fn texts_end_at_a_nul() {
-    let scratch = Scratch::new("null");
-    let schemas = Folder::open(&scratch.0).expect("a folder");
+    let scratch = Scratch::new();
+    let schemas = Folder::open(scratch.0.path()).expect("a folder");
     let mut document = parse(CIB);
     let inner = document.append_element(document.root(), "cib\0never");
     document.set_attribute(inner, "validate-with", "a\0b");
@@ -116,8 +109,8 @@ fn texts_end_at_a_nul() {
 
 #[test]
 fn each_thread_can_use_its_own_schemas() {
-    let scratch = Scratch::new("threads");
-    let folder = &scratch.0;
+    let scratch = Scratch::new();
+    let folder = scratch.0.path();
     thread::scope(|scope| {
         for _ in 0..4 {
             scope.spawn(move || {

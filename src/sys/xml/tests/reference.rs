@@ -53,25 +53,17 @@ fn samples(folder: &Path) -> Vec<(String, String)> {
 }
 
 /// A test's folder, removed when this is dropped.
-struct Scratch(PathBuf);
+struct Scratch(tempfile::TempDir);
 
 impl Scratch {
-    fn new(name: &str) -> Scratch {
-        let folder = std::env::temp_dir().join(format!("sys-xml-{name}-{}", std::process::id()));
-        fs::create_dir_all(&folder).expect("a temporary folder");
-        Scratch(folder)
+    fn new() -> Scratch {
+        Scratch(tempfile::tempdir().expect("a temporary directory"))
     }
 
     fn file(&self, text: &str) -> PathBuf {
-        let file = self.0.join("cib.xml");
+        let file = self.0.path().join("cib.xml");
         fs::write(&file, text).expect("a temporary file");
         file
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
     }
 }
 
@@ -211,7 +203,7 @@ fn compare_lines(
 #[test]
 fn schemas_and_upgrades_match_the_reference() {
     let Some(schemas) = schemas() else { return };
-    let scratch = Scratch::new("every");
+    let scratch = Scratch::new();
     let mut names: Vec<String> = schemas.catalogue().schemas().iter().map(|schema| schema.name.clone()).collect();
     names.extend(["PACEMAKER-2.10", "None", "pacemaker-0.6", "transitional-0.6", ""].map(str::to_owned));
     let mut agreed = Agreed::default();
@@ -252,7 +244,7 @@ const EDITS: [(&str, Operation, &str, &str); 9] = [
 #[test]
 fn invalid_results_are_refused() {
     let Some(schemas) = schemas() else { return };
-    let scratch = Scratch::new("edits");
+    let scratch = Scratch::new();
     let (_, empty) = own().into_iter().find(|(file, _)| file.ends_with("/empty.xml")).expect("an empty CIB");
     let names: Vec<&str> = schemas.catalogue().schemas().iter().map(|schema| schema.name.as_str()).collect();
     let (mut done, mut refused) = (0, 0);
@@ -301,7 +293,7 @@ fn invalid_results_are_refused() {
 #[test]
 fn cibs_without_a_schema_name_none_after_a_change() {
     let Some(schemas) = schemas() else { return };
-    let scratch = Scratch::new("none");
+    let scratch = Scratch::new();
     let text = "<cib crm_feature_set=\"3.16.1\" validate-with=\"pacemaker-3.0\" admin_epoch=\"1\" epoch=\"1\" num_updates=\"1\">\
                 <configuration><crm_config/><nodes/><resources/><constraints/></configuration><status/></cib>";
     let replacement = "<cib crm_feature_set=\"3.16.1\" admin_epoch=\"1\" epoch=\"9\" num_updates=\"1\"><configuration>\
@@ -318,8 +310,8 @@ fn cibs_without_a_schema_name_none_after_a_change() {
 /// The reference does the same, so that nodes of both kinds agree: a broken schema can't validate anything.
 #[test]
 fn all_cibs_are_valid_under_a_broken_schema() {
-    let scratch = Scratch::new("broken");
-    let folder = scratch.0.join("schemas");
+    let scratch = Scratch::new();
+    let folder = scratch.0.path().join("schemas");
     fs::create_dir_all(&folder).expect("a folder");
     fs::write(folder.join("pacemaker-3.9.rng"), "<grammar").expect("a file");
     let schemas = Folder::open(&folder).expect("a folder of schemas");

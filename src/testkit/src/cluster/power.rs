@@ -161,12 +161,12 @@ mod tests {
 
     #[test]
     fn the_agent_can_be_started_and_prints_its_metadata() {
-        let folder = std::env::temp_dir().join(format!("systole-power-{}", std::process::id()));
+        let temporary = tempfile::tempdir().expect("a temporary directory");
+        let folder = temporary.path().join("power");
         PowerSwitch::install_agent(&folder).expect("an agent");
         let options = folder.join("options");
         fs::write(&options, "action=metadata\n").expect("a file");
         let output = Command::new(folder.join(AGENT)).stdin(fs::File::open(options).expect("a file")).output();
-        fs::remove_dir_all(&folder).expect("the folder");
         let text = String::from_utf8(output.expect("a program").stdout).expect("text");
         assert!(text.contains("<resource-agent name=\"fence_outlet\""), "{text}");
     }

@@ -296,7 +296,8 @@ mod tests {
 
     #[test]
     fn files_that_stay_or_differ_after_a_removal_are_found() {
-        let root = std::env::temp_dir().join(format!("xtask-changes-{}", std::process::id()));
+        let temporary = tempfile::tempdir().expect("a temporary directory");
+        let root = temporary.path().join("changes");
         let (changes, folder) = (root.join("changes"), root.join("folder"));
         for path in [&changes, &folder] {
             fs::create_dir_all(path.join("sbin")).expect("a folder");
@@ -308,6 +309,5 @@ mod tests {
         fs::remove_file(changes.join("sbin/corosync")).expect("a file");
         fs::write(changes.join("sbin/corosync.debian"), "left").expect("a file");
         assert!(compare_files(&changes, &folder).is_err());
-        fs::remove_dir_all(root).expect("the test's folder");
     }
 }

@@ -376,7 +376,8 @@ mod tests {
 
     #[test]
     fn only_the_features_of_the_distribution_are_recorded() {
-        let folder = std::env::temp_dir().join(format!("systole-features-{}", std::process::id()));
+        let temporary = tempfile::tempdir().expect("a temporary directory");
+        let folder = temporary.path().join("features");
         let (program, file) = (folder.join("pacemakerd"), folder.join("state/features"));
         record_features(&program, &file);
         assert!(!file.exists());
@@ -386,6 +387,5 @@ mod tests {
             record_features(&program, &file);
             assert_eq!(fs::read_to_string(&file).unwrap(), "Pacemaker 2.1.6 (Build: abc)\n");
         }
-        fs::remove_dir_all(folder).unwrap();
     }
 }

@@ -131,7 +131,8 @@ fn each_configuration_is_judged_like_by_the_reference() {
 
 #[test]
 fn expected_txt_matches_the_installed_reference() {
-    if !testkit::needs::has_namespaces_and(&["/usr/sbin/corosync"], "corosync") {
+    if !testkit::needs::has_version("/usr/sbin/corosync", "-v", "3.1.7") || !testkit::needs::has_namespaces_and(&[], "")
+    {
         return;
     }
     let output = Command::new(test_folder().join("reference")).output().unwrap();

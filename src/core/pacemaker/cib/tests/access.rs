@@ -132,11 +132,11 @@ fn text(cib: &Cib) -> String {
 
 #[test]
 fn users_can_read_and_change_the_same_as_in_the_reference() {
-    if Command::new("cibadmin").arg("--version").output().is_err() {
-        println!("skipped: cibadmin is missing: apt-get install pacemaker-cli-utils");
+    if !testkit::needs::has_upstream_tools() {
         return;
     }
-    let file = std::env::temp_dir().join(format!("core-cib-access-{}.xml", std::process::id()));
+    let temporary = tempfile::tempdir().expect("a temporary directory");
+    let file = temporary.path().join("access.xml");
     let mut runner = TestRunner::deterministic();
     let (mut partly, mut allowed, mut denied, mut with_failed_update) = (0, 0, 0, 0);
     for _ in 0..RULES {
@@ -189,7 +189,6 @@ fn users_can_read_and_change_the_same_as_in_the_reference() {
             }
         }
     }
-    let _ = fs::remove_file(&file);
     assert!(partly > RULES / 5 && allowed > 10 && denied > 10, "partly {partly}, allowed {allowed}, denied {denied}");
     assert!(with_failed_update > 0, "no reply contained an element that a user without rules could not create");
 }

@@ -175,11 +175,11 @@ fn exit_status(outcome: Result<(), CibError>) -> i32 {
 
 #[test]
 fn requests_have_the_same_result_as_in_the_reference() {
-    if Command::new("cibadmin").arg("--version").output().is_err() {
-        println!("skipped: cibadmin is missing: apt-get install pacemaker-cli-utils");
+    if !testkit::needs::has_upstream_tools() {
         return;
     }
-    let file: PathBuf = std::env::temp_dir().join(format!("core-cib-file-{}.xml", std::process::id()));
+    let temporary = tempfile::tempdir().expect("a temporary directory");
+    let file: PathBuf = temporary.path().join("file.xml");
     let mut runner = TestRunner::deterministic();
     let (mut done, mut refused) = (0, 0);
     for _ in 0..RUNS {
@@ -208,7 +208,6 @@ fn requests_have_the_same_result_as_in_the_reference() {
             }
         }
     }
-    let _ = fs::remove_file(&file);
     assert!(done > 50 && refused > 10, "only {done} requests were done and {refused} refused");
 }
 

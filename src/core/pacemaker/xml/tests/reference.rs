@@ -151,25 +151,17 @@ fn distinct(nodes: Vec<Tree>) -> Vec<Tree> {
 }
 
 /// A temporary folder that is removed at the end.
-struct Folder(PathBuf);
+struct Folder(tempfile::TempDir);
 
 impl Folder {
-    fn new(test: &str) -> Folder {
-        let path = std::env::temp_dir().join(format!("core-xml-{test}-{}", std::process::id()));
-        fs::create_dir_all(&path).expect("a temporary folder");
-        Folder(path)
+    fn new() -> Folder {
+        Folder(tempfile::tempdir().expect("a temporary directory"))
     }
 
     fn file(&self, name: &str, text: &str) -> PathBuf {
-        let path = self.0.join(name);
+        let path = self.0.path().join(name);
         fs::write(&path, text).expect("a temporary file");
         path
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.0);
     }
 }
 
@@ -177,14 +169,6 @@ fn run(command: &mut Command) -> String {
     let output = command.output().expect("a program that is there");
     print!("{}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).expect("UTF-8")
-}
-
-fn has_reference() -> bool {
-    let is_installed = ["crm_diff", "cibadmin"].iter().all(|tool| Command::new(tool).arg("--version").output().is_ok());
-    if !is_installed {
-        println!("skipped: crm_diff and cibadmin are missing: apt-get install pacemaker-cli-utils");
-    }
-    is_installed
 }
 
 fn parse(text: &str) -> Document {
@@ -195,10 +179,10 @@ fn parse(text: &str) -> Document {
 
 #[test]
 fn texts_and_digests_are_equal_to_the_reference_s() {
-    if !has_reference() {
+    if !testkit::needs::has_upstream_tools() {
         return;
     }
-    let folder = Folder::new("texts");
+    let folder = Folder::new();
     let mut runner = TestRunner::deterministic();
     for _ in 0..CASES {
         let nodes = vec(tree(), 0..8).new_tree(&mut runner).expect("a tree").current();
@@ -286,14 +270,14 @@ fn text(document: &Document) -> String {
 
 #[test]
 fn patchsets_are_equal_to_the_reference_s() {
-    if !has_reference() {
+    if !testkit::needs::has_upstream_tools() {
         return;
     }
     let mut runner = TestRunner::deterministic();
     let mut faulty = 0;
     for case in 0..CASES {
         let feature_set = FEATURE_SETS[case % FEATURE_SETS.len()];
-        let pair = Pair::new(Folder::new("patchsets"), feature_set, &mut runner);
+        let pair = Pair::new(Folder::new(), feature_set, &mut runner);
         for order in [AttributeOrder::Significant, AttributeOrder::Ignored] {
             let (systole, reference) = (pair.patch(order), pair.reference_patch(order));
             if systole != reference && feature_set != FEATURE_SETS[0] {
@@ -315,14 +299,14 @@ fn patchsets_are_equal_to_the_reference_s() {
 
 #[test]
 fn patchsets_have_the_same_result_as_in_the_reference() {
-    if !has_reference() {
+    if !testkit::needs::has_upstream_tools() {
         return;
     }
     let mut runner = TestRunner::deterministic();
     let mut applied = 0;
     for case in 0..CASES {
         let feature_set = FEATURE_SETS[case % FEATURE_SETS.len()];
-        let pair = Pair::new(Folder::new("applied"), feature_set, &mut runner);
+        let pair = Pair::new(Folder::new(), feature_set, &mut runner);
         let patch = pair.patch(AttributeOrder::Ignored);
         let reference = pair.reference_patched(&patch);
         match pair.patched(&patch) {

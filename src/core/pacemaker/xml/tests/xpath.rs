@@ -9,7 +9,7 @@ use proptest::{
     strategy::ValueTree,
     test_runner::TestRunner,
 };
-use std::{fs, path::PathBuf, process::Command};
+use std::{fs, process::Command};
 
 /// Number of random expressions.
 const CASES: usize = 250;
@@ -157,15 +157,14 @@ fn find_paths(document: &Document, expression: &str) -> String {
 }
 
 /// A file with the test document, for cibadmin.
-struct Reference(PathBuf);
+struct Reference(tempfile::TempPath);
 
 impl Reference {
-    fn new(test: &str) -> Option<Reference> {
-        if Command::new("cibadmin").arg("--version").output().is_err() {
-            println!("skipped: cibadmin is missing: apt-get install pacemaker-cli-utils");
+    fn new() -> Option<Reference> {
+        if !testkit::needs::has_upstream_tools() {
             return None;
         }
-        let path = std::env::temp_dir().join(format!("core-xml-{test}-{}.xml", std::process::id()));
+        let path = tempfile::NamedTempFile::new().expect("a temporary file").into_temp_path();
         fs::write(&path, CIB).expect("a temporary file");
         Some(Reference(path))
     }
@@ -178,15 +177,9 @@ impl Reference {
     }
 }
 
-impl Drop for Reference {
-    fn drop(&mut self) {
-        let _ = fs::remove_file(&self.0);
-    }
-}
-
 #[test]
 fn expressions_find_the_same_as_in_the_reference() {
-    let Some(reference) = Reference::new("xpath") else { return };
+    let Some(reference) = Reference::new() else { return };
     let document = document();
     for expression in EXPRESSIONS {
         assert!(XPath::parse(expression).is_ok(), "{expression}: {:?}", XPath::parse(expression));
@@ -238,7 +231,7 @@ fn expression() -> impl Strategy<Value = String> {
 
 #[test]
 fn random_expressions_find_the_same_as_in_the_reference() {
-    let Some(reference) = Reference::new("random-xpath") else { return };
+    let Some(reference) = Reference::new() else { return };
     let document = document();
     let mut runner = TestRunner::deterministic();
     let mut found = 0;

@@ -43,7 +43,8 @@ mod tests {
 
     #[test]
     fn keys_that_others_can_read_are_an_error() {
-        let path = format!("{}/systole-cib-keys-{}", std::env::temp_dir().display(), std::process::id());
+        let temporary = tempfile::tempdir().expect("a temporary directory");
+        let path = temporary.path().join("keys").display().to_string();
         fs::write(&path, "").expect("a file");
         for (mode, is_private) in [(0o600, true), (0o640, false)] {
             fs::set_permissions(&path, fs::Permissions::from_mode(mode)).expect("the test's file");

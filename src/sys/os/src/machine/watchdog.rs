@@ -109,13 +109,13 @@ int main(void) {
 
     #[test]
     fn ioctl_numbers_match_the_kernel_header() {
-        let program = std::env::temp_dir().join(format!("systole-watchdog-{}", std::process::id()));
+        let temporary = tempfile::tempdir().expect("a temporary directory");
+        let program = temporary.path().join("watchdog");
         let mut cc = Command::new("cc");
         let mut cc = cc.args(["-x", "c", "-", "-o"]).arg(&program).stdin(Stdio::piped()).spawn().unwrap();
         std::io::Write::write_all(&mut cc.stdin.take().unwrap(), HEADER.as_bytes()).unwrap();
         assert!(cc.wait().unwrap().success());
         let printed = Command::new(&program).output().unwrap().stdout;
-        std::fs::remove_file(&program).unwrap();
         let numbers = [
             request::GET_SUPPORT,
             request::SET_OPTIONS,

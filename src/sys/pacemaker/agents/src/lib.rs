@@ -230,7 +230,8 @@ mod tests {
 
     #[test]
     fn folders_are_listed_by_filter() {
-        let folder = std::env::temp_dir().join(format!("sys-agents-{}", std::process::id()));
+        let temporary = tempfile::tempdir().expect("a temporary directory");
+        let folder = temporary.path().join("agents");
         fs::create_dir_all(folder.join("b-folder")).expect("a folder");
         for (name, mode) in [("c-program", 0o755), ("a-text", 0o644), (".hidden", 0o755)] {
             fs::write(folder.join(name), "").expect("a file");
@@ -242,6 +243,5 @@ mod tests {
         assert_eq!(list(&folder, EntryFilter::Programs), ["c-program"]);
         let twice = format!("{0}::{0}/nosuch:{0}", folder.display());
         assert_eq!(list_all(OsStr::new(&twice), EntryFilter::Programs), ["c-program", "c-program"]);
-        fs::remove_dir_all(folder).expect("the folder can be removed");
     }
 }

@@ -20,12 +20,12 @@ const LEFT: (&str, &str) = ("<grammar ", "<grammar xmlns:left=\"left\" left:name
 
 /// Two folders with the installed schemas, removed when this is dropped.
 struct Folders {
-    top: PathBuf,
+    top: tempfile::TempDir,
 }
 
 impl Folders {
     fn new(schemas: &[String]) -> Folders {
-        let top = std::env::temp_dir().join(format!("sys-xml-simplified-{}", std::process::id()));
+        let top = tempfile::tempdir().expect("a temporary directory");
         let folders = Folders { top };
         fs::create_dir_all(folders.of_files()).expect("a temporary folder");
         fs::create_dir_all(folders.simplified()).expect("a temporary folder");
@@ -52,18 +52,12 @@ impl Folders {
 
     /// Returns the folder of the original schemas, which libxml2 reads itself.
     fn of_files(&self) -> PathBuf {
-        self.top.join("files")
+        self.top.path().join("files")
     }
 
     /// Returns the folder of the simplified schemas, each in one file that refers to no other.
     fn simplified(&self) -> PathBuf {
-        self.top.join("simplified")
-    }
-}
-
-impl Drop for Folders {
-    fn drop(&mut self) {
-        let _ = fs::remove_dir_all(&self.top);
+        self.top.path().join("simplified")
     }
 }
 
