@@ -78,10 +78,10 @@ fn figures(plan: &Plan, rounds: &[Round]) -> Vec<Figure> {
         vec![("one has fenced the other, slowest, s", HIGHEST(&times))]
     } else {
         vec![
-            ("the address answers, s", MEDIAN(&times)),
-            ("beyond corosync's timeouts, s", MEDIAN(&beyond)),
-            ("beyond corosync's timeouts, slowest, s", HIGHEST(&beyond)),
-            ("all its resources run, s", MEDIAN(&seconds(|round| round.recovery))),
+            ("virtual IP failover, s", MEDIAN(&times)),
+            ("failover after detection, s", MEDIAN(&beyond)),
+            ("failover after detection, slowest, s", HIGHEST(&beyond)),
+            ("all resources recovered, s", MEDIAN(&seconds(|round| round.recovery))),
             ("memory after the warm-up, MiB", memory(rounds.get(WARM_UP_ROUNDS - 1))),
             ("memory after the last round, MiB", memory(rounds.last())),
         ]

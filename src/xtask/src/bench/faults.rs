@@ -28,7 +28,7 @@ fn figures(ailment: Ailment, Course { meter, rings }: &Course) -> [Figure; 4] {
     let healthy = hosts.filter(|(host, _)| ailment.is_healthy(*host, meter.hosts.len())).map(|(_, meter)| meter);
     let minutes = seconds(ailment.measured().end - ailment.measured().start) / 60.0;
     let figures = [
-        ("s per minute without service", seconds(healthy.clone().map(HostMeter::outage).max().unwrap_or(0)) / minutes),
+        ("outage, s per minute", seconds(healthy.clone().map(HostMeter::outage).max().unwrap_or(0)) / minutes),
         ("healthy nodes excluded", healthy.filter(|meter| meter.was_excluded()).count() as f64),
         ("s of stale quorum", seconds(meter.worst(HostMeter::stale_quorum))),
         ("new rings", *rings as f64),

@@ -126,7 +126,7 @@ impl Table {
 
 impl fmt::Display for Table {
     fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
-        writeln!(f, "| figure | reference | Systole | ratio | spread |\n|---|--:|--:|--:|--:|")?;
+        writeln!(f, "| measurement | upstream | Systole | ratio | spread |\n|---|--:|--:|--:|--:|")?;
         self.rows().iter().try_for_each(|row| writeln!(f, "| {} |", row.join(" | ")))
     }
 }

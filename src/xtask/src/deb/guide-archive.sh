@@ -6,7 +6,7 @@ mkdir -p "$0/partial" "$0/simulator"
 cd "$0"
 apt-get update -q
 apt-get download -q fence-agents ipmitool
-apt-get install -qy --download-only --no-install-recommends -o Dir::Cache::archives="$0" crmsh resource-agents fence-agents ipmitool man-db
+apt-get install -qy --download-only --no-install-recommends -o Dir::Cache::archives="$0" pcs resource-agents fence-agents ipmitool man-db
 dpkg-scanpackages . > Packages
 cd simulator
 apt-get download -q openipmi libopenipmi0 libpopt0

@@ -70,6 +70,13 @@ fn blocks(page: &str) -> Vec<Block<'_>> {
         .collect()
 }
 
+/// Moves the set-up by hand before step 2, which destroys that cluster again. One run then tests both ways.
+fn with_alternative_first(page: &str) -> Option<String> {
+    let (steps, alternative) = page.split_once("\n## Setting up without pcs")?;
+    let (installation, rest) = steps.split_once("\n## 2.")?;
+    Some([installation, alternative, rest].concat())
+}
+
 /// Returns the lines of an output without what differs between two runs: dates, numbers that are no part of a name, the DC, and
 /// the author of the last change.
 fn comparable(output: &str) -> Vec<String> {
@@ -135,6 +142,7 @@ impl Reader<'_> {
 
     fn follow_page(&self, name: &str) -> Result<()> {
         let page = fs::read_to_string(layout::root().join("docs/guide").join(name)).map_err(to_text)?;
+        let page = with_alternative_first(&page).unwrap_or(page);
         let blocks = blocks(&page);
         for (index, block) in blocks.iter().enumerate() {
             let expected = blocks.get(index + 1).filter(|next| next.language == "text").map(|next| next.text);

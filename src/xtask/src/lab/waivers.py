@@ -1,6 +1,6 @@
 """The log lines that the lab waits for after it has killed a daemon, and that Systole does not write.
 
-docs/reference/differences.md lists the same lines. They are waived only if the daemon was killed on a node with Systole.
+They are waived only if the daemon was killed on a node with Systole.
 """
 
 from typing import NamedTuple, Optional

@@ -1,5 +1,8 @@
 //! Compares Systole's votequorum with the reference's: splits and joins the same clusters here and in `corosync-vqsim`.
 //! Reports that it skips scenarios if that program cannot run.
+//!
+//! Quorum devices are left to `capi-tests/votequorum`: the simulator's device polls without a ring id, so its node never finishes
+//! another sync after the first ring change.
 
 #[allow(dead_code, reason = "shared by several tests")]
 mod fake;
@@ -383,7 +386,7 @@ fn quorum_after_random_steps_matches_the_reference() {
         config,
         steps: random_steps(config.nodes, seed),
     };
-    println!("left out {UNLIKE_DAEMONS:?}: the simulator differs from the daemon, see docs/reference/differences.md");
+    println!("left out {UNLIKE_DAEMONS:?}: the simulator differs from the daemon");
     let all = RANDOM.into_iter().flat_map(|one| SEEDS.map(|seed| (one, seed)));
     let all = all.filter(|((name, _), seed)| (*name, *seed) != UNLIKE_DAEMONS).map(|(one, seed)| scenario(one, seed));
     compare(all.collect::<Vec<_>>().leak());
