@@ -3,14 +3,14 @@
 use crate::capture::{Capture, OUTPUT_MAX};
 use crate::executable::Executable;
 use crate::program::{Exit, Program};
-use crate::{direct, guest};
+use crate::{descriptors, direct, end, guest};
 use core_types::text::from_vec;
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use nix::sys::signal::{SigHandler, Signal, kill, killpg};
-use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid, waitpid};
+use nix::sys::wait::waitpid;
 use nix::unistd::Pid;
-use std::os::fd::{AsFd, BorrowedFd, FromRawFd, OwnedFd};
+use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::time::{Duration, Instant};
 
 /// The reason why a child was not started.
@@ -50,9 +50,7 @@ impl Spawner {
     pub fn new(environment: Vec<(String, Option<String>)>) -> Result<Spawner, Errno> {
         // SAFETY: no handler is installed, and the process is this program's own
         unsafe { nix::sys::signal::signal(Signal::SIGCHLD, SigHandler::SigDfl) }?;
-        // SAFETY: close_range(2) with CLOEXEC closes nothing now, so that descriptors in use stay open.
-        let done = unsafe { libc::close_range(3, libc::c_uint::MAX, libc::CLOSE_RANGE_CLOEXEC as libc::c_int) };
-        Errno::result(done)?;
+        descriptors::hide_from_children();
         // SAFETY: sched_getscheduler(2) takes and gives plain integers; 0 is the caller.
         let policy = Errno::result(unsafe { libc::sched_getscheduler(0) })?;
         if policy != libc::SCHED_OTHER && policy & libc::SCHED_RESET_ON_FORK == 0 {
@@ -94,7 +92,9 @@ impl Spawner {
             // SAFETY: setpriority(2) takes plain integers; the child still exists, because nothing has waited for it.
             let _ignored = unsafe { libc::setpriority(libc::PRIO_PROCESS, pid.as_raw().cast_unsigned(), 0) }; // may be forbidden
         }
-        Child::new(pid, streams, self.output_max).map_err(|error| {
+        let child =
+            end::watch_child(pid).and_then(|end| Child::new(pid, end, Parent::Caller, streams, self.output_max));
+        child.map_err(|error| {
             let _ignored = killpg(pid, Signal::SIGKILL); // it may have ended
             let _ignored = waitpid(pid, None); // the first error is returned
             SpawnError::NoProcess(error)
@@ -111,57 +111,47 @@ fn to_spawn_error(errno: Errno) -> SpawnError {
     }
 }
 
-/// Returns a descriptor for the process that has this id now.
-pub(crate) fn open_pidfd(pid: i32) -> Result<OwnedFd, Errno> {
-    // SAFETY: pidfd_open(2) takes plain integers.
-    let fd = Errno::result(unsafe { libc::syscall(libc::SYS_pidfd_open, pid, 0) })?;
-    let fd = i32::try_from(fd).map_err(|_| Errno::EBADF)?;
-    // SAFETY: a descriptor that pidfd_open(2) just made, close-on-exec, and that has no other owner.
-    Ok(unsafe { OwnedFd::from_raw_fd(fd) })
-}
-
-/// Reaps a child that has ended and returns how it ended; `None` while it runs. Its process id is free afterwards.
-pub(crate) fn exit_of(pidfd: BorrowedFd<'_>) -> Result<Option<Exit>, Errno> {
-    let flags = WaitPidFlag::WEXITED | WaitPidFlag::WNOHANG;
-    Ok(match waitid(Id::PIDFd(pidfd), flags)? {
-        WaitStatus::Exited(_, code) => Some(Exit::Code(code)),
-        WaitStatus::Signaled(_, signal, _) => Some(Exit::Signal(signal as i32)),
-        _ => None,
-    })
+/// The process that reaps a child.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Parent {
+    Caller,
+    /// The waiter of a library's spawner. `None` once it was reaped itself.
+    Waiter(Option<Pid>),
 }
 
 /// A child process, until it was waited for.
 #[derive(Debug)]
 pub struct Child {
     pid: Pid,
-    /// Refers to this process's direct child. With a library's spawner that is the waiter.
-    pidfd: OwnedFd,
-    /// The pipe on which a waiter reports the end.
-    report: Option<OwnedFd>,
+    /// Readable when the child has ended. With a waiter, it is the pipe for its report.
+    end: OwnedFd,
+    parent: Parent,
     out: Capture,
     err: Capture,
     exit: Option<Exit>,
 }
 
 impl Child {
-    /// Opens a pidfd for a child that was not waited for, and captures its standard output and error.
-    fn new(pid: Pid, [out, err]: [OwnedFd; 2], output_max: usize) -> Result<Child, Errno> {
-        // the child was not waited for, so the number is its own
-        let pidfd = open_pidfd(pid.as_raw())?;
+    /// Captures the standard output and error of a child that was not waited for.
+    fn new(
+        pid: Pid,
+        end: OwnedFd,
+        parent: Parent,
+        [out, err]: [OwnedFd; 2],
+        output_max: usize,
+    ) -> Result<Child, Errno> {
         let (out, err) = (Capture::new(out, output_max)?, Capture::new(err, output_max)?);
-        Ok(Child { pid, pidfd, report: None, out, err, exit: None })
+        Ok(Child { pid, end, parent, out, err, exit: None })
     }
 
     /// Creates a child for a program that a waiter has started (see [`guest`]). After an error, kills the program's
     /// group and reaps the waiter.
     fn from_waiter(started: guest::Started, output_max: usize) -> Result<Child, Errno> {
         let guest::Started { waiter, pid, report, streams } = started;
-        let mut child = Child::new(waiter, streams, output_max).inspect_err(|_| {
+        Child::new(pid, report, Parent::Waiter(Some(waiter)), streams, output_max).inspect_err(|_| {
             let _ignored = killpg(pid, Signal::SIGKILL); // it may have ended
             guest::reap_waiter(waiter);
-        })?;
-        (child.pid, child.report) = (pid, Some(report));
-        Ok(child)
+        })
     }
 
     /// Returns the process id.
@@ -173,7 +163,7 @@ impl Child {
     /// Returns a descriptor that is readable when the child has ended.
     #[must_use]
     pub fn end_fd(&self) -> BorrowedFd<'_> {
-        self.report.as_ref().unwrap_or(&self.pidfd).as_fd()
+        self.end.as_fd()
     }
 
     /// Returns the pipe and the captured output of a stream.
@@ -240,15 +230,17 @@ impl Child {
         if self.exit.is_some() {
             return Ok(self.exit);
         }
-        if let Some(report) = &self.report {
-            let reported = guest::read_report(report);
-            if !matches!(reported, Ok(None)) {
+        if let Parent::Waiter(waiter) = &mut self.parent {
+            let reported = guest::read_report(&self.end);
+            if reported != Ok(None)
+                && let Some(waiter) = waiter.take()
+            {
                 // the waiter exits after its report
-                let _ignored = waitid(Id::PIDFd(self.pidfd.as_fd()), WaitPidFlag::WEXITED | WaitPidFlag::__WALL);
+                guest::reap_waiter(waiter);
             }
             self.exit = reported?;
         } else {
-            self.exit = exit_of(self.pidfd.as_fd())?;
+            self.exit = end::reap(self.pid)?;
         }
         Ok(self.exit)
     }
@@ -262,8 +254,8 @@ impl Child {
 
     /// Returns whether a waiter has reported the end. Another process may then have the child's id.
     fn is_reported(&self) -> bool {
-        let Some(report) = &self.report else { return false };
-        poll(&mut [PollFd::new(report.as_fd(), PollFlags::POLLIN)], PollTimeout::ZERO) != Ok(0)
+        self.parent != Parent::Caller
+            && poll(&mut [PollFd::new(self.end.as_fd(), PollFlags::POLLIN)], PollTimeout::ZERO) != Ok(0)
     }
 
     /// Kills the child with its group and waits for its end.

@@ -4,6 +4,7 @@
 //! process in between, the waiter, starts the program, waits for it and reports how it ended. The waiter is a copy of the
 //! library's process that sends no SIGCHLD and that waitpid(2) without `__WALL` does not see.
 
+use crate::descriptors;
 use crate::executable::{Executable, pipe, with_signals_blocked};
 use crate::program::{Exit, Program};
 use nix::errno::Errno;
@@ -81,10 +82,10 @@ pub(crate) fn read_report(report: &OwnedFd) -> Result<Option<Exit>, Errno> {
     }
 }
 
-/// Waits for a waiter that is about to exit.
+/// Waits for a waiter that is about to exit. `__WCLONE` never selects one of the program's ordinary children.
 pub(crate) fn reap_waiter(waiter: Pid) {
     // SAFETY: waitpid(2) takes plain integers and, here, no place for a status
-    while unsafe { libc::waitpid(waiter.as_raw(), std::ptr::null_mut(), libc::__WALL) } == -1
+    while unsafe { libc::waitpid(waiter.as_raw(), std::ptr::null_mut(), libc::__WCLONE) } == -1
         && Errno::last() == Errno::EINTR
     {}
 }
@@ -137,9 +138,7 @@ fn wait_for_program(prepared: &Prepared) -> ! {
         }
         let program = program as libc::pid_t;
         // Other processes may wait until these descriptors are closed.
-        let keep = prepared.report as libc::c_uint;
-        libc::syscall(libc::SYS_close_range, 0, keep - 1, 0);
-        libc::syscall(libc::SYS_close_range, keep + 1, libc::c_uint::MAX, 0);
+        descriptors::close_all_except(prepared.report);
         libc::prctl(libc::PR_SET_NAME, NAME.as_ptr());
         write_numbers(prepared.report, [program]);
         let mut ended: libc::siginfo_t = std::mem::zeroed();
@@ -160,18 +159,14 @@ fn become_program(prepared: &Prepared) -> ! {
     // SAFETY: system calls that take plain integers or structures that outlive them. This process is a copy with one thread and
     // blocked signals.
     unsafe {
-        let error = if libc::syscall(libc::SYS_close_range, 3, libc::c_uint::MAX, libc::CLOSE_RANGE_CLOEXEC) < 0 {
-            *libc::__errno_location()
-        } else {
-            // Without permission to change these, the program keeps them, as in the reference.
-            if libc::sched_getscheduler(0) != libc::SCHED_OTHER {
-                let none: libc::sched_param = std::mem::zeroed();
-                libc::sched_setscheduler(0, libc::SCHED_OTHER, &none);
-            }
-            libc::setpriority(libc::PRIO_PROCESS, 0, 0);
-            prepared.executable.exec()
-        };
-        write_numbers(prepared.failure, [error]);
+        descriptors::hide_from_children();
+        // Without permission to change these, the program keeps them, as in the reference.
+        if libc::sched_getscheduler(0) != libc::SCHED_OTHER {
+            let none: libc::sched_param = std::mem::zeroed();
+            libc::sched_setscheduler(0, libc::SCHED_OTHER, &none);
+        }
+        libc::setpriority(libc::PRIO_PROCESS, 0, 0);
+        write_numbers(prepared.failure, [prepared.executable.exec()]);
         libc::_exit(1)
     }
 }

@@ -7,7 +7,9 @@
 mod capture;
 mod child;
 mod daemon;
+mod descriptors;
 mod direct;
+mod end;
 mod executable;
 mod guest;
 mod orphan;

@@ -5,10 +5,13 @@ use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use std::ffi::OsStr;
 use std::fs;
-use std::os::fd::AsFd;
+use std::os::fd::{AsFd, AsRawFd};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use sys_process::{Child, Exit, Input, OUTPUT_MAX, Program, SpawnError, Spawner, Stream};
+use sys_process::{Child, Exit, Input, OUTPUT_MAX, Program, SpawnError, Spawner, Stream, Watched};
+
+/// Held while a test has descriptors that the children of other tests would inherit.
+static LEAKING: std::sync::Mutex<()> = std::sync::Mutex::new(());
 
 /// A folder that is removed after the test.
 struct Folder(tempfile::TempDir);
@@ -100,6 +103,7 @@ fn children_inherit_no_descriptors_and_no_signal_mask() {
         assert_eq!(exit, Exit::Code(0), "{err}");
         (pid, out)
     };
+    let _no_leaks = LEAKING.lock();
     let (_, out) = run("/bin/ls", &["-l", "/proc/self/fd"]);
     let files = out.lines().filter_map(|line| line.split_once(" -> ").map(|(_, file)| file));
     let files: Vec<&str> = files.map(|file| file.split(':').next().unwrap_or_default()).collect();
@@ -197,4 +201,86 @@ fn children_run_as_another_user_without_supplementary_groups() {
     let program = Program { user: Some((12345, 23456)), ..plain(Path::new("/usr/bin/id"), &[]) };
     let mut child = Spawner::new(Vec::new()).expect("a spawner").spawn(program).expect("a child");
     assert_eq!(end(&mut child).1, "uid=12345 gid=23456 groups=23456\n");
+}
+
+/// Makes system calls fail in the calling thread and in all that it starts, as an older kernel or a container does.
+fn refuse(calls: &[libc::c_long], errno: Errno) {
+    let step = |code: u32, k, jf| libc::sock_filter { code: code as u16, jt: 0, jf, k };
+    let mut steps = vec![step(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, 0, 0)];
+    for call in calls {
+        steps.push(step(libc::BPF_JMP | libc::BPF_JEQ, *call as u32, 1));
+        steps.push(step(libc::BPF_RET, libc::SECCOMP_RET_ERRNO | errno as u32, 0));
+    }
+    steps.push(step(libc::BPF_RET, libc::SECCOMP_RET_ALLOW, 0));
+
+    let filter = libc::sock_fprog { len: steps.len() as u16, filter: steps.as_mut_ptr() };
+    nix::sys::prctl::set_no_new_privs().expect("a flag");
+    // SAFETY: prctl(2) copies the filter, which outlives the call
+    assert_eq!(unsafe { libc::prctl(libc::PR_SET_SECCOMP, libc::SECCOMP_MODE_FILTER, &filter) }, 0);
+}
+
+/// Runs a test with all system calls, and without the newer ones.
+fn on_all_kernels(test: fn()) {
+    let newer = vec![libc::SYS_close_range, libc::SYS_pidfd_open, libc::SYS_pidfd_send_signal];
+    for (calls, errno) in [
+        (Vec::new(), Errno::ENOSYS),
+        (newer.clone(), Errno::ENOSYS),
+        (newer, Errno::EPERM),
+        (vec![libc::SYS_pidfd_send_signal], Errno::EPERM),
+        // Linux 5.10 lacks a flag, and the descriptors cannot be listed either
+        (vec![libc::SYS_close_range, libc::SYS_getdents64], Errno::EINVAL),
+    ] {
+        let thread = std::thread::Builder::new().name(format!("{errno} for {calls:?}"));
+        let thread = thread.spawn(move || {
+            refuse(&calls, errno);
+            test();
+        });
+        thread.expect("a thread").join().expect("the test passes");
+    }
+}
+
+#[test]
+fn agents_inherit_nothing_and_report_real_time_signals_on_all_kernels() {
+    let _leaking = LEAKING.lock();
+    on_all_kernels(|| {
+        for create in [|| Spawner::for_library(100), || Spawner::new(Vec::new()).expect("a spawner")] {
+            let (leaked, _writer) = nix::unistd::pipe().expect("a pipe");
+            let spawner = create();
+            let start = |text: &str| {
+                let arguments = [OsStr::new("-c"), OsStr::new(text)];
+                spawner.spawn(plain(Path::new("/bin/sh"), &arguments)).expect("a child")
+            };
+
+            let check = format!("[ -e /proc/self/fd/{} ] || exit 7", leaked.as_raw_fd());
+            assert_eq!(start(&check).wait(None), Ok(Some(Exit::Code(7))));
+            assert_eq!(start("kill -40 $$").wait(None), Ok(Some(Exit::Signal(40))));
+
+            let mut hanging = start("exec sleep 300");
+            assert_eq!(hanging.try_wait(), Ok(None));
+            hanging.kill(true);
+            assert_eq!(hanging.wait(None), Ok(Some(Exit::Signal(9))));
+        }
+    });
+}
+
+#[test]
+fn daemons_are_watched_and_signalled_on_all_kernels() {
+    on_all_kernels(|| {
+        let exits_within = |process: &Watched, millis: u16| {
+            poll(&mut [PollFd::new(process.end_fd(), PollFlags::POLLIN)], millis) == Ok(1)
+        };
+        for sender in 0..2 {
+            let child = Watched::start(&["sleep", "300"], &[], None).expect("a daemon");
+            let attached = Watched::attach(child.pid()).expect("it runs");
+            assert!(!exits_within(&attached, 60));
+            assert!(!exits_within(&child, 0));
+            assert_eq!(child.exit(), None);
+
+            [&child, &attached][sender].signal(nix::sys::signal::Signal::SIGTERM);
+            assert!(exits_within(&attached, u16::MAX));
+            assert!(exits_within(&child, u16::MAX));
+            assert_eq!(child.exit(), Some(Exit::Signal(15)));
+            assert_eq!(Watched::attach(child.pid()).err(), Some(Errno::ESRCH));
+        }
+    });
 }

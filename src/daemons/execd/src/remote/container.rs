@@ -82,7 +82,8 @@ fn supervise(mut daemon: Command) -> io::Result<u8> {
                 Signal::SIGINT => return Ok(exit::OK),
                 signal => kill(daemon, signal)?,
             },
-            // EINVAL: an orphan has died of a signal without a name
+            // EINVAL: a real-time signal has killed the daemon or an orphan
+            Err(nix::errno::Errno::EINVAL) if kill(daemon, None).is_err() => return Ok(exit::ERROR),
             Ok(_) | Err(nix::errno::Errno::EINVAL) => {}
             Err(error) => return Err(error.into()),
         }
