@@ -4,7 +4,7 @@
 use std::{path::PathBuf, process::Command};
 
 const HEADERS: &str = "#include <libxml/parser.h>\n#include <libxml/relaxng.h>\n#include <libxml/xmlIO.h>\n\
-    #include <libxml/xpath.h>\n\
+    #include <libxml/globals.h>\n#include <libxml/xpath.h>\n\
     #include <libxslt/transform.h>\n#include <libxslt/xsltutils.h>\n#include <libxslt/security.h>\n";
 
 const FUNCTIONS: &str = "xmlInitParser|xmlReadFile|xmlReadMemory|xmlFreeDoc|xmlNewDoc|xmlDocSetRootElement|\
@@ -22,6 +22,7 @@ const FUNCTIONS: &str = "xmlInitParser|xmlReadFile|xmlReadMemory|xmlFreeDoc|xmlN
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");
     println!("cargo:rerun-if-changed=src/message.c");
+    println!("cargo:rerun-if-env-changed=PKG_CONFIG_PATH");
     let found = Command::new("pkg-config").args(["--cflags", "libxml-2.0", "libxslt"]).output();
     let found = found.expect("pkg-config can't be run: install it with 'apt-get install pkg-config'");
     assert!(found.status.success(), "libxslt isn't found: install it with 'apt-get install libxml2-dev libxslt1-dev'");

@@ -27,14 +27,31 @@ unsafe fn text(text: *const c_char) -> Option<String> {
     Some(String::from_utf8_lossy(&bytes[..bytes.len().min(LENGTH_MAX)]).into_owned())
 }
 
+/// The pointer that an error handler gets, which is const since libxml2 2.12.
+pub(crate) trait ErrorPointer {
+    fn into_const(self) -> *const ffi::xmlError;
+}
+
+impl ErrorPointer for *const ffi::xmlError {
+    fn into_const(self) -> *const ffi::xmlError {
+        self
+    }
+}
+
+impl ErrorPointer for *mut ffi::xmlError {
+    fn into_const(self) -> *const ffi::xmlError {
+        self
+    }
+}
+
 /// Adds an error of libxml2 to the `Vec<Message>` at `context`, with its file, line and element if known. This is a
 /// `xmlStructuredErrorFunc`.
-pub(crate) extern "C" fn store_error(context: *mut c_void, error: *mut ffi::xmlError) {
+pub(crate) extern "C" fn store_error(context: *mut c_void, error: impl ErrorPointer) {
     // SAFETY: xmlRelaxNGSet...StructuredErrors(): the context is the one given there, where it is borrowed mutably for as
     // long as the validator runs
     let Some(messages) = (unsafe { context.cast::<Vec<Message>>().as_mut() }) else { return };
     // SAFETY: xmlStructuredErrorFunc: the error is good for the call
-    let Some(error) = (unsafe { error.as_ref() }) else { return };
+    let Some(error) = (unsafe { error.into_const().as_ref() }) else { return };
     let severity = if error.level == ffi::xmlErrorLevel_XML_ERR_WARNING { Severity::Warning } else { Severity::Error };
     // SAFETY: xmlError: the name of the file, null or with a NUL at its end
     let file = unsafe { text(error.file) };
