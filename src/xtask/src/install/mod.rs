@@ -184,8 +184,9 @@ pub(crate) fn program_items(layout: &Layout, program: &str, from: PathBuf) -> Ve
 fn completion_items(layout: &Layout, program: &str, tool: &str) -> [Item; 3] {
     let ask = |shell: &str| format!("{COMPLETION_VARIABLE}={shell} {} {tool}", layout.program(program));
     let function = format!("_clap_dynamic_completer_{}", tool.replace('-', "_"));
+    let quoting = include_str!("quote.bash").replace("@NAME@", &tool.replace('-', "_")).replace("@TOOL@", tool);
     [
-        (format!("bash-completion/completions/{tool}"), format!("eval \"$({})\"\n", ask("bash"))),
+        (format!("bash-completion/completions/{tool}"), format!("eval \"$({})\"\n{quoting}", ask("bash"))),
         (
             format!("zsh/vendor-completions/_{tool}"),
             format!("#compdef {tool}\neval \"$({})\"\n{function}\n", ask("zsh")),

@@ -25,3 +25,12 @@ for shell in bash fish zsh; do
   in_$shell corosync-keygen --key- | grep -e --key-file
   in_$shell crm_resource --resource web | grep website
 done
+
+# A name stays one word, and none of it runs.
+odd="spare'; \$(touch /run/interpreted) *"
+cibadmin --create --scope nodes --xml-text "<node id='9' uname=\"$odd\"/>"
+for typed in sp "spare\\'"; do
+  [ "$(bash -c "printf '<%s>' $(in_bash crm_attribute --node "$typed")")" = "<$odd>" ]
+done
+in_zsh crm_attribute --node sp | grep -F -e "--node $odd"
+[ ! -e /run/interpreted ]
