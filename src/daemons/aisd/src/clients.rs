@@ -23,6 +23,8 @@ const RESERVED_DESCRIPTORS: u64 = 64;
 const READ_MAX: usize = 64 << 10;
 /// Shortest time between two log lines about refused clients.
 const REFUSAL_LOG_INTERVAL: Duration = Duration::from_secs(10);
+/// Time for a new connection's hello.
+const HELLO_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A connection's number in epoll.
 type Token = u64;
@@ -38,6 +40,8 @@ enum End {
     Unread,
     #[error("it does not dispatch its callbacks")]
     Undispatched,
+    #[error("it has not opened a session")]
+    Silent,
 }
 
 struct Connection {
@@ -106,6 +110,8 @@ pub(crate) struct Clients<'a> {
     listener: UnixListener,
     connections: BTreeMap<Token, Connection>,
     connections_max: usize,
+    /// The deadlines of the connections that have sent no hello yet. Tokens ascend, so the first is the earliest.
+    hellos: BTreeMap<Token, Instant>,
     last_token: Token,
     sessions: BTreeMap<SessionId, Session>,
     ended: Vec<SessionId>,
@@ -129,6 +135,7 @@ impl Clients<'_> {
             listener,
             connections: BTreeMap::new(),
             connections_max: descriptors.saturating_sub(RESERVED_DESCRIPTORS) as usize,
+            hellos: BTreeMap::new(),
             last_token: 0,
             sessions: BTreeMap::new(),
             ended: Vec::new(),
@@ -161,6 +168,7 @@ impl Clients<'_> {
                 output: VecDeque::new(),
             };
             self.connections.insert(self.last_token, connection);
+            self.hellos.insert(self.last_token, Instant::now() + HELLO_TIMEOUT);
             return;
         };
         let _ignored = stream.write_all(&frame::encode(&Welcome::Err(error))); // it may have gone
@@ -172,6 +180,19 @@ impl Clients<'_> {
                 _ => "corosync does not answer",
             };
             log(Level::Warning, &format!("Refused process {} of user {}: {reason}", peer.pid(), peer.uid()));
+        }
+    }
+
+    /// Closes the connections whose hello is overdue.
+    pub(crate) fn close_silent(&mut self, server: &mut Server) {
+        while let Some((&token, deadline)) = self.hellos.first_key_value()
+            && *deadline <= Instant::now()
+        {
+            // the hello may have arrived while this daemon was stopped
+            self.serve(token, server);
+            if self.hellos.contains_key(&token) {
+                self.end(token, &End::Silent);
+            }
         }
     }
 
@@ -190,6 +211,7 @@ impl Clients<'_> {
         if connection.session.is_none()
             && let Some(hello) = connection.input.take(OVERHEAD)?
         {
+            self.hellos.remove(&token);
             let welcome = greet(&mut self.sessions, hello, token, connection.pid, server);
             connection.session = welcome.ok();
             connection.send(&frame::encode(&welcome), self.epoll, token)?;
@@ -231,6 +253,7 @@ impl Clients<'_> {
 
     /// Closes a connection, and the other one of its session.
     fn end(&mut self, token: Token, reason: &End) {
+        self.hellos.remove(&token);
         let Some(connection) = self.connections.remove(&token) else { return };
         if !matches!(reason, End::Closed) {
             log(Level::Warning, &format!("Disconnected process {}: {reason}", connection.pid));

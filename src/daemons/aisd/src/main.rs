@@ -88,6 +88,7 @@ fn run() -> Result<Infallible, Failure> {
     sys_os::notify_ready();
     let mut events = [EpollEvent::empty(); 64];
     loop {
+        clients.close_silent(&mut server);
         carry_out(&mut server, &mut clients);
         let time = now();
         let longest = if corosync.send(&mut server, time)? { SLEEP_MAX } else { RETRY_DELAY };

@@ -24,6 +24,7 @@ pub(crate) fn only_root_and_listed_users_get_in(cluster: &Ais, build: &Build) {
 }
 
 pub(crate) fn bad_clients_lose_only_their_own_session(cluster: &Ais) {
+    let mut silent = std::os::unix::net::UnixStream::connect(cluster.host(0).path(core_ais_messages::SOCKET)).unwrap();
     let mut good =
         Session::open(cluster, 0, &[open_checkpoint("c", Some(ROOMY)), create_section("s", vec![0; 1 << 20])]);
     for (version, role, error) in
@@ -43,6 +44,8 @@ pub(crate) fn bad_clients_lose_only_their_own_session(cluster: &Ais) {
         deaf.begin(Mode::Wait, read("s")).is_err()
     });
     assert!(unread >= Some(limit), "{unread:?}");
+    silent.set_read_timeout(Some(std::time::Duration::from_secs(60))).unwrap();
+    assert_eq!(silent.read(&mut [0]).unwrap(), 0, "a connection without a hello is closed");
     assert_eq!(good.read("s").len(), 1 << 20);
 }
 
