@@ -157,3 +157,13 @@ fn timers_that_come_near_a_watchdog_cause_a_warning() {
     assert_eq!(start(&conf("token: 18000", "")).unwrap().advice(), "");
     assert!(start(&conf("token: 20000", "")).unwrap().advice().starts_with("The ring stops for 44 s"));
 }
+
+#[test]
+fn settings_that_are_not_implemented_cause_warnings() {
+    let advice = |section: &str| start(&(conf("", "") + section)).unwrap().advice();
+    assert!(advice("\nnozzle {\nname: noz0\n}\n").starts_with("Ignoring the section nozzle"));
+    for key in ["fileline", "function_name"] {
+        assert!(advice(&format!("\nlogging {{\n{key}: on\n}}\n")).starts_with(&format!("Ignoring logging.{key}")));
+        assert_eq!(advice(&format!("\nlogging {{\n{key}: off\n}}\n")), "");
+    }
+}

@@ -7,10 +7,27 @@ use core_icmap::Map;
 /// The longest sum of `token` and `consensus` that leaves room below a watchdog of 60 s, in milliseconds.
 const DETECTION_MAX: u64 = 40_000;
 
+/// Returns a warning for each setting that has an effect only in Corosync.
+fn unimplemented_settings(map: &Map) -> Vec<String> {
+    let mut lines = Vec::new();
+    if ["name", "ipaddr", "ipprefix", "macaddr"].iter().any(|key| map.text(&format!("nozzle.{key}")).is_some()) {
+        lines.push(
+            "Ignoring the section nozzle: Systole creates no nozzle device. Move its traffic to another interface"
+                .to_owned(),
+        );
+    }
+    for key in ["logging.fileline", "logging.function_name"] {
+        if map.text(key).is_some_and(|value| value == "on") {
+            lines.push(format!("Ignoring {key}: Systole's log lines have no source positions"));
+        }
+    }
+    lines
+}
+
 impl TotemConfig {
     /// Returns warnings for the log, at start and after a reload.
     pub fn advice(&self, map: &Map) -> Vec<String> {
-        let mut lines = Vec::new();
+        let mut lines = unimplemented_settings(map);
         if let Some(text) = map.text(dscp::KEY) {
             lines.push(format!("Ignoring {} \"{text}\": use 0 to 63, cs0 to cs7, af11 to af43, or ef", dscp::KEY));
         }
