@@ -114,7 +114,7 @@ fn write_parts(format: Format, target: Target, record: &Record<'_>, out: &mut St
         (false, true) => write!(out, " {function}")?,
         (false, false) => {}
     }
-    write!(out, " {}", record.text)
+    write!(out, " {}", core_types::text::escape_c1(&record.text.to_string()))
 }
 
 /// Appends a time such as `Jan 02 03:04:05`, with milliseconds for [`Timestamp::Millis`].

@@ -106,6 +106,21 @@ pub fn resolve_stand_ins(text: Cow<'_, str>) -> Cow<'_, str> {
     Cow::Owned(resolved)
 }
 
+/// Writes C1 control characters in the form `\u{9b}`. XML allows them in any value, and terminals execute them as escape sequences.
+#[must_use]
+pub fn escape_c1(text: &str) -> Cow<'_, str> {
+    let is_c1 = |character: char| character.is_control() && !character.is_ascii();
+    if text.is_ascii() || !text.contains(is_c1) {
+        return Cow::Borrowed(text);
+    }
+
+    let mut escaped = String::new();
+    for character in text.chars() {
+        if is_c1(character) { escaped.extend(character.escape_unicode()) } else { escaped.push(character) }
+    }
+    Cow::Owned(escaped)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -139,5 +154,11 @@ mod tests {
             let restored = to_bytes(&text);
             prop_assert_eq!(restored.as_ref(), bytes.as_slice());
         }
+    }
+
+    #[test]
+    fn c1_controls_are_escaped_also_as_single_bytes() {
+        assert_eq!(escape_c1("\u{80}ä\t\u{9f}\u{a0}"), "\\u{80}ä\t\\u{9f}\u{a0}");
+        assert!(!to_bytes(&escape_c1(&from_bytes(b"\x9b2J"))).contains(&0x9b));
     }
 }

@@ -12,7 +12,7 @@ use core_attributes::{
 use core_ipc::{ClientId, Flags};
 use core_messages::{
     attributes::{self, NACK},
-    cib::{CibError, Notification},
+    cib::{CibError, Command, Notification},
     is_privileged,
 };
 use core_peers::{Host, Kind};
@@ -42,14 +42,25 @@ const RETRY_DELAY: Duration = Duration::from_secs(1);
 struct Joined {
     attributes: RefCell<Attributes>,
     cluster: Cluster,
-    /// The connection to the CIB manager, which may have been restarted.
-    cib: RefCell<Cib>,
+    /// The connection to the CIB manager, which may have been restarted. `None` with `--stand-alone`.
+    cib: RefCell<Option<Cib>>,
 }
 
 impl Joined {
     /// Returns a handle to the current connection, which can be held across an `await`.
-    fn cib(&self) -> Cib {
+    fn cib(&self) -> Option<Cib> {
         self.cib.borrow().clone()
+    }
+
+    /// Sends a request on the current connection. Without a CIB manager, changes are dropped and queries find nothing.
+    fn call_cib(&self, command: Command) -> impl Future<Output = Result<Option<Document>, i32>> + use<> {
+        let cib = self.cib();
+        async move {
+            match cib {
+                Some(cib) => cib.call(command).await,
+                None => Ok(None),
+            }
+        }
     }
 }
 
@@ -122,17 +133,16 @@ impl Daemon {
                     }
                 }
                 Action::Write(command) => {
-                    let (daemon, cib) = (self.clone(), joined.cib());
+                    let (daemon, call) = (self.clone(), joined.call_cib(command));
                     spawn_local(async move {
-                        let result = cib.call(command).await.map(drop);
+                        let result = call.await.map(drop);
                         daemon.with_attributes(|attributes, now| {
                             attributes.handle_write_result(result, now);
                         });
                     });
                 }
                 Action::Delete(command) => {
-                    let cib = joined.cib();
-                    spawn_local(async move { drop(cib.call(command).await) });
+                    spawn_local(joined.call_cib(command));
                 }
                 Action::ReadStatus => self.status_changed.notify_one(),
                 Action::Backup(change) => self.change_backup(&change),
@@ -168,28 +178,33 @@ impl Daemon {
     }
 
     /// Joins the cluster and serves it until a connection is lost. Returns the exit code.
-    pub(crate) async fn run(self: Rc<Daemon>) -> u8 {
+    pub(crate) async fn run(self: Rc<Daemon>, has_cib: bool) -> u8 {
         let log = |level, text: &str| self.logger.log(level, "main", text);
         if !sys_pacemaker_daemon::is_respawned() {
             self.change_backup(&Backup::Replace(String::new()));
         }
-        let Some(mut cib) = self.connect_to_cib().await else { return exit::FATAL };
-        log(Level::Info, "CIB connection active");
+        let mut cib = None;
+        if has_cib {
+            let Some(connected) = self.connect_to_cib().await else { return exit::FATAL };
+            cib = Some(connected);
+            log(Level::Info, "CIB connection active");
+        }
         let Some(cluster) = Cluster::join(attributes::NAME, Kind::Attributes, self.logger.clone()) else {
             log(Level::Error, "Cluster connection failed");
             return exit::FATAL;
         };
         log(Level::Info, "Cluster connection active");
         let recovered = loop {
-            if let Ok(recovered) = self.recover_or_erase_values(&cib, &cluster.own()).await
-                && self.alerts.read(&cib).await
+            let Some(cib) = &mut cib else { break None };
+            if let Ok(recovered) = self.recover_or_erase_values(cib, &cluster.own()).await
+                && self.alerts.read(cib).await
             {
                 break recovered;
             }
             // the CIB manager has probably died
             tokio::time::sleep(RETRY_DELAY).await;
             let Some(next) = self.connect_to_cib().await else { return exit::FATAL };
-            cib = next;
+            *cib = next;
         };
         let attributes = RefCell::new(Attributes::new(cluster.own(), sys_pacemaker_daemon::release()));
         let joined = self.joined.get_or_init(|| Joined { attributes, cluster, cib: RefCell::new(cib) });
@@ -215,10 +230,11 @@ impl Daemon {
     /// again. Returns only if that fails.
     async fn follow_cib(self: &Rc<Daemon>, joined: &Joined) {
         loop {
-            joined.cib().listen(|event| self.handle_cib_event(&event)).await;
+            let Some(cib) = joined.cib() else { return std::future::pending().await };
+            cib.listen(|event| self.handle_cib_event(&event)).await;
             self.logger.log(Level::Warning, "attrd_cib_destroy_cb", "Lost connection to the CIB manager, reconnecting");
             let Some(cib) = self.connect_to_cib().await else { return };
-            joined.cib.replace(cib);
+            joined.cib.replace(Some(cib));
             self.with_attributes(|attributes, _| attributes.handle_cib_connection());
             self.alerts_changed.notify_one();
         }
@@ -298,7 +314,7 @@ impl Daemon {
             self.status_changed.notified().await;
             let mut results = Vec::new();
             for query in status_queries() {
-                match joined.cib().call(query).await {
+                match joined.call_cib(query).await {
                     Ok(result) => results.push(result),
                     // if the values are too long to be read, all are written
                     Err(rc) if rc == CibError::NotFound.rc() || rc == CibError::TooLong.rc() => results.push(None),
@@ -323,7 +339,9 @@ impl Daemon {
         let Some(joined) = self.joined.get() else { return };
         loop {
             self.alerts_changed.notified().await;
-            while !self.alerts.read(&joined.cib()).await {
+            while let Some(cib) = joined.cib()
+                && !self.alerts.read(&cib).await
+            {
                 tokio::time::sleep(RETRY_DELAY).await;
             }
         }
@@ -381,7 +399,7 @@ impl Daemon {
             };
             let check = joined.attributes.borrow().access_check(&request.user, &request.message);
             let result = match check {
-                Some(command) => joined.cib().call(command).await.map(drop),
+                Some(command) => joined.call_cib(command).await.map(drop),
                 None => Ok(()),
             };
             match result {

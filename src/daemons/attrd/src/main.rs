@@ -25,14 +25,20 @@ fn main() -> ExitCode {
 }
 
 /// Opens the log and runs the daemon in an event loop. Returns the exit code.
-fn run(verbose: u8) -> u8 {
+fn run(options: arguments::Options) -> u8 {
     sys_os::limit_malloc_retention();
-    sys_pacemaker_daemon::run(NAME, Environment::read("pacemaker-attrd"), &[], verbose, serve)
+    sys_pacemaker_daemon::run(
+        NAME,
+        Environment::read("pacemaker-attrd"),
+        &options.log_files,
+        options.verbose,
+        async |environment, logger| serve(options.has_cib, environment, logger).await,
+    )
 }
 
 /// Opens the socket and runs the daemon until SIGTERM or a lost connection, then removes the backup. Returns the exit
 /// code, which is 0 if another instance is running.
-async fn serve(environment: Environment, logger: &Rc<Logger>) -> Result<u8, u8> {
+async fn serve(has_cib: bool, environment: Environment, logger: &Rc<Logger>) -> Result<u8, u8> {
     let log = |level, text: &str| logger.log(level, "main", text);
     log(Level::Notice, "Starting Pacemaker node attribute manager");
     // Debian's controller gives up if this socket is missing for a moment. Requests wait until the daemon has joined the cluster.
@@ -48,7 +54,7 @@ async fn serve(environment: Environment, logger: &Rc<Logger>) -> Result<u8, u8> 
     let daemon = Rc::new(Daemon::new(environment, logger.clone()));
     sys_pacemaker_daemon::serve(&daemon, sockets);
     let code = tokio::select! {
-        code = daemon.clone().run() => code,
+        code = daemon.clone().run(has_cib) => code,
         () = terminate.wait() => exit::OK,
     };
     log(Level::Info, "Shutting down attribute manager");

@@ -120,7 +120,12 @@ impl Daemon {
         let mut manager = self.manager.borrow_mut();
         call(
             &mut manager,
-            System { now, local_time: sys_cib::to_date_time(&local), time_text: &text, host: &self.host },
+            System {
+                now,
+                local_time: sys_cib::to_date_time(&local).for_release(sys_pacemaker_daemon::release()),
+                time_text: &text,
+                host: &self.host,
+            },
         );
         let (actions, deadline) = (manager.take_actions(), manager.deadline());
         drop(manager);

@@ -74,7 +74,7 @@ pub(crate) fn start(options: Options, environment: &Environment, logger: Rc<Logg
     let user = sys_os::user_name(sys_os::effective_user()).ok().flatten().unwrap_or_else(|| USER.to_owned());
     let name = cluster.as_ref().map_or_else(|| HOST.to_owned(), Cluster::own_name);
     let setup = Setup { host: name.into(), alone: options.stand_alone, user, release };
-    let manager = Manager::new(cib, broken, setup, &sys_cib::now());
+    let manager = Manager::new(cib, broken, setup, &sys_cib::now().for_release(sys_pacemaker_daemon::release()));
     let disk = Disk::new(root, Escapes::of_release(release), options.writes && can_write, logger.clone());
     Ok(Daemon::new(manager, host, cluster, logger, disk, environment.clone()))
 }

@@ -132,6 +132,7 @@ async fn serve(
             return machine.handle(|controller, now| controller.handle_remote_connected(&node, Err(failure), now));
         }
     };
+    channel.link.warn_of_expiry(machine.logger());
     let text = format!("TLS connection to Pacemaker Remote server {host}:{port} succeeded");
     machine.log(Level::Info, "lrmd_tcp_connect_cb", &text);
     machine.handle(|controller, now| controller.handle_remote_greeting(&node, greeting, now));

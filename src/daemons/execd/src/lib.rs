@@ -80,6 +80,9 @@ fn agent_environment(name: &str, environment: &Environment) -> Vec<(String, Opti
     let debug_log = file.map(|(_, file)| ("HA_DEBUGLOG".to_owned(), file.clone()));
     changed.extend(debug_log);
     changed.push(("NOTIFY_SOCKET".to_owned(), None));
+    if sys_pacemaker_daemon::release().has(core_types::Change::ExecutorSetsOutputFormat) {
+        changed.push(("OCF_OUTPUT_FORMAT".to_owned(), Some("text".to_owned())));
+    }
     changed
 }
 

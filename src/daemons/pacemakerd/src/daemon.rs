@@ -40,7 +40,10 @@ pub(crate) struct Daemon {
 /// the older `HA_`.
 fn child_environment(is_standby: bool, debug: bool, has_sbd: bool) -> Vec<(String, String)> {
     let flag = |flag| if flag { "1" } else { "0" };
-    let mut settings = vec![("mcp", "true"), ("cluster_type", "corosync"), ("quorum_type", "corosync")];
+    let mut settings = vec![("cluster_type", "corosync")];
+    if !sys_pacemaker_daemon::release().has(core_types::Change::NoOldAgentVariables) {
+        settings.extend([("mcp", "true"), ("quorum_type", "corosync")]);
+    }
     if option("debug").is_none() {
         settings.push(("debug", flag(debug)));
     }
@@ -50,6 +53,7 @@ fn child_environment(is_standby: bool, debug: bool, has_sbd: bool) -> Vec<(Strin
     let both =
         |(name, value): (&str, &str)| ["PCMK_", "HA_"].map(|prefix| (format!("{prefix}{name}"), value.to_owned()));
     let mut variables: Vec<(String, String)> = settings.into_iter().flat_map(both).collect();
+    variables.push(("OCF_OUTPUT_FORMAT".to_owned(), "text".to_owned()));
     variables.push(("LC_ALL".to_owned(), "C".to_owned()));
     variables.push(("PCMK_watchdog".to_owned(), has_sbd.to_string()));
     if let Some(facility) = option("logfacility").filter(|facility| !facility.eq_ignore_ascii_case("none")) {
@@ -329,7 +333,7 @@ mod tests {
         let variables: Vec<String> =
             child_environment(true, false, true).iter().map(|(name, value)| format!("{name}={value}")).collect();
         let expected = "HA_mcp=true PCMK_cluster_type=corosync PCMK_quorum_type=corosync PCMK_node_start_state=standby \
-                        PCMK_watchdog=true LC_ALL=C";
+                        PCMK_watchdog=true LC_ALL=C OCF_OUTPUT_FORMAT=text";
         assert!(expected.split(' ').all(|variable| variables.iter().any(|set| set == variable)), "{variables:?}");
     }
 }

@@ -3,8 +3,9 @@
 //! `print!` and `eprint!` panic when the reader of a pipe is gone, as in `corosync -v | head -1`. Daemons print with these
 //! functions instead, and clippy rejects the macros there.
 
+use core_types::text::escape_c1;
 use std::fmt::Display;
-use std::io::{self, Write};
+use std::io::{self, IsTerminal, Write};
 
 /// Writes text to standard output. A closed pipe or a full disk is ignored.
 pub fn print(text: impl Display) {
@@ -12,9 +13,11 @@ pub fn print(text: impl Display) {
     let _ignored = write!(output, "{text}").and_then(|()| output.flush()); // closed pipe or full disk
 }
 
-/// Writes text to standard error. A closed pipe or a full disk is ignored.
+/// Writes text to standard error, with C1 control characters escaped for a terminal. A closed pipe or a full disk is ignored.
 pub fn print_error(text: impl Display) {
-    let _ignored = write!(io::stderr().lock(), "{text}"); // closed pipe or full disk
+    let text = text.to_string();
+    let shown = if io::stderr().is_terminal() { escape_c1(&text) } else { text.as_str().into() };
+    let _ignored = io::stderr().write_all(shown.as_bytes()); // closed pipe or full disk
 }
 
 /// Prompts on standard error, reads a line without echo, and returns its first word (`pcmk__text_prompt()`). Returns

@@ -119,6 +119,25 @@ impl Session {
         Session::of_client(stream, identity.0, priorities, 0)
     }
 
+    /// Returns when this end's certificate expires, in seconds since 1970. Returns `None` if the handshake has used none.
+    #[must_use]
+    pub fn certificate_expiry(&self) -> Option<u64> {
+        let tls = gnutls().ok()?;
+        // SAFETY: gnutls_certificate_get_ours(3): null, or data that lives as long as the session's credentials
+        let encoded = unsafe { tls.gnutls_certificate_get_ours(self.session).as_ref() }?;
+
+        let mut certificate = null_mut();
+        // SAFETY: gnutls_x509_crt_init(3) fills the pointer. The certificate is read only after its import, and freed last.
+        unsafe {
+            check(tls.gnutls_x509_crt_init(&mut certificate)).ok()?;
+            let format = ffi::gnutls_x509_crt_fmt_t_GNUTLS_X509_FMT_DER;
+            let imported = check(tls.gnutls_x509_crt_import(certificate, encoded, format));
+            let expiry = imported.map(|_| tls.gnutls_x509_crt_get_expiration_time(certificate));
+            tls.gnutls_x509_crt_deinit(certificate);
+            expiry.ok()?.try_into().ok()
+        }
+    }
+
     /// Creates a client's session without a handshake. The server's prime must have `least_prime` bits, unless that is
     /// 0.
     fn of_client(
@@ -360,7 +379,15 @@ mod tests {
             };
             let serving = Server::with_certificate("NORMAL", &files(server)).expect("valid files");
             let mut server = serving.session(accepted(&listener)).expect("valid priorities");
-            matches!(shake_hands(&mut client.expect("valid priorities"), &mut server), (Ok(()), Ok(())))
+            let mut client = client.expect("valid priorities");
+            let has_agreed = matches!(shake_hands(&mut client, &mut server), (Ok(()), Ok(())));
+            if has_agreed {
+                // openssl's certificates last for 30 days
+                let now = std::time::UNIX_EPOCH.elapsed().expect("a clock").as_secs();
+                let days_left = |end: &Session| end.certificate_expiry().map(|time| (time - now).div_ceil(86_400));
+                assert_eq!([&client, &server].map(days_left), [Some(30); 2]);
+            }
+            has_agreed
         };
         assert!(agree("server", Some("client")));
         for bad in ["stranger", "revoked"] {

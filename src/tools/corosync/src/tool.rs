@@ -1,10 +1,13 @@
 //! What all tools share: reading the command line, the output, and the exit status.
 
 use clap::Parser;
-use core_types::{CsError, text::to_bytes};
+use core_types::{
+    CsError,
+    text::{escape_c1, to_bytes},
+};
 use std::{
     fmt::{Display, Write as _},
-    io::{self, ErrorKind, Write as _},
+    io::{self, ErrorKind, IsTerminal, Write},
 };
 
 /// The options of a tool, and what it does with them.
@@ -47,7 +50,7 @@ impl Failure {
     /// Prints the reason, for a tool that goes on.
     pub(crate) fn warn(&self) {
         if !self.reason.is_empty() {
-            let _ignored = io::stderr().write_all(&to_bytes(&format!("{}\n", self.reason))); // nowhere else to say it
+            let _ignored = write_text(io::stderr(), &format!("{}\n", self.reason)); // nowhere else to say it
         }
     }
 }
@@ -82,12 +85,18 @@ impl Output {
 
     /// Writes what was collected. A reader that is gone ends the tool as SIGPIPE would.
     pub(crate) fn flush(&mut self) -> Outcome {
-        let (text, mut to) = (std::mem::take(&mut self.0), io::stdout().lock());
-        to.write_all(&to_bytes(&text)).and_then(|()| to.flush()).map_err(|error| match error.kind() {
+        write_text(io::stdout().lock(), &std::mem::take(&mut self.0)).map_err(|error| match error.kind() {
             ErrorKind::BrokenPipe => Failure::silent(141),
             _ => Failure::new(format_args!("Could not write the output: {error}")),
         })
     }
+}
+
+/// Writes a text, with C1 control characters escaped for a terminal.
+fn write_text(mut to: impl Write + IsTerminal, text: &str) -> io::Result<()> {
+    let shown = if to.is_terminal() { escape_c1(text) } else { text.into() };
+    to.write_all(&to_bytes(&shown))?;
+    to.flush()
 }
 
 /// Returns bytes as text, with `\\` for a backslash and `\xNN` for all but printable ASCII.

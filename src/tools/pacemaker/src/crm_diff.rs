@@ -4,7 +4,7 @@ use crate::base::{Explain, Failure, Outcome, Output, Tool, Xml};
 use clap::Args;
 use core_cib::{Checks, CibError, difference};
 use core_messages::{exit, results::Code};
-use core_types::Release;
+use core_types::{Change, Release};
 use core_xml::Document;
 
 /// Shows the patchset between two CIBs, or applies one. Exits with 1 if the CIBs differ
@@ -45,7 +45,7 @@ impl Tool for Arguments {
 
     fn run(self, output: &mut Output, release: Release) -> Outcome {
         let checks = match (self.cib, self.no_version) {
-            (true, true) if self.patch.is_none() => {
+            (true, true) if self.patch.is_none() || release.has(Change::CibToolsAreReworked) => {
                 return Err(Failure::usage("error: -u/--no-version incompatible with -c/--cib"));
             }
             (true, _) => Checks::Digest,

@@ -39,7 +39,7 @@ impl Tool for Arguments {
                 "No mode operation given"
             }));
         }
-        let mut now = sys_cib::now();
+        let mut now = sys_cib::now().for_release(release);
         if let Some(date) = self.date {
             now = DateTime::parse(&date, &now)
                 .ok_or_else(|| Failure::new(exit::DATA, format_args!("Invalid date specified: '{date}'")))?;

@@ -260,8 +260,13 @@ impl Shadow {
 
     /// Opens the CIB that the shadow stands in for.
     fn open_real(&self, output: &Output) -> Outcome<Cib> {
-        Cib::open(std::env::var_os("CIB_file").map(PathBuf::from), Arguments::NAME, output.log(), self.release)
-            .or_fail("Could not connect to CIB")
+        Cib::open(
+            std::env::var_os("CIB_file").filter(sys_pacemaker_client::settings::is_set).map(PathBuf::from),
+            Arguments::NAME,
+            output.log(),
+            self.release,
+        )
+        .or_fail("Could not connect to CIB")
     }
 
     fn real_content(&self, output: &Output) -> Outcome<Document> {

@@ -7,12 +7,17 @@ use crate::{
 use clap::Args;
 use core_messages::{launcher::Health, nodes::Pong};
 use core_status::Markup;
-use core_types::{Change::ConnectionErrorsAreShort, Release};
+use core_types::{
+    Change::{ConnectionErrorsAreShort, MissingDcIsAnError},
+    Release,
+};
 use core_xml::XPath;
 use nix::errno::Errno;
 use std::time::Duration;
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
+/// `CRM_EX_NO_DC`.
+const NO_DC: u8 = 114;
 
 /// The kinds of nodes, with the elements that configure them and the attribute that has the id.
 const KINDS: [(&str, &str, &str); 3] = [
@@ -48,6 +53,8 @@ pub(crate) struct Arguments {
     /// Show only the value
     #[arg(short, long)]
     quiet: bool,
+    #[arg(short = 'H', long, hide = true)]
+    health: bool,
 }
 
 impl Tool for Arguments {
@@ -59,6 +66,9 @@ impl Tool for Arguments {
     }
 
     fn run(self, output: &mut Output, release: Release) -> Outcome {
+        if self.health {
+            return Err(output.refuse(core_messages::exit::USAGE, "Cluster-wide health option not supported"));
+        }
         output.is_quiet = self.quiet;
         let timeout = self.timeout.filter(|time| !time.is_zero()).unwrap_or(DEFAULT_TIMEOUT);
         let (daemon, outcome) = if let Some(kinds) = &self.nodes {
@@ -66,10 +76,10 @@ impl Tool for Arguments {
         } else if self.pacemakerd {
             ("launcher", nodes::health(&self.ipc_name, timeout, release).map(|health| show_launcher(&health, output)))
         } else if self.dc_lookup || self.status.is_some() {
-            (
-                "controller",
-                nodes::ping(self.status.as_deref(), timeout, release).map(|pong| self.show_controller(pong, output)),
-            )
+            match nodes::ping(self.status.as_deref(), timeout, release) {
+                Ok(pong) if self.dc_lookup && pong.host.is_empty() => return show_missing_dc(output, release),
+                answer => ("controller", answer.map(|pong| self.show_controller(pong, output))),
+            }
         } else {
             return Err(Failure::no_command("--dc_lookup or --nodes"));
         };
@@ -93,6 +103,24 @@ impl Tool for Arguments {
         }
         outcome.or_fail("Command failed")
     }
+}
+
+fn show_missing_dc(output: &mut Output, release: Release) -> Outcome {
+    output.remark("Designated Controller is: not yet elected");
+    output.xml(|markup| markup.begin("dc").attribute("node_name", "").end());
+    if release.has(MissingDcIsAnError) {
+        return Err(Failure::new(NO_DC, "Command failed: DC is not yet elected"));
+    }
+    Ok(())
+}
+
+/// Returns the shell command that sets a variable. Scripts evaluate it, and a node's name can be any text.
+fn export(name: &str, id: &str) -> String {
+    let word = format!("{name}={id}");
+    if word.chars().all(|character| character.is_alphanumeric() || "=-_.".contains(character)) {
+        return format!("export {word}");
+    }
+    format!("export '{}'", word.replace('\'', r"'\''"))
 }
 
 fn show_launcher(health: &Health, output: &mut Output) {
@@ -133,11 +161,7 @@ impl Arguments {
                 let name = cib.attribute(node, "uname").unwrap_or(id);
                 output.answer(
                     name,
-                    if self.bash_export {
-                        format!("export {name}={id}")
-                    } else {
-                        format!("{kind} node: {name} ({id})")
-                    },
+                    if self.bash_export { export(name, id) } else { format!("{kind} node: {name} ({id})") },
                 );
                 output.xml(|markup| {
                     markup.begin("node").attribute("type", kind).attribute("name", name).attribute("id", id).end();

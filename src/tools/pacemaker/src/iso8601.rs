@@ -47,7 +47,7 @@ impl Tool for Arguments {
     const COMMANDS: &[&str] = &["now", "date"];
 
     fn run(self, output: &mut Output, release: Release) -> Outcome {
-        let now = sys_cib::now();
+        let now = sys_cib::now().for_release(release);
         let (label, mut time) = match self.date.as_deref() {
             Some(text) if !text.eq_ignore_ascii_case("now") => {
                 ("Date", Some(DateTime::parse(text, &now).ok_or_else(|| invalid("date/time", text))?))

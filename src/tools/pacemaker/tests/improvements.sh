@@ -185,6 +185,11 @@ refusals() {
   reader() { PATH=/run/copies:$PATH setpriv --reuid nobody --regid nogroup --groups haclient "$@"; }
   exits 4 reader attrd_updater -n a -U 1
   exits 4 reader crm_attribute -l reboot -n long -D
+  attrd_updater -n 'fail-count-r#start_0' -U 1 -W local
+  for command in --cleanup --refresh; do
+    exits 4 reader crm_resource $command
+    exits 4 reader crm_resource $command -r r -N n1
+  done
   exits 4 reader crm_resource -r r --restart
   holds '! grep Deleted /run/out'
 }
@@ -197,4 +202,54 @@ delays() {
     exits 0 crm_resource --wait -T 100s
     holds "crm_resource -W -r late$seconds | grep n1"
   done
+}
+
+# No installed release is new enough for a comparison. The expected texts are those of upstream's regression tests.
+later_releases() {
+  new_file
+  cibadmin -C -o resources -X "$(primitive late Dummy)"
+  rule='<rule id="noon" score="-INFINITY"><date_expression id="after" operation="gt" start="2026-01-01T12:00:00+05:00"/></rule>'
+  cibadmin -C -o constraints -X "<rsc_location id='ban' rsc='late'>$rule</rsc_location>"
+  export TZ=UTC
+  exits 111 crm_rule -c -r noon -d '2026-01-01 08:00:00Z'
+  holds 'iso8601 -d 2026-01-01T12:00:00-0130 | grep 12:00:00Z'
+  holds '! crm_attribute --list-options=cluster --all | grep fencing-action'
+  exits 64 cibadmin
+  exits 105 env CIB_file= cibadmin -Q
+
+  export SYSTOLE_PACEMAKER_RELEASE=3.0.2
+  exits 102 env CIB_file= CIB_port= cibadmin -Q
+  exits 0 crm_rule -c -r noon -d '2026-01-01 08:00:00Z'
+  holds 'iso8601 -d 2026-01-01T12:00:00-0130 | grep 13:30:00Z'
+  holds 'crm_attribute --list-options=cluster | grep "fencing-action:"'
+  holds 'crm_attribute --list-options=cluster --output-as=xml | grep -A2 "name=.stonith-enabled" | grep "replaced-with name=.fencing-enabled"'
+  holds 'crm_mon --output-as=xml | grep "fencing-timeout-ms=.60000"'
+  holds 'crm_mon -r --output-as=xml | grep "orphaned=.false. removed=.false"'
+  holds 'cibadmin | grep noon'
+  holds 'cibadmin --empty | grep "admin_epoch=.0. epoch="'
+  holds 'cibadmin -5 -X "<a/>" 2>&1 | grep -x "[0-9a-f]*"'
+  holds 'cibadmin -5 -X "<a/>" --output-as=xml | grep "md5-sum digest="'
+  exits 108 cibadmin -C -o resources -X "$(primitive late Dummy)"
+  holds 'grep "^cibadmin: CIB API call failed" /run/out'
+  exits 64 crm_diff -cu -o $CIB_file -p $CIB_file
+}
+
+retired_options() {
+  for tools in /usr/sbin/ ''; do
+    exits 64 ${tools}cibadmin --blank --query
+    exits 0 ${tools}cibadmin --blank --empty
+    exits 64 ${tools}crmadmin --health --nodes
+    holds 'grep -x "Cluster-wide health option not supported" /run/out'
+  done
+}
+
+odd_names() {
+  new_file
+  cibadmin -C -o nodes -X '<node id="77" uname="a&apos;&apos;$(touch /run/ran)&#x9b;2J"/>'
+  bash -c "$(crmadmin -N -B)" 2> /dev/null
+  holds '[ ! -e /run/ran ]'
+  for command in 'crmadmin -N' 'crm_mon -1' 'crm_simulate -L'; do
+    holds "script -qc '$command' /dev/null < /dev/null | grep -F 'u{9b}2J'"
+  done
+  holds "crmadmin -N | grep $(printf '\302\233')2J"
 }

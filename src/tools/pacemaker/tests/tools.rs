@@ -207,3 +207,10 @@ fn large_replies_reach_both_sets_of_tools() {
     };
     assert_same("large", "end\n", &printed, "");
 }
+
+#[test]
+fn options_follow_the_release_and_names_stay_text() {
+    let Some(host) = boot(12) else { return };
+    let script = "{ retired_options; odd_names; later_releases; } 2>&1; echo end";
+    assert_same("releases", "end\n", &printed(&host, LINKS, script), "");
+}

@@ -18,7 +18,7 @@ use sys_pacemaker_client::Address;
 /// manager.
 fn from_environment() -> *mut Cib {
     let mut lines = Vec::new();
-    let file = sys_cib::selected_file(&mut lines);
+    let file = sys_cib::selected_file(&mut lines).filter(sys_pacemaker_client::settings::is_set);
     log_lines(&lines, c"cib_utils.c");
     match file {
         Some(path) => file::new_handle(&path),

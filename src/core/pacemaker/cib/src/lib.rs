@@ -76,6 +76,9 @@ impl Cib {
         let root = document.root();
         document.set_attribute(root, "crm_feature_set", &release.feature_set().to_string());
         document.set_attribute(root, "validate-with", schema);
+        if release.has(core_types::Change::AdminEpochComesFirst) {
+            document.set_attribute(root, "admin_epoch", "0");
+        }
         document.set_attribute(root, "epoch", &epoch.to_string());
         document.set_attribute(root, "num_updates", "0");
         document.set_attribute(root, "admin_epoch", "0");

@@ -14,6 +14,8 @@ pub(crate) struct Message {
     attributes: Vec<(&'static str, String)>,
     /// A document, and those of its elements that are the message's data.
     data: Option<(Document, Vec<Element>)>,
+    /// An element that follows the data.
+    appendix: Option<Document>,
 }
 
 impl Message {
@@ -27,6 +29,7 @@ impl Message {
             host: host.map(str::to_owned),
             attributes: Vec::new(),
             data: None,
+            appendix: None,
         }
     }
 
@@ -55,9 +58,14 @@ impl Message {
         self
     }
 
+    /// Returns the message with an element beside its data, if there is one.
+    pub(crate) fn with_appendix(self, appendix: Option<Document>) -> Message {
+        Message { appendix, ..self }
+    }
+
     /// Returns the XML. The time in seconds since 1970 and the message's number make its reference unique.
     pub(crate) fn into_document(self, epoch: i64, number: u32, release: Release) -> Document {
-        let Message { task, to, from, host, attributes, data } = self;
+        let Message { task, to, from, host, attributes, data, appendix } = self;
         let reference = format!("{task}-{from}-{epoch}-{number}");
         let request = Request { task: &task, to: &to, from: &from, host: host.as_deref(), reference: &reference };
         let mut message = request.document("create_request", release);
@@ -68,6 +76,9 @@ impl Message {
             for element in elements {
                 add_data(&mut message, &data, element);
             }
+        }
+        if let Some(appendix) = appendix {
+            message.insert_copy(message.root(), None, &appendix, appendix.root());
         }
         message
     }

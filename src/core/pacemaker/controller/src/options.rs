@@ -161,7 +161,7 @@ impl Options {
     /// Reads the options in `section` that are in effect at a time. Missing and invalid values have their defaults.
     pub(crate) fn new(section: Document, now: &DateTime, release: Release) -> Options {
         let sets = sets_in(&section, section.root(), "cluster_property_set", FIRST_OPTION_SET);
-        let mut values = effective_values(&section, &sets, now);
+        let mut values = effective_values(&section, &sets, &now.for_release(release));
         resolve_option_names(&mut values, release);
         let mut problems = Vec::new();
         let valid = valid_values(&values, release, &mut problems);

@@ -1,11 +1,15 @@
 //! The remote nodes that this controller knows, including those that other controllers are connected to.
 
+use crate::cib::append;
+use core_types::{Change, Release};
 use core_values::NodeName;
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
 /// Whether a node is a member of the cluster.
 pub(crate) const IS_MEMBER: &str = "in_ccm";
+/// Attribute of a report that names the cluster node with the connection.
+pub(crate) const CONNECTION_HOST: &str = "connection_host";
 
 /// The cluster node that has announced a remote node as up.
 #[derive(Clone, Debug)]
@@ -55,6 +59,31 @@ impl RemoteNodes {
             Some(name) => self.hosts.insert(node.to_owned(), ConnectionHost { name: name.into(), lost_at: None }),
             None => self.hosts.remove(node),
         };
+    }
+
+    /// Lists the hosts of connections for a joining controller, which has missed their reports. Returns `None` if there are none.
+    pub(crate) fn list_hosts(&self, release: Release) -> Option<Document> {
+        if self.hosts.is_empty() || !release.has(Change::RemoteAttributesOutliveHost) {
+            return None;
+        }
+
+        let mut list = Document::new("nodes");
+        let root = list.root();
+        // the recipient could not tell when a host was lost, and might take a later loss for that one
+        for (node, host) in self.hosts.iter().filter(|(_, host)| host.lost_at.is_none()) {
+            append(&mut list, root, "node", &[("id", node), ("node_state", "member"), (CONNECTION_HOST, &host.name)]);
+        }
+        Some(list)
+    }
+
+    /// Reads such a list in the DC's answer to a join. Known hosts stay, because a report may have overtaken the answer.
+    pub(crate) fn learn_hosts(&mut self, answer: &Document) {
+        let Some(list) = answer.child(answer.root(), Some("nodes")) else { return };
+        for entry in answer.elements(list) {
+            if let Some(node) = answer.id(entry).filter(|node| !self.hosts.contains_key(*node)) {
+                self.set_host(node, answer.attribute(entry, CONNECTION_HOST));
+            }
+        }
     }
 
     /// Records when the controller of a cluster node was lost, and its connections with it.

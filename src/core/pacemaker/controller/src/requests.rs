@@ -44,6 +44,16 @@ fn send_reply(request: &Document, content: &Document, origin: &str, context: &mu
 
 /// Answers with this controller's state.
 pub(crate) fn answer_ping(header: &Header<'_>, request: &Document, context: &mut Context) {
+    send_reply(request, &describe_state(header, context), "handle_ping", context);
+}
+
+/// Returns the answer to a ping for a DC that is not elected yet. Clients recognise it by its missing sender.
+pub(crate) fn reply_without_dc(header: &Header<'_>, request: &Document, context: &mut Context) -> Document {
+    reply(request, "create_ping_reply", &describe_state(header, context), context.settings.release)
+}
+
+/// Returns the content of an answer to a ping, and logs it.
+fn describe_state(header: &Header<'_>, context: &mut Context) -> Document {
     let state = context.state.name();
     context.log(Level::Notice, "handle_ping", format!("Current ping state: {state}"));
     let mut pong = Document::new("ping_response");
@@ -51,7 +61,7 @@ pub(crate) fn answer_ping(header: &Header<'_>, request: &Document, context: &mut
     for (name, value) in [("crm_subsystem", header.to), ("crmd_state", state), ("result", "ok")] {
         pong.set_attribute(root, name, value);
     }
-    send_reply(request, &pong, "handle_ping", context);
+    pong
 }
 
 /// Answers with the nodes that this controller knows.

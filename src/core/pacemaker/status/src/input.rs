@@ -38,7 +38,7 @@ impl Input {
         let configuration = cib.child(cib.root(), Some("configuration"));
         Input {
             cib,
-            now,
+            now: now.for_release(release),
             release,
             steps_max: STEPS_MAX,
             time_text: None,

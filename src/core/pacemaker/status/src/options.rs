@@ -154,21 +154,9 @@ pub(crate) const KNOWN: [(&str, Kind, &str); 30] = [
     ("placement-strategy", Kind::Word(STRATEGIES), "default"),
 ];
 
-/// The options that have a new name with [`Change::NewOptionNames`]: the old one, and the new one.
-const RENAMED: [(&str, &str); 8] = [
-    ("stonith-enabled", "fencing-enabled"),
-    ("stonith-action", "fencing-action"),
-    ("stonith-timeout", "fencing-timeout"),
-    ("stonith-watchdog-timeout", "fencing-watchdog-timeout"),
-    ("stonith-max-attempts", "fencing-max-attempts"),
-    ("fence-reaction", "fencing-reaction"),
-    ("stop-orphan-resources", "stop-removed-resources"),
-    ("stop-orphan-actions", "cancel-removed-actions"),
-];
-
 /// Gives the old names of cluster options the values of the new names, if the release knows those. All code uses the old names.
 pub fn resolve_option_names(values: &mut BTreeMap<String, String>, release: Release) {
-    for (old, new) in RENAMED.into_iter().filter(|_| release.has(Change::NewOptionNames)) {
+    for (old, new) in core_values::renamed_options(release) {
         if let Some(value) = values.get(new).cloned() {
             values.insert(old.to_owned(), value);
         }

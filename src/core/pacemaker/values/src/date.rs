@@ -1,6 +1,6 @@
 //! Dates with a time of day, and their parser (`crm_time_t`).
 
-use core_types::leading_integer;
+use core_types::{Change, Release, leading_integer};
 use std::cmp::Ordering;
 use time::{Date, Duration, Month, UtcDateTime, Weekday, util::days_in_month};
 
@@ -14,6 +14,8 @@ pub struct DateTime {
     seconds: i32,
     /// Seconds to subtract for UTC.
     offset: i32,
+    /// Whether texts that are parsed relative to this time may have an offset without a space before it.
+    has_joined_offsets: bool,
 }
 
 /// The way in which a time is written.
@@ -31,7 +33,8 @@ pub enum Notation {
 
 impl DateTime {
     /// The beginning of 1970 in UTC.
-    pub const EPOCH: DateTime = DateTime { date: UtcDateTime::UNIX_EPOCH.date(), seconds: 0, offset: 0 };
+    pub const EPOCH: DateTime =
+        DateTime { date: UtcDateTime::UNIX_EPOCH.date(), seconds: 0, offset: 0, has_joined_offsets: false };
 
     /// Seconds from the beginning of the year 1 to [`DateTime::EPOCH`].
     pub const SECONDS_BEFORE_EPOCH: i64 = 62_135_596_800;
@@ -46,7 +49,14 @@ impl DateTime {
             date,
             seconds: seconds.min(DAY - 1),
             offset,
+            has_joined_offsets: false,
         })
+    }
+
+    /// Returns this time as the `now` with which [`DateTime::parse`] reads offsets as a release does. The default is 2.1.5's way.
+    #[must_use]
+    pub fn for_release(self, release: Release) -> DateTime {
+        DateTime { has_joined_offsets: release.has(Change::OffsetsNeedNoSpace), ..self }
     }
 
     /// Parses a date, a time or both in a variant of ISO 8601 (`crm_time_new()`): `2005-05-01`, `20050501`, `2005-121`,
@@ -62,7 +72,7 @@ impl DateTime {
         if epoch && bytes.get(5).is_none_or(|byte| byte.is_ascii_whitespace() || *byte == b'/') {
             return Some(DateTime::EPOCH);
         }
-        let date = DateTime { date: parse_date(text)?, seconds: 0, offset: 0 };
+        let date = DateTime { date: parse_date(text)?, seconds: 0, offset: 0, ..*now };
         let behind = text.trim_start_matches(|c: char| c.is_ascii_digit() || matches!(c, '-' | 'W'));
         match behind.strip_prefix([' ', 'T']) {
             Some(time) => date.with_time(time, now),
@@ -74,15 +84,16 @@ impl DateTime {
     /// of `now`.
     fn with_time(self, text: &str, now: &DateTime) -> Option<DateTime> {
         let seconds = parse_time(text)?;
-        let offset = match (text.contains('Z'), text.split_once(' ')) {
+        let separators: &[char] = if now.has_joined_offsets { &[' ', '+', '-'] } else { &[' '] };
+        let offset = match (text.contains('Z'), text.find(separators)) {
             (true, _) => 0,
-            (false, Some((_, offset))) => parse_offset(offset.trim_start())?,
+            (false, Some(start)) => parse_offset(text[start..].trim_start())?,
             (false, None) => now.offset,
         };
         // 24:00 is the beginning of the next day
         let next = seconds == DAY;
         let date = if next { self.date.next_day()? } else { self.date };
-        Some(DateTime { date, seconds: if next { 0 } else { seconds }, offset })
+        Some(DateTime { date, seconds: if next { 0 } else { seconds }, offset, ..self })
     }
 
     /// Returns the date and the time as text, followed by the offset or by `Z`.

@@ -25,7 +25,7 @@ pub use boolean::{is_true, parse_boolean};
 pub use date::{DateTime, Notation};
 pub use duration::{format_millis, format_millis_with, parse_interval, parse_millis};
 pub use fraction::expand_fraction;
-pub use metadata::{Description, metadata};
+pub use metadata::{Description, metadata, renamed_options};
 pub use names::{compare_names, hash_name, meta_parameter, promotion_attribute};
 pub use node_name::NodeName;
 pub use node_state::{is_controller_online, is_member};

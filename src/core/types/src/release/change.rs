@@ -69,6 +69,16 @@ changes! {
     AllAdditionsCount: [3, 0, 0];
     /// The metadata that pacemaker makes for agents has no document type, and its times have units.
     MadeMetadataHasUnits: [3, 0, 0];
+    /// The executor sets `OCF_OUTPUT_FORMAT` itself, so that agents on remote nodes have it, too.
+    ExecutorSetsOutputFormat: [2, 1, 6];
+    /// Without a DC, the local controller answers a ping for the DC, and names no node.
+    PingsNeedNoDc: [2, 1, 9];
+    /// Agents no longer get `PCMK_mcp` and `PCMK_quorum_type`.
+    NoOldAgentVariables: [3, 0, 0];
+    /// An offset from UTC may follow a time directly, as in `12:00+02:00`. Earlier releases ignore such an offset.
+    OffsetsNeedNoSpace: [3, 0, 2];
+    /// A new CIB has `admin_epoch` before `epoch`.
+    AdminEpochComesFirst: [3, 0, 2];
     /// A CIB must name its schema.
     SchemaIsRequired: [3, 0, 0];
     /// Patches never have format 1.
@@ -110,6 +120,13 @@ changes! {
     AgentListsAreReworked: [3, 0, 0];
     /// Times of failed operations have `1m` in place of `60s`, and likewise for other units.
     TimesHaveSingleUnits: [3, 0, 0];
+    /// `crmadmin --dc_lookup` fails if there is no DC.
+    MissingDcIsAnError: [3, 0, 1];
+    /// `cibadmin` queries by default, prints a digest without a label, and has new words for a failed request. `crm_diff`
+    /// always refuses `--cib` with `--no-version`.
+    CibToolsAreReworked: [3, 0, 2];
+    /// An empty `CIB_file`, `CIB_port` or related variable counts as unset.
+    EmptyVariablesAreUnset: [2, 1, 9];
     /// `crm_rule` does not mention the moon.
     MoonIsUnmentioned: [3, 0, 0];
     /// `crm_shadow --reset` needs `--force`.

@@ -143,6 +143,7 @@ async fn serve_client(daemon: Rc<Daemon>, port: Rc<Port>, stream: TcpStream, per
         Err(lines) => return lines.iter().for_each(|line| daemon.log(line.level, line.function, &line.text)),
     };
     drop(permit);
+    link.warn_of_expiry(daemon.connections().logger());
     if daemon.connections().is_closed() {
         return;
     }

@@ -119,6 +119,7 @@ fn bind(address: SocketAddr) -> io::Result<TcpListener> {
 
 /// Serves a client that has proved its identity, until its connection ends.
 async fn serve_controller(daemon: &Rc<Daemon>, link: &RemoteLink, from: IpAddr) {
+    link.warn_of_expiry(daemon.connections().logger());
     let (id, name) = (daemon.connections().next_id(), from.to_canonical().to_string());
     let Some((uuid, client)) =
         sys_os::uuid().ok().and_then(|uuid| Some((uuid, daemon.remote.controllers.insert(id, &name)?)))

@@ -4,6 +4,7 @@ use crate::{
     daemon::RequestError,
     release::nearest_release,
     remote::{Log, Remote, RemoteError, Security},
+    settings::is_set,
 };
 use core_messages::DAEMON_USER;
 use core_types::{Change, text::to_path};
@@ -32,9 +33,9 @@ impl Address {
     #[must_use]
     pub fn from_environment() -> Option<Address> {
         Some(Address {
-            port: variable("CIB_port")?.trim().parse().unwrap_or(-1),
-            server: Some(variable("CIB_server").unwrap_or_else(|| "localhost".to_owned())),
-            user: Some(variable("CIB_user").unwrap_or_else(|| DAEMON_USER.to_owned())),
+            port: variable("CIB_port").filter(is_set)?.trim().parse().unwrap_or(-1),
+            server: Some(variable("CIB_server").filter(is_set).unwrap_or_else(|| "localhost".to_owned())),
+            user: Some(variable("CIB_user").filter(is_set).unwrap_or_else(|| DAEMON_USER.to_owned())),
             password: variable("CIB_passwd"),
             encrypted: variable("CIB_encrypted").is_none_or(|text| core_values::is_true(&text)),
         })

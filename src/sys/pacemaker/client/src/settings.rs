@@ -9,6 +9,11 @@ use sys_os::variable;
 /// The mode of log files if `PCMK_logfile_mode` is not set.
 pub const LOG_MODE: u32 = 0o660;
 
+/// Returns whether the value of a variable such as `CIB_file` takes effect. Later releases ignore an empty one.
+pub fn is_set(value: &impl AsRef<std::ffi::OsStr>) -> bool {
+    !value.as_ref().is_empty() || !crate::nearest_release().has(Change::EmptyVariablesAreUnset)
+}
+
 /// Returns the value of the environment variable `PCMK_name`, or else of `HA_name`; `None` if neither is set.
 #[must_use]
 pub fn option(name: &str) -> Option<String> {

@@ -48,7 +48,9 @@ impl Alerts {
             Err(rc) if rc != CibError::NotFound.rc() => return false,
             result => result.ok().flatten(),
         };
-        let alerts = found.map(|found| alerts_in(&found, found.root(), &sys_cib::now(), crate::release()));
+        let alerts = found.map(|found| {
+            alerts_in(&found, found.root(), &sys_cib::now().for_release(crate::release()), crate::release())
+        });
         self.alerts.replace(alerts.unwrap_or_default());
         true
     }

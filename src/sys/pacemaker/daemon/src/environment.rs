@@ -1,5 +1,6 @@
 //! Settings from `/etc/default/pacemaker`: variables named `PCMK_*`, or `HA_*` in old files (`pcmk__env_option()`).
 
+use crate::reset::PanicAction;
 use core_log::{Facility, Trace};
 use core_types::{Level, paths};
 use std::path::PathBuf;
@@ -49,7 +50,7 @@ impl Environment {
     /// Builds a daemon's settings, with defaults for unset options. `variable` returns an option's value by its name
     /// without a prefix.
     fn from_options(daemon: &str, variable: &dyn Fn(&str) -> Option<String>) -> Environment {
-        let mut unknown = Vec::new();
+        let mut unknown = ignored_settings(variable);
         let is_none = |text: &String| text.eq_ignore_ascii_case("none");
         let enabled = |name| variable(name).is_some_and(|text| applies_to(&text, daemon));
         let log_file = variable("logfile").unwrap_or_else(|| paths::LOG.to_owned());
@@ -76,6 +77,23 @@ impl Environment {
             unknown,
         }
     }
+}
+
+/// Returns a warning for each setting that has no effect.
+fn ignored_settings(variable: &dyn Fn(&str) -> Option<String>) -> Vec<String> {
+    let mut warnings = Vec::new();
+    // upstream only says this when the host is about to reboot
+    if let Some(text) = variable("panic_action").filter(|text| PanicAction::parse(text).is_none()) {
+        warnings.push(format!(
+            "Ignoring PCMK_panic_action={text}: use reboot, off or crash, with or without the prefix sync-"
+        ));
+    }
+    if let Some(bits) = variable("dh_max_bits").filter(|bits| !matches!(bits.trim(), "" | "0")) {
+        warnings.push(format!(
+            "Ignoring PCMK_dh_max_bits={bits}: Systole uses the primes of RFC 7919, which have at least 2048 bits"
+        ));
+    }
+    warnings
 }
 
 /// Returns the variables that a daemon sets for its agents, so that they log where it does: its name, and the defaults of
@@ -152,5 +170,14 @@ mod tests {
         let queue = with(&[("ipc_type", "sysv")]);
         assert_eq!(queue.transport, TransportType::Shm);
         assert_eq!(queue.unknown.len(), 1);
+    }
+
+    #[test]
+    fn settings_without_effect_cause_warnings() {
+        assert_eq!(with(&[("panic_action", "sync-off"), ("dh_max_bits", "0")]).unknown, [""; 0]);
+        for (name, value) in [("panic_action", "halt"), ("dh_max_bits", "1024")] {
+            let warning = with(&[(name, value)]).unknown.concat();
+            assert!(warning.starts_with(&format!("Ignoring PCMK_{name}={value}: ")), "{warning}");
+        }
     }
 }

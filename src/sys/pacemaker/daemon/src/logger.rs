@@ -2,7 +2,7 @@
 
 use crate::{Environment, blackbox};
 use core_log::{Trace, level_name};
-use core_types::{Level, LogLine};
+use core_types::{Level, LogLine, text::escape_c1};
 use std::cell::{Cell, LazyCell};
 use std::ffi::CStr;
 use std::fs::{File, OpenOptions};
@@ -112,6 +112,7 @@ impl Logger {
         let stamp = LazyCell::new(|| self.line_prefix());
         let mut problem = None;
         for (level, function, text) in lines {
+            let text = &*escape_c1(text);
             if let Some((syslog, priority)) = &self.syslog
                 && level <= *priority
             {

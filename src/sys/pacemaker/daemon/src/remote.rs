@@ -1,6 +1,9 @@
 //! A connection to another host, for tasks of the event loop.
 
+use crate::Logger;
 use core_ipc::{REMOTE_HEADER_SIZE, RemoteError, StreamDecoder};
+use core_types::Level;
+use core_values::{DateTime, Notation};
 use nix::sys::socket::{setsockopt, sockopt};
 use std::cell::RefCell;
 use std::io::{self, Read, Write};
@@ -11,6 +14,8 @@ use tokio::net::TcpStream;
 
 /// Number of bytes to read at a time: the size of a TLS record.
 const READ_SIZE: usize = 16 << 10;
+/// Seconds before a certificate's expiry from which on each connection logs a warning.
+const EXPIRY_NOTICE: i64 = 30 * 24 * 60 * 60;
 
 /// The reason why a connection can no longer be read.
 #[derive(Debug, thiserror::Error)]
@@ -72,6 +77,16 @@ impl RemoteLink {
         self.when_ready(Interest::READABLE | Interest::WRITABLE, Stream::handshake).await
     }
 
+    /// Logs a warning if the handshake has used a certificate of this host that expires soon.
+    pub fn warn_of_expiry(&self, logger: &Logger) {
+        if let Stream::Tls(session) = &*self.stream.borrow()
+            && let Some(expiry) = session.certificate_expiry()
+            && let Some(text) = describe_expiry(expiry.cast_signed(), sys_cib::now().timestamp())
+        {
+            logger.log(Level::Warning, "pcmk__tls_check_cert_expiration", &text);
+        }
+    }
+
     /// Performs an operation when the socket is ready. Repeats it while it would block or is interrupted.
     async fn when_ready<T>(
         &self,
@@ -125,5 +140,22 @@ impl RemoteLink {
             }
         }
         Ok(())
+    }
+}
+
+/// Returns the warning about a certificate, or `None` if it is too early for one. Times are seconds since 1970.
+fn describe_expiry(expiry: i64, now: i64) -> Option<String> {
+    let time = DateTime::from_timestamp(expiry).text(Notation::Calendar);
+    (expiry - now <= EXPIRY_NOTICE).then(|| format!("TLS certificate will expire on: {time}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::describe_expiry;
+
+    #[test]
+    fn warnings_begin_30_days_before_a_certificate_expires() {
+        assert_eq!(describe_expiry(2_592_001, 0), None);
+        assert_eq!(describe_expiry(2_592_001, 1).unwrap(), "TLS certificate will expire on: 1970-01-31 00:00:01Z");
     }
 }

@@ -51,13 +51,31 @@ fn is_traced(setting: &dyn Fn(&str) -> Option<String>) -> bool {
     names("trace_functions", "pcmk__panic") || names("trace_files", "watchdog.c")
 }
 
-/// Returns whether to sync the file systems before a reset, and the request to the kernel, for a `PCMK_panic_action`.
-fn parse_panic_action(action: &str) -> (bool, &'static str) {
-    match action.to_ascii_lowercase().as_str() {
-        "crash" => (false, "c"),
-        "sync-crash" => (true, "c"),
-        "sync-reboot" => (true, "b"),
-        _ => (false, "b"),
+/// A value of `PCMK_panic_action`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct PanicAction {
+    /// Whether the file systems are synced first.
+    must_sync: bool,
+    /// The request for [`TRIGGER`].
+    request: &'static str,
+    /// The request for reboot(2), if the host still runs after the first one.
+    mode: RebootMode,
+}
+
+impl PanicAction {
+    const REBOOT: PanicAction = PanicAction { must_sync: false, request: "b", mode: RebootMode::RB_AUTOBOOT };
+
+    /// Parses a value in any case. Returns `None` for an unknown one.
+    pub(crate) fn parse(text: &str) -> Option<PanicAction> {
+        let text = text.to_ascii_lowercase();
+        let after_sync = text.strip_prefix("sync-");
+        let reboot = PanicAction { must_sync: after_sync.is_some(), ..PanicAction::REBOOT };
+        match after_sync.unwrap_or(&text) {
+            "" | "reboot" => Some(reboot),
+            "crash" => Some(PanicAction { request: "c", ..reboot }),
+            "off" => Some(PanicAction { request: "o", mode: RebootMode::RB_POWER_OFF, ..reboot }),
+            _ => None,
+        }
     }
 }
 
@@ -86,14 +104,14 @@ pub fn reset_host(origin: &str, logger: &Logger) -> ! {
         }
         std::process::exit(exit::RESET.into());
     }
-    let (syncs, request) = parse_panic_action(&option("panic_action").unwrap_or_default());
-    if syncs {
+    let action = option("panic_action").and_then(|text| PanicAction::parse(&text)).unwrap_or(PanicAction::REBOOT);
+    if action.must_sync {
         sync();
     }
-    if let Err(error) = fs::write(TRIGGER, request) {
+    if let Err(error) = fs::write(TRIGGER, action.request) {
         log(&format!("Opening sysrq-trigger failed: {error}"));
     }
-    let Err(error) = reboot(RebootMode::RB_AUTOBOOT);
+    let Err(error) = reboot(action.mode);
     log(&format!("Reboot failed: {error}"));
     exit_for_reset()
 }
@@ -110,8 +128,17 @@ mod tests {
 
     #[test]
     fn settings_choose_the_kind_of_reset() {
-        let actions = ["", "Crash", "sync-crash", "sync-reboot", "sync-other"].map(parse_panic_action);
-        assert_eq!(actions, [(false, "b"), (false, "c"), (true, "c"), (true, "b"), (false, "b")]);
+        for (text, must_sync, request, mode) in [
+            ("", false, "b", RebootMode::RB_AUTOBOOT),
+            ("Crash", false, "c", RebootMode::RB_AUTOBOOT),
+            ("sync-crash", true, "c", RebootMode::RB_AUTOBOOT),
+            ("sync-reboot", true, "b", RebootMode::RB_AUTOBOOT),
+            ("off", false, "o", RebootMode::RB_POWER_OFF),
+            ("sync-off", true, "o", RebootMode::RB_POWER_OFF),
+        ] {
+            assert_eq!(PanicAction::parse(text), Some(PanicAction { must_sync, request, mode }), "{text}");
+        }
+        assert_eq!(PanicAction::parse("sync-other"), None);
         assert!(is_traced(&|name| (name == "trace_functions").then(|| "main,pcmk__panic".to_owned())));
         assert!(!is_traced(&|_| Some("main".to_owned())));
     }

@@ -13,6 +13,8 @@ pub(crate) struct Entry<'a> {
     /// Whether the cluster sets it.
     pub(crate) is_generated: bool,
     pub(crate) is_deprecated: bool,
+    /// The new name of a deprecated option.
+    pub(crate) successor: Option<&'a str>,
 }
 
 /// The options of one kind.
@@ -60,7 +62,11 @@ fn write_xml(entry: &Entry<'_>, markup: &mut Markup) {
     markup.begin("parameter").attribute("name", name).attribute("advanced", u8::from(entry.is_advanced));
     markup.attribute("generated", u8::from(entry.is_generated));
     if entry.is_deprecated {
-        markup.begin("deprecated").end();
+        markup.begin("deprecated");
+        if let Some(name) = entry.successor {
+            markup.begin("replaced-with").attribute("name", name).end();
+        }
+        markup.end();
     }
     write_descriptions(long, short, markup);
     markup.begin("content").attribute("type", kind).optional("default", default);

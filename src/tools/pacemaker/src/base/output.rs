@@ -6,13 +6,13 @@ use core_messages::exit;
 use core_status::{Markup, TimeFormat, command_line, version_line};
 use core_types::{
     Release,
-    text::{to_bytes, to_path},
+    text::{escape_c1, to_bytes, to_path},
 };
 use core_xml::{Document, Element, Escapes, Form};
 use std::{
     fmt::Display,
     fs::File,
-    io::{self, ErrorKind, Write},
+    io::{self, ErrorKind, IsTerminal, Write},
 };
 use sys_pacemaker_client::Log;
 
@@ -51,6 +51,8 @@ enum Content {
 pub(crate) struct Output {
     content: Content,
     destination: Box<dyn Write>,
+    /// Whether C1 control characters are escaped. Files and pipes get values as they are.
+    is_terminal: bool,
     /// The word before the reason of a failure.
     prefix: &'static str,
     release: Release,
@@ -74,13 +76,16 @@ impl Output {
             "none" => Content::None,
             _ => return Err(refuse("Unknown output format")),
         };
-        let destination: Box<dyn Write> = match settings.output_to.filter(|path| path != "-") {
+        let path = settings.output_to.filter(|path| path != "-");
+        let is_terminal = path.is_none() && io::stdout().is_terminal();
+        let destination: Box<dyn Write> = match path {
             Some(path) => Box::new(File::create(to_path(&path)).map_err(|error| refuse(&format!("{path}: {error}")))?),
             None => Box::new(io::stdout()),
         };
         Ok(Output {
             content,
             destination,
+            is_terminal,
             prefix,
             release,
             written: Ok(()),
@@ -138,8 +143,9 @@ impl Output {
         if let Content::Text(text) = &mut self.content
             && self.written.is_ok()
         {
-            self.written =
-                self.destination.write_all(&to_bytes(&std::mem::take(text))).and_then(|()| self.destination.flush());
+            let text = std::mem::take(text);
+            let shown = if self.is_terminal { escape_c1(&text) } else { text.as_str().into() };
+            self.written = self.destination.write_all(&to_bytes(&shown)).and_then(|()| self.destination.flush());
         }
     }
 

@@ -115,6 +115,8 @@ pub(crate) struct Arguments {
     sync_call: bool,
     #[arg(short = 'b', long, hide = true)]
     no_bcast: bool,
+    #[arg(long, hide = true)]
+    blank: bool,
     #[arg(long = "score", hide = true)]
     _score: bool,
 }
@@ -141,7 +143,8 @@ impl Tool for Arguments {
         cib::error_prefix(Self::NAME, release)
     }
 
-    fn prepare(&mut self, line: &mut CommandLine, _: Release) -> Outcome {
+    fn prepare(&mut self, line: &mut CommandLine, release: Release) -> Outcome {
+        self.query |= release.has(Change::CibToolsAreReworked) && line.in_order(Self::COMMANDS).is_empty();
         line.refuse_others()
     }
 
@@ -157,6 +160,10 @@ impl Tool for Arguments {
         if let Some(schema) = &self.empty {
             output.document("output", &cib::empty(schema.as_deref(), 1, release));
             return Ok(());
+        }
+        if self.blank {
+            // 2.1.5 knows this option, but only tolerates it beside --empty
+            return Err(Failure::usage("--blank is not supported; use --empty to show an empty CIB"));
         }
         if (self.delete_all || self.erase || self.upgrade || self.no_bcast) && !self.force {
             let gap = if release.has(Change::CibToolsNameThemselves) { " " } else { "  " };
@@ -182,9 +189,12 @@ impl Tool for Arguments {
                 .user
                 .as_deref()
                 .ok_or_else(|| Failure::usage("The supplied command requires -U user specified."))?;
-            return access::show(&cib.into_whole().or_fail("Call failed")?, user, marking, self.force, output);
+            let is_forced = self.force || release.has(Change::CibToolsAreReworked);
+            return access::show(&cib.into_whole().or_fail("Call failed")?, user, marking, is_forced, output);
         }
-        let label = if cib.is_live() && !self.sync_call {
+        let label = if release.has(Change::CibToolsAreReworked) {
+            "cibadmin: CIB API call failed".to_owned()
+        } else if cib.is_live() && !self.sync_call {
             format!("Call {} failed", command.operation)
         } else {
             "Call failed".to_owned()
@@ -328,16 +338,20 @@ impl Arguments {
     }
 
     fn show_digest(&self, data: &Document, output: &mut Output, release: Release) {
-        if self.md5_sum {
-            sys_os::print_error("Digest: ");
-            return output.line(disk_digest(data, data.root(), Escapes::of_release(release)));
-        }
-        if !release.has(Change::OldPatchesAreGone) {
-            sys_os::print_error(format_args!(
-                "Versioned ({}) digest: ",
-                data.attribute(data.root(), "crm_feature_set").unwrap_or("(null)")
-            ));
-        }
-        output.line(core_cib::versioned_digest(data, data, release));
+        let digest = if self.md5_sum {
+            if !release.has(Change::CibToolsAreReworked) {
+                sys_os::print_error("Digest: ");
+            }
+            disk_digest(data, data.root(), Escapes::of_release(release)).to_string()
+        } else {
+            if !release.has(Change::OldPatchesAreGone) {
+                let feature_set = data.attribute(data.root(), "crm_feature_set").unwrap_or("(null)");
+                sys_os::print_error(format_args!("Versioned ({feature_set}) digest: "));
+            }
+            core_cib::versioned_digest(data, data, release).to_string()
+        };
+
+        output.line(&digest);
+        output.xml(|markup| markup.begin("md5-sum").attribute("digest", &digest).end());
     }
 }

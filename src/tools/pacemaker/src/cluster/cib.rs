@@ -32,7 +32,7 @@ pub(crate) enum Cib {
 
 /// Returns the file that the environment selects in place of a cluster.
 pub(crate) fn selected_file() -> Option<PathBuf> {
-    sys_cib::selected_file(&mut Vec::new())
+    sys_cib::selected_file(&mut Vec::new()).filter(sys_pacemaker_client::settings::is_set)
 }
 
 impl Cib {

@@ -45,7 +45,14 @@ fn refine(option: Description<'static>, release: Release) -> Description<'static
 }
 
 fn is_deprecated(name: &str, release: Release) -> bool {
-    name == "remove-after-stop" || (name == "concurrent-fencing" && release.has(Change::ConcurrentFencing))
+    match name {
+        "remove-after-stop" => true,
+        "concurrent-fencing" => release.has(Change::ConcurrentFencing),
+        "cluster-ipc-limit" | "enable-startup-probes" | "stop-orphan-actions" | "stop-orphan-resources" => {
+            release.has(Change::NewOptionNames)
+        }
+        _ => false,
+    }
 }
 
 /// Shows the options by name. A text has the advanced and deprecated ones only with `wants_all`.
@@ -56,11 +63,14 @@ pub(super) fn show(wants_all: bool, output: &mut Output, release: Release) {
         .filter(|option| option.name != "remove-after-stop" || !release.has(Change::OldOptionsAreUnlisted))
         .map(|option| (option.name, refine(option, release)))
         .collect();
-    let entries = options.into_iter().map(|(name, option)| Entry {
-        option,
-        is_advanced: ADVANCED.contains(&name),
-        is_generated: GENERATED.contains(&name),
-        is_deprecated: is_deprecated(name, release),
+    let entries = options.into_iter().flat_map(|(name, option)| {
+        option.spellings(release).map(move |(option, successor)| Entry {
+            option,
+            is_advanced: ADVANCED.contains(&name),
+            is_generated: GENERATED.contains(&name),
+            is_deprecated: successor.is_some() || is_deprecated(name, release),
+            successor,
+        })
     });
     OptionList { name: "cluster-options", title: TITLE, purpose: PURPOSE, entries: entries.collect() }
         .show(wants_all, output, release);

@@ -114,7 +114,7 @@ mod tests {
     #[test]
     fn long_lines_continue_in_the_next_row() {
         assert_eq!(wrap("0123456789ab\n\n0123456789", 10), ["0123456789", "ab", "", "0123456789"]);
-        assert_eq!(wrap("a\tb\u{1b}c日本", 10), ["a       bc", "日本"]);
+        assert_eq!(wrap("a\tb\u{1b}\u{9b}c日本", 10), ["a       bc", "日本"]);
         assert_eq!(wrap("a日本", 4), ["a日", "本"]);
     }
 }

@@ -3,7 +3,10 @@
 use super::Job;
 use crate::{
     base::{Explain, Failure, Outcome, Output},
-    cluster::{attributes::Attributes, cib},
+    cluster::{
+        attributes::{Attributes, explain_loss},
+        cib,
+    },
 };
 use core_admin::cleanup::{Selection, TIMEOUT, change_history, forget_all, nodes_of};
 use core_messages::{
@@ -123,6 +126,7 @@ impl Job<'_> {
         };
         attributes
             .command(&selection.forget_counts(status, None, node))
+            .map_err(|error| explain_loss(error, self.options.node.as_deref(), None, status.input.release))
             .or_fail(format_args!("Unable to clean up all failures on {place}"))?;
         if extent == Extent::Failures {
             self.output.remark(format_args!("Cleaned up all resources on {place}"));
@@ -161,7 +165,10 @@ impl Job<'_> {
                         requests.push(self.history_request(task::DELETE, rsc, node)?);
                     }
                     let request = selection.forget_counts(status, Some(rsc), Some(node));
-                    attributes.command(&request).or_fail(format_args!("Unable to clean up {id} failures on {host}"))?;
+                    attributes
+                        .command(&request)
+                        .map_err(|error| explain_loss(error, Some(host), None, status.input.release))
+                        .or_fail(format_args!("Unable to clean up {id} failures on {host}"))?;
                 }
                 self.output.remark(format_args!("Cleaned up {id} on {host}"));
             }

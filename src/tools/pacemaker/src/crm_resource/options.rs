@@ -70,6 +70,7 @@ fn entry(option: Description<'_>) -> Entry<'_> {
         is_advanced: short != option.short,
         is_generated: false,
         is_deprecated: false,
+        successor: None,
     }
 }
 

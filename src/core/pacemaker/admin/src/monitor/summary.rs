@@ -100,7 +100,8 @@ impl Monitor<'_> {
         }
         if self.has(Sections::OPTIONS) {
             outline.item(format_args!(
-                "STONITH of failed nodes {}",
+                "{} of failed nodes {}",
+                if status.has(Change::NewOptionNames) { "Fencing" } else { "STONITH" },
                 if options.fencing_enabled { "enabled" } else { "disabled" }
             ));
             outline.item(if options.is_symmetric { "Cluster is symmetric" } else { "Cluster is asymmetric" });
@@ -168,14 +169,18 @@ impl Monitor<'_> {
                 .end();
         }
         if self.has(Sections::OPTIONS) {
+            let timeout = options.text("stonith-timeout").and_then(parse_interval).unwrap_or(0);
+            markup.begin("cluster_options");
+            if status.has(Change::NewOptionNames) {
+                markup.attribute("fencing-enabled", options.fencing_enabled).attribute("fencing-timeout-ms", timeout);
+            }
             markup
-                .begin("cluster_options")
                 .attribute("stonith-enabled", options.fencing_enabled)
                 .attribute("symmetric-cluster", options.is_symmetric)
                 .attribute("no-quorum-policy", self.policy().0)
                 .attribute("maintenance-mode", options.maintenance_mode)
                 .attribute("stop-all-resources", options.stop_all)
-                .attribute("stonith-timeout-ms", options.text("stonith-timeout").and_then(parse_interval).unwrap_or(0))
+                .attribute("stonith-timeout-ms", timeout)
                 .attribute("priority-fencing-delay-ms", i64::from(options.priority_fencing_delay) * 1000)
                 .end();
         }

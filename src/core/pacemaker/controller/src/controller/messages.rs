@@ -12,15 +12,18 @@ use crate::{
     remote::{handle_remote_state, handle_return_notice},
     remote_nodes::RemoteState,
     report::Report,
-    requests::{answer_node_info, answer_node_list, answer_ping, clear_failures, handle_deletion, handle_forget},
+    requests::{
+        answer_node_info, answer_node_list, answer_ping, clear_failures, handle_deletion, handle_forget,
+        reply_without_dc,
+    },
     route::{Destination, Source, destination},
     stop::{handle_noop, handle_stop_request},
 };
 use core_messages::{
-    controller::{Header, data_in, is_hello, set_client, set_sender, task},
+    controller::{Header, data_in, is_hello, part, set_client, set_sender, task},
     election::Vote,
 };
-use core_types::{Level, Now};
+use core_types::{Change, Level, Now};
 use core_xml::Document;
 
 impl Controller {
@@ -70,7 +73,7 @@ impl Controller {
     }
 
     /// Handles a message here, or sends it to a client or to other nodes, as its header demands.
-    pub(super) fn route(&mut self, message: Document, source: Source) {
+    pub(super) fn route(&mut self, mut message: Document, source: Source) {
         if is_hello(&message) {
             return;
         }
@@ -78,6 +81,18 @@ impl Controller {
             self.log(Level::Warning, "relay_message", "Ignoring a message without task or recipient");
             return;
         };
+        let is_dc_lookup = source == Source::Local && header.task == task::PING && header.to == part::LEADER;
+        if is_dc_lookup
+            && self.settings.release.has(Change::PingsNeedNoDc)
+            && self.step(|parts, _| parts.leadership.dc().is_none())
+        {
+            self.step(|parts, context| {
+                let answer = reply_without_dc(&header, &message, context);
+                parts.sessions.respond(header.from.to_owned(), answer, context);
+            });
+            return;
+        }
+
         match self.step(|_, context| destination(&header, &message, source, context)) {
             Destination::Here => self.dispatch(&header, &message),
             Destination::Transition => {
@@ -92,7 +107,13 @@ impl Controller {
                     context,
                 );
             }),
-            Destination::Client(id) => self.step(|parts, context| parts.sessions.respond(id, message, context)),
+            Destination::Client(id) => {
+                // clients read this as `host_from`
+                if header.sender.is_empty() {
+                    set_sender(&mut message, &self.own.name);
+                }
+                self.step(|parts, context| parts.sessions.respond(id, message, context));
+            }
             Destination::Peers(Some(host)) if self.peers.find(&host).is_none() => {
                 let text = format!("Cannot route message {}: Unknown node {host}", header.task);
                 self.log(Level::Warning, "relay_message", text);
@@ -123,6 +144,7 @@ impl Controller {
             task::JOIN => self
                 .step(|parts, context| parts.dc_join.handle_join_request(JoinRequest::read(header, message), context)),
             task::WELCOME => self.step(|parts, context| {
+                context.remote_nodes.learn_hosts(message);
                 parts.member_join.handle_answer(Answer::read(header, message), &mut parts.leadership, context);
             }),
             task::CONFIRM => self.step(|parts, context| {

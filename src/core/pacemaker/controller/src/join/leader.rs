@@ -233,7 +233,7 @@ impl DcJoin {
         write_nodes(context);
         for name in context.peers.advance(Progress::Integrated, Progress::Finalized) {
             let message = Answer::message(self.round(context), &name, Verdict::Accepted, context.evidence);
-            context.send(message);
+            context.send(message.with_appendix(context.remote_nodes.list_hosts(context.settings.release)));
         }
     }
 

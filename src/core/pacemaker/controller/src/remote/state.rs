@@ -11,7 +11,7 @@ use crate::{
     leadership::Leadership,
     message::Message,
     node_entries::{delete_state, former_history_path},
-    remote_nodes::{IS_MEMBER, RemoteState},
+    remote_nodes::{CONNECTION_HOST, IS_MEMBER, RemoteState},
     start_state::write_remote_start_state,
     transition::Run,
 };
@@ -27,8 +27,6 @@ use core_xml::{Document, Element};
 
 /// When a remote node was fenced; 0 after it is back.
 const FENCED: &str = "node_fenced";
-/// Attribute of a report that names the cluster node with the connection.
-const CONNECTION_HOST: &str = "connection_host";
 /// The state of a node that is up.
 const UP: [(&str, &str); 2] = [(IS_MEMBER, "true"), (FENCED, "0")];
 

@@ -4,8 +4,10 @@ use crate::{
     cluster::{ALL, Cluster, attribute_of, parse},
     remote::on_connection,
 };
-use core_controller::{Greeting, State};
-use core_messages::fencer::FenceResult;
+use core_controller::{Action, Greeting, State};
+use core_messages::{fencer::FenceResult, nodes};
+use core_types::Release;
+use core_xml::Document;
 use std::time::Duration;
 
 /// Returns a cluster whose nodes have these releases. Node 1 must have the oldest one.
@@ -110,9 +112,15 @@ fn the_start_state_of_a_remote_node_replaces_its_standby() {
 
 #[test]
 fn a_remote_node_keeps_its_attributes_if_it_has_outlived_the_host_of_its_connection() {
-    for (release, uptime, is_kept) in [("2.1.6", 60, true), ("2.1.6", 5, false), ("2.1.5", 60, false)] {
+    for (release, uptime, joins_late, is_kept) in
+        [("2.1.6", 60, false, true), ("2.1.6", 60, true, true), ("2.1.6", 5, false, false), ("2.1.5", 60, false, false)]
+    {
         let mut cluster = with_releases(&[release; 3]);
         connect(&mut cluster, 3, Greeting::default());
+        if joins_late {
+            cluster.restart(2);
+            cluster.pass_seconds(21);
+        }
         let attribute = attribute_of(9, "color", "red");
         cluster.configure("status", &format!("<node_state id='far'>{attribute}</node_state>"));
         cluster.isolated.insert(3);
@@ -121,5 +129,35 @@ fn a_remote_node_keeps_its_attributes_if_it_has_outlived_the_host_of_its_connect
         cluster.pass_seconds(10);
         connect(&mut cluster, 2, Greeting { uptime: Some(Duration::from_secs(uptime)), start_state: None });
         assert_eq!(cluster.read("//nvpair[@name='color']", "value").is_some(), is_kept, "{release}, {uptime} s");
+    }
+}
+
+/// Returns the sender of each answer that node 1 gives to a client at once.
+fn answering_hosts(cluster: &mut Cluster, request: Document) -> Vec<Option<String>> {
+    let mut hosts = Vec::new();
+    cluster.with(1, |controller, now| {
+        controller.handle_client("tool", "root", request, now);
+        for action in controller.take_actions() {
+            if let Action::Respond(_, answer) = action {
+                hosts.push(answer.attribute(answer.root(), "src").map(str::to_owned));
+            }
+        }
+    });
+    hosts
+}
+
+#[test]
+fn answers_name_their_node_unless_they_stand_for_a_missing_dc() {
+    for (version, without_dc) in [("2.1.8", vec![]), ("2.1.9", vec![None])] {
+        let release: Release = version.parse().unwrap();
+        let mut cluster = Cluster::new();
+        cluster.settings.release = release;
+        cluster.start(1, false);
+        assert_eq!(answering_hosts(&mut cluster, nodes::ping(None, release)), without_dc);
+
+        let mut cluster = with_releases(&[version]);
+        for request in [nodes::ping(None, release), nodes::describe(None, release)] {
+            assert_eq!(answering_hosts(&mut cluster, request), [Some("n1".to_owned())]);
+        }
     }
 }

@@ -3,6 +3,7 @@
 use super::{Details, Markup, Outline, TimeFormat, View};
 use crate::{FailCount, HistoryEntry, NodeIndex, RscId, Task, is_probe, sort::sort_list};
 use core_agents::ocf;
+use core_types::Change;
 use core_xml::Element;
 
 /// What is shown of a resource's history on a node.
@@ -131,6 +132,7 @@ impl<'a> View<'a> {
             .begin("resource_history")
             .attribute("id", record.id)
             .attribute("orphan", false)
+            .optional("removed", self.status.has(Change::NewOptionNames).then_some(false))
             .attribute("migration-threshold", self.status[record.rsc].migration_threshold)
             .optional("fail-count", (count > 0).then_some(count))
             .optional("last-failure", (last > 0).then(|| (format.readable)(last)));

@@ -131,9 +131,10 @@ impl View<'_> {
             .attribute("resource_agent", format_args!("{class}{provider}:{agent}"))
             .attribute("role", role)
             .optional("target_role", status.resources.meta(rsc, "target-role"))
-            .attribute("active", status.is_active(rsc, true));
+            .attribute("active", status.is_active(rsc, true))
+            .attribute("orphaned", resource.is(RscFlags::ORPHAN))
+            .optional("removed", status.has(Change::NewOptionNames).then(|| resource.is(RscFlags::ORPHAN)));
         for (name, flag) in [
-            ("orphaned", RscFlags::ORPHAN),
             ("blocked", RscFlags::BLOCKED),
             ("maintenance", RscFlags::MAINTENANCE),
             ("managed", RscFlags::MANAGED),
