@@ -232,6 +232,11 @@ later_releases() {
   exits 108 cibadmin -C -o resources -X "$(primitive late Dummy)"
   holds 'grep "^cibadmin: CIB API call failed" /run/out'
   exits 64 crm_diff -cu -o $CIB_file -p $CIB_file
+  crm_attribute -N n1 -n resource-discovery-enabled -v false
+  cibadmin -R -o status -X '<status><node_state id="1" uname="n1"/><node_state/></status>'
+  exits 78 crm_verify -LV
+  holds 'grep "^warning: Ignoring resource-discovery-enabled attribute for n1" /run/out'
+  holds 'grep "^error: Ignoring invalid node_state entry without id" /run/out'
 }
 
 retired_options() {

@@ -167,6 +167,7 @@ pub(crate) fn remarks(status: &Status) -> Vec<Remark> {
     }
     if status.has(Change::MoreWarnings) {
         audit_old_values(status, &mut audit);
+        audit_discovery(status, &mut audit);
     }
     audit.remarks
 }
@@ -225,6 +226,33 @@ fn audit_old_values(status: &Status, audit: &mut Audit) {
     }
 }
 
+/// Reports nodes that turn probes off with an attribute, which is deprecated and often has no effect.
+fn audit_discovery(status: &Status, audit: &mut Audit) {
+    const NAME: &str = "resource-discovery-enabled";
+    const FUNCTION: &str = "unpack_handle_remote_attrs";
+    for node in status.nodes.ids().map(|node| &status[node]) {
+        if node.attribute(NAME).is_none_or(core_values::is_true) {
+            continue;
+        }
+
+        let name = &node.name;
+        if node.connection.is_none() {
+            let reason = "disabling resource discovery is not allowed for cluster nodes";
+            audit.warn("unpack_transient_attributes", format!("Ignoring {NAME} attribute for {name} because {reason}"));
+            continue;
+        }
+
+        let fate = "will be removed (and behave as 'true') in a future release.";
+        audit.warn_once(NAME, FUNCTION, &format!("Support for the {NAME} node attribute is deprecated and {fate}"));
+        if node.probes_enabled && !status.options.fencing_enabled {
+            audit.warn(
+                FUNCTION,
+                format!("Ignoring {NAME} attribute on Pacemaker Remote node {name} because fencing is disabled"),
+            );
+        }
+    }
+}
+
 /// Reports duplicate node names, unknown and deprecated node types, and states of nodes that are not configured.
 fn audit_nodes(status: &Status, audit: &mut Audit) {
     let input = &status.input;
@@ -251,6 +279,9 @@ fn audit_nodes(status: &Status, audit: &mut Audit) {
     let section = cib.child(cib.root(), Some("status"));
     let states = section.into_iter().flat_map(|section| cib.elements(section));
     for state in states.filter(|state| cib.is_named(*state, "node_state")) {
+        if cib.id(state).is_none() && status.has(Change::MoreWarnings) {
+            audit.error("unpack_status", "Ignoring invalid node_state entry without id".to_owned());
+        }
         let (Some(id), Some(name)) = (cib.id(state), cib.attribute(state, "uname")) else { continue };
         if status.nodes.find_any(id, name).is_none() {
             let text =

@@ -229,7 +229,7 @@ impl Digested {
         }
         all.retain(|name, _| !is_internal(name));
         if interval > 0 {
-            let meta = status.operations(rsc).meta(task.name(), interval, task);
+            let meta = status.operations(rsc).on(Some(node)).meta(task.name(), interval, task);
             let timeout = overrides.get("CRM_meta_timeout").or(meta.get("timeout"));
             all.extend(timeout.map(|timeout| ("CRM_meta_timeout".to_owned(), timeout.clone())));
         }

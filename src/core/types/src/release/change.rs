@@ -239,6 +239,8 @@ changes! {
     FailuresEndPending: [2, 1, 6];
     /// Where later sets of attributes replace earlier ones, the highest score wins.
     HighestSetWins: [2, 1, 7];
+    /// Rules in an operation's meta-attributes can test node attributes, until [`Change::StrictRulesInSets`].
+    NodeRulesInOperations: [2, 1, 7];
     /// The option `node-pending-timeout` exists.
     NodePendingTimeout: [2, 1, 7];
     /// The attribute `terminate` comes before all other reasons to fence a node.

@@ -261,7 +261,7 @@ impl Connections {
     }
 
     /// Returns the daemon's log.
-    pub(crate) fn logger(&self) -> &Rc<Logger> {
+    pub fn logger(&self) -> &Rc<Logger> {
         &self.logger
     }
 

@@ -245,7 +245,7 @@ fn attributes_of(draft: &Draft, id: ActionId, shown_node: Option<NodeIndex>) -> 
         }
     }
     add_node_meta(draft, &mut attributes, shown_node);
-    let settings = draft.status.operations(rsc).settings(&name, interval, task);
+    let settings = draft.status.operations(rsc).on(action.node).settings(&name, interval, task);
     if draft.status.has(Change::ActionsOverrideMeta) {
         action.meta.iter().for_each(|(name, value)| attributes.add_meta(name, value));
     }

@@ -109,7 +109,8 @@ fn awaits_recovery(status: &Status, rsc: RscId, node: NodeIndex, entry: &History
         others.all(|other| other.interval > 0 || other.call <= entry.call)
     };
 
-    let on_fail = || status.operations(rsc).settings(entry.task.name(), entry.interval, &entry.task).on_fail;
+    let on_fail =
+        || status.operations(rsc).on(Some(node)).settings(entry.task.name(), entry.interval, &entry.task).on_fail;
     is_open && !matches!(on_fail(), OnFail::Ignore | OnFail::Block)
 }
 

@@ -165,7 +165,11 @@ impl<'a> Replay<'a> {
         if fault == Fault::Disconnected {
             self.fail_connection();
         }
-        let settings = self.status.operations(self.rsc).settings(entry.task.name(), entry.interval, &entry.task);
+        let settings = self.status.operations(self.rsc).on(Some(self.node)).settings(
+            entry.task.name(),
+            entry.interval,
+            &entry.task,
+        );
         // the restart of its container stops the resource
         let is_left_to_container = settings.on_fail == OnFail::RestartContainer && entry.task == Task::Stop;
         if fault == Fault::AgentMissing {

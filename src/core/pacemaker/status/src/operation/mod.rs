@@ -4,13 +4,17 @@ mod on_fail;
 
 pub use on_fail::OnFail;
 
-use crate::{DefinitionId, Operation, Role, RscId, Status, Task};
+use crate::{DefinitionId, NodeIndex, Operation, Role, RscId, Status, Task};
 use core_rules::{Context, sets_in};
 use core_types::{Change, leading_integer};
 use core_values::{DateTime, parse_millis};
 use on_fail::Failing;
 use rustc_hash::FxHashMap;
-use std::{cell::RefCell, collections::BTreeMap, sync::Arc};
+use std::{
+    cell::{OnceCell, RefCell},
+    collections::BTreeMap,
+    sync::Arc,
+};
 
 /// Timeout of operations without one, in milliseconds.
 const DEFAULT_TIMEOUT: i64 = 20_000;
@@ -28,10 +32,15 @@ pub struct Settings {
 
 pub use core_agents::is_probe;
 
-/// The meta-attributes of operations by definition, name, interval and task.
+/// The meta-attributes of operations by definition, name, interval, task and node.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Cache(RefCell<FxHashMap<(DefinitionId, String, u32, Task), Meta>>);
+pub(crate) struct Cache {
+    meta: RefCell<FxHashMap<CacheKey, Meta>>,
+    /// Whether any meta-attribute depends on a node. If none does, all nodes share their entries.
+    has_node_rules: OnceCell<bool>,
+}
 
+type CacheKey = (DefinitionId, String, u32, Task, Option<NodeIndex>);
 type Meta = Arc<BTreeMap<String, String>>;
 
 /// The operations of one resource. In all methods, `name` is the name in an action's key and `interval` is in milliseconds.
@@ -40,17 +49,36 @@ type Meta = Arc<BTreeMap<String, String>>;
 pub struct Operations<'a> {
     status: &'a Status,
     rsc: RscId,
+    /// The node whose attributes the rules of meta-attributes see.
+    node: Option<NodeIndex>,
 }
 
 impl Status {
     /// Returns the operations of a resource.
     #[must_use]
     pub fn operations(&self, rsc: RscId) -> Operations<'_> {
-        Operations { status: self, rsc }
+        Operations { status: self, rsc, node: None }
+    }
+
+    /// Returns whether the release applies node expressions to operations, and the configuration may have some.
+    fn has_node_rules(&self) -> bool {
+        if !self.has(Change::NodeRulesInOperations) || self.has(Change::StrictRulesInSets) {
+            return false;
+        }
+        let cib = &self.input.cib;
+        let sections = ["op_defaults", "resources"].into_iter().filter_map(|name| self.input.section(name));
+        sections.flat_map(|section| cib.walk(section).nodes()).any(|element| cib.is_named(element, "expression"))
     }
 }
 
 impl<'a> Operations<'a> {
+    /// Returns the operations as they run on a node.
+    #[must_use]
+    pub fn on(self, node: Option<NodeIndex>) -> Operations<'a> {
+        let has_node_rules = *self.status.operations.has_node_rules.get_or_init(|| self.status.has_node_rules());
+        if has_node_rules { Operations { node, ..self } } else { self }
+    }
+
     /// Returns the settings of an operation.
     #[must_use]
     pub fn settings(self, name: &str, interval: u32, task: &Task) -> Settings {
@@ -75,8 +103,8 @@ impl<'a> Operations<'a> {
 
     /// Returns the meta-attributes of an operation. Resources with the same definition share them.
     pub(crate) fn meta(self, name: &str, interval: u32, task: &Task) -> Meta {
-        let key = (self.status[self.rsc].definition, name.to_owned(), interval, task.clone());
-        let mut cache = self.status.operations.0.borrow_mut();
+        let key = (self.status[self.rsc].definition, name.to_owned(), interval, task.clone(), self.node);
+        let mut cache = self.status.operations.meta.borrow_mut();
         cache.entry(key).or_insert_with(|| Arc::new(self.read_meta(name, interval, task))).clone()
     }
 
@@ -118,6 +146,7 @@ impl<'a> Operations<'a> {
         let is_probe = is_probe(task.name(), interval);
         let context = Context {
             agent: Some(definition.rule_agent()),
+            node: self.node.map(|node| &self.status[node].attributes),
             operation: Some((task.name(), interval)),
             ..self.status.rule_context()
         };
@@ -158,7 +187,7 @@ impl<'a> Operations<'a> {
 
     /// Returns the parameters that only this operation gets.
     #[must_use]
-    pub fn parameters(self, name: &str, interval: u32, node: crate::NodeIndex) -> BTreeMap<String, String> {
+    pub fn parameters(self, name: &str, interval: u32, node: NodeIndex) -> BTreeMap<String, String> {
         let mut found = BTreeMap::new();
         let element = self.find(name, interval, true).and_then(|operation| operation.element);
         if let Some(element) = element {
@@ -207,6 +236,24 @@ mod tests {
             let mut meta = [("interval-origin".to_owned(), text)].into();
             set_start_delay(&mut meta, 60_000, &now);
             assert_eq!(meta["start-delay"], delay, "{passed} seconds");
+        }
+    }
+
+    #[test]
+    fn timeouts_depend_on_nodes_only_from_2_1_7_to_3_0() {
+        let text = "<cib><configuration><nodes><node id='1' uname='slow'/><node id='2' uname='fast'/></nodes>
+            <resources><primitive id='r' class='lsb' type='t'/></resources>
+            <op_defaults><meta_attributes id='m'>
+              <rule id='u'><expression id='e' attribute='#uname' operation='eq' value='slow'/></rule>
+              <nvpair id='p' name='timeout' value='90s'/>
+            </meta_attributes></op_defaults></configuration><status/></cib>";
+        for (release, on_slow) in [("2.1.6", "20000"), ("2.1.7", "90000"), ("3.0.0", "20000")] {
+            let cib = core_xml::Document::parse(text, core_xml::Limits::default()).unwrap();
+            let status = Status::read(crate::Input::new(cib, DateTime::EPOCH, release.parse().unwrap()));
+            let operations = status.operations(status.resources.ids().next().unwrap());
+            let timeout =
+                |node| operations.on(status.nodes.find(node)).meta("start", 0, &Task::Start)["timeout"].clone();
+            assert_eq!(["slow", "fast"].map(timeout), [on_slow, "20000"], "{release}");
         }
     }
 }
