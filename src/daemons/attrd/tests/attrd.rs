@@ -114,7 +114,7 @@ fn a_stand_alone_daemon_needs_no_cib_manager_and_escapes_its_log() {
     let mut daemon = Running::spawn(&host, IN_CLUSTER[0], &arguments, Stdio::null()).expect("nsenter runs");
     daemon.try_await_socket(&host, "attrd").expect("an attribute daemon");
 
-    let script = "LC_ALL=C.UTF-8 timeout 20 attrd_updater -n color -U red\u{9b} || exit 1
+    let script = "CHARSET=UTF-8 timeout 20 attrd_updater -n color -U red\u{9b} || exit 1
         for try in $(seq 100); do timeout 5 attrd_updater -n color -Q | grep -q red && exec cat /run/attrd.log; sleep 0.1; done";
     let outcome = shell(&host, script);
     assert!(outcome.stdout.contains(r"-> red\u{9b}"), "{outcome:?}");

@@ -248,12 +248,13 @@ retired_options() {
   done
 }
 
+# $1 is Systole's crm_simulate.
 odd_names() {
   new_file
   cibadmin -C -o nodes -X '<node id="77" uname="a&apos;&apos;$(touch /run/ran)&#x9b;2J"/>'
   bash -c "$(crmadmin -N -B)" 2> /dev/null
   holds '[ ! -e /run/ran ]'
-  for command in 'crmadmin -N' 'crm_mon -1' 'crm_simulate -L'; do
+  for command in 'crmadmin -N' 'crm_mon -1' "$1 -L"; do
     holds "script -qc '$command' /dev/null < /dev/null | grep -F 'u{9b}2J'"
   done
   holds "crmadmin -N | grep $(printf '\302\233')2J"

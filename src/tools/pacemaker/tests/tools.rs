@@ -211,6 +211,10 @@ fn large_replies_reach_both_sets_of_tools() {
 #[test]
 fn options_follow_the_release_and_names_stay_text() {
     let Some(host) = boot(12) else { return };
-    let script = "{ retired_options; odd_names; later_releases; } 2>&1; echo end";
+    let script = concat!(
+        "{ retired_options; odd_names ",
+        env!("CARGO_BIN_EXE_crm_simulate"),
+        "; later_releases; } 2>&1; echo end"
+    );
     assert_same("releases", "end\n", &printed(&host, LINKS, script), "");
 }

@@ -5,7 +5,11 @@ use crate::{
     remote::on_connection,
 };
 use core_controller::{Action, Greeting, State};
-use core_messages::{fencer::FenceResult, nodes};
+use core_messages::{
+    controller::{Request, add_data, task},
+    fencer::FenceResult,
+    nodes,
+};
 use core_types::Release;
 use core_xml::Document;
 use std::time::Duration;
@@ -156,7 +160,11 @@ fn answers_name_their_node_unless_they_stand_for_a_missing_dc() {
         assert_eq!(answering_hosts(&mut cluster, nodes::ping(None, release)), without_dc);
 
         let mut cluster = with_releases(&[version]);
-        for request in [nodes::ping(None, release), nodes::describe(None, release)] {
+        let mut failure = Request { task: task::FAIL, to: "crmd", from: "tool", host: Some("n1"), reference: "1" }
+            .document("tool", release);
+        let data = parse("<rsc_op><primitive id='unknown'/></rsc_op>");
+        add_data(&mut failure, &data, data.root());
+        for request in [nodes::ping(None, release), nodes::describe(None, release), failure] {
             assert_eq!(answering_hosts(&mut cluster, request), [Some("n1".to_owned())]);
         }
     }
