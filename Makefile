@@ -2,7 +2,10 @@
 #
 #   make                 builds for release and stages the result below the target folder
 #   make demo            shows two virtual nodes on this machine, and an address that survives a power loss (as root)
-#   make check           runs the tests, on Debian 12; as root, installs the Debian packages that it needs
+#   make playground      starts three virtual nodes to play with (as root); CIB=backup.xml rehearses your own cluster
+#   make check           runs the tests; as root, installs the Debian packages that it needs, but enables no service.
+#                        On other systems than Debian 12, it works in a Debian 12 root below target
+#   make lint            runs rustfmt, shellcheck, clippy and rustdoc
 #   make everything      runs all suites, which takes hours; after an interruption or a failure, it goes on where it was
 #   make help            prints this text, the table of suites, and their settings
 #   make deb             builds Debian packages in target/deb; see docs/guide/install.md
@@ -47,15 +50,18 @@ all:
 help:
 	@sed -n '/^#/!q; s/^# \?//p' Makefile; echo; cat src/xtask/suites.txt
 
-demo: RUN = $(CARGO) run --quiet --profile demo --no-default-features --package xtask --
-demo deb tarball:
+demo playground: RUN = $(CARGO) run --quiet --profile demo --no-default-features --package xtask --
+demo deb lint tarball:
 	$(XTASK) $@
+
+playground:
+	$(XTASK) $@ --cib="$$CIB"
 
 browser clusters:
 	$(XTASK) $@ $(BUILD)
 
 # With a test among its targets, cargo gives xtask's dependencies the features that all tests need, and builds them only once.
-check pacemaker: RUN = $(CARGO) build --bin xtask --test manual && "$(TARGET_FOLDER)/debug/xtask"
+check lint pacemaker: RUN = $(CARGO) build --bin xtask --test manual && "$(TARGET_FOLDER)/debug/xtask"
 TARGET_FOLDER = $(shell $(CARGO) metadata --format-version 1 --no-deps | sed 's/.*"target_directory":"\([^"]*\)".*/\1/')
 
 check:
@@ -98,4 +104,4 @@ install uninstall:
 clean:
 	$(CARGO) clean
 
-.PHONY: all help everything deb tarball demo check compare clusters soak pacemaker machines fencing lab fuzz browser repeats drill parity sim moments traps bench figures install uninstall clean
+.PHONY: all help everything deb tarball demo playground check lint compare clusters soak pacemaker machines fencing lab fuzz browser repeats drill parity sim moments traps bench figures install uninstall clean

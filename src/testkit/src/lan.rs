@@ -62,10 +62,18 @@ fn octet(number: usize) -> u8 {
 /// Returns which rights or packages virtual hosts lack here, or `None` if they lack none.
 #[must_use]
 pub fn skip_reason() -> Option<String> {
-    needs::missing_for_namespaces().or_else(|| {
-        let error = File::options().read(true).write(true).open(sys_tap::DEVICE).err()?;
-        Some(format!("{}: {error} (modprobe tun; in a container, pass the device in)", sys_tap::DEVICE))
-    })
+    needs::missing_for_namespaces().or_else(missing_tap_device)
+}
+
+/// Returns the part of [`skip_reason`] that no package can provide.
+#[must_use]
+pub fn missing_rights() -> Option<String> {
+    needs::missing_rights().or_else(missing_tap_device)
+}
+
+fn missing_tap_device() -> Option<String> {
+    let error = File::options().read(true).write(true).open(sys_tap::DEVICE).err()?;
+    Some(format!("{}: {error} (modprobe tun; in a container, pass the device in)", sys_tap::DEVICE))
 }
 
 /// Returns which rights, packages or kernel modules virtual hosts on bridges lack here, or `None` if they lack none.

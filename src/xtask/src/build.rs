@@ -1,6 +1,12 @@
 //! Builds the libraries and programs: all of them for release, or those of the demo.
 
-use crate::{Result, crates::Crates, families, generation::standalone_products, layout, packages, run};
+use crate::{
+    Result,
+    crates::Crates,
+    families,
+    generation::{Generation, standalone_products},
+    layout, packages, run,
+};
 use std::{env, path::PathBuf, process::Command};
 
 /// Builds for release. Cargo shows the progress.
@@ -31,8 +37,20 @@ fn packages_making(products: &[impl AsRef<str>]) -> Result<Vec<String>> {
 pub(crate) fn build_for_demo() -> Result<()> {
     let libraries = layout::LIBRARIES.into_iter().map(|(name, _)| name);
     let products: Vec<&str> = libraries.chain(layout::DAEMONS).chain(layout::TOOLS).collect();
+    build_unoptimised(&products)
+}
+
+/// Builds the programs, and the libraries of this system's Corosync and Pacemaker, without optimisation.
+pub(crate) fn build_for_playground() -> Result<()> {
+    let generation = Generation::of_system();
+    let mut products: Vec<String> = generation.libraries.iter().map(|library| generation.product(*library)).collect();
+    products.extend(layout::LIBRARIES.into_iter().map(|(name, _)| name).chain(layout::programs()).map(str::to_owned));
+    build_unoptimised(&products)
+}
+
+fn build_unoptimised(products: &[impl AsRef<str>]) -> Result<()> {
     // The only default feature is corosync's transport over Heartbeat. Without CFLAGS, lz4-sys always optimises its C code.
-    run::run(cargo_build("demo", packages_making(&products)?)?.arg("--no-default-features").env("CFLAGS", "-O0"))
+    run::run(cargo_build("demo", packages_making(products)?)?.arg("--no-default-features").env("CFLAGS", "-O0"))
 }
 
 /// Returns the command that builds these crates, and nothing else.

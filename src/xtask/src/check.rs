@@ -3,7 +3,7 @@
 use crate::{
     Result, abi, clusters,
     combinations::{self, Suite},
-    deb, debian_13, drill,
+    deb, debian_12, debian_13, demo, drill,
     generation::{NEWER, OLDER},
     headers, heartbeat_api, layout, packages, pages, prototypes, public_api, requirements, run,
     stage::{self, Stage},
@@ -14,7 +14,7 @@ use crate::{
 use std::{cmp::Reverse, path::Path, process::Command, thread, time::Duration};
 use testkit::{
     differential::{self, Line, Verdict},
-    lan,
+    lan, needs,
     rings::trials::{self, Step},
     scheduler_cases::DEBIAN,
 };
@@ -28,6 +28,8 @@ const SLOWEST_SHOWN: usize = 8;
 /// The seed for random faults in the networks of clusters.
 const SEED: u64 = 1;
 
+const FORMAT: &str = "format, and shell scripts";
+
 /// The parts that run beside others.
 const LINTERS: &str = "clippy, and the documentation of crates";
 const DRILL: &str = "random administration and faults (drill)";
@@ -39,11 +41,17 @@ const PACKAGES: &str = "Debian packages";
 /// Runs all parts, or those whose names contain `only`. Returns an error if anything failed. Parts that need staged
 /// files use those of an earlier run if the parts `Rust tests` and `stage` are left out.
 pub(crate) fn check(only: &str) -> Result<()> {
+    if !debian_12::is_this_machine() {
+        return match needs::missing_rights() {
+            None => debian_12::make(&["check", &format!("ONLY={only}")]),
+            Some(reason) => check_without_upstream(only, &reason),
+        };
+    }
+
     let (mut tally, mut parts) = (Tally::default(), Parts::new(only));
-    install_reference()?;
-    if parts.begin("format, and shell scripts") {
-        tally.record("cargo fmt", run::run(run::cargo().args(["fmt", "--all", "--check"])));
-        check_scripts(&mut tally);
+    excuse_without_root(packages::for_check())?;
+    if parts.begin(FORMAT) {
+        check_format(&mut tally);
     }
     let programs = if parts.begin("build of the Rust tests") { build_tests(&mut tally) } else { Vec::new() };
     if parts.begin("examples in the documentation") {
@@ -92,13 +100,64 @@ pub(crate) fn test(only: &str) -> Result<()> {
     tally.print_summary()
 }
 
+/// Runs what needs nothing of Debian 12: the tests of the core and the simulations. `reason` says why there is no Debian 12 root.
+fn check_without_upstream(only: &str, reason: &str) -> Result<()> {
+    let mut tally = Tally::default();
+    let mut parts = Parts::new(only);
+    println!("This is not Debian 12, and a Debian 12 root can't be entered: {reason}");
+    excuse_without_root(packages::for_lint())?;
+
+    if parts.begin(FORMAT) {
+        check_format(&mut tally);
+    }
+    if parts.begin("Rust tests of the core, and simulations") {
+        let mut programs =
+            test_programs::build_selection(&["--tests", "-p", "core-*", "-p", "*-sim", "-p", "scenario"])?;
+        // These would compare with whichever `cibadmin` is installed.
+        let has_other_release = Command::new("cibadmin").arg("--version").output().is_ok();
+        let compares = |name: &str| name.starts_with("core/pacemaker/xml ") || name.starts_with("core/pacemaker/cib ");
+        for program in
+            programs.extract_if(.., |program| program.is_long() || has_other_release && compares(&program.name))
+        {
+            tally.skip(&format!("{}: takes long, or needs Debian 12", program.name));
+        }
+        parts.set_details(run_programs(&mut tally, programs)?);
+    }
+    if parts.is_empty() {
+        return Err(format!("no part that can run here has `{only}` in its name"));
+    }
+
+    for part in
+        ["other Rust tests", LINTERS, "headers and ABI", "manual pages", "C programs and tools", "clusters", DRILL]
+    {
+        tally.skip(&format!("{part}: needs Debian 12"));
+    }
+    println!("{parts}");
+    tally.print_summary()
+}
+
+/// Runs all linters. Fails also if one of them is missing.
+pub(crate) fn lint() -> Result<()> {
+    if !debian_12::is_this_machine() && needs::missing_rights().is_none() {
+        return debian_12::make(&["lint"]);
+    }
+    packages::for_lint()?;
+
+    let mut tally = Tally::default();
+    check_format(&mut tally);
+    run_linters().into_iter().for_each(|(name, outcome)| tally.record(name, outcome));
+    tally.print_summary()?;
+    if tally.skipped == 0 { Ok(()) } else { Err("a linter could not run".to_owned()) }
+}
+
 /// Runs the tests for which [`check`] has no time: some test programs, and those of the Debian packages.
 pub(crate) fn run_long_tests(tally: &mut Tally) -> Result<()> {
-    install_reference()?;
-    // the second reference. Without it, those tests are skipped
-    if let Err(reason) = debian_13::system() {
-        println!("{reason}");
+    if !debian_12::is_this_machine() {
+        return Err("these tests compare Systole with the installed Pacemaker 2.1.5: run them on Debian 12".into());
     }
+    packages::for_check()?;
+    // the second reference
+    debian_13::system()?;
     let mut programs = build_tests(tally);
     programs.retain(|program| program.is_long() || program.uses_debian_13());
     run_programs(tally, programs)?;
@@ -116,27 +175,27 @@ fn check_newer_api(tally: &mut Tally, stage: &Stage) {
     }
 }
 
-/// Installs the packages that the tests need. Fails if the system has another release of pacemaker.
-fn install_reference() -> Result<()> {
-    if let Err(reason) = packages::for_check() {
-        println!("note: {reason}");
+/// Turns a failed installation into a note for a user who may not install packages. The tests that need them are then skipped.
+fn excuse_without_root(installation: Result<()>) -> Result<()> {
+    match installation {
+        Err(reason) if !nix::unistd::geteuid().is_root() => {
+            println!("note: {reason}");
+            Ok(())
+        }
+        outcome => outcome,
     }
-    if layout::pacemaker_libraries().is_empty() {
-        return Err(
-            "the tests compare Systole with the installed pacemaker, which must be 2.1.5: run them on Debian 12".into(),
-        );
-    }
-    Ok(())
 }
 
-/// Runs shellcheck on all shell scripts.
-fn check_scripts(tally: &mut Tally) {
+/// Checks the format of all Rust files, and runs shellcheck on all shell scripts.
+fn check_format(tally: &mut Tally) {
+    tally.record("cargo fmt", run::run(run::cargo().args(["fmt", "--all", "--check"])));
+
+    if !requirements::missing_packages(&requirements::LINT).is_empty() {
+        return tally.skip("shellcheck is missing: apt-get install shellcheck");
+    }
     let mut shell = Command::new("sh");
     shell.args(["-c", include_str!("scripts/check-shellcheck.sh")]).current_dir(layout::root());
-    match run::output(&mut shell) {
-        Ok(_) => tally.pass("shellcheck"),
-        Err(reason) => count_not_run(tally, &format!("shellcheck: {reason}")),
-    }
+    tally.record("shellcheck", run::output(&mut shell).map(drop));
 }
 
 /// Runs clippy and builds the crates' documentation, with the lowest priority and with warnings denied.
@@ -187,6 +246,9 @@ fn run_tests(tally: &mut Tally, parts: &mut Parts, programs: Vec<TestProgram>) {
 fn check_staged(tally: &mut Tally, parts: &mut Parts, stage: &Stage) {
     thread::scope(|scope| {
         let seeds = parts.is_wanted(DRILL).then(|| drill::start_for_check(scope, stage));
+        if parts.begin("simulated demo") {
+            tally.record("the timeline of the simulated demo", demo::simulated::check(&stage.built));
+        }
         if parts.begin("ABI") {
             check_abi(tally, stage);
             public_api::check(tally, stage, &OLDER, Path::new("/"));

@@ -112,7 +112,7 @@ pub(crate) fn clusters(choice: &Choice) -> Result<()> {
         return Err(format!("no trial matches --only '{}' and --fault '{}'", choice.only, choice.fault));
     }
     println!("{passed} passed, {failed} failed, {skipped} clusters skipped, seed {seed}");
-    if failed == 0 { Ok(()) } else { Err("clusters failed".to_owned()) }
+    if failed + skipped == 0 { Ok(()) } else { Err("clusters failed or could not run".to_owned()) }
 }
 
 /// Runs the soak test with the staged daemons and prints its figures. Returns an error if they exceed the test's

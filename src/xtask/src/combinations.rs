@@ -6,6 +6,8 @@ use testkit::{
     cluster::trials::{CIB_MANAGER_PATH, EXECUTOR_PATH, FENCER_PATH},
     compile::{self, Against, Program},
     differential::Combination,
+    host::Host,
+    needs,
     service::Daemons,
 };
 
@@ -83,6 +85,9 @@ fn list_combinations(stage: &Stage, reference_folder: &Path, systole_folder: &Pa
     let libraries = Some(stage.libdir.clone());
     let no_reference =
         missing_daemon(&reference).map(|name| format!("{name} is missing: apt-get install corosync pacemaker"));
+    // Without root, a user namespace may still do.
+    let no_host = needs::missing_rights().filter(|_| Host::start().is_err());
+    let no_reference = no_reference.or(no_host);
     let no_library = missing_library(stage);
     let daemons = staged_daemons(stage);
     let no_daemon = missing_daemon(&daemons).map(|name| format!("{name} is missing: make"));

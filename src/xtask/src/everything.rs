@@ -3,6 +3,7 @@
 use crate::{Result, layout, run};
 use std::{
     fs::{self, File},
+    hash::{DefaultHasher, Hasher},
     path::{Path, PathBuf},
     process::{Command, Stdio},
     time::Instant,
@@ -30,9 +31,11 @@ impl Suite {
         Suite { command, log: name.with_extension("log"), row: name.with_extension("passed") }
     }
 
-    /// Runs the suite unless it has passed. Returns whether it has, and its row.
+    /// Runs the suite unless it has passed with these sources. Returns whether it has, and its row.
     fn run(&self, commit: &str) -> std::io::Result<(bool, String)> {
-        if let Ok(row) = fs::read_to_string(&self.row) {
+        if let Ok(row) = fs::read_to_string(&self.row)
+            && row.split_whitespace().any(|word| word == commit)
+        {
             return Ok((true, row));
         }
         println!("{}: its output is in {}", self.command, self.log.display());
@@ -44,13 +47,27 @@ impl Suite {
         let output = String::from_utf8_lossy(&fs::read(&self.log)?).into_owned();
         let summary = output.lines().rfind(|line| !line.is_empty() && !line.starts_with("make")).unwrap_or_default();
         let (result, minutes) = (if has_passed { "ok" } else { "FAILED" }, begin.elapsed().as_secs().div_ceil(60));
-        let row = format!("{:30}  {result:6}  {minutes:7}  {commit:8}  {summary}", self.command);
+        let row = format!("{:30}  {result:6}  {minutes:7}  {commit:17}  {summary}", self.command);
         println!("{row}");
         if has_passed {
             fs::write(&self.row, &row)?;
         }
         Ok((has_passed, row))
     }
+}
+
+/// Returns the commit, followed by a hash of the uncommitted changes if there are any.
+fn identify_sources() -> Result<String> {
+    let shell = |script| run::output(Command::new("sh").args(["-ec", script]).current_dir(layout::root()));
+    let commit = shell("git rev-parse --short=8 HEAD")?;
+    let changes = shell("git diff --binary HEAD; git ls-files -z --others --exclude-standard | xargs -0r cksum --")?;
+    if changes.is_empty() {
+        return Ok(commit.trim().to_owned());
+    }
+
+    let mut hasher = DefaultHasher::new();
+    hasher.write(changes.as_bytes());
+    Ok(format!("{}+{:08x}", commit.trim(), hasher.finish() >> 32))
 }
 
 /// Runs the suites whose commands contain `only`, and prints one table. A suite that has passed runs again after all of these have.
@@ -63,13 +80,16 @@ pub(crate) fn everything(only: &str) -> Result<()> {
     if suites.is_empty() {
         return Err(format!("no suite's command contains `{only}`; make help lists them"));
     }
-    // a tarball has no commits
-    let commit = run::output(Command::new("git").args(["rev-parse", "--short=8", "HEAD"])).unwrap_or_default();
-    let results = suites.iter().map(|suite| suite.run(commit.trim()).map_err(failed)).collect::<Result<Vec<_>>>()?;
-    println!("\n{:30}  result  minutes  commit    last line", "suite");
+    // A tarball has no commits, so nothing shows that an earlier pass still holds.
+    let commit = identify_sources().unwrap_or_default();
+    let results = suites.iter().map(|suite| suite.run(&commit).map_err(failed)).collect::<Result<Vec<_>>>()?;
+    println!("\n{:30}  result  minutes  commit             last line", "suite");
     results.iter().for_each(|(_, row)| println!("{row}"));
     if results.iter().any(|(has_passed, _)| !has_passed) {
-        return Err(format!("suites failed; the next run repeats only these, unless you remove {}", folder.display()));
+        return Err(format!(
+            "suites failed; with the same sources, the next run repeats only these, unless you remove {}",
+            folder.display()
+        ));
     }
     suites.iter().try_for_each(|suite| fs::remove_file(&suite.row)).map_err(failed)
 }
@@ -98,6 +118,9 @@ mod tests {
         let passed = run("echo 2 passed");
         assert!(passed.0 && passed.1.ends_with("  2 passed"));
         assert_eq!(run("false"), passed);
+        for other in ["newer", "commit+changes", ""] {
+            assert!(!Suite { command: "false", ..Suite::new("make it", &folder) }.run(other).unwrap().0, "{other}");
+        }
         fs::remove_dir_all(&folder).unwrap();
     }
 }

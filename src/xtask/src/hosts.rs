@@ -72,6 +72,11 @@ pub(crate) fn tools(stage: &Stage) -> impl Iterator<Item = (PathBuf, String)> {
     TOOLS.into_iter().flat_map(links).map(|name| (stage.program(name), Layout::default().program(name)))
 }
 
+/// Fails unless this process may create virtual hosts. A suite that could not run must not pass.
+pub(crate) fn require_rights() -> Result<()> {
+    testkit::lan::missing_rights().map_or(Ok(()), |reason| Err(format!("can't start virtual hosts: {reason}")))
+}
+
 /// Returns why a cluster with these members can't run, or `None` if it can. Makes the Debian 13 system if it is needed.
 pub(crate) fn skip_reason(members: &[Member]) -> Option<String> {
     if members.iter().any(|member| member.is_debian_13) { debian_13::system().err() } else { None }

@@ -295,10 +295,14 @@ pub(crate) fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).map(Path::to_owned).unwrap_or_default()
 }
 
+/// Returns the path of this program.
+pub(crate) fn program() -> Result<PathBuf> {
+    std::env::current_exe().map_err(|error| format!("can't find this program's path: {error}"))
+}
+
 /// Returns cargo's target folder, in which this program was built.
 pub(crate) fn target() -> Result<PathBuf> {
-    let program = std::env::current_exe().map_err(|error| format!("can't find this program's path: {error}"))?;
-    program.ancestors().nth(2).map(Path::to_owned).ok_or_else(|| "no target folder".to_owned())
+    program()?.ancestors().nth(2).map(Path::to_owned).ok_or_else(|| "no target folder".to_owned())
 }
 
 impl Generation {

@@ -30,6 +30,7 @@ mod crates;
 mod crmsh;
 mod cts_cli;
 mod deb;
+mod debian_12;
 mod debian_13;
 mod debootstrap;
 mod declarations;
@@ -54,6 +55,7 @@ mod pacemaker;
 mod packages;
 mod pages;
 mod parity;
+mod playground;
 mod pool;
 mod prototypes;
 mod public_api;
@@ -100,6 +102,12 @@ enum Task {
     Uninstall(Layout),
     /// Shows a cluster of virtual hosts on this machine.
     Demo,
+    /// Runs a cluster of virtual hosts with a prompt, until the user leaves it.
+    Playground(playground::Options),
+    #[command(hide = true)]
+    PlaygroundServer { name: String, stage: std::path::PathBuf },
+    /// Runs the linters.
+    Lint,
     /// Runs all tests.
     Check {
         /// Run only the parts whose names contain this text, such as `Rust tests`.
@@ -203,6 +211,9 @@ fn main() -> ExitCode {
         Task::Install(layout) => install::install(&layout),
         Task::Uninstall(layout) => install::uninstall(&layout),
         Task::Demo => demo::demo(),
+        Task::Playground(options) => playground::playground(&options),
+        Task::PlaygroundServer { name, stage } => playground::server::serve(&name, &stage),
+        Task::Lint => check::lint(),
         Task::Check { only } => check::check(&only),
         Task::Everything { only } => everything::everything(&only),
         Task::Test { only } => check::test(&only),

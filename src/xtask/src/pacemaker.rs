@@ -3,13 +3,12 @@
 use crate::{
     Result, check, crmsh, cts_cli,
     deb::{guide, migration, regression, viewer},
-    forecasts, layout, packages, run,
+    forecasts, hosts, layout, packages, playground, run,
     stage::{self, Stage},
     tally::Tally,
     trials::{is_named, run_trials, select_trials},
 };
 use std::time::Instant;
-use testkit::lan;
 
 /// The name of the tests that `make check` leaves out. They need no release build.
 const LONG: &str = "long";
@@ -18,7 +17,7 @@ const LONG: &str = "long";
 type Suite = (&'static str, fn(&Stage) -> Result<()>);
 
 /// They run one after another. `make help` says what each is for.
-const SUITES: [Suite; 13] = [
+const SUITES: &[Suite] = &[
     ("shells", |_| test_shells()),
     ("tools", cts_cli::run),
     ("crmsh", crmsh::run),
@@ -28,6 +27,8 @@ const SUITES: [Suite; 13] = [
     ("regression-remote", |stage| regression::run("cts-exec --pacemaker-remote", stage)),
     ("regression-fencing", |stage| regression::run("cts-fencing", stage)),
     ("guide", guide::follow),
+    ("playground-guide", playground::guide::follow),
+    ("playground-cibs", playground::guide::rehearse),
     ("service", viewer::run),
     ("forecasts", forecasts::run),
     ("breakages", forecasts::breakages::run),
@@ -40,7 +41,7 @@ fn test_shells() -> Result<()> {
     run::run(cargo.args(["test", "--package", "capi-cib", "--test", "native", "--", "--ignored", "--nocapture"]))
 }
 
-/// Runs the suites and trials that the words of `only` select, or all. Skips them with a message if this machine can't run them.
+/// Runs the suites and trials that the words of `only` select, or all. Fails if this machine can't run them.
 pub(crate) fn pacemaker(only: &str, build: &stage::Choice) -> Result<()> {
     let (words, mut tally): (Vec<&str>, _) = (only.split(' ').collect(), Tally::default());
     let is_suite = |word: &str| word == LONG || SUITES.iter().any(|(name, _)| is_named(name, word));
@@ -48,6 +49,7 @@ pub(crate) fn pacemaker(only: &str, build: &stage::Choice) -> Result<()> {
         return Err(format!("no suite or trial has the name or the members `{word}`; make help lists them"));
     }
     let is_wanted = |name| words.iter().any(|word| is_named(name, word));
+    hosts::require_rights()?;
     if is_wanted(LONG) {
         check::run_long_tests(&mut tally)?;
     }
@@ -55,12 +57,9 @@ pub(crate) fn pacemaker(only: &str, build: &stage::Choice) -> Result<()> {
         return tally.print_summary();
     }
     let stage = build.stage()?;
-    if let Some(reason) = packages::for_pacemaker().err().or_else(lan::skip_reason) {
-        tally.skip(&format!("all trials: {reason}"));
-        return tally.print_summary();
-    }
+    packages::for_pacemaker()?;
     println!("logs are in {}", layout::target()?.join("pacemaker").display());
-    for (name, run) in SUITES.into_iter().filter(|(name, _)| is_wanted(name)) {
+    for (name, run) in SUITES.iter().copied().filter(|(name, _)| is_wanted(name)) {
         let (begin, outcome) = (Instant::now(), run(&stage));
         tally.record(&format!("{name} ({} s)", begin.elapsed().as_secs()), outcome);
     }

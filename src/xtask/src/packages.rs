@@ -1,10 +1,14 @@
 //! Installs the Debian packages that building and testing need.
 
 use crate::requirements::{
-    APT, ARM64, BUILD, CHECK, CLUSTER_SOFTWARE, DEB, DEBOOTSTRAP, DRILL, FENCING, LAB, MACHINES, Requirement, STACK,
-    UNPACKED, missing_packages,
+    APT, ARM64, BUILD, CHECK, CLUSTER_SOFTWARE, DEB, DEBOOTSTRAP, DRILL, FENCING, LAB, LINT, MACHINES, PLAYGROUND,
+    Requirement, STACK, UNPACKED, missing_packages,
 };
-use crate::{Result, layout, run};
+use crate::{
+    Result,
+    install::{Content, Item, install_item},
+    layout, run,
+};
 use std::{path::PathBuf, process::Command};
 use testkit::scheduler_cases::DEBIAN;
 
@@ -21,14 +25,23 @@ pub(crate) fn for_deb() -> Result<()> {
 
 /// Installs the missing packages for the demo; see [`ensure_installed`].
 pub(crate) fn for_demo() -> Result<()> {
-    ensure_installed(&BUILD)?;
-    ensure_installed(&STACK)
+    ensure_installed(&[&BUILD[..], &STACK].concat())
+}
+
+/// Installs the missing packages for the playground; see [`ensure_installed`].
+pub(crate) fn for_playground() -> Result<()> {
+    ensure_installed(&[&BUILD[..], &STACK, &PLAYGROUND].concat())
+}
+
+/// Installs the missing packages for the linters; see [`ensure_installed`].
+pub(crate) fn for_lint() -> Result<()> {
+    ensure_installed(&[&BUILD[..], &LINT].concat())
 }
 
 /// Installs the missing packages for clusters with pacemaker and other software; see [`ensure_installed`]. Also unpacks
 /// `pacemaker-remoted`.
 pub(crate) fn for_pacemaker() -> Result<()> {
-    for_demo()?;
+    for_playground()?;
     ensure_installed(&CLUSTER_SOFTWARE)?;
     unpack(&UNPACKED)
 }
@@ -72,8 +85,7 @@ pub(crate) fn for_machines() -> Result<()> {
 
 /// Installs the missing packages for tests and benchmarks; see [`ensure_installed`]. Also unpacks `pacemaker-remoted`.
 pub(crate) fn for_check() -> Result<()> {
-    for_deb()?;
-    ensure_installed(&CHECK)?;
+    ensure_installed(&[&BUILD[..], &DEB, &CHECK, &STACK, &DRILL].concat())?;
     unpack(&UNPACKED)
 }
 
@@ -112,10 +124,30 @@ pub(crate) fn pacemaker_source_of((version, suite): (&str, &str)) -> Result<Path
     Ok(folder)
 }
 
-/// Runs `$0 $@` so that packages can't start their daemons: the tools that they use for this do nothing.
-const WITHOUT_DAEMON_STARTS: &str = include_str!("scripts/packages-without-daemon-starts.sh");
+/// The tools with which packages enable and start their services.
+const SERVICE_TOOLS: [&str; 6] =
+    ["deb-systemd-helper", "deb-systemd-invoke", "invoke-rc.d", "service", "systemctl", "update-rc.d"];
 
-/// Installs missing packages with apt, without starting their daemons. Without root, returns an error that names them.
+/// Returns the command that installs packages without enabling or starting a service, and without removing a package.
+///
+/// Their scripts find replacements for [`SERVICE_TOOLS`] first in `PATH`. Unlike a mount, that needs no privilege, and unlike a
+/// `policy-rc.d`, it leaves nothing on the system if it is interrupted.
+fn apt_install(packages: &[&str]) -> Result<Command> {
+    let tools = layout::target()?.join("service-tools");
+    for name in SERVICE_TOOLS {
+        let script = include_str!("scripts/packages-service-tool.sh").to_owned();
+        install_item(&Item::new(tools.join(name), Content::Text(script), 0o755))?;
+    }
+
+    let mut command = Command::new("apt-get");
+    command.args(["install", "-qy", "--no-install-recommends", "--no-remove", "-o", "DPkg::Lock::Timeout=300", "-o"]);
+    command.arg(format!("DPkg::Path={}:/usr/sbin:/usr/bin:/sbin:/bin", tools.display())).args(packages);
+    // needrestart would restart the services whose libraries were upgraded.
+    command.env("DEBIAN_FRONTEND", "noninteractive").env("NEEDRESTART_SUSPEND", "1");
+    Ok(command)
+}
+
+/// Lists the missing packages, and installs them with [`apt_install`]. Without root, returns an error that names them.
 /// Without apt, only prints a note.
 fn ensure_installed(requirements: &[Requirement]) -> Result<()> {
     let packages = missing_packages(requirements);
@@ -131,23 +163,37 @@ fn ensure_installed(requirements: &[Requirement]) -> Result<()> {
     if run::output(Command::new("id").arg("-u"))?.trim() != "0" {
         return Err(format!("packages are missing; as root: {install}"));
     }
-    println!("installing: {install}");
+
     run::run(Command::new("apt-get").args(["update", "-q"]))?;
-    let mut command = Command::new("unshare");
-    command.args([
-        "--mount",
-        "sh",
-        "-c",
-        WITHOUT_DAEMON_STARTS,
-        "apt-get",
-        "install",
-        "-qy",
-        "--no-install-recommends",
-    ]);
-    command.env("DEBIAN_FRONTEND", "noninteractive").args(&packages);
-    run::run(&mut command).map_err(|error| format!("{error}; by hand: {install}"))?;
+    let plan = run::output(apt_install(&packages)?.arg("--simulate"))
+        .map_err(|error| format!("{error}; by hand: {install}"))?;
+    let all: Vec<&str> = plan.lines().filter_map(|line| line.strip_prefix("Inst ")?.split(' ').next()).collect();
+    println!("Installing {} packages, without enabling or starting any service: {}", all.len(), all.join(" "));
+
+    run::run(&mut apt_install(&packages)?).map_err(|error| format!("{error}; by hand: {install}"))?;
     match missing_packages(requirements) {
         still if still.is_empty() => Ok(()),
         still => Err(format!("still missing after installing: {}", still.join(" "))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_package_script_enables_services_only_with_the_real_tools() {
+        if !testkit::needs::has_files(&["/usr/bin/deb-systemd-helper"], "init-system-helpers") {
+            return;
+        }
+        let links_with = |path: &str| {
+            let script = include_str!("scripts/packages-test-postinst.sh");
+            run::output(Command::new("/bin/sh").args(["-ec", script]).env("PATH", path)).unwrap()
+        };
+        assert_eq!(links_with("/usr/sbin:/usr/bin:/bin"), "S01new\nnew.service\n");
+
+        let apt = apt_install(&[]).unwrap();
+        let path = apt.get_args().find_map(|option| option.to_str()?.strip_prefix("DPkg::Path=")).unwrap();
+        assert_eq!(links_with(path), "K01new\nK01old\n");
     }
 }

@@ -15,7 +15,7 @@ use std::{
 };
 use testkit::{
     cluster::{Cluster, Members, Program, conf::NetworkSettings, describe, power::AGENT},
-    lan::{self, host_name},
+    lan::host_name,
 };
 
 /// Time limit for everything that must happen after a fault, in seconds.
@@ -111,10 +111,8 @@ pub(crate) fn repeats(choice: &Choice) -> Result<()> {
         return Err("a split needs exactly two members, such as `systole,systole`".to_owned());
     }
     let stage = choice.build.stage()?;
-    if let Some(reason) = packages::for_pacemaker().err().or_else(lan::skip_reason) {
-        println!("skipped: {reason}");
-        return Ok(());
-    }
+    hosts::require_rights()?;
+    packages::for_pacemaker()?;
     let (count, mut results) = (choice.clusters.clamp(1, plan.rounds.max(1)), Vec::new());
     let run = |number: u32| plan.repeat(number, plan.rounds / count + u32::from(number < plan.rounds % count), &stage);
     pool::run((0..count).collect(), count as usize, run, |result| results.push(result));

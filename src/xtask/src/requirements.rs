@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 /// A program or file, and the package that has it.
+#[derive(Clone, Copy)]
 pub(crate) struct Requirement {
     /// A program in PATH, a library, or a file when it begins with `/`.
     pub(crate) file: &'static str,
@@ -18,7 +19,9 @@ const fn require(file: &'static str, package: &'static str) -> Requirement {
 pub(crate) const APT: Requirement = require("apt-get", "apt");
 
 /// What a build needs.
-pub(crate) const BUILD: [Requirement; 11] = [
+pub(crate) const BUILD: [Requirement; 12] = [
+    // The C libraries are linked with lld, which Rust brings only for x86-64.
+    if cfg!(target_arch = "x86_64") { require("ld", "binutils") } else { require("ld.lld", "lld") },
     require("cc", "gcc"),
     require("clang", "clang"),
     require("/var/lib/dpkg/info/libclang-dev.list", "libclang-dev"),
@@ -92,6 +95,22 @@ pub(crate) const STACK: [Requirement; 9] = [
     require("modprobe", "kmod"),
 ];
 
+/// What the playground needs, beside [`BUILD`] and [`STACK`].
+pub(crate) const PLAYGROUND: [Requirement; 9] = [
+    require("/usr/lib/ocf/resource.d/pacemaker/Stateful", "pacemaker-resource-agents"),
+    require("bzip2", "bzip2"),
+    require("curl", "curl"),
+    require("nginx", "nginx-light"),
+    require("pcs", "pcs"),
+    require("pgrep", "procps"),
+    require("script", "bsdutils"),
+    require("xmllint", "libxml2-utils"),
+    require("xz", "xz-utils"),
+];
+
+/// What the linters need, beside [`BUILD`].
+pub(crate) const LINT: [Requirement; 1] = [require("shellcheck", "shellcheck")];
+
 /// Other software that runs on clusters.
 pub(crate) const CLUSTER_SOFTWARE: [Requirement; 17] = [
     require("/usr/lib/ocf/resource.d/pacemaker/Stateful", "pacemaker-resource-agents"),
@@ -138,7 +157,10 @@ pub(crate) const LAB: [Requirement; 5] = [
 pub(crate) const DRILL: [Requirement; 2] = [require("pkill", "procps"), require("faketime", "faketime")];
 
 /// What makes a Debian system.
-pub(crate) const DEBOOTSTRAP: [Requirement; 1] = [require("debootstrap", "debootstrap")];
+pub(crate) const DEBOOTSTRAP: [Requirement; 2] = [
+    require("debootstrap", "debootstrap"),
+    require("/usr/share/keyrings/debian-archive-keyring.gpg", "debian-archive-keyring"),
+];
 
 /// What a build for arm64 needs, beside [`BUILD`].
 pub(crate) const ARM64: [Requirement; 1] = [require("ld.lld", "lld")];
@@ -178,6 +200,7 @@ pub(crate) fn missing_packages(requirements: &[Requirement]) -> Vec<&'static str
         .filter(|requirement| !is_installed(requirement.file))
         .map(|requirement| requirement.package)
         .collect();
+    packages.sort_unstable();
     packages.dedup();
     packages
 }

@@ -118,6 +118,12 @@ pub(crate) fn build_and_stage_for_demo() -> Result<Stage> {
     reinstall(Stage::in_target("stage-for-demo", "demo")?, install::install_built)
 }
 
+/// Builds what the playground runs and fills a stage of its own.
+pub(crate) fn build_and_stage_for_playground() -> Result<Stage> {
+    build::build_for_playground()?;
+    reinstall(Stage::in_target("stage-for-playground", "demo")?, install::install_built)
+}
+
 /// Empties a stage and fills it with `install`, which takes the libraries and programs from [`Stage::built`].
 fn reinstall(stage: Stage, install: fn(&Layout, &Path) -> Result<usize>) -> Result<Stage> {
     if stage.root.exists() {

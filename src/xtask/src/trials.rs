@@ -38,7 +38,7 @@ pub(crate) fn select_trials(word: &str) -> Vec<(Trial, Members)> {
 fn run_trial(trial: &Trial, members: &Members, stage: &Stage) -> Tally {
     let (name, mut tally) = (format!("{}-{}", trial.name, describe(members)), Tally::default());
     if let Some(reason) = hosts::skip_reason(members) {
-        tally.skip(&format!("{name}: {reason}"));
+        tally.fail(&format!("{name}: {reason}"));
         return tally;
     }
     let start = |folder: std::path::PathBuf| hosts::start(&folder, members, trial.settings, trial.quorum, stage);

@@ -28,4 +28,4 @@ use cluster::Cluster;
 use corosync::Corosync;
 pub use judge::Rule;
 pub use mutation::Mutation;
-pub use run::{FIRST_WITH_CLIENTS, Kind, Outcome, UPGRADE_WITH_FAULTS, Violation, run, run_twice};
+pub use run::{FIRST_WITH_CLIENTS, Kind, Outcome, UPGRADE_WITH_FAULTS, Violation, run, run_twice, trace_failover};

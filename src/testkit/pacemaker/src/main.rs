@@ -1,6 +1,6 @@
 //! `make sim` and `make moments`: run seeds and cases of the simulated pacemaker clusters on all processors.
 
-use pacemaker_sim::{Kind, Outcome, Violation, fencing, moments, run, run_twice};
+use pacemaker_sim::{Kind, Outcome, Violation, fencing, moments, run, run_twice, trace_failover};
 use std::{
     process::ExitCode,
     sync::{Mutex, mpsc},
@@ -103,6 +103,10 @@ fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let (kind, words) = match words[..] {
+        ["failover"] => {
+            let outcome = trace_failover().inspect_err(|violation| eprintln!("{violation}"));
+            return outcome.map_or(ExitCode::FAILURE, |_| ExitCode::SUCCESS);
+        }
         ["fencing", ref rest @ ..] => (&FENCERS, rest),
         ["administration", ref rest @ ..] => (&ADMINISTERED, rest),
         ["upgrade", ref rest @ ..] => (&UPGRADED, rest),
@@ -133,7 +137,8 @@ fn main() -> ExitCode {
 fn usage() -> ExitCode {
     eprintln!(
         "usage: pacemaker-sim [administration | forecasts | upgrade | model | moments | fencing] {{seeds FROM COUNT | trace SEED}}\n\
-         \x20      pacemaker-sim moments cases NAME [EVERY]"
+         \x20      pacemaker-sim moments cases NAME [EVERY]\n\
+         \x20      pacemaker-sim failover"
     );
     ExitCode::FAILURE
 }

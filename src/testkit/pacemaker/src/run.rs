@@ -118,6 +118,25 @@ pub fn run(seed: u64, kind: Kind, mutation: Option<Mutation>, is_traced: bool) -
     })
 }
 
+/// Prints all events while one of two nodes, the one with the virtual IP, loses its power. `make demo` shows them.
+///
+/// # Errors
+/// The first violation of a [`Rule`].
+pub fn trace_failover() -> Result<Outcome, Violation> {
+    /// A seed with two nodes and corosync's default timers.
+    const SEED: u64 = 1;
+
+    observe(&mut Cluster::new(SEED, new_nodes(SEED), Corosync::Real, None, true), SEED, |cluster| {
+        cluster.schedule_first_boots();
+        await_health(cluster, START, Cluster::find_recovery_flaw)?;
+
+        let begin = cluster.queue.now;
+        cluster.power_off_address_node();
+        await_health(cluster, STABILIZE_TIMEOUT, Cluster::find_failover_flaw)?;
+        Ok(cluster.queue.now - begin)
+    })
+}
+
 /// Calls `run`, which returns the time for the recovery. A panic is a violation, and after one, a trace ends with the CIBs.
 pub(crate) fn observe(
     cluster: &mut Cluster,

@@ -2,6 +2,7 @@
 //! communicates across it, Debian's `crm` configures it, our tools show its state, and an address moves when a host loses its power.
 
 pub(crate) mod failover;
+pub(crate) mod simulated;
 
 use crate::{
     Result, hosts,
@@ -38,6 +39,15 @@ const GROUPS: (&[&str], &str) = (&["corosync-cpgtool"], "The process groups: ali
 /// Runs the demo.
 pub(crate) fn demo() -> Result<()> {
     println!("1. Checking the packages that the demo needs");
+    if let Some(reason) = lan::missing_rights() {
+        println!("{}\nThe failover will be SIMULATED.", simulated::describe_lack(&reason));
+        // The simulator links no C library, so a user who can't install them still sees it.
+        if let Err(reason) = packages::for_build() {
+            println!("note: {reason}");
+        }
+        return simulated::show(&reason);
+    }
+
     packages::for_demo()?;
     if let Some(reason) = lan::skip_reason() {
         return Err(format!("can't start virtual hosts: {reason}"));

@@ -1,0 +1,14 @@
+# Replaces every installed agent, and those at the paths in the arguments, by a stub. So a resource that the user adds later is a
+# stub, too. Removes the other programs that Pacemaker could run.
+umask 022
+set -- "$@" /usr/lib/ocf/resource.d/*/* /usr/sbin/fence_*
+rm -rf /usr/lib/ocf/resource.d /etc/init.d/* /usr/lib/nagios /usr/lib/stonith /usr/lib/*/stonith /usr/sbin/stonith /usr/sbin/sbd \
+  /usr/sbin/pacemaker-remoted /usr/share/pacemaker/alerts
+
+for agent; do
+  [ -d "${agent%/*}" ] || mkdir -p "${agent%/*}"
+  case $agent in
+  /usr/sbin/*) ln -sf /playground/fence "$agent" ;;
+  *) ln -sf /playground/agent "$agent" ;;
+  esac
+done
