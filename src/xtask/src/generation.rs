@@ -12,7 +12,7 @@ pub(crate) struct Generation {
     pub(crate) pacemaker: &'static str,
     pub(crate) corosync: &'static str,
     /// Each library's name and the version in its file's name. [`OVER_DEBIANS`] come first.
-    pub(crate) libraries: [(&'static str, &'static str); 8],
+    pub(crate) libraries: [(&'static str, &'static str); 9],
 }
 
 /// The number of libraries that, for 2.1.5, also have the internal symbols that Debian's daemons and tools need.
@@ -31,6 +31,7 @@ pub(crate) const OLDER: Generation = Generation {
         ("crmcluster", "29.0.10"),
         ("pe_rules", "26.3.3"),
         ("pe_status", "28.5.1"),
+        ("pacemaker", "1.5.0"),
     ],
 };
 
@@ -47,6 +48,7 @@ pub(crate) const NEWER: Generation = Generation {
         ("crmcluster", "53.0.0"),
         ("pe_rules", "51.0.0"),
         ("pe_status", "56.0.0"),
+        ("pacemaker", "30.0.0"),
     ],
 };
 

@@ -38,6 +38,7 @@ pub(crate) fn pacemaker_libraries() -> &'static [(&'static str, &'static str)] {
 pub(crate) fn pacemaker_module(library: &str) -> String {
     match library {
         "crmcommon" => "pacemaker".to_owned(),
+        "pacemaker" => "libpacemaker".to_owned(),
         "stonithd" => "pacemaker-fencing".to_owned(),
         _ => format!("pacemaker-{}", library.strip_prefix("crm").unwrap_or(library)),
     }

@@ -4,7 +4,7 @@ use crate::{
     Result, abi,
     generation::Generation,
     headers::{list_files, read_declarations},
-    layout, run,
+    layout, packages, run,
     stage::Stage,
     tally::Tally,
 };
@@ -15,16 +15,20 @@ use std::{
     process::Command,
 };
 
-/// Headers that Systole leaves out: those of libpacemaker.
-const LEFT_OUT: [&str; 1] = ["pacemaker.h"];
+/// The header of libpacemaker, which Debian 12 has only in its sources.
+const LIBRARY_HEADER: &str = "pacemaker.h";
+
+/// Hides what releases after Debian's have added to Systole's headers.
+const WITHOUT_LATER: &str = "-DSYSTOLE_ONLY_3_0_0";
 
 /// Number of differences that an error names.
 const SHOWN: usize = 8;
 
 /// Checks one generation against the system in the folder `root`.
 pub(crate) fn check(tally: &mut Tally, stage: &Stage, generation: &Generation, root: &Path) {
-    let (version, reference) = (generation.pacemaker, root.join("usr/include/pacemaker"));
-    let declared = names_of_headers(&reference).and_then(|names| {
+    let version = generation.pacemaker;
+    let declared = upstream_headers(generation, root).and_then(|reference| {
+        let names = names_of_headers(&reference)?;
         tally.record(
             &format!("each header of {version} compiles alone, and has its macros"),
             compare_macros(&names, &reference, generation),
@@ -52,6 +56,20 @@ pub(crate) fn check(tally: &mut Tally, stage: &Stage, generation: &Generation, r
     }
 }
 
+/// Returns a directory with all of upstream's public headers: the system's, or a completed copy.
+fn upstream_headers(generation: &Generation, root: &Path) -> Result<PathBuf> {
+    let installed = root.join("usr/include/pacemaker");
+    if installed.join(LIBRARY_HEADER).exists() {
+        return Ok(installed);
+    }
+
+    let sources = packages::pacemaker_source_of((generation.pacemaker, generation.debian.1))?;
+    let copy = layout::target()?.join(format!("headers-{}", generation.pacemaker));
+    run::output(Command::new("cp").arg("-rT").arg(installed).arg(&copy))?;
+    run::output(Command::new("cp").arg(sources.join("include").join(LIBRARY_HEADER)).arg(&copy))?;
+    Ok(copy)
+}
+
 /// Returns the name of the function or variable that one of bindgen's lines declares.
 fn declared_symbol(line: &str) -> Option<&str> {
     let (_, rest) =
@@ -61,7 +79,7 @@ fn declared_symbol(line: &str) -> Option<&str> {
 
 fn names_of_headers(folder: &Path) -> Result<Vec<PathBuf>> {
     let names = list_files(folder)?.into_iter().filter_map(|path| Some(path.strip_prefix(folder).ok()?.to_owned()));
-    Ok(names.filter(|name| !LEFT_OUT.iter().any(|other| name == Path::new(other))).collect())
+    Ok(names.collect())
 }
 
 /// Fails if `found` lacks some of `expected`.
@@ -81,7 +99,10 @@ fn declarations(names: &[PathBuf], folder: &Path) -> Result<BTreeSet<String>> {
     let text: String = early.iter().chain(&late).map(|name| format!("#include <{}>\n", name.display())).collect();
     let all = layout::target()?.join("all-headers.h");
     fs::write(&all, text).map_err(|error| format!("{}: {error}", all.display()))?;
-    Ok(read_declarations(&all, folder, &compiler_flags(folder)?)?.into_iter().collect())
+
+    let mut flags = compiler_flags(folder)?;
+    flags.push(WITHOUT_LATER.to_owned());
+    Ok(read_declarations(&all, folder, &flags)?.into_iter().collect())
 }
 
 /// Returns the options with which a compiler finds the headers in a folder, GLib's and libxml2's.

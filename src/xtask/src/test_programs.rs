@@ -156,7 +156,7 @@ impl TestProgram {
     /// Returns whether the program has more to compare if the system with Debian 13 exists, which only the long tests make.
     pub(crate) fn uses_debian_13(&self) -> bool {
         let folder = self.name.strip_prefix("capi/pacemaker/").and_then(|rest| rest.split(' ').next());
-        matches!(folder, Some("crmcluster" | "crmcommon" | "pe_rules" | "pe_status"))
+        matches!(folder, Some("crmcluster" | "crmcommon" | "pacemaker" | "pe_rules" | "pe_status"))
     }
 
     /// Runs the program to its end and returns its output, duration and failure. Keeps the output in a file in `logs`.

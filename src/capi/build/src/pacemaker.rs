@@ -4,12 +4,13 @@
 use std::{env, path::PathBuf};
 
 /// Each library with the numbers of its SONAMEs in pacemaker 2.1 and 3.0.
-const MAJORS: [(&str, u32, u32); 8] = [
+const MAJORS: [(&str, u32, u32); 9] = [
     ("cib", 27, 54),
     ("crmcluster", 29, 53),
     ("crmcommon", 34, 68),
     ("crmservice", 28, 53),
     ("lrmd", 28, 52),
+    ("pacemaker", 1, 30),
     ("pe_rules", 26, 51),
     ("pe_status", 28, 56),
     ("stonithd", 26, 56),

@@ -92,3 +92,22 @@ pub unsafe fn find_node<Node>(
         items::<Node>(nodes).find(|node| node.as_ref().is_some_and(is_wanted)).unwrap_or(null_mut())
     }
 }
+
+/// Lets a function change a copy of a table, and applies its changes. Other entries keep their addresses.
+///
+/// # Safety
+/// `table` is a table of strings that frees them with free(3).
+pub(crate) unsafe fn edit(table: *mut GHashTable, change: impl FnOnce(&mut BTreeMap<String, String>)) {
+    // SAFETY: the caller's contract, passed on
+    let before = unsafe { strings_in(table) };
+    let mut after = before.clone();
+    change(&mut after);
+    for name in before.keys().filter(|name| !after.contains_key(*name)) {
+        // SAFETY: g_hash_table_remove(): the caller's table, and a string
+        unsafe { glib_sys::g_hash_table_remove(table, c_text(name).as_ptr().cast()) };
+    }
+    for (name, value) in after.iter().filter(|(name, value)| before.get(*name) != Some(value)) {
+        // SAFETY: the caller's contract, passed on
+        unsafe { insert_text(table, name, value) };
+    }
+}

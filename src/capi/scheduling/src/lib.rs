@@ -11,11 +11,21 @@ mod rules;
 mod time;
 
 pub use glib::{find_node, insert_text, items, lasting_text, list_of, look_up, string_table, strings_in};
-pub use rules::{Fragment, Subject, captures};
-pub use time::{Time, crm_time_free, current_time, read_time};
+pub use rules::{Fragment, Sets, Subject, captures};
+pub use time::{Time, create_time, crm_time_free, current_time, read_time};
 
 use core_rules::Role;
+use core_types::Release;
 use std::ffi::c_uint;
+
+/// The feature set of pacemaker 3.0.0.
+const FEATURE_SET_OF_3: &str = "3.20.0";
+
+/// Returns the host's release, but none that is older than a library's generation.
+#[must_use]
+pub fn library_release(host: Release, is_3: bool) -> Release {
+    if is_3 { host.for_feature_set(FEATURE_SET_OF_3) } else { host }
+}
 
 /// Converts an `enum rsc_role_e`. Invalid numbers are unknown roles.
 #[must_use]

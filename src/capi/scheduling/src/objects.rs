@@ -1,6 +1,8 @@
 //! The scheduler's structures in pacemaker 3.0 (crm/common/{scheduler,nodes,resources}.h). libpe_status creates and frees them,
 //! and libcrmcommon has functions that read them.
 
+use crate::Time;
+use core_types::Release;
 use glib_sys::{GList, gboolean};
 use std::ffi::{c_char, c_uint, c_void};
 use sys_xml::node::XmlNode;
@@ -11,6 +13,22 @@ pub const HAS_QUORUM: u64 = 1;
 pub const IS_MANAGED: u64 = 1 << 1;
 /// The default of [`Scheduler::no_quorum_policy`], also in pacemaker 2.1.
 pub const NO_QUORUM_STOP: c_uint = 1;
+
+/// The bit of [`Scheduler::flags`] for `symmetric-cluster`.
+pub const SYMMETRIC: u64 = 1 << 1;
+/// The bit for `concurrent-fencing`.
+pub const CONCURRENT_FENCING: u64 = 1 << 7;
+/// The bit for `stop-orphan-resources`.
+pub const STOP_ORPHANS: u64 = 1 << 8;
+/// The bit for `stop-orphan-actions`.
+pub const CANCEL_ORPHAN_OPERATIONS: u64 = 1 << 9;
+
+/// Returns the flags of an empty scheduler, also in pacemaker 2.1.
+#[must_use]
+pub fn default_flags(release: Release) -> u64 {
+    let fencing = if release.fences_concurrently() { CONCURRENT_FENCING } else { 0 };
+    SYMMETRIC | STOP_ORPHANS | CANCEL_ORPHAN_OPERATIONS | fencing
+}
 
 /// `pcmk_scheduler_t`.
 #[repr(C)]
@@ -26,8 +44,8 @@ pub struct Scheduler {
     pub no_quorum_policy: c_uint,
     /// All nodes.
     pub nodes: *mut GList,
-    /// Unused.
-    pub private: *mut c_void,
+    /// The function that resets the structure, once libpe_status has filled it. libcrmcommon cannot link that library.
+    pub private: Option<unsafe extern "C-unwind" fn(*mut Scheduler)>,
 }
 
 /// `pcmk_node_t`.
@@ -74,7 +92,7 @@ pub struct NodeNames {
 #[repr(C)]
 #[derive(Debug)]
 pub struct Resource {
-    /// For libpe_status.
+    /// Data of libpe_status, which begins with a pointer to the resource's scheduler.
     pub private: *mut c_void,
     /// The id, for instances of clones with their number.
     pub id: *mut c_char,
@@ -100,4 +118,15 @@ pub unsafe fn id_of(node: &Node) -> *const c_char {
 pub unsafe fn name_of(node: &Node) -> *const c_char {
     // SAFETY: the caller's contract
     unsafe { (*node.private).uname }
+}
+
+/// Returns the CIB and the time that a resource was read for. This generation keeps no time, so that is null.
+///
+/// # Safety
+/// The resource's scheduler was not reset.
+#[must_use]
+pub unsafe fn source_of(rsc: &Resource) -> Option<(*const XmlNode, *const Time)> {
+    // SAFETY: the caller's contract
+    let scheduler = unsafe { rsc.private.cast::<*const Scheduler>().as_ref()?.as_ref() }?;
+    Some((scheduler.input, std::ptr::null()))
 }

@@ -194,3 +194,14 @@ pub unsafe fn name_of(node: &Node) -> *const c_char {
     // SAFETY: the caller's contract
     unsafe { (*node.details).uname }
 }
+
+/// Returns the CIB and the time that a resource was read for.
+///
+/// # Safety
+/// The resource's scheduler was not reset.
+#[must_use]
+pub unsafe fn source_of(rsc: &Resource) -> Option<(*const XmlNode, *const Time)> {
+    // SAFETY: the caller's contract
+    let set = unsafe { rsc.cluster.as_ref() }?;
+    Some((set.input, set.now))
+}

@@ -1,11 +1,13 @@
 //! Converts what C callers pass to evaluate a rule: its element, and what it is evaluated for.
 
+use crate::glib::edit;
 use crate::time::{Time, lower_time};
 use capi_ffi::c_str;
 use core_rules::{Agent, Context, Location, Role};
 use core_types::text::from_bytes;
 use core_values::DateTime;
 use core_xml::{Document, Element};
+use glib_sys::GHashTable;
 use libc::regmatch_t;
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -133,5 +135,42 @@ impl Subject {
             unsafe { lower_time(next_change, time) };
         }
         result
+    }
+}
+
+/// The sets of names and values in an element.
+#[derive(Debug)]
+pub struct Sets {
+    /// The element.
+    pub parent: Fragment,
+    /// The name of the sets' elements; `None` for all children.
+    pub name: Option<String>,
+    /// The id of a set that takes precedence, whatever its score.
+    pub first: Option<String>,
+    /// Whether their values replace those that a table has.
+    pub overwrites: bool,
+}
+
+impl Sets {
+    /// Adds the values of the sets that are in effect to a table. Lowers `next_change` as [`Subject::evaluate`] does.
+    ///
+    /// # Safety
+    /// `table` is null, or a table of strings that frees them with free(3). `next_change` is null or a time.
+    pub unsafe fn merge_into(&self, table: *mut GHashTable, subject: &Subject, next_change: *mut Time) {
+        if table.is_null() {
+            return;
+        }
+
+        let Fragment { document, element } = &self.parent;
+        let sets = document
+            .elements(*element)
+            .filter(|set| self.name.is_none() || document.name(*set) == self.name.as_deref());
+        let first = self.first.as_deref().unwrap_or_default();
+        // SAFETY: the caller's contract, passed on
+        unsafe {
+            subject.evaluate(next_change, |context| {
+                edit(table, |values| context.merge_unsorted_sets(document, sets, first, self.overwrites, values));
+            });
+        }
     }
 }

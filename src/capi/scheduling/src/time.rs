@@ -27,6 +27,13 @@ pub fn current_time() -> *mut Time {
     unsafe { crm_time_new(std::ptr::null()) }
 }
 
+/// Creates a time, for [`crm_time_free`].
+#[must_use]
+pub fn create_time(time: DateTime) -> *mut Time {
+    // SAFETY: a string
+    unsafe { crm_time_new(c_text(&time.text(Notation::Calendar)).as_ptr()) }
+}
+
 /// Converts a time. Returns `None` for null and for what is no date.
 ///
 /// # Safety
@@ -59,9 +66,9 @@ pub(crate) unsafe fn lower_time(time: *mut Time, limit: DateTime) {
     if time.is_null() || unsafe { read_time(time) }.is_some_and(|known| known <= limit) {
         return;
     }
-    // SAFETY: a string; the new time is null or this function's own
+    // SAFETY: the new time is null or this function's own
     unsafe {
-        let new = crm_time_new(c_text(&limit.text(Notation::Calendar)).as_ptr());
+        let new = create_time(limit);
         if !new.is_null() {
             crm_time_set(time, new);
         }

@@ -2,10 +2,8 @@
 
 use crate::base::{CommandLine, Failure, Outcome, Output, Tool};
 use clap::Args;
-use core_messages::{
-    exit,
-    results::{describe, describe_standard, legacy_name, own_codes, standard_name},
-};
+use core_admin::report::write_code;
+use core_messages::results::Family;
 use core_types::Release;
 
 /// Explains the result codes that follow the options, or lists all of them
@@ -39,46 +37,26 @@ impl Tool for Arguments {
 
     fn run(mut self, output: &mut Output, release: Release) -> Outcome {
         let is_list = self.list || self.codes.is_empty();
+        let family = match self {
+            Arguments { exit: true, .. } => Family::Exit,
+            Arguments { rc: true, .. } => Family::Standard,
+            _ => Family::Legacy,
+        };
         if is_list {
-            self.codes = own_codes(release)
-                .filter(|_| self.rc)
-                .chain(0..=255)
-                .filter(|code| self.explain(*code).0.is_some())
-                .collect();
+            self.codes = family.codes(release).collect();
         }
+
         for &code in &self.codes {
-            let (name, text) = self.explain(code);
-            let name =
-                self.name.then(|| name.as_deref().unwrap_or(if self.exit { "CRM_EX_UNKNOWN" } else { "Unknown" }));
-            match (is_list || output.verbosity > 0, name) {
+            let name = self.name.then(|| family.name(code, release));
+            let text = family.describe(code, release);
+            match (is_list || output.verbosity > 0, &name) {
                 (true, Some(name)) => output.line(format_args!("{code:5}: {name:26}  {text}")),
                 (true, None) => output.line(format_args!("{code:5}: {text}")),
                 (false, Some(name)) => output.line(format_args!("{name} - {text}")),
                 (false, None) => output.line(&text),
             }
-            output.xml(|markup| {
-                markup
-                    .begin("result-code")
-                    .attribute("code", code)
-                    .optional("name", name)
-                    .attribute("description", text)
-                    .end();
-            });
+            output.xml(|markup| write_code(code, name, Some(text), markup));
         }
         Ok(())
-    }
-}
-
-impl Arguments {
-    /// Returns a code's name if it has one, and its description.
-    fn explain(&self, code: i32) -> (Option<String>, String) {
-        match self {
-            Arguments { exit: true, .. } => {
-                let name = u8::try_from(code).ok().and_then(exit::symbol);
-                (name.map(str::to_owned), exit::describe_any(code).to_owned())
-            }
-            Arguments { rc: true, .. } => (standard_name(code), describe_standard(code)),
-            _ => (legacy_name(code), describe(code)),
-        }
     }
 }

@@ -2,7 +2,10 @@
 
 use crate::{
     base::{Explain, Failure, Outcome, Output, Tool, duration},
-    cluster::{cib::Cib, nodes},
+    cluster::{
+        cib::{self, Cib},
+        nodes,
+    },
     crm_resource::{Options, clean_up},
 };
 use clap::Args;
@@ -63,7 +66,7 @@ impl Tool for Arguments {
         }
         let suffix = operation.map(|name| format!("#{name}_{}", interval.unwrap_or_default().as_millis()));
         let name = [FAIL_COUNT, &resource, &suffix.unwrap_or_default()].concat();
-        Cib::with(Self::NAME, output, release, |cib, output| {
+        cib::with(Self::NAME, output, release, |cib, output| {
             let node = Node::find(cib, &node).or_fail(format_args!("Could not find the node {node}"))?;
             let count = format_score(sum(cib, node, &name).or_fail("Could not query the fail counts")?);
             output.answer(&count, format_args!("scope=status  name={name} value={count}"));

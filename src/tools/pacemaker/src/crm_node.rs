@@ -5,7 +5,7 @@ use crate::{
     cluster::{
         self,
         attributes::{Attributes, explain_loss},
-        cib::Cib,
+        cib,
         nodes::query,
     },
 };
@@ -148,7 +148,7 @@ fn remove(name: &str, output: &mut Output, release: Release) -> Outcome {
     let removed = Attributes::connect().and_then(|mut daemon| daemon.command(&attributes::forget(node)));
     removed.map_err(|error| explain_loss(error, Some(name), None, release)).or_fail(problem("the attribute daemon"))?;
     remove_from_fencer(node, release).or_fail(problem("the fencer"))?;
-    Cib::with(Arguments::NAME, output, release, |cib, _| {
+    cib::with(Arguments::NAME, output, release, |cib, _| {
         // a configured node without a state would be fenced
         for (section, element) in [("nodes", "node"), ("status", "node_state")] {
             let mut data = Document::new(element);

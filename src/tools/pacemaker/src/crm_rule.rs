@@ -5,11 +5,10 @@ use crate::{
     cluster::cib,
 };
 use clap::Args;
+use core_admin::rule::Verdict;
 use core_messages::exit;
-use core_rules::{Context, Timing};
-use core_types::{Change::MoonIsUnmentioned, Release};
+use core_types::Release;
 use core_values::DateTime;
-use core_xml::Document;
 
 /// Tells whether a rule with a date is in effect, has expired, or is yet to begin
 #[derive(Args)]
@@ -53,49 +52,16 @@ impl Tool for Arguments {
         };
         let mut outcome = Ok(());
         for id in &self.rule {
-            let (code, verdict) = check(&cib, id, &now, release);
-            match verdict {
-                Ok(words) => output.line(format_args!("Rule {id} {words}")),
-                Err(reason) => {
-                    output.error(format_args!("Could not determine whether rule {id} is in effect: {reason}"));
-                }
+            let verdict = Verdict::of(&cib, id, &now, release);
+            match &verdict.sentence {
+                Ok(sentence) => output.line(sentence),
+                Err(reason) => output.error(reason),
             }
-            output.xml(|markup| markup.begin("rule-check").attribute("rule-id", id).attribute("rc", code).end());
-            if code != exit::OK {
-                outcome = Err(Failure::silent(code));
+            output.xml(|markup| verdict.write(markup));
+            if verdict.exit != exit::OK {
+                outcome = Err(Failure::silent(verdict.exit));
             }
         }
         outcome
-    }
-}
-
-/// Returns the exit code for a rule, with a verdict or the reason why there is none.
-fn check(cib: &Document, id: &str, now: &DateTime, release: Release) -> (u8, Result<&'static str, &'static str>) {
-    let rule = match cib.with_id(id).iter().filter(|rule| cib.is_named(**rule, "rule")).collect::<Vec<_>>()[..] {
-        [] => return (exit::NO_SUCH_OBJECT, Err("Rule not found")),
-        [rule] => *rule,
-        _ => return (exit::MULTIPLE, Err("Found more than one rule with matching ID")),
-    };
-    let expression =
-        match cib.walk(rule).nodes().filter(|part| cib.is_named(*part, "date_expression")).collect::<Vec<_>>()[..] {
-            [] => return (exit::UNIMPLEMENTED, Err("Rule does not have a date expression")),
-            [expression] => expression,
-            _ => return (exit::UNIMPLEMENTED, Err("Rule has more than one date expression")),
-        };
-    // without years, it never ends
-    let repeats = |spec| cib.attribute(spec, "years").is_none() || cib.attribute(spec, "moon").is_some();
-    if cib.child(expression, Some("date_spec")).is_some_and(repeats) {
-        let reason = "Rule must either not use date_spec, or use date_spec with years= but not moon=";
-        return (
-            exit::UNIMPLEMENTED,
-            Err(if release.has(MoonIsUnmentioned) { reason.trim_end_matches(" but not moon=") } else { reason }),
-        );
-    }
-    match Timing::of(cib, expression, &Context::at(now)) {
-        Timing::Before => (exit::NOT_YET, Ok("has not yet taken effect")),
-        Timing::Within => (exit::OK, Ok("is still in effect")),
-        Timing::Matching => (exit::OK, Ok("satisfies conditions")),
-        Timing::After => (exit::EXPIRED, Ok("is expired")),
-        Timing::Unknown => (exit::INDETERMINATE, Err("Error parsing rule")),
     }
 }

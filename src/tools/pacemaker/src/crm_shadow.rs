@@ -284,7 +284,7 @@ impl Shadow {
         if !self.is_terse {
             self.leave(output);
         }
-        cib.save(self.release)
+        cib::save(cib, self.release)
     }
 
     fn delete(&self, output: &mut Output) -> Outcome {

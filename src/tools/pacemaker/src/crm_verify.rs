@@ -7,11 +7,8 @@ use crate::{
 use clap::Args;
 use core_log::level_name;
 use core_messages::exit;
-use core_scheduler::{Constraints, Settings, errors_and_warnings, schedule};
 use core_types::{Change::VerifyListsProblems, Level, LogLine, Release, text::to_path};
-use core_xml::Document;
-
-const INVALID: &str = "CIB did not pass schema validation";
+use sys_admin::verify::{INVALID, problems_in};
 
 /// Checks a whole CIB. Exits with 78 if it has errors or warnings; -V shows the errors, -VV also the warnings
 #[derive(Args)]
@@ -60,7 +57,7 @@ impl Tool for Arguments {
         if let Some(path) = &self.save_xml {
             sys_cib::write_plain(&to_path(path), &cib).or_fail(format_args!("Could not write {path}"))?;
         }
-        let problems = problems_in(cib, (!is_validated).then_some(origin), output, release);
+        let problems = problems_in(cib, (!is_validated).then_some(origin), |fault| output.error(fault), release);
         if problems.is_empty() {
             return Ok(());
         }
@@ -69,25 +66,6 @@ impl Tool for Arguments {
         output.is_quiet = self.quiet;
         (if is_new { report } else { log })(&problems, has_errors, output);
         Err(Failure::silent(exit::CONFIGURATION))
-    }
-}
-
-/// Returns the errors and warnings. A CIB with an origin is validated first, and what violates the schema goes to the output
-/// at once.
-fn problems_in(mut cib: Document, origin: Option<Origin>, output: &mut Output, release: Release) -> Vec<LogLine> {
-    let has_status = cib.child(cib.root(), Some("status")).is_some();
-    if !has_status {
-        cib.append_element(cib.root(), "status");
-    }
-    if let Some(Err(faults)) = origin.map(|origin| origin.validate(&cib, &cib::schemas(release))) {
-        faults.iter().for_each(|fault| output.error(fault));
-        return vec![LogLine::new(Level::Error, "main", INVALID)];
-    }
-    match cib::status_of(cib, release) {
-        Ok(status) if has_status => errors_and_warnings(schedule(status, Settings::default()).status(), true),
-        // crmsh checks a bare configuration, for which a plan would fence all nodes
-        Ok(status) => errors_and_warnings(&Constraints::read(status).status, false),
-        Err(failure) => vec![LogLine::new(Level::Error, "main", failure.reason)],
     }
 }
 

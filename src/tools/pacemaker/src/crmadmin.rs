@@ -5,26 +5,11 @@ use crate::{
     cluster::{cib, nodes},
 };
 use clap::Args;
-use core_messages::{launcher::Health, nodes::Pong};
-use core_status::Markup;
-use core_types::{
-    Change::{ConnectionErrorsAreShort, MissingDcIsAnError},
-    Release,
-};
-use core_xml::XPath;
-use nix::errno::Errno;
+use core_admin::nodes::{Configured, find_configured, write_configured, write_controller, write_dc};
+use core_messages::{exit::NO_DC, launcher::Health, nodes::Pong};
+use core_types::{Change::MissingDcIsAnError, Release};
 use std::time::Duration;
-
-const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
-/// `CRM_EX_NO_DC`.
-const NO_DC: u8 = 114;
-
-/// The kinds of nodes, with the elements that configure them and the attribute that has the id.
-const KINDS: [(&str, &str, &str); 3] = [
-    ("cluster", "/cib/configuration/nodes/node[not(@type) or @type='member']", "id"),
-    ("guest", "/cib/configuration//primitive/meta_attributes/nvpair[@name='remote-node']", "value"),
-    ("remote", "/cib/configuration//primitive[@type='remote'][@provider='pacemaker']", "id"),
-];
+use sys_admin::nodes::{Asked, DEFAULT_TIMEOUT};
 
 /// Shows the states of the cluster's controllers, and its nodes
 #[derive(Args)]
@@ -74,33 +59,24 @@ impl Tool for Arguments {
         let (daemon, outcome) = if let Some(kinds) = &self.nodes {
             return self.show_nodes(kinds, output, release);
         } else if self.pacemakerd {
-            ("launcher", nodes::health(&self.ipc_name, timeout, release).map(|health| show_launcher(&health, output)))
+            (
+                Asked::Launcher,
+                nodes::health(&self.ipc_name, timeout, release).map(|health| show_launcher(&health, output)),
+            )
         } else if self.dc_lookup || self.status.is_some() {
+            let asked = Asked::Controller(self.status.as_deref().unwrap_or("DC"));
             match nodes::ping(self.status.as_deref(), timeout, release) {
                 Ok(pong) if self.dc_lookup && pong.host.is_empty() => return show_missing_dc(output, release),
-                answer => ("controller", answer.map(|pong| self.show_controller(pong, output))),
+                answer => (asked, answer.map(|pong| self.show_controller(&pong, output))),
             }
         } else {
             return Err(Failure::no_command("--dc_lookup or --nodes"));
         };
-        let is_short = release.has(ConnectionErrorsAreShort);
-        match &outcome {
-            Err(error) if *error == Errno::ETIMEDOUT.into() && is_short && !self.pacemakerd => {
-                let (time, node) = (timeout.as_millis(), self.status.as_deref().unwrap_or("DC"));
-                output.error(format_args!(
-                    "error: Timed out after {time}ms waiting for reply from controller API on {node}"
-                ));
-                return Err(Errno::EAGAIN).or_fail("Command failed");
-            }
-            Err(error) if *error == Errno::ETIMEDOUT.into() => {
-                output.error(format_args!(
-                    "error: No reply received from {daemon} before timeout ({}ms)",
-                    timeout.as_millis()
-                ));
-            }
-            Err(error) if !is_short => output.error(format_args!("error: Could not connect to {daemon}: {error}")),
-            _ => {}
-        }
+        let outcome = outcome.map_err(|error| {
+            let (error, message) = daemon.explain(error, timeout, release);
+            message.iter().for_each(|message| output.error(message));
+            error
+        });
         outcome.or_fail("Command failed")
     }
 }
@@ -129,48 +105,27 @@ fn show_launcher(health: &Health, output: &mut Output) {
 }
 
 impl Arguments {
-    fn show_controller(&self, Pong { host, state, result }: Pong, output: &mut Output) {
+    fn show_controller(&self, pong: &Pong, output: &mut Output) {
+        let Pong { host, state, result } = pong;
         if self.dc_lookup {
-            output.answer(&host, format_args!("Designated Controller is: {host}"));
-            output.xml(|markup| markup.begin("dc").attribute("node_name", host).end());
+            output.answer(host, format_args!("Designated Controller is: {host}"));
+            output.xml(|markup| write_dc(pong, markup));
         } else {
-            output.answer(&state, format_args!("Controller on {host} in state {state}: {result}"));
-            output.xml(|markup| {
-                markup
-                    .begin("crmd")
-                    .attribute("node_name", host)
-                    .attribute("state", state)
-                    .attribute("result", result)
-                    .end();
-            });
+            output.answer(state, format_args!("Controller on {host} in state {state}: {result}"));
+            output.xml(|markup| write_controller(pong, false, markup));
         }
     }
 
     fn show_nodes(&self, kinds: &str, output: &mut Output, release: Release) -> Outcome {
         let cib = cib::read(Self::NAME, "Command failed", output, release)?;
-        let mut is_empty = true;
-        output.xml(|markup| _ = markup.begin("nodes"));
-        for (kind, path, field) in
-            KINDS.into_iter().filter(|(kind, ..)| kinds.is_empty() || kinds.contains("all") || kinds.contains(kind))
-        {
-            for node in XPath::parse(path)
-                .and_then(|path| path.elements(&cib))
-                .map_err(|error| Failure::new(core_messages::exit::SOFTWARE, error))?
-            {
-                let id = cib.attribute(node, field).unwrap_or_default();
-                let name = cib.attribute(node, "uname").unwrap_or(id);
-                output.answer(
-                    name,
-                    if self.bash_export { export(name, id) } else { format!("{kind} node: {name} ({id})") },
-                );
-                output.xml(|markup| {
-                    markup.begin("node").attribute("type", kind).attribute("name", name).attribute("id", id).end();
-                });
-                is_empty = false;
-            }
+        let nodes = find_configured(&cib, kinds).map_err(|error| Failure::new(core_messages::exit::SOFTWARE, error))?;
+
+        for Configured { kind, name, id } in &nodes {
+            let line = if self.bash_export { export(name, id) } else { format!("{kind} node: {name} ({id})") };
+            output.answer(name, line);
         }
-        output.xml(Markup::end);
-        if is_empty {
+        output.xml(|markup| write_configured(&nodes, markup));
+        if nodes.is_empty() {
             output.remark("No nodes configured");
         }
         Ok(())

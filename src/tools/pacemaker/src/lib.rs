@@ -4,7 +4,6 @@
 //! in earlier ones where they can.
 #![forbid(unsafe_code)]
 
-mod agents;
 mod attrd_updater;
 mod base;
 mod cibadmin;
@@ -29,6 +28,7 @@ mod stonith_admin;
 use base::{Tool, options_of, run};
 use core_messages::exit;
 use crm_attribute::shortcuts;
+use sys_admin::agents;
 use sys_os::{LinkedTool, command_line};
 
 const fn linked<T: Tool>() -> LinkedTool<clap::Command> {

@@ -1,30 +1,27 @@
 //! `stonith_admin`: fences nodes, and manages the fencer's devices, levels and history.
 
 use crate::{
-    agents::{self, METADATA_TIMEOUT},
-    base::{Explain, Failure, Outcome, Output, Tool, duration, pair, write_list, write_streams},
+    agents,
+    base::{Explain, Failure, Outcome, Output, Tool, duration, pair},
     cluster::fencer::Fencer,
 };
 use clap::Args;
-use core_agents::{ExecStatus, targets_in};
+use core_agents::ExecStatus;
 use core_messages::{
-    exit,
-    fencer::{Device, FenceResult, Level, Offers, Options, Request, State, Target, code, errno},
+    fencer::{Device, Options, Request, code, errno},
     results::{Code, rc_to_legacy},
 };
-use core_status::Markup;
 use core_types::Release;
-use core_values::{NodeName, Notation, counted};
-use nix::errno::Errno;
+use core_values::counted;
 use std::{
     thread,
     time::{Duration, Instant},
 };
+use sys_admin::fencing::{self, CONNECT_TIMEOUT, Names, Validation};
 use sys_agents::plugins;
 use sys_pacemaker_client::RequestError;
 
-/// Time limit for a connection. A request to fence also waits that long for a fencer that starts.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(18);
+/// Delay between attempts to reach a fencer that starts, for a request to fence.
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 
 /// Fences nodes, and manages fence devices, their levels and the history
@@ -173,36 +170,23 @@ impl Tool for Arguments {
             Arguments { history: Some(node), .. } => self.show_history(node, output, release),
             Arguments { last: Some(node), .. } => self.show_last(node, output, release),
             Arguments { list: Some(_), .. } | Arguments { list_registered: true, .. } => {
-                let reply = self.connect()?.call(
-                    Request::Query { target: self.list.as_deref().map(NodeName::from) },
-                    Options::empty(),
-                    self.timeout,
-                );
-                let offers = Offers::of(&reply.or_fail("Failed to list registered devices")?);
-                let ids: Vec<String> =
-                    offers.into_iter().flat_map(|offers| offers.devices).map(|device| device.id).collect();
-                show_list("registered fence devices", Some("device"), &ids, output)
+                let devices = Names::registered(&mut self.connect()?, self.list.as_deref(), self.timeout);
+                show_list(&devices.or_fail("Failed to list registered devices")?, output)
             }
-            Arguments { list_installed: true, .. } => {
-                show_list("installed fence devices", Some("device"), &agents::fence_agents(), output)
-            }
+            Arguments { list_installed: true, .. } => show_list(&Names::installed(), output),
             Arguments { list_targets: Some(device), .. } => {
-                let list = self.execute(&mut self.connect()?, device, "list").or_fail("Couldn't list targets")?;
-                show_list(
-                    "fence targets",
-                    None,
-                    &targets_in(&list).into_iter().map(String::from).collect::<Vec<_>>(),
-                    output,
-                )
+                let targets = Names::targets(&mut self.connect()?, device, self.timeout);
+                show_list(&targets.or_fail("Couldn't list targets")?, output)
             }
             Arguments { query: Some(device), .. } => {
                 let mut fencer = self.connect()?;
-                let checked =
-                    self.execute(&mut fencer, device, "monitor").or_else(|_| self.execute(&mut fencer, device, "list"));
+                let checked = fencer
+                    .execute(device, "monitor", self.timeout)
+                    .or_else(|_| fencer.execute(device, "list", self.timeout));
                 checked.map(drop).map_err(|error| Failure::silent(error.code.exit()))
             }
             Arguments { metadata: true, .. } => {
-                let metadata = agents::fence_metadata(self.agent()?, self.agent_timeout());
+                let metadata = agents::fence_metadata(self.agent()?, fencing::agent_timeout(self.timeout));
                 metadata.map(|text| output.verbatim("metadata", &text)).or_fail("Can't get fence agent meta-data")
             }
             Arguments { validate: true, .. } => self.validate(self.agent()?, output),
@@ -214,9 +198,13 @@ impl Tool for Arguments {
     }
 }
 
-fn show_list(title: &str, label: Option<&str>, names: &[String], output: &mut Output) -> Outcome {
-    write_list(title, label, names, output);
-    output.line(format_args!("{} found", counted(names.len(), &format!("fence {}", label.unwrap_or("target")))));
+fn show_list(list: &Names, output: &mut Output) -> Outcome {
+    list.names.iter().for_each(|name| output.line(name));
+    output.line(format_args!(
+        "{} found",
+        counted(list.names.len(), &format!("fence {}", list.label.unwrap_or("target")))
+    ));
+    output.xml(|markup| list.write(markup));
     Ok(())
 }
 
@@ -236,10 +224,6 @@ impl Arguments {
         self.agent.as_deref().ok_or_else(|| Failure::usage("Please specify an agent to query using -a,--agent [value]"))
     }
 
-    fn agent_timeout(&self) -> Duration {
-        u64::try_from(self.timeout).ok().filter(|seconds| *seconds > 0).map_or(METADATA_TIMEOUT, Duration::from_secs)
-    }
-
     fn parameters(&self) -> impl Iterator<Item = (String, String)> {
         self.option.iter().chain(&self.env_option).cloned()
     }
@@ -247,14 +231,7 @@ impl Arguments {
     /// Returns the request that adds or removes a device or a level, and its aim in words.
     fn definition(&self) -> Outcome<(Request, String)> {
         let index = self.index;
-        let level = |target: &str| {
-            let target = match (target.split_once('='), target.strip_prefix('@')) {
-                (Some((name, value)), _) => Target::Attribute { name: name.to_owned(), value: value.to_owned() },
-                (None, Some(pattern)) => Target::Pattern(pattern.to_owned()),
-                (None, None) => Target::Name(target.to_owned()),
-            };
-            Level { target, index, devices: self.device.clone() }
-        };
+        let level = |target: &str| fencing::level(target, index, self.device.clone());
         Ok(match self {
             Arguments { register: Some(id), .. } => {
                 let agent = self.agent()?;
@@ -275,13 +252,6 @@ impl Arguments {
             }
             _ => return Err(Failure::no_command("--list-registered or --reboot")),
         })
-    }
-
-    /// Has the fencer run an action of a device, and returns the agent's output.
-    fn execute(&self, fencer: &mut Fencer, device: &str, action: &str) -> Result<String, RequestError> {
-        let request = Request::Execute { device: device.to_owned(), action: action.to_owned(), target: None };
-        let reply = fencer.call(request, Options::empty(), self.timeout)?;
-        Ok(FenceResult::of(&reply, reply.root()).output.unwrap_or_default())
     }
 
     fn fence(&self, node: &str, action: &str) -> Outcome {
@@ -325,48 +295,34 @@ impl Arguments {
             return Ok(());
         }
         let is_full = output.verbosity > 0 && !self.quiet;
-        let entries = history.entries().iter().filter(|entry| is_full || entry.state == State::Done);
-        let entries: Vec<_> = entries.take(if is_full { usize::MAX } else { 1 }).collect();
-        output.xml(|markup| {
-            _ = markup.begin("list").attribute("name", "fencing history").attribute("count", entries.len());
-        });
+        let entries = fencing::select_entries(&history, is_full);
         for entry in &entries {
             output.answer(&entry.ended.0.to_string(), history.describe(entry, true, is_full));
-            output.xml(|markup| history.write(entry, markup));
         }
-        output.xml(Markup::end);
+        output.xml(|markup| fencing::write_entries(&history, &entries, markup));
         output.line(format_args!("{} found", counted(if self.quiet { 0 } else { entries.len() }, "event")));
         Ok(())
     }
 
     fn show_last(&self, node: &str, output: &mut Output, release: Release) -> Outcome {
-        let options = if self.as_node_id { Options::NODE_ID } else { Options::empty() };
-        let history = self.connect()?.history(Some(node), options, release).or_fail("Couldn't get the history")?;
-        match history.entries().iter().find(|entry| entry.state == State::Done).map(|entry| entry.ended.0) {
+        let last = fencing::find_last(&mut self.connect()?, node, self.as_node_id, release);
+        match last.or_fail("Couldn't get the history")? {
             None => output.line(format_args!("Node {node} has never been fenced")),
             Some(time) => {
                 output.line(format_args!("Node {node} last fenced at: {}", sys_os::text_of_time(time)));
-                let when = sys_cib::local(time).text(Notation::Calendar);
-                output
-                    .xml(|markup| markup.begin("last-fenced").attribute("target", node).attribute("when", when).end());
+                output.xml(|markup| fencing::write_last(node, time, markup));
             }
         }
         Ok(())
     }
 
     fn validate(&self, agent: &str, output: &mut Output) -> Outcome {
-        let (error, stdout, stderr) = if sys_agents::fence_agent_exists(agent) {
-            let report = agents::validate_device(agent, self.parameters().collect(), self.agent_timeout());
-            (report.fence_error(), report.stdout, report.stderr)
-        } else if plugins::exists(agent) {
-            (Some(Code::new(Errno::EOPNOTSUPP as i32)), String::new(), String::new())
-        } else {
-            (Some(Code::new(Errno::ENOENT as i32)), String::new(), format!("Agent {agent} not found"))
-        };
+        let validation = Validation::run(agent, self.parameters().collect(), self.timeout);
+        let Validation { error, stdout, stderr, .. } = &validation;
+
         output.line(format_args!("Validation of {agent} {}", if error.is_some() { "failed" } else { "succeeded" }));
-        output.xml(|markup| _ = markup.begin("validate").attribute("agent", agent).attribute("valid", error.is_none()));
-        write_streams(error.map_or(exit::OK.into(), |code| rc_to_legacy(code.standard())), [&stdout, &stderr], output);
-        output.xml(Markup::end);
+        [stdout, stderr].into_iter().filter(|text| !text.is_empty()).for_each(|text| output.line(text));
+        output.xml(|markup| validation.write(None, error.map_or(0, |code| rc_to_legacy(code.standard())), markup));
         error.map_or(Ok(()), |code| Err(Failure::silent(code.exit())))
     }
 }

@@ -6,7 +6,7 @@ timeless() {
   sed -E -e 's/[A-Z][a-z]{2} [A-Z][a-z]{2} [ 0-9]{2} [0-9:]{8} [0-9]{4}/TIME/g; s/20[0-9-]{8} [0-9:]{8}/TIME/g; s/TIME\.[0-9]{6}/TIME.US/' \
     -e 's/(call|exec|queued|epoch|num_updates|last-granted|exec-time|queue-time)=("?)[0-9]+/\1=\2N/g; s/ after [0-9.]+m?s$//' \
     -e 's/stonith_admin\.[0-9]+/CLIENT/; /Last change|last_change/d; s/ request="[^"]*"//' \
-    -e '/^! (Deprecated argument format|Please use)/d; /^  <longdesc>$/{N;N;s/\n *//g}'
+    -e '/^! (Deprecated argument format|Please use)/d'
 }
 # waits without the tool under test
 idle() { sleep 0.5; await '[ "$(/usr/sbin/crmadmin -qS n1)" = S_IDLE ]'; }

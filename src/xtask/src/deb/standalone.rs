@@ -56,8 +56,8 @@ fn relations(name: &str, generation: &Generation) -> Relations {
     let list = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
     let development = |(name, _): (&str, &str)| format!("lib{}-dev", name.replace('_', "-"));
     let before = if *generation == OLDER { "2.1.6~" } else { "3.1~" };
-    // it has the file `LOADED_FENCING_LIBRARY`, and may be left from Debian 12
-    let former = if *generation == OLDER { "" } else { ", libstonithd26" };
+    // the other generation's packages; libstonithd26 has the file `LOADED_FENCING_LIBRARY`, and may be left from Debian 12
+    let other = if *generation == OLDER { "libpacemaker30" } else { "libpacemaker1, libstonithd26" };
     match name {
         COROSYNC => Relations {
             summary: "corosync and its libraries",
@@ -81,9 +81,7 @@ fn relations(name: &str, generation: &Generation) -> Relations {
                 "pacemaker-common (>= {pacemaker}), pacemaker-common (<< {before}), libcpg4, libcmap4, libquorum5, libxslt1.1, resource-agents, bzip2"
             ),
             // Debian's versions have a revision, and the provided ones do not. Its daemons need internal symbols.
-            conflicts: format!(
-                "pacemaker (>> {pacemaker}), pacemaker-remote (>> {pacemaker}), libpacemaker1, libpacemaker30{former}"
-            ),
+            conflicts: format!("pacemaker (>> {pacemaker}), pacemaker-remote (>> {pacemaker}), {other}"),
         },
         MEMBER => Relations {
             summary: "pacemaker for a member of a cluster",

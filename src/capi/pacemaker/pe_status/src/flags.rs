@@ -1,16 +1,13 @@
 //! The bits and numbers that stand for options and for properties of resources (crm/pengine/pe_types.h).
 
-use capi_scheduling::objects::{HAS_QUORUM, IS_MANAGED, NO_QUORUM_STOP};
+use capi_scheduling::objects::{
+    CANCEL_ORPHAN_OPERATIONS, CONCURRENT_FENCING, HAS_QUORUM, IS_MANAGED, NO_QUORUM_STOP, STOP_ORPHANS, SYMMETRIC,
+};
 use core_status::{NoQuorumPolicy, RscFlags, RscId, Status};
-use core_types::Release;
 use std::ffi::c_uint;
 
-const SYMMETRIC: u64 = 1 << 1;
 /// Callers may set this before they read a status.
 pub(crate) const HAS_FENCE_DEVICE: u64 = 1 << 5;
-const CONCURRENT_FENCING: u64 = 1 << 7;
-const STOP_ORPHANS: u64 = 1 << 8;
-const CANCEL_ORPHAN_OPERATIONS: u64 = 1 << 9;
 /// Callers set this to read only the configuration.
 pub(crate) const QUICK_LOCATION: u64 = 1 << 20;
 
@@ -40,11 +37,6 @@ const RESOURCE_BITS: [(RscFlags, u64); 19] = [
 /// Returns `flags` with each bit set or cleared.
 fn assign(flags: u64, bits: impl IntoIterator<Item = (u64, bool)>) -> u64 {
     bits.into_iter().fold(flags, |flags, (bit, is_set)| if is_set { flags | bit } else { flags & !bit })
-}
-
-/// Returns the flags of an empty working set.
-pub(crate) fn defaults(release: Release) -> u64 {
-    assign(SYMMETRIC | STOP_ORPHANS | CANCEL_ORPHAN_OPERATIONS, [(CONCURRENT_FENCING, release.fences_concurrently())])
 }
 
 /// Returns the flags of a working set with a status. Those that only callers set stay as they were `before`.

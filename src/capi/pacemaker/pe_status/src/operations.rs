@@ -59,6 +59,22 @@ unsafe fn operations_in(
     wanted.iter().map(|entry| nodes[&entry.element]).collect()
 }
 
+/// Returns the names of the nodes whose history counts.
+fn nodes_with_history(status: &Status) -> Vec<&str> {
+    let is_all = status.options.fencing_enabled;
+
+    // `quick_location` skips the section that says which nodes are online
+    let reread = (status.input.is_configuration_only && !is_all).then(|| {
+        let mut input = Input::clone(&status.input);
+        input.is_configuration_only = false;
+        Status::read(input)
+    });
+    let whole = reread.as_ref().unwrap_or(status);
+
+    let names = status.nodes.ids().map(|node| status[node].name.as_str());
+    names.filter(|name| is_all || whole.nodes.find(name).is_some_and(|node| whole[node].online)).collect()
+}
+
 functions! {
     /// Returns the elements of the operations of a resource on a node. Null stands for all. Skips offline nodes without fencing.
     export fn find_operations(
@@ -69,10 +85,11 @@ functions! {
             let Some(Snapshot { status, .. }) = Snapshot::newest(set).as_ref() else { return null_mut() };
             let (wanted_rsc, wanted_node) = (text(rsc), text(node));
             let is_rsc = |wanted: &str, id: &str| if cfg!(pacemaker_3) { wanted == id } else { wanted.eq_ignore_ascii_case(id) };
+            let counted = nodes_with_history(status);
             let mut found = Vec::new();
             for state in elements_at((*set).input, &["status"], "node_state") {
                 let Some(name) = node::attribute(state, "uname") else { continue };
-                let counts = status.nodes.find(&name).is_some_and(|node| status[node].online || status.options.fencing_enabled);
+                let counts = counted.iter().any(|counted| counted.eq_ignore_ascii_case(&name));
                 if !counts || wanted_node.as_ref().is_some_and(|wanted| !wanted.eq_ignore_ascii_case(&name)) {
                     continue;
                 }

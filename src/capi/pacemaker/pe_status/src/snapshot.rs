@@ -38,7 +38,10 @@ impl<T> Drop for Arena<T> {
 }
 
 /// A status, and the memory of its nodes and resources. It frees all that their fields own.
+#[repr(C)]
 pub(crate) struct Snapshot {
+    /// Comes first, for `capi_scheduling::objects::source_of`.
+    set: *const WorkingSet,
     pub(crate) status: Status,
     nodes: Arena<Node>,
     details: Arena<layout::Details>,
@@ -68,6 +71,7 @@ impl Snapshot {
     /// Creates a snapshot with empty structures. It lives until [`Snapshot::free_all`] is called for the working set.
     pub(crate) fn keep(status: Status, set: *const WorkingSet) -> *const Snapshot {
         let snapshot = Box::into_raw(Box::new(Snapshot {
+            set,
             nodes: Arena::new(status.nodes.count()),
             details: Arena::new(status.nodes.count()),
             resources: Arena::new(status.resources.ids().len()),

@@ -9,7 +9,7 @@ use crate::layout::{self, WorkingSet};
 use crate::snapshot::Snapshot;
 use capi_ffi::pacemaker::{allocate, log_line_of};
 use capi_ffi::{functions, log};
-use capi_scheduling::objects::NO_QUORUM_STOP;
+use capi_scheduling::objects::{NO_QUORUM_STOP, default_flags};
 use core_status::{Input, Status};
 use core_types::Release;
 use core_xml::{Document, compare_versions};
@@ -22,13 +22,9 @@ unsafe extern "C" {
     pub(crate) fn free_xml(node: *mut XmlNode);
 }
 
-/// The feature set of pacemaker 3.0.0.
-const FEATURE_SET_OF_3: &str = "3.20.0";
-
 /// Returns the host's release, but none that is older than the library's generation.
 pub(crate) fn release() -> Release {
-    let release = sys_pacemaker_client::nearest_release();
-    if cfg!(pacemaker_3) { release.for_feature_set(FEATURE_SET_OF_3) } else { release }
+    capi_scheduling::library_release(sys_pacemaker_client::nearest_release(), cfg!(pacemaker_3))
 }
 
 /// Returns whether the library refuses a CIB, and logs why. Since 3.0, that is one with a newer feature set.
@@ -78,7 +74,7 @@ functions! {
         if set.is_null() {
             return;
         }
-        let empty = WorkingSet { flags: flags::defaults(release()), no_quorum_policy: NO_QUORUM_STOP, ..layout::empty() };
+        let empty = WorkingSet { flags: default_flags(release()), no_quorum_policy: NO_QUORUM_STOP, ..layout::empty() };
         // SAFETY: memory for the structure; it may be uninitialised, so `priv` is copied as bytes
         unsafe {
             let private = (&raw mut (*set).private).cast::<std::mem::MaybeUninit<*mut ()>>();
@@ -130,6 +126,10 @@ functions! {
             fields.flags = flags::of_cluster(&snapshot.status, fields.flags);
             fields.no_quorum_policy = flags::quorum_policy(snapshot.status.options.no_quorum_policy);
             fields.nodes = snapshot.node_list(&snapshot.status.nodes.to_vec());
+            #[cfg(pacemaker_3)]
+            {
+                fields.private = Some(pe_reset_working_set);
+            }
             layout::fill(set, snapshot, &nodes);
         }
         (!snapshot.status.is_too_complex()).into()

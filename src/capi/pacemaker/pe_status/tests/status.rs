@@ -74,6 +74,7 @@ fn all_functions_answer_as_those_of_the_reference() {
         let program = compile(&generation, "calls.c");
         let output = program.assert_same(&[CLUSTER]);
         assert_contains(&output, &["find db: db:0", "web params: port=8080 site=a", "web_start_0 web_monitor_10000"]);
+        assert_contains(&output, &["quick operations: 3"]);
         let own = if generation.is_3() {
             ["shutdown n3: 1700000000", "newer feature set: 0"]
         } else {
@@ -92,5 +93,24 @@ fn programs_for_later_releases_of_2_1_find_their_functions() {
         let words = program.words(true);
         let output = std::process::Command::new(&words[0]).args(&words[1..]).arg(CLUSTER).output().expect("it runs");
         assert_eq!(String::from_utf8_lossy(&output.stdout), include_str!("programs/later.txt"));
+    }
+}
+
+/// Debian has no such release, so the program itself asserts what upstream's sources say.
+#[test]
+fn programs_for_later_releases_of_3_0_find_their_functions() {
+    for generation in Generation::all().into_iter().filter(Generation::is_3) {
+        let source = Path::new(CLUSTER).with_file_name("later_3.c");
+        let program = generation.compile_with_own_headers(&source, &["pe_status", "crmcommon"]);
+
+        for (release, expected) in [
+            ("3.0.0", "Unknown Unknown CRM_EX_UNKNOWN 1\n"),
+            ("3.0.1", "pcmk_rc_no_dc Unknown CRM_EX_NO_DC 114\n"),
+            ("3.0.2", "pcmk_rc_no_dc pcmk_rc_digest_mismatch CRM_EX_NO_DC 114\n"),
+        ] {
+            let words = program.words(true).into_iter().map(|word| word.replace("3.0.0-exact", release));
+            let output = std::process::Command::new("env").args(words).arg(CLUSTER).output().expect("it runs");
+            assert_eq!(String::from_utf8_lossy(&output.stdout), expected, "{output:?}");
+        }
     }
 }

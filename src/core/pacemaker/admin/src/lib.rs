@@ -4,11 +4,15 @@
 #![forbid(unsafe_code)]
 
 pub mod cleanup;
+pub mod digests;
 pub mod forecast;
 pub mod monitor;
+pub mod nodes;
 pub mod parameter;
 pub mod pin;
+pub mod report;
 pub mod restart;
+pub mod rule;
 
 use core_xml::Document;
 

@@ -104,6 +104,8 @@ codes! {
     INDETERMINATE = 112, "CRM_EX_INDETERMINATE", "Could not determine status";
     /// The request cannot be handled now.
     UNSATISFIED = 113, "CRM_EX_UNSATISFIED", "Not applicable under current conditions";
+    /// The cluster has no DC yet.
+    NO_DC = 114, "CRM_EX_NO_DC", "DC is not yet elected";
     /// Something did not end in time.
     TIMEOUT = 124, "CRM_EX_TIMEOUT", "Timeout occurred";
     /// A resource may fail soon.

@@ -102,6 +102,41 @@ pub fn has_quorum(answer: &Document) -> bool {
     data_in(answer).and_then(|node| answer.attribute(node, "have-quorum")).is_some_and(core_values::is_true)
 }
 
+/// The whole answer to [`describe`].
+#[derive(Clone, Debug)]
+pub struct NodeInfo {
+    /// Corosync's id; 0 for a remote node.
+    pub id: u32,
+    /// The name.
+    pub name: String,
+    /// The id in the CIB.
+    pub uuid: Option<String>,
+    /// `member` or `lost`.
+    pub state: Option<String>,
+    /// Whether the controller's partition has quorum.
+    pub has_quorum: bool,
+    /// Whether the node runs Pacemaker Remote.
+    pub is_remote: bool,
+}
+
+impl NodeInfo {
+    /// Reads an answer. Returns `None` if the controller does not know the node.
+    #[must_use]
+    pub fn of(answer: &Document) -> Option<NodeInfo> {
+        let node = data_in(answer)?;
+        let known = KnownNode::read(answer, node);
+
+        Some(NodeInfo {
+            id: known.id,
+            name: known.name?,
+            uuid: answer.id(node).map(str::to_owned),
+            state: answer.attribute(node, "crmd").map(str::to_owned),
+            has_quorum: has_quorum(answer),
+            is_remote: answer.attribute(node, "remote_node").is_some_and(core_values::is_true),
+        })
+    }
+}
+
 /// Creates the request for the state of a node's controller, by default of the DC's. An absent one does not answer.
 #[must_use]
 pub fn ping(host: Option<&str>, release: Release) -> Document {

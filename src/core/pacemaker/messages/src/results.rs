@@ -23,12 +23,34 @@ pub const RC_ERROR: i32 = -1001;
 pub const RC_UNSATISFIED: i32 = -1021;
 /// `pcmk_rc_unpack_error`.
 pub const RC_UNPACK_ERROR: i32 = -1032;
+/// `pcmk_rc_node_unknown`.
+pub const RC_NODE_UNKNOWN: i32 = -1005;
+/// `pcmk_rc_schema_validation`.
+pub const RC_SCHEMA_VALIDATION: i32 = -1016;
+/// `pcmk_rc_before_range`.
+pub const RC_BEFORE_RANGE: i32 = -1023;
+/// `pcmk_rc_within_range`.
+pub const RC_WITHIN_RANGE: i32 = -1024;
+/// `pcmk_rc_after_range`.
+pub const RC_AFTER_RANGE: i32 = -1025;
+/// `pcmk_rc_no_output`.
+pub const RC_NO_OUTPUT: i32 = -1026;
+/// `pcmk_rc_dot_error`.
+pub const RC_DOT_ERROR: i32 = -1029;
+/// `pcmk_rc_graph_error`.
+pub const RC_GRAPH_ERROR: i32 = -1030;
+/// `pcmk_rc_invalid_transition`.
+pub const RC_INVALID_TRANSITION: i32 = -1031;
+/// `pcmk_rc_duplicate_id`.
+pub const RC_DUPLICATE_ID: i32 = -1033;
+/// `pcmk_rc_no_dc`.
+pub const RC_NO_DC: i32 = -1040;
 
 /// The first of pacemaker's own standard codes. The others count down from it.
 const RC_FIRST: i32 = -1001;
 
 /// Pacemaker's own codes in their order: the old one without its sign, the end of the name, the description.
-const PACEMAKER_CODES: [(Option<i32>, &str, &str); 39] = [
+const PACEMAKER_CODES: [(Option<i32>, &str, &str); 43] = [
     (Some(ERR_GENERIC), "error", "Error"),
     (Some(217), "unknown_format", "Unknown output format"),
     (Some(ERR_BAD_PAIR), "bad_nvpair", "Bad name/value pair given"),
@@ -68,12 +90,20 @@ const PACEMAKER_CODES: [(Option<i32>, &str, &str); 39] = [
     (None, "no_transaction", "No active transaction found"),
     (None, "ns_resolution", "Nameserver resolution error"),
     (None, "compression", "Compression/decompression error"),
+    (None, "no_dc", "DC is not yet elected"),
+    (None, "ipc_more", "More IPC message fragments to send"),
+    (None, "cs_internal", "Internal corosync error"),
+    (None, "digest_mismatch", "Digest does not match expected value"),
 ];
 
 /// Returns pacemaker's own standard codes in a release.
 #[must_use]
 pub fn own_codes(release: Release) -> RangeInclusive<i32> {
-    (if release.has(Change::MoreResultCodes) { -1039 } else { -1033 })..=RC_FIRST
+    let additions =
+        [(Change::CodeForWrongDigest, -1043), (Change::CodeForMissingDc, -1041), (Change::MoreResultCodes, -1039)];
+    let newest = additions.into_iter().find(|(change, _)| release.has(*change));
+
+    newest.map_or(RC_DUPLICATE_ID, |(_, lowest)| lowest)..=RC_FIRST
 }
 
 fn own(standard: i32) -> Option<(Option<i32>, &'static str, &'static str)> {
@@ -140,7 +170,9 @@ pub fn exit_code(standard: i32, release: Release) -> u8 {
         "bad_nvpair" => exit::INVALID_PARAMETER,
         "bad_input" | "bad_xml_patch" => exit::DATA,
         "no_input" => exit::NO_INPUT,
-        "underflow" | "compression" => exit::SOFTWARE,
+        "underflow" | "compression" | "cs_internal" => exit::SOFTWARE,
+        "no_dc" => exit::NO_DC,
+        "digest_mismatch" => exit::DIGEST,
         "no_output" | "dot_error" | "graph_error" => exit::IO,
         "schema_validation" | "transform_failed" | "unpack_error" => exit::CONFIGURATION,
         "old_data" => exit::OLD,
@@ -216,6 +248,68 @@ pub fn describe_standard(standard: i32) -> String {
             let text = io::Error::from_raw_os_error(errno).to_string();
             text.rsplit_once(" (os error").map_or(&*text, |(words, _)| words).to_owned()
         }
+    }
+}
+
+/// A kind of result codes (`enum pcmk_result_type`).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Family {
+    /// Those of old functions, whose sign does not matter.
+    Legacy,
+    /// Those of new functions.
+    Standard,
+    /// Those of programs.
+    Exit,
+}
+
+impl Family {
+    /// Converts the number that a family has in C.
+    #[must_use]
+    pub fn of(number: u32) -> Option<Family> {
+        [Family::Legacy, Family::Standard, Family::Exit].into_iter().find(|family| *family as u32 == number)
+    }
+
+    /// Returns the codes that have a name in a release.
+    pub fn codes(self, release: Release) -> impl Iterator<Item = i32> {
+        let own = (self == Family::Standard).then(|| own_codes(release));
+        own.into_iter().flatten().chain(0..=255).filter(move |code| self.known_name(*code, release).is_some())
+    }
+
+    /// Returns a code's name in C, or a placeholder.
+    #[must_use]
+    pub fn name(self, code: i32, release: Release) -> String {
+        let unknown = if self == Family::Exit { "CRM_EX_UNKNOWN" } else { "Unknown" };
+        self.known_name(code, release).unwrap_or_else(|| unknown.to_owned())
+    }
+
+    /// Describes a code.
+    #[must_use]
+    pub fn describe(self, code: i32, release: Release) -> String {
+        let code = self.hide_later(code, release);
+        match self {
+            Family::Legacy => describe(code),
+            Family::Standard => describe_standard(code),
+            Family::Exit => exit::describe_any(code).to_owned(),
+        }
+    }
+
+    fn known_name(self, code: i32, release: Release) -> Option<String> {
+        let code = self.hide_later(code, release);
+        match self {
+            Family::Legacy => legacy_name(code),
+            Family::Standard => standard_name(code),
+            Family::Exit => exit::symbol(code.try_into().ok()?).map(str::to_owned),
+        }
+    }
+
+    /// Replaces a code that only later releases have by one that none has.
+    fn hide_later(self, code: i32, release: Release) -> i32 {
+        let is_later = match self {
+            Family::Legacy => false,
+            Family::Standard => code < *own_codes(release).start(),
+            Family::Exit => code == i32::from(exit::NO_DC) && !release.has(Change::CodeForMissingDc),
+        };
+        if is_later { -1 } else { code }
     }
 }
 

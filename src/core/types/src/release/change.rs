@@ -106,6 +106,16 @@ changes! {
     FeatureSetNeedsJoin: [2, 1, 7];
     /// There are result codes below -1033.
     MoreResultCodes: [2, 1, 7];
+    /// There are codes for a missing DC and for a message in parts.
+    CodeForMissingDc: [3, 0, 1];
+    /// There are codes for an internal error of Corosync and for a wrong digest.
+    CodeForWrongDigest: [3, 0, 2];
+    /// libpacemaker's list of scores has the title "assignment scores".
+    ScoresAreForAssignment: [2, 1, 7];
+    /// Each text in a fence agent's metadata has a line of its own.
+    MetadataTextsHaveLines: [2, 1, 7];
+    /// libpacemaker's reports name their sections as the tools' XML does, and have the real exit code.
+    LibraryReportsLikeTools: [2, 1, 8];
     /// `crm_ticket` and `crm_mon` show tickets alike, and a change without `--force` counts as unsafe.
     TicketToolHasFormats: [2, 1, 8];
     /// `crm_resource` has new words for bans and deletions, and shows the attribute of each colocation.

@@ -2,16 +2,17 @@
 
 mod command_line;
 mod failure;
-mod input;
-pub(crate) mod option_list;
 mod output;
 mod signals;
 
 pub(crate) use command_line::{CommandLine, duration, given, pair};
 pub(crate) use failure::{Explain, Failure, Outcome};
-pub(crate) use input::{Origin, Xml};
-pub(crate) use output::{Output, TIMES, write_list, write_streams};
+pub(crate) use output::{Output, write_list, write_streams};
 pub(crate) use signals::Signals;
+pub(crate) use sys_admin::{
+    TIMES,
+    input::{Origin, Xml},
+};
 
 use clap::{
     Arg, ArgAction, Args, Command, FromArgMatches,

@@ -2,8 +2,9 @@
 
 use super::failure::{Failure, Outcome};
 use clap::{ArgAction, Args};
+use core_admin::report;
 use core_messages::exit;
-use core_status::{Markup, TimeFormat, command_line, version_line};
+use core_status::{Markup, command_line, version_line};
 use core_types::{
     Release,
     text::{escape_c1, to_bytes, to_path},
@@ -18,9 +19,6 @@ use sys_pacemaker_client::Log;
 
 /// The exit code of a program that SIGPIPE has ended.
 const READER_IS_GONE: u8 = 141;
-
-/// Shows times in the local zone.
-pub(crate) const TIMES: TimeFormat = TimeFormat { readable: sys_os::text_of_time, local: sys_cib::local };
 
 #[derive(Args)]
 pub(crate) struct Settings {
@@ -212,19 +210,11 @@ impl Output {
 /// Adds names that have no element of their own: a line for each, or a `list` whose items have a label.
 pub(crate) fn write_list(title: &str, label: Option<&str>, items: &[impl Display], output: &mut Output) {
     items.iter().for_each(|item| output.line(item));
-    output.xml(|markup| {
-        markup.begin("list").attribute("name", title).attribute("count", items.len());
-        items.iter().for_each(|item| markup.begin("item").optional("name", label).end_with_text(item));
-        markup.end();
-    });
+    output.xml(|markup| report::write_list(title, label, items, markup));
 }
 
 /// Adds what an agent has written to its standard output and standard error.
 pub(crate) fn write_streams(code: i32, streams: [&str; 2], output: &mut Output) {
-    output.xml(|markup| _ = markup.begin("command").attribute("code", code));
-    for (source, text) in ["stdout", "stderr"].into_iter().zip(streams).filter(|(_, text)| !text.is_empty()) {
-        output.line(text);
-        output.xml(|markup| markup.begin("output").attribute("source", source).end_with_text(text));
-    }
-    output.xml(Markup::end);
+    streams.iter().filter(|text| !text.is_empty()).for_each(|text| output.line(text));
+    output.xml(|markup| report::write_streams(code, streams, markup));
 }

@@ -208,7 +208,7 @@ impl Tool for Arguments {
             Some(code) if code == CibError::SchemaUnchanged => output.line(format_args!("Upgrade unnecessary: {code}")),
             Some(code) => return Err(self.explain(&cib, (&label, code), answer, output, release)),
         }
-        cib.save(release)
+        cib::save(cib, release)
     }
 }
 

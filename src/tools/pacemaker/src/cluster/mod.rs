@@ -2,6 +2,7 @@
 
 pub(crate) mod attributes;
 pub(crate) mod cib;
-pub(crate) mod fencer;
 pub(crate) mod nodes;
 pub(crate) mod watch;
+
+pub(crate) use sys_admin::fencer;

@@ -1,6 +1,5 @@
 //! `crm_attribute`: queries and changes options of the cluster and attributes of nodes.
 
-mod catalogue;
 mod request;
 pub(crate) mod shortcuts;
 
@@ -13,6 +12,7 @@ use core_messages::attributes::UTILIZATION;
 use core_types::Release;
 use core_values::Pattern;
 use request::{Basics, Request, promotion_score};
+use sys_admin::options::Owner;
 
 /// Queries and changes options of the cluster and attributes of nodes
 #[derive(Args)]
@@ -67,7 +67,8 @@ impl Tool for Arguments {
                     "Invalid --list-options value '{kind}'. Allowed values: cluster"
                 )));
             }
-            catalogue::show(self.all, output, release);
+            output.line(Owner::Cluster.describe(self.all, release));
+            output.xml(|markup| Owner::Cluster.write(release, markup));
             return Ok(());
         }
         let usual_section = match &self {

@@ -5,7 +5,7 @@ use crate::{
     base::{Explain, Failure, Outcome, Output},
     cluster::{
         attributes::{Attributes, Update, Wait, within_line},
-        cib::Cib,
+        cib::{self, Cib},
         nodes,
     },
 };
@@ -125,7 +125,7 @@ impl Request {
             let verb = if self.action == Action::Delete { "delete" } else { "update" };
             return Err(Failure::usage(format_args!("Error: must specify attribute name or pattern to {verb}")));
         }
-        Cib::with(CLIENT, output, self.release, |cib, output| {
+        cib::with(CLIENT, output, self.release, |cib, output| {
             if !matches!(self.at.scope(), Scope::Cluster | Scope::Tickets) {
                 self.find_node(cib)?;
             }

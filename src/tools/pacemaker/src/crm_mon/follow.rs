@@ -1,11 +1,10 @@
 //! Shows the state again after each change, and connects again when the cluster returns.
 
 use super::{
-    Arguments,
+    Arguments, NO_CLUSTER,
     console::Console,
     notify::{Notifier, warn},
-    page::{Format, Snapshot},
-    session::{NO_CLUSTER, OPTIONAL_DAEMON_TIMEOUT, Source},
+    page::Format,
 };
 use crate::{
     base::{Explain, Failure, Outcome, Output, Signals, Tool},
@@ -31,6 +30,7 @@ use std::{
     os::fd::AsFd,
     time::{Duration, Instant},
 };
+use sys_admin::status::{OPTIONAL_DAEMON_TIMEOUT, Snapshot, Source};
 use sys_os::{LockError, LockFile};
 use sys_pacemaker_client::RequestError;
 
@@ -143,7 +143,7 @@ impl Follower {
         if was_missing {
             self.links = self
                 .source
-                .open(output)
+                .open(output.log())
                 .and_then(|mut cib| Ok(Links { watch: Watch::begin(&mut cib)?, cib, fencer: None }));
         }
         let Ok(links) = &mut self.links else { return false };

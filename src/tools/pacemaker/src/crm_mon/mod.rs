@@ -5,7 +5,6 @@ mod display;
 mod follow;
 mod notify;
 mod page;
-mod session;
 mod terminal;
 
 use crate::{
@@ -19,11 +18,16 @@ use core_types::{Change::SummaryNamesItsSource, Release, text::to_path};
 use display::Display;
 use nix::sys::stat::{Mode, umask};
 use page::{Format, Page};
-use session::Source;
 use std::{
     io::{IsTerminal, stdin, stdout},
     time::Duration,
 };
+use sys_admin::{
+    nodes::Asked,
+    status::{OPTIONAL_DAEMON_TIMEOUT, Snapshot, Source, Unavailable},
+};
+
+const NO_CLUSTER: &str = "Connection to cluster failed";
 
 /// The exit code by which Nagios knows a critical state.
 const CRITICAL: u8 = 2;
@@ -137,7 +141,7 @@ impl Tool for Arguments {
         if !self.one_shot {
             return follow::run(self, source, output);
         }
-        let snapshot = source.snapshot(&self.choice, output).inspect_err(|failure| {
+        let snapshot = collect(&source, &self.choice, output).inspect_err(|failure| {
             // the readers of these formats need a document in any case
             if matches!(self.page.format, Format::OldXml | Format::Html) {
                 output.text(&self.page.render(Err(Failure::new(failure.code, &failure.reason)), &self.choice, release));
@@ -158,13 +162,33 @@ impl Arguments {
     }
 
     fn source(&self, release: Release) -> Source {
-        Source { file: self.xml_file.as_deref().map(to_path).or_else(cib::selected_file), release }
+        Source {
+            file: self.xml_file.as_deref().map(to_path).or_else(cib::selected_file),
+            client: Self::NAME.to_owned(),
+            release,
+        }
+    }
+}
+
+/// Collects one report.
+fn collect(source: &Source, choice: &Choice, output: &mut Output) -> Outcome<Snapshot> {
+    match source.snapshot(choice, output.log(), |text| sys_os::print_error(format_args!("warning: {text}\n"))) {
+        Ok(snapshot) => Ok(snapshot),
+        Err(Unavailable::Launcher(error)) => {
+            let (error, message) = Asked::Launcher.explain(error, OPTIONAL_DAEMON_TIMEOUT, source.release);
+            message.iter().for_each(|message| output.error(message));
+            Err(error).or_fail(NO_CLUSTER)
+        }
+        Err(Unavailable::Cib(error)) => Err(error).or_fail(NO_CLUSTER),
+        Err(Unavailable::Schema(refusal)) => Err(Failure::new(exit::CONFIGURATION, refusal)),
     }
 }
 
 fn show_line(source: &Source, output: &mut Output) -> Outcome {
-    let whole =
-        source.open(output).and_then(|cib| Ok(cib.into_whole()?)).or_fail("CLUSTER CRIT: Connection to cluster failed");
+    let whole = source
+        .open(output.log())
+        .and_then(|cib| Ok(cib.into_whole()?))
+        .or_fail("CLUSTER CRIT: Connection to cluster failed");
     let status = whole
         .and_then(|whole| cib::status_of(whole, source.release))
         .map_err(|failure| Failure { code: CRITICAL, ..failure })?;

@@ -2,14 +2,15 @@
 
 use crate::{
     base::{Outcome, TIMES},
-    cluster::nodes::{health_line, write_health},
+    cluster::nodes::health_line,
 };
 use clap::Args;
-use core_admin::monitor::{Choice, Monitor, Surroundings};
-use core_messages::{exit, launcher::Health};
-use core_status::{Markup, Outline, Status, command_line};
+use core_admin::monitor::{Choice, Monitor};
+use core_messages::exit;
+use core_status::{Markup, Outline, command_line};
 use core_types::Release;
 use std::time::Duration;
+use sys_admin::status::Snapshot;
 
 /// The classes are the reference's, so that users' stylesheets fit.
 const STYLE: &str = ".online, .rsc-ok { color: green } .offline, .health_red, .rsc-failed, .warning { color: red } \
@@ -26,25 +27,6 @@ pub(super) enum Format {
     /// XML with the root `crm_mon` and without a status.
     OldXml,
     None,
-}
-
-/// What the daemons have reported.
-pub(super) struct Snapshot {
-    /// The state of pacemakerd, if it has a line of its own.
-    pub(super) heading: Option<Health>,
-    /// The rest, unless the daemons are starting.
-    pub(super) cluster: Option<(Status, Surroundings)>,
-}
-
-impl Snapshot {
-    pub(super) fn write(self, choice: &Choice, markup: &mut Markup) {
-        if let Some(health) = &self.heading {
-            write_health(health, markup);
-        }
-        if let Some((status, surroundings)) = self.cluster {
-            Monitor::new(status, choice, &surroundings, TIMES).write(markup);
-        }
-    }
 }
 
 /// Returns a report, or the reason why there is none, in the style of an empty outline.

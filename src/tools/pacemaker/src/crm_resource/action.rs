@@ -1,6 +1,5 @@
 //! What the user wants, and the options that say it.
 
-use super::options::OptionKind;
 use Value::{Flag, Kind, Level, Text};
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, parser::ValueSource, value_parser};
 
@@ -163,4 +162,11 @@ impl FromArgMatches for Action {
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
         Action::from_arg_matches(matches).map(|action| *self = action)
     }
+}
+
+/// A value of `--list-options`.
+#[derive(Clone, Copy, clap::ValueEnum)]
+pub(super) enum OptionKind {
+    Fencing,
+    Primitive,
 }

@@ -2,12 +2,11 @@
 
 use super::{
     Job, Options,
-    action::{Action, AgentCall, Topic},
-    options,
+    action::{Action, AgentCall, OptionKind, Topic},
 };
 use crate::{
-    agents::{self, AGENTS, Report, class_of, fence_agents, texts},
-    base::{Failure, Outcome, Output, write_list, write_streams},
+    agents::{self, AGENTS, Report, class_of, fence_agents},
+    base::{Failure, Outcome, Output, write_streams},
 };
 use core_admin::restart::timeout;
 use core_agents::{Agent, Backend, Class, ExecStatus, ocf};
@@ -15,7 +14,8 @@ use core_messages::exit;
 use core_status::{Markup, RscFlags, Task, in_hash_order};
 use core_types::Release;
 use core_xml::{Document, Limits};
-use std::{collections::BTreeMap, ffi::OsStr, time::Duration};
+use std::{collections::BTreeMap, time::Duration};
+use sys_admin::{agent_list::AgentList, options::Owner};
 use sys_process::Input;
 
 /// Time limit for an agent without a resource.
@@ -23,70 +23,38 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Carries out a command that describes this host's agents.
 pub(super) fn describe(topic: &Topic, options: &Options, output: &mut Output, release: Release) -> Outcome {
-    let providers = || texts(sys_agents::ocf_providers());
-    let is_reworked = release.has(core_types::Change::AgentListsAreReworked);
-    let empty = |code: u8, reason: String, output: &mut Output| {
-        if is_reworked { output.refuse(code, reason) } else { Failure::new(code, reason) }
-    };
     match topic {
         Topic::Options(kind) => {
-            options::show(*kind, options.all, output, release);
-            Ok(())
-        }
-        Topic::Classes => {
-            let mut classes = AGENTS.classes();
-            if is_reworked {
-                classes.sort_by_key(|class| !matches!(class, Class::Ocf | Class::Service));
-            }
-            classes.extend((!fence_agents().is_empty()).then_some(Class::Stonith));
-            write_list("standards", None, &classes.into_iter().map(Class::name).collect::<Vec<_>>(), output);
-            Ok(())
-        }
-        Topic::Providers => show_names("provider", [("standard", Some("ocf"))], &providers(), output)
-            .ok_or_else(|| empty(exit::NO_SUCH_OBJECT, "No OCF providers found".to_owned(), output)),
-        Topic::ProvidersOf(agent) => {
-            let found: Vec<String> =
-                providers().into_iter().filter(|provider| sys_agents::exists(Class::Ocf, provider, agent)).collect();
-            show_names("provider", [("for", Some(agent))], &found, output)
-                .ok_or_else(|| empty(exit::NO_SUCH_OBJECT, format!("No OCF providers found for {agent}"), output))
-        }
-        Topic::Agents(name) => {
-            let (standard, provider) =
-                name.split_once(':').map_or((&**name, None), |(standard, provider)| (standard, Some(provider)));
-            let found = match Class::of(standard) {
-                Class::Stonith => fence_agents(),
-                class => texts(AGENTS.agents(Some(class), provider.map(OsStr::new))),
+            let owner = match kind {
+                OptionKind::Fencing => Owner::FenceDevice,
+                OptionKind::Primitive => Owner::Primitive,
             };
-            show_names("agent", [("standard", Some(standard)), ("provider", provider)], &found, output).ok_or_else(
-                || {
-                    let provider = provider.map(|provider| format!(" and provider '{provider}'")).unwrap_or_default();
-                    empty(exit::ERROR, format!("No agents found for standard '{standard}'{provider}"), output)
-                },
-            )
+            output.line(owner.describe(options.all, release));
+            output.xml(|markup| owner.write(release, markup));
+            Ok(())
         }
+        Topic::Classes => show_names(AgentList::Standards, output, release),
+        Topic::Providers => show_names(AgentList::Providers(None), output, release),
+        Topic::ProvidersOf(agent) => show_names(AgentList::Alternatives(agent), output, release),
+        Topic::Agents(name) => show_names(AgentList::agents_of(name), output, release),
         Topic::Metadata(name) => metadata(name)
             .map(|text| output.verbatim("metadata", &text))
             .map_err(|reason| Failure::new(exit::NO_SUCH_OBJECT, reason)),
     }
 }
 
-/// Shows names, each one as this element. Returns `None` if there are none.
-fn show_names<const N: usize>(
-    element: &str,
-    attributes: [(&str, Option<&str>); N],
-    names: &[String],
-    output: &mut Output,
-) -> Option<()> {
-    names.first()?;
+fn show_names(list: AgentList<'_>, output: &mut Output, release: Release) -> Outcome {
+    let names = list.find(release).map_err(|(code, reason)| {
+        if release.has(core_types::Change::AgentListsAreReworked) {
+            output.refuse(code.exit(), reason)
+        } else {
+            Failure::new(code.exit(), reason)
+        }
+    })?;
+
     names.iter().for_each(|name| output.line(name));
-    output.xml(|markup| {
-        attributes
-            .into_iter()
-            .fold(markup.begin(&format!("{element}s")), |markup, (name, value)| markup.optional(name, value));
-        names.iter().for_each(|name| markup.text_element(element, name));
-        markup.end();
-    });
-    Some(())
+    output.xml(|markup| list.write(&names, markup));
+    Ok(())
 }
 
 fn metadata(name: &str) -> Result<String, String> {

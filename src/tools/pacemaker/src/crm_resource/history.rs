@@ -2,11 +2,10 @@
 
 use super::Job;
 use crate::base::{Failure, Outcome};
+use core_admin::digests::Digests;
 use core_agents::ExecStatus;
 use core_messages::exit;
-use core_status::{Details, Digested, History, HistoryEntry, Markup, Task, View, in_hash_order, parameters_digest};
-use core_values::parse_interval;
-use core_xml::Escapes;
+use core_status::{Details, History, HistoryEntry, Markup, View};
 
 impl Job<'_> {
     pub(super) fn show_operations(&mut self, wants_all: bool) -> Outcome {
@@ -76,53 +75,11 @@ impl Job<'_> {
     }
 
     pub(super) fn show_digests(&mut self) -> Outcome {
-        let (status, rsc, node, overrides) = (self.status, self.rsc()?, self.required_node()?, &self.options.overrides);
-        let (input, id) = (&status.input, &status[rsc].id);
-        if !status[rsc].is_primitive() {
-            return Err(Failure::silent(exit::UNIMPLEMENTED));
-        }
-        // the record that the scheduler checks for changes
-        let entry = input
-            .recorded_operations(&status[node].name, status[rsc].history_name.as_ref().unwrap_or(id))
-            .into_iter()
-            .max_by_key(|entry| {
-                let is_activation = entry.interval == 0
-                    && matches!(entry.task, Task::Start | Task::Monitor | Task::Promote | Task::MigrateFrom);
-                (
-                    is_activation,
-                    entry.interval > 0,
-                    !entry.is_last_failure(),
-                    input.cib.attribute(entry.element, "op-restart-digest").is_some(),
-                    entry.call,
-                )
-            });
-        let task = entry.as_ref().map_or(&Task::Start, |entry| &entry.task);
-        let interval = overrides.get("CRM_meta_interval").and_then(|millis| parse_interval(&format!("{millis}ms")));
-        let interval = interval.or(entry.as_ref().map(|entry| entry.interval)).unwrap_or(0);
-        let Digested { all, public, restart, .. } =
-            Digested::of(status, rsc, (task, interval), node, entry.as_ref(), overrides);
-        self.output.xml(|markup| {
-            markup.begin("digests").attribute("resource", id).attribute("node", &status[node].name);
-            markup.attribute("task", task).attribute("interval", format_args!("{interval}ms"));
-        });
-        for (kind, parameters) in [("all", all), ("non-private", public)]
-            .into_iter()
-            .chain(restart.map(|restart| ("non-reloadable", restart)))
-        {
-            let hash = parameters_digest(&parameters, Escapes::of_cib(&input.cib));
-            self.output.line(format_args!("{hash} ({kind} parameters)"));
-            self.output.xml(|markup| {
-                markup.begin("digest").attribute("type", kind.replace('-', "")).attribute("hash", hash);
-                let mut pairs = in_hash_order(&parameters);
-                pairs.sort_by_key(|(name, _)| name.starts_with("CRM_meta_"));
-                pairs
-                    .into_iter()
-                    .fold(markup.begin("parameters"), |markup, (name, value)| markup.attribute(name, value))
-                    .end();
-                markup.end();
-            });
-        }
-        self.output.xml(Markup::end);
+        let digests = Digests::of(self.status, self.rsc()?, self.required_node()?, &self.options.overrides)
+            .ok_or(Failure::silent(exit::UNIMPLEMENTED))?;
+
+        digests.lines().for_each(|line| self.output.line(line));
+        self.output.xml(|markup| digests.write(markup));
         Ok(())
     }
 }

@@ -6,7 +6,6 @@ mod arguments;
 mod cleanup;
 mod constraints;
 mod history;
-mod options;
 mod parameter;
 mod pin;
 mod restart;
@@ -96,7 +95,7 @@ impl Arguments {
         let read =
             |output: &mut Output, work: &dyn Fn(&mut Job<'_>) -> Outcome| Job::read(options, output, release, work);
         let change = |output: &mut Output, work: &dyn Fn(&mut Job<'_>, &mut Cib) -> Outcome| {
-            Cib::with(Self::NAME, output, release, |cib, output| {
+            cib::with(Self::NAME, output, release, |cib, output| {
                 Job::run(
                     cib.query(None).map_err(|code| unreadable(code, output, release))?,
                     options,
@@ -108,7 +107,7 @@ impl Arguments {
         };
         match action {
             Action::Describe(topic) => agent::describe(topic, options, output, release),
-            Action::Wait => Cib::with(Self::NAME, output, release, |cib, output| {
+            Action::Wait => cib::with(Self::NAME, output, release, |cib, output| {
                 wait::settle(cib, options.timeout, output, release)
             }),
             Action::Set(name) | Action::SetProperty(name) => change(output, &|job, cib| job.set_parameter(cib, name)),

@@ -5,10 +5,7 @@ use crate::{
     base::{Explain, Failure, Outcome, write_list},
     cluster::cib::Cib,
 };
-use core_admin::{
-    element,
-    parameter::{INSTANCE, META, Parameter, Slot, followers},
-};
+use core_admin::parameter::{INSTANCE, META, Parameter, Slot, followers};
 use core_messages::{cib::Operation, exit};
 use core_rules::{effective_values, sets_in};
 use core_status::{RscId, without_instance};
@@ -214,7 +211,7 @@ impl<'a> Job<'a> {
                 "You need to specify a resource type with -t",
             )
         })?;
-        let deleted = cib.change(Operation::Delete, SECTION, element(kind, &[("id", name)]));
+        let deleted = cib.delete_resource(kind, name);
         if is_new {
             deleted.or_fail(format_args!("Could not delete resource {name}"))
         } else {

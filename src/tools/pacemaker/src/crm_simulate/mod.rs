@@ -1,21 +1,17 @@
 //! `crm_simulate`: shows what a cluster does, and what it would do after events.
 //!
-//! Replaces `tools/crm_simulate.c` and `pcmk__simulate()` (2.1.5); core/pacemaker/scheduler decides. The parts are public, so that
+//! Replaces `tools/crm_simulate.c` (2.1.5); core/pacemaker/scheduler decides. The parts are public, so that
 //! tests can plan many transitions in one process.
 
 mod arguments;
 mod files;
 mod input;
-mod item;
 mod profile;
-mod simulate;
 mod text;
-mod xml;
 
 pub(crate) use arguments::Arguments;
 pub use input::{InputError, Reader, Source};
-pub use item::{Item, Phase};
-pub use simulate::{Depth, Host, Report, Request, Sections, simulate};
+pub use sys_admin::simulation::{Depth, Host, Item, Phase, Report, Request, Sections, simulate};
 pub use text::Text;
 
 use crate::base::{CommandLine, Failure, Outcome, Output, Tool};
@@ -24,6 +20,7 @@ use core_messages::exit;
 use core_types::{Level, LogLine, Release, text::to_path};
 use core_xml::cib_digest;
 use std::fmt::Display;
+use sys_admin::simulation::write_item;
 
 impl Tool for Arguments {
     const NAME: &str = "crm_simulate";
@@ -80,7 +77,7 @@ impl Arguments {
 
 /// Adds an item to the document if the output is one, or else to the text.
 fn add(item: Item<'_>, sections: Sections, text: &mut Text, output: &mut Output) {
-    if output.is_xml() { output.xml(|markup| xml::write(item, sections, markup)) } else { text.add(item) }
+    if output.is_xml() { output.xml(|markup| write_item(item, sections, markup)) } else { text.add(item) }
 }
 
 /// Returns a failure with the tool's name. That of an unknown format lacks it.

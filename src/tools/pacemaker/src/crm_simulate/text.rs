@@ -1,9 +1,10 @@
 //! Writes the output as text.
 
-use super::{Item, Phase, Sections, item::status_options};
+use super::{Item, Phase, Sections};
 use core_scheduler::{Step, Tense};
 use core_status::{Outline, Status, printable};
 use core_types::{Change, Release};
+use sys_admin::simulation::status_options;
 
 /// A text that is being made.
 #[derive(Clone, Debug)]

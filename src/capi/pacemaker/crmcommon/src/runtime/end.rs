@@ -95,12 +95,10 @@ functions! {
     }
 }
 
-#[cfg(pacemaker_3)]
 unsafe extern "C-unwind" {
     safe fn crm_xml_cleanup();
 }
 
-#[cfg(pacemaker_3)]
 functions! {
     /// Frees what the library keeps for the process, for a program that does not end with `crm_exit()`.
     export fn pcmk_common_cleanup() -> (), or () => {

@@ -90,3 +90,19 @@ functions! {
     /// Returns the name of a reaction to a failure.
     export fn pcmk_on_fail_text(reaction: c_uint) -> *const c_char, or null() => { capi_scheduling::names::reaction_name(reaction) }
 }
+
+#[cfg(pacemaker_3)]
+functions! {
+    /// Adds the values in those sets of `parent` that are in effect to a table, unless it has them. New in 3.0.1.
+    export fn pcmk_unpack_nvpair_blocks(
+        parent: *const XmlNode, name: *const c_char, first: *const c_char, input: *const RuleInput, table: *mut GHashTable,
+        next_change: *mut Time,
+    ) -> (), or () => {
+        // SAFETY: the module's contract; an input has only pointers and numbers, for which 0 means "none"
+        unsafe {
+            let Some(parent) = Fragment::read(parent, null()) else { return };
+            let sets = capi_scheduling::Sets { parent, name: text(name), first: text(first), overwrites: false };
+            sets.merge_into(table, &input.as_ref().unwrap_or(&std::mem::zeroed()).read(), next_change);
+        }
+    }
+}

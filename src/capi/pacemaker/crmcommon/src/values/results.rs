@@ -37,7 +37,11 @@ fn legacy_name(code: c_int) -> *const c_char {
 }
 
 fn exit_name(code: c_int) -> *const c_char {
-    constant(u8::try_from(code).ok().and_then(exit::symbol).unwrap_or("CRM_EX_UNKNOWN"))
+    constant(&results::Family::Exit.name(code, nearest_release()))
+}
+
+fn exit_text(code: c_int) -> *const c_char {
+    constant(&results::Family::Exit.describe(code, nearest_release()))
 }
 
 functions! {
@@ -47,7 +51,7 @@ functions! {
         let found = match kind {
             LEGACY => (legacy_name(code), standard_text(results::legacy_to_rc(code))),
             STANDARD => (standard_name(code), standard_text(code)),
-            EXIT => (exit_name(code), constant(exit::describe_any(code))),
+            EXIT => (exit_name(code), exit_text(code)),
             _ => return results::RC_UNDETERMINED,
         };
         // SAFETY: null, or places for the results
@@ -74,7 +78,7 @@ functions! {
     export fn crm_exit_name(code: c_int) -> *const c_char, or UNKNOWN => { exit_name(code) }
 
     /// Describes an exit code.
-    export fn crm_exit_str(code: c_int) -> *const c_char, or UNKNOWN => { constant(exit::describe_any(code)) }
+    export fn crm_exit_str(code: c_int) -> *const c_char, or UNKNOWN => { exit_text(code) }
 
     /// Converts a standard code to an exit code.
     export fn pcmk_rc2exitc(code: c_int) -> c_uint, or exit::ERROR.into() => {

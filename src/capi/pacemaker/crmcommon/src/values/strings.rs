@@ -127,3 +127,12 @@ functions! {
         if found.is_some() { 0 } else { core_messages::results::RC_BAD_INPUT }
     }
 }
+
+#[cfg(pacemaker_3)]
+functions! {
+    /// The name under which the public macro `LRMD_SUPPORTS_SCHEMA_XFER` calls [`compare_version`] since 3.0.2.
+    export fn pcmk__compare_versions(one: *const c_char, other: *const c_char) -> c_int, or 0 => {
+        // SAFETY: null or strings
+        unsafe { compare_version(one, other) }
+    }
+}

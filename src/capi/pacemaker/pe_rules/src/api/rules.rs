@@ -5,11 +5,10 @@
 
 use super::subject::RuleData;
 use capi_ffi::functions;
-use capi_ffi::pacemaker::{c_text, text};
-use capi_scheduling::{Fragment, Time, insert_text, strings_in};
+use capi_ffi::pacemaker::text;
+use capi_scheduling::{Fragment, Sets, Time};
 use core_rules::Context;
 use glib_sys::{GFALSE, GHashTable, gboolean};
-use std::collections::BTreeMap;
 use std::ffi::{c_char, c_uint};
 use std::ptr::{null, null_mut};
 use sys_xml::node::XmlNode;
@@ -42,25 +41,6 @@ pub(super) unsafe fn matches(rule: *const XmlNode, data: *const RuleData, next_c
     result.unwrap_or(!cfg!(pacemaker_3)).into()
 }
 
-/// Lets a function change a copy of a table, and applies its changes. Other entries keep their addresses.
-///
-/// # Safety
-/// `table` is a table of strings that frees them with free(3).
-unsafe fn edit(table: *mut GHashTable, change: impl FnOnce(&mut BTreeMap<String, String>)) {
-    // SAFETY: the caller's contract, passed on
-    let before = unsafe { strings_in(table) };
-    let mut after = before.clone();
-    change(&mut after);
-    for name in before.keys().filter(|name| !after.contains_key(*name)) {
-        // SAFETY: g_hash_table_remove(): the caller's table, and a string
-        unsafe { glib_sys::g_hash_table_remove(table, c_text(name).as_ptr().cast()) };
-    }
-    for (name, value) in after.iter().filter(|(name, value)| before.get(*name) != Some(value)) {
-        // SAFETY: the caller's contract, passed on
-        unsafe { insert_text(table, name, value) };
-    }
-}
-
 functions! {
     /// Adds the values in those sets of `parent` that are in effect to a table.
     export fn pe_eval_nvpairs(
@@ -70,16 +50,10 @@ functions! {
         let top = if cfg!(pacemaker_3) { null() } else { top };
         // SAFETY: the module's contract
         let (parent, set_name, first) = unsafe { (Fragment::read(parent, top), text(set_name), text(first)) };
-        let Some(Fragment { document, element }) = parent.filter(|_| !table.is_null()) else { return };
-        let is_wanted = |name: Option<&str>| set_name.is_none() || name == set_name.as_deref();
-        let sets = document.elements(element).filter(|set| is_wanted(document.name(*set)));
-        let first = first.unwrap_or_default();
+        let Some(parent) = parent else { return };
+        let sets = Sets { parent, name: set_name, first, overwrites: overwrite != GFALSE };
         // SAFETY: the module's contract
-        unsafe {
-            RuleData::read(data).evaluate(next_change, |context| {
-                edit(table, |values| context.merge_unsorted_sets(&document, sets, &first, overwrite != GFALSE, values));
-            });
-        }
+        unsafe { sets.merge_into(table, &RuleData::read(data), next_change) };
     }
 
     /// Does the same for a node and a time.

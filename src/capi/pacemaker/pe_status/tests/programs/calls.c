@@ -106,6 +106,25 @@ read_operations(pe_working_set_t *set)
     }
 }
 
+/* Without fencing, only online nodes count, and pe_flag_quick_location reads no states of nodes. */
+static void
+read_operations_quickly(const char *path)
+{
+    pe_working_set_t *set = pe_new_working_set();
+    GList *operations;
+
+    set->input = read_cib(path);
+    crm_create_nvpair_xml(get_xpath_object("//cluster_property_set", set->input, LOG_ERR), NULL, "stonith-enabled", "false");
+    crm_xml_add(get_xpath_object("//node_state[@uname='n2']", set->input, LOG_ERR), "in_ccm", "false");
+    set->flags |= 1 << 20;
+    cluster_status(set);
+
+    operations = find_operations("web", NULL, FALSE, set);
+    printf("quick operations: %u\n", g_list_length(operations));
+    g_list_free(operations);
+    pe_free_working_set(set);
+}
+
 #ifdef PACEMAKER_3
 
 /* Prints a resource. Stops at the one whose id is `last`. */
@@ -270,6 +289,7 @@ main(int argc, char **argv)
     }
     g_list_free(rscs);
     read_operations(set);
+    read_operations_quickly(argv[1]);
     use_generation(set, argv[1]);
     pe_reset_working_set(set);
     print_empty("reset", set);

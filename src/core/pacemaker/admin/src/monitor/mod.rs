@@ -52,6 +52,8 @@ pub struct Monitor<'a> {
     format: TimeFormat,
     nodes: Option<Vec<String>>,
     resources: Option<Vec<String>>,
+    /// Whether XML reports a missing DC even without that section.
+    stresses_missing_dc: bool,
 }
 
 impl<'a> Monitor<'a> {
@@ -81,7 +83,23 @@ impl<'a> Monitor<'a> {
                 Some(rsc) => vec![status.resources.printable_id(rsc).to_owned()],
                 None => tagged(id).to_vec(),
             });
-        Monitor { status, counts, locations, choice, surroundings, format, nodes, resources }
+        Monitor { status, counts, locations, choice, surroundings, format, nodes, resources, stresses_missing_dc: true }
+    }
+
+    /// Adds a state within a simulation to a document. It has exactly the chosen sections, and nothing from the constraints.
+    pub fn write_simulated(status: Status, choice: &Choice, format: TimeFormat, markup: &mut Markup) {
+        let monitor = Monitor {
+            counts: status.counts(),
+            status,
+            locations: Locations::default(),
+            choice,
+            surroundings: &Surroundings::default(),
+            format,
+            nodes: None,
+            resources: None,
+            stresses_missing_dc: false,
+        };
+        monitor.write(markup);
     }
 
     fn has(&self, sections: Sections) -> bool {

@@ -123,7 +123,8 @@ impl Monitor<'_> {
 
     pub(super) fn write_summary(&self, markup: &mut Markup) {
         let (status, options) = (&self.status, &self.status.options);
-        if status.dc.is_some() && !self.has((Sections::SUMMARY - Sections::MAINT_MODE) | Sections::OPTIONS) {
+        let is_dc_missing = status.dc.is_none() && (self.stresses_missing_dc || self.has(Sections::DC));
+        if !is_dc_missing && !self.has((Sections::SUMMARY - Sections::MAINT_MODE) | Sections::OPTIONS) {
             return;
         }
         markup.begin("summary");
@@ -132,7 +133,7 @@ impl Monitor<'_> {
             markup.optional("pacemakerd-state", self.surroundings.launcher.as_ref().map(|health| &health.state)).end();
         }
         match status.dc {
-            None => markup.begin("current_dc").attribute("present", false).end(),
+            None if is_dc_missing => markup.begin("current_dc").attribute("present", false).end(),
             Some(dc) if self.has(Sections::DC) => {
                 markup
                     .begin("current_dc")
@@ -144,7 +145,7 @@ impl Monitor<'_> {
                     .attribute("mixed_version", self.has_mixed_versions())
                     .end();
             }
-            Some(_) => {}
+            _ => {}
         }
         if self.has(Sections::TIMES) {
             markup

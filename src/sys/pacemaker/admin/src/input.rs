@@ -9,7 +9,7 @@ use sys_xml::Folder;
 
 /// The place of a document.
 #[derive(Clone, Copy)]
-pub(crate) enum Xml<'a> {
+pub enum Xml<'a> {
     /// A file; `-` is standard input.
     File(&'a str),
     /// The command line.
@@ -18,17 +18,17 @@ pub(crate) enum Xml<'a> {
 
 impl<'a> Xml<'a> {
     /// Returns the first place that is given.
-    pub(crate) fn first(file: Option<&'a str>, text: Option<&'a str>, is_piped: bool) -> Option<Xml<'a>> {
+    pub fn first(file: Option<&'a str>, text: Option<&'a str>, is_piped: bool) -> Option<Xml<'a>> {
         file.map(Xml::File).or(text.map(Xml::Text)).or(is_piped.then_some(Xml::File("-")))
     }
 
     /// Reads the document without its text, which a CIB does not have. An error names the place and the cause.
-    pub(crate) fn read(self) -> Result<Document, String> {
+    pub fn read(self) -> Result<Document, String> {
         self.read_with_origin().map(|(document, _)| document)
     }
 
     /// Does the same, and keeps what the user has written.
-    pub(crate) fn read_with_origin(self) -> Result<(Document, Origin), String> {
+    pub fn read_with_origin(self) -> Result<(Document, Origin), String> {
         let (place, parsed) = match self {
             Xml::File(path) => (if path == "-" { "STDIN" } else { path }, Origin::read(&to_path(path))),
             Xml::Text(text) => ("input string", Origin { file: None, content: to_bytes(text).into_owned() }.parse()),
@@ -41,14 +41,14 @@ impl<'a> Xml<'a> {
 
 /// What a document was read from. The default stands for a document without a text.
 #[derive(Default)]
-pub(crate) struct Origin {
+pub struct Origin {
     file: Option<String>,
     content: Vec<u8>,
 }
 
 impl Origin {
     /// Reads a file; `-` is standard input.
-    pub(crate) fn read(path: &Path) -> Result<(Document, Origin), FileError> {
+    pub fn read(path: &Path) -> Result<(Document, Origin), FileError> {
         let file = (path != Path::new("-")).then(|| path.display().to_string());
         Origin { file, content: sys_cib::read_content(path)? }.parse()
     }
@@ -59,7 +59,7 @@ impl Origin {
 
     /// Validates a CIB from this origin. The reasons of a failure name the file and the line, if the text has the same faults.
     /// It may not, after an upgrade or in an encoding such as UTF-16.
-    pub(crate) fn validate(&self, cib: &Document, schemas: &Schemas<Folder>) -> Result<(), Vec<Message>> {
+    pub fn validate(&self, cib: &Document, schemas: &Schemas<Folder>) -> Result<(), Vec<Message>> {
         let is_valid = schemas.is_valid(cib);
         let plain = schemas.take_messages();
         if is_valid {

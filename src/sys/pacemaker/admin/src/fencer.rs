@@ -1,6 +1,6 @@
 //! Requests to this node's fencer.
 
-use crate::base::TIMES;
+use crate::TIMES;
 use core_admin::monitor::FenceHistory;
 use core_agents::{ExecStatus, Outcome};
 use core_messages::{
@@ -22,7 +22,7 @@ fn with_margin(seconds: i32) -> Duration {
 }
 
 /// A connection to the fencer.
-pub(crate) struct Fencer {
+pub struct Fencer {
     daemon: Daemon,
     /// The id that the fencer has given this client.
     token: String,
@@ -31,7 +31,7 @@ pub(crate) struct Fencer {
 
 impl Fencer {
     /// Connects within a time. The history shows `name` as the client.
-    pub(crate) fn connect(name: &str, timeout: Duration) -> Result<Fencer, RequestError> {
+    pub fn connect(name: &str, timeout: Duration) -> Result<Fencer, RequestError> {
         let mut daemon = Daemon::connect_within(fencer::NAME, 0, timeout).map_err(|_| Errno::ENOTCONN)?;
         let token =
             fencer::client_id(&daemon.call(&fencer::registration(Some(name)))?).ok_or(Errno::EPROTO)?.to_owned();
@@ -44,7 +44,7 @@ impl Fencer {
     }
 
     /// Returns the reply to a request that has succeeded. `timeout` is in seconds.
-    pub(crate) fn call(&mut self, request: Request, options: Options, timeout: i32) -> Result<Document, RequestError> {
+    pub fn call(&mut self, request: Request, options: Options, timeout: i32) -> Result<Document, RequestError> {
         let message = self.message(request, options | Options::SYNCHRONOUS, timeout);
         self.daemon.timeout = with_margin(timeout);
         let reply = self.daemon.call(&message)?;
@@ -54,8 +54,15 @@ impl Fencer {
         }
     }
 
+    /// Runs an action of a device, and returns the agent's output. `timeout` is in seconds.
+    pub fn execute(&mut self, device: &str, action: &str, timeout: i32) -> Result<String, RequestError> {
+        let request = Request::Execute { device: device.to_owned(), action: action.to_owned(), target: None };
+        let reply = self.call(request, Options::empty(), timeout)?;
+        Ok(FenceResult::of(&reply, reply.root()).output.unwrap_or_default())
+    }
+
     /// Returns the history of a node, by default of all.
-    pub(crate) fn history(
+    pub fn history(
         &mut self,
         target: Option<&str>,
         options: Options,
@@ -65,17 +72,18 @@ impl Fencer {
         Ok(FenceHistory::new(fencer::history_in(&reply), TIMES, release))
     }
 
-    pub(crate) fn subscribe(&mut self, event: Event) -> Result<(), RequestError> {
+    /// Asks for notifications of an event.
+    pub fn subscribe(&mut self, event: Event) -> Result<(), RequestError> {
         self.daemon.call(&fencer::subscription(event.name(), true)).map(drop)
     }
 
     /// Returns the next notification; `None` if none arrives in time.
-    pub(crate) fn notification(&mut self, time: Duration) -> Result<Option<Notification>, RequestError> {
+    pub fn notification(&mut self, time: Duration) -> Result<Option<Notification>, RequestError> {
         Ok(self.daemon.event_within(time)?.as_ref().and_then(Notification::of))
     }
 
     /// Requests fencing, and waits for its end. Times are in seconds.
-    pub(crate) fn fence(
+    pub fn fence(
         &mut self,
         target: &str,
         action: &str,

@@ -1,12 +1,7 @@
 //! `--list-options`: what the cluster itself reads from a resource. pcs checks users' values against it.
 
-use crate::base::{
-    Output,
-    option_list::{Entry, OptionList},
-};
-use clap::ValueEnum;
+use super::{Entry, OptionList};
 use core_fencer::{ADVANCED, PARAMETERS_PURPOSE, PARAMETERS_TITLE, with_parameters};
-use core_types::Release;
 use core_values::Description;
 
 /// The meta-attributes of primitives: name, type, default, meaning, and the words to choose from.
@@ -43,12 +38,6 @@ const META: [(&str, &str, &str, &str, &[&str]); 18] = [
     ("remote-allow-migrate", "boolean", "true", "Whether the connection to that guest moves without a stop", &[]),
 ];
 
-#[derive(Clone, Copy, ValueEnum)]
-pub(super) enum OptionKind {
-    Fencing,
-    Primitive,
-}
-
 /// Returns an option with its exact type. The fencer's own metadata has only the few types that older tools know.
 fn entry(option: Description<'_>) -> Entry<'_> {
     let option = match (option.name, option.kind) {
@@ -74,28 +63,27 @@ fn entry(option: Description<'_>) -> Entry<'_> {
     }
 }
 
-pub(super) fn show(kind: OptionKind, wants_all: bool, output: &mut Output, release: Release) {
-    let mut show = |[name, title, purpose]: [&str; 3], options: Vec<Description<'_>>| {
-        OptionList { name, title, purpose, entries: options.into_iter().map(entry).collect() }
-            .show(wants_all, output, release);
-    };
-    match kind {
-        OptionKind::Fencing => {
-            with_parameters(|options| show(["fence-attributes", PARAMETERS_TITLE, PARAMETERS_PURPOSE], options));
-        }
-        OptionKind::Primitive => {
-            let options = META.map(|(name, kind, default, short, words)| Description {
-                name,
-                kind,
-                default: Some(default),
-                short,
-                long: short,
-                words,
-            });
-            show(
-                ["primitive-meta", "Meta-attributes of primitives", "They tell the cluster how to manage a resource."],
-                options.into(),
-            );
-        }
+pub(super) fn with_fencing_list(read: impl FnOnce(OptionList<'_>)) {
+    with_parameters(|options| {
+        let entries = options.into_iter().map(entry).collect();
+        read(OptionList { name: "fence-attributes", title: PARAMETERS_TITLE, purpose: PARAMETERS_PURPOSE, entries });
+    });
+}
+
+pub(super) fn primitive_list() -> OptionList<'static> {
+    let options = META.map(|(name, kind, default, short, words)| Description {
+        name,
+        kind,
+        default: Some(default),
+        short,
+        long: short,
+        words,
+    });
+
+    OptionList {
+        name: "primitive-meta",
+        title: "Meta-attributes of primitives",
+        purpose: "They tell the cluster how to manage a resource.",
+        entries: options.map(entry).into(),
     }
 }

@@ -1,7 +1,7 @@
 //! The output as a sequence of items, which a text or a document is made from.
 
 use super::Sections;
-use crate::base::TIMES;
+use crate::TIMES;
 use core_scheduler::{Advice, Obstacle, Plan, Step};
 use core_status::{RscId, Show, Status};
 use std::path::Path;
@@ -13,6 +13,13 @@ pub enum Phase {
     Current,
     /// After the simulated transition.
     Revised,
+}
+
+impl Phase {
+    /// Returns the name of the XML element for the state.
+    pub fn element(self) -> &'static str {
+        if self == Phase::Current { "cluster_status" } else { "revised_cluster_status" }
+    }
 }
 
 /// A part of the output.
@@ -37,7 +44,7 @@ pub enum Item<'a> {
 }
 
 /// Returns what is shown of a cluster's state. Operations that have not ended are only known before a simulation.
-pub(super) fn status_options(sections: Sections, phase: Phase) -> Show {
+pub fn status_options(sections: Sections, phase: Phase) -> Show {
     Show {
         pending: phase == Phase::Current,
         attributes: sections.attributes,

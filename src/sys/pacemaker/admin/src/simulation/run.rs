@@ -66,7 +66,8 @@ pub struct Request {
 }
 
 impl Request {
-    pub(super) fn settings(&self) -> Settings {
+    /// Returns the scheduler's settings.
+    pub fn settings(&self) -> Settings {
         Settings {
             show_scores: self.sections.scores,
             show_utilization: self.sections.utilization,
@@ -90,7 +91,7 @@ pub struct Host {
 
 impl Host {
     /// Returns the scheduler's input for a CIB, and whether its time is from the CIB. A `date` that the user gives comes first.
-    pub(super) fn input(&self, cib: Document, date: Option<&str>) -> (Input, bool) {
+    pub fn input(&self, cib: Document, date: Option<&str>) -> (Input, bool) {
         let recorded = cib.attribute(cib.root(), "execution-date").and_then(leading_integer);
         let recorded = recorded.filter(|(time, _)| *time != 0).map(|(time, _)| DateTime::from_timestamp(time));
         let (now, is_recorded) = match date.and_then(|date| DateTime::parse(date, &self.clock)) {

@@ -4,13 +4,17 @@ use core_agents::{
     Agent, AgentDescription, Backend, Class, Ended, FenceAction, HOST_ARGUMENT, Invocation, Outcome, StartError,
     complete_fence_metadata, is_pacemaker_parameter, unit_agents, unit_exists, unit_file, unit_metadata,
 };
-use core_messages::{fencer::errno, results::Code};
+use core_messages::{
+    fencer::errno,
+    results::{Code, ERR_GENERIC},
+};
 use core_status::Markup;
 use core_types::{
+    Change,
     paths::FENCE_AGENTS,
     text::{from_vec, to_bytes, to_path},
 };
-use core_xml::{Document, Limits};
+use core_xml::{Document, Escapes, Form, Limits};
 use nix::errno::Errno;
 use std::{
     collections::BTreeMap,
@@ -25,19 +29,22 @@ use sys_pacemaker_client::nearest_release;
 use sys_process::{Child, Exit, Input, OUTPUT_MAX, Program, SpawnError, Spawner, Stream};
 
 /// Time limit for metadata, and for an answer of systemd.
-pub(crate) const METADATA_TIMEOUT: Duration = Duration::from_secs(30);
+pub const METADATA_TIMEOUT: Duration = Duration::from_secs(30);
 /// The target for fence agents that require one. Validation does not depend on it.
 const ANY_TARGET: &str = "node1";
 
 /// This host's resource agents.
-pub(crate) const AGENTS: Catalogue =
+pub const AGENTS: Catalogue =
     Catalogue { units, has_unit: |name| unit_property(name, "LoadState").is_some_and(|state| unit_exists(&state)) };
 
 /// How an agent has ended.
-pub(crate) struct Report {
-    pub(crate) outcome: Outcome,
-    pub(crate) stdout: String,
-    pub(crate) stderr: String,
+pub struct Report {
+    /// The result.
+    pub outcome: Outcome,
+    /// Its standard output.
+    pub stdout: String,
+    /// Its standard error.
+    pub stderr: String,
 }
 
 impl From<Outcome> for Report {
@@ -48,20 +55,20 @@ impl From<Outcome> for Report {
 
 impl Report {
     /// Returns the reason why a fence agent has failed.
-    pub(crate) fn fence_error(&self) -> Option<Code> {
+    pub fn fence_error(&self) -> Option<Code> {
         let errno = errno::of_agent(&self.outcome, Some(&*self.stderr).filter(|text| !text.is_empty()));
-        Some(errno.unwrap_or_else(|| errno::of(&self.outcome))).filter(|errno| *errno != 0).map(Code::new)
+        Some(errno.unwrap_or(ERR_GENERIC)).filter(|errno| *errno != 0).map(Code::new)
     }
 }
 
 /// Returns how a program is called that gets no variables of its own.
-pub(crate) fn program(path: &str, arguments: &[&str]) -> Invocation {
+pub fn program(path: &str, arguments: &[&str]) -> Invocation {
     let arguments = arguments.iter().copied().map(str::to_owned).collect();
     Invocation { path: path.to_owned(), arguments, environment: Vec::new(), privileged: true }
 }
 
 /// Starts a program, with the secrets that its variables refer to.
-pub(crate) fn start(invocation: &Invocation, input: Input<'_>) -> Result<Child, StartError> {
+pub fn start(invocation: &Invocation, input: Input<'_>) -> Result<Child, StartError> {
     let secrets = invocation
         .with_secrets(|resource, name| sys_agents::secret(resource, name).ok())
         .ok_or(StartError::NoSecrets)?;
@@ -87,7 +94,7 @@ pub(crate) fn start(invocation: &Invocation, input: Input<'_>) -> Result<Child, 
 }
 
 /// Runs an agent's action to its end, and kills it after a time.
-pub(crate) fn run(class: Class, action: &str, invocation: &Invocation, input: Input<'_>, timeout: Duration) -> Report {
+pub fn run(class: Class, action: &str, invocation: &Invocation, input: Input<'_>, timeout: Duration) -> Report {
     let mut child = match start(invocation, input) {
         Ok(child) => child,
         Err(error) => {
@@ -140,12 +147,12 @@ fn unit_property(name: &str, property: &str) -> Option<String> {
 }
 
 /// Converts names of files to texts.
-pub(crate) fn texts(names: Vec<OsString>) -> Vec<String> {
+pub fn texts(names: Vec<OsString>) -> Vec<String> {
     names.into_iter().map(|name| from_vec(name.into_encoded_bytes())).collect()
 }
 
 /// Returns the Linux-HA plugins, and then the other fence agents.
-pub(crate) fn fence_agents() -> Vec<String> {
+pub fn fence_agents() -> Vec<String> {
     plugins::names()
         .into_iter()
         .map(|name| from_vec(name.into_bytes()))
@@ -165,7 +172,7 @@ fn run_fence_agent(agent: &str, action: &str, parameters: &[(String, String)], t
 }
 
 /// Returns a fence agent's metadata, with what a resource needs.
-pub(crate) fn fence_metadata(agent: &str, timeout: Duration) -> Result<String, RequestError> {
+pub fn fence_metadata(agent: &str, timeout: Duration) -> Result<String, RequestError> {
     if !sys_agents::fence_agent_exists(agent) {
         return Ok(plugins::metadata(agent, None, nearest_release()).ok_or(Errno::ENODEV)?);
     }
@@ -174,13 +181,17 @@ pub(crate) fn fence_metadata(agent: &str, timeout: Duration) -> Result<String, R
     let mut metadata = Document::parse(&report.stdout, Limits::default())
         .map_err(|error| RequestError::because(Errno::ENODATA, error))?;
     complete_fence_metadata(&mut metadata);
+    if nearest_release().has(Change::MetadataTextsHaveLines) {
+        return Ok(metadata.text_with(metadata.root(), Form::WithText, Escapes::Standard));
+    }
+
     let mut markup = Markup::new();
     markup.copy(&metadata, metadata.root());
     Ok(markup.into_text())
 }
 
 /// Has a fence agent that is a program check a device's parameters.
-pub(crate) fn validate_device(agent: &str, mut device: BTreeMap<String, String>, timeout: Duration) -> Report {
+pub fn validate_device(agent: &str, mut device: BTreeMap<String, String>, timeout: Duration) -> Report {
     device.retain(|name, _| name == HOST_ARGUMENT || !is_pacemaker_parameter(name));
     let description = fence_metadata(agent, timeout).ok().and_then(|text| AgentDescription::parse(&text).ok());
     let host_argument = description.map_or("port", |description| description.host_argument());
@@ -189,7 +200,7 @@ pub(crate) fn validate_device(agent: &str, mut device: BTreeMap<String, String>,
 }
 
 /// Returns the class of an agent. That of a `service` depends on what is installed.
-pub(crate) fn class_of(standard: &str, kind: &str) -> Class {
+pub fn class_of(standard: &str, kind: &str) -> Class {
     match Class::of(standard) {
         Class::Service => AGENTS.service_class(kind).unwrap_or(Class::Lsb),
         class => class,
@@ -197,7 +208,7 @@ pub(crate) fn class_of(standard: &str, kind: &str) -> Class {
 }
 
 /// Returns the metadata of an agent of any class.
-pub(crate) fn metadata(standard: &str, provider: Option<&str>, kind: &str) -> Option<String> {
+pub fn metadata(standard: &str, provider: Option<&str>, kind: &str) -> Option<String> {
     match class_of(standard, kind) {
         Class::Stonith => fence_metadata(kind, METADATA_TIMEOUT).ok(),
         Class::Lsb => sys_agents::script_metadata(kind, nearest_release()).ok(),

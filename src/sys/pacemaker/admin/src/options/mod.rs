@@ -1,42 +1,71 @@
 //! The output of `--list-options`, which has the form of an agent's metadata.
 
-use super::Output;
+mod cluster;
+mod resource;
+
 use core_status::Markup;
 use core_types::Release;
 use core_values::Description;
 
 /// An option in a list.
-pub(crate) struct Entry<'a> {
-    pub(crate) option: Description<'a>,
+struct Entry<'a> {
+    option: Description<'a>,
     /// Whether few clusters should change it.
-    pub(crate) is_advanced: bool,
+    is_advanced: bool,
     /// Whether the cluster sets it.
-    pub(crate) is_generated: bool,
-    pub(crate) is_deprecated: bool,
+    is_generated: bool,
+    is_deprecated: bool,
     /// The new name of a deprecated option.
-    pub(crate) successor: Option<&'a str>,
+    successor: Option<&'a str>,
 }
 
 /// The options of one kind.
-pub(crate) struct OptionList<'a> {
-    pub(crate) name: &'a str,
-    pub(crate) title: &'a str,
-    pub(crate) purpose: &'a str,
-    pub(crate) entries: Vec<Entry<'a>>,
+struct OptionList<'a> {
+    name: &'a str,
+    title: &'a str,
+    purpose: &'a str,
+    entries: Vec<Entry<'a>>,
 }
 
-impl OptionList<'_> {
-    /// Shows the options. A text has the advanced and deprecated ones only with `wants_all`.
-    pub(crate) fn show(self, wants_all: bool, output: &mut Output, release: Release) {
-        let OptionList { name, title, purpose, entries } = self;
-        output.line(format_args!("{title}\n\n{purpose}"));
-        for entry in &entries {
-            let remark = entry.is_deprecated.then_some(" (deprecated)").or(entry.is_advanced.then_some(" (advanced)"));
-            if wants_all || remark.is_none() {
-                write_text(&entry.option, remark.unwrap_or_default(), output);
-            }
+/// Something that has options.
+#[derive(Clone, Copy)]
+pub enum Owner {
+    /// The whole cluster.
+    Cluster,
+    /// Each fence device.
+    FenceDevice,
+    /// Each primitive.
+    Primitive,
+}
+
+impl Owner {
+    fn with_list(self, release: Release, read: impl FnOnce(OptionList<'_>)) {
+        match self {
+            Owner::Cluster => read(cluster::list(release)),
+            Owner::FenceDevice => resource::with_fencing_list(read),
+            Owner::Primitive => read(resource::primitive_list()),
         }
-        output.xml(|markup| {
+    }
+
+    /// Returns the options as text. It has the advanced and deprecated ones only with `wants_all`.
+    pub fn describe(self, wants_all: bool, release: Release) -> String {
+        let mut lines = Vec::new();
+        self.with_list(release, |OptionList { title, purpose, entries, .. }| {
+            lines.push(format!("{title}\n\n{purpose}"));
+            for entry in &entries {
+                let remark =
+                    entry.is_deprecated.then_some(" (deprecated)").or(entry.is_advanced.then_some(" (advanced)"));
+                if wants_all || remark.is_none() {
+                    write_text(&entry.option, remark.unwrap_or_default(), &mut lines);
+                }
+            }
+        });
+        lines.join("\n")
+    }
+
+    /// Adds all options to a document.
+    pub fn write(self, release: Release, markup: &mut Markup) {
+        self.with_list(release, |OptionList { name, title, purpose, entries }| {
             markup.begin("resource-agent").attribute("name", name).attribute("version", release.version());
             markup.text_element("version", "1.1");
             write_descriptions(purpose, title, markup);
@@ -46,15 +75,15 @@ impl OptionList<'_> {
     }
 }
 
-fn write_text(option: &Description<'_>, remark: &str, output: &mut Output) {
+fn write_text(option: &Description<'_>, remark: &str, lines: &mut Vec<String>) {
     let Description { name, kind, default, short, long, words } = *option;
-    output.line(format_args!("\n  * {name}{remark}: {short}"));
+    lines.push(format!("\n  * {name}{remark}: {short}"));
     if long != short {
-        output.line(format_args!("    * {long}"));
+        lines.push(format!("    * {long}"));
     }
     let values = if words.is_empty() { kind } else { &words.join(", ") };
     let default = default.map_or_else(|| "no default".to_owned(), |value| format!("default: \"{value}\""));
-    output.line(format_args!("    * Possible values: {values} ({default})"));
+    lines.push(format!("    * Possible values: {values} ({default})"));
 }
 
 fn write_xml(entry: &Entry<'_>, markup: &mut Markup) {

@@ -1,9 +1,6 @@
 //! `--list-options`: the cluster options of all daemons in one list. pcs and crmsh check users' values against it.
 
-use crate::base::{
-    Output,
-    option_list::{Entry, OptionList},
-};
+use super::{Entry, OptionList};
 use core_types::{Change, Release};
 use core_values::Description;
 use std::collections::BTreeMap;
@@ -36,6 +33,9 @@ fn refine(option: Description<'static>, release: Release) -> Description<'static
         ("stonith-action", _) if release.has(Change::OldOptionsAreUnlisted) => {
             Description { words: &["reboot", "off"], ..option }
         }
+        ("no-quorum-policy", _) if option.words.contains(&"fence") => {
+            Description { words: &["stop", "freeze", "ignore", "demote", "fence", "suicide"], ..option }
+        }
         ("stonith-watchdog-timeout", _) => Description { kind: "timeout", ..option },
         ("stonith-max-attempts", _) => Description { kind: "score", ..option },
         (name, "integer") if name.starts_with("node-health-") => Description { kind: "score", ..option },
@@ -55,8 +55,8 @@ fn is_deprecated(name: &str, release: Release) -> bool {
     }
 }
 
-/// Shows the options by name. A text has the advanced and deprecated ones only with `wants_all`.
-pub(super) fn show(wants_all: bool, output: &mut Output, release: Release) {
+/// Returns the options, sorted by name.
+pub(super) fn list(release: Release) -> OptionList<'static> {
     let options: BTreeMap<&str, Description<'_>> = core_cib::cluster_options::option_descriptions()
         .chain(core_controller::option_descriptions(release))
         .chain(core_status::option_descriptions(release))
@@ -73,5 +73,4 @@ pub(super) fn show(wants_all: bool, output: &mut Output, release: Release) {
         })
     });
     OptionList { name: "cluster-options", title: TITLE, purpose: PURPOSE, entries: entries.collect() }
-        .show(wants_all, output, release);
 }

@@ -1,15 +1,15 @@
 //! Writes the output as XML, by the schemas in the folder `api` of pacemaker's schemas.
 
-use super::{Item, Phase, Sections, item::status_options};
+use super::{Item, Sections, item::status_options};
 use core_scheduler::Tense;
 use core_status::Markup;
 
 /// Adds an item. What only helps people to read the text is left out. Nothing is left out for `--quiet`.
-pub(super) fn write(item: Item<'_>, sections: Sections, markup: &mut Markup) {
+pub fn write_item(item: Item<'_>, sections: Sections, markup: &mut Markup) {
     match item {
         Item::Time(_) => return,
         Item::Status(phase, status) => {
-            markup.begin(if phase == Phase::Current { "cluster_status" } else { "revised_cluster_status" });
+            markup.begin(phase.element());
             status.write(status_options(sections, phase), markup);
         }
         Item::Events(steps) => {

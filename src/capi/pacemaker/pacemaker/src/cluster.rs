@@ -1,0 +1,178 @@
+//! The state of the cluster, its nodes and its daemons.
+//!
+//! # Safety
+//! Each pointer is null or as `pacemaker.h` describes it.
+
+use crate::report::{Failure, Outcome, Place, Report, client_name, log};
+use capi_ffi::{
+    functions,
+    pacemaker::{malloc_text, text},
+    set,
+};
+use core_admin::{
+    monitor::{Choice, Sections},
+    nodes::{find_configured, write_configured, write_controller, write_dc, write_info},
+};
+use core_messages::{
+    nodes::Pong,
+    results::{RC_ERROR, RC_NO_DC, RC_NODE_UNKNOWN},
+};
+use core_status::Details;
+use core_types::{Change, Release};
+use std::{
+    ffi::{c_char, c_int, c_uint},
+    ptr::null_mut,
+    time::Duration,
+};
+use sys_admin::{
+    cib::{NO_CIB, selected_file},
+    nodes::{self, Asked, DEFAULT_TIMEOUT},
+    status::{OPTIONAL_DAEMON_TIMEOUT, Source, Unavailable},
+};
+use sys_pacemaker_client::RequestError;
+use sys_xml::node::XmlNode;
+
+/// Adds the reason why a daemon has not answered, and returns the failure.
+fn explain(report: &mut Report, daemon: Asked<'_>, error: RequestError, timeout: Duration) -> Failure {
+    let (error, message) = daemon.explain(error, timeout, report.release);
+    message.iter().for_each(|message| report.add_error(message));
+    error.into()
+}
+
+/// Makes a request with the caller's timeout, in milliseconds.
+fn ask<T>(
+    report: &mut Report,
+    daemon: Asked<'_>,
+    timeout: c_uint,
+    request: impl FnOnce(Duration, Release) -> Result<T, RequestError>,
+) -> Outcome<T> {
+    let timeout = if timeout == 0 { DEFAULT_TIMEOUT } else { Duration::from_millis(timeout.into()) };
+    request(timeout, report.release).map_err(|error| explain(report, daemon, error, timeout))
+}
+
+fn ping(report: &mut Report, node: Option<&str>, timeout: c_uint) -> Outcome<Pong> {
+    ask(report, Asked::Controller(node.unwrap_or("DC")), timeout, |timeout, release| {
+        nodes::ping(node, timeout, release)
+    })
+}
+
+fn show_status(report: &mut Report) -> Outcome {
+    let source = Source { file: selected_file(), client: client_name(), release: report.release };
+    let details = Details::PENDING | Details::INACTIVE | Details::TIMING;
+    let choice = Choice { sections: Sections::all(), details, ..Choice::default() };
+    report.has_operations = true;
+
+    match source.snapshot(&choice, log, |warning| capi_ffi::log!(Warning, c"pcmk_status", "{warning}")) {
+        Ok(mut snapshot) => {
+            // unlike crm_mon, the library also misses the fencer for a file or a remote CIB
+            if let Some((_, surroundings)) = &mut snapshot.cluster {
+                surroundings.fencing.get_or_insert(Err(core_messages::exit::DISCONNECT));
+            }
+            snapshot.write(&choice, &mut report.markup);
+        }
+        Err(Unavailable::Launcher(error)) => {
+            return Err(explain(report, Asked::Launcher, error, OPTIONAL_DAEMON_TIMEOUT));
+        }
+        // upstream returns success for these, and only the report has the error
+        Err(Unavailable::Cib(error)) => _ = report.explain(NO_CIB, error),
+        Err(Unavailable::Schema(refusal)) => _ = report.refuse_schema(refusal),
+    }
+    Ok(())
+}
+
+functions! {
+    /// Reports all that `crm_mon` can show.
+    export fn pcmk_status(xml: *mut *mut XmlNode) -> c_int, or RC_ERROR => {
+        // SAFETY: the module's contract
+        let place = unsafe { Place::clear(xml) };
+        place.fill(show_status)
+    }
+
+    /// Lists the configured nodes of some kinds.
+    export fn pcmk_list_nodes(xml: *mut *mut XmlNode, kinds: *const c_char) -> c_int, or RC_ERROR => {
+        // SAFETY: the module's contract
+        let (kinds, place) = unsafe { (text(kinds), Place::clear(xml)) };
+
+        place.fill(|report| {
+            let cib = report.read_cib()?;
+            let nodes = find_configured(&cib, &kinds.unwrap_or_default()).map_err(|error| report.fail(RC_ERROR, error))?;
+            write_configured(&nodes, &mut report.markup);
+            Ok(())
+        })
+    }
+
+    /// Reports the state of a node's controller, by default of the DC's.
+    export fn pcmk_controller_status(
+        xml: *mut *mut XmlNode, node: *const c_char, timeout: c_uint,
+    ) -> c_int, or RC_ERROR => {
+        // SAFETY: the module's contract
+        let (node, place) = unsafe { (text(node), Place::clear(xml)) };
+
+        place.fill(|report| {
+            let pong = ping(report, node.as_deref(), timeout)?;
+            write_controller(&pong, node.is_none(), &mut report.markup);
+            Ok(())
+        })
+    }
+
+    /// Reports which node is the DC.
+    export fn pcmk_designated_controller(xml: *mut *mut XmlNode, timeout: c_uint) -> c_int, or RC_ERROR => {
+        // SAFETY: the module's contract
+        let place = unsafe { Place::clear(xml) };
+
+        place.fill(|report| {
+            let pong = ping(report, None, timeout)?;
+            write_dc(&pong, &mut report.markup);
+            if pong.host.is_empty() && report.release.has(Change::MissingDcIsAnError) { Err(Failure(RC_NO_DC)) } else { Ok(()) }
+        })
+    }
+
+    /// Reports the state of the local pacemakerd.
+    export fn pcmk_pacemakerd_status(
+        xml: *mut *mut XmlNode, client: *const c_char, timeout: c_uint,
+    ) -> c_int, or RC_ERROR => {
+        // SAFETY: the module's contract
+        let (client, place) = unsafe { (text(client), Place::clear(xml)) };
+
+        place.fill(|report| {
+            let client = client.unwrap_or_else(client_name);
+            let health = ask(report, Asked::Launcher, timeout, |timeout, release| nodes::health(&client, timeout, release))?;
+            nodes::write_health(&health, &mut report.markup);
+            Ok(())
+        })
+    }
+
+    /// Stores what the controller knows about a node. After a failure, the strings are null.
+    export fn pcmk_query_node_info(
+        xml: *mut *mut XmlNode, id: *mut u32, name: *mut *mut c_char, uuid: *mut *mut c_char, state: *mut *mut c_char,
+        has_quorum: *mut bool, is_remote: *mut bool, is_shown: bool, timeout: c_uint,
+    ) -> c_int, or RC_ERROR => {
+        // SAFETY: the module's contract
+        let (wanted, place) = unsafe { (id.as_ref().copied(), Place::clear(xml)) };
+
+        let mut strings = [None, None, None];
+        let code = place.fill(|report| {
+            let describe = |timeout, release| nodes::describe(wanted.filter(|id| *id != 0), timeout, release);
+            let node = ask(report, Asked::Controller("local node"), timeout, describe)?;
+            let node = node.ok_or_else(|| report.fail(RC_NODE_UNKNOWN, "Node is not known to cluster"))?;
+            if is_shown {
+                write_info(&node, &mut report.markup);
+            }
+
+            // SAFETY: null, or places for the results
+            unsafe {
+                set(id, node.id);
+                set(has_quorum, node.has_quorum);
+                set(is_remote, node.is_remote);
+            }
+            strings = [Some(node.name), node.uuid, node.state];
+            Ok(())
+        });
+
+        for (place, string) in [name, uuid, state].into_iter().zip(strings).filter(|(place, _)| !place.is_null()) {
+            // SAFETY: a place for a string that the caller frees
+            unsafe { set(place, string.as_deref().map_or(null_mut(), malloc_text)) };
+        }
+        code
+    }
+}

@@ -1,0 +1,171 @@
+//! Checks of rules and of whole CIBs, and single resources.
+//!
+//! # Safety
+//! Each pointer is null or as `pacemaker.h` describes it.
+
+use crate::report::{Failure, INVALID, Outcome, Place, Report, log};
+use capi_ffi::{functions, pacemaker::text};
+#[cfg(pacemaker_3)]
+use capi_scheduling::objects::{Node, Resource, name_of, source_of};
+#[cfg(not(pacemaker_3))]
+use capi_scheduling::objects_2::{Node, Resource, name_of, source_of};
+use capi_scheduling::{Time, read_time, strings_in};
+use core_admin::{digests::Digests, rule::Verdict};
+use core_messages::results::{RC_ERROR, RC_SCHEMA_VALIDATION, RC_UNPACK_ERROR};
+use core_status::{Input, Status};
+use core_types::Change;
+use core_values::DateTime;
+use core_xml::{Document, is_name};
+use glib_sys::GHashTable;
+use std::ffi::{c_char, c_int};
+use sys_admin::{
+    input::{Origin, Xml},
+    verify::problems_in,
+};
+use sys_xml::node::{self, XmlNode};
+
+fn check_rules(report: &mut Report, cib: Option<Document>, now: &DateTime, ids: &[String]) -> Outcome {
+    let cib = match cib.map_or_else(|| report.read_cib(), Ok) {
+        Err(failure) if !report.release.has(Change::UnreadCibHasItsCause) => {
+            return Err(report.explain("CIB query failed", failure));
+        }
+        cib => cib?,
+    };
+
+    let mut outcome = Ok(());
+    for id in ids {
+        let verdict = Verdict::of(&cib, id, now, report.release);
+        verdict.write(&mut report.markup);
+        if let Err(reason) = &verdict.sentence {
+            report.add_error(reason);
+        }
+        if verdict.code != 0 {
+            outcome = Err(Failure(verdict.code));
+        }
+    }
+    outcome
+}
+
+/// Reads XML text, a file, or by default the cluster's CIB.
+fn read_source(report: &mut Report, source: Option<&str>) -> Outcome<Document> {
+    let Some(source) = source else { return report.read_cib() };
+    let place = if source.trim_start().starts_with('<') { Xml::Text(source) } else { Xml::File(source) };
+
+    place.read().map_err(|cause| {
+        capi_ffi::log!(Error, c"pcmk_verify", "{cause}");
+        Failure(RC_UNPACK_ERROR)
+    })
+}
+
+fn verify(report: &mut Report, source: Option<&str>) -> Outcome {
+    let cib = read_source(report, source).map_err(|failure| report.explain("Verification failed", failure))?;
+    if let Some(name) = cib.name(cib.root()).filter(|name| *name != "cib") {
+        let message = format!("Input is not a CIB (outermost element is {name} not cib)");
+        return Err(report.fail(RC_SCHEMA_VALIDATION, message));
+    }
+
+    let release = report.release;
+    let problems = problems_in(
+        cib,
+        Some(Origin::default()),
+        |fault| report.add_error(format_args!("{}\n", fault.text.trim_end())),
+        release,
+    );
+    if problems.is_empty() {
+        return Ok(());
+    }
+
+    problems.into_iter().for_each(log);
+    Err(Failure(RC_SCHEMA_VALIDATION))
+}
+
+/// A resource on a node, with what its scheduler was filled from.
+struct Instance {
+    cib: Document,
+    now: DateTime,
+    resource: String,
+    node: String,
+}
+
+impl Instance {
+    /// Copies what libpe_status has. Its own status is a Rust value, which cannot pass between libraries.
+    ///
+    /// # Safety
+    /// Both are null, or belong to a scheduler that was not reset since.
+    unsafe fn read(rsc: *const Resource, node: *const Node) -> Option<Instance> {
+        // SAFETY: the caller's contract
+        unsafe {
+            let rsc = rsc.as_ref()?;
+            let (cib, now) = source_of(rsc)?;
+            Some(Instance {
+                node: text(name_of(node.as_ref()?))?,
+                resource: text(rsc.id)?,
+                cib: node::read(cib)?,
+                now: read_time(now).unwrap_or_else(sys_cib::now),
+            })
+        }
+    }
+}
+
+functions! {
+    /// Tells whether rules are in effect. Returns the last result other than 0.
+    export fn pcmk_check_rules(
+        xml: *mut *mut XmlNode, cib: *mut XmlNode, date: *const Time, ids: *const *const c_char,
+    ) -> c_int, or RC_ERROR => {
+        // SAFETY: the module's contract
+        let (input, date, place) = unsafe { (node::read(cib), read_time(date), Place::clear(xml)) };
+
+        if ids.is_null() {
+            return place.fill(|_| Ok(()));
+        }
+
+        // SAFETY: strings up to the first null
+        let ids: Vec<String> = (0..usize::MAX).map_while(|index| unsafe { text(*ids.add(index)) }).collect();
+        place.fill(|report| {
+            // unreadable input must not be taken for a request to check the cluster's CIB
+            let input = if cib.is_null() { None } else { Some(input.ok_or(INVALID)?) };
+            let now = date.unwrap_or_else(sys_cib::now).for_release(report.release);
+            check_rules(report, input, &now, &ids)
+        })
+    }
+
+    /// Checks a CIB against its schema, and with the scheduler.
+    export fn pcmk_verify(xml: *mut *mut XmlNode, source: *const c_char) -> c_int, or RC_ERROR => {
+        // SAFETY: the module's contract
+        let (source, place) = unsafe { (text(source), Place::clear(xml)) };
+        place.fill(|report| verify(report, source.as_deref()))
+    }
+
+    /// Removes a resource from the CIB.
+    export fn pcmk_resource_delete(
+        xml: *mut *mut XmlNode, id: *const c_char, kind: *const c_char,
+    ) -> c_int, or RC_ERROR => {
+        // SAFETY: the module's contract
+        let (id, kind, place) = unsafe { (text(id), text(kind), Place::clear(xml)) };
+
+        place.fill(|report| report.with_cib(|_, cib| {
+            let kind = kind.filter(|kind| is_name(kind)).ok_or(INVALID)?;
+            Ok(cib.delete_resource(&kind, &id.ok_or(INVALID)?)?)
+        }))
+    }
+
+    /// Reports the digests of a primitive on a node. Early releases of 2.1 declare the scheduler as a fifth parameter, which upstream
+    /// ignores too.
+    export fn pcmk_resource_digests(
+        xml: *mut *mut XmlNode, rsc: *mut Resource, node: *const Node, overrides: *mut GHashTable,
+    ) -> c_int, or RC_ERROR => {
+        // SAFETY: the module's contract
+        let (instance, overrides, place) =
+            unsafe { (Instance::read(rsc, node), strings_in(overrides), Place::clear(xml)) };
+
+        place.fill(|report| {
+            let Instance { cib, now, resource, node } = instance.ok_or(INVALID)?;
+            let status = Status::read(Input::new(cib, now, report.release));
+            let rsc = status.resources.ids().find(|rsc| status[*rsc].id == resource).ok_or(INVALID)?;
+            let node = status.nodes.find(&node).ok_or(INVALID)?;
+
+            Digests::of(&status, rsc, node, &overrides).ok_or(Failure(libc::EOPNOTSUPP))?.write(&mut report.markup);
+            Ok(())
+        })
+    }
+}

@@ -1,0 +1,137 @@
+//! Tickets of clusters at several sites.
+//!
+//! # Safety
+//! Each pointer is null or as `pacemaker.h` describes it.
+
+use crate::report::{Failure, INVALID, Outcome, Place, Report, texts_in};
+use capi_ffi::{functions, pacemaker::text};
+use capi_scheduling::strings_in;
+use core_messages::results::{RC_DUPLICATE_ID, RC_ERROR};
+use core_scheduler::Constraints;
+use core_status::Status;
+use core_xml::Document;
+use glib_sys::{GHashTable, GList};
+use std::{
+    collections::BTreeMap,
+    ffi::{c_char, c_int},
+};
+use sys_admin::{
+    cib::status_of,
+    tickets::{self, Edit},
+};
+use sys_xml::node::XmlNode;
+
+const UNKNOWN: Failure = Failure(libc::ENXIO);
+const NEEDS_FORCE: Failure = Failure(libc::EACCES);
+
+/// Returns the cluster's state, with the tickets that only constraints name.
+fn read_status(cib: Document, report: &mut Report) -> Outcome<Status> {
+    let status = status_of(cib, report.release).map_err(|refusal| report.refuse_schema(refusal))?;
+    Ok(Constraints::read(status).status)
+}
+
+fn change(report: &mut Report, id: Option<String>, edit: &Edit<'_>, is_forced: bool) -> Outcome {
+    report.with_cib(|_, cib| {
+        let id = id.ok_or(INVALID)?;
+        if !edit.names().all(|name| tickets::is_attribute_name(name)) {
+            return Err(INVALID);
+        }
+        if edit.needs_force() && !is_forced {
+            return Err(NEEDS_FORCE);
+        }
+
+        // only setting an attribute creates a ticket
+        if !edit.removed.is_empty() {
+            tickets::find_states(cib, Some(&id))?;
+        }
+        Ok(edit.apply(cib, &id)?)
+    })
+}
+
+functions! {
+    /// Reports whether a ticket is granted, or all tickets.
+    export fn pcmk_ticket_info(xml: *mut *mut XmlNode, id: *const c_char) -> c_int, or RC_ERROR => {
+        // SAFETY: the module's contract
+        let (id, place) = unsafe { (text(id), Place::clear(xml)) };
+
+        place.fill(|report| {
+            let status = read_status(report.read_cib()?, report)?;
+            tickets::write_summaries(&tickets::select(&status, id.as_deref())?, &mut report.markup);
+            Ok(())
+        })
+    }
+
+    /// Reports the stored state of a ticket, or of all.
+    export fn pcmk_ticket_state(xml: *mut *mut XmlNode, id: *const c_char) -> c_int, or RC_ERROR => {
+        // SAFETY: the module's contract
+        let (id, place) = unsafe { (text(id), Place::clear(xml)) };
+
+        place.fill(|report| report.with_cib(|report, cib| {
+            let found = tickets::find_states(cib, id.as_deref())?;
+            tickets::write_states(&found, &mut report.markup);
+            if found.len() > 1 { Err(Failure(RC_DUPLICATE_ID)) } else { Ok(()) }
+        }))
+    }
+
+    /// Reports the constraints that depend on a ticket, or on any.
+    export fn pcmk_ticket_constraints(xml: *mut *mut XmlNode, id: *const c_char) -> c_int, or RC_ERROR => {
+        // SAFETY: the module's contract
+        let (id, place) = unsafe { (text(id), Place::clear(xml)) };
+
+        place.fill(|report| report.with_cib(|report, cib| {
+            tickets::write_constraints(&tickets::find_constraints(cib, id.as_deref())?, &mut report.markup);
+            Ok(())
+        }))
+    }
+
+    /// Reports a ticket's attribute, or else a default.
+    export fn pcmk_ticket_get_attr(
+        xml: *mut *mut XmlNode, id: *const c_char, name: *const c_char, default: *const c_char,
+    ) -> c_int, or RC_ERROR => {
+        // SAFETY: the module's contract
+        let (id, name, default, place) = unsafe { (text(id), text(name), text(default), Place::clear(xml)) };
+
+        place.fill(|report| {
+            let status = read_status(report.read_cib()?, report)?;
+            let (id, name) = id.zip(name).ok_or(INVALID)?;
+            let value = tickets::find_attribute(&status, &id, &name).or(default.as_deref()).ok_or(UNKNOWN)?;
+
+            tickets::write_attribute(&id, &name, value, &mut report.markup);
+            Ok(())
+        })
+    }
+
+    /// Sets attributes of a ticket.
+    export fn pcmk_ticket_set_attr(
+        xml: *mut *mut XmlNode, id: *const c_char, values: *mut GHashTable, is_forced: bool,
+    ) -> c_int, or RC_ERROR => {
+        // SAFETY: the module's contract
+        let (id, values, place) = unsafe { (text(id), strings_in(values), Place::clear(xml)) };
+        place.fill(|report| change(report, id, &Edit { values: &values, removed: &[] }, is_forced))
+    }
+
+    /// Removes attributes of a ticket.
+    export fn pcmk_ticket_remove_attr(
+        xml: *mut *mut XmlNode, id: *const c_char, names: *mut GList, is_forced: bool,
+    ) -> c_int, or RC_ERROR => {
+        // SAFETY: the module's contract
+        let (id, names, place) = unsafe { (text(id), texts_in(names), Place::clear(xml)) };
+        place.fill(|report| change(report, id, &Edit { values: &BTreeMap::new(), removed: &names }, is_forced))
+    }
+
+    /// Removes a ticket's state.
+    export fn pcmk_ticket_delete(xml: *mut *mut XmlNode, id: *const c_char, is_forced: bool) -> c_int, or RC_ERROR => {
+        // SAFETY: the module's contract
+        let (id, place) = unsafe { (text(id), Place::clear(xml)) };
+
+        place.fill(|report| report.with_cib(|report, cib| {
+            let id = id.ok_or(INVALID)?;
+            if !is_forced && read_status(cib.query(None)?, report)?.tickets.get(&id).ok_or(UNKNOWN)?.is_granted {
+                return Err(NEEDS_FORCE);
+            }
+
+            tickets::delete(cib, &id)?;
+            Ok(())
+        }))
+    }
+}

@@ -1,0 +1,154 @@
+//! The CIB that the environment selects: a shadow CIB, a file, another host's, or by default this host's.
+
+use crate::input::Origin;
+use core_cib::attribute::Store;
+use core_messages::{
+    cib::{CallOptions, CibError, Command, Operation},
+    results::Code,
+};
+use core_schema::{Acceptance, Refusal, Schemas};
+use core_status::{Input, Status};
+use core_types::Release;
+use core_xml::Document;
+use std::{
+    io::ErrorKind,
+    path::{Path, PathBuf},
+};
+use sys_cib::{CibFile, FileError};
+use sys_pacemaker_client::{CibManager, Log, RequestError};
+use sys_xml::Folder;
+
+/// What a failure to open the CIB begins with.
+pub const NO_CIB: &str = "Could not connect to the CIB";
+
+/// An open CIB.
+pub enum Cib {
+    /// That of a running cluster.
+    Live(CibManager),
+    /// A file, and the schemas that its changes must fit.
+    File(Box<CibFile>, Box<Schemas<Folder>>),
+}
+
+/// Returns the file that the environment selects in place of a cluster.
+pub fn selected_file() -> Option<PathBuf> {
+    sys_cib::selected_file(&mut Vec::new()).filter(sys_pacemaker_client::settings::is_set)
+}
+
+impl Cib {
+    /// Opens a file, or else connects to the cluster as the tool `name`.
+    pub fn open(file: Option<PathBuf>, name: &str, log: Log, release: Release) -> Result<Cib, RequestError> {
+        file.map_or_else(|| CibManager::connect(name, log).map(Cib::Live), |path| open_file(&path, release))
+    }
+
+    /// Writes a file if it has changed. An error names the file and the cause.
+    pub fn save(self, release: Release) -> Result<(), String> {
+        let Cib::File(file, _) = self else { return Ok(()) };
+        let saved = file.save(release, &mut Vec::new()).map(drop);
+        saved.map_err(|error| format!("Could not write {}: {error}", file.path().display()))
+    }
+
+    /// Returns whether this is the CIB of a running cluster.
+    pub fn is_live(&self) -> bool {
+        matches!(self, Cib::Live(_))
+    }
+
+    /// Returns whether this host's daemons belong to this CIB.
+    pub fn is_local(&self) -> bool {
+        matches!(self, Cib::Live(manager) if manager.is_local())
+    }
+
+    /// Carries out a request. Returns the reason if it fails, and its output, which a refusal may have, too.
+    pub fn call(&mut self, mut command: Command) -> (Option<Code>, Option<Document>) {
+        command.user = command.user.or_else(|| sys_os::variable("CIB_user"));
+        match self {
+            Cib::Live(manager) => manager.call(&command).unwrap_or_else(|error| (Some(error.code), None)),
+            Cib::File(file, schemas) => match file.perform(&command, &**schemas, |_| ()) {
+                Ok(sys_cib::Outcome::Found(found)) => (None, Some(found)),
+                Ok(sys_cib::Outcome::Changed(_)) => (None, None),
+                Err(failure) => (Some(failure.error.into()), failure.rejected.or(failure.answer).map(|output| *output)),
+            },
+        }
+    }
+
+    /// Returns a section, what an XPath finds, or by default everything.
+    pub fn query(&mut self, part: Option<&str>) -> Result<Document, Code> {
+        let mut options = CallOptions::SYNC_CALL | CallOptions::SCOPE_LOCAL;
+        options.set(CallOptions::XPATH, part.is_some_and(|part| part.starts_with('/')));
+        let found =
+            self.perform(Command { section: part.map(str::to_owned), ..Command::new(Operation::Query, options) })?;
+        found.ok_or(CibError::NoMessage.into())
+    }
+
+    /// Changes a section with data.
+    pub fn change(&mut self, operation: Operation, section: &str, data: Document) -> Result<(), Code> {
+        let command = Command::new(operation, CallOptions::SYNC_CALL);
+        self.perform(Command { section: Some(section.to_owned()), data: Some(data), ..command }).map(drop)
+    }
+
+    /// Removes a resource whose element has the name `kind`. Succeeds if there is none.
+    pub fn delete_resource(&mut self, kind: &str, id: &str) -> Result<(), Code> {
+        self.change(Operation::Delete, "resources", core_admin::element(kind, &[("id", id)]))
+    }
+
+    /// Returns everything, and ends the connection. A file's content is not copied for that.
+    pub fn into_whole(mut self) -> Result<Document, Code> {
+        match self {
+            Cib::File(file, _) if sys_os::variable("CIB_user").is_none() => Ok(file.into_cib().into_document()),
+            _ => self.query(None),
+        }
+    }
+}
+
+impl Store for Cib {
+    fn perform(&mut self, command: Command) -> Result<Option<Document>, Code> {
+        let (refusal, output) = self.call(command);
+        refusal.map_or(Ok(output), Err)
+    }
+}
+
+/// Returns the host's schemas. Each one is read when it is needed.
+pub fn schemas(release: Release) -> Schemas<Folder> {
+    Folder::of_host(drop).for_release(release)
+}
+
+/// Returns a CIB without nodes and resources, by default for the newest schema.
+pub fn empty(schema: Option<&str>, epoch: i32, release: Release) -> Document {
+    core_cib::Cib::empty(schema.unwrap_or(schemas(release).catalogue().latest_name()), epoch, release).into_document()
+}
+
+/// Upgrades a CIB if its schema is too old for the scheduler.
+pub fn upgrade(cib: Document, release: Release) -> Result<Document, Refusal> {
+    Ok(match schemas(release).accept(&cib)? {
+        Acceptance::Upgraded(upgraded) => upgraded,
+        Acceptance::AsItIs | Acceptance::Unchecked => cib,
+    })
+}
+
+/// Reads the cluster's current state from a CIB, which is upgraded if its schema is old.
+pub fn status_of(cib: Document, release: Release) -> Result<Status, Refusal> {
+    Ok(Status::read(Input::new(upgrade(cib, release)?, sys_cib::now(), release)))
+}
+
+/// Reads and validates a file. An error names the file and the cause.
+fn open_file(path: &Path, release: Release) -> Result<Cib, RequestError> {
+    let refuse = |error: CibError, cause: String| {
+        RequestError::because(Code::from(error), format!("{}: {cause}", path.display()))
+    };
+    let document = CibFile::read(path).map_err(|error| match &error {
+        FileError::Io(cause) if cause.kind() == ErrorKind::NotFound => refuse(CibError::NotFound, error.to_string()),
+        _ => refuse(CibError::Schema, error.to_string()),
+    })?;
+    let schemas = schemas(release);
+    let file = CibFile::new(path, document);
+    if file.cib().lacks_schema(release) {
+        return Err(refuse(CibError::Schema, "the element cib needs the attribute validate-with".to_owned()));
+    }
+    if Origin::default().validate(file.cib().document(), &schemas).is_ok() {
+        return Ok(Cib::File(Box::new(file), Box::new(schemas)));
+    }
+    // a pipe cannot be read again
+    let origin =
+        path.is_file().then(|| Origin::read(path).ok()).flatten().map(|(_, origin)| origin).unwrap_or_default();
+    let faults = origin.validate(file.cib().document(), &schemas).err().unwrap_or_default();
+    Err(refuse(CibError::Schema, faults.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")))
+}

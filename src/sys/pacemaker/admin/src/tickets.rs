@@ -1,0 +1,166 @@
+//! Reads and changes tickets, for `crm_ticket` and `pcmk_ticket_*()`. Where an id is optional, `None` selects all tickets.
+
+use crate::{TIMES, cib::Cib};
+use core_admin::{
+    element,
+    monitor::tickets::{self, Shown},
+};
+use core_messages::{
+    cib::{CibError, Operation},
+    results::Code,
+};
+use core_status::{Markup, Status, in_hash_order};
+use core_values::is_true;
+use core_xml::{Document, Element, is_name};
+use std::collections::BTreeMap;
+
+/// The attribute that says whether this site has a ticket.
+pub const GRANTED: &str = "granted";
+
+/// Returns the states of all tickets. booth needs them often, and the rest of the CIB can be large.
+fn states(cib: &mut Cib) -> Result<Option<Document>, Code> {
+    cib.query(Some("/cib/status/tickets"))
+        .map(Some)
+        .or_else(|code| if code == CibError::NotFound { Ok(None) } else { Err(code) })
+}
+
+/// Returns the states of one ticket. A CIB that was edited by hand can have several.
+fn states_of(cib: &mut Cib, id: &str) -> Result<Vec<Document>, Code> {
+    let Some(all) = states(cib)? else { return Ok(Vec::new()) };
+    Ok(all.elements(all.root()).filter(|state| all.id(*state) == Some(id)).map(|state| all.extract(state)).collect())
+}
+
+/// Returns a ticket's states, or the one element with those of all tickets. Fails if there are none.
+pub fn find_states(cib: &mut Cib, id: Option<&str>) -> Result<Vec<Document>, Code> {
+    let found = match id {
+        Some(id) => states_of(cib, id)?,
+        None => states(cib)?.into_iter().collect(),
+    };
+    if found.is_empty() { Err(CibError::NotFound.into()) } else { Ok(found) }
+}
+
+/// Adds the result of [`find_states`] to a document.
+pub fn write_states(found: &[Document], markup: &mut Markup) {
+    markup.begin("tickets");
+    for part in found {
+        // as upstream, show an empty list as a ticket without attributes
+        let is_empty = part.child(part.root(), None).is_none();
+        let is_shown = |node: &Element| part.is_named(*node, "ticket_state") || (is_empty && *node == part.root());
+        for state in part.walk(part.root()).nodes().filter(is_shown) {
+            markup.begin("ticket").attributes_of(part, state).end();
+        }
+    }
+    markup.end();
+}
+
+/// Returns a ticket of a status. Fails if it is unknown.
+pub fn select<'a>(status: &'a Status, id: Option<&str>) -> Result<Vec<Shown<'a>>, Code> {
+    if id.is_some_and(|id| !status.tickets.contains_key(id)) {
+        return Err(CibError::NotFound.into());
+    }
+    Ok(tickets::all(status, TIMES).filter(|ticket| id.is_none_or(|id| id == ticket.id)).collect())
+}
+
+/// Adds the result of [`select`] to a document.
+pub fn write_summaries(tickets: &[Shown<'_>], markup: &mut Markup) {
+    markup.list("tickets", tickets, |markup, ticket| ticket.write(markup));
+}
+
+/// Returns an element with the constraints that depend on a ticket. Fails if there are none.
+pub fn find_constraints(cib: &mut Cib, id: Option<&str>) -> Result<Document, Code> {
+    let all = cib.query(Some("constraints"))?;
+    let mut found = Document::new("xpath-query");
+
+    for constraint in all.elements(all.root()) {
+        if all.is_named(constraint, "rsc_ticket") && (id.is_none() || id == all.attribute(constraint, "ticket")) {
+            found.insert_copy(found.root(), None, &all, constraint);
+        }
+    }
+    if found.child(found.root(), None).is_some() { Ok(found) } else { Err(CibError::NotFound.into()) }
+}
+
+/// Adds the result of [`find_constraints`] to a document.
+pub fn write_constraints(found: &Document, markup: &mut Markup) {
+    markup.list("tickets", found.elements(found.root()), |markup, constraint| {
+        markup.begin("ticket").optional("id", found.attribute(constraint, "ticket"));
+        markup.list("constraints", [constraint], |markup, constraint| markup.copy(found, constraint));
+        markup.end();
+    });
+    markup.list("resources", found.elements(found.root()), |markup, constraint| {
+        markup.begin("resource").optional("id", found.attribute(constraint, "rsc")).end();
+    });
+}
+
+/// Returns the value of a ticket's attribute.
+pub fn find_attribute<'a>(status: &'a Status, id: &str, name: &str) -> Option<&'a str> {
+    Some(status.tickets.get(id)?.attributes.get(name)?)
+}
+
+/// Adds a ticket's attribute to a document.
+pub fn write_attribute(id: &str, name: &str, value: &str, markup: &mut Markup) {
+    markup.begin("tickets").begin("ticket").attribute("id", id);
+    markup.begin("attribute").attribute("name", name).attribute("value", value).end();
+    markup.end();
+    markup.end();
+}
+
+/// Removes a ticket's state. Returns whether it had one.
+pub fn delete(cib: &mut Cib, id: &str) -> Result<bool, Code> {
+    let states = states_of(cib, id)?;
+    let had_state = !states.is_empty();
+
+    for state in states {
+        cib.change(Operation::Delete, "status", state)?;
+    }
+    Ok(had_state)
+}
+
+/// Returns whether users may set or remove an attribute with this name.
+pub fn is_attribute_name(name: &str) -> bool {
+    name != "id" && is_name(name)
+}
+
+/// A change of a ticket's attributes.
+pub struct Edit<'a> {
+    /// Those to set.
+    pub values: &'a BTreeMap<String, String>,
+    /// Those to remove.
+    pub removed: &'a [String],
+}
+
+impl Edit<'_> {
+    /// Returns the names of all attributes that change.
+    pub fn names(&self) -> impl Iterator<Item = &String> {
+        self.values.keys().chain(self.removed)
+    }
+
+    /// Returns whether the change can grant or revoke the ticket.
+    pub fn needs_force(&self) -> bool {
+        self.names().any(|name| name == GRANTED)
+    }
+
+    /// Sets and removes attributes. A change that only sets some sends no others: it could undo a revocation by booth.
+    pub fn apply(&self, cib: &mut Cib, id: &str) -> Result<(), Code> {
+        let old = states_of(cib, id)?.into_iter().next();
+        let was_granted = old.as_ref().and_then(|old| old.attribute(old.root(), GRANTED)).is_some_and(is_true);
+        let replaced = old.filter(|old| self.removed.iter().any(|name| old.attribute(old.root(), name).is_some()));
+        let is_replaced = replaced.is_some();
+
+        let mut state = replaced.unwrap_or_else(|| element("ticket_state", &[("id", id)]));
+        state.remove_attributes(state.root(), |name| self.removed.iter().any(|deleted| deleted == name));
+        for (name, value) in in_hash_order(self.values) {
+            state.set_attribute(state.root(), name, value);
+            if name == GRANTED && is_true(value) && !was_granted {
+                state.set_attribute(state.root(), "last-granted", &sys_cib::now().timestamp().to_string());
+            }
+        }
+        if is_replaced {
+            return cib.change(Operation::Replace, "status", state);
+        }
+
+        let mut status = Document::new("status");
+        let tickets = status.append_element(status.root(), "tickets");
+        status.insert_copy(tickets, None, &state, state.root());
+        if self.values.is_empty() { Ok(()) } else { cib.change(Operation::Modify, "status", status) }
+    }
+}
