@@ -132,6 +132,32 @@ fn errors_in_ha_cf_name_the_line_and_the_cause() {
 }
 
 #[test]
+fn each_limit_of_ha_cf_can_be_reached_but_not_exceeded() {
+    fn names(count: usize) -> String {
+        (0..count).map(|number| format!(" x{number}")).collect()
+    }
+    type Lines = fn(usize) -> String;
+
+    // the pair has two nodes and one medium already
+    let cases: [(usize, &str, Lines); 6] = [
+        (100, "more than 100 nodes", |count| format!("node{}", names(count - 2))),
+        (100, "more than 100 nodes and ping nodes", |count| format!("ping router\nnode{}", names(count - 3))),
+        (64, "more than 64 media", |count| format!("bcast{}", names(count - 1))),
+        (99, "at most 99 bytes", |length| format!("node {}", "x".repeat(length))),
+        (31, "more than 31 bytes", |length| format!("apiauth {} uid=root", "x".repeat(length))),
+        (24 * 86_400_000, "24 days", |millis| format!("initdead {millis}ms")),
+    ];
+    for (limit, cause, lines) in cases {
+        let parse = |size| Config::parse("ha.cf", format!("{PAIR}{}\npacemaker on", lines(size)).as_bytes());
+        parse(limit).expect(cause);
+
+        let error = parse(limit + 1).unwrap_err().to_string();
+        assert!(error.starts_with("ha.cf:4: "), "{error}");
+        assert!(error.contains(cause), "{error}");
+    }
+}
+
+#[test]
 fn haresources_that_the_script_would_misread_has_a_clean_text() {
     let texts = [
         "ASH a b\r\n",

@@ -64,6 +64,18 @@ fn size_and_depth_are_limited() {
 }
 
 #[test]
+fn a_received_frame_one_byte_beyond_the_limit_is_refused() {
+    let mut bytes = frame::wrap(&vec![0; MESSAGE_MAX]).unwrap();
+    let mut decoder = frame::Decoder::default();
+    decoder.push(&bytes);
+    assert_eq!(decoder.pop().unwrap().map(<[u8]>::len), Some(MESSAGE_MAX));
+
+    bytes[..4].copy_from_slice(&(MESSAGE_MAX as u32 + 1).to_ne_bytes());
+    decoder.push(&bytes);
+    assert_eq!(decoder.pop(), Err(Error::TooLarge));
+}
+
+#[test]
 fn the_next_whole_message_after_garbage_is_found() {
     let whole = b">>>\nt=good\n<<<\n";
     let endless = [&b">>>\nt="[..], &vec![b'x'; MESSAGE_MAX], b"\n<<<\n"].concat();

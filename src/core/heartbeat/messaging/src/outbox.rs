@@ -127,7 +127,7 @@ impl Outbox {
 
     fn encode(&self, message: &Message, keys: &Keys) -> Result<Packet, Error> {
         let plain = keys.seal(message);
-        let packed = (self.plain_max..UNPACKED_MAX).contains(&plain.len()).then(|| self.compression.pack(message));
+        let packed = (self.plain_max + 1..UNPACKED_MAX).contains(&plain.len()).then(|| self.compression.pack(message));
         let datagram = packed.as_ref().map_or(plain, |packed| keys.seal(packed));
         if datagram.len() > DATAGRAM_MAX {
             return Err(Error::TooLarge);

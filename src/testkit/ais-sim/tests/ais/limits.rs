@@ -49,6 +49,27 @@ fn a_request_one_beyond_its_size_is_refused() {
 }
 
 #[test]
+fn a_reply_one_byte_beyond_its_size_is_refused() {
+    let (mut network, [client]) = cluster(&[]);
+    // a reply that fits gets as far as the search for its sender
+    for (size, error) in [(MESSAGE_MAX, Error::NotExist), (MESSAGE_MAX + 1, TooBig)] {
+        let message = msg::Message { data: vec![0; size], ..msg::Message::default() };
+        assert_eq!(network.call(client, Request::Msg(msg::Request::Reply { sender: 1, message })), Err(error));
+    }
+}
+
+#[test]
+fn a_read_one_byte_beyond_its_size_is_refused() {
+    let (mut network, [client]) = cluster(&[open_checkpoint("c", Some(ROOMY)), create_section("s", vec![0; 1 << 20])]);
+    let count = SECTION_MAX >> 20;
+    let mut elements = vec![ckpt::Read { id: "s".into(), offset: 0, size: None }; count];
+    elements.push(ckpt::Read { id: "s".into(), offset: 0, size: Some(1) });
+
+    let reply = network.call(client, query(ckpt::Query::Read(elements)));
+    assert!(matches!(reply, Ok(Reply::Vector { failure: Some((index, TooBig)), .. }) if index as usize == count));
+}
+
+#[test]
 fn full_checkpoints_have_room_again_after_a_section_shrinks() {
     let (mut network, [client]) = cluster(&[open_checkpoint("c", Some(ROOMY))]);
     let section = |number| create_section(&format!("{number:03}"), vec![0; (1 << 20) - OVERHEAD - 3]);

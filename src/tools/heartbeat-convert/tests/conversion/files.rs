@@ -162,3 +162,12 @@ fn incomplete_conversion_is_refused_and_writes_nothing() {
         assert!(!outcome.success() && !pair.0.0.join("new").exists());
     }
 }
+
+#[test]
+fn file_one_byte_beyond_16_mib_is_refused_and_writes_nothing() {
+    let Some(pair) = Pair::new() else { return };
+    let outcome = pair.try_convert(PAIR, &vec![b'#'; (16 << 20) + 1], ADDRESSES);
+    assert!(outcome.stderr.contains("haresources has more than 16777216 bytes"), "{}", outcome.stderr);
+    assert!(!outcome.success());
+    assert!(!pair.0.0.join("new").exists());
+}

@@ -69,6 +69,17 @@ fn both_libraries_print_the_same_on_systoles_daemon() {
 }
 
 #[test]
+fn a_client_that_does_not_block_cannot_queue_a_65th_message() {
+    let Some(cluster) = start_pair([Systole; 2], "") else { return };
+    let program = compile(&cluster, "backlog");
+    for library in [Debian, Systole] {
+        cluster.select_library(0, "hbclient", library);
+        cluster.await_success(0, "cl_status clientstatus n1 test | grep -qx offline");
+        assert_eq!(cluster.output(0, &program).trim_end(), "64 wait, connected 1", "{library:?}");
+    }
+}
+
+#[test]
 fn two_thousand_messages_each_way_arrive_once_in_a_mixed_pair_also_with_loss() {
     let Some(cluster) = start_pair([Systole, Debian], "") else { return };
     cluster.select_library(1, "hbclient", Debian);

@@ -9,10 +9,10 @@ use std::time::Duration;
 
 const FENCED: &str = "auto_failback on\nstonith_host * null n1";
 const ALL: &str = "n1a n1b n2a";
-const PERMITTED: Credentials = Credentials { pid: 50, uid: 7, gid: 7 };
+pub(crate) const PERMITTED: Credentials = Credentials { pid: 50, uid: 7, gid: 7 };
 
 /// Signs a client on, and returns the reason if it is refused.
-fn sign_on(world: &mut World, host: usize, id: u64, name: &str, process: Credentials) -> Option<String> {
+pub(crate) fn sign_on(world: &mut World, host: usize, id: u64, name: &str, process: Credentials) -> Option<String> {
     world.hosts[host].delivered.clear();
     world.input(
         host,

@@ -1,6 +1,7 @@
 //! Simulated pairs of Heartbeat. `SEEDS=0..10000` selects the random runs, and `TRACE=1` prints their events.
 
 mod cases;
+mod limits;
 mod processes;
 mod world;
 

@@ -45,6 +45,8 @@ pub(crate) struct Host {
     pub(crate) delivered: Vec<Message>,
     /// The packets that it has sent.
     pub(crate) sent: Vec<Rc<Packet>>,
+    /// The lines that it has logged.
+    pub(crate) log: Vec<String>,
     /// The node ids on its disk.
     pub(crate) ids: NodeIds,
     processes: Processes,
@@ -157,7 +159,9 @@ impl World {
             pair: (!has_pacemaker).then(|| Pair::new(&self.config, &name, hooks, held)),
             identity: Identity { name, uuid: [host as u8 + 1; 16], generation: state.generation },
             hosts: String::new(),
-            rules: [("test".to_owned(), Permitted { users: vec![7], groups: vec![8] })].into(),
+            rules: ["test".to_owned(), "x".repeat(31), "x".repeat(32)]
+                .map(|name| (name, Permitted { users: vec![7], groups: vec![8] }))
+                .into(),
             ids: has_pacemaker.then(|| state.ids.clone()),
             has_crashed: held.is_none() && !self.faults.daemons_forget,
             programs: if has_pacemaker { state.processes.programs(!self.faults.daemons_forget) } else { Vec::new() },
@@ -280,7 +284,10 @@ impl World {
                 Action::UseDevice(DeviceCommand::Check) => replies.push(Input::DeviceExit(true)),
                 Action::UseDevice(DeviceCommand::Reset) => self.reset_peer(host),
                 Action::Deliver(_, message, _) => self.hosts[host].delivered.push(message),
-                Action::Log(_, text) => self.trace(host, format_args!("{text}")),
+                Action::Log(_, text) => {
+                    self.trace(host, format_args!("{text}"));
+                    self.hosts[host].log.push(text);
+                }
                 Action::StoreIds(ids) => self.hosts[host].ids = ids,
                 Action::StartChild(index) => replies.extend(self.start_process(host, index)),
                 Action::TerminateChild(index) => {
