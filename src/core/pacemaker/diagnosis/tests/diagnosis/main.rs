@@ -4,6 +4,7 @@
 mod check;
 mod inquiry;
 mod journal;
+mod limits;
 mod mistakes;
 mod preview;
 mod verdict;
