@@ -1,12 +1,13 @@
 //! `make browser`: shows the page of cluster-status in Chromium, and that it follows a failover without being loaded again. All nodes
-//! must name the failover alike in their events, and tell a clean stop from a loss.
+//! must name the failover alike in their events, and tell a clean stop from a loss. Before that, it runs the layout tests of
+//! cluster-status, with up to 16 simulated nodes and 500 resources.
 
 use crate::{
     Result,
     demo::failover::ADDRESS,
     hosts,
     layout::{self, VIEWER},
-    packages, repeats, stage,
+    packages, repeats, run, stage,
 };
 use std::{collections::BTreeSet, fs};
 use testkit::{
@@ -15,7 +16,7 @@ use testkit::{
 };
 
 /// The browser.
-const CHROMIUM: &str = "/usr/bin/chromium";
+const CHROMIUM: &str = "chromium";
 
 /// The page, as the browser on the same node reaches it.
 const PAGE: &str = "http://127.0.0.1:9665/";
@@ -33,18 +34,21 @@ pub(crate) fn browser(members: &[Member], build: &stage::Choice) -> Result<()> {
         return Err("the trial needs at least two members, such as `systole,systole`".to_owned());
     }
     let stage = build.stage()?;
-    if let Some(reason) = packages::for_pacemaker().err().or_else(lan::skip_reason) {
-        println!("skipped: {reason}");
-        return Ok(());
+    packages::for_browser()?;
+    test_layout()?;
+    if let Some(reason) = lan::skip_reason() {
+        return Err(format!("the page cannot be tested on a real cluster: {reason}"));
     }
-    if fs::metadata(CHROMIUM).is_err() {
-        println!("skipped: {CHROMIUM} is missing: apt-get install chromium");
-        return Ok(());
-    }
+
     let folder = layout::target()?.join("browser");
     let quorum = if members.len() == 2 { "\ttwo_node: 1\n\twait_for_all: 0\n" } else { "" };
-    let mut cluster =
-        hosts::start(&folder, members, NetworkSettings { crypto: true, ..NetworkSettings::KNET }, quorum, &stage)?;
+    let mut cluster = hosts::start(
+        &folder,
+        members,
+        NetworkSettings { crypto: true, token: 5000, ..NetworkSettings::KNET },
+        quorum,
+        &stage,
+    )?;
     cluster.start_all()?;
     repeats::configure_fencing_and_address(&cluster, "pcmk_delay_max=0")?;
     let lost = cluster.holders(ADDRESS).first().copied().unwrap_or_default();
@@ -55,13 +59,8 @@ pub(crate) fn browser(members: &[Member], build: &stage::Choice) -> Result<()> {
         cluster.spawn_background(*host, EVENTS, &[&program, "--follow", "--json"])?;
         cluster.spawn_background(*host, VIEWER, &[&program, "--serve", "--journal=/run/journal"])?;
     }
-    cluster.wait_until(TIMEOUT, "the page", |cluster| {
-        cluster.run(own, 5, &["curl", "-s", PAGE]).is_ok_and(|output| output.stdout.contains("/resource/vip"))
-    })?;
-    cluster.wait_until(TIMEOUT, "the check", |cluster| {
-        let page = cluster.run(own, 5, &["curl", "-s", &format!("{PAGE}check")]);
-        page.is_ok_and(|output| output.stdout.contains("does not work"))
-    })?;
+    await_text(&cluster, own, "", "/resource/vip")?;
+    await_text(&cluster, own, "check", "does not work")?;
     save_screenshots(&cluster, own, "before", "")?;
     save_screenshots(&cluster, own, "check", "check")?;
     let change =
@@ -69,9 +68,16 @@ pub(crate) fn browser(members: &[Member], build: &stage::Choice) -> Result<()> {
     cluster.run_checked(own, 30, &["sh", "-c", change])?;
     save_screenshots(&cluster, own, "preview", "preview/next")?;
     let debugging = "--remote-debugging-port=9222";
-    cluster.spawn_background(own, "chromium", &[&[CHROMIUM], &OPTIONS[..], &[debugging, PAGE]].concat())?;
+    cluster.spawn_background(
+        own,
+        "chromium",
+        &[&[CHROMIUM], &OPTIONS[..], &[debugging, "--user-data-dir=/run/home/chromium", PAGE]].concat(),
+    )?;
     await_title(&cluster, own, "\"title\": \"clusters\"")?;
     println!("the open page shows a cluster that is well");
+    if members.len() > 2 && members.iter().all(|member| member.is_systole()) {
+        show_relay(&cluster, own, lost)?;
+    }
     cluster.power_off(lost);
     await_title(&cluster, own, &format!("{} is ", lan::host_name(lost)))?;
     println!("the open page shows that {} is lost", lan::host_name(lost));
@@ -82,6 +88,9 @@ pub(crate) fn browser(members: &[Member], build: &stage::Choice) -> Result<()> {
     for host in &others {
         save_screenshots(&cluster, *host, &format!("why-{}", lan::host_name(*host)), "why/vip")?;
     }
+    let why_node = format!("why/{}", lan::host_name(lost));
+    await_text(&cluster, own, "", &format!("/{why_node}\">Why?"))?;
+    save_screenshots(&cluster, own, "why-node", &why_node)?;
     show_timeline(&cluster, own, lost)?;
     let ids: Vec<BTreeSet<String>> = others.iter().map(|host| incident_ids(&cluster.output(*host, EVENTS))).collect();
     if ids[0].is_empty() || ids.iter().any(|other| *other != ids[0]) {
@@ -92,16 +101,47 @@ pub(crate) fn browser(members: &[Member], build: &stage::Choice) -> Result<()> {
     others.get(1).map_or(Ok(()), |other| stop_cleanly(&cluster, *other, own))
 }
 
+/// Runs the tests of cluster-status that need a browser.
+fn test_layout() -> Result<()> {
+    let screenshots = layout::target()?.join("browser-layout");
+    fs::create_dir_all(&screenshots).map_err(|error| format!("{}: {error}", screenshots.display()))?;
+
+    let mut cargo = run::cargo();
+    cargo.args(["test", "--package", VIEWER, "--bins", "--", "--ignored", "--test-threads=1", "page::browser"]);
+    run::run(cargo.env("SCREENSHOTS", &screenshots))?;
+    println!("screenshots of the layout are in {}", screenshots.display());
+    Ok(())
+}
+
+/// Cuts the link between two hosts until the page of the first one draws the relay.
+fn show_relay(cluster: &Cluster, host: usize, peer: usize) -> Result<()> {
+    cluster.lan().cut_direction(0, host, peer);
+    cluster.lan().cut_direction(0, peer, host);
+    await_text(cluster, host, "", "relayed by n")?;
+    await_text(cluster, host, "", &format!("Link 0 to {}: down", lan::host_name(peer)))?;
+    save_screenshots(cluster, host, "relay", "")?;
+
+    cluster.lan().heal_all();
+    await_text(cluster, host, "", ">healthy<")
+}
+
+/// Waits until the HTML of a route contains a text.
+fn await_text(cluster: &Cluster, host: usize, route: &str, text: &str) -> Result<()> {
+    cluster.wait_until(TIMEOUT, &format!("{text} on the page /{route}"), |cluster| {
+        cluster.run(host, 5, &["curl", "-s", &format!("{PAGE}{route}")]).is_ok_and(|page| page.stdout.contains(text))
+    })
+}
+
 /// Checks the timeline of the last incident as a browser has built it, and saves screenshots.
 fn show_timeline(cluster: &Cluster, host: usize, lost: usize) -> Result<()> {
     let list = cluster.run_checked(host, 5, &["curl", "-s", &format!("{PAGE}incidents?json")])?;
     let id = events(&list).find_map(|list| list["incidents"].as_array()?.last()?["id"].as_i64());
     let route = format!("incidents/{}", id.ok_or(format!("no incident in {list}"))?);
     let own = ["--user-data-dir=/run/home/pictures", "--dump-dom", &format!("{PAGE}{route}")];
-    let page = cluster.run_checked(host, 30, &[&[CHROMIUM], &OPTIONS[..4], &own[..]].concat())?;
+    let page = cluster.run_checked(host, 30, &[&[CHROMIUM], &OPTIONS[..], &own[..]].concat())?;
     let timeline =
         page.split("class=\"timeline\"").nth(1).and_then(|rest| rest.split("</div>").next()).unwrap_or_default();
-    let lanes = [format!("<strong>{}</strong>", lan::host_name(lost)), ">vip</a>".to_owned()];
+    let lanes = [format!(">{}</a>", lan::host_name(lost)), ">vip</a>".to_owned()];
     let phases = ["detection", "fencing", "start", "down"].map(|phase| format!("<rect class=\"{phase}\""));
     if let Some(missing) = lanes.iter().chain(&phases).find(|part| !timeline.contains(*part)) {
         return Err(format!("the timeline lacks {missing}: {page}"));
@@ -136,8 +176,15 @@ fn incident_ids(log: &str) -> BTreeSet<String> {
 }
 
 /// Options for a browser without a screen, as root, on a host without a bus.
-const OPTIONS: [&str; 5] =
-    ["--headless", "--no-sandbox", "--disable-gpu", "--hide-scrollbars", "--user-data-dir=/run/home/chromium"];
+const OPTIONS: [&str; 7] = [
+    "--headless",
+    "--no-sandbox",
+    "--disable-gpu",
+    "--hide-scrollbars",
+    "--disable-background-networking",
+    "--disable-component-update",
+    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+];
 
 /// Loads a route of the page in new browsers on a host, and saves screenshots beside the cluster's logs: at desktop and at phone
 /// width, in light and dark.
@@ -150,7 +197,7 @@ fn save_screenshots(cluster: &Cluster, host: usize, name: &str, route: &str) -> 
         // the stream of updates never ends
         let own =
             ["--timeout=3000", "--user-data-dir=/run/home/pictures", &file, &size, &scheme, &format!("{PAGE}{route}")];
-        cluster.run_checked(host, 30, &[&[CHROMIUM], &OPTIONS[..4], &own[..]].concat())?;
+        cluster.run_checked(host, 30, &[&[CHROMIUM], &OPTIONS[..], &own[..]].concat())?;
     }
     Ok(())
 }

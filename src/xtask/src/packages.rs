@@ -46,6 +46,12 @@ pub(crate) fn for_pacemaker() -> Result<()> {
     unpack(&UNPACKED)
 }
 
+/// Installs the missing packages for the tests of the web page; see [`ensure_installed`].
+pub(crate) fn for_browser() -> Result<()> {
+    for_pacemaker()?;
+    ensure_installed(&crate::requirements::BROWSER)
+}
+
 /// Installs the missing packages for the drill; see [`ensure_installed`]. Also unpacks `pacemaker-remoted`.
 pub(crate) fn for_drill() -> Result<()> {
     for_demo()?;

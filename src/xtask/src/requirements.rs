@@ -153,6 +153,9 @@ pub(crate) const LAB: [Requirement; 5] = [
     require("killall", "psmisc"),
 ];
 
+/// What the tests of the web page need, beside a cluster.
+pub(crate) const BROWSER: [Requirement; 2] = [require("chromium", "chromium"), require("curl", "curl")];
+
 /// What the drill needs, beside [`STACK`]. The path of libfaketime itself depends on the processor.
 pub(crate) const DRILL: [Requirement; 2] = [require("pkill", "procps"), require("faketime", "faketime")];
 

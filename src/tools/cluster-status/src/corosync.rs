@@ -2,7 +2,10 @@
 
 use core_diagnosis::{NetworkFault, Votes};
 use core_types::{INTERFACE_MAX, mar::track};
-use std::time::{Duration, Instant};
+use std::{
+    collections::BTreeSet,
+    time::{Duration, Instant},
+};
 use sys_corosync::{
     cfg::Cfg,
     cmap::Cmap,
@@ -38,8 +41,17 @@ pub(crate) struct Link {
     pub(crate) is_faulty: bool,
 }
 
-/// The state of corosync.
+/// Another configured node, which need not be a member.
 #[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Peer {
+    pub(crate) id: u32,
+    pub(crate) name: String,
+    /// The number of each link to it, and whether that is connected.
+    pub(crate) links: Vec<(usize, bool)>,
+}
+
+/// The state of corosync.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Corosync {
     pub(crate) is_quorate: bool,
     pub(crate) ring: String,
@@ -48,6 +60,7 @@ pub(crate) struct Corosync {
     /// Numbers of votes, by the names that the metrics use.
     pub(crate) votes: [(&'static str, u32); 4],
     pub(crate) members: Vec<Member>,
+    pub(crate) peers: Vec<Peer>,
     pub(crate) links: Vec<Link>,
     pub(crate) faults: Vec<NetworkFault>,
     /// Average time of an answer in microseconds, by the id of the other node and the link.
@@ -144,7 +157,9 @@ fn read() -> Option<Corosync> {
     let facts = read_facts(&map, tally);
     let keys = map.keys(NetworkFault::PREFIX).unwrap_or_default();
     let faults = keys.iter().filter_map(|key| NetworkFault::read(key, &map.text(key)?)).collect();
-    let (links, latencies) = read_links(&map, own.nodeid, &ids);
+    let others: BTreeSet<u32> = names.keys().chain(&ids).copied().filter(|id| *id != own.nodeid).collect();
+    let mut peers: Vec<Peer> = others.into_iter().map(|id| Peer { id, name: name(id), links: Vec::new() }).collect();
+    let (links, latencies) = read_links(&map, &mut peers, &ids);
     Some(Corosync {
         is_quorate,
         ring: ring.to_string(),
@@ -156,6 +171,7 @@ fn read() -> Option<Corosync> {
             ("quorum", own.quorum),
         ],
         members,
+        peers,
         links,
         faults,
         latencies,
@@ -164,15 +180,20 @@ fn read() -> Option<Corosync> {
     })
 }
 
-/// Returns the local links, and the latencies of the links to other members.
-fn read_links(map: &Cmap<()>, own: u32, members: &[u32]) -> (Vec<Link>, Vec<(u32, usize, u64)>) {
+/// Returns the local links, and the latencies of the links to other members. Fills in the links of all peers.
+fn read_links(map: &Cmap<()>, peers: &mut [Peer], members: &[u32]) -> (Vec<Link>, Vec<(u32, usize, u64)>) {
     let (mut links, mut latencies): (Vec<Link>, _) = (Vec::new(), Vec::new());
     let Ok(cfg) = Cfg::connect() else { return (links, latencies) };
     let has_statistics = map.set_map(STATISTICS).is_ok();
-    for node in members.iter().copied().filter(|node| *node != own) {
+    for peer in peers {
+        let node = peer.id;
         let Ok(status) = cfg.node_status(node) else { continue };
         for (number_of_link, link) in status.links.iter().enumerate().filter(|(_, link)| link.enabled != 0) {
             let is_faulty = link.connected == 0;
+            peer.links.push((number_of_link, !is_faulty));
+            if !members.contains(&node) {
+                continue;
+            }
             match links.iter_mut().find(|known| known.number == number_of_link) {
                 Some(known) => known.is_faulty |= is_faulty,
                 None => links.push(Link { number: number_of_link, address: text_before_nul(&link.source), is_faulty }),

@@ -125,19 +125,20 @@ async fn serve(arguments: &Arguments, watcher: &Watcher, viewer: Viewer) -> io::
         match &arguments.socket {
             Some(path) => {
                 let listener = server::bind_socket(path).map_err(context(path.display().to_string()))?;
-                axum::serve(listener, pages).await
+                server::serve(listener, pages, server::Limits::PAGE).await;
             }
             None => {
                 let listener = TcpListener::bind(arguments.page).await.map_err(context(arguments.page.to_string()))?;
-                axum::serve(listener, pages).await
+                server::serve(listener, pages, server::Limits::PAGE).await;
             }
         }
+        Ok(())
     };
-    let metrics = async { axum::serve(metrics, server::metrics_on(arguments.metrics, viewer)).await };
+    let metrics = server::serve(metrics, server::metrics_on(arguments.metrics, viewer), server::Limits::METRICS);
     let (mut terminated, mut interrupted) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
     tokio::select! {
         result = page => result,
-        result = metrics => result,
+        () = metrics => Ok(()),
         () = watcher.publish() => Ok(()),
         _ = terminated.recv() => Ok(()),
         _ = interrupted.recv() => Ok(()),

@@ -30,6 +30,8 @@ impl Collector {
         let options = Opts::new(format!("ha_cluster_{name}"), help);
         let Ok(gauge) = GaugeVec::new(options, &labels) else { return };
         for (labels, value) in values {
+            // The format has an escape only for line breaks, and people read metrics with curl in a terminal.
+            let labels = labels.map(|label| label.replace(|own: char| own.is_control() && own != '\n', "\u{fffd}"));
             gauge.with_label_values(&labels.each_ref().map(String::as_str)).set(value);
         }
         let _ignored = self.0.register(Box::new(gauge)); // each name is used once

@@ -84,6 +84,7 @@ impl Row<'_> {
 /// A failed operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Failure {
+    pub(crate) resource: String,
     pub(crate) operation: String,
     pub(crate) node: String,
     pub(crate) result: &'static str,
@@ -344,6 +345,7 @@ fn read_resources(status: &Status, shown: &Document) -> Vec<Resource> {
 fn read_failures(status: &Status) -> Vec<Failure> {
     let shown = status.failures.iter().filter(|failure| !failure.entry.is_impossible_probe());
     let read = |failure: &core_status::Failure| Failure {
+        resource: status.resources.printable_id(failure.rsc).to_owned(),
         operation: failure.entry.key.clone(),
         node: status[failure.node].name.clone(),
         result: ocf::describe(failure.entry.code),

@@ -47,8 +47,8 @@ const REPORT_PAUSE_FACTOR: u32 = 60;
 const CHECK_PAUSE_FACTOR: u32 = 45;
 /// Time between a change and the check, because more changes usually follow.
 const CHECK_DELAY: Duration = Duration::from_secs(1);
-/// Number of events that wait for a slow viewer. It misses older ones.
-const EVENTS_MAX: usize = 1000;
+/// Number of events that wait for a slow viewer. It misses older ones. The channel rounds up to a power of two.
+const EVENTS_MAX: usize = 1024;
 /// Number of events on the page.
 const RECENT_MAX: usize = 30;
 
@@ -301,7 +301,7 @@ impl Watcher {
     }
 
     /// Sends events to viewers, with the time and the id of their incident.
-    fn send_events(&self, found: Vec<Event>) {
+    pub(crate) fn send_events(&self, found: Vec<Event>) {
         let Known { incidents, version, recent, .. } = &mut *self.known.borrow_mut();
         for mut event in found {
             let now = sys_cib::now().timestamp();

@@ -150,6 +150,39 @@ fn the_journal_outlasts_a_full_disk_and_its_service() {
     assert!(text.contains("This node saw nothing from") && text.contains("has 1 damaged line"), "{text}");
 }
 
+#[test]
+fn more_idle_connections_than_descriptors_stop_neither_metrics_nor_page() {
+    let Some(host) = pacemaker::host("idle-connections", &[MANAGER, "/usr/bin/curl"], &[]) else { return };
+    let _server = Running::start(&host, "prlimit", &["--nofile=1024", PROGRAM, "--serve", JOURNAL]);
+    until(&host, "curl -s http://127.0.0.1:9665/", "does not run on this node");
+
+    let script = "for port in 9664 9665; do for _ in {1..1050}; do exec {held}<>/dev/tcp/127.0.0.1/$port; done; done
+        curl -sf -m 60 http://127.0.0.1:9664/metrics http://127.0.0.1:9665/
+        echo; ls /proc/$(pidof cluster-status)/fd | wc -l";
+    let text = shell(&host, &format!("timeout 120 prlimit --nofile=4096 bash -ec '{script}'")).stdout;
+    assert!(text.contains("ha_cluster_journal_stored 1"), "{text}");
+    assert!(text.contains("</html>"), "{text}");
+    let descriptors: usize = text.lines().last().and_then(|count| count.parse().ok()).expect("a number");
+    assert!(descriptors < 800, "{descriptors}");
+}
+
+#[test]
+fn no_output_has_control_characters_of_the_cluster() {
+    let needed = [COROSYNC, MANAGER, "/usr/sbin/cibadmin", "/usr/bin/curl"];
+    let Some(host) = pacemaker::host("control-characters", &needed, &[]) else { return };
+    let (cib, status) = cluster(2, 2);
+    let [cib, status] = [cib, status].map(|text| text.replace("'n2'", "'n&#x9b;31m'"));
+    let _daemons = start_manager(&host, &cib, &status);
+    let _server = Running::start(&host, PROGRAM, &["--serve", JOURNAL]);
+
+    let commands = ["", "--json", "--plugin", "check", "check --json"].map(|words| format!("{PROGRAM} {words}"));
+    let routes = ["", "?json", "metrics", "resource/r1", "why/x%C2%9B31m"];
+    for command in commands.into_iter().chain(routes.map(|route| format!("curl -s 'http://127.0.0.1:9665/{route}'"))) {
+        let text = until(&host, &command, "31m");
+        assert!(!text.contains('\u{9b}'), "{command}: {text}");
+    }
+}
+
 /// Lets sbd make a device in a file, and looks for it in the metrics.
 fn devices_of_sbd_are_reported(host: &Host) {
     let make = "truncate -s 4M /run/disk && losetup --find --show /run/disk > /run/device \

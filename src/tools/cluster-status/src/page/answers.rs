@@ -1,23 +1,68 @@
 //! The pages with the answers to `check`, `preview` and `why`.
 
-use super::{percent_encode, render_findings, render_state, render_table};
-use crate::questions::{Checked, Previewed, describe_outlook};
-use core_diagnosis::Disruption;
+use super::{
+    parts::{
+        Tone, percent_encode, render_badge, render_banner, render_card, render_findings, render_link, render_list,
+        render_table, render_text,
+    },
+    rate_failover,
+};
+use crate::{
+    questions::{Checked, Previewed, describe_outlook},
+    text::time,
+    verify::output::tally_node,
+};
+use core_diagnosis::{Certainty, Disruption, Readiness};
 use core_status::printable;
 use maud::{Markup, html};
 
 /// Renders the beginning of a page.
 pub(super) fn render_top(title: &str) -> Markup {
+    html! { div.title { h1 { (render_text(title)) } } }
+}
+
+/// Returns the page that says why there is no answer.
+pub(crate) fn refusal(reason: &str) -> Markup {
+    html! { (render_top("No answer")) (render_banner(reason, Tone::Neutral)) }
+}
+
+/// Renders why something is not verified. All but the first reasons are folded.
+fn render_reasons(reasons: &[String]) -> Markup {
+    let (shown, folded) = reasons.split_at(reasons.len().min(2));
     html! {
-        p { a href="/" { "Back to the cluster" } }
-        h1 { (printable(title)) }
+        @for reason in shown { small { (render_text(reason)) } }
+        @if !folded.is_empty() {
+            details { summary { (folded.len()) " more" } @for reason in folded { small { (render_text(reason)) } } }
+        }
     }
 }
 
-/// Renders a heading and a list, unless that is empty.
-fn render_list(title: &str, items: impl Iterator<Item = String>) -> Markup {
-    let items: Vec<String> = items.collect();
-    html! { @if !items.is_empty() { h2 { (title) } ul { @for item in &items { li { (printable(item)) } } } } }
+/// Renders the results of `verify` on each node, the worst first, and their times.
+fn render_readiness(readiness: &Readiness) -> Markup {
+    let render_results = |node: &str| {
+        let mut open: Vec<_> =
+            readiness.tests(node).filter(|(_, test)| test.certainty != Certainty::Verified).collect();
+        open.sort_by_key(|(_, test)| std::cmp::Reverse(test.certainty));
+        let reasons: Vec<String> = open.iter().map(|(subject, test)| format!("{subject}: {}", test.reason)).collect();
+
+        html! {
+            @for (certainty, number) in tally_node(readiness, node) {
+                @if number > 0 { (render_badge(&format!("{number} {}", certainty.name()), Tone::of_certainty(certainty))) " " }
+            }
+            (render_reasons(&reasons))
+        }
+    };
+
+    let rows = html! {
+        @for (node, at) in readiness.nodes() {
+            tr {
+                th scope="row" { (render_text(node)) }
+                td.time data-label="tested" { (at.map_or("never".to_owned(), time)) }
+                td { @if at.is_some() { (render_results(node)) } @else { "Run " code { "cluster-status verify" } " there." } }
+            }
+        }
+    };
+    render_table("Readiness", &["Node", "Tested", "Results"], &rows)
 }
 
 /// Returns the page with the findings of a check, and what follows each fault.
@@ -25,18 +70,22 @@ pub(crate) fn check(checked: &Checked) -> Markup {
     let rows = html! {
         @for outlook in &checked.outlooks {
             tr {
-                th scope="row" { (printable(&outlook.fault.to_string())) }
-                td { (render_state(if outlook.is_survived() { "yes" } else { "no" }, outlook.is_survived())) }
-                td { (printable(&describe_outlook(outlook))) }
+                th scope="row" { (render_text(&outlook.fault.to_string())) }
+                td { (render_badge(outlook.certainty().name(), Tone::of_certainty(outlook.certainty()))) }
+                td {
+                    (render_text(&describe_outlook(outlook)))
+                    @if outlook.certainty() == Certainty::Assumed { (render_reasons(&outlook.assumptions)) }
+                }
             }
         }
     };
     html! {
         (render_top("Will it survive?"))
-        p { (render_state(checked.headline(), checked.survives_any_loss == Some(true))) }
+        div.headline { (render_banner(checked.headline(), rate_failover(checked).1)) }
         @if checked.left > 0 { p.note { (checked.left) " more faults are still being simulated." } }
         (render_findings(&checked.findings))
-        (render_table("Simulated faults", &["If", "Survived", "Then"], &rows))
+        (render_readiness(&checked.readiness))
+        (render_table("Simulated faults", &["If", "Recovery", "Then"], &rows))
     }
 }
 
@@ -46,7 +95,7 @@ pub(crate) fn shadows(names: &[String]) -> Markup {
         (render_top("What will this change do?"))
         p { "Prepare a change in a shadow CIB on this node, with " code { "crm_shadow --create NAME" } " or " code { "crm cib new NAME" } "." }
         @if names.is_empty() { p.note { "There is no shadow CIB." } }
-        ul { @for name in names { li { a href=(format!("/preview/{}", percent_encode(name))) { (printable(name)) } } } }
+        ul.plain { @for name in names { li { (render_link("preview", name)) } } }
     }
 }
 
@@ -54,9 +103,9 @@ fn render_disruptions(title: &str, disruptions: &[Disruption]) -> Markup {
     let rows = html! {
         @for disruption in disruptions {
             tr {
-                th scope="row" { (printable(&disruption.describe())) }
-                td { (printable(&disruption.reason)) }
-                td { @for edit in &disruption.causes { (printable(&edit.to_string())) br; } }
+                th scope="row" { (render_text(&disruption.describe())) }
+                td { (render_text(&disruption.reason)) }
+                td { @for edit in &disruption.causes { (render_text(&edit.to_string())) br; } }
             }
         }
     };
@@ -68,33 +117,35 @@ pub(crate) fn preview(name: &str, previewed: &Previewed) -> Markup {
     let preview = &previewed.preview;
     html! {
         (render_top(&format!("Preview of {name}")))
-        p { (render_state(&previewed.headline(), preview.disruptions.is_empty())) }
+        div.headline { (render_banner(&previewed.headline(), Tone::good_if(preview.disruptions.is_empty()))) }
         (render_disruptions("Disruptions", &preview.disruptions))
         (render_disruptions("Disruptions that happen without the change, too", &preview.pending))
         @if !previewed.worse.is_empty() { h2 { "The check gets worse" } (render_findings(&previewed.worse)) }
-        (render_list("The check no longer finds", previewed.better.iter().map(|finding| finding.text.clone())))
-        (render_list("Changes", preview.edits.iter().map(ToString::to_string)))
-        (render_list("Calls of agents", preview.calls.iter().map(ToString::to_string)))
+        (render_list("The check no longer finds", "finding", previewed.better.iter().map(|finding| finding.text.clone())))
+        (render_list("Changes", "change", preview.edits.iter().map(ToString::to_string)))
+        (render_list("Operations", "operation", preview.calls.iter().map(ToString::to_string)))
     }
 }
 
 /// Returns the page about a resource: what happens to it now in a sentence, and the explanation of its scores.
 pub(crate) fn resource(id: &str, (summary, scores): &(String, String)) -> Markup {
+    let scores = html! {
+        p.note { "What the score on each node consists of, and what requires each action. Resources go to the node with the highest score." }
+        pre.scroll tabindex="0" { (scores.lines().map(printable).collect::<Vec<_>>().join("\n")) }
+    };
     html! {
         (render_top(id))
-        p { (printable(summary)) }
+        p { (render_text(summary)) }
         p { a href=(format!("/why/{}", percent_encode(id))) { "Why did it last stop or move?" } }
-        h2 { "Scores" }
-        p { "What the score on each node consists of, and what requires each action. Resources go to the node with the highest score." }
-        pre { (scores.lines().map(printable).collect::<Vec<_>>().join("\n")) }
+        (render_card("Scores", &scores))
     }
 }
 
-/// Returns the page with the story of a resource's last stop or move.
+/// Returns the page that explains a resource's last stop or move, or a node's last fencing.
 pub(crate) fn why(id: &str, paragraphs: &[String]) -> Markup {
     html! {
-        (render_top(&format!("The last stop or move of {id}")))
-        @for paragraph in paragraphs { p { (printable(paragraph)) } }
+        (render_top(&format!("What happened to {id}?")))
+        section.card.prose { @for paragraph in paragraphs { p { (render_text(paragraph)) } } }
         p { a href="/incidents" { "See the incidents" } }
     }
 }

@@ -1,24 +1,41 @@
-//! The web page. It works without scripts, as tables.
+//! The web page: its frame with the navigation, and the overview. It works without scripts.
 
 pub(crate) mod answers;
+#[cfg(test)]
+mod browser;
+mod grid;
+mod network;
+mod parts;
 pub(crate) mod timeline;
 
 use crate::{
     json::fencing_result,
-    report::Report,
+    questions::Checked,
+    report::{Node, Report},
     text::{count, time},
     watcher::View,
 };
-use core_diagnosis::{Finding, Severity};
+use core_diagnosis::Severity;
 use core_messages::fencer::{HistoryEntry, State};
-use core_status::{printable, without_instance};
+use core_status::printable;
+use grid::Grid;
 use maud::{DOCTYPE, Markup, html};
+use parts::{
+    Tone, percent_encode, render_badge, render_banner, render_card, render_findings, render_folded, render_link,
+    render_list, render_table, render_text,
+};
 
 /// Fencing operations that are shown.
 const FENCING_MAX: usize = 20;
 
-/// Returns a whole HTML page around `content`. With `is_live`, it loads the script that updates it.
-pub(crate) fn page(title: &str, content: &Markup, is_live: bool) -> String {
+/// The routes and the labels of the navigation.
+const NAVIGATION: [(&str, &str); 4] =
+    [("/", "Overview"), ("/check", "Check"), ("/incidents", "Incidents"), ("/preview", "Preview")];
+
+/// Returns a whole HTML page around `content`. `section` is the route that the navigation highlights, if any. The overview also loads
+/// the script that updates it.
+pub(crate) fn page(section: Option<&str>, title: &str, content: &Markup) -> String {
+    let is_live = section == Some("/");
     html! {
         (DOCTYPE)
         html lang="en" {
@@ -29,8 +46,16 @@ pub(crate) fn page(title: &str, content: &Markup, is_live: bool) -> String {
                 link rel="stylesheet" href="/style.css";
             }
             body {
-                a.skip href="#content" { "Skip to the state of the cluster" }
-                @if is_live { p.note #connection role="status" { "Reload this page to see changes." } }
+                a.skip href="#content" { "Skip to the content" }
+                header {
+                    b { "cluster-status" }
+                    nav {
+                        @for (route, label) in NAVIGATION {
+                            a href=(route) aria-current=[(section == Some(route)).then_some("page")] { (label) }
+                        }
+                    }
+                    @if is_live { span #connection role="status" { "Reload to see changes" } }
+                }
                 main #content { (content) }
                 @if is_live { script src="/script.js" defer {} }
             }
@@ -39,86 +64,95 @@ pub(crate) fn page(title: &str, content: &Markup, is_live: bool) -> String {
     .into_string()
 }
 
-/// Returns the overview as HTML. It is rendered once per view and shared by all viewers.
-pub(crate) fn content(view: &View) -> &str {
-    view.html.get_or_init(|| render_overview(view).into_string())
+/// Returns the overview as a server-sent event. It is rendered once per view and shared by all viewers. One line of data is enough,
+/// because [`printable`] leaves no line breaks.
+pub(crate) fn update(view: &View) -> &str {
+    view.html.get_or_init(|| format!("data: {}\n\n", render_overview(view).into_string()))
 }
 
-/// Renders the problems among findings, and then the special states.
-fn render_findings(findings: &[Finding]) -> Markup {
-    let (states, problems): (Vec<&Finding>, Vec<&Finding>) =
-        findings.iter().partition(|finding| finding.severity == Severity::Ok);
-    let render = |finding: &Finding| {
-        html! {
-            li class=(finding.severity.name()) {
-                span { (printable(&finding.text)) }
-                @if !finding.advice.is_empty() { br; span.note { (printable(&finding.advice)) } }
-            }
-        }
-    };
-    html! {
-        @if !problems.is_empty() { ul.warnings { @for finding in problems { (render(finding)) } } }
-        @if !states.is_empty() { ul.states { @for finding in states { (render(finding)) } } }
-    }
+/// Returns the overview as HTML.
+pub(crate) fn content(view: &View) -> &str {
+    update(view).trim_start_matches("data: ")
 }
 
 /// Renders the verdict and the state of the cluster. Empty sections are left out.
 fn render_overview(view: &View) -> Markup {
     let report = &*view.report;
-    let (online, all) = report.node_counts("online");
+    let grid = Grid::of(view);
+    let severity = report.verdict.severity();
+    let running = report.running.iter().map(|(task, resource, node)| format!("{task} of {resource} on {node}"));
+
     html! {
-        h1 { (if report.name.is_empty() { "Cluster".to_owned() } else { printable(&report.name) }) }
-        @if report.problem.is_none() {
-            p { (online) " of " (all) " nodes online. DC: " (printable(report.dc.as_deref().unwrap_or("none"))) ". CIB " (report.version) "." }
-        }
-        @if report.verdict.severity() == Severity::Ok { p.well { "Everything is well." } }
-        (render_findings(&report.verdict.findings))
-        @if let Some(checked) = &view.checked {
-            @let problems = checked.findings.iter().filter(|finding| finding.severity > Severity::Ok).count();
-            p {
-                (render_state(checked.headline(), checked.survives_any_loss == Some(true))) " "
-                a href="/check" { "See the check (" (count(problems, "finding")) ")" } ", or " a href="/preview" { "preview a change" } "."
+        div.title {
+            h1 { (render_text(if report.name.is_empty() { "Cluster" } else { &report.name })) }
+            (render_badge(if severity == Severity::Ok { "healthy" } else { severity.name() }, Tone::of(severity)))
+            @if report.problem.is_none() {
+                small { "DC " (render_text(report.dc.as_deref().unwrap_or("none"))) " · CIB " (report.version) }
             }
         }
-        p { a href="/incidents" { "See the incidents" } "." }
-        @for problem in &view.journal_problems { p.bad { (printable(problem)) } }
-        @if !report.running.is_empty() {
-            h2 { "In progress" }
-            ul { @for (task, resource, node) in &report.running { li { (task) " of " (printable(resource)) " on " (printable(node)) } } }
-        }
-        @if !report.verdict.planned.is_empty() {
-            h2 { "Planned" }
-            ul { @for change in &report.verdict.planned { li { (printable(change)) } } }
+        @if report.problem.is_none() { (render_tiles(view, &grid)) }
+        (render_findings(&report.verdict.findings))
+        @for problem in &view.journal_problems { (render_banner(problem, Tone::Bad)) }
+        @if !report.resources.is_empty() { (grid.render()) }
+        div.columns {
+            (render_list("In progress", "operation", running))
+            (render_list("Planned", "action", report.verdict.planned.iter().cloned()))
         }
         @if !report.failures.is_empty() { (render_failures(report)) }
-        @if !report.resources.is_empty() { (render_resources(report)) }
-        @if !report.nodes.is_empty() { (render_nodes(report)) }
-        (render_corosync(report))
-        @if !report.fencing.is_empty() { (render_fencing(&report.fencing)) }
-        @if !view.recent.is_empty() {
-            (render_table("Recent events", &["Time", "Event"], &html! {
-                @for (at, text) in &view.recent { tr { td { (time(*at)) } td { (printable(text)) } } }
-            }))
+        div.columns {
+            @if !report.nodes.is_empty() { (render_nodes(report)) }
+            @if let Some(corosync) = &report.corosync { (network::render(corosync)) }
         }
+        @if !report.fencing.is_empty() { (render_fencing(&report.fencing)) }
+        @if !view.recent.is_empty() { (render_events(view)) }
     }
 }
 
-/// Renders a heading and a table with these column titles around `rows`.
-fn render_table(title: &str, columns: &[&str], rows: &Markup) -> Markup {
+/// Renders the four results that sum up the cluster. Each one links to its details.
+fn render_tiles(view: &View, grid: &Grid<'_>) -> Markup {
+    let report = &*view.report;
+    let (online, all) = report.node_counts("online");
+    let worst_node = report.nodes.iter().map(node_tone).max().unwrap_or(Tone::Neutral);
+    let (running, worst_resource) = grid.summarize();
+
+    // the CIB learns of a change of quorum only through a DC
+    let is_quorate = report.corosync.as_ref().map_or(report.has_quorum, |corosync| corosync.is_quorate);
+    let votes = report.corosync.as_ref().map_or("Corosync does not answer".to_owned(), |corosync| {
+        let [expected, _, total, quorum] = corosync.votes.map(|(_, votes)| votes);
+        format!("{total} of {expected} votes, {quorum} needed")
+    });
+
+    let (failover, failover_tone) = view.checked.as_deref().map_or(("checking", Tone::Neutral), rate_failover);
+    let findings = view.checked.as_ref().map_or("no result yet".to_owned(), |checked| {
+        count(checked.findings.iter().filter(|finding| finding.severity > Severity::Ok).count(), "finding")
+    });
+
+    let tiles = [
+        ("#nodes", "Nodes", &*format!("{online} of {all}"), "online", worst_node),
+        ("#resources", "Resources", &running, "running", worst_resource),
+        ("#network", "Quorum", if is_quorate { "quorate" } else { "lost" }, &votes, Tone::good_if(is_quorate)),
+        ("/check", "Failover", failover, &findings, failover_tone),
+    ];
     html! {
-        h2 { (title) }
-        div.scroll {
-            table {
-                thead { tr { @for column in columns { th scope="col" { (column) } } } }
-                tbody { (rows) }
+        div.tiles {
+            @for (link, title, value, detail, tone) in tiles {
+                a.card.(tone.class()) href=(link) { span { (title) } b { (value) } small { (detail) } }
             }
         }
     }
 }
 
-/// Renders a text with the CSS class `good` or `bad`.
-fn render_state(text: &str, is_good: bool) -> Markup {
-    html! { span.good[is_good].bad[!is_good] { (printable(text)) } }
+/// Returns the result of a check in one word.
+fn rate_failover(checked: &Checked) -> (&'static str, Tone) {
+    checked.certainty.map_or(("checking", Tone::Neutral), |certainty| (certainty.name(), Tone::of_certainty(certainty)))
+}
+
+fn node_tone(node: &Node) -> Tone {
+    match node.state {
+        "online" => Tone::Good,
+        _ if node.flags["unclean"] => Tone::Bad,
+        _ => Tone::Warning,
+    }
 }
 
 /// Renders the table of failed operations, with their nodes, exit reasons and times.
@@ -126,36 +160,14 @@ fn render_failures(report: &Report) -> Markup {
     let rows = html! {
         @for failure in &report.failures {
             tr {
-                th scope="row" { (printable(&failure.operation)) }
-                td { (printable(&failure.node)) }
-                td {
-                    (render_state(failure.result, false))
-                    @if !failure.reason.is_empty() { ": " (printable(&failure.reason)) }
-                }
-                td { (failure.at.map(time).unwrap_or_default()) }
+                th scope="row" { (render_text(&failure.operation)) }
+                td { (render_text(&failure.node)) }
+                td { (render_badge(failure.result, Tone::Bad)) " " (render_text(&failure.reason)) }
+                td.time { (failure.at.map(time).unwrap_or_default()) }
             }
         }
     };
     render_table("Failures", &["Operation", "Node", "Result", "Time"], &rows)
-}
-
-/// Renders the table of resources. Each id links to the page that explains its scores.
-fn render_resources(report: &Report) -> Markup {
-    let rows = html! {
-        @for row in report.rows() {
-            @let id = without_instance(&row.first.id);
-            tr {
-                th scope="row" {
-                    a href=(format!("/resource/{}", percent_encode(id))) { (printable(id)) }
-                    @if !row.first.description.is_empty() { br; span.note { (printable(&row.first.description)) } }
-                }
-                td { span.bad[row.has_failed] { (printable(&row.describe())) } }
-                td { (printable(&row.holders())) }
-                td.note { (printable(&row.first.agent)) }
-            }
-        }
-    };
-    render_table("Resources", &["Resource", "State", "Part of", "Agent"], &rows)
 }
 
 /// Renders the table of nodes, with their states and numbers of resources.
@@ -163,66 +175,39 @@ fn render_nodes(report: &Report) -> Markup {
     let rows = html! {
         @for node in &report.nodes {
             tr {
-                th scope="row" { (printable(&node.name)) @if node.flags["dc"] { " (DC)" } }
-                td { (render_state(node.state, node.state == "online")) }
-                td { (node.resource_count) }
+                th scope="row" { (render_link("why", &node.name)) @if node.flags["dc"] { " (DC)" } }
+                td {
+                    (render_badge(node.state, node_tone(node)))
+                    @if node.flags["unclean"] || !node.flags["online"] { " " a href={ "/why/" (percent_encode(&node.name)) } { "Why?" } }
+                }
+                td data-label="resources:" { (node.resource_count) }
             }
         }
     };
     render_table("Nodes", &["Node", "State", "Resources"], &rows)
 }
 
-/// Renders corosync's links and votes. Renders nothing if corosync could not be read.
-fn render_corosync(report: &Report) -> Markup {
-    let Some(corosync) = &report.corosync else { return html! {} };
-    let [expected, _, total, quorum] = corosync.votes.map(|(_, votes)| votes);
-    let rows = html! {
-        @for link in &corosync.links {
-            tr {
-                th scope="row" { "Link " (link.number) }
-                td { (printable(&link.address)) }
-                td { (render_state(if link.is_faulty { "down" } else { "connected" }, !link.is_faulty)) }
-                td {
-                    @for (node, _, latency) in corosync.latencies.iter().filter(|(_, number, _)| *number == link.number) {
-                        @let name = corosync.members.iter().find(|member| member.id == *node).map(|member| printable(&member.name));
-                        (name.unwrap_or_default()) ": " (latency) " µs "
-                    }
-                }
-            }
-        }
-    };
-    html! {
-        (render_table("Network", &["Link", "Address", "State", "Latency"], &rows))
-        p {
-            (render_state(if corosync.is_quorate { "Quorum" } else { "No quorum" }, corosync.is_quorate))
-            ": " (total) " of " (expected) " votes, " (quorum) " needed. Ring " (corosync.ring) "."
-        }
-    }
-}
-
 /// Renders the first [`FENCING_MAX`] entries of the fencing history as a table.
 fn render_fencing(history: &[HistoryEntry]) -> Markup {
     let rows = html! {
         @for entry in history.iter().take(FENCING_MAX) {
+            @let tone = match entry.state { State::Done => Tone::Good, State::Failed => Tone::Bad, _ => Tone::Warning };
             tr {
-                th scope="row" { (printable(&entry.target)) }
+                th scope="row" { (render_link("why", &entry.target)) }
                 td { (printable(&entry.action)) }
-                td { (render_state(fencing_result(entry), entry.state != State::Failed)) }
-                td { (printable(entry.delegate.as_deref().unwrap_or_default())) }
-                td { @if entry.ended.0 > 0 { (time(entry.ended.0)) } }
+                td { (render_badge(fencing_result(entry), tone)) }
+                td data-label="by" { (render_text(entry.delegate.as_deref().unwrap_or_default())) }
+                td.time { @if entry.ended.0 > 0 { (time(entry.ended.0)) } }
             }
         }
     };
-    render_table("Fencing", &["Node", "Action", "Result", "By", "Time"], &rows)
+    render_table("Fencing", &["Node", "Action", "Result", "Delegate", "Time"], &rows)
 }
 
-/// Encodes a name as a part of a URL.
-fn percent_encode(name: &str) -> String {
-    let encode = |byte: u8| match byte {
-        b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_' | b'.' => char::from(byte).to_string(),
-        _ => format!("%{byte:02X}"),
-    };
-    name.bytes().map(encode).collect()
+fn render_events(view: &View) -> Markup {
+    let render = |(at, text): &(i64, String)| html! { li { span.time { (time(*at)) } " " (render_text(text)) } };
+    let events: Vec<Markup> = view.recent.iter().map(render).collect();
+    render_card("Recent events", &render_folded("plain", "event", &events))
 }
 
 #[cfg(test)]

@@ -1,12 +1,14 @@
 //! The pages with the list of incidents, and with the timeline of one.
 
-use super::{answers::render_top, percent_encode, render_state, render_table};
+use super::{
+    answers::render_top,
+    parts::{Tone, render_badge, render_banner, render_card, render_link, render_table, render_text},
+};
 use crate::{
     incidents::{Listing, Row, offset},
     text::{seconds, time},
 };
 use core_diagnosis::journal::{Incident, Lane, Millis, Phase, Span, format_duration};
-use core_status::printable;
 use maud::{Markup, html};
 use std::ops::Range;
 
@@ -24,17 +26,20 @@ pub(crate) fn list(listing: &Listing<'_>) -> Markup {
         @for (time, row) in listing.rows().iter().rev() {
             @match row {
                 Row::Incident(own) => tr {
-                    td { (time) }
-                    th scope="row" { a href=(format!("/incidents/{}", own.id())) { (printable(&own.cause)) } }
-                    td { span.bad[own.is_open()] { (printable(&listing.describe_downtime(own))) } }
+                    td.time { (time) }
+                    th scope="row" { a href=(format!("/incidents/{}", own.id())) { (render_text(&own.cause)) } }
+                    td data-label="Downtime:" {
+                        @if own.is_open() { (render_badge("ongoing", Tone::Bad)) " " }
+                        (render_text(&listing.describe_downtime(own)))
+                    }
                 },
-                Row::Gap(text) => tr.note { td { (time) } td colspan="2" { (text) } },
+                Row::Gap(text) => tr.note { td.time { (time) } td colspan="2" { (text) } },
             }
         }
     };
     html! {
         (render_top("What has happened?"))
-        @for remark in &listing.remarks { p { (render_state(remark, false)) } }
+        @for remark in &listing.remarks { (render_banner(remark, Tone::Warning)) }
         (render_table("Incidents", &["Time", "First cause", "Downtime"], &rows))
     }
 }
@@ -54,7 +59,8 @@ impl Axis {
         let longer = std::iter::successors(MARK_STEPS.last().copied(), |step| step.checked_mul(2));
         let step = MARK_STEPS.into_iter().chain(longer).find(|step| length / step < MARKS_MAX).unwrap_or(length);
         let marks = (-MARKS_MAX..=MARKS_MAX).map(|number| origin.saturating_add(step.saturating_mul(number)));
-        let time = begin..begin + length + length / 50;
+        // an ongoing outage needs room to extend beyond the last fact
+        let time = begin..begin + length + length / if incident.is_open() { 8 } else { 50 };
         Axis { marks: marks.filter(|mark| time.contains(mark)).collect(), time }
     }
 
@@ -63,34 +69,47 @@ impl Axis {
         100.0 * seconds(at - self.time.start) / seconds(self.time.end - self.time.start)
     }
 
-    fn render_span(&self, span: &Span<'_>) -> Markup {
-        let (left, right) = (self.place(span.time.start), self.place(span.time.end));
-        // the downtime is a line below the actions
-        let (top, height) = if span.phase == Phase::Down { ("76%", "16%") } else { ("12%", "56%") };
+    /// Renders a bar below its label. `ongoing` is the length so far of an outage that has not ended.
+    fn render_span(&self, span: &Span<'_>, ongoing: Option<Millis>) -> Markup {
+        let left = self.place(span.time.start);
+        let right = if ongoing.is_some() { 100.0 } else { self.place(span.time.end) };
+        let label = match (ongoing, span.time.end - span.time.start) {
+            (Some(length), _) => format!("still down ({} so far)", format_duration(length)),
+            (None, 0) => span.text.clone(),
+            (None, length) => format!("{} ({})", span.text, format_duration(length)),
+        };
+
         html! {
-            rect class=(span.phase.name()) x=(percent(left)) width=(percent((right - left).max(WIDTH_MIN))) y=(top) height=(height) {
-                title { (describe(span)) }
+            li.ongoing[ongoing.is_some()] {
+                // The content security policy forbids inline styles, so an empty image indents the label.
+                p { svg aria-hidden="true" width=(percent(left)) height="1" {} span { (render_text(&label)) } }
+                svg aria-hidden="true" {
+                    rect class=(span.phase.name()) x=(percent(left)) width=(percent((right - left).max(WIDTH_MIN))) height="100%" rx="3" {}
+                }
             }
         }
     }
 
-    fn render_lane(&self, lane: Lane<'_>, spans: &[Span<'_>]) -> Markup {
+    fn render_lane(&self, lane: Lane<'_>, bars: &Markup) -> Markup {
         html! {
-            @match lane {
-                Lane::Node(node) => strong { (printable(node)) },
-                Lane::Resource(resource) => a href=(format!("/why/{}", percent_encode(resource))) { (printable(resource)) },
-            }
-            svg role="img" aria-label=(spans.iter().map(describe).collect::<Vec<_>>().join("; ")) {
-                @for x in self.marks.iter().map(|mark| percent(self.place(*mark))) { line x1=(x) x2=(x) y2="100%" {} }
-                @for span in spans { (self.render_span(span)) }
+            section.lane {
+                h3 {
+                    @match lane {
+                        Lane::Node(node) => { (render_link("why", node)) small { "node" } },
+                        Lane::Resource(resource) => (render_link("why", resource)),
+                    }
+                }
+                svg aria-hidden="true" {
+                    @for x in self.marks.iter().map(|mark| percent(self.place(*mark))) { line x1=(x) x2=(x) y2="100%" {} }
+                }
+                ul { (bars) }
             }
         }
     }
 
     fn render_marks(&self, origin: Millis) -> Markup {
         html! {
-            span {}
-            svg aria-hidden="true" {
+            svg.axis aria-hidden="true" {
                 @for mark in &self.marks {
                     @let x = self.place(*mark);
                     @let anchor = if x < 6.0 { "start" } else if x > 94.0 { "end" } else { "middle" };
@@ -105,8 +124,27 @@ fn percent(value: f64) -> String {
     format!("{value:.2}%")
 }
 
-fn describe(span: &Span<'_>) -> String {
-    printable(&format!("{} ({})", span.text, format_duration(span.time.end - span.time.start)))
+/// Returns the lanes, and the spans in each, in the order of events.
+fn sorted_lanes<'a>(incident: &Incident<'a>) -> Vec<(Lane<'a>, Vec<Span<'a>>)> {
+    let mut lanes = incident.timeline();
+    for (_, spans) in &mut lanes {
+        spans.sort_by_key(|span| (span.time.start, span.time.end));
+    }
+
+    // The resources of a lost node all go down at once, so their first actions decide among them.
+    lanes.sort_by_key(|(_, spans)| {
+        let first_action = spans.iter().find(|span| span.phase != Phase::Down);
+        (spans.first().map(|span| span.time.start), first_action.map_or(Millis::MAX, |span| span.time.start))
+    });
+    lanes
+}
+
+/// Returns the length so far of the outage that a span shows. Returns `None` if it has ended, or if the span is no outage.
+fn measure_ongoing(incident: &Incident<'_>, span: &Span<'_>, now: Millis) -> Option<Millis> {
+    let mut open = incident.interruptions.iter().filter(|own| own.fall.is_outage() && own.end.is_none());
+    let is_ongoing = span.phase == Phase::Down
+        && open.any(|own| span.lane == Lane::Resource(&own.fall.place.resource) && own.at == span.time.start);
+    is_ongoing.then(|| (now - span.time.start).max(0))
 }
 
 fn describe_mark(offset: Millis) -> String {
@@ -119,22 +157,20 @@ fn describe_mark(offset: Millis) -> String {
 
 /// Returns the page with an incident's timeline and its facts.
 pub(crate) fn incident(listing: &Listing<'_>, incident: &Incident<'_>) -> Markup {
-    let lanes = incident.timeline();
+    let lanes = sorted_lanes(incident);
     let axis = Axis::new(incident, &lanes);
     let is_used = |phase: &Phase| lanes.iter().flat_map(|(_, spans)| spans).any(|span| span.phase == *phase);
     let facts = html! {
-        @for entry in incident.entries { tr { td.offset { (offset(incident, entry.at)) } td { (printable(&entry.fact.to_string())) } } }
+        @for entry in incident.entries { tr { td.time { (offset(incident, entry.at)) } td { (render_text(&entry.fact.to_string())) } } }
     };
-    html! {
-        (render_top(&incident.cause))
-        p {
-            (time(incident.time.start / 1000)) ". Downtime: " (printable(&listing.describe_downtime(incident))) ". "
-            a href="/incidents" { "See all incidents" } "."
-        }
-        h2 { "Timeline" }
+
+    let timeline = html! {
         div.timeline {
             (axis.render_marks(incident.time.start))
-            @for (lane, spans) in &lanes { (axis.render_lane(*lane, spans)) }
+            @for (lane, spans) in &lanes {
+                @let bars = html! { @for span in spans { (axis.render_span(span, measure_ongoing(incident, span, listing.now))) } };
+                (axis.render_lane(*lane, &bars))
+            }
         }
         ul.legend {
             @for phase in Phase::ALL.into_iter().filter(is_used) {
@@ -142,8 +178,15 @@ pub(crate) fn incident(listing: &Listing<'_>, incident: &Incident<'_>) -> Markup
             }
         }
         @if is_used(&Phase::Detection) {
-            p.note { "Detection is the longest time for which the fault can have gone unnoticed." }
+            small { "Detection is the longest time for which the fault can have gone unnoticed." }
         }
+    };
+
+    html! {
+        div.cause { (render_top(&incident.cause)) }
+        @if incident.is_open() { (render_banner("This outage is ongoing.", Tone::Bad)) }
+        p { (time(incident.time.start / 1000)) ". Downtime: " (render_text(&listing.describe_downtime(incident))) "." }
+        (render_card("Timeline", &timeline))
         (render_table("Facts", &["Time", "Fact"], &facts))
     }
 }

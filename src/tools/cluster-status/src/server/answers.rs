@@ -15,20 +15,20 @@ use crate::{
 };
 use axum::{
     Router,
-    extract::{Path, RawQuery, State},
+    extract::{Path, RawQuery, Request, State},
     http::{StatusCode, header},
+    middleware::{self, Next},
     response::{Html, IntoResponse, Response},
     routing::get,
 };
+use core_status::printable;
 use core_types::paths;
 use core_xml::Document;
 use maud::Markup;
 use serde_json::Value;
-use std::{fs, time::Duration};
+use std::fs;
 use tokio::{sync::OwnedSemaphorePermit, task::spawn_blocking, time::timeout};
 
-/// Time for which a question waits for the earlier ones.
-const QUEUE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The beginning of the names of shadow CIBs.
 const SHADOW: &str = "shadow.";
 
@@ -44,6 +44,22 @@ pub(super) fn routes() -> Router<Shared> {
         .route("/why/{id}", get(serve_why))
         .route("/incidents", get(serve_incidents))
         .route("/incidents/{id}", get(serve_incident))
+        .route_layer(middleware::from_fn(frame_refusal))
+}
+
+/// Gives a browser the reason for a refusal as a page, so that the navigation stays. Other clients get plain text.
+async fn frame_refusal(request: Request, next: Next) -> Response {
+    let accepted = request.headers().get(header::ACCEPT);
+    let is_browser = accepted.is_some_and(|types| types.as_bytes().starts_with(b"text/html"));
+    let response = next.run(request).await;
+    let status = response.status();
+    if status.is_success() || !is_browser {
+        return response;
+    }
+
+    let reason = axum::body::to_bytes(response.into_body(), usize::MAX).await.unwrap_or_default();
+    let content = answers::refusal(String::from_utf8_lossy(&reason).trim_end());
+    (status, page_response(None, "No answer", &content)).into_response()
 }
 
 /// Returns whether a request asks for JSON.
@@ -55,22 +71,22 @@ pub(super) fn json_response(value: &Value) -> Response {
     ([(header::CONTENT_TYPE, "application/json")], json::line(value)).into_response()
 }
 
-fn page_response(title: &str, content: &Markup) -> Response {
-    Html(page::page(title, content, false)).into_response()
+fn page_response(section: Option<&str>, title: &str, content: &Markup) -> Response {
+    Html(page::page(section, title, content)).into_response()
 }
 
 fn unavailable(reason: &str) -> (StatusCode, String) {
-    (StatusCode::SERVICE_UNAVAILABLE, format!("{reason}\n"))
+    (StatusCode::SERVICE_UNAVAILABLE, printable(reason) + "\n")
 }
 
 fn not_found(reason: &str) -> (StatusCode, String) {
-    (StatusCode::NOT_FOUND, format!("{reason}\n"))
+    (StatusCode::NOT_FOUND, printable(reason) + "\n")
 }
 
 impl Shared {
     /// Waits until no other question is being answered.
-    async fn await_turn(&self) -> Result<OwnedSemaphorePermit, (StatusCode, String)> {
-        let turn = timeout(QUEUE_TIMEOUT, self.turn.clone().acquire_owned()).await.ok().and_then(Result::ok);
+    pub(super) async fn await_turn(&self) -> Result<OwnedSemaphorePermit, (StatusCode, String)> {
+        let turn = timeout(self.queue_timeout, self.turn.clone().acquire_owned()).await.ok().and_then(Result::ok);
         turn.ok_or_else(|| unavailable("Another question is being answered. Try again soon."))
     }
 
@@ -96,17 +112,17 @@ async fn serve_resource(State(shared): State<Shared>, Path(id): Path<String>) ->
         cib.and_then(|cib| report::explain(cib, sys_cib::now(), &name))
             .ok_or_else(|| "There is no such resource.".to_owned())
     };
-    Ok(page_response(&id, &answers::resource(&id, &work(turn, explain).await?)))
+    Ok(page_response(None, &id, &answers::resource(&id, &work(turn, explain).await?)))
 }
 
 async fn serve_check(State(shared): State<Shared>, query: RawQuery) -> Reply {
     let view = shared.viewer.view();
-    let reason = view.report.problem.as_deref().unwrap_or("The first check has not ended yet. Try again soon.");
+    let reason = view.report.problem.as_deref().unwrap_or("The first check is still running. Try again soon.");
     let checked = view.checked.as_ref().ok_or_else(|| unavailable(reason))?;
     Ok(if wants_json(&query) {
         json_response(&json::check(checked))
     } else {
-        page_response("Check", &answers::check(checked))
+        page_response(Some("/check"), "Check", &answers::check(checked))
     })
 }
 
@@ -124,7 +140,11 @@ fn shadow_names() -> Vec<String> {
 
 async fn serve_shadows(query: RawQuery) -> Response {
     let names = shadow_names();
-    if wants_json(&query) { json_response(&names.into()) } else { page_response("Preview", &answers::shadows(&names)) }
+    if wants_json(&query) {
+        json_response(&names.into())
+    } else {
+        page_response(Some("/preview"), "Preview", &answers::shadows(&names))
+    }
 }
 
 async fn serve_preview(State(shared): State<Shared>, Path(name): Path<String>, query: RawQuery) -> Reply {
@@ -138,7 +158,7 @@ async fn serve_preview(State(shared): State<Shared>, Path(name): Path<String>, q
     let refusal = |_| {
         not_found(&format!(
             "The shadow CIB cannot be used. For the reason, run: cluster-status preview {}",
-            path.display()
+            core_diagnosis::shell_word(&path.to_string_lossy())
         ))
     };
     let new = Upgrader::open().and_then(|upgrader| questions::read_change(&upgrader, &cib, &path)).map_err(refusal)?;
@@ -154,7 +174,7 @@ async fn serve_preview(State(shared): State<Shared>, Path(name): Path<String>, q
     Ok(if wants_json(&query) {
         json_response(&json::preview(&previewed))
     } else {
-        page_response(&name, &answers::preview(&name, &previewed))
+        page_response(Some("/preview"), &name, &answers::preview(&name, &previewed))
     })
 }
 
@@ -172,7 +192,7 @@ async fn serve_why(State(shared): State<Shared>, Path(id): Path<String>, query: 
     Ok(if wants_json(&query) {
         json_response(&json::why(&id, &explanation))
     } else {
-        page_response(&id, &answers::why(&id, &explanation.paragraphs))
+        page_response(None, &id, &answers::why(&id, &explanation.paragraphs))
     })
 }
 
@@ -183,7 +203,7 @@ async fn serve_incidents(State(shared): State<Shared>, query: RawQuery) -> Reply
         Ok(if wants_json(&query) {
             json_response(&json::incidents(&listing))
         } else {
-            page_response("Incidents", &timeline::list(&listing))
+            page_response(Some("/incidents"), "Incidents", &timeline::list(&listing))
         })
     })
     .await
@@ -197,7 +217,7 @@ async fn serve_incident(State(shared): State<Shared>, Path(id): Path<i64>, query
         Ok(if wants_json(&query) {
             json_response(&json::timeline(incident, listing.now))
         } else {
-            page_response(&incident.cause, &timeline::incident(&listing, incident))
+            page_response(Some("/incidents"), &incident.cause, &timeline::incident(&listing, incident))
         })
     })
     .await

@@ -1,18 +1,23 @@
 //! Serves the page, events and metrics by HTTP. It only reads.
 
 mod answers;
+pub(crate) mod listener;
 
-use crate::{json, metrics::metrics, page, watcher::Viewer};
+pub(crate) use listener::{Limits, serve};
+
+use crate::{
+    json,
+    metrics::metrics,
+    page,
+    watcher::{View, Viewer},
+};
 use axum::{
     Router,
     body::{Body, Bytes},
     extract::{RawQuery, Request, State},
     http::{HeaderValue, StatusCode, header},
     middleware::{self, Next},
-    response::{
-        Html, IntoResponse, Response, Sse,
-        sse::{Event, KeepAlive},
-    },
+    response::{Html, IntoResponse, Response},
     routing::get,
 };
 use maud::PreEscaped;
@@ -22,6 +27,7 @@ use std::{
     net::SocketAddr,
     os::unix::{fs::FileTypeExt, net::UnixStream},
     sync::Arc,
+    time::Duration,
 };
 use tokio::{
     net::UnixListener,
@@ -34,6 +40,10 @@ use tokio_stream::{
 
 /// Maximum number of viewers that get updates or events.
 const VIEWERS_MAX: usize = 500;
+/// Interval of the comments that keep a proxy from closing the stream of updates.
+const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(15);
+/// Time for which a question waits for the earlier ones.
+const QUEUE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// What the page may load: nothing from other servers.
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; base-uri 'none'; \
@@ -46,9 +56,15 @@ struct Shared {
     slots: Arc<Semaphore>,
     /// Held while a question is being answered, so that viewers use one core at most.
     turn: Arc<Semaphore>,
+    queue_timeout: Duration,
 }
 
 impl Shared {
+    fn new(viewer: Viewer) -> Shared {
+        let slots = Arc::new(Semaphore::new(VIEWERS_MAX));
+        Shared { viewer, slots, turn: Arc::new(Semaphore::new(1)), queue_timeout: QUEUE_TIMEOUT }
+    }
+
     /// Reserves one of [`VIEWERS_MAX`] slots for a viewer that stays connected. Returns the response 503 if all are in
     /// use.
     fn reserve_slot(&self) -> Result<OwnedSemaphorePermit, (StatusCode, &'static str)> {
@@ -59,11 +75,7 @@ impl Shared {
 
 /// Returns the routes for the page, events and metrics. They accept only requests that name the local host.
 pub(crate) fn pages(viewer: Viewer) -> Router {
-    let shared = Shared {
-        viewer: viewer.clone(),
-        slots: Arc::new(Semaphore::new(VIEWERS_MAX)),
-        turn: Arc::new(Semaphore::new(1)),
-    };
+    let shared = Shared::new(viewer.clone());
     Router::new()
         .route("/", get(serve_overview))
         .merge(answers::routes())
@@ -127,7 +139,7 @@ async fn serve_overview(State(shared): State<Shared>, query: RawQuery) -> Respon
         return answers::json_response(&json::state(&view.report));
     }
     let title = if view.report.name.is_empty() { "Cluster" } else { &view.report.name };
-    Html(page::page(title, &PreEscaped(page::content(&view).to_owned()), true)).into_response()
+    Html(page::page(Some("/"), title, &PreEscaped(page::content(&view).to_owned()))).into_response()
 }
 
 /// Sends the content of the page after each change. A slow viewer gets only the newest one.
@@ -138,9 +150,24 @@ async fn stream_updates(State(shared): State<Shared>) -> Response {
     };
     let views = WatchStream::new(shared.viewer.views).map(move |view| {
         let _held = &slot;
-        Ok::<_, Infallible>(Event::default().data(page::content(&view)))
+        Bytes::from_owner(Update(view))
     });
-    Sse::new(views).keep_alive(KeepAlive::default()).into_response()
+    let comments = tokio_stream::iter(std::iter::repeat(())).then(|()| async {
+        tokio::time::sleep(KEEP_ALIVE_INTERVAL).await;
+        Bytes::from_static(b":\n\n")
+    });
+
+    let headers = [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-cache")];
+    (headers, Body::from_stream(views.merge(comments).map(Ok::<_, Infallible>))).into_response()
+}
+
+/// A view as a server-sent event. The grid of a large cluster has a megabyte, which axum's own events would copy for each viewer.
+struct Update(Arc<View>);
+
+impl AsRef<[u8]> for Update {
+    fn as_ref(&self) -> &[u8] {
+        page::update(&self.0).as_bytes()
+    }
 }
 
 /// Sends each event as a line of JSON.
@@ -184,6 +211,50 @@ pub(crate) fn bind_socket(path: &std::path::Path) -> io::Result<UnixListener> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{cibs::Upgrader, events, journal, watcher::Watcher};
+
+    fn watch() -> (Watcher, Shared) {
+        let (watcher, viewer) = Watcher::new(Upgrader::open().expect("the schemas"), journal::Shared::default());
+        (watcher, Shared::new(viewer))
+    }
+
+    #[tokio::test]
+    async fn a_viewer_beyond_the_limit_is_refused_until_another_leaves() {
+        let shared = State(watch().1);
+        let mut viewers = Vec::new();
+        for _ in 0..VIEWERS_MAX / 2 {
+            viewers.push(stream_updates(shared.clone()).await);
+            viewers.push(stream_events(shared.clone()).await);
+        }
+        assert!(viewers.iter().all(|viewer| viewer.status() == StatusCode::OK));
+        assert_eq!(stream_updates(shared.clone()).await.status(), StatusCode::SERVICE_UNAVAILABLE);
+        assert_eq!(stream_events(shared.clone()).await.status(), StatusCode::SERVICE_UNAVAILABLE);
+
+        viewers.pop();
+        assert_eq!(stream_updates(shared).await.status(), StatusCode::OK);
+    }
+
+    #[tokio::test]
+    async fn a_slow_reader_is_told_of_the_first_event_beyond_the_limit() {
+        for (count, expected) in [(1024, "\"connection\"".to_owned()), (1025, missed_events(1))] {
+            let (watcher, shared) = watch();
+            let mut lines = stream_events(State(shared)).await.into_body().into_data_stream();
+            watcher.send_events(vec![events::connection_event(true); count]);
+
+            let first = lines.next().await.expect("an event").expect("a line");
+            assert!(String::from_utf8_lossy(&first).contains(&expected), "{first:?}");
+        }
+    }
+
+    #[tokio::test]
+    async fn a_question_that_waits_too_long_is_refused() {
+        let shared = Shared { queue_timeout: Duration::from_millis(1), ..watch().1 };
+        let earlier = shared.await_turn().await.expect("the first turn");
+        assert_eq!(shared.await_turn().await.unwrap_err().0, StatusCode::SERVICE_UNAVAILABLE);
+
+        drop(earlier);
+        assert!(shared.await_turn().await.is_ok());
+    }
 
     #[test]
     fn only_names_of_this_host_are_accepted() {

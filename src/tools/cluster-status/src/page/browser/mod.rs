@@ -1,0 +1,141 @@
+//! Tests the pages in Chromium at desktop and phone width, light and dark. `make browser` runs these tests, and then opens the page
+//! on a real cluster. Screenshots go to the directory that `SCREENSHOTS` names.
+
+mod chromium;
+mod scenes;
+
+use crate::{
+    cibs::Upgrader,
+    journal,
+    server::{self, Limits, listener},
+    watcher::{View, Watcher},
+};
+use chromium::Chromium;
+use serde_json::json;
+use std::{net::SocketAddr, path::Path, sync::Arc};
+use tokio::sync::watch;
+
+/// The service's routes, and a browser that shows them.
+struct Site {
+    browser: Chromium,
+    address: SocketAddr,
+    views: watch::Sender<Arc<View>>,
+}
+
+impl Site {
+    fn start(view: View) -> Site {
+        let journal = journal::Shared::default();
+        assert_eq!(journal.lock().journal.read(include_bytes!("journal.jsonl")), None);
+        journal.lock().last_seen = Some(1_700_000_050_000);
+
+        let views = watch::Sender::new(Arc::new(view));
+        let (_, mut viewer) = Watcher::new(Upgrader::open().unwrap(), journal);
+        viewer.views = views.subscribe();
+        Site { browser: Chromium::start(), address: listener::tests::start(server::pages(viewer), Limits::PAGE), views }
+    }
+
+    /// Opens a route, and checks its layout on each screen. The phone comes last.
+    fn inspect(&mut self, name: &str, route: &str) {
+        self.browser.open(&format!("http://{}{route}", self.address));
+        for (device, width) in [("desktop", 1200), ("phone", 360)] {
+            for scheme in ["light", "dark"] {
+                let name = format!("{name}-{device}-{scheme}.png");
+                self.browser.emulate(width, scheme);
+                if let Some(directory) = std::env::var_os("SCREENSHOTS") {
+                    self.browser.save_screenshot(&Path::new(&directory).join(&name));
+                }
+                assert_eq!(self.browser.evaluate(include_str!("flaws.js")), json!([]), "{name}");
+            }
+        }
+    }
+
+    /// Returns the badge of a resource in the grid, if it has one, and its cells.
+    fn row(&mut self, resource: &str) -> Vec<String> {
+        self.browser.texts(&format!("#grid tr:has([href='/resource/{resource}']) :is(.badge, td)"))
+    }
+}
+
+#[test]
+#[ignore = "needs Chromium: make browser"]
+fn a_pair_shows_roles_and_follows_a_failure() {
+    let mut site = Site::start(scenes::pair(&[]));
+    site.inspect("pair-check", "/check");
+    assert_eq!(site.browser.texts("nav [aria-current]"), ["Check"]);
+    assert_eq!(site.browser.texts(".headline .bad").len(), 1);
+    assert_eq!(site.browser.texts("#readiness .bad"), ["1 broken"]);
+    assert_eq!(site.browser.texts("#simulated-faults .badge")[..2], ["broken", "verified"]);
+
+    site.inspect("pair", "/");
+    assert_eq!(site.row("db"), ["★Promoted", "○Unpromoted"]);
+    assert_eq!(site.row("web"), ["●Started", "⊘Not ready"]);
+    assert_eq!(site.row("vip"), ["●Started", "✓Ready"]);
+    assert_eq!(site.row("reports"), ["Disabled", "–Not verified", "–Not verified"]);
+    assert_eq!(site.browser.texts(".network path"), ["Link 0 to elm: connected", "Link 1 to elm: lossy"]);
+
+    site.views.send_replace(scenes::pair(&["web_monitor_10000@ash=1"]).into());
+    site.browser.wait_until("document.querySelector('#failures')");
+    assert_eq!(site.row("web")[..2], ["Failed", "✕Failed"]);
+
+    // a fatal error stops the resource everywhere
+    site.views.send_replace(scenes::pair(&["web_start_0@ash=6", "web_stop_0@ash=0"]).into());
+    site.inspect("pair-stopped", "/");
+    assert_eq!(site.browser.texts("#grid .down .badge.bad"), ["Stopped"]);
+}
+
+#[test]
+#[ignore = "needs Chromium: make browser"]
+fn a_large_cluster_shows_problems_first_and_keeps_the_readers_place() {
+    let mut site = Site::start(scenes::large());
+    site.inspect("large-check", "/check");
+    site.inspect("large", "/");
+    assert_eq!(site.row("vip")[11..], ["✓Ready", "–Not verified", "–Not verified", "–Not verified", ""]);
+    let browser = &mut site.browser;
+    assert_eq!(browser.texts("#grid td").len(), 16 * 500);
+    assert!(browser.texts("#grid tr.down").len() > 30);
+    assert_eq!(browser.texts("#grid tr:not(.down) + tr.down").len(), 0);
+    assert_eq!(
+        browser.texts(".network .badge"),
+        ["link 1 lossy", "relayed by frankfurt03", "link 0 down", "not a member"]
+    );
+    assert_eq!(browser.texts(".network path.relayed").len(), 1);
+
+    browser.evaluate(
+        "byId('filter').focus(); document.execCommand('insertText', false, 'production_2');
+         byId('grid').scrollTo(100, 300); byId('more-action').open = true; window.before = byId('grid'); null",
+    );
+    site.views.send_modify(|_| ());
+    browser.wait_until("!before.isConnected");
+    assert_eq!(browser.texts("#grid tbody tr:not([hidden])").len(), 110);
+    let place =
+        "[byId('grid').scrollLeft, byId('grid').scrollTop, byId('more-action').open, document.activeElement.id]";
+    assert_eq!(browser.evaluate(place), json!([100, 300, true, "filter"]));
+}
+
+#[test]
+#[ignore = "needs Chromium: make browser"]
+fn a_timeline_follows_the_order_of_events_and_marks_an_ongoing_outage() {
+    let mut site = Site::start(scenes::pair(&[]));
+    site.inspect("incidents", "/incidents");
+    assert_eq!(site.browser.texts(".badge"), ["ongoing"]);
+
+    site.inspect("timeline", "/incidents/1700000000");
+    assert_eq!(site.browser.texts(".lane h3 a"), ["ash", "storage", "db", "accounting_production_interface_frontend"]);
+    assert_eq!(site.browser.texts(".lane:has([href='/why/db']) li"), ["down (20 s)", "start on elm (9.0 s)"]);
+    assert_eq!(site.browser.texts(".ongoing"), ["still down (50 s so far)"]);
+
+    site.inspect("refusal", "/incidents/1");
+    assert!(site.browser.texts(".banner")[0].contains("no incident 1"));
+}
+
+#[test]
+#[ignore = "needs Chromium: make browser"]
+fn the_layout_checker_notices_each_flaw() {
+    let mut site = Site::start(scenes::pair(&[]));
+    site.inspect("preview", "/preview");
+    for (style, flaw) in [("width: 1em", "broken word"), ("color: #333", "low contrast"), ("min-width: 30em", "wider")]
+    {
+        site.browser.evaluate(&format!("document.querySelector('h1').style.cssText = '{style}'"));
+        let flaws = site.browser.evaluate(include_str!("flaws.js")).to_string();
+        assert!(flaws.contains(flaw), "{flaws}");
+    }
+}
