@@ -99,11 +99,16 @@ const BREAKAGES: [Breakage; 22] = [
         "secret of cibsecret is missing",
     ),
     on_standbys("missing nginx", &[SITE], "disable /usr/sbin/nginx", "nginx binary not found"),
-    on_standbys("missing configuration", &[FILES, SITE], "rm /run/site/nginx.conf", "Cannot parse config file"),
+    on_standbys(
+        "typo in configuration",
+        &[FILES, SITE],
+        "echo 'typo;' >> /run/site/nginx.conf",
+        "reported a configuration error",
+    ),
     on_standbys("missing log directory", &[SITE], "rm -r /run/site/logs", "reported a configuration error"),
     Breakage {
         hosts: &[1],
-        ..on_standbys("typo on one standby", &[SITE], "echo 'typo;' >> /run/site/nginx.conf", "tries no other node")
+        ..on_standbys("fatal on one standby", &[SITE], "rm /run/site/nginx.conf", "tries no other node")
     },
     on_standbys(
         "port in use",

@@ -9,7 +9,7 @@ use crate::{
 };
 use core_fencer::READ_ONLY_ACTIONS;
 use core_status::{NoQuorumPolicy, RscFlags, RscId, Status, Task};
-use core_values::is_true;
+use core_values::{is_true, parse_millis};
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,
@@ -170,7 +170,7 @@ fn of_locking(status: &Status, rsc: RscId, primitives: &[RscId]) -> Option<Findi
     Some(about(status, rsc, "cluster-file-system", problem))
 }
 
-/// Finds a fence device that can report success while its target runs on.
+/// Finds a fence device that cannot finish, or that can report success while its target runs on.
 fn of_device(bench: &Bench, rsc: RscId) -> Option<Finding> {
     let status = &bench.status;
     let (agent, id) = (agent_name(status, rsc), &status.resources.definition(rsc).id);
@@ -190,7 +190,13 @@ fn of_device(bench: &Bench, rsc: RscId) -> Option<Finding> {
     let actions = [get(&format!("pcmk_{}_action", status.options.fence_action)), get("action")];
     let is_idle = actions.iter().any(|action| action == "on" || READ_ONLY_ACTIONS.contains(&action.as_str()));
 
-    let problem = if is_idle && !has_levels {
+    let own_timeout = parse_millis(&get(&format!("pcmk_{}_timeout", status.options.fence_action)));
+    let timeout = own_timeout.or_else(|| status.options.text("stonith-timeout").and_then(parse_millis));
+    let is_too_late = parse_millis(&get("delay")).zip(timeout).is_some_and(|(delay, timeout)| delay >= timeout);
+
+    let problem = if is_too_late {
+        (Critical, "has a delay that uses up the fencing timeout", "Use pcmk_delay_base instead, or raise the timeout")
+    } else if is_idle && !has_levels {
         (
             Critical,
             "replaces fencing by an action that turns nothing off",

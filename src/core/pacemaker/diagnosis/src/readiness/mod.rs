@@ -6,7 +6,10 @@
 pub(crate) mod report;
 pub(crate) mod subjects;
 
-use crate::{Finding, Severity, Surroundings, shell_word};
+use crate::{
+    Finding, Severity, Surroundings, shell_word,
+    verify::{ALSO_WHERE_ACTIVE, CHECKSUM_MARK, INVALID, targets_of},
+};
 use core_fencer::Coverage;
 use core_scheduler::enumerate;
 use core_status::{NodeIndex, RscId, Status};
@@ -153,7 +156,7 @@ impl Readiness {
 
             for query in coverage.queries(name) {
                 let Some(&rsc) = devices.get(query.id()) else { continue };
-                for target in crate::verify::targets_of(status, &query) {
+                for target in targets_of(status, &query) {
                     let target = &status[target].name;
                     let whole = tests
                         .entry(Subject::Resource(query.id().to_owned()))
@@ -178,7 +181,8 @@ impl Readiness {
             readiness.nodes.insert(name.clone(), NodeReadiness { at: report.map(|report| report.at), tests });
         }
 
-        readiness.findings = readiness.find_defects(&devices);
+        readiness.excuse_strict_validations();
+        readiness.findings = readiness.find_defects();
         readiness.findings.extend(compare_hosts(status, &reports));
         readiness
     }
@@ -236,7 +240,24 @@ impl Readiness {
         }
     }
 
-    fn find_defects(&self, devices: &BTreeMap<&str, RscId>) -> Vec<Finding> {
+    /// Takes back the failures of a validation that fails in the same way where the resource works.
+    fn excuse_strict_validations(&mut self) {
+        let all = self.nodes.values().flat_map(|node| &node.tests);
+        let excused: BTreeMap<Subject, String> = all
+            .filter_map(|(subject, own)| {
+                Some((subject.clone(), own.reason.strip_suffix(ALSO_WHERE_ACTIVE)?.to_owned()))
+            })
+            .collect();
+
+        for (subject, evidence) in self.nodes.values_mut().flat_map(|node| &mut node.tests) {
+            if excused.get(subject) == Some(&evidence.reason) {
+                evidence.certainty = Certainty::Assumed;
+                evidence.reason += ALSO_WHERE_ACTIVE;
+            }
+        }
+    }
+
+    fn find_defects(&self) -> Vec<Finding> {
         let mut grouped: BTreeMap<(&Subject, &str), Vec<&str>> = BTreeMap::new();
         for (node, subject, reason) in self.defects() {
             let is_repeated = matches!(subject, Subject::Fencing { device, .. }
@@ -255,7 +276,7 @@ impl Readiness {
             let verb = if nodes.len() == 1 { "is" } else { "are" };
             let nodes = enumerate(&nodes);
             let mut advice = repair_advice(id, &nodes);
-            if reason.starts_with(crate::verify::INVALID) && !devices.contains_key(id) {
+            if reason.starts_with(INVALID) {
                 advice +=
                     &format!(". For the agent's output, run: crm_resource --validate=10 --resource {}", shell_word(id));
             }
@@ -283,7 +304,7 @@ fn compare_hosts(status: &Status, reports: &BTreeMap<NodeIndex, &NodeReport>) ->
     }
 
     for (name, values) in facts.into_iter().filter(|(_, values)| values.len() > 1) {
-        let describe = |(value, nodes): (&&str, &Vec<&str>)| match value.starts_with(crate::verify::CHECKSUM_MARK) {
+        let describe = |(value, nodes): (&&str, &Vec<&str>)| match value.starts_with(CHECKSUM_MARK) {
             true => format!("one on {}", enumerate(nodes)),
             false => format!("{value} on {}", enumerate(nodes)),
         };

@@ -8,6 +8,8 @@ use std::collections::BTreeMap;
 
 /// Maximum size of the results in an encoded report, in bytes. Results beyond it count as not tested.
 const RESULTS_MAX: usize = 32 << 10;
+/// Maximum length of a reason in characters. Readers keep a copy for each test.
+const REASON_MAX: usize = 500;
 /// Bytes of JSON around the reason and the keys of a group.
 const GROUP_OVERHEAD: usize = 80;
 /// Maximum number of warnings, and of facts.
@@ -28,11 +30,15 @@ impl Tested {
     pub(crate) const PASSED: Tested = Tested { certainty: Certainty::Verified, reason: String::new(), is_fatal: false };
 
     pub(crate) fn assumed(reason: impl Into<String>) -> Tested {
-        Tested { certainty: Certainty::Assumed, reason: reason.into(), is_fatal: false }
+        Tested {
+            certainty: Certainty::Assumed,
+            reason: reason.into().chars().take(REASON_MAX).collect(),
+            is_fatal: false,
+        }
     }
 
     pub(crate) fn broken(reason: impl Into<String>) -> Tested {
-        Tested { certainty: Certainty::Broken, reason: reason.into(), is_fatal: false }
+        Tested { certainty: Certainty::Broken, ..Tested::assumed(reason) }
     }
 }
 
@@ -113,7 +119,8 @@ impl NodeReport {
     pub fn decode(value: &str) -> Option<NodeReport> {
         let Encoded { mut report, groups } = serde_json::from_str(value).ok()?;
         let size: usize = groups.iter().map(|(tested, keys)| tested.reason.len() + keys.len()).sum();
-        if size > RESULTS_MAX || report.warnings.len().max(report.facts.len()) > ENTRIES_MAX {
+        let has_long_reason = groups.iter().any(|(tested, _)| tested.reason.chars().count() > REASON_MAX);
+        if has_long_reason || size > RESULTS_MAX || report.warnings.len().max(report.facts.len()) > ENTRIES_MAX {
             return None;
         }
 

@@ -80,7 +80,12 @@ impl Device<'_> {
         }
 
         let input = agent.input(|name| host.secret(&agent.device, name)).map_err(|_| Tested::broken(NO_SECRET))?;
-        let own = self.query.timeout(action).map(|seconds| i64::from(seconds) * 1000);
+        // A query that needs longer than fencing may take shows that fencing would time out.
+        let own = self
+            .query
+            .timeout(&status.options.fence_action)
+            .or(self.query.timeout(action))
+            .map(|seconds| i64::from(seconds) * 1000);
         let timeout = agent_timeout(own.or_else(|| status.options.text("stonith-timeout").and_then(parse_millis)));
         let query = Query { program: agent.path.clone(), input, timeout, ..Query::default() };
         host.run(&query).map_err(|cause| without_reply(cause, &query))

@@ -18,6 +18,7 @@ use std::path::Path;
 const NO_SIGNATURE: i32 = 2;
 /// The state of a listening socket in `/proc/net/tcp`.
 const LISTENING: &str = "0A";
+const PORT_IN_USE: &str = "another process listens on its port";
 
 /// Tests the needs of a primitive, if its agent is a known one.
 pub(super) fn test(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut NodeReport) -> Result<(), Tested> {
@@ -42,11 +43,27 @@ pub(super) fn test(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut
         }
         "pgsql" => {
             test_owner(site, rsc, get("pgdba", "postgres"), report)?;
-            if is_active { Ok(()) } else { test_ports(site, &[get("pgport", "5432")]) }
+            if is_active {
+                return Ok(());
+            }
+
+            // The instance that a package starts listens only on loopback, but holds the lock of the default socket.
+            let port = get("pgport", "5432");
+            let socket = format!("/run/postgresql/.s.PGSQL.{port}\n");
+            if get("socketdir", "").is_empty() && site.read_text("/proc/net/unix").contains(&socket) {
+                return Err(Tested::broken(PORT_IN_USE));
+            }
+            test_ports(site, &[port])
         }
         "mysql" | "mariadb" => test_owner(site, rsc, get("user", "mysql"), report),
-        "nginx" if !is_active => test_web_server(site, get("configfile", "/etc/nginx/nginx.conf")),
-        "apache" if !is_active => test_web_server(site, get("configfile", "/etc/apache2/ports.conf")),
+        "nginx" if !is_active => {
+            // This prints the configuration with all included files.
+            let dump = site.run_tool("nginx", &["-T", "-c", get("configfile", "/etc/nginx/nginx.conf")]);
+            test_web_server(site, &dump.unwrap_or_default().stdout)
+        }
+        "apache" if !is_active => {
+            test_web_server(site, &read_apache(site, get("configfile", "/etc/apache2/apache2.conf")))
+        }
         _ => Ok(()),
     }
 }
@@ -136,9 +153,20 @@ fn test_owner(site: Site<'_>, rsc: RscId, user: &str, report: &mut NodeReport) -
     Ok(())
 }
 
-/// Tests the ports in the main configuration file of nginx or Apache.
-fn test_web_server(site: Site<'_>, path: &str) -> Result<(), Tested> {
-    let text = site.read_text(path);
+/// Returns Apache's main configuration file, and the one in which Debian keeps its ports.
+fn read_apache(site: Site<'_>, path: &str) -> String {
+    let main = site.read_text(path);
+    if !main.lines().any(|line| line.trim() == "Include ports.conf") {
+        return main;
+    }
+
+    // The indented ports depend on modules.
+    let ports = site.read_text(&Path::new(path).with_file_name("ports.conf").to_string_lossy());
+    ports.lines().filter(|line| line.starts_with("Listen")).fold(main, |text, line| text + "\n" + line)
+}
+
+/// Tests the ports in a configuration of nginx or Apache.
+fn test_web_server(site: Site<'_>, text: &str) -> Result<(), Tested> {
     let statements =
         text.lines().filter_map(|line| line.split('#').next()).flat_map(|line| line.split([';', '{', '}']));
     let ports = statements.filter_map(|statement| match statement.split_whitespace().collect::<Vec<_>>()[..] {
@@ -161,9 +189,9 @@ fn test_ports(site: Site<'_>, ports: &[&str]) -> Result<(), Tested> {
             continue;
         }
         if address.bytes().all(|digit| digit == b'0') {
-            return Err(Tested::broken("another process listens on its port"));
+            return Err(Tested::broken(PORT_IN_USE));
         }
-        result = Err(Tested::assumed("another process listens on its port, but perhaps on another address"));
+        result = Err(Tested::assumed(format!("{PORT_IN_USE}, but perhaps on another address")));
     }
     result
 }

@@ -24,6 +24,8 @@ use std::{collections::BTreeMap, time::Duration};
 
 /// The beginning of the reason for a failed validation.
 pub(crate) const INVALID: &str = "validation fails";
+/// The end of that reason if the failure does not keep the resource from running.
+pub(crate) const ALSO_WHERE_ACTIVE: &str = ", but also where the resource works";
 const VALIDATE: &str = "validate-all";
 
 /// Adds the results for all resources that could move to a node.
@@ -35,6 +37,8 @@ pub(super) fn test(site: Site<'_>, report: &mut NodeReport) {
             Tested::assumed("it was disabled, and therefore not tested")
         } else if !status[rsc].is(RscFlags::MANAGED) || status[node].maintenance {
             Tested::assumed("it was unmanaged or in maintenance, and therefore not tested")
+        } else if local_instance(site, rsc).is_some_and(|own| status[own].pending.is_some()) {
+            Tested::assumed("it had a pending operation, and was therefore not tested")
         } else if status[rsc].is_connection {
             Tested::assumed("a test would disturb the connection to the remote node")
         } else {
@@ -102,6 +106,10 @@ fn start_parameters(site: Site<'_>, rsc: RscId, timeout: Duration) -> BTreeMap<S
     let mut parameters = status.parameters(rsc, Some(node)).into_owned();
     // A trace would write the secrets to a file.
     parameters.remove("trace_ra");
+    if agent_name(status, rsc) == "nginx" {
+        // Its validation rejects the agent's own default before it tests the configuration. It does not fetch the URL.
+        parameters.insert("status10url".to_owned(), "http://localhost/".to_owned());
+    }
     parameters.extend(meta.into_iter().map(|(name, value)| (meta_parameter(&name), value)));
     parameters.insert("crm_feature_set".to_owned(), status.input.release.feature_set().to_string());
     // Since OCF 1.1, only this level validates the host, and not just the parameters.
@@ -150,10 +158,16 @@ fn validate(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Tested {
         return Tested::PASSED;
     }
 
-    let remark = if local_instance(site, rsc).is_some() { " although it is active" } else { "" };
-    let summary = format!("{INVALID}{remark} ({})", ocf::describe(reply.code));
+    let summary = format!("{INVALID} ({})", ocf::describe(reply.code));
     let reason = explain(&summary, &reply, &status.parameters(rsc, Some(node)), description);
-    let failure = Tested { is_fatal: reply.code == ocf::NOT_CONFIGURED, ..Tested::broken(reason) };
+    // A start has accepted these parameters, so this agent's validation is stricter than its start.
+    if reply.code == ocf::INVALID_PARAMETER && local_instance(site, rsc).is_some() {
+        return Tested::assumed(reason + ALSO_WHERE_ACTIVE);
+    }
+
+    // Most agents validate before they start. That of nginx returns a milder code there for a wrong configuration.
+    let is_milder = agent_name(status, rsc) == "nginx" && complaint(&reply).contains("reported a configuration error");
+    let failure = Tested { is_fatal: reply.code == ocf::NOT_CONFIGURED && !is_milder, ..Tested::broken(reason) };
     absent.judge(rsc, failure, complaint(&reply), &format!("{}\n{}", reply.stderr, reply.stdout))
 }
 

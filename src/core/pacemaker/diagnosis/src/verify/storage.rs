@@ -34,7 +34,7 @@ const DEVICE_AGENTS: [&str; 17] = [
 /// Parameters that name the place at which a resource makes files appear.
 const MOUNT_PARAMETERS: [&str; 4] = ["directory", "mountpoint", "mount_point", "link"];
 /// How agents say that a program is not installed.
-const MISSING_PROGRAM: [&str; 2] = ["couldn't find command", "binary not found"];
+const MISSING_PROGRAM: [&str; 3] = ["couldn't find command", "program not found", "binary not found"];
 /// Maximum number of paths in an agent's output whose links are resolved.
 const PATHS_MAX: usize = 50;
 

@@ -40,8 +40,7 @@ fn sound() -> String {
 }
 
 fn problems(cib: &str) -> Vec<String> {
-    let metadata =
-        "<resource-agent><parameters><parameter name='method'/><parameter name='plug'/></parameters></resource-agent>";
+    let metadata = "<resource-agent><parameters><parameter name='method'/><parameter name='plug'/><parameter name='delay'/></parameters></resource-agent>";
     let agents = [("fence_x", core_agents::AgentDescription::parse(metadata).ok()), ("fence_y", None)];
     let agents = agents.map(|(name, description)| ((String::new(), name.to_owned()), description)).into();
     let check = check_cib(&parse(cib), &Surroundings { agents, ..Surroundings::default() });
@@ -68,6 +67,7 @@ fn each_planted_mistake_is_the_only_problem() {
         ("n2:2", "n2:1", "unsafe-device:power"),
         ("'method'", "'plug'", "unsafe-device:power"),
         ("'onoff'", "'cycle'", "unsafe-device:power"),
+        ("'method' value='onoff'", "'delay' value='60'", "unsafe-device:power"),
         ("'yes'", "'no'", "unsafe-option:startup-fencing"),
         ("'nfs'", "'ext4'", "unsafe-clone:home"),
         ("'nfs'", "'gfs2'", "cluster-file-system:home"),

@@ -120,6 +120,10 @@ fn a_failed_validation_sends_a_resource_to_the_next_node_unless_it_is_fatal() {
             .starts_with("If n1 is lost, db and web stay down: db cannot start on n2")
     );
     assert_eq!(on_n2(&setup, 3).severity(), Severity::Ok);
+    assert_eq!(on_n2(&setup, 2).severity(), Severity::Warning);
+    let too_strict = check(&setup, &[(&["INSTANCE=db"], 2, "")]);
+    assert_eq!((too_strict.certainty(), too_strict.severity()), (Some(Assumed), Severity::Ok));
+
     let stubborn = Setup { resources: setup.resources.replace("value='3'", "value='0'"), ..setup };
     assert_eq!(on_n2(&stubborn, 5).certainty(), Some(Broken));
 }
