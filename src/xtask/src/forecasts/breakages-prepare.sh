@@ -1,6 +1,6 @@
 # Gives a host what the services need. $0 is the directory that all hosts share.
 set -e
-mkdir -p /run/data /run/site/logs /run/shop
+mkdir -p /run/data /run/site/logs
 install -d -o postgres /run/postgresql
 cp /bin/sleep /run/shopd
 ln -s "$0/disk" /run/disk

@@ -34,11 +34,8 @@ struct Service {
     probe: &'static str,
 }
 
-const SHOP: Service = Service {
-    id: "shop",
-    definition: "anything params binfile=/run/shopd cmdline_options=9999 workdir=/run/shop",
-    probe: "pidof shopd",
-};
+const SHOP: Service =
+    Service { id: "shop", definition: "anything params binfile=/run/shopd cmdline_options=9999", probe: "pidof shopd" };
 const SECRET_SHOP: Service =
     Service { definition: "anything params binfile=/run/shopd cmdline_options='lrm://'", ..SHOP };
 const SITE: Service =
@@ -85,7 +82,7 @@ const fn of_fencing(name: &'static str, script: &'static str, cause: &'static st
 
 const BREAKAGES: [Breakage; 22] = [
     on_standbys("missing program", &[SHOP], "rm /run/shopd", "binfile <binfile> does not exist"),
-    on_standbys("missing directory", &[SHOP], "rmdir /run/shop", "working directory <workdir> doesn't exist"),
+    on_standbys("missing library", &[SHOP], "uninstall /usr/lib/ocf/lib/heartbeat ocf-shellfuncs", "ocf-shellfuncs"),
     on_standbys(
         "missing agent",
         &[SHOP],

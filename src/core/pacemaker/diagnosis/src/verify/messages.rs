@@ -26,7 +26,8 @@ pub(super) fn without_reply(cause: NoReply, query: &Query) -> Tested {
 
 /// Returns why an agent says that it has failed: its exit reason, its last logged error, or its last line.
 pub(super) fn complaint(reply: &Reply) -> &str {
-    let lines = || reply.stderr.lines().rev().filter(|line| !line.trim().is_empty());
+    // Linux-HA plugins mention logd whenever they log.
+    let lines = || reply.stderr.lines().rev().filter(|line| !["", "logd is not running"].contains(&line.trim()));
     let logged =
         || lines().filter_map(|line| Some(line.split_once("ERROR: ")?.1)).find(|text| !text.contains("for usage"));
     reason_in(&reply.stderr).or_else(logged).or_else(|| lines().next()).unwrap_or_default().trim()

@@ -57,7 +57,10 @@ pub(super) fn test(site: Site<'_>, coverage: &Coverage, report: &mut NodeReport)
     }
 
     let name = &status[node].name;
-    let needs_disks = coverage.means(name, &delegates(status)).iter().any(|means| is_sbd_agent(&means.agent));
+    // A device without a host list only serves the nodes with a slot, which a remote node without disks never gets.
+    let has_slot = !status.is_remote(node) || site.surroundings.sbd.as_ref().is_some_and(|sbd| !sbd.devices.is_empty());
+    let means = coverage.means(name, &delegates(status));
+    let needs_disks = means.iter().any(|means| is_sbd_agent(&means.agent) && (has_slot || !means.is_assumed));
     if !status.is_guest(node) && (needs_disks || coverage.has_watchdog(name)) {
         let tested = test_sbd(site, needs_disks, report);
         report.results.insert(SBD_KEY.to_owned(), tested);

@@ -17,7 +17,7 @@ use crate::{
     },
     shell_word,
 };
-use core_agents::{Agent, Backend, Class, ocf, unit_file};
+use core_agents::{Agent, AgentDescription, Backend, Class, ocf, unit_file};
 use core_status::{RscFlags, RscId, Task};
 use core_values::meta_parameter;
 use std::{collections::BTreeMap, time::Duration};
@@ -148,10 +148,12 @@ fn validate(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Tested {
     };
 
     // Agents without a validation answer an unknown action with success or with a usage error.
+    // One that cannot even print its metadata is damaged.
     let description = Surroundings::agent_of(definition).and_then(|key| surroundings.agents.get(&key)?.as_ref());
     let is_offered = description.is_some_and(|own| own.actions.iter().any(|action| action.name == VALIDATE));
     let is_unspecific = [ocf::OK, ocf::UNKNOWN_ERROR, ocf::INVALID_PARAMETER].contains(&reply.code);
-    if reply.code == ocf::UNIMPLEMENTED || (!is_offered && is_unspecific) {
+    let is_damaged = reply.code != ocf::OK && description == Some(&AgentDescription::default());
+    if reply.code == ocf::UNIMPLEMENTED || (!is_offered && is_unspecific && !is_damaged) {
         return Tested::assumed("its agent is installed, but has no validation");
     }
     if reply.code == ocf::OK {

@@ -154,6 +154,8 @@ fn two_nodes_need_different_delays() {
     };
     assert_eq!([count(&[]), count(&[("pcmk_delay_base", "5s")])], [1, 1]);
     assert_eq!([count(&[("pcmk_delay_base", "n1:5s")]), count(&[("pcmk_delay_max", "10s")])], [0, 0]);
+    let devices = device("a", &[("pcmk_host_list", "n1"), ("delay", "15")]) + &device("b", &[("pcmk_host_list", "n2")]);
+    assert!(found(&check(&Setup { nodes: 2, devices, ..Setup::shop() }), "fence-race").is_empty());
     assert!(found(&check(&Setup::shop()), "fence-race").is_empty());
 }
 
