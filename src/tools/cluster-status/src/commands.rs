@@ -110,7 +110,7 @@ pub(crate) async fn answer(
             let _lock = verify::lock()?;
             let (input, surroundings) = read_cluster(upgrader, None).await?;
             let verified = verify::run(input, surroundings).await?;
-            let text = if is_json { json::line(&verified.json()) } else { terminal.verify(&verified) };
+            let text = if is_json { json::line(&json::verify(&verified)) } else { terminal.verify(&verified) };
             Ok((text, verified.severity().code()))
         }
         Question::Preview { file, max_disruptions, current } => {

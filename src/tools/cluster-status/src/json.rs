@@ -5,6 +5,7 @@ use crate::{
     questions::{Checked, Previewed},
     report::Report,
     text::seconds,
+    verify::{Verified, output::readiness_json},
     why::Explanation,
 };
 use core_diagnosis::{
@@ -36,7 +37,7 @@ fn optional(text: &str) -> Option<&str> {
     Some(text).filter(|text| !text.is_empty())
 }
 
-pub(crate) fn finding(finding: &Finding) -> Value {
+fn finding(finding: &Finding) -> Value {
     json!({
         "id": finding.id(),
         "severity": finding.severity.name(),
@@ -159,13 +160,23 @@ fn outlook(outlook: &Outlook) -> Value {
     })
 }
 
+pub(crate) fn verify(verified: &Verified) -> Value {
+    json!({
+        "node": verified.node,
+        "verdict": verified.severity().name(),
+        "certainty": verified.certainty().name(),
+        "findings": list(&verified.findings, finding),
+        "readiness": readiness_json(&verified.readiness),
+    })
+}
+
 pub(crate) fn check(checked: &Checked) -> Value {
     json!({
         "verdict": checked.severity().name(),
         "survives_node_loss": checked.survives_any_loss,
         "certainty": checked.certainty.map(core_diagnosis::Certainty::name),
         "summary": checked.headline(),
-        "readiness": crate::verify::output::readiness_json(&checked.readiness),
+        "readiness": readiness_json(&checked.readiness),
         "complete": checked.left == 0,
         "findings": list(&checked.findings, finding),
         "faults": list(&checked.outlooks, outlook),

@@ -1,7 +1,7 @@
 //! Describes the readiness of nodes in words and as JSON.
 
 use super::Verified;
-use crate::{json, text::count};
+use crate::text::count;
 use core_diagnosis::{Certainty, Evidence, Readiness, Subject};
 use serde_json::{Value, json};
 
@@ -66,15 +66,5 @@ impl Verified {
             Certainty::Broken => "is not ready to take over",
         };
         format!("{} {state}: {}.", self.node, describe_tally(tally_node(&self.readiness, &self.node)))
-    }
-
-    pub(crate) fn json(&self) -> Value {
-        json!({
-            "node": self.node,
-            "verdict": self.severity().name(),
-            "certainty": self.certainty().name(),
-            "findings": self.findings.iter().map(json::finding).collect::<Value>(),
-            "readiness": readiness_json(&self.readiness),
-        })
     }
 }

@@ -17,6 +17,13 @@ const ENTRIES_MAX: usize = 100;
 /// Age in seconds after which a passed test no longer counts.
 const AGE_MAX: u64 = 24 * 3600;
 
+/// The beginning of the reason for a failed validation.
+pub(crate) const INVALID: &str = "validation fails";
+/// The end of that reason if the failure does not keep the resource from running.
+pub(crate) const ALSO_WHERE_ACTIVE: &str = ", but also where the resource works";
+/// The beginning of a fact that is a checksum, which tells a user nothing.
+pub(crate) const CHECKSUM_MARK: char = '#';
+
 /// The result of one test.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Tested {

@@ -2,6 +2,7 @@
 
 use crate::ties::{Graph, outermost, read_ties};
 use core_agents::SECRET;
+use core_fencer::DeviceQuery;
 use core_placement::{Locations, is_in_effect};
 use core_status::{Discovery, NodeIndex, Role, RscFlags, RscId, Status};
 use core_values::INFINITY;
@@ -58,6 +59,12 @@ pub(crate) fn configured(status: &Status) -> Vec<RscId> {
 pub(crate) fn devices(status: &Status) -> BTreeMap<&str, RscId> {
     let found = configured(status).into_iter().filter(|rsc| status.resources.definition(*rsc).is_of_class("stonith"));
     found.map(|rsc| (status.resources.definition(rsc).id.as_str(), rsc)).collect()
+}
+
+/// Returns the nodes for which a node may use a device. A node need not reach its own management board.
+pub(crate) fn targets_of(status: &Status, query: &DeviceQuery) -> Vec<NodeIndex> {
+    let is_target = |node: &NodeIndex| !status.is_guest(*node) && query.serves(&status[*node].name) != Some(false);
+    status.nodes.ids().filter(is_target).collect()
 }
 
 /// Returns the name of a primitive's agent, without its class and provider.

@@ -9,12 +9,12 @@ use crate::{
     Certainty, NodeReport,
     readiness::{
         report::Tested,
-        subjects::{agent_name, devices, key_of},
+        subjects::{agent_name, devices, key_of, targets_of},
     },
 };
 use core_agents::{AgentDescription, targets_in};
 use core_fencer::{Agent, Coverage, DeviceQuery};
-use core_status::{NodeIndex, RscId, Status};
+use core_status::{NodeIndex, RscId};
 use core_values::parse_millis;
 use std::cell::OnceCell;
 
@@ -26,12 +26,6 @@ const KNOWN_ERRORS: [(&str, &str); 3] = [
     ("Connection timed out", "the connection timed out"),
     ("Unable to obtain correct plug status", "the plug is unknown"),
 ];
-
-/// Returns the nodes for which a node may use a device. A node need not reach its own management board.
-pub(crate) fn targets_of(status: &Status, query: &DeviceQuery) -> Vec<NodeIndex> {
-    let is_target = |node: &NodeIndex| !status.is_guest(*node) && query.serves(&status[*node].name) != Some(false);
-    status.nodes.ids().filter(is_target).collect()
-}
 
 /// Adds the results for all devices of a node.
 pub(super) fn test(site: Site<'_>, coverage: &Coverage, report: &mut NodeReport) {

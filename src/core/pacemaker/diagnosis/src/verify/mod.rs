@@ -10,10 +10,7 @@ mod node;
 mod resources;
 mod storage;
 
-pub(crate) use devices::targets_of;
-pub(crate) use node::CHECKSUM_MARK;
 pub use node::{PACEMAKER_SETTINGS, variables_in};
-pub(crate) use resources::{ALSO_WHERE_ACTIVE, INVALID};
 
 use crate::{
     NodeReport, Surroundings,

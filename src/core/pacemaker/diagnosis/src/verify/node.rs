@@ -5,7 +5,7 @@ use crate::{
     NodeReport,
     forecast::delegates,
     readiness::{
-        report::Tested,
+        report::{CHECKSUM_MARK, Tested},
         subjects::{SBD_KEY, checksum, is_sbd_agent},
     },
 };
@@ -13,8 +13,6 @@ use core_fencer::Coverage;
 use core_types::paths;
 use core_values::is_true;
 
-/// The beginning of a fact that is a checksum, which tells a user nothing.
-pub(crate) const CHECKSUM_MARK: char = '#';
 /// The files with the environment of Pacemaker's daemons.
 pub const PACEMAKER_SETTINGS: [&str; 2] = ["/etc/default/pacemaker", "/etc/sysconfig/pacemaker"];
 

@@ -12,7 +12,7 @@ use crate::{
     NodeReport, Surroundings,
     check::timeout_of,
     readiness::{
-        report::Tested,
+        report::{ALSO_WHERE_ACTIVE, INVALID, Tested},
         subjects::{agent_name, candidates, key_of},
     },
     shell_word,
@@ -22,10 +22,6 @@ use core_status::{RscFlags, RscId, Task};
 use core_values::meta_parameter;
 use std::{collections::BTreeMap, time::Duration};
 
-/// The beginning of the reason for a failed validation.
-pub(crate) const INVALID: &str = "validation fails";
-/// The end of that reason if the failure does not keep the resource from running.
-pub(crate) const ALSO_WHERE_ACTIVE: &str = ", but also where the resource works";
 const VALIDATE: &str = "validate-all";
 
 /// Adds the results for all resources that could move to a node.
