@@ -123,3 +123,13 @@ fn a_report_has_the_period_of_each_node_and_no_password() {
     let expected = "= 0\n1\nreport/n2/cib.xml\n\nreport/n1/pengine:\npe-input-30\n30 minutes\n1\n= 1\n= 64\n= 64\n";
     assert_eq!(found.stdout, expected, "{}", found.stderr);
 }
+
+#[test]
+fn a_report_takes_upstreams_options_and_finds_configured_logs() {
+    let Some(host) = host() else { return };
+    let found =
+        shell(&host, &format!("{CIB}report={SCRIPTS}/crm_report\n{}", include_str!("scripts/scripts-report.sh")));
+    let expected = "n1\ncorosync-30 pacemaker-30\npacemaker-30\n1\n\
+                    corosync-90 pacemaker-90\ncorosync-30 pacemaker-30\ncorosync-30 corosync-90 pacemaker-30 pacemaker-90\n= 1\n1\n";
+    assert_eq!(found.stdout, expected, "{}", found.stderr);
+}
