@@ -1,6 +1,6 @@
 //! Runs Debian's tools and Systole's with the same command lines, below Debian's corosync on virtual hosts.
 
-use std::path::Path;
+use std::{collections::BTreeSet, net::UdpSocket, path::Path};
 use testkit::{
     cluster::{Build, Cluster, conf::NetworkSettings},
     host::Host,
@@ -146,4 +146,83 @@ fn a_cluster_without_a_quorum_provider_has_a_status() {
         .compare("for options in -f '-e 1' '-v 1'; do run corosync-quorumtool $options; done", "not using votequorum");
     let printed = cluster.printed(LINKS, "run corosync-quorumtool");
     assert!(printed.contains("= 0\n") && printed.contains("Quorum provider:  Not configured\n"), "{printed}");
+}
+
+/// Returns the tags and values in BER data, with each container's tag before its content.
+fn flatten_ber(mut bytes: &[u8]) -> Vec<(u8, Vec<u8>)> {
+    let mut elements = Vec::new();
+    while let [tag, first, rest @ ..] = bytes {
+        let (length, rest) =
+            if *first < 0x80 { (&bytes[1..2], rest) } else { rest.split_at(usize::from(first & 0x7f)) };
+        let (content, rest) = rest.split_at(length.iter().fold(0, |sum, byte| sum * 256 + usize::from(*byte)));
+        if tag & 0x20 == 0 {
+            elements.push((*tag, content.to_vec()));
+        } else {
+            elements.push((*tag, Vec::new()));
+            elements.extend(flatten_ber(content));
+        }
+        bytes = rest;
+    }
+    elements
+}
+
+/// Returns the traps that a socket has received, without their request ids and times.
+fn received_traps(socket: &UdpSocket) -> BTreeSet<Vec<(u8, Vec<u8>)>> {
+    socket.set_nonblocking(true).expect("a socket");
+    let mut traps = BTreeSet::new();
+    let mut room = [0; 1500];
+    while let Ok(length) = socket.recv(&mut room) {
+        let mut trap = flatten_ber(&room[..length]);
+        trap[4].1.clear();
+        trap[10].1.clear();
+        traps.insert(trap);
+    }
+    traps
+}
+
+/// Lets a node leave and return, and compares what upstream's corosync-notifyd and ours report. `peer` is that node's name.
+fn compare_notifyd(test: &str, options: &str, peer: &str) {
+    const UPSTREAM: &str = "/usr/sbin/corosync-notifyd";
+    if !needs::has_files(&[UPSTREAM, "/usr/bin/dbus-daemon"], "corosync-notifyd dbus-daemon") {
+        return;
+    }
+    let Some(mut cluster) = Comparison::boot(test) else { return };
+    cluster.start("knet", VOTES, SETTLED);
+    let host = cluster.first();
+    let run = |script: &str| {
+        let printed = session(&host, "/usr/sbin", &format!("{}\n{script}", include_str!("notifyd.sh")));
+        assert!(!printed.contains("never: "), "{script}: {printed}");
+        printed
+    };
+
+    let managers = [("upstream", UPSTREAM), ("ours", env!("CARGO_BIN_EXE_corosync-notifyd"))].map(|(side, program)| {
+        let manager = cluster.0.lan().socket(0, 0).expect("a socket");
+        run(&format!("start_notifyd {side} {program} {options} -m {}", manager.local_addr().expect("its address")));
+        manager
+    });
+    cluster.0.kill_corosync(1);
+    run("both 1 left; both 1 'not quorate'; both 4 QuorumStateChange");
+    cluster.0.start_corosync(1).expect("corosync");
+    run("both 1 joined; both 2 operational; both 2 '\"quorate'; connect_client");
+
+    let expected = run("reports upstream");
+    for text in [&format!("{peer}[2] ip:"), "link 1 to node 2 is now disconnected", "from corosync", "status 0"] {
+        assert!(expected.contains(text), "{text}: {expected}");
+    }
+    assert_eq!(run("reports ours"), expected);
+
+    // The member, the quorum and two links each go and come.
+    let [expected, traps] = managers.each_ref().map(received_traps);
+    assert_eq!(expected.len(), 8);
+    assert_eq!(traps, expected);
+}
+
+#[test]
+fn notifyd_sends_the_same_lines_signals_and_traps_as_upstream() {
+    compare_notifyd("notifyd", "", "second-link-2");
+}
+
+#[test]
+fn notifyd_takes_a_community_and_leaves_addresses_unresolved() {
+    compare_notifyd("notifyd-options", "-n -s -c monitors", &lan::address(1, 1).to_string());
 }
