@@ -14,7 +14,9 @@ const LIBRARIES: [&str; 7] = ["cpg", "cfg", "cmap", "quorum", "votequorum", "sam
 
 /// Folders whose programs use pacemaker's libraries, and the libraries that they are linked with.
 const PACEMAKER: [&str; 4] = ["cib", "crmservice", "lrmd", "stonithd"];
-const PACEMAKER_LIBRARIES: [&str; 7] = ["cib", "pe_status", "lrmd", "stonithd", "crmservice", "crmcommon", "qb"];
+/// Two have their SONAMEs, so that the linker takes Debian's with the internal symbols even beside a stage.
+const PACEMAKER_LIBRARIES: [&str; 7] =
+    ["cib", ":libpe_status.so.28", "lrmd", "stonithd", "crmservice", ":libcrmcommon.so.34", "qb"];
 /// The beginning of an include that shows that a program of another folder uses them, too.
 const PACEMAKER_INCLUDE: &str = "#include <crm/";
 /// The pkg-config names of what pacemaker's headers include.

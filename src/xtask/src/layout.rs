@@ -27,7 +27,7 @@ pub(crate) const LIBRARIES: [(&str, &str); 7] = [
 ];
 
 /// The folder, within that of the libraries, of those that would break the system's own daemons and tools.
-const STANDALONE_FOLDER: &str = "systole-standalone";
+pub(crate) const STANDALONE_FOLDER: &str = "systole-standalone";
 
 /// Returns the C libraries of pacemaker that work below the system's daemons and tools. Only 2.1.5 has any.
 pub(crate) fn pacemaker_libraries() -> &'static [(&'static str, &'static str)] {
@@ -70,6 +70,9 @@ pub(crate) const DAEMONS: [&str; 8] = [
 
 /// The daemon of remote nodes.
 pub(crate) const REMOTE_DAEMON: &str = "pacemaker-remoted";
+
+/// The optional daemon that reports corosync's events.
+pub(crate) const NOTIFIER: &str = "corosync-notifyd";
 
 /// The command-line programs that replace Debian's.
 pub(crate) const TOOLS: [&str; 3] = ["corosync-tools", "crm_simulate", "pacemaker-tools"];
@@ -123,7 +126,7 @@ pub(crate) const VIEWER: &str = "cluster-status";
 
 /// Returns all programs for corosync and pacemaker, daemons first.
 pub(crate) fn programs() -> impl Iterator<Item = &'static str> {
-    DAEMONS.into_iter().chain([REMOTE_DAEMON]).chain(TOOLS).chain([VIEWER])
+    DAEMONS.into_iter().chain([REMOTE_DAEMON, NOTIFIER]).chain(TOOLS).chain([VIEWER])
 }
 
 /// Folders to install into, with GNU's names. Unset ones follow from the prefix, as on Debian.
@@ -166,7 +169,7 @@ impl Layout {
     pub(crate) fn below(destdir: &Path) -> Layout {
         Layout { destdir: destdir.display().to_string(), ..Layout::default() }
     }
-    #[cfg(test)]
+    /// Returns the layout with another prefix.
     pub(crate) fn with_prefix(self, prefix: &str) -> Layout {
         Layout { prefix: prefix.to_owned(), ..self }
     }
@@ -183,7 +186,7 @@ impl Layout {
         given_or(given, || format!("{}/{folder}", self.prefix()))
     }
     /// Returns whether the system would use libraries and units of this prefix instead of Debian's, without being asked.
-    fn is_searched_first(&self) -> bool {
+    pub(crate) fn is_searched_first(&self) -> bool {
         self.prefix().trim_end_matches('/') == SEARCHED_FIRST
     }
     /// Returns the layout with the names that earlier versions used for libraries and units.

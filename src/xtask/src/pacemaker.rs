@@ -2,7 +2,7 @@
 
 use crate::{
     Result, check, crmsh, cts_cli,
-    deb::{guide, migration, regression, viewer},
+    deb::{guide, layouts, migration, regression, viewer},
     forecasts, hosts, layout, packages, playground, run,
     stage::{self, Stage},
     tally::Tally,
@@ -29,6 +29,7 @@ const SUITES: &[Suite] = &[
     ("guide", guide::follow),
     ("playground-guide", playground::guide::follow),
     ("playground-cibs", playground::guide::rehearse),
+    ("layouts", layouts::run),
     ("service", viewer::run),
     ("forecasts", forecasts::run),
     ("breakages", forecasts::breakages::run),

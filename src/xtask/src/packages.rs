@@ -95,6 +95,12 @@ pub(crate) fn for_check() -> Result<()> {
     unpack(&UNPACKED)
 }
 
+/// Installs the missing packages for building the C examples in every way; see [`ensure_installed`].
+pub(crate) fn for_examples() -> Result<()> {
+    for_check()?;
+    ensure_installed(&crate::requirements::EXAMPLES)
+}
+
 /// Downloads a package and unpacks it as the target folder's `debian`, unless the required file is there.
 fn unpack(requirement: &Requirement) -> Result<()> {
     let folder = layout::target()?.join("debian");

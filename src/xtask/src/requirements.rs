@@ -40,7 +40,7 @@ pub(crate) const DEB: [Requirement; 3] =
     [require("dpkg-shlibdeps", "dpkg-dev"), require("strip", "binutils"), require("libplumb.so.2", "libplumb2")];
 
 /// What tests and benchmarks need.
-pub(crate) const CHECK: [Requirement; 37] = [
+pub(crate) const CHECK: [Requirement; 38] = [
     require("/usr/include/cmocka.h", "libcmocka-dev"),
     require("init", "systemd-sysv"),
     require("corosync", "corosync"),
@@ -50,6 +50,7 @@ pub(crate) const CHECK: [Requirement; 37] = [
     require("groff", "groff-base"),
     require("qb-blackbox", "libqb-tools"),
     require("readelf", "binutils"),
+    require("corosync-notifyd", "corosync-notifyd"),
     require("corosync-vqsim", "corosync-vqsim"),
     require("crm_diff", "pacemaker-cli-utils"),
     require("/usr/share/pacemaker/pacemaker-3.9.rng", "pacemaker-common"),
@@ -158,6 +159,9 @@ pub(crate) const BROWSER: [Requirement; 2] = [require("chromium", "chromium"), r
 
 /// What the drill needs, beside [`STACK`]. The path of libfaketime itself depends on the processor.
 pub(crate) const DRILL: [Requirement; 2] = [require("pkill", "procps"), require("faketime", "faketime")];
+
+/// What builds the C examples, beside [`CHECK`].
+pub(crate) const EXAMPLES: [Requirement; 2] = [require("cmake", "cmake"), require("meson", "meson")];
 
 /// What makes a Debian system.
 pub(crate) const DEBOOTSTRAP: [Requirement; 2] = [

@@ -25,10 +25,8 @@ pub fn shared_library(soname: &str, nodes: &[&str]) {
     if read_libcpg_symbols().is_some_and(|symbols| has_newer_nodes(&symbols)) {
         println!("cargo:rustc-cfg=all_functions_versioned");
     }
-    // GNU's linker refuses a second version script beside rustc's. Rust's own linker is the default only on x86-64, since 1.90.
-    if std::env::var("CARGO_CFG_TARGET_ARCH").as_deref() != Ok("x86_64") {
-        println!("cargo:rustc-cdylib-link-arg=-fuse-ld=lld");
-    }
+    // GNU's linker refuses a second version script beside rustc's. Only rustup's compiler for x86-64 brings its own lld.
+    println!("cargo:rustc-cdylib-link-arg=-fuse-ld=lld");
     let script = PathBuf::from(std::env::var_os("OUT_DIR").expect("cargo sets OUT_DIR")).join("versions.map");
     let text: String = nodes.iter().map(|node| format!("{node} {{ }};\n")).collect();
     std::fs::write(&script, text).expect("OUT_DIR is writable");

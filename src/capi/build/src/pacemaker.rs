@@ -26,7 +26,7 @@ pub struct Pacemaker {
 }
 
 impl Pacemaker {
-    /// Sets the SONAME of the library with this name, and `pacemaker_3` for the newer generation.
+    /// Sets the SONAME and RUNPATH of the library with this name, and `pacemaker_3` for the newer generation.
     #[must_use]
     pub fn library(name: &'static str) -> Pacemaker {
         let folder = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets it"));
@@ -38,7 +38,19 @@ impl Pacemaker {
         }
         let _watched = library.source("build.rs");
         println!("cargo:rustc-cdylib-link-arg=-Wl,-soname,{}", library.soname(name));
+        println!("cargo:rustc-cdylib-link-arg=-Wl,--enable-new-dtags,-rpath,{}", library.run_path());
         library
+    }
+
+    /// Returns where the library finds those that it needs. The loader applies a program's RUNPATH only to the program's direct
+    /// dependencies, so below a private prefix it would mix the system's libraries with ours.
+    fn run_path(&self) -> &'static str {
+        match self.name {
+            // `make install` puts these one directory above the others, if they also work with the system's daemons.
+            "cib" | "crmservice" | "lrmd" | "stonithd" => "$ORIGIN:$ORIGIN/systole-standalone",
+            "crmcommon" | "pe_rules" | "pe_status" => "$ORIGIN",
+            _ => "$ORIGIN:$ORIGIN/..",
+        }
     }
 
     fn soname(&self, name: &str) -> String {

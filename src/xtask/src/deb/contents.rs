@@ -2,7 +2,7 @@
 
 use crate::{
     Result,
-    install::{Content, Item, library_items, program_items},
+    install::{Content, Item, example_items, library_items, program_items},
     layout::{self, LIBRARIES, Layout, REMOTE_DAEMON, TOOLS, VIEWER},
     pages::ProgramPage,
     stage::Stage,
@@ -61,6 +61,7 @@ pub(super) fn packages() -> Vec<Package> {
         part: if name == VIEWER { Part::Viewer } else { Part::Program(name) },
         family: match name {
             "crm_simulate" | "pacemaker-tools" => PACEMAKER_TOOLS,
+            layout::NOTIFIER => Family { name, ..COROSYNC },
             REMOTE_DAEMON => PACEMAKER_REMOTE,
             name if name.starts_with(PACEMAKER.name) => PACEMAKER,
             _ => COROSYNC,
@@ -97,7 +98,9 @@ impl Package {
                 let libraries = list
                     .iter()
                     .flat_map(|library| library_items(&folder, *library, &stage.built, library.0).into_iter().take(2));
-                libraries.chain([loader_setting(&self.name, tree)]).collect()
+                // Nodes with and without Debian's packages have this one.
+                let examples = if list == LIBRARIES { example_items(&layout) } else { Vec::new() };
+                libraries.chain([loader_setting(&self.name, tree)]).chain(examples).collect()
             }
             Part::Program(name) => program_items(&layout, name, stage.program(name)),
             Part::Viewer => {
@@ -130,7 +133,7 @@ impl Package {
 
     /// Returns whether the package's program needs to know which release of pacemaker it replaces.
     pub(super) fn needs_release(&self) -> bool {
-        matches!(self.part, Part::Program(_)) && self.family.name != COROSYNC.name
+        matches!(self.part, Part::Program(_)) && self.family.name.starts_with(PACEMAKER.name)
     }
 
     /// Returns the package's paragraph in `debian/control`.

@@ -55,7 +55,7 @@ const TAKE_COPY: &str = "[ -e /run/scp-target ] || exit 0; cat /run/scp-target; 
 #[derive(Debug, PartialEq, Eq)]
 struct Block<'a> {
     language: &'a str,
-    /// Where commands run, or the name of a file.
+    /// Where commands run.
     label: &'a str,
     text: &'a str,
 }
@@ -75,6 +75,12 @@ fn with_alternative_first(page: &str) -> Option<String> {
     let (steps, alternative) = page.split_once("\n## Setting up without pcs")?;
     let (installation, rest) = steps.split_once("\n## 2.")?;
     Some([installation, alternative, rest].concat())
+}
+
+/// Returns the shell commands of a page in `docs/guide`, block by block.
+pub(super) fn read_commands(name: &str) -> Result<Vec<String>> {
+    let page = fs::read_to_string(layout::root().join("docs/guide").join(name)).map_err(to_text)?;
+    Ok(blocks(&page).iter().filter(|block| block.language == "sh").map(|block| block.text.to_owned()).collect())
 }
 
 /// Returns the lines of an output without what differs between two runs: dates, numbers that are no part of a name, the DC, and
@@ -151,16 +157,13 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Saves a file on all nodes, or runs commands until they print what is `expected`.
+    /// Runs commands until they print what is `expected`.
     fn follow(&self, block: &Block<'_>, expected: Option<&str>) -> Result<()> {
         if block.label == "survivor" && self.lost.get().is_none() {
             self.cut_power()?;
         }
         match (block.language, expected) {
             ("text", _) => Ok(()),
-            ("c", _) => {
-                self.run("both", "printf %s \"$1\" > \"$0\"", &[block.label.into(), block.text.into()]).map(drop)
-            }
             ("sh", None) => self.run(block.label, block.text, &[]).and_then(|_| self.deliver_copies()),
             ("sh", Some(expected)) => retry_until_ok(|| {
                 let output = self.run(block.label, &format!("exec 2>&1\n{}", block.text), &[])?;

@@ -10,6 +10,7 @@ mod contents;
 mod copyright;
 mod families;
 pub(crate) mod guide;
+pub(crate) mod layouts;
 pub(crate) mod migration;
 pub(crate) mod regression;
 mod repository;

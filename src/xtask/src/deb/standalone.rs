@@ -169,7 +169,7 @@ pub(super) fn recipe(name: &str, generation: &Generation, stage: &Stage, tree: &
         REMOTE => stack::remote_items(&layout)?,
         _ => development_items(&layout, generation)?,
     };
-    if [COROSYNC, MEMBER, REMOTE].contains(&name) {
+    if name != DEVELOPMENT {
         let mut scripts = Scripts::default();
         scripts.add("postinst", RELOAD);
         scripts.add("postrm", RELOAD);

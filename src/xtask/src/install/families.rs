@@ -1,7 +1,7 @@
 //! Where the files of Heartbeat and AIS are installed.
 
 use super::{Content, Item, all_pages, belongs_to_package, file_name, folder, library_items};
-use super::{header_copies, program_items, read, stack};
+use super::{header_copies, pkgconfig_item, program_items, read, stack};
 use crate::{
     Result,
     families::{FAMILIES, Family, Files, PROVIDER},
@@ -76,7 +76,7 @@ fn development_items(layout: &Layout, family: &Family) -> Result<Vec<Item>> {
         let name = format!("{}{library}.pc", family.module_prefix);
         let template = read(&format!("pkgconfig/{name}.in"))?;
         let text = layout.fill(&template.replace("@includedir@", &includedir).replace("@version@", family.project.1));
-        items.push(Item::new(layout.with_destdir(&layout.pkgconfigdir()).join(name), Content::Text(text), 0o644));
+        items.push(pkgconfig_item(layout, &name, text));
     }
     Ok(items)
 }

@@ -65,6 +65,9 @@ pub(crate) fn install(layout: &Layout) -> Result<()> {
     if layout.is_system() && layout.destdir.is_empty() {
         run::run(&mut Command::new("/sbin/ldconfig"))?;
     }
+    if layout.is_searched_first() {
+        println!("note: the tools, headers and .pc files in {} now come before the system's", layout.prefix());
+    }
     println!("{count} files, links and folders installed; `make uninstall` with the same settings removes them");
     Ok(())
 }
@@ -126,13 +129,37 @@ fn cluster_items(layout: &Layout, built: &Path) -> Result<Vec<Item>> {
     items.extend(pkgconfig_items(layout, generation, &layout.standalone_libdir())?);
     items.extend(header_items(layout, generation)?);
     items.extend(manual_items(layout)?);
+    items.extend(example_items(layout));
     // With another prefix, the system's pacemaker stays in charge.
     if layout.is_system() {
         items.extend(stack::all_items(layout)?);
+        items.extend(generation.standalone().iter().map(|library| linker_link(layout, *library)));
         let setting = layout.with_destdir(&format!("{}/ld.so.conf.d/00-systole-standalone.conf", layout.sysconfdir()));
         items.push(Item::new(setting, Content::Text(format!("{}\n", layout.standalone_libdir())), 0o644));
     }
     Ok(items)
+}
+
+/// Returns the link with which a plain `-lNAME` finds a standalone library: the linker does not search where the loader does.
+fn linker_link(layout: &Layout, library: (&str, &str)) -> Item {
+    let [file, _, linked] = layout::library_files(library);
+    let target = format!("{}/{file}", layout::STANDALONE_FOLDER);
+    Item::new(layout.with_destdir(&layout.libdir()).join(linked), Content::Link(target), 0o777)
+}
+
+/// Returns the sources of the example programs. They are listed, because a user may have built them in their directory.
+pub(crate) fn example_items(layout: &Layout) -> Vec<Item> {
+    let own = format!("{}/share/systole", layout.prefix());
+    let examples = format!("{own}/examples");
+
+    let mut items = vec![folder(layout, &own), folder(layout, &examples)];
+    for name in
+        ["cib-watch.c", "cpg.c", "fence.c", "quorum.c", "run-agent.c", "CMakeLists.txt", "Makefile", "meson.build"]
+    {
+        let source = layout::root().join("docs/examples").join(name);
+        items.push(Item::new(layout.with_destdir(&examples).join(name), Content::Copy(source), 0o644));
+    }
+    items
 }
 
 /// Returns the folders that uninstalling removes if they are empty, each before those in it.
@@ -208,11 +235,17 @@ fn read(path: &str) -> Result<String> {
     fs::read_to_string(&file).map_err(|error| format!("{}: {error}", file.display()))
 }
 
+/// Returns a pkg-config file. Outside `/usr` it gives programs a RUNPATH, without which they would load the system's library.
+fn pkgconfig_item(layout: &Layout, name: &str, mut text: String) -> Item {
+    if !layout.is_system() {
+        text = text.replace("-L${libdir}", "-L${libdir} -Wl,-rpath,${libdir}");
+    }
+    Item::new(layout.with_destdir(&layout.pkgconfigdir()).join(name), Content::Text(text), 0o644)
+}
+
 /// Returns the pkg-config files. `standalone` is the folder of the libraries that only have the public API.
 pub(crate) fn pkgconfig_items(layout: &Layout, generation: &Generation, standalone: &str) -> Result<Vec<Item>> {
-    let item = |name: &str, text| {
-        Item::new(layout.with_destdir(&format!("{}/{name}.pc", layout.pkgconfigdir())), Content::Text(text), 0o644)
-    };
+    let item = |name: &str, text| pkgconfig_item(layout, &format!("{name}.pc"), text);
     let mut items = Vec::new();
     for name in LIBRARIES.iter().map(|(name, _)| format!("lib{name}")).chain(["corosync".to_owned()]) {
         items.push(item(&name, filled(layout, &format!("pkgconfig/{name}.pc.in"))?));

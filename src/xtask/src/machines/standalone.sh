@@ -30,7 +30,7 @@ sbd_uses() { # the package with its libraries
 }
 
 if [ $boots = 1 ]; then
-  # the commands of systole-migration(7)
+  # as in systole-migration(7), but without a repository
   release=$(cut -d . -f 1 /etc/debian_version)
   [ $release = 12 ] || rm target/deb/systole-pacemaker-libs_*
   touch /var/lib/corosync/kept
@@ -91,7 +91,7 @@ check "it runs its resource again" 'crm_resource -r dummy --locate | grep n1'
 systemctl stop pacemaker corosync
 apt install --yes --allow-remove-essential -o Dpkg::Options::=--force-confold ./replaced/*.deb \
   systole-standalone- systole-standalone-clients- systole-standalone-corosync- > /run/apt 2>&1 || echo "failed: apt install: $(tail -n 9 /run/apt)"
-apt purge --yes 'systole-*' > /run/apt 2>&1 || echo "failed: apt purge: $(tail -n 9 /run/apt)"
+apt purge --yes --allow-remove-essential 'systole-*' > /run/apt 2>&1 || echo "failed: apt purge: $(tail -n 9 /run/apt)"
 check "the configuration is as before" '[ "$(md5sum < /etc/corosync/corosync.conf)" = "$configuration" ] && grep dummy /var/lib/pacemaker/cib/cib.xml'
 systemctl restart corosync pacemaker
 check "Debian's packages run again" 'online && ! pacemakerd --version | grep Systole && crm_resource -r dummy --locate | grep n1'

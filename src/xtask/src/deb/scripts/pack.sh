@@ -1,7 +1,7 @@
 [ $# = 0 ] || strip --strip-unneeded --remove-section=.comment "$@"
 # hard links, because `dpkg --verify` would compare a symbolic one with the checksum of Debian's diverted file
 # shellcheck disable=SC2044 # no path in a package has a space
-for link in $(find tree -path '*/sbin/*' -type l); do ln -f $(realpath $link) $link; done
+for link in $(find tree -path '*/sbin/*' -type l -xtype f); do ln -f $(realpath $link) $link; done
 [ $# = 0 ] || dpkg-shlibdeps --ignore-missing-info -Tsubstvars "$@"
 gzip -9n $(find tree -path '*/man/man?/*') tree/usr/share/doc/*/changelog
 touch substvars
