@@ -1,10 +1,11 @@
 # Commands for building, testing and installing Systole. src/xtask does the work (cargo run -p xtask -- help).
 #
 #   make                 builds for release and stages the result below the target folder
-#   make demo            shows two virtual nodes on this machine, and an address that survives a power loss (as root)
+#   make demo            shows two virtual nodes on this machine, and a virtual IP that survives a power loss (as root)
 #   make playground      starts three virtual nodes to play with (as root); CIB=backup.xml rehearses your own cluster
 #   make check           runs the tests; as root, installs the Debian packages that it needs, but enables no service.
 #                        On other systems than Debian 12, it works in a Debian 12 root below target
+#   make test            runs the tests that need neither root nor upstream; ONLY=controller selects test programs
 #   make lint            runs rustfmt, shellcheck, clippy and rustdoc
 #   make everything      runs all suites, which takes hours; after an interruption or a failure, it goes on where it was
 #   make help            prints this text, the table of suites, and their settings
@@ -61,11 +62,11 @@ browser clusters:
 	$(XTASK) $@ $(BUILD)
 
 # With a test among its targets, cargo gives xtask's dependencies the features that all tests need, and builds them only once.
-check lint pacemaker: RUN = $(CARGO) build --bin xtask --test manual && "$(TARGET_FOLDER)/debug/xtask"
+check test lint pacemaker: RUN = $(CARGO) build --bin xtask --test manual && "$(TARGET_FOLDER)/debug/xtask"
 TARGET_FOLDER = $(shell $(CARGO) metadata --format-version 1 --no-deps | sed 's/.*"target_directory":"\([^"]*\)".*/\1/')
 
-check:
-	$(XTASK) check --only "$(ONLY)"
+check test:
+	$(XTASK) $@ --only "$(ONLY)"
 
 soak:
 	$(XTASK) clusters $(BUILD) --only soak --soak-minutes "$(MINUTES)"
@@ -104,4 +105,4 @@ install uninstall:
 clean:
 	$(CARGO) clean
 
-.PHONY: all help everything deb tarball demo playground check lint compare clusters soak pacemaker machines fencing lab fuzz browser repeats drill parity sim moments traps bench figures install uninstall clean
+.PHONY: all help everything deb tarball demo playground check test lint compare clusters soak pacemaker machines fencing lab fuzz browser repeats drill parity sim moments traps bench figures install uninstall clean

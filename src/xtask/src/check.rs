@@ -100,7 +100,7 @@ pub(crate) fn test(only: &str) -> Result<()> {
     tally.print_summary()
 }
 
-/// Runs what needs nothing of Debian 12: the tests of the core and the simulations. `reason` says why there is no Debian 12 root.
+/// Runs what needs nothing of Debian 12: the format checks and [`test()`]. `reason` says why there is no Debian 12 root.
 fn check_without_upstream(only: &str, reason: &str) -> Result<()> {
     let mut tally = Tally::default();
     let mut parts = Parts::new(only);
@@ -110,16 +110,10 @@ fn check_without_upstream(only: &str, reason: &str) -> Result<()> {
     if parts.begin(FORMAT) {
         check_format(&mut tally);
     }
-    if parts.begin("Rust tests of the core, and simulations") {
-        let mut programs =
-            test_programs::build_selection(&["--tests", "-p", "core-*", "-p", "*-sim", "-p", "scenario"])?;
-        // These would compare with whichever `cibadmin` is installed.
-        let has_other_release = Command::new("cibadmin").arg("--version").output().is_ok();
-        let compares = |name: &str| name.starts_with("core/pacemaker/xml ") || name.starts_with("core/pacemaker/cib ");
-        for program in
-            programs.extract_if(.., |program| program.is_long() || has_other_release && compares(&program.name))
-        {
-            tally.skip(&format!("{}: takes long, or needs Debian 12", program.name));
+    if parts.begin("Rust tests") {
+        let mut programs = test_programs::build()?;
+        for program in programs.extract_if(.., |program| program.is_system_test()) {
+            tally.skip(&format!("{}: needs Debian 12", program.name));
         }
         parts.set_details(run_programs(&mut tally, programs)?);
     }
@@ -127,9 +121,7 @@ fn check_without_upstream(only: &str, reason: &str) -> Result<()> {
         return Err(format!("no part that can run here has `{only}` in its name"));
     }
 
-    for part in
-        ["other Rust tests", LINTERS, "headers and ABI", "manual pages", "C programs and tools", "clusters", DRILL]
-    {
+    for part in [LINTERS, "headers and ABI", "manual pages", "C programs and tools", "clusters", DRILL] {
         tally.skip(&format!("{part}: needs Debian 12"));
     }
     println!("{parts}");

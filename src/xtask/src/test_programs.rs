@@ -97,13 +97,8 @@ pub(crate) struct Outcome {
 /// Builds all test programs, and the libraries and daemons that they start. Cargo prints progress and errors. One command
 /// for all keeps cargo from building dependencies again with other features.
 pub(crate) fn build() -> Result<Vec<TestProgram>> {
-    build_selection(&["--workspace", "--lib", "--bins", "--tests", "--examples"])
-}
-
-/// Does the same as [`build`] for the crates and targets that these options of cargo select.
-pub(crate) fn build_selection(options: &[&str]) -> Result<Vec<TestProgram>> {
     let mut cargo = run::cargo();
-    cargo.arg("build").args(options);
+    cargo.args(["build", "--workspace", "--lib", "--bins", "--tests", "--examples"]);
     cargo.args(["--message-format", "json-render-diagnostics"]);
     if env::var_os("RUSTC_WRAPPER").is_none() {
         cargo.env("RUSTC_WRAPPER", layout::root().join("src/xtask/rustc-for-tests"));
