@@ -11,6 +11,8 @@ bad_input() {
   holds 'grep "/run/cut: line" /run/out'
   exits 78 cibadmin -C -o constraints -X '<rsc_order id="order" first="r" then="r" kind="x"/>'
   holds 'grep "^Cause: line .*kind" /run/out'
+  exits 64 cibadmin --delete-all --force --xpath '//primitive['
+  holds 'crm_resource -r r --meta -p clone-max -v 10001 2>&1 | grep "limit of 10000"'
   exits 64 crm_resource -r r -M -u soon
   exits 64 stonith_admin -F n1 -H n1
   exits 1 crm_mon --output-as=json

@@ -30,12 +30,11 @@ impl Cib {
     /// Checks a client's change before any node performs it.
     ///
     /// # Errors
-    /// The request's XPath is unusable, or its data adds a [`limits::Violation`].
+    /// The request's XPath exceeds a limit, or its data adds a [`limits::Violation`].
     pub fn admit(&self, request: &Request<'_>) -> Result<(), Failure> {
-        // An invalid XPath matches nothing, and a deletion without a match would report success.
         if request.options.contains(CallOptions::XPATH)
             && let Err(error) = XPath::parse(request.section.unwrap_or_default())
-            && (error.is_limit() || request.operation == Operation::Delete)
+            && error.is_limit()
         {
             return Err(Failure::refusal(error));
         }

@@ -538,11 +538,10 @@ fn a_violation_from_a_peer_is_stored_and_blocks_no_other_change() {
 }
 
 #[test]
-fn an_unusable_xpath_does_not_count_as_no_match() {
+fn an_xpath_beyond_a_limit_does_not_count_as_no_match() {
     let deep = format!("{}/cib{}", "(".repeat(128), ")".repeat(128));
     for (operation, xpath, expected) in [
         ("cib_delete", "//missing", "cib_rc=\"0\""),
-        ("cib_delete", "//primitive[", "at character 13"),
         ("cib_delete", &deep, "limit of 128"),
         ("cib_query", &deep, "limit of 128"),
     ] {

@@ -60,14 +60,21 @@ impl Cib {
     /// Carries out a request. Returns the reason if it fails, and its output, which a refusal may have, too.
     pub fn call(&mut self, mut command: Command) -> (Option<Code>, Option<Document>) {
         command.user = command.user.or_else(|| sys_os::variable("CIB_user"));
-        match self {
+        let (refusal, output) = match self {
             Cib::Live(manager) => manager.call(&command).unwrap_or_else(|error| (Some(error.code), None)),
             Cib::File(file, schemas) => match file.perform(&command, &**schemas, |_| ()) {
                 Ok(sys_cib::Outcome::Found(found)) => (None, Some(found)),
                 Ok(sys_cib::Outcome::Changed(_)) => (None, None),
                 Err(failure) => (Some(failure.error.into()), failure.rejected.or(failure.answer).map(|output| *output)),
             },
+        };
+
+        // The code only says "Invalid argument", and most callers drop the output.
+        if let Some(reason) = refusal.and(output.as_ref()).and_then(core_cib::refusal_reason) {
+            sys_os::print_error(format_args!("Refused: {reason}\n"));
+            return (refusal, None);
         }
+        (refusal, output)
     }
 
     /// Returns a section, what an XPath finds, or by default everything.

@@ -255,6 +255,11 @@ impl Arguments {
         if self.show_access.is_some() && !self.query {
             return Err(Failure::usage("--show-access needs --query"));
         }
+        // For the CIB manager, an invalid XPath matches nothing, so the deletion would succeed.
+        if let (Operation::Delete, Some(xpath)) = (operation, &self.xpath) {
+            core_xml::XPath::parse(xpath)
+                .map_err(|error| Failure::usage(format_args!("Nothing was deleted: {error}")))?;
+        }
         let options = [
             (true, CallOptions::SYNC_CALL),
             (self.xpath.is_some(), CallOptions::XPATH),
@@ -342,13 +347,13 @@ impl Arguments {
             if !release.has(Change::CibToolsAreReworked) {
                 sys_os::print_error("Digest: ");
             }
-            disk_digest(data, data.root(), Escapes::of_release(release)).to_string()
+            disk_digest(data, data.root(), Escapes::of_release(release))
         } else {
             if !release.has(Change::OldPatchesAreGone) {
                 let feature_set = data.attribute(data.root(), "crm_feature_set").unwrap_or("(null)");
                 sys_os::print_error(format_args!("Versioned ({feature_set}) digest: "));
             }
-            core_cib::versioned_digest(data, data, release).to_string()
+            core_cib::versioned_digest(data, data, release)
         };
 
         output.line(&digest);
