@@ -4,11 +4,7 @@ use crate::requirements::{
     APT, ARM64, BUILD, CHECK, CLUSTER_SOFTWARE, DEB, DEBOOTSTRAP, DRILL, FENCING, LAB, LINT, MACHINES, PLAYGROUND,
     Requirement, STACK, UNPACKED, missing_packages,
 };
-use crate::{
-    Result,
-    install::{Content, Item, install_item},
-    layout, run,
-};
+use crate::{Result, layout, run};
 use std::{path::PathBuf, process::Command};
 use testkit::scheduler_cases::DEBIAN;
 
@@ -147,8 +143,9 @@ const SERVICE_TOOLS: [&str; 6] =
 fn apt_install(packages: &[&str]) -> Result<Command> {
     let tools = layout::target()?.join("service-tools");
     for name in SERVICE_TOOLS {
-        let script = include_str!("scripts/packages-service-tool.sh").to_owned();
-        install_item(&Item::new(tools.join(name), Content::Text(script), 0o755))?;
+        let script = include_str!("scripts/packages-service-tool.sh");
+        testkit::cluster::power::install_script(&tools, name, script)
+            .map_err(|error| format!("{}: {error}", tools.display()))?;
     }
 
     let mut command = Command::new("apt-get");

@@ -27,10 +27,9 @@ pub(crate) fn watch_child(pid: Pid) -> Result<OwnedFd, Errno> {
 
 /// Returns the descriptor for any process, or `ESRCH`. The fallback needs the process's identity.
 pub(crate) fn watch_other(pid: Pid, identity: Option<ProcessIdentity>) -> Result<OwnedFd, Errno> {
-    match open_pidfd(pid) {
-        // EINVAL and ENOENT: the id is that of a thread
-        result @ (Ok(_) | Err(Errno::ESRCH | Errno::EINVAL | Errno::ENOENT)) => return result,
-        Err(_) => {}
+    // EINVAL and ENOENT: the id is that of a thread
+    if let result @ (Ok(_) | Err(Errno::ESRCH | Errno::EINVAL | Errno::ENOENT)) = open_pidfd(pid) {
+        return result;
     }
 
     let identity = identity.ok_or(Errno::ESRCH)?;

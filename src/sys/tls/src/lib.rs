@@ -132,7 +132,7 @@ impl Session {
             check(tls.gnutls_x509_crt_init(&mut certificate)).ok()?;
             let format = ffi::gnutls_x509_crt_fmt_t_GNUTLS_X509_FMT_DER;
             let imported = check(tls.gnutls_x509_crt_import(certificate, encoded, format));
-            let expiry = imported.map(|_| tls.gnutls_x509_crt_get_expiration_time(certificate));
+            let expiry = imported.map(|()| tls.gnutls_x509_crt_get_expiration_time(certificate));
             tls.gnutls_x509_crt_deinit(certificate);
             expiry.ok()?.try_into().ok()
         }

@@ -62,7 +62,7 @@ struct Shared {
 }
 
 /// Writes an executable script to a folder, which is created if necessary.
-pub(super) fn install_script(folder: &Path, name: &str, script: &str) -> io::Result<()> {
+pub fn install_script(folder: &Path, name: &str, script: &str) -> io::Result<()> {
     fs::create_dir_all(folder)?;
     let path = folder.join(name);
     fs::write(&path, script)?;

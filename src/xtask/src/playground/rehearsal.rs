@@ -376,7 +376,7 @@ impl Rewriter {
             // The fencer and the controller treat these agents specially.
             (Some("stonith"), _, Some("fence_watchdog" | "fence_legacy")) => set("type", "fence_playground"),
             (Some("ocf") | None, Some(provider), Some(agent)) if is_connection(provider, agent) => {
-                set("provider", "playground")
+                set("provider", "playground");
             }
             (Some("stonith"), _, Some(agent)) if !agent.starts_with("fence_") => set("type", &format!("fence_{agent}")),
             (Some("ocf" | "stonith") | None, ..) => {}

@@ -151,7 +151,7 @@ pub(crate) mod tests {
         let answer = move || async move {
             let counted = weak.upgrade();
             Body::from_stream(tokio_stream::iter(0..chunks).chain(tokio_stream::pending()).map(move |_| {
-                let _held = &counted;
+                let _ = &counted;
                 Ok::<_, Infallible>(vec![0; 10_000])
             }))
         };
