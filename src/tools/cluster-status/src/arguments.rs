@@ -60,9 +60,10 @@ pub(crate) enum Question {
         #[arg(long, value_name = "FILE")]
         current: Option<PathBuf>,
     },
-    /// Why did it move? Tells the story of a resource's last stop or move.
+    /// Why did it move? Tells the story of a resource's last stop or move, or of a node's last loss or fencing.
     Why {
-        /// The id of a primitive, group, clone or bundle.
+        /// The id of a primitive, group, clone or bundle, or the name of a node.
+        #[arg(value_name = "RESOURCE|NODE")]
         resource: String,
         /// Leave out what happened after this time, such as 03:15 or "2026-12-24 03:15:00".
         #[arg(long, value_name = "TIME", value_parser = parse_time)]

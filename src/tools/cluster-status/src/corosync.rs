@@ -22,7 +22,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// Default of a quorum device's `sync_timeout`, in milliseconds.
 const DEVICE_SYNC_TIMEOUT: i64 = 30_000;
 /// The cmap map with statistics (`CMAP_MAP_STATS`).
-const STATISTICS: i32 = 1;
+pub(crate) const STATISTICS: i32 = 1;
 
 /// A member of the ring.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -77,7 +77,7 @@ pub(crate) fn cib_event(event: &journal::Event) -> Event {
 /// Returns the event that a node was fenced, or could not be.
 pub(crate) fn fencing_event(details: &Details) -> Event {
     let is_success = details.result.is_success();
-    let reason = details.result.outcome.reason.as_ref().filter(|_| !is_success);
+    let reason = core_diagnosis::journal::describe_fence_failure(&details.result);
     new_event(
         "fencing",
         json!({

@@ -34,7 +34,8 @@ impl<'a> Listing<'a> {
         let now = journal::now();
         let remarks = stored.remarks(now);
         let now = stored.last_seen.filter(|_| !stored.covers(now)).unwrap_or(now);
-        let gaps = stored.journal.entries().iter().enumerate().filter_map(|(index, entry)| match entry.fact {
+        let events = stored.journal.entries().iter().filter(|entry| !entry.fact.is_background());
+        let gaps = events.enumerate().filter_map(|(index, entry)| match entry.fact {
             _ if index == 0 => Some((None, entry.at)),
             Fact::Gap(since) => Some((since, entry.at)),
             _ => None,

@@ -3,7 +3,7 @@
 //! A thread appends to one file and syncs it, so that a slow disk holds nothing up. A full file replaces the older one. The time of the
 //! file's last change says until when the service has seen the cluster.
 
-use core_diagnosis::journal::{Damage, Entry, Fact, Journal, Millis};
+use core_diagnosis::journal::{Damage, Entry, Fact, Journal, Millis, Sign};
 use std::{
     fs::{self, DirBuilder, File},
     io::{self, Read, Write},
@@ -130,7 +130,13 @@ pub(crate) struct Shared(Arc<Mutex<StoredJournal>>);
 impl Shared {
     /// Reads the journal in a folder, and starts the thread that continues it.
     pub(crate) fn open(folder: &Path) -> Shared {
-        let shared = Shared(Arc::new(Mutex::new(StoredJournal::read(folder))));
+        let mut stored = StoredJournal::read(folder);
+        if let Some(seen) = stored.last_seen.filter(|_| stored.journal.has_ended_abruptly()) {
+            let end = stored.journal.entries().last().map_or(seen, |last| last.at.max(seen));
+            stored.add(vec![Sign::Halted.noticed_at(end)]);
+        }
+
+        let shared = Shared(Arc::new(Mutex::new(stored)));
         shared.lock().problems().for_each(|problem| report(problem));
         let (own, mut writer) = (shared.clone(), Writer { folder: folder.to_owned(), lock: None, marked: None });
         thread::spawn(move || {
@@ -170,8 +176,15 @@ impl Shared {
         }
     }
 
-    /// Waits a moment for the disk to get the last entries.
-    pub(crate) fn await_disk() {
+    /// Records something that this node has just noticed.
+    pub(crate) fn note(&self, sign: Sign) {
+        let entry = sign.noticed_at(now());
+        self.lock().add(vec![entry]);
+    }
+
+    /// Records that the service stops, and waits a moment for the disk to get the last entries.
+    pub(crate) fn close(&self) {
+        self.note(Sign::ServiceStopped);
         thread::sleep(2 * WRITE_INTERVAL);
     }
 }

@@ -243,6 +243,12 @@ pub(crate) fn why(resource: &str, explanation: &Explanation) -> Value {
         "origin": explanation.recorded.map(|(origin, _)| origin),
         "downtime": explanation.recorded.map(|(_, downtime)| downtime),
         "unnoticed": explanation.unnoticed.map(seconds),
+        "planned": explanation.is_planned,
+        "trigger": explanation.trigger.as_ref().map(|own| {
+            json!({ "kind": own.kind, "change": own.change, "time": seconds(own.at), "author": own.author })
+        }),
+        "double_run": explanation.double_run,
+        "node": explanation.node,
     })
 }
 

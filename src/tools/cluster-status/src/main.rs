@@ -5,12 +5,14 @@
 #![forbid(unsafe_code)]
 
 mod arguments;
+mod bulletins;
 mod cibs;
 mod commands;
 mod corosync;
 mod disks;
 mod drbd;
 mod events;
+mod fence_log;
 mod fencer;
 mod incidents;
 mod journal;
@@ -19,6 +21,7 @@ mod metrics;
 mod page;
 mod questions;
 mod report;
+mod sentry;
 mod server;
 mod surroundings;
 mod terminal;
@@ -26,6 +29,7 @@ mod text;
 mod verify;
 mod watcher;
 mod why;
+mod why_node;
 
 use arguments::Arguments;
 use cibs::Upgrader;
@@ -84,10 +88,12 @@ async fn run(arguments: &Arguments) -> Result<u8, String> {
         return Ok(if arguments.plugin { report.verdict.severity().code() } else { report.problem.is_some().into() });
     }
     let journal = if arguments.serve { journal::Shared::open(&arguments.journal) } else { journal::Shared::default() };
-    let (watcher, viewer) = Watcher::new(upgrader, journal);
+    let (watcher, viewer) = Watcher::new(upgrader, journal.clone());
     if arguments.serve {
-        serve(arguments, &watcher, viewer).await.map_err(|error| error.to_string())?;
-        journal::Shared::await_disk();
+        sentry::start(journal.clone());
+        let result = serve(arguments, &watcher, viewer).await;
+        journal.close();
+        result.map_err(|error| error.to_string())?;
     } else {
         tokio::select! {
             biased;

@@ -8,10 +8,11 @@ use crate::{
     text::seconds,
     verify::output::{age, tally, tally_node},
 };
-use core_diagnosis::journal::{Millis, downtime};
+use core_diagnosis::journal::{Journal, Millis, Sign, downtime_of_kind};
 use core_values::INFINITY;
 use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
 use serde_json::Value;
+use serde_json::json;
 use std::{collections::BTreeMap, time::Duration};
 
 /// Collects metrics for one answer.
@@ -141,6 +142,65 @@ fn add_scrape_metrics(collector: &Collector, report: &Report, disks: &disks::Sta
     collector.add("scrape_success", "Whether a collector succeeded.", ["collector"], successes);
 }
 
+/// The periods of the journal's metrics, with their lengths in days.
+const PERIODS: [(&str, Millis); 2] = [("1d", 1), ("30d", 30)];
+
+/// Adds the numbers of lost nodes, fencing attempts, interruptions and double runs in the journal.
+fn add_causes(collector: &Collector, journal: &Journal, now: Millis) {
+    let add = |name, help, [subject, kind]: [&str; 2], events: Vec<(Millis, &str, String)>| {
+        let mut counts: BTreeMap<[String; 3], f64> = BTreeMap::new();
+        for (at, subject, kind) in events {
+            for (period, _) in PERIODS.into_iter().filter(|(_, days)| at >= now - days * 86_400_000) {
+                *counts.entry([subject, &kind, period].map(str::to_owned)).or_default() += 1.0;
+            }
+        }
+        collector.add(name, help, [subject, kind, "period"], counts);
+    };
+
+    let absences = journal.absences();
+    let gone = absences.iter().filter(|own| own.lost_at.is_some() || own.fencing().is_some());
+    let losses = gone.map(|own| (own.at, own.node.as_str(), own.reason().name().to_owned()));
+    add(
+        "pacemaker_node_losses",
+        "Times within the last period that a node was lost or fenced",
+        ["node", "cause"],
+        losses.collect(),
+    );
+
+    let attempts = absences.iter().flat_map(|own| {
+        own.attempts.iter().map(|attempt| {
+            (attempt.at, own.node.as_str(), if attempt.failure.is_some() { "failed" } else { "ok" }.to_owned())
+        })
+    });
+    add(
+        "pacemaker_fencing_attempts",
+        "Fencing attempts within the last period",
+        ["node", "result"],
+        attempts.collect(),
+    );
+
+    let outages = journal.interruptions().into_iter().filter(|own| own.fall.is_outage()).filter_map(|own| {
+        let cause = &own.fall.cause;
+        let kind = cause.trigger.as_ref().map_or(json!(cause.origin), |trigger| json!(trigger.kind));
+        Some((own.at, own.fall.place.resource.as_str(), kind.as_str()?.to_owned()))
+    });
+    add(
+        "pacemaker_resource_outages",
+        "Outages of a resource within the last period",
+        ["resource", "trigger"],
+        outages.collect(),
+    );
+
+    let mut copies = Vec::new();
+    for own in journal.observations() {
+        if let Sign::DoubleRun { resource, nodes } = &own.sign {
+            copies.extend(nodes.iter().map(|node| (own.at, resource.as_str(), node.clone())));
+        }
+    }
+    let help = "Times within the last period that a resource was found active on this node and on another one";
+    add("pacemaker_resource_double_runs", help, ["resource", "node"], copies);
+}
+
 /// Adds the downtimes in the journal, and whether it is stored.
 fn add_journal(collector: &Collector, stored: &StoredJournal, now: Millis) {
     collector.add_one(
@@ -149,16 +209,13 @@ fn add_journal(collector: &Collector, stored: &StoredJournal, now: Millis) {
         flag_value(stored.write_error.is_none()),
     );
     let (interruptions, mut samples) = (stored.journal.interruptions(), Vec::new());
-    for (period, days) in [("1d", 1), ("30d", 30)] {
+    for (period, days) in PERIODS {
         let begin = now - days * 86_400_000;
         let mut unnoticed: BTreeMap<&str, Millis> = BTreeMap::new();
         for own in interruptions.iter().filter(|own| own.at >= begin && own.fall.is_outage()) {
             *unnoticed.entry(&own.fall.place.resource).or_default() += own.unnoticed().unwrap_or(0);
         }
-        let of_kind = |is_planned| {
-            let own = interruptions.iter().filter(|own| own.fall.cause.origin.is_planned() == is_planned);
-            downtime(own.copied(), &(begin..now))
-        };
+        let of_kind = |is_planned| downtime_of_kind(&interruptions, is_planned, &(begin..now));
         for (kind, sums) in [("planned", of_kind(true)), ("unplanned", of_kind(false)), ("unnoticed", unnoticed)] {
             samples.extend(
                 sums.into_iter().map(|(resource, time)| ([resource, period, kind].map(str::to_owned), seconds(time))),
@@ -167,6 +224,7 @@ fn add_journal(collector: &Collector, stored: &StoredJournal, now: Millis) {
     }
     let help = "Time within the last period for which a resource was down, or can have been before that was noticed";
     collector.add("pacemaker_resource_downtime_seconds", help, ["resource", "period", "kind"], samples);
+    add_causes(collector, &stored.journal, now);
 }
 
 /// Adds the metrics for cluster options, the CIB and location constraints. `now` is in seconds since 1970.

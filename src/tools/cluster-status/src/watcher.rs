@@ -4,10 +4,12 @@
 //! are ready for it.
 
 use crate::{
+    bulletins,
     cibs::{self, ANSWER_TIMEOUT, BUFFER, HANGING, NAME, NOT_RUNNING, Upgrader, input_of},
     corosync::{self, Corosync},
     disks::Disks,
     events::{self, Event, Incidents},
+    fence_log::FenceLog,
     fencer, journal,
     questions::Checked,
     report::Report,
@@ -17,7 +19,7 @@ use crate::{
 use core_cib::Update;
 use core_diagnosis::{
     Accepted, Check, Surroundings,
-    journal::{Moment, Recorder},
+    journal::{Moment, Recorder, Sign, read_agent_runs},
 };
 use core_messages::{
     cib::{CallOptions, Command, Notification, Operation},
@@ -49,6 +51,8 @@ const CHECK_PAUSE_FACTOR: u32 = 45;
 const CHECK_DELAY: Duration = Duration::from_secs(1);
 /// Number of events that wait for a slow viewer. It misses older ones. The channel rounds up to a power of two.
 const EVENTS_MAX: usize = 1024;
+/// Time for the fencer to write its log after it has reported a result.
+const LOG_DELAY: Duration = Duration::from_millis(300);
 /// Number of events on the page.
 const RECENT_MAX: usize = 30;
 
@@ -124,6 +128,8 @@ pub(crate) struct Watcher {
     changes: watch::Sender<()>,
     /// Notified when the copy of the CIB is missing a change.
     lost: Notify,
+    /// Notified when a fencing has ended.
+    fenced: Notify,
 }
 
 /// Returns a report of the cluster as it is now.
@@ -164,6 +170,7 @@ impl Watcher {
             journal,
             changes: watch::Sender::new(()),
             lost: Notify::new(),
+            fenced: Notify::new(),
         };
         (watcher, viewer)
     }
@@ -179,6 +186,7 @@ impl Watcher {
             self.publish_reports(),
             self.publish_checks(),
             self.follow(),
+            self.gather_evidence(),
             self.poll_corosync(),
             exchange::follow(|reports| self.update(|known| known.reports = reports)),
             self.answer_cib_requests()
@@ -214,7 +222,13 @@ impl Watcher {
             };
             // a manager that hangs keeps this waiting, so that no more threads wait for it
             let problem = match self.watch_answer(connect).await {
-                Some(cib) => self.follow_connection(&cib).await,
+                Some(cib) => {
+                    let problem = self.follow_connection(&cib).await;
+                    if problem == NOT_RUNNING {
+                        self.journal.note(Sign::PacemakerExited);
+                    }
+                    problem
+                }
                 None => NOT_RUNNING,
             };
             self.note_problem(problem);
@@ -321,11 +335,37 @@ impl Watcher {
         loop {
             let report = |details: &_| {
                 self.record(|recorder, moment| recorder.handle_fencing(details, moment));
+                self.fenced.notify_one();
                 self.send_events(vec![events::fencing_event(details)]);
             };
-            fencer::follow(report, |history| self.update(|known| known.fencing = history)).await;
+            let store = |history: Vec<HistoryEntry>| {
+                self.record(|recorder, moment| recorder.handle_fence_history(&history, moment));
+                self.update(|known| known.fencing = history);
+            };
+            fencer::follow(report, store).await;
             sleep(RETRY_DELAY).await;
         }
+    }
+
+    /// Adds the runs of fence agents on this node and the observations of other nodes to the journal, for ever.
+    async fn gather_evidence(&self) {
+        let read_log = async {
+            let mut log = FenceLog::at_end();
+            loop {
+                self.fenced.notified().await;
+                let at = journal::now();
+                sleep(LOG_DELAY).await;
+
+                // Without a readable log, answers fall back on the configured devices and the agent's exit status.
+                if let (Ok(text), Some(cib)) = (log.read(), self.recorder.borrow().cib()) {
+                    self.journal
+                        .lock()
+                        .add(read_agent_runs(&text, cib).into_iter().map(|run| run.noticed_at(at)).collect());
+                }
+            }
+        };
+        let local_name = || self.known.borrow().corosync.as_ref().map(|state| corosync::local_name(Some(state)));
+        tokio::join!(read_log, bulletins::exchange(&self.journal, local_name));
     }
 
     /// Reads corosync's state again and again, and reports each change.

@@ -7,8 +7,9 @@ use crate::{
     text::{at_time, clock, count, seconds},
 };
 use core_diagnosis::{
-    Answer, Awaited, Inquiry,
-    journal::{Account, Millis, Origin, Present},
+    Answer, Awaited, Inquiry, Trigger,
+    journal::{Account, Millis, Origin, Present, Sign, describe_fence_failure},
+    shell_word,
 };
 use core_messages::fencer::{HistoryEntry, State};
 use core_scheduler::{Happening, Tense};
@@ -22,7 +23,7 @@ use std::{
 };
 
 /// Returns the scheduler's inputs in a folder, the newest first.
-fn saved_inputs(folder: &Path) -> Result<Vec<PathBuf>, String> {
+pub(crate) fn saved_inputs(folder: &Path) -> Result<Vec<PathBuf>, String> {
     let entries = fs::read_dir(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
     let inputs = entries.flatten().filter_map(|entry| {
         let name = entry.file_name().into_string().ok()?;
@@ -34,9 +35,10 @@ fn saved_inputs(folder: &Path) -> Result<Vec<PathBuf>, String> {
     Ok(inputs.into_iter().map(|(.., path)| path).collect())
 }
 
-/// The question why a resource has stopped or moved.
+/// The question why a resource has stopped or moved, or why a node was lost or fenced.
 #[derive(Clone, Debug)]
 pub(crate) struct Why {
+    /// The id of the resource, or the name of the node.
     pub(crate) resource: String,
     /// The latest time of interest, in seconds since 1970.
     pub(crate) until: Option<i64>,
@@ -53,7 +55,7 @@ pub(crate) struct Explanation {
     /// Whether it has a cause, and no other node is known to have a later one.
     pub(crate) is_complete: bool,
     /// Whether the journal has the interruption's end.
-    has_ended: bool,
+    pub(crate) has_ended: bool,
     /// When the interruption began, in seconds since 1970.
     pub(crate) at: Option<i64>,
     /// From the journal: for how long before that the resource can have been down, if there is a limit.
@@ -67,6 +69,13 @@ pub(crate) struct Explanation {
     pub(crate) input: Option<String>,
     /// From the inputs: the nodes that may have later ones.
     pub(crate) ask: Option<Vec<String>>,
+    pub(crate) trigger: Option<Trigger>,
+    /// From the journal: whether an administrator has asked for the interruption.
+    pub(crate) is_planned: Option<bool>,
+    /// From the journal: the nodes on which the resource was active at the same time.
+    pub(crate) double_run: Option<Vec<String>>,
+    /// The facts about a lost or fenced node, as JSON.
+    pub(crate) node: Option<serde_json::Value>,
 }
 
 impl Explanation {
@@ -82,8 +91,11 @@ impl Explanation {
             story: account.links().map(|(link, what)| (link.resource.clone(), what, link.reason.clone())).collect(),
             awaits_fencing_of: account.awaited_fencing().map(str::to_owned),
             recorded: Some((origin, seconds(down.end - down.start))),
+            trigger: interruption.fall.cause.trigger.as_deref().cloned(),
+            is_planned: Some(interruption.is_planned()),
             ..Explanation::default()
         }
+        .with_absence(account.absence.as_ref())
     }
 
     /// Returns whether the interruption can have begun as early as this many seconds since 1970.
@@ -101,8 +113,41 @@ impl Why {
         progress: Progress<'_>,
     ) -> Result<Explanation, String> {
         let present = live.as_ref().and_then(|(input, _)| Present::of(input.clone(), &self.resource));
+        let stored = open();
+        let cluster = live.as_ref().map(|(input, name)| (input, *name));
+        let of_node = stored.as_ref().and_then(|stored| self.answer_for_node(stored, cluster));
         let (recorded, remarks) =
-            open().map(|stored| self.ask_journal(&stored, present.as_ref(), live.is_some())).unwrap_or_default();
+            stored.map(|stored| self.ask_journal(&stored, present.as_ref(), live.is_some())).unwrap_or_default();
+
+        match (of_node, recorded) {
+            (Some(of_node), None) if present.is_none() || of_node.node.is_some() => Ok(self.add_decision(of_node)),
+            // A remote node has the name of its connection.
+            (Some(of_node), Some(recorded)) if of_node.node.is_some() => Ok(Explanation {
+                paragraphs: [recorded.paragraphs, of_node.paragraphs].concat(),
+                node: of_node.node,
+                ..recorded
+            }),
+            (_, recorded) if live.is_some() => self.answer_for_resource(recorded, remarks, live, progress),
+            (_, recorded) => self
+                .answer_for_resource(recorded, remarks, None, progress)
+                .or_else(|error| self.find_decision(0, self.until.unwrap_or(i64::MAX)).ok_or(error)),
+        }
+    }
+
+    /// Returns the latest time of interest.
+    pub(crate) fn until_millis(&self) -> Millis {
+        let now = journal::now();
+        self.until.map_or(now, |until| until.saturating_mul(1000).saturating_add(999).min(now))
+    }
+
+    /// Completes the journal's answer and remarks with the saved inputs, if it lacks the cause.
+    fn answer_for_resource(
+        &self,
+        recorded: Option<Explanation>,
+        remarks: Vec<String>,
+        live: Option<(Input, &str)>,
+        progress: Progress<'_>,
+    ) -> Result<Explanation, String> {
         let mut explanation = match recorded {
             Some(explanation) if explanation.is_complete => explanation,
             Some(unseen) => match self.search_inputs(live, progress).map(|answer| self.tell(&answer)) {
@@ -123,6 +168,9 @@ impl Why {
 
     /// Returns the answer if it needs nothing but the journal: a primitive's interruption has ended, and its cause is known.
     pub(crate) fn answer_from_journal(&self, stored: &StoredJournal) -> Option<Explanation> {
+        if stored.journal.last_absence(&self.resource, Millis::MAX, &[], None).is_some() {
+            return None;
+        }
         let (explanation, remarks) = self.ask_journal(stored, None, true);
         let explanation = explanation.filter(|explanation| explanation.is_complete && explanation.has_ended)?;
         Some(Explanation { paragraphs: [explanation.paragraphs, remarks].concat(), ..explanation })
@@ -136,8 +184,7 @@ impl Why {
         present: Option<&Present>,
         is_live: bool,
     ) -> (Option<Explanation>, Vec<String>) {
-        let now = journal::now();
-        let until = self.until.map_or(now, |until| until.saturating_mul(1000).saturating_add(999).min(now));
+        let until = self.until_millis();
         let account =
             (stored.covers(until) || !is_live).then(|| stored.journal.account(&self.resource, until, present));
         let (account, mut remarks) = (account.flatten(), stored.remarks(until));
@@ -148,7 +195,22 @@ impl Why {
                 self.resource
             ));
         }
-        (account.as_ref().map(Explanation::of), remarks)
+
+        // With `multiple-active=block`, or in maintenance, no interruption follows a double run.
+        let since = account.as_ref().map_or(0, |account| account.incident_start);
+        let mut explanation = account.as_ref().map(Explanation::of);
+        if let Some(double) = stored
+            .journal
+            .last_double_run(&self.resource, &(since..until), present)
+            .filter(|_| account.is_some() || stored.covers(until))
+            && let Sign::DoubleRun { nodes, .. } = &double.sign
+        {
+            let own = explanation.get_or_insert_default();
+            own.paragraphs.insert(0, format!("{double} at {}. Check its data for damage.", clock(double.at)));
+            own.double_run = Some(nodes.clone());
+            own.is_complete = true;
+        }
+        (explanation, remarks)
     }
 
     /// Searches the inputs. Those that cannot be read are left out, unless none can.
@@ -167,9 +229,10 @@ impl Why {
         }
         match (inquiry.finish(), error) {
             (answer, Some(reason)) if answer.inputs == 0 && answer.awaited.is_none() => Err(reason),
-            (answer, _) if !answer.is_known => {
-                Err(format!("Neither the cluster nor a saved input has a resource {}", self.resource))
-            }
+            (answer, _) if !answer.is_known => Err(format!(
+                "Neither the cluster nor a saved input has a resource {} or a fenced node of that name",
+                self.resource
+            )),
             (answer, _) => Ok(answer),
         }
     }
@@ -189,6 +252,7 @@ impl Why {
                 .map(|own| (own.resource.clone(), Some(own.happening.clone()), own.reasons(Tense::Past)))
                 .collect(),
             awaits_fencing_of: answer.awaited.as_ref().map(|awaited| awaited.node.clone()),
+            trigger: tale.and_then(|tale| tale.trigger.clone()),
             input: tale.map(|tale| tale.source.clone()),
             ask: answer.elsewhere.as_ref().map(|elsewhere| elsewhere.nodes.clone()),
             ..Explanation::default()
@@ -199,10 +263,11 @@ impl Why {
         let attempts =
             self.fencing.iter().filter(|entry| entry.target.eq_ignore_ascii_case(node) && entry.action != "on");
         let since = attempts.take_while(|entry| entry.state != State::Done);
-        let state = match since.filter(|entry| entry.state == State::Failed).count() {
-            0 => String::new(),
-            failures => format!(", which has failed {}", count(failures, "time")),
-        };
+        let mut failed = since.filter(|entry| entry.state == State::Failed);
+        let state = failed.next().map_or_else(String::new, |last| {
+            let error = describe_fence_failure(&last.result).map(|error| format!(": '{error}'")).unwrap_or_default();
+            format!(", which has failed {}{error}", count(1 + failed.count(), "time"))
+        });
         let subject = format!("{}{}", if *is_partial { "An instance of " } else { "" }, self.resource);
         vec![
             format!("{subject} was on {node}, and is not recovered yet: it waits for the fencing of {node}{state}."),
@@ -227,14 +292,18 @@ impl Why {
                     tale.return_to.as_ref().map(|(at, node)| format!(" It started again on {node} {}.", at_time(*at)));
                 let story = tale.story.tell(Tense::Past, Some(&at_time(tale.at)));
                 paragraphs.push(format!("{earlier}{story}{}", end.unwrap_or_default()));
+                paragraphs.extend(tale.trigger.as_ref().map(|trigger| trigger.tell(&clock)));
                 let failures = answer.failures.iter().filter(|(at, _)| *at >= tale.at);
                 paragraphs.extend(failures.map(|(at, failure)| format!("Since then, {failure} {}.", at_time(*at))));
                 paragraphs.push(
                     "This is what the scheduler planned. Its saved inputs do not show whether all of it was done."
                         .to_owned(),
                 );
-                paragraphs
-                    .push(format!("For the scores, run: crm_simulate -Q -x {} --explain {resource}", tale.source));
+                paragraphs.push(format!(
+                    "For the scores, run: crm_simulate -Q -x {} --explain {}",
+                    shell_word(&tale.source),
+                    shell_word(resource)
+                ));
             }
             None if answer.elsewhere.is_some() => {}
             None => paragraphs

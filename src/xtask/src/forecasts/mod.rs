@@ -90,11 +90,17 @@ fn items(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
 }
 
-/// Compares the journal with ten incidents, on Systole's daemons and on Debian's.
+/// Compares the journal with real incidents, on Systole's daemons and on Debian's.
 pub(crate) fn run_incidents(stage: &Stage) -> Result<()> {
-    let job = |member| (format!("the journal has ten incidents of {member}"), incidents::compare(&[member; 3], stage));
+    type Comparison = fn(&[Member], &Stage) -> Result<()>;
+    let parts: [(&str, Comparison); 2] =
+        [("the triggers and node losses", incidents::evidence::compare), ("ten incidents", incidents::compare)];
+    let jobs = parts.into_iter().flat_map(|part| [(part, SYSTOLE), (part, DEBIAN)]).collect();
+    let job = |((what, compare), member): ((&str, Comparison), Member)| {
+        (format!("the journal has {what} of {member}"), compare(&[member; 3], stage))
+    };
     let mut tally = Tally::default();
-    pool::run(vec![SYSTOLE, DEBIAN], WIDTH, job, |(name, outcome)| tally.record(&name, outcome));
+    pool::run(jobs, 2, job, |(name, outcome)| tally.record(&name, outcome));
     tally.print_summary()
 }
 

@@ -3,7 +3,12 @@
 //! One move can take several transitions, because the DC plans again after each surprise. An *episode* therefore begins with the
 //! first transition that interrupts the resource for a reason, and ends with the last one that starts it.
 
-use crate::plan;
+use crate::{
+    Trigger,
+    forecast::input_like,
+    plan,
+    trigger::{History, Search},
+};
 use core_scheduler::{Happening, Plan, Story};
 use core_status::{HistoryEntry, Input, RscId, Status, Task};
 use std::{collections::BTreeSet, ops::ControlFlow};
@@ -22,6 +27,8 @@ pub struct Tale {
     pub source: String,
     /// If the resource stopped and has started again since: when, and on which node.
     pub return_to: Option<(i64, String)>,
+    /// What had changed since the previous input. Its time is that of the decision.
+    pub trigger: Option<Trigger>,
 }
 
 /// The sign that another node was the DC when the resource last started or stopped.
@@ -82,6 +89,8 @@ pub struct Inquiry {
     next: Option<Happening>,
     /// The oldest of the newer plans that start the resource where it has ended up.
     start: Option<(Plan, RscId)>,
+    /// The oldest known plan of the episode, with its story.
+    beginning: Option<(Plan, Story)>,
     answer: Answer,
 }
 
@@ -127,8 +136,15 @@ impl Inquiry {
     #[must_use]
     pub fn new(name: &str, until: Option<i64>, live: Option<(Input, &str)>) -> Inquiry {
         let until = until.unwrap_or(i64::MAX);
-        let mut inquiry =
-            Inquiry { name: name.to_owned(), until, trail: None, next: None, start: None, answer: Answer::default() };
+        let mut inquiry = Inquiry {
+            name: name.to_owned(),
+            until,
+            trail: None,
+            next: None,
+            start: None,
+            beginning: None,
+            answer: Answer::default(),
+        };
         let Some((input, local_node)) = live else { return inquiry };
         let status = Status::read(input);
         if let Some(rsc) = status.resources.find_for_user(name) {
@@ -164,9 +180,15 @@ impl Inquiry {
         let next = self.next.replace(happening.clone());
         if let Some(tale) = &mut self.answer.tale {
             // an earlier attempt at the same
-            if tale.story != story {
+            let Some((first, told)) = self.beginning.take() else { return ControlFlow::Break(()) };
+            if told != story && tale.story != story {
+                let input = &first.status().input;
+                let history = History::between(&plan.status().input, input);
+                let mut search = Search::new(&history, &input.cib, &first, tale.at.saturating_mul(1000));
+                tale.trigger = search.trigger_of(&told, &|cib| input_like(input, cib.clone()));
                 return ControlFlow::Break(());
             }
+            self.beginning = Some((plan, story));
             tale.at = at;
             source.clone_into(&mut tale.source);
             return ControlFlow::Continue(());
@@ -175,7 +197,9 @@ impl Inquiry {
             && !plan.status()[rsc].has_instances()
             && matches!(&next, Some(Happening::Stays(node)) if Some(node.as_str()) == happening.interrupted_on());
         if happening.interrupted_on().is_some() && !is_revoked && at <= self.until {
-            self.answer.tale = Some(self.complete(Tale { story, at, source: source.to_owned(), return_to: None }));
+            self.beginning = Some((plan, story.clone()));
+            self.answer.tale =
+                Some(self.complete(Tale { story, at, source: source.to_owned(), return_to: None, trigger: None }));
         } else if let Happening::Starts(_) = happening {
             let is_final =
                 self.start.as_ref().is_none_or(|(later, own)| later.story(*own).end().happening == happening);

@@ -20,6 +20,7 @@ pub mod journal;
 mod preview;
 mod readiness;
 mod ties;
+mod trigger;
 mod verdict;
 pub mod verify;
 
@@ -30,6 +31,7 @@ pub use forecast::{Call, Instance, Services};
 pub use inquiry::{Answer, Awaited, Elsewhere, Inquiry, Tale};
 pub use preview::{Disruption, Edit, EditKind, Preview, with_configuration};
 pub use readiness::{Certainty, Evidence, Readiness, Subject, report::NodeReport};
+pub use trigger::{Author, Trigger, TriggerKind};
 pub use verdict::{NetworkFault, Reach, Verdict};
 
 use core_scheduler::{Plan, Settings, schedule};

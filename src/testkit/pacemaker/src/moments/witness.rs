@@ -194,7 +194,7 @@ impl Cluster {
             let is_cut_off = witnesses.has_step(Millis::MAX, |step| step == Step::Split(Host(**node)));
             witness.life == self.nodes[**node].life(Part::Cib) && !is_cut_off
         };
-        let mut first: Option<(&str, Vec<(&str, &Cause)>)> = None;
+        let mut first: Option<(&str, Vec<(&str, Cause)>)> = None;
         for (node, witness) in witnesses.by_node.iter().filter(has_stayed) {
             let (name, all) = (&self.nodes[*node].name, witness.journal.interruptions());
             let flaw = |text: String| (Rule::Journal, format!("the journal of {name} {text}"));
@@ -212,7 +212,8 @@ impl Cluster {
                     return Err(flaw(format!("has {own:?}, but why tells {told:?}")));
                 }
             }
-            let causes: Vec<_> = all.iter().map(|own| (own.fall.place.resource.as_str(), &own.fall.cause)).collect();
+            let causes: Vec<_> =
+                all.iter().map(|own| (own.fall.place.resource.as_str(), without_time(&own.fall.cause))).collect();
             match first.get_or_insert((name, causes.clone())) {
                 (other, theirs) if *theirs != causes => {
                     return Err(flaw(format!("has {causes:?}, but {other} {theirs:?}")));
@@ -278,6 +279,13 @@ impl Cluster {
             Err(format!("says that {} fell because of {cause:?}", resource.id()))
         }
     }
+}
+
+/// Returns a cause without the time of its trigger, which each node sees at another moment.
+fn without_time(cause: &Cause) -> Cause {
+    let mut cause = cause.clone();
+    cause.trigger.iter_mut().for_each(|trigger| trigger.at = 0);
+    cause
 }
 
 /// Returns whether a command can interrupt a resource.

@@ -1,11 +1,12 @@
 //! Tells the last interruption of a resource: what has happened from the first cause on, and what is still awaited.
 
 use super::{
-    Entry, Fact, Interruption, Journal, Level, Link, Millis, Origin, Presence,
+    Absence, Entry, Fact, Interruption, Journal, Level, Link, Millis, Observation, Origin, Presence, Sign,
     incident::{CALM, within},
 };
 use core_scheduler::{Happening, Tense, enumerate};
 use core_status::{Input, RscId, Status};
+use std::{collections::BTreeMap, ops::Range};
 
 /// Maximum number of failed actions that an account lists.
 const FAILURES_MAX: usize = 5;
@@ -53,6 +54,10 @@ impl Present {
 pub struct Account<'a> {
     /// The interruption.
     pub interruption: Interruption<'a>,
+    /// The loss or fencing of a node that has caused it.
+    pub absence: Option<Absence<'a>>,
+    /// When its incident began.
+    pub incident_start: Millis,
     journal: &'a Journal,
     /// All interruptions of its incident.
     others: Vec<Interruption<'a>>,
@@ -60,6 +65,14 @@ pub struct Account<'a> {
 }
 
 impl Journal {
+    /// Returns the last double run of a resource within a period.
+    #[must_use]
+    pub fn last_double_run(&self, id: &str, period: &Range<Millis>, present: Option<&Present>) -> Option<&Observation> {
+        let is_own = |name: &String| present.map_or(name == id, |present| present.names.contains(name));
+        let mut recent = self.observations().filter(|own| period.contains(&own.at));
+        recent.rfind(|own| matches!(&own.sign, Sign::DoubleRun { resource, .. } if is_own(resource)))
+    }
+
     /// Returns the account of a resource's last interruption up to a time. Of those in one incident, that is the last outage, from
     /// its first fall on.
     #[must_use]
@@ -68,14 +81,20 @@ impl Journal {
             let name = &own.fall.place.resource;
             own.at <= until && present.map_or(name == id, |present| present.names.contains(name))
         };
-        let mut incidents = self.incidents(0).into_iter().rev().map(|incident| incident.interruptions);
-        let others = incidents.find(|all| all.iter().any(|own| is_own(&own)))?;
+        let mut incidents = self.incidents(0).into_iter().rev();
+        let incident = incidents.find(|incident| incident.interruptions.iter().any(|own| is_own(&own)))?;
+        let others = incident.interruptions;
         let own: Vec<&Interruption<'_>> = others.iter().filter(is_own).collect();
         let last = **own.iter().rfind(|own| own.fall.is_outage()).or(own.last())?;
         // the outages that overlap the last one are parts of it
         let is_part = |own: &&&Interruption<'_>| own.fall.is_outage() && own.downtime(Millis::MAX).end >= last.at;
         let interruption = own.iter().filter(is_part).min_by_key(|own| own.end.is_some()).map_or(last, |own| **own);
-        Some(Account { interruption, journal: self, others, present })
+
+        let cause = &interruption.fall.cause;
+        let is_behind = |own: &Absence<'_>| Some(&own.node) == cause.node.as_ref() && own.covers(interruption.at);
+        let has_lost_node = matches!(cause.origin, Origin::Loss | Origin::Fencing);
+        let absence = if has_lost_node { self.absences().into_iter().rfind(is_behind) } else { None };
+        Some(Account { interruption, absence, incident_start: incident.time.start, journal: self, others, present })
     }
 }
 
@@ -90,7 +109,7 @@ pub fn format_duration(duration: Millis) -> String {
     }
 }
 
-fn times(count: usize) -> String {
+pub(super) fn times(count: usize) -> String {
     if count == 1 { "once".to_owned() } else { format!("{count} times") }
 }
 
@@ -140,8 +159,10 @@ impl<'a> Account<'a> {
     pub fn tell(&self, clock: &dyn Fn(Millis) -> String) -> Vec<String> {
         let mut course = Vec::new();
         course.extend(self.tell_uncertainty());
+        course.extend(self.tell_missing_votes());
         course.extend(self.tell_change(clock));
         course.extend(self.tell_course(clock));
+        course.extend(self.absence.as_ref().and_then(Absence::tell_agent_errors));
         course.extend(self.tell_end(clock));
         course.extend(self.tell_earlier(clock));
         let paragraphs =
@@ -151,7 +172,7 @@ impl<'a> Account<'a> {
 
     /// Tells what has happened, from the first cause to the resource.
     fn tell_cause(&self, clock: &dyn Fn(Millis) -> String) -> String {
-        let Interruption { at, fall, end, is_migration } = self.interruption;
+        let Interruption { at, fall, end, is_migration, .. } = self.interruption;
         let (name, node, begin) = (&fall.place.resource, &fall.place.node, clock(at));
         let is_demotion = fall.from == Level::Promoted;
         let event = match end {
@@ -170,6 +191,9 @@ impl<'a> Account<'a> {
                 let [least, most] = [0, unnoticed].map(|more| format_duration(end.at - at + more));
                 match (end.is_found, unnoticed) {
                     (true, _) => format!("{name} {state} for at most {most}, as noticed at {begin}"),
+                    (false, _) if fall.unnoticed.is_none() => {
+                        format!("{name} {state} for at least {least}, as noticed at {begin}")
+                    }
                     (false, ..NOTICEABLE) => format!("{name} {state} for {least} from {begin}"),
                     (false, _) => format!("{name} {state} for {least} to {most}, as noticed at {begin}"),
                 }
@@ -191,6 +215,14 @@ impl<'a> Account<'a> {
         for Link { resource, reason } in followers {
             text += &format!(" {resource} followed: {reason}.");
         }
+        if let Some(trigger) = &fall.cause.trigger {
+            text += &format!(" {}", trigger.tell(clock));
+        }
+        if let Some(absence) =
+            self.absence.as_ref().filter(|own| fall.cause.origin == Origin::Loss && !own.evidence.is_empty())
+        {
+            text += &format!(" {}", absence.tell_cause());
+        }
         text
     }
 
@@ -200,14 +232,33 @@ impl<'a> Account<'a> {
             _ if fall.cause.origin == Origin::Unseen => None,
             Some(..NOTICEABLE) => None,
             Some(_) if self.interruption.end.is_some() => None,
-            Some(limit) => Some(format!("That can have gone unnoticed for up to {}.", format_duration(limit))),
-            None => Some("That can have gone unnoticed for some time.".to_owned()),
+            Some(limit) => Some(format!("The fault may have gone unnoticed for up to {}.", format_duration(limit))),
+            None => Some("The fault may have gone unnoticed for some time.".to_owned()),
         }
     }
 
-    /// Tells the last change of the configuration before a planned interruption, if it is recent.
+    /// Tells which nodes had left when the resource was stopped for lack of quorum.
+    fn tell_missing_votes(&self) -> Option<String> {
+        if self.interruption.fall.cause.origin != Origin::Quorum {
+            return None;
+        }
+        let before = within(self.journal.entries(), &(0..self.interruption.at), |entry| entry.at);
+        let mut states = BTreeMap::new();
+        for entry in before.iter().rev().take_while(|entry| !matches!(entry.fact, Fact::Gap(_))) {
+            if let Fact::Node { node, state, .. } = &entry.fact {
+                states.entry(node).or_insert(*state);
+            }
+        }
+
+        states.retain(|_, state| matches!(state, Presence::Lost | Presence::Stopped));
+        let gone: Vec<String> = states.iter().map(|(node, state)| format!("{node} ({})", state.name())).collect();
+        (!gone.is_empty()).then(|| format!("This partition lacked {}.", enumerate(&gone)))
+    }
+
+    /// Tells the last change of the configuration before a planned interruption, if it is recent and no trigger is known.
     fn tell_change(&self, clock: &dyn Fn(Millis) -> String) -> Option<String> {
-        let begin = self.others.first().filter(|_| self.interruption.fall.cause.origin.is_planned())?.at;
+        let cause = &self.interruption.fall.cause;
+        let begin = self.others.first().filter(|_| cause.is_planned() && cause.trigger.is_none())?.at;
         let before = within(self.journal.entries(), &(begin - CALM..self.interruption.at), |entry| entry.at);
         before.iter().rev().find_map(|entry| match &entry.fact {
             Fact::Configuration(ids) if !ids.is_empty() => {
@@ -234,7 +285,7 @@ impl<'a> Account<'a> {
         });
         let mut told: Vec<(Millis, String)> = failures.take(FAILURES_MAX).collect();
         let fenced = self.fencings().enumerate().find_map(|(failures, entry)| match &entry.fact {
-            Fact::Fencing { node, failure: None, client } => {
+            Fact::Fencing { node, failure: None, client, .. } => {
                 let client = client.as_ref().map(|client| format!(", as {client} had asked")).unwrap_or_default();
                 let after =
                     if failures > 0 { format!(", after that had failed {}", times(failures)) } else { String::new() };
@@ -258,7 +309,11 @@ impl<'a> Account<'a> {
             (_, false) => "started",
             (_, true) => "was found running",
         };
-        let reason = end.reason.map(|reason| format!(", because {reason}")).unwrap_or_default();
+        let reason = end
+            .reason
+            .filter(|reason| fall.cause.chain.iter().all(|link| link.reason != *reason))
+            .map(|reason| format!(", because {reason}"))
+            .unwrap_or_default();
         Some(format!("{name} {verb} on {node} at {time}{reason}."))
     }
 

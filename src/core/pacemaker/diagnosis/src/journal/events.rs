@@ -103,9 +103,15 @@ fn entries_in(document: &Document) -> impl Iterator<Item = (Element, &str, &str)
 }
 
 /// Returns the states of all nodes.
-fn node_states(cib: &Document) -> impl Iterator<Item = Element> {
+pub(crate) fn node_states(cib: &Document) -> impl Iterator<Item = Element> {
     let states = cib.child(cib.root(), Some("status")).into_iter().flat_map(|section| cib.elements(section));
     states.filter(|state| cib.is_named(*state, "node_state"))
+}
+
+/// Returns the names and values of the transient attributes in a node's state.
+pub(crate) fn transient_attributes(cib: &Document, state: Element) -> impl Iterator<Item = (&str, &str)> {
+    let elements = cib.child(state, Some("transient_attributes")).into_iter().flat_map(|all| cib.walk(all).nodes());
+    elements.filter_map(|pair| cib.attribute(pair, "name").zip(cib.attribute(pair, "value")))
 }
 
 /// Returns the `uname` of the node with this id, or the id itself if the CIB has none.
@@ -285,9 +291,7 @@ impl Node {
 
     /// Adds an event for each transient attribute with a new value. Values that start with `lrm://` are left out.
     fn compare_attributes(&mut self, node: &str, cib: &Document, state: Element, events: &mut Vec<Event>) {
-        let elements = cib.child(state, Some("transient_attributes")).into_iter().flat_map(|all| cib.walk(all).nodes());
-        let pairs: BTreeMap<&str, &str> =
-            elements.filter_map(|pair| cib.attribute(pair, "name").zip(cib.attribute(pair, "value"))).collect();
+        let pairs: BTreeMap<&str, &str> = transient_attributes(cib, state).collect();
         self.attributes.retain(|name, value| pairs.get(name.as_str()) == Some(&value.as_str()));
         for (name, value) in pairs {
             if self.attributes.contains_key(name) {

@@ -1,5 +1,7 @@
 //! What a journal holds. The names of these types' fields and variants are its stored format.
 
+use super::{Execution, Observation, format_duration};
+use crate::{Trigger, TriggerKind};
 use core_scheduler::enumerate;
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -11,7 +13,7 @@ pub type Millis = i64;
 const TEXT_MAX: usize = 400;
 
 /// Returns a text, cut to [`TEXT_MAX`] characters.
-pub(super) fn shorten(text: &str) -> String {
+pub(crate) fn shorten(text: &str) -> String {
     text.chars().take(TEXT_MAX).collect()
 }
 
@@ -89,6 +91,9 @@ pub struct Cause {
     pub node: Option<String>,
     /// The resources that passed it on. The interrupted one comes last.
     pub chain: Vec<Link>,
+    /// The change that made the first link's reason apply, unless that reason is an event itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trigger: Option<Box<Trigger>>,
 }
 
 /// A resource's instance on a node.
@@ -148,6 +153,9 @@ pub enum Fact {
         failure: Option<String>,
         /// The program that asked for it, unless that is the controller.
         client: Option<String>,
+        /// See [`Execution`].
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        execution: Option<Execution>,
     },
     /// An action has begun.
     Begin {
@@ -184,6 +192,8 @@ pub enum Fact {
     Survival(Place),
     /// A resource is no longer configured.
     Removal(String),
+    /// See [`Observation`].
+    Observation(Observation),
 }
 
 impl Presence {
@@ -199,18 +209,22 @@ impl Presence {
     }
 }
 
-impl Origin {
-    /// Returns whether an administrator has wanted the interruption.
-    #[must_use]
-    pub fn is_planned(self) -> bool {
-        matches!(self, Origin::Shutdown | Origin::Configuration)
-    }
-}
-
 impl Cause {
+    /// Returns whether an administrator has asked for the interruption.
+    #[must_use]
+    pub fn is_planned(&self) -> bool {
+        matches!(self.origin, Origin::Shutdown | Origin::Configuration)
+            && self.trigger.as_ref().is_none_or(|trigger| trigger.is_planned)
+    }
+
     /// Returns a cause that lies with the instance itself or with its node.
     pub(super) fn direct(origin: Origin, place: &Place, reason: String) -> Cause {
-        Cause { origin, node: Some(place.node.clone()), chain: vec![Link { resource: place.resource.clone(), reason }] }
+        Cause {
+            origin,
+            node: Some(place.node.clone()),
+            chain: vec![Link { resource: place.resource.clone(), reason }],
+            trigger: None,
+        }
     }
 
     /// Returns the same first cause for another resource that it has reached.
@@ -223,6 +237,10 @@ impl Cause {
     /// Returns the first cause as a clause that needs no context, such as `n1 was lost` or `db: its monitor failed on n1`.
     #[must_use]
     pub fn summary(&self) -> String {
+        // One trigger can move many resources, and the first one to move is no more to blame than the others.
+        if let Some(trigger) = self.trigger.as_ref().filter(|trigger| trigger.kind != TriggerKind::Unknown) {
+            return trigger.to_string();
+        }
         match (self.chain.first(), self.origin) {
             (None, _) => String::new(),
             (Some(first), Origin::Loss | Origin::Quorum | Origin::Shutdown) => first.reason.clone(),
@@ -250,25 +268,36 @@ impl fmt::Display for Fact {
             text.as_ref().map(|text| format!("{before}{text}")).unwrap_or_default()
         };
         match self {
-            Fact::Gap(_) => write!(to, "this node sees the cluster from here on"),
+            Fact::Gap(_) => write!(to, "this node began to follow the cluster"),
             Fact::Node { node, state, .. } => write!(to, "{node} is {}", state.name()),
-            Fact::Dc(node) => write!(to, "{} leads the cluster", node.as_deref().unwrap_or("no node")),
+            Fact::Dc(Some(node)) => write!(to, "{node} became the DC"),
+            Fact::Dc(None) => write!(to, "the cluster has no DC"),
             Fact::Quorum(true) => write!(to, "the cluster has quorum"),
-            Fact::Quorum(false) => write!(to, "the cluster has lost its quorum"),
-            Fact::Configuration(ids) if ids.is_empty() => write!(to, "the configuration is changed"),
-            Fact::Configuration(ids) => write!(to, "the configuration is changed: {}", enumerate(ids)),
-            Fact::Fencing { node, failure: None, client } => write!(to, "{node} is fenced{}", clause(" for ", client)),
-            Fact::Fencing { node, failure, .. } => write!(to, "the fencing of {node} fails{}", clause(": ", failure)),
-            Fact::Begin { place, task } => write!(to, "the {task} of {place} begins"),
-            Fact::End { place, task, failure: None, .. } => write!(to, "the {task} of {place} ends"),
-            Fact::End { place, task, failure, .. } => {
-                write!(to, "the {task} of {place} fails{}", clause(": ", failure))
+            Fact::Quorum(false) => write!(to, "the cluster lost quorum"),
+            Fact::Configuration(ids) if ids.is_empty() => write!(to, "the configuration was changed"),
+            Fact::Configuration(ids) => write!(to, "the configuration was changed: {}", enumerate(ids)),
+            Fact::Fencing { node, failure: None, client, .. } => {
+                write!(to, "{node} was fenced{}", clause(" at the request of ", client))
             }
+            Fact::Fencing { node, failure, .. } => write!(to, "fencing of {node} failed{}", clause(": ", failure)),
+            Fact::Begin { place, task } => write!(to, "{task} of {place} initiated"),
+            Fact::End { place: Place { resource, node }, task, took, failure: None } => {
+                let verb = match task.as_str() {
+                    "start" => "started",
+                    "stop" => "stopped",
+                    "promote" => "was promoted",
+                    "demote" => "was demoted",
+                    other => &format!("completed {other}"),
+                };
+                write!(to, "{resource} {verb} on {node} ({})", format_duration(*took))
+            }
+            Fact::End { place, task, failure, .. } => write!(to, "{task} of {place} failed{}", clause(": ", failure)),
             Fact::Fall(Fall { place, to: Level::Down, .. }) => write!(to, "{place} is down"),
             Fact::Fall(Fall { place, .. }) => write!(to, "{place} is no longer promoted"),
             Fact::Rise { place, to: Level::Promoted, .. } => write!(to, "{place} is promoted"),
-            Fact::Rise { place, .. } => write!(to, "{place} runs"),
-            Fact::Survival(place) => write!(to, "{place} was only out of sight"),
+            Fact::Rise { place, .. } => write!(to, "{place} is up"),
+            Fact::Survival(place) => write!(to, "{place} had kept running"),
+            Fact::Observation(observation) => write!(to, "{observation}"),
             Fact::Removal(resource) => write!(to, "{resource} is no longer configured"),
         }
     }

@@ -1,6 +1,8 @@
 //! Groups the facts into incidents, and lays each one out as a timeline.
 
-use super::{Entry, Fact, Interruption, Journal, Millis, Place, Presence, downtime};
+use super::{
+    Absence, Entry, Fact, Interruption, Journal, Millis, Observation, Origin, Place, Presence, Sign, downtime,
+};
 use std::{collections::BTreeMap, ops::Range};
 
 /// Time in which nothing happens or is awaited, after which the next fact belongs to another incident.
@@ -195,23 +197,34 @@ impl<'a> Pending<'a> {
 }
 
 /// Returns the first cause of a period, or `None` if nothing went wrong in it and nothing was interrupted.
-fn first_cause(entries: &[Entry], interruptions: &[Interruption<'_>]) -> Option<String> {
-    let is_mishap = |entry: &&Entry| {
-        matches!(
-            entry.fact,
-            Fact::Node { state: Presence::Lost, .. } | Fact::End { failure: Some(_), .. } | Fact::Fencing { .. }
-        )
+fn first_cause(entries: &[Entry], interruptions: &[Interruption<'_>], absences: &[Absence<'_>]) -> Option<String> {
+    let describe_loss = |node: &str, at| {
+        let absence = absences.iter().rfind(|own| own.node == node && own.covers(at));
+        let cause = absence.and_then(Absence::describe_cause).map(|cause| format!(": {cause}"));
+        format!("{node} was lost{}", cause.unwrap_or_default())
     };
-    let mishap = entries.iter().find(is_mishap);
-    let first = interruptions.first().filter(|first| mishap.is_none_or(|mishap| first.at <= mishap.at));
-    match (first, mishap.map(|mishap| &mishap.fact)) {
-        (Some(first), _) => Some(first.fall.cause.summary()),
-        (None, Some(Fact::Node { node, .. })) => Some(format!("{node} was lost")),
-        (None, Some(Fact::End { place, task, failure: Some(reason), .. })) => {
-            Some(format!("{}: its {task} failed on {}: '{reason}'", place.resource, place.node))
+    let mishap = entries.iter().find_map(|Entry { at, fact }| match fact {
+        Fact::Node { node, state: Presence::Lost, .. } => Some((*at, describe_loss(node, *at))),
+        Fact::End { place, task, failure: Some(reason), .. } => {
+            Some((*at, format!("{}: its {task} failed on {}: '{reason}'", place.resource, place.node)))
         }
-        (None, other) => other.map(Fact::to_string),
-    }
+        Fact::Fencing { .. } | Fact::Observation(Observation { sign: Sign::DoubleRun { .. }, .. }) => {
+            Some((*at, fact.to_string()))
+        }
+        _ => None,
+    });
+
+    let Some(first) = interruptions.first() else { return mishap.map(|(_, text)| text) };
+    let cause = &first.fall.cause;
+    Some(match (mishap, &cause.node) {
+        (Some((at, text)), _) if at < first.at => text,
+        // A harmless beginning must not hide what went wrong afterwards.
+        (Some((_, text)), _) if cause.is_planned() || cause.trigger.is_some() => {
+            format!("{}; then {text}", cause.summary())
+        }
+        (_, Some(node)) if cause.origin == Origin::Loss => describe_loss(node, first.at),
+        _ => cause.summary(),
+    })
 }
 
 impl Journal {
@@ -225,7 +238,8 @@ impl Journal {
         );
         spans.sort_by_key(|span| span.time.end);
         let waits = spans.iter().filter(|span| span.phase != Phase::Detection).map(|span| span.time.clone());
-        let mut times: Vec<Range<Millis>> = self.entries.iter().map(|entry| entry.at..entry.at).chain(waits).collect();
+        let events = self.entries.iter().filter(|entry| !entry.fact.is_background());
+        let mut times: Vec<Range<Millis>> = events.map(|entry| entry.at..entry.at).chain(waits).collect();
         times.sort_by_key(|time| time.start);
         times.dedup_by(|next, period| {
             let is_near = next.start < period.end + CALM;
@@ -233,10 +247,11 @@ impl Journal {
             is_near
         });
         let interruptions = self.interruptions();
+        let absences = self.absences();
         let incident = |time: Range<Millis>| {
             let entries = within(&self.entries, &time, |entry| entry.at);
             let interruptions = within(&interruptions, &time, |own| own.at).to_vec();
-            let cause = first_cause(entries, &interruptions)?;
+            let cause = first_cause(entries, &interruptions, &absences)?;
             let spans = within(&spans, &time, |span| span.time.end).to_vec();
             Some(Incident { time, cause, entries, interruptions, spans })
         };

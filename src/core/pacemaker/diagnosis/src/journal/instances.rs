@@ -1,6 +1,6 @@
 //! Knows which instances of each resource work, and turns their changes into facts.
 
-use super::{Cause, Fact, Fall, Level, Millis, Place};
+use super::{Cause, Fact, Fall, Level, Millis, Observation, Place, Sign};
 use std::collections::BTreeMap;
 
 /// What is known about a resource on a node.
@@ -24,6 +24,8 @@ struct Resource {
     instances: BTreeMap<String, Instance>,
     /// The fall since which no instance has had the level that it had before.
     outage: Option<Fall>,
+    /// Whether a double run was recorded since its last fall.
+    is_doubled: bool,
 }
 
 /// The instances of all resources.
@@ -50,6 +52,13 @@ impl Instances {
     /// Returns the instances that work.
     pub(super) fn working(&self) -> impl Iterator<Item = Place> {
         self.places().filter(|place| self.at(place).level > Level::Down)
+    }
+
+    /// Returns the nodes on which a resource works if there are several, and no double run is recorded yet.
+    pub(super) fn unreported_copies(&self, resource: &str) -> Option<Vec<String>> {
+        let instances = &self.0.get(resource).filter(|own| !own.is_doubled)?.instances;
+        let working = instances.iter().filter(|(_, instance)| instance.level > Level::Down);
+        Some(working.map(|(node, _)| node.clone()).collect::<Vec<_>>()).filter(|nodes| nodes.len() > 1)
     }
 
     /// Returns the fall that a resource has not recovered from.
@@ -99,7 +108,11 @@ impl Instances {
                 instance.is_unsettled = failure.is_some() || task == "migrate_to";
                 instance.has_failed_monitor = task == "monitor";
             }
+            Fact::Observation(Observation { sign: Sign::DoubleRun { resource, .. }, .. }) => {
+                self.0.entry(resource.clone()).or_default().is_doubled = true;
+            }
             Fact::Fall(fall) => {
+                self.0.entry(fall.place.resource.clone()).or_default().is_doubled = false;
                 let instance = self.at_mut(&fall.place);
                 instance.level = fall.to;
                 instance.presumed_from = (fall.is_presumed && !instance.is_fenced).then_some(fall.from);

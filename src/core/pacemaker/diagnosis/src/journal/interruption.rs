@@ -1,8 +1,11 @@
 //! Pairs each fall of an instance with the rise that has ended it.
 
-use super::{Entry, Fact, Fall, Journal, Level, Millis, Place};
+use super::{Entry, Fact, Fall, Journal, Level, Millis, Place, Presence};
 use core_scheduler::Happening;
-use std::{collections::BTreeMap, ops::Range};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+};
 
 /// The end of an interruption.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,9 +31,17 @@ pub struct Interruption<'a> {
     pub end: Option<Return<'a>>,
     /// Whether it is a live migration, which has no duration.
     pub is_migration: bool,
+    /// When a failure turned a planned interruption into an unplanned one.
+    pub derailed_at: Option<Millis>,
 }
 
 impl Interruption<'_> {
+    /// Returns whether an administrator has asked for it, and nothing has failed during it.
+    #[must_use]
+    pub fn is_planned(&self) -> bool {
+        self.fall.cause.is_planned() && self.derailed_at.is_none()
+    }
+
     /// Returns the time in which the resource was down. It is empty if another instance went on.
     #[must_use]
     pub fn downtime(&self, now: Millis) -> Range<Millis> {
@@ -75,6 +86,23 @@ pub fn downtime<'a>(
     sums.into_iter().map(|(resource, (sum, _))| (resource, sum)).collect()
 }
 
+/// Returns the planned or the unplanned part of [`downtime`]. A planned interruption is unplanned from its first failure on.
+#[must_use]
+pub fn downtime_of_kind<'a>(
+    interruptions: &[Interruption<'a>],
+    is_planned: bool,
+    period: &Range<Millis>,
+) -> BTreeMap<&'a str, Millis> {
+    let parts = interruptions.iter().filter_map(|own| match (own.derailed_at, is_planned) {
+        (None, _) => (own.is_planned() == is_planned).then_some(*own),
+        (Some(at), true) => {
+            Some(Interruption { end: Some(Return { at, node: None, is_found: false, reason: None }), ..*own })
+        }
+        (Some(at), false) => Some(Interruption { at, ..*own }),
+    });
+    downtime(parts, period)
+}
+
 /// The interruptions so far.
 #[derive(Default)]
 struct Pairing<'a> {
@@ -94,6 +122,20 @@ impl<'a> Pairing<'a> {
         });
     }
 
+    /// Marks the planned outages that a resource's failed action prolongs: its own, and those with the same first cause.
+    fn derail(&mut self, resource: &str, at: Millis) {
+        let own = self.open.get(resource).into_iter().flatten().filter_map(|index| self.all[*index]);
+        let Some(failed) = own.rev().find(|own| own.fall.is_outage() && own.fall.cause.is_planned()) else { return };
+
+        let cause = &failed.fall.cause;
+        for index in self.open.values().flatten() {
+            let Some(other) = self.all[*index].as_mut().filter(|other| other.is_planned()) else { continue };
+            if other.fall.cause.trigger == cause.trigger && other.fall.cause.summary() == cause.summary() {
+                other.derailed_at = Some(at);
+            }
+        }
+    }
+
     /// Ends the outages of a resource that a level makes up for, and the interruption of that instance.
     fn raise(&mut self, place: &Place, level: Level, end: Return<'a>) {
         self.update(&place.resource, |own| {
@@ -108,6 +150,7 @@ impl Journal {
     #[must_use]
     pub fn interruptions(&self) -> Vec<Interruption<'_>> {
         let mut pairing = Pairing::default();
+        let mut acting: BTreeSet<&Place> = BTreeSet::new();
         for (index, Entry { at, fact }) in self.entries.iter().enumerate() {
             let found = |node| Return { at: *at, node, is_found: true, reason: None };
             match fact {
@@ -117,7 +160,13 @@ impl Journal {
                     if end.is_none() {
                         pairing.open.entry(&fall.place.resource).or_default().push(pairing.all.len());
                     }
-                    pairing.all.push(Some(Interruption { at: *at, fall, end, is_migration: end.is_some() }));
+                    pairing.all.push(Some(Interruption {
+                        at: *at,
+                        fall,
+                        end,
+                        is_migration: end.is_some(),
+                        derailed_at: None,
+                    }));
                 }
                 Fact::Rise { place, to, is_found, reason } => {
                     let end = Return { is_found: *is_found, reason: reason.as_deref(), ..found(Some(&place.node)) };
@@ -134,6 +183,21 @@ impl Journal {
                         found(Some(&place.node)),
                     );
                 }
+                Fact::Begin { place, .. } => drop(acting.insert(place)),
+                Fact::End { place, task, failure, .. } => {
+                    acting.remove(place);
+                    if failure.is_some() && task != "probe" {
+                        pairing.derail(&place.resource, *at);
+                    }
+                }
+                Fact::Node { node, state: Presence::Lost, .. } => {
+                    acting
+                        .iter()
+                        .filter(|place| place.node == *node)
+                        .for_each(|place| pairing.derail(&place.resource, *at));
+                    acting.retain(|place| place.node != *node);
+                }
+                Fact::Gap(_) => acting.clear(),
                 Fact::Removal(resource) => {
                     pairing.update(resource, |own| Some(Interruption { end: Some(found(None)), ..own }));
                 }

@@ -7,24 +7,36 @@
 //! A [`Journal`] holds the facts, and derives [`Interruption`]s and [`Incident`]s from them. It is stored as lines of JSON, of which
 //! the first one has the version of the format.
 
+mod absence;
 mod account;
 mod events;
 mod fact;
+mod fencing;
 mod incident;
 mod instances;
 mod interruption;
+mod observation;
 mod operation;
 mod reading;
 mod reasons;
 mod recorder;
+mod requests;
+mod sentry;
 
+pub use absence::{Absence, Attempt, Reason};
 pub use account::{Account, Present, format_duration};
 pub use events::{Event, Finder};
 pub use fact::{Cause, Entry, Fact, Fall, Level, Link, Millis, Origin, Place, Presence};
+pub use fencing::{Execution, describe_fence_failure, read_agent_runs, scheduler_reason};
 pub use incident::{Incident, Lane, Phase, Span};
-pub use interruption::{Interruption, Return, downtime};
+pub use interruption::{Interruption, Return, downtime, downtime_of_kind};
+pub use observation::{Observation, Sign};
 pub use operation::Operation;
 pub use recorder::{Moment, Recorder};
+pub use sentry::{Sample, Sentry};
+
+pub(crate) use events::{node_states, transient_attributes};
+pub(crate) use fact::shorten;
 
 use serde::{Deserialize, Serialize};
 
@@ -62,7 +74,11 @@ impl Entry {
     /// Returns the entry as a line of a file.
     #[must_use]
     pub fn line(&self) -> String {
-        line(self)
+        match self.fact {
+            // Release 0.1.0+1130 does not know this fact. With a format, it skips the line as a header and reports no damage.
+            Fact::Observation(_) => line(&serde_json::json!({ "at": self.at, "fact": self.fact, "format": FORMAT })),
+            _ => line(self),
+        }
     }
 }
 

@@ -31,6 +31,8 @@ pub struct Operation {
     pub(super) began: Option<i64>,
     /// Its duration in milliseconds.
     pub(super) took: i64,
+    /// The limit of its duration, if the history lacks the real one.
+    pub(super) took_max: Option<Millis>,
     /// The node to which the resource migrates.
     pub(super) target: Option<String>,
     pub(super) key: Option<TransitionKey>,
@@ -53,6 +55,7 @@ impl Operation {
             call: document.integer(element, "call-id").unwrap_or(-1),
             began: field("last-rc-change").and_then(|time| time.parse().ok()),
             took: document.integer(element, "exec-time").unwrap_or(0).max(0).into(),
+            took_max: None,
             target: field("migrate_target").map(str::to_owned),
             key: field("transition-key").and_then(TransitionKey::parse).filter(|key| key.transition >= 0),
         })

@@ -1,6 +1,6 @@
 //! What the recorder reads from a CIB and its patchsets, apart from events.
 
-use super::{Fact, Level, Place, events::node_name, fact::shorten};
+use super::{Fact, Level, Millis, Operation, Place, events::node_name, fact::shorten, reasons::primitives_named};
 use core_status::{Role, RscFlags, Status, Task, without_instance};
 use core_xml::{Document, Element};
 use std::collections::{BTreeMap, BTreeSet};
@@ -89,4 +89,31 @@ fn configuration(cib: &Document) -> impl Iterator<Item = Element> {
 pub(super) fn fences_after_failures(cib: &Document) -> bool {
     configuration(cib)
         .any(|element| ["on-fail", "value"].iter().any(|name| cib.attribute(element, name) == Some("fence")))
+}
+
+/// Returns whether a patchset changes more than the CIB's version and the histories of resources.
+pub(super) fn changes_more_than_results(patchset: &Document) -> bool {
+    let mut paths = patchset.elements(patchset.root()).filter_map(|change| patchset.attribute(change, "path"));
+    paths.any(|path| path != "/cib" && !path.contains("/lrm["))
+}
+
+/// Returns the configured timeout of an operation.
+pub(super) fn timeout_of(status: &Status, operation: &Operation) -> Option<Millis> {
+    let rsc = primitives_named(status, &operation.resource).next()?;
+    let settings = status.operations(rsc).settings(operation.task.name(), operation.interval, &operation.task);
+    settings.meta.get("timeout")?.parse::<u32>().ok().map(Millis::from)
+}
+
+/// Returns whether a resource is a primitive that may only run on one node at a time.
+pub(super) fn is_single(cib: &Document, name: &str) -> bool {
+    let primitive = cib.with_id(name).iter().copied().find(|element| cib.is_named(*element, "primitive"));
+    let mut owners = std::iter::successors(primitive, |element| cib.parent(*element));
+    primitive.is_some() && !owners.any(|owner| matches!(cib.name(owner), Some("clone" | "master" | "bundle")))
+}
+
+/// Returns the nodes on which a resource is known to be active. During a live migration there are none.
+pub(super) fn active_nodes(status: &Status, name: &str) -> Vec<String> {
+    let settled = primitives_named(status, name).filter(|rsc| status[*rsc].partial_migration.is_none());
+    let nodes = settled.flat_map(|rsc| &status[rsc].running_on).map(|node| &status[*node]);
+    nodes.filter(|node| node.online).map(|node| node.name.clone()).collect()
 }

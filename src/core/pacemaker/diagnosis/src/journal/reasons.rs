@@ -4,6 +4,10 @@
 //! a user has changed it since the DC planned, an earlier one has the reason.
 
 use super::{Cause, Fall, Link, Millis, Moment, Origin, Place, fact::shorten};
+use crate::{
+    Trigger,
+    trigger::{History, Search},
+};
 use core_messages::controller::TransitionKey;
 use core_scheduler::{Chapter, Ground, Motive, NodeState, Plan, Story, Tense};
 use core_status::{RscId, Status};
@@ -34,6 +38,10 @@ pub(super) struct Reasons {
     earlier: [Vec<Rc<Earlier>>; 2],
     /// What the plans have said about the instances that were last stopped, demoted or migrated.
     stories: BTreeMap<Place, Story>,
+    /// The recent changes, the search among them for the last plan, and the triggers of the stories.
+    history: History,
+    search: Option<Search>,
+    triggers: BTreeMap<Place, Option<Trigger>>,
     /// The last failure of each resource that has not been started since.
     failures: BTreeMap<String, Cause>,
 }
@@ -43,7 +51,7 @@ fn plan_for(cib: &Document, moment: Moment<'_>) -> Plan {
 }
 
 /// Returns the primitives that have a name in the history. The instances of an anonymous clone share theirs.
-fn primitives_named<'a>(status: &'a Status, name: &'a str) -> impl Iterator<Item = RscId> + 'a {
+pub(super) fn primitives_named<'a>(status: &'a Status, name: &'a str) -> impl Iterator<Item = RscId> + 'a {
     status.resources.ids().filter(move |rsc| status[*rsc].is_primitive() && status.resources.printable_id(*rsc) == name)
 }
 
@@ -75,9 +83,16 @@ impl Reasons {
         own.zip(key).is_some_and(|(own, key)| own.transition == key.transition && own.controller == key.controller)
     }
 
+    /// Returns the record of changes in which triggers are looked for.
+    pub(super) fn history(&mut self) -> &mut History {
+        &mut self.history
+    }
+
     /// Plans the transition of an action.
     pub(super) fn plan(&mut self, key: Option<TransitionKey>, cib: &Document, moment: Moment<'_>) {
-        self.plan = Some((key, Rc::new(plan_for(cib, moment))));
+        let plan = plan_for(cib, moment);
+        self.search = Some(Search::new(&self.history, cib, &plan, moment.now));
+        self.plan = Some((key, Rc::new(plan)));
         self.earlier = [Vec::new(), std::mem::take(&mut self.earlier[0])];
     }
 
@@ -99,6 +114,9 @@ impl Reasons {
             let mut earlier = self.earlier[1].iter().filter(|_| is_known);
             earlier.find_map(|own| story_at(own.plan.get_or_init(|| plan_for(&own.cib, moment)), place))
         });
+        let search = self.search.as_mut().filter(|_| is_known);
+        let trigger = search.zip(story.as_ref()).and_then(|(search, story)| search.trigger_of(story, moment.read));
+        self.triggers.insert(place.clone(), trigger);
         match story {
             Some(story) => self.stories.insert(place.clone(), story),
             None => self.stories.remove(place),
@@ -116,6 +134,7 @@ impl Reasons {
     /// Forgets a resource.
     pub(super) fn remove(&mut self, resource: &str) {
         self.stories.retain(|place, _| place.resource != resource);
+        self.triggers.retain(|place, _| place.resource != resource);
         self.failures.remove(resource);
     }
 
@@ -140,9 +159,11 @@ impl Reasons {
         };
         let (told, mut cause) = chapters.iter().enumerate().rev().find_map(earlier_cause).unwrap_or_else(|| {
             let motives = &story.beginning().motives;
-            let motive = motives.iter().find(|motive| motive.ground == Ground::NoQuorum).or(motives.first());
+            let motive =
+                motives.iter().find(|motive| motive.ground == Ground::NoQuorum).or(story.beginning().main_motive());
             let node = motive.and_then(|motive| motive.nodes.first().cloned());
-            (0, Cause { origin: motive.map_or(Origin::Configuration, origin_of), node, chain: Vec::new() })
+            let trigger = self.triggers.get(place).cloned().flatten().map(Box::new);
+            (0, Cause { origin: motive.map_or(Origin::Configuration, origin_of), node, chain: Vec::new(), trigger })
         });
         for chapter in &chapters[told..] {
             cause

@@ -4,18 +4,23 @@
 //! The whole state is only read when nodes come and go.
 
 use super::{
-    Cause, Entry, Event, Fact, Fall, Finder, Journal, Level, Millis, Operation, Origin, Place, Presence,
-    fact::shorten,
+    Cause, Entry, Event, Execution, Fact, Fall, Finder, Journal, Level, Millis, Operation, Origin, Place, Presence,
+    Sign,
+    fencing::{configured_devices, describe_fence_failure, manual_client, scheduler_reason},
     instances::Instances,
     reading::{
-        active_instances, changes_membership, describe_change, disturbs_plan, fences_after_failures, is_configured,
-        is_recorded_down, is_remote,
+        active_instances, active_nodes, changes_membership, changes_more_than_results, describe_change, disturbs_plan,
+        fences_after_failures, is_configured, is_recorded_down, is_remote, is_single, timeout_of,
     },
     reasons::Reasons,
+    requests::Requests,
 };
 use core_agents::{ExecStatus, ocf};
 use core_cib::{Follower, Update};
-use core_messages::{cib::patchset_in, fencer::Details};
+use core_messages::{
+    cib::patchset_in,
+    fencer::{Details, HistoryEntry},
+};
 use core_status::{Input, NodeIndex, Status, Task};
 use core_xml::Document;
 use std::collections::{BTreeMap, BTreeSet};
@@ -53,6 +58,7 @@ pub struct Recorder {
     sight: Sight,
     instances: Instances,
     reasons: Reasons,
+    requests: Requests,
     /// The nodes that the cluster will fence, each with the failure that is the reason.
     doomed: BTreeMap<String, Cause>,
     /// The remote nodes that the CIB has shown as disconnected or fenced when it was last read.
@@ -74,6 +80,7 @@ impl Recorder {
             sight: Sight::Lost(last_seen),
             instances,
             reasons: Reasons::default(),
+            requests: Requests::default(),
             doomed: BTreeMap::new(),
             remotes_down: BTreeSet::new(),
             joins_end: None,
@@ -111,6 +118,7 @@ impl Recorder {
         let update = self.cib.replace(whole);
         let Some(cib) = self.cib.cib() else { return update };
         if self.sees_cluster() {
+            self.reasons.history().observe(cib, true, moment.now);
             let events = self.finder.events_in(cib, cib);
             self.handle_events(&events, true, moment);
         } else {
@@ -125,6 +133,7 @@ impl Recorder {
         let Some(patchset) = patchset_in(notification) else { return (Update::Status, Vec::new()) };
         if self.sees_cluster() {
             self.tick(moment);
+            self.reasons.history().read_author(&patchset);
             self.plan_before(&patchset, moment);
         }
         let update = self.cib.follow(notification);
@@ -133,6 +142,9 @@ impl Recorder {
         if !self.sees_cluster() {
             self.regain_sight(moment);
             return (update, events);
+        }
+        if update == Update::Configuration || changes_more_than_results(&patchset) {
+            self.reasons.history().observe(cib, update == Update::Configuration, moment.now);
         }
         if update == Update::Configuration {
             self.record(describe_change(&patchset, cib), moment);
@@ -154,21 +166,56 @@ impl Recorder {
     /// Records the end of a fencing.
     pub fn handle_fencing(&mut self, details: &Details, moment: Moment<'_>) {
         let Some(node) = details.target.clone().filter(|_| details.action.as_deref() != Some("on")) else { return };
-        let outcome = &details.result.outcome;
-        let reason = || shorten(outcome.reason.as_deref().unwrap_or(outcome.status.name()));
-        let client = details.client_name.as_deref().map(|name| name.split('.').next().unwrap_or(name));
-        // a fencer passes on the controller's request to fence its own node
-        let client = client
-            .filter(|name| !matches!(*name, "pacemaker-controld" | "crmd" | "pacemaker-fenced" | "stonith-ng"))
-            .map(shorten);
+        let devices = self.cib().zip(details.delegate.as_ref()).filter(|_| details.result.is_success());
+        let devices = devices.map(|(cib, delegate)| configured_devices(&(moment.read)(cib), &node, delegate));
+        let execution = Some(Execution {
+            action: details.action.clone(),
+            origin: details.origin.clone().map(String::from),
+            delegate: details.delegate.clone(),
+            devices: devices.unwrap_or_default(),
+        });
+
         // the DC may be lost before it has recorded that. A node that is online may have started its resources since
         if details.result.is_success() && self.finder.presence(&node) == Some(Presence::Stopped) {
             self.record_losses(Some(&node), moment);
         }
-        self.record(
-            Fact::Fencing { node: node.into(), failure: (!details.result.is_success()).then(reason), client },
-            moment,
-        );
+        let failure = describe_fence_failure(&details.result);
+        let client = manual_client(details.client_name.as_deref());
+        self.record(Fact::Fencing { node: node.into(), failure, client, execution }, moment);
+    }
+
+    /// Records the new requests in the fencer's history, with the scheduler's reason if no other fact has it.
+    pub fn handle_fence_history(&mut self, history: &[HistoryEntry], moment: Moment<'_>) {
+        for request in self.requests.update(history) {
+            if let Sign::FenceRequest { target, is_manual: false, .. } = &request
+                && self.finder.presence(target) != Some(Presence::Lost)
+                && !self.doomed.contains_key(target)
+                && let Some(reason) = self.read_status(moment).and_then(|status| scheduler_reason(status, target))
+            {
+                let reason = format!("the scheduler found '{reason}'");
+                self.note(Sign::Condemned { target: target.clone(), reason }, moment);
+            }
+            self.note(request, moment);
+        }
+    }
+
+    fn note(&mut self, sign: Sign, moment: Moment<'_>) {
+        self.record(sign.noticed_at(moment.now).fact, moment);
+    }
+
+    /// Records that a resource is active on several nodes, if it is and must not be.
+    fn record_double_run(&mut self, resource: &str, moment: Moment<'_>) {
+        if let Some(mut nodes) = self.instances.unreported_copies(resource)
+            && self.cib().is_some_and(|cib| is_single(cib, resource))
+            && let Some(status) = self.read_status(moment)
+        {
+            // After a refresh, a copy only counts once its probe has confirmed it. It may have been moved by hand.
+            let confirmed = active_nodes(&status, resource);
+            nodes.retain(|node| confirmed.contains(node));
+            if nodes.len() > 1 {
+                self.note(Sign::DoubleRun { resource: resource.to_owned(), nodes }, moment);
+            }
+        }
     }
 
     fn record(&mut self, fact: Fact, moment: Moment<'_>) {
@@ -189,6 +236,9 @@ impl Recorder {
         self.record(Fact::Gap(since), moment);
         self.record(Fact::Quorum(has_quorum), moment);
         self.reasons = Reasons::default();
+        if let Some(cib) = self.cib.cib() {
+            self.reasons.history().observe(cib, true, moment.now);
+        }
         self.doomed.clear();
         self.instances.settle(|_| true);
         self.record_removals(moment);
@@ -268,7 +318,10 @@ impl Recorder {
             Event::Dc(node) => self.record(Fact::Dc(node), moment),
             Event::Quorum(has_quorum) => self.record(Fact::Quorum(has_quorum), moment),
             Event::Operation(operation) if operation.status == ExecStatus::Cancelled => {}
-            Event::Operation(operation) if operation.task == Task::Monitor => self.handle_monitor(&operation, moment),
+            Event::Operation(operation) if operation.task == Task::Monitor => {
+                self.handle_monitor(&operation, moment);
+                self.record_double_run(&operation.resource, moment);
+            }
             Event::Operation(operation) if operation.task != Task::Notify => self.handle_action(&operation, moment),
             _ => {}
         }
@@ -285,6 +338,7 @@ impl Recorder {
             self.record(Fact::Survival(place.clone()), moment);
         }
         if matches!(operation.task, Task::Stop | Task::Demote | Task::MigrateTo) {
+            self.record_double_run(&place.resource, moment);
             self.handle_departure(operation, moment);
         }
         if operation.code.is_none() {
@@ -370,9 +424,17 @@ impl Recorder {
                 self.instances.confirm_fall(&place);
             }
             _ => {
-                let (took, failure) = (operation.took, Some(operation.describe_result()));
+                // The executor records no duration for a recurring monitor. It may have hung for its whole timeout.
+                let mut operation = operation.clone();
+                if operation.took == 0 && !is_probe {
+                    operation.took_max = self.read_status(moment).and_then(|status| timeout_of(&status, &operation));
+                }
+                let took =
+                    operation.took_max.filter(|_| operation.status == ExecStatus::Timeout).unwrap_or(operation.took);
+
+                let failure = Some(operation.describe_result());
                 self.record(Fact::End { place, task: operation.task_name().to_owned(), took, failure }, moment);
-                self.handle_failure(operation, found.unwrap_or_default(), moment);
+                self.handle_failure(&operation, found.unwrap_or_default(), moment);
             }
         }
     }
@@ -381,7 +443,8 @@ impl Recorder {
     fn handle_failure(&mut self, operation: &Operation, to: Level, moment: Moment<'_>) {
         let (cause, node) = (operation.as_cause(), &operation.node);
         let is_bounded = operation.task_name() != "probe" && operation.is_fresh(moment.now);
-        let unnoticed = is_bounded.then_some(Millis::from(operation.interval) + operation.took);
+        let unnoticed =
+            is_bounded.then_some(Millis::from(operation.interval) + operation.took_max.unwrap_or(operation.took));
         self.lower(&operation.place(), to, cause.clone(), unnoticed, moment);
         let may_doom = operation.task == Task::Stop || self.cib().is_some_and(fences_after_failures);
         let is_doomed = |status: Status| {
@@ -389,6 +452,13 @@ impl Recorder {
         };
         if may_doom && !self.doomed.contains_key(node) && self.read_status(moment).is_some_and(is_doomed) {
             self.doomed.insert(node.clone(), Cause { origin: Origin::Fencing, ..cause.clone() });
+            let reason = format!(
+                "the {} of {} failed: '{}'",
+                operation.task_name(),
+                operation.place(),
+                operation.describe_result()
+            );
+            self.note(Sign::Condemned { target: node.clone(), reason }, moment);
         }
         self.reasons.set_failure(&operation.resource, Some(cause));
     }
@@ -421,10 +491,11 @@ impl Recorder {
             let instance = self.instances.at(&place);
             match level {
                 Some(_) if self.finder.has_old_history(&place.node) => self.joins_end = Some(moment.now + JOIN_TIME),
-                Some(_) if level == instance.presumed_from => self.record(Fact::Survival(place), moment),
+                Some(_) if level == instance.presumed_from => self.record(Fact::Survival(place.clone()), moment),
                 Some(level) if !instance.is_unsettled => self.raise(&place, level, true, moment),
                 _ => {}
             }
+            self.record_double_run(&place.resource, moment);
         }
     }
 

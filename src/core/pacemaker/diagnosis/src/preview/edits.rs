@@ -97,7 +97,7 @@ fn describe(cib: &Document, element: Element) -> String {
 }
 
 /// Returns the differences between the configurations of two CIBs, each in its smallest element.
-pub(super) fn find(old: &Document, new: &Document) -> Vec<Edit> {
+pub(crate) fn find(old: &Document, new: &Document) -> Vec<Edit> {
     let configuration = |cib: &Document| cib.child(cib.root(), Some("configuration"));
     let mut left: Vec<(Element, Element)> = configuration(old).zip(configuration(new)).into_iter().collect();
     let mut edits = Vec::new();
@@ -137,7 +137,7 @@ pub(super) fn find(old: &Document, new: &Document) -> Vec<Edit> {
 }
 
 /// Returns a copy of the old CIB with some of its differences to the new one.
-pub(super) fn apply<'a>(old: &Document, new: &Document, edits: impl Iterator<Item = &'a Edit>) -> Document {
+pub(crate) fn apply<'a>(old: &Document, new: &Document, edits: impl Iterator<Item = &'a Edit>) -> Document {
     let mut cib = old.clone();
     let mut edits: Vec<&Edit> = edits.collect();
     // a reordered element is replaced, and can then no longer mark the place of an added one

@@ -3,7 +3,7 @@
 //! The causes are found by experiment. An edit causes a disruption if that does not happen without it. If no single edit is
 //! necessary, those count that suffice alone.
 
-mod edits;
+pub(crate) mod edits;
 
 pub use edits::{Edit, EditKind};
 

@@ -129,3 +129,58 @@ fn a_move_that_waits_for_fencing_has_not_happened() {
     assert_eq!((answer.tale, answer.awaited.map(|awaited| awaited.node)), (None, Some("n1".to_owned())));
     assert_eq!(ask("web", None, &[&lost], Some(&transit(&lost))).awaited, None);
 }
+
+/// Returns the trigger of a resource's interruption in the second of two inputs.
+fn trigger(name: &str, before: &Document, after: &Document) -> String {
+    ask(name, None, &[before, after], None).tale.expect("a tale").trigger.expect("a trigger").to_string()
+}
+
+#[test]
+fn the_trigger_is_the_one_edit_that_matters_with_its_author() {
+    let cib = Setup::shop().running();
+    let harmless = |id| location(id, "db", "n3", "1");
+    let setup = Setup::shop().and(&harmless("a")).and(&location("b", "db", "n2", "900")).and(&harmless("c"));
+    let changed = reconfigured(&cib, &setup);
+    let signed =
+        |epoch| edited(&changed, "<cib ", &format!("<cib epoch='{epoch}' update-origin='n3' update-user='ann' "));
+
+    assert_eq!(trigger("web", &cib, &signed(1)), "location b (one of 3 edits) was added by ann on n3");
+    // Somebody else may have made the first of two changes.
+    assert_eq!(trigger("web", &cib, &signed(2)), "location b (one of 3 edits) was added");
+    assert_eq!(trigger("web", &cib, &edited(&cib, "secret", "other")), "parameter key of web was changed");
+}
+
+#[test]
+fn a_returning_node_is_the_trigger_and_not_a_simultaneous_edit() {
+    let nodes = vec!["n1".to_owned()];
+    let away = transit(&after(&Setup::shop().running(), &Events { failed: nodes.clone(), ..Events::default() }));
+    let back = after(&away, &Events { up: nodes, ..Events::default() });
+    let back = reconfigured(&back, &Setup::shop().and(&location("harmless", "db", "n3", "1")));
+    assert_eq!(trigger("web", &away, &back), "n1 joined the cluster");
+}
+
+#[test]
+fn a_double_run_is_named_whichever_copy_stays() {
+    for (home, stray) in [("n1", "n3"), ("n3", "n1")] {
+        let cib = Setup::shop().and(&location("home", "db", home, "900")).running();
+        let told = story(&with_result(&cib, &format!("db_monitor_0@{stray}=0")), "db");
+        assert!(told.contains("active on several nodes"), "{told}");
+    }
+}
+
+#[test]
+fn a_group_s_last_member_gets_the_first_member_s_failure_from_several_transitions() {
+    let first = primitive("a", &meta("a", &[("migration-threshold", "1")]));
+    let resources = format!("<group id='shop'>{first}{}</group>", ["b", "c", "d"].map(|id| primitive(id, "")).concat());
+    let constraints = location("home", "shop", "n1", "100") + &location("spare", "shop", "n2", "50");
+    let counted = with_result(&Setup { resources, constraints, ..Setup::shop() }.running(), "a_monitor_10000@n1=1");
+    // The DC plans a restart before the fail count arrives, and plans the move after any number of stops.
+    let uncounted = edited(&counted, "name=\"fail-count-", "name=\"not-yet-");
+
+    let mut later = counted;
+    for member in ["d", "c", "b", "a"] {
+        later = with_result(&later, &format!("{member}_stop_0@n1=0"));
+        let told = told(&ask("d", None, &[&uncounted, &later, &transit(&later)], None));
+        assert!(told.starts_with("a moved from n1 to n2 at 0, because its monitor failed"), "{member}: {told}");
+    }
+}

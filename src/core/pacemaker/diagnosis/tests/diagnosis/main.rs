@@ -2,6 +2,7 @@
 //! with real clusters.
 
 mod check;
+mod evidence;
 mod inquiry;
 mod journal;
 mod limits;

@@ -64,6 +64,10 @@ impl<'a> Inquest<'a> {
     pub(super) fn motives(&mut self, course: &Course) -> Vec<Motive> {
         let failure =
             course.from.filter(|_| self.status[self.rsc].is(RscFlags::FAILED)).and_then(|node| self.failure(node));
+        // Its recovery looks like a move or a stop if the copy that the scheduler saw first is not the one that stays.
+        if failure.is_none() && course.happening.interrupted_on().is_some() && self.has_second_copy() {
+            return vec![plain(Ground::MultiplyActive)];
+        }
         let motive = match (&course.happening, course.from, course.to) {
             (Happening::Stops(_) | Happening::StaysStopped | Happening::IsStuck(_), from, _) => {
                 return self.why_nowhere(from, failure);
@@ -77,6 +81,14 @@ impl<'a> Inquest<'a> {
             _ => None,
         };
         vec![motive.unwrap_or_else(|| plain(Ground::Balance))]
+    }
+
+    /// Returns whether the primitive is active on several healthy nodes, other than during a live migration.
+    fn has_second_copy(&self) -> bool {
+        let own = &self.status[self.rsc];
+        let healthy =
+            own.running_on.iter().filter(|node| self.status[**node].online && !self.status[**node].is_unclean());
+        own.partial_migration.is_none() && !own.is(RscFlags::FAILED) && healthy.count() > 1
     }
 
     /// Returns a resource and the collectives around it.

@@ -210,6 +210,17 @@ pub struct Chapter {
     pub motives: Vec<Motive>,
 }
 
+impl Chapter {
+    /// Returns the reason why the resource leaves its node. The other motives of a stop say why no other node takes over.
+    #[must_use]
+    pub fn main_motive(&self) -> Option<&Motive> {
+        let node = self.happening.interrupted_on();
+        let is_local =
+            |motive: &&Motive| motive.nodes.is_empty() || motive.nodes.iter().any(|own| Some(own.as_str()) == node);
+        self.motives.iter().find(is_local).or(self.motives.first())
+    }
+}
+
 /// What happens to a resource, and why.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Story {
@@ -331,8 +342,13 @@ impl Explainer<'_> {
     fn follow_causes(&self, rsc: RscId, earlier: &[Chapter]) -> Vec<(RscId, Chapter)> {
         let mut told: Vec<(RscId, Chapter)> = Vec::new();
         let course_of = |lead: RscId| {
-            let name = self.draft.status.resources.printable_id(lead);
-            self.course_after(lead, earlier.iter().find(|chapter| chapter.resource == name))
+            let status = &self.draft.status;
+            let chapter_of =
+                |rsc| earlier.iter().find(|chapter| chapter.resource == status.resources.printable_id(rsc));
+            // A story leaves out the members in the middle of a group. They were where the others were.
+            let group = status[lead].parent.filter(|parent| status[*parent].is_group());
+            let of_group = || status[group?].children.iter().copied().find_map(chapter_of);
+            self.course_after(lead, chapter_of(lead).or_else(of_group))
         };
         let mut next = Some((rsc, self.course_after(rsc, earlier.last()), None));
         while let Some((rsc, course, known)) = next.take().filter(|_| told.len() < CHAPTERS_MAX) {

@@ -1,5 +1,7 @@
 //! Causes ten incidents. On each node that has stayed up, `cluster-status why` must name the cause and the downtime from its journal.
 
+pub(super) mod evidence;
+
 use super::{Lab, TIMEOUT, items};
 use crate::{Result, stage::Stage};
 use std::{
@@ -60,7 +62,7 @@ const INCIDENTS: [(&str, Fault, &[&str]); 10] = [
     (
         "web",
         Fault::Script("crm_resource --ban -r db"),
-        &["location cli-ban-db-on-HERE kept it from HERE", "last changed at"],
+        &["location cli-ban-db-on-HERE kept it from HERE", "was added by root with crm_resource on HERE"],
     ),
     (
         "web",
@@ -100,7 +102,9 @@ impl Lab {
     /// Starts the service on a host, and waits until it sees the cluster.
     fn serve(&mut self, host: usize) -> Result<()> {
         let (viewer, journal) = (self.viewer.clone(), self.journal(host));
-        self.cluster.spawn_background(host, "cluster-status", &[&viewer, "--serve", &journal])?;
+        // The shell stays, because nsenter stops itself when its own child is stopped.
+        let script = r#""$0" "$@" & echo $! > /run/cluster-status.pid; wait"#;
+        self.cluster.spawn_background(host, "cluster-status", &["sh", "-c", script, &viewer, "--serve", &journal])?;
         self.await_journal(host)
     }
 

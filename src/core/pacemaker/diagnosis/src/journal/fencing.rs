@@ -1,0 +1,155 @@
+//! Reads what is known about a fencing from the fencer's messages, its log, and the CIB.
+//!
+//! Upstream's fencer tells its clients neither the device nor the agent's standard error. Both are only in the delegate's log.
+
+use super::{Sign, shorten};
+use core_agents::ExecStatus;
+use core_fencer::Coverage;
+use core_messages::fencer::FenceResult;
+use core_status::{Input, RequiredAction, Status};
+use core_xml::Document;
+use serde::{Deserialize, Serialize};
+use std::{cmp::Reverse, collections::BTreeMap};
+
+/// Maximum number of an agent's runs that are taken from one part of the log, and of characters of an error.
+const RUNS_MAX: usize = 8;
+const ERROR_MAX: usize = 200;
+/// Parts of the names of parameters and options that hold credentials.
+const SECRET_WORDS: [&str; 7] = ["pass", "secret", "token", "key", "community", "credential", "authorization"];
+
+/// How a fencing was requested and carried out. The names of the fields are a stored format.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Execution {
+    /// `reboot` or `off`.
+    pub action: Option<String>,
+    /// The node on which it was requested.
+    pub origin: Option<String>,
+    /// The node that ran the device.
+    pub delegate: Option<String>,
+    /// The devices that the configuration allowed for it.
+    pub devices: Vec<String>,
+}
+
+/// Returns why a fencing has failed, or `None` if it has not.
+#[must_use]
+pub fn describe_fence_failure(result: &FenceResult) -> Option<String> {
+    let outcome = &result.outcome;
+    match (&outcome.reason, outcome.status) {
+        _ if result.is_success() => None,
+        (Some(reason), _) if !reason.is_empty() => Some(shorten(reason)),
+        // This status only says that the agent has run to its end.
+        (_, ExecStatus::Done) => Some(format!("the fence agent exited with status {}", outcome.code)),
+        (_, status) => Some(status.name().to_lowercase()),
+    }
+}
+
+/// Returns the program in the name of a fencer's client, unless it is the cluster itself.
+pub(super) fn manual_client(name: Option<&str>) -> Option<String> {
+    let program = name?.split('.').next()?;
+    // A fencer passes on the controller's request to fence its own node.
+    let is_cluster = matches!(program, "pacemaker-controld" | "crmd" | "pacemaker-fenced" | "stonith-ng");
+    (!is_cluster).then(|| shorten(program))
+}
+
+/// Names who asked for a fencing, such as `stonith_admin on n2`.
+pub(super) fn name_requester(client: Option<&str>, origin: Option<&str>) -> String {
+    let place = origin.map(|node| format!(" on {node}")).unwrap_or_default();
+    format!("{}{place}", client.unwrap_or("the cluster's controller"))
+}
+
+/// Returns the devices with which a delegate can fence a target, according to the configuration.
+pub(super) fn configured_devices(input: &Input, target: &str, delegate: &str) -> Vec<String> {
+    let coverage = Coverage::read(input, None);
+    let devices = coverage.means(target, &[delegate]).into_iter().map(|means| means.device);
+    devices.chain(coverage.has_watchdog(target).then(|| "watchdog".to_owned())).collect()
+}
+
+/// Returns the scheduler's reason to fence a node, in upstream's words. Returns `None` if it has none.
+#[must_use]
+pub fn scheduler_reason(mut status: Status, target: &str) -> Option<String> {
+    let target = status.nodes.find(target)?;
+    status.demands.take_actions().into_iter().find_map(|action| match action {
+        RequiredAction::Fence { node, reason, .. } if node == target => Some(shorten(&reason)),
+        _ => None,
+    })
+}
+
+/// Returns the last runs of fence agents in a part of Pacemaker's log, the oldest first. Errors lack the parameter values in `cib`.
+#[must_use]
+pub fn read_agent_runs(log: &str, cib: &Document) -> Vec<Sign> {
+    let mut errors: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    let mut runs = Vec::new();
+    for line in log.lines().filter(|line| line.contains("pacemaker-fenced")) {
+        if let Some((prefix, text)) = line.split_once("] stderr: [ ") {
+            let pid = prefix.rsplit('[').next().unwrap_or_default();
+            errors.entry(pid).or_default().push(text.strip_suffix(']').unwrap_or(text).trim());
+        } else if let Some(run) = Run::parse(line) {
+            runs.push((errors.remove(run.pid).unwrap_or_default(), run));
+        }
+    }
+
+    let last = runs.iter().skip(runs.len().saturating_sub(RUNS_MAX));
+    let describe = |(lines, run): &(Vec<&str>, Run<'_>)| {
+        // Agents often end with a hint about their usage.
+        let is_error = |line: &&&str| ["error", "fail"].iter().any(|word| line.to_lowercase().contains(word));
+        let lines =
+            lines.iter().filter(|line| !line.is_empty() && !line.contains("Please use") && !line.contains("DEBUG"));
+        let line = lines.clone().rfind(is_error).or(lines.clone().next_back()).unwrap_or(&run.result);
+        let error = (!run.result.starts_with("returned 0")).then(|| redact(line, cib));
+        Sign::FenceAgent { target: shorten(run.target), device: shorten(run.device), error }
+    };
+    last.map(describe).collect()
+}
+
+/// The parts of a line such as `Operation 'reboot' [42] targeting n1 using power returned 1 | call 2 from ...`.
+struct Run<'a> {
+    pid: &'a str,
+    target: &'a str,
+    device: &'a str,
+    result: &'a str,
+}
+
+impl Run<'_> {
+    fn parse(line: &str) -> Option<Run<'_>> {
+        let (action, rest) = line.split_once("Operation '")?.1.split_once("' ")?;
+        let (pid, rest) = rest.split_once("targeting ")?;
+        let (target, rest) = rest.split_once(" using ")?;
+        let (device, rest) = rest.split_once(' ')?;
+        let result = rest.split(" | ").next()?;
+        let run = Run { pid: pid.trim_matches(['[', ']', ' ']), target, device, result };
+        matches!(action, "reboot" | "off").then_some(run)
+    }
+}
+
+/// Removes from an agent's message what may be secret. Every local user can read the result on the page.
+fn redact(message: &str, cib: &Document) -> String {
+    let is_secret = |name: &str| SECRET_WORDS.iter().any(|word| name.to_lowercase().contains(word));
+
+    // Templates and references can supply a device's parameters, so those of all resources count.
+    let resources = cib.child(cib.root(), Some("configuration")).and_then(|all| cib.child(all, Some("resources")));
+    let sets = resources.into_iter().flat_map(|all| cib.walk(all).nodes());
+    let pairs = sets.filter(|set| cib.is_named(*set, "instance_attributes")).flat_map(|set| cib.elements(set));
+    let mut parameters: Vec<(&str, &str)> =
+        pairs.filter_map(|pair| cib.attribute(pair, "name").zip(cib.attribute(pair, "value"))).collect();
+    parameters.retain(|(name, value)| !name.starts_with("pcmk_") && value.len() > if is_secret(name) { 0 } else { 3 });
+    parameters.sort_by_key(|(_, value)| Reverse(value.len()));
+    let text = parameters.into_iter().fold(message.to_owned(), |text, (_, value)| text.replace(value, "***"));
+
+    // A credential from a script or from cibsecret is not in the CIB. Drop whatever follows a word that may introduce one.
+    let mut kept = String::new();
+    for word in text.split_inclusive([' ', '=', ':']) {
+        if word.starts_with('-') && word.trim_end().len() > 1 {
+            kept += "...";
+            break;
+        }
+        kept += word;
+        let has_login = text[kept.len()..].starts_with("//") && text.contains('@');
+        if (is_secret(word) || has_login) && kept.len() < text.len() {
+            kept += "...";
+            break;
+        }
+    }
+
+    // Upstream's attribute daemon alters other characters.
+    kept.chars().take(ERROR_MAX).map(|letter| if matches!(letter, ' '..='~') { letter } else { '?' }).collect()
+}

@@ -1,0 +1,200 @@
+//! Weighs the evidence about lost nodes. `make pacemaker ONLY=incidents` does that with real faults.
+
+use crate::{Setup, device};
+use core_diagnosis::journal::{
+    Entry, Fact, Journal, Millis, Presence, Reason, Sample, Sentry, Sign, downtime_of_kind, read_agent_runs,
+};
+use core_messages::fencer::{FenceResult, HistoryEntry, State};
+
+fn journal_of(entries: impl IntoIterator<Item = Entry>) -> Journal {
+    let mut journal = Journal::default();
+    let file: String = entries.into_iter().map(|entry| entry.line()).collect();
+    assert_eq!(journal.read(file.as_bytes()), None);
+    journal
+}
+
+fn unreachable(node: &str) -> Sign {
+    Sign::Unreachable(vec![node.to_owned()])
+}
+
+/// Returns the journal of n2, which loses n1 at 100 s, after it has read the bulletin with these signs of n1.
+fn survivor(signs: &[(Millis, Sign)]) -> Journal {
+    let node = "n1".to_owned();
+    let mut journal = journal_of([
+        unreachable("n1").noticed_at(96_000),
+        Entry { at: 100_000, fact: Fact::Node { node: node.clone(), state: Presence::Lost, unnoticed: Some(6600) } },
+        Entry { at: 102_000, fact: Fact::Fencing { node, failure: None, client: None, execution: None } },
+    ]);
+    let bulletin = journal_of(signs.iter().map(|(at, sign)| sign.clone().noticed_at(*at))).bulletin();
+    journal.read_bulletin("n1", "n2", &bulletin, 200_000).into_iter().for_each(|entry| journal.add(entry));
+    assert_eq!(journal.read_bulletin("n1", "n2", &bulletin, 300_000), []);
+    journal
+}
+
+#[test]
+fn the_victim_s_journal_tells_losses_apart() {
+    for (signs, reason) in [
+        (vec![], Reason::Unknown),
+        (vec![(93_000, Sign::Halted)], Reason::Halted),
+        (vec![(96_000, unreachable("n2")), (99_000, Sign::Halted)], Reason::Network),
+        (vec![(94_000, Sign::PacemakerExited), (94_100, Sign::CorosyncExited)], Reason::CorosyncExited),
+        (vec![(95_000, Sign::CorosyncHung)], Reason::CorosyncStalled),
+        (vec![(150_000, Sign::HostPaused(57_000)), (150_100, Sign::CorosyncPaused(57_000))], Reason::Paused),
+        // These are too early, too short, about another node, or caused by the fencing.
+        (vec![(20_000, Sign::CorosyncExited)], Reason::Unknown),
+        (vec![(92_000, Sign::HostPaused(1600))], Reason::Unknown),
+        (vec![(92_000, unreachable("n3")), (93_000, Sign::Halted)], Reason::Halted),
+        (vec![(101_500, Sign::Halted)], Reason::Unknown),
+        (vec![(Millis::MAX, Sign::HostPaused(Millis::MIN))], Reason::Unknown),
+    ] {
+        assert_eq!(survivor(&signs).absences()[0].reason(), reason, "{signs:?}");
+    }
+}
+
+#[test]
+fn without_the_victim_s_journal_the_answer_admits_that_it_cannot_tell() {
+    let told = survivor(&[]).absences()[0].tell(&|time| (time / 1000).to_string());
+    assert!(told[0].starts_with("n1 was lost at 100 and fenced at 102. All links to n1 went down."), "{told:?}");
+    assert!(told[0].contains("cannot be told apart"), "{told:?}");
+}
+
+#[test]
+fn bulletins_are_bounded_and_unknown_items_are_skipped() {
+    let long = journal_of((0..100).map(|at| unreachable(&"n".repeat(500)).noticed_at(at))).bulletin();
+    assert!((3000..=4000).contains(&long.len()), "{long}");
+
+    let read = |text: &str| Journal::default().read_bulletin("n1", "n2", text, 5).len();
+    assert_eq!(read(r#"[[1,"halted"],[2,"of_a_later_release"],7]"#), 1);
+    assert_eq!(read(&format!("[{}0]", r#"[1,"halted"],"#.repeat(1000))), 0);
+    assert_eq!(read("{"), 0);
+}
+
+#[test]
+fn the_sentry_tells_a_hung_corosync_from_a_paused_host_and_limits_a_flapping_link() {
+    let state = |is_up| {
+        Some(Sample::State { name: "n1".to_owned(), links: [(("n2".to_owned(), 0), is_up)].into(), pause: None })
+    };
+    let mut sentry = Sentry::default();
+    assert_eq!(sentry.tick(state(true), 0), [Sign::Watching("n1".to_owned())]);
+    assert_eq!(sentry.tick(None, 9000), [Sign::HostPaused(9000)]);
+    assert_eq!((10..20).flat_map(|second| sentry.tick(None, second * 1000)).collect::<Vec<_>>(), [Sign::CorosyncHung]);
+
+    let flaps = (20..3000).flat_map(|second| sentry.tick(state(second % 2 == 0), second * 1000));
+    assert_eq!(flaps.filter(|sign| matches!(sign, Sign::Link { .. })).count(), 200);
+}
+
+#[test]
+fn an_agent_s_error_is_read_from_the_log_without_credentials() {
+    let cib = Setup { devices: device("power", &[("ip", "bmc.example"), ("passwd", "x7")]), ..Setup::shop() }.cib();
+    for (message, expected) in [
+        ("ERROR: Unable to connect to bmc.example with x7", "ERROR: Unable to connect to *** with ***"),
+        ("Failed: ipmitool -Pfrom-script chassis", "Failed: ipmitool ..."),
+        ("Failed: wrong password=from-script", "Failed: wrong password=..."),
+        ("Failed: https://admin:from-script@bmc", "Failed: https:..."),
+    ] {
+        let log = format!(
+            "pacemaker-fenced [7] (log_action) warning: fence_x[42] stderr: [ {message} ]
+             pacemaker-fenced [7] (log_action) warning: fence_x[42] stderr: [ ERROR: Please use '-h' for usage ]
+             pacemaker-fenced [7] (log_action) warning: fence_x[43] stderr: [ ERROR: of a monitor ]
+             pacemaker-fenced [7] (log_async_result) error: Operation 'reboot' [42] targeting n1 using power returned 1 | call 2"
+        );
+        let error = Some(expected.to_owned());
+        assert_eq!(
+            read_agent_runs(&log, &cib),
+            [Sign::FenceAgent { target: "n1".to_owned(), device: "power".to_owned(), error }]
+        );
+    }
+}
+
+#[test]
+fn a_planned_move_is_unplanned_from_its_first_failure_on() {
+    let file = r#"{"at":1000,"fact":{"fall":{"place":{"resource":"db","node":"n1"},"from":"started","to":"down","left":"down","is_presumed":false,"cause":{"origin":"shutdown","chain":[{"resource":"db","reason":"n1 was in standby"}]}}}}
+        {"at":3000,"fact":{"end":{"place":{"resource":"db","node":"n2"},"task":"start","took":5,"failure":"no license"}}}"#;
+    let mut journal = Journal::default();
+    assert_eq!(journal.read(file.as_bytes()), None);
+
+    let downtime = |is_planned| downtime_of_kind(&journal.interruptions(), is_planned, &(0..60_000))["db"];
+    assert_eq!([true, false].map(downtime), [2000, 57_000]);
+    assert_eq!(journal.incidents(60_000)[0].cause, "n1 was in standby; then db: its start failed on n2: 'no license'");
+}
+
+#[test]
+fn a_stop_without_quorum_names_the_missing_nodes() {
+    let file = r#"{"at":1,"fact":{"node":{"node":"n2","state":"stopped"}}}
+        {"at":2,"fact":{"node":{"node":"n3","state":"lost"}}}
+        {"at":3,"fact":{"fall":{"place":{"resource":"db","node":"n1"},"from":"started","to":"down","left":"down","unnoticed":0,"is_presumed":false,"cause":{"origin":"quorum","chain":[]}}}}"#;
+    let mut journal = Journal::default();
+    assert_eq!(journal.read(file.as_bytes()), None);
+
+    let told = journal.account("db", 9, None).expect("an account").tell(&|time| time.to_string());
+    assert_eq!(told[1], "This partition lacked n2 (stopped) and n3 (lost).");
+}
+
+fn request(requester: &str, at: Millis) -> Entry {
+    let is_manual = requester == "stonith_admin";
+    Sign::FenceRequest { target: "n1".to_owned(), requester: requester.to_owned(), is_manual }.noticed_at(at)
+}
+
+fn state(state: Presence, at: Millis) -> Entry {
+    Entry { at, fact: Fact::Node { node: "n1".to_owned(), state, unnoticed: Some(6600) } }
+}
+
+fn fenced(client: Option<&str>, at: Millis) -> Entry {
+    Entry {
+        at,
+        fact: Fact::Fencing {
+            node: "n1".to_owned(),
+            failure: None,
+            client: client.map(str::to_owned),
+            execution: None,
+        },
+    }
+}
+
+#[test]
+fn a_node_that_rejoins_during_its_fencing_is_fenced_for_its_first_loss() {
+    for (second_loss, expected) in [(20_000, vec![1000]), (500_000, vec![1000, 500_000])] {
+        let first = [state(Presence::Lost, 1000), request("the controller", 1100), state(Presence::Online, 9000)];
+        let journal =
+            journal_of(first.into_iter().chain([state(Presence::Lost, second_loss), fenced(None, second_loss)]));
+        assert_eq!(journal.absences().iter().map(|own| own.at).collect::<Vec<_>>(), expected);
+    }
+}
+
+#[test]
+fn a_manual_request_is_only_the_cause_if_it_came_before_the_loss() {
+    for (at, reason, client) in [(1000, Reason::Requested, Some("stonith_admin")), (7500, Reason::Unknown, None)] {
+        let mut entries = [
+            request("stonith_admin", at),
+            state(Presence::Lost, 7000),
+            fenced(None, 8000),
+            fenced(Some("stonith_admin"), 8000),
+        ];
+        entries.sort_by_key(|entry| entry.at);
+        let journal = journal_of(entries);
+
+        let absence = &journal.absences()[0];
+        assert_eq!(absence.reason(), reason);
+        assert_eq!(absence.fencing().expect("a fencing").client.as_deref(), client);
+    }
+}
+
+#[test]
+fn a_fencing_that_the_history_dates_earlier_than_the_journal_counts_once() {
+    let history = [HistoryEntry {
+        id: None,
+        target: "n1".into(),
+        action: "reboot".to_owned(),
+        origin: None,
+        delegate: None,
+        client_name: None,
+        ended: (91, 0),
+        state: State::Done,
+        result: FenceResult::success(),
+    }];
+    for (journal, lost_at) in [(survivor(&[]), Some(100_000)), (Journal::default(), None)] {
+        let absence = journal.last_absence("n1", Millis::MAX, &history, None).expect("an absence");
+        assert_eq!(absence.attempts.len(), 1);
+        assert_eq!(absence.lost_at, lost_at);
+    }
+}

@@ -1,0 +1,45 @@
+//! Reads what is added to Pacemaker's log, where the fencer names devices and quotes the errors of their agents.
+
+use core_types::paths;
+use std::{
+    fs::{self, File},
+    io::{self, Read, Seek, SeekFrom},
+    path::PathBuf,
+};
+
+/// Maximum number of bytes that are read at once, from the end of the log.
+const READ_MAX: u64 = 2 << 20;
+
+/// A position in the log.
+#[derive(Debug)]
+pub(crate) struct FenceLog {
+    path: PathBuf,
+    position: u64,
+}
+
+impl FenceLog {
+    /// Returns the log's beginning.
+    pub(crate) fn at_start() -> FenceLog {
+        FenceLog { path: sys_pacemaker_daemon::option("logfile").unwrap_or(paths::LOG.to_owned()).into(), position: 0 }
+    }
+
+    /// Returns the log's current end.
+    pub(crate) fn at_end() -> FenceLog {
+        let log = FenceLog::at_start();
+        FenceLog { position: fs::metadata(&log.path).map_or(0, |file| file.len()), ..log }
+    }
+
+    /// Returns the text that was added since the last call.
+    pub(crate) fn read(&mut self) -> io::Result<String> {
+        let mut file = File::open(&self.path)?;
+        let length = file.metadata()?.len();
+
+        // A log that has shrunk was rotated.
+        let begin = if length < self.position { 0 } else { self.position }.max(length.saturating_sub(READ_MAX));
+        let mut bytes = Vec::new();
+        file.seek(SeekFrom::Start(begin))?;
+        file.take(length - begin).read_to_end(&mut bytes)?;
+        self.position = length;
+        Ok(String::from_utf8_lossy(&bytes).into_owned())
+    }
+}
