@@ -246,6 +246,8 @@ impl Cluster {
                 Some(first) => {
                     self.judge.scenario.as_ref().is_some_and(|judge| judge.has_failed(first))
                         || has_step(&|step| step == Step::Crash(first))
+// a node that is only fenced from its storage keeps its other resources running
+|| (cause.chain[0].reason.contains("several nodes") && truth.has_run_twice(first, at))
                         || since(&truth.troubled).is_some()
                         // a monitor there can outlive its connection, and then find another role than it expects
                         || (host == Some(Host::REMOTE) && is_any_troubled)
@@ -332,6 +334,14 @@ impl Witnesses {
         } else {
             self.doubtful.remove(&(resource, node));
         }
+    }
+
+    /// Returns whether a resource has been active on several nodes at once before a time.
+    fn has_run_twice(&self, resource: Resource, until: Millis) -> bool {
+        let mut earlier = self.states.iter().take_while(|(begin, _)| *begin <= until);
+        earlier.any(|(_, state)| {
+            state.iter().filter(|((own, _), service)| *own == resource && service.level > Level::Down).count() > 1
+        })
     }
 
     fn has_step(&self, until: Millis, is_meant: impl Fn(Step) -> bool) -> bool {

@@ -56,6 +56,9 @@ fn without_the_victim_s_journal_the_answer_admits_that_it_cannot_tell() {
     let told = survivor(&[]).absences()[0].tell(&|time| (time / 1000).to_string());
     assert!(told[0].starts_with("n1 was lost at 100 and fenced at 102. All links to n1 went down."), "{told:?}");
     assert!(told[0].contains("cannot be told apart"), "{told:?}");
+
+    let early = journal_of([unreachable("n1").noticed_at(96_000), fenced(None, 102_000)]);
+    assert!(early.absences()[0].tell(&|_| String::new())[0].contains("cannot be told apart"));
 }
 
 #[test]

@@ -76,7 +76,8 @@ impl Absence<'_> {
         }
         let node = &self.node;
         let links = match self.lost_at {
-            Some(at) if self.were_links_down(at) => format!(
+            // The fencer's history can be ahead of the journal's file, which then lacks the loss.
+            at if self.were_links_down(at.unwrap_or(self.at)) => format!(
                 "All links to {node} went down. From outside, a power loss, a network failure and a dead Corosync cannot be told apart."
             ),
             // Only the members of Corosync's ring have a detection time.
@@ -89,7 +90,9 @@ impl Absence<'_> {
             _ if self.evidence.iter().any(|own| self.is_by_victim(own)) => {
                 format!("The journal of {node} shows no cause, so read its system log.")
             }
-            None if self.lost_at.is_some() => format!("The journal of {node} may tell more once that node is back."),
+            None if self.lost_at.is_some() || self.are_links_watched => {
+                format!("The journal of {node} may tell more once that node is back.")
+            }
             _ => format!("No journal of {node} has reported on that time, so read its system log."),
         };
         format!("{links} {testimony}")
