@@ -90,6 +90,7 @@ pub(crate) fn browser(members: &[Member], build: &stage::Choice) -> Result<()> {
     }
     let why_node = format!("why/{}", lan::host_name(lost));
     await_text(&cluster, own, "", &format!("/{why_node}\">Why?"))?;
+    await_text(&cluster, own, &why_node, "fenced at")?;
     save_screenshots(&cluster, own, "why-node", &why_node)?;
     show_timeline(&cluster, own, lost)?;
     let ids: Vec<BTreeSet<String>> = others.iter().map(|host| incident_ids(&cluster.output(*host, EVENTS))).collect();

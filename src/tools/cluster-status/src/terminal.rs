@@ -233,7 +233,7 @@ impl Terminal {
         lines.add_disruptions(&preview.disruptions);
         lines.section("Disruptions that happen without the change, too");
         lines.add_disruptions(&preview.pending);
-        lines.section("Calls of agents");
+        lines.section("Operations");
         preview.calls.iter().for_each(|call| lines.add(&format!("  {call}")));
         lines.section("The check gets worse");
         lines.add_findings(&previewed.worse);

@@ -166,8 +166,8 @@ fn of_cluster(status: &Status) -> Vec<Finding> {
     let options = &status.options;
     let lacks_device = options.fencing_enabled && !options.has_fence_device;
     [
-        (!options.has_quorum, Severity::Critical, "no-quorum", "This part of the cluster has no quorum"),
-        (status.dc.is_none(), Severity::Warning, "no-dc", "No node leads the cluster"),
+        (!options.has_quorum, Severity::Critical, "no-quorum", "This partition has no quorum"),
+        (status.dc.is_none(), Severity::Warning, "no-dc", "The cluster has no DC"),
         (!options.fencing_enabled, Severity::Warning, "no-fencing", "Fencing is disabled: data can be damaged"),
         (
             lacks_device,

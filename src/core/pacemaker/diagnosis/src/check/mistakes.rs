@@ -176,7 +176,7 @@ fn of_monitor(status: &Status, rsc: RscId) -> Option<Finding> {
     let name = &status.resources.definition(rsc).id;
     let is_promotable = status[status.resources.top_level(rsc)].is(RscFlags::PROMOTABLE);
     let (text, advice) = if monitor_of(status, rsc, Role::Started).is_none() {
-        (format!("{name} has no monitor: nothing notices when it fails"), "Add an operation monitor with an interval")
+        (format!("{name} has no monitor: nothing notices when it fails"), "Add a monitor operation with an interval")
     } else if is_promotable && monitor_of(status, rsc, Role::Promoted).is_none() {
         (
             format!("The promoted instance of {name} has no monitor"),
