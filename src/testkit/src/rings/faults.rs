@@ -1,4 +1,11 @@
 //! Faults for a cluster, and the expected results.
+//!
+//! Exceptions and limits:
+//! - A full disk, 20 % loss on one path, and a one-way cut without the relay are only tested on Systole. With a full disk, the daemon may exit.
+//! - SIGSTOP is not tested with two upstream nodes over udpu: they never form a common ring again.
+//! - Rings with upstream nodes need only recover after a one-way cut. Their links are cut only after 10 s, because upstream
+//!   loses the token before that.
+//! - The loss of a disk's write cache is not simulated.
 
 use super::witnessed::{View, WitnessedRing};
 use crate::network_conditions::{NetworkConditions, PathConditions};

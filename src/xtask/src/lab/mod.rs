@@ -2,6 +2,15 @@
 //!
 //! This module starts the hosts and boots those that were fenced. `driver.py` runs and judges one test. The lab reaches the hosts
 //! through `enter`, and starts their daemons with `service`.
+//!
+//! Unlike on real machines:
+//! - Dummy fence devices sleep for up to 5 s instead of 30, and the lab waits 120 s instead of 300 for a line.
+//! - A fence device may be stopped after its fencer has died, as with upstream.
+//! - Resources may be stopped while no partition has quorum.
+//! - Any node may be the DC, since `crm_node -e` no longer exists. CIBs may differ in the time and origin of their last change.
+//! - A typo in the XML of `MaintenanceMode` is fixed, because Systole's `cibadmin` refuses it.
+//! - `RemoteStonithd` waits for a stable cluster before it freezes the remote node.
+//! - There is no systemd, and so no resource of that class.
 
 use crate::{
     Result, hosts, layout, packages, pool, run,
