@@ -246,8 +246,8 @@ impl Cluster {
                 Some(first) => {
                     self.judge.scenario.as_ref().is_some_and(|judge| judge.has_failed(first))
                         || has_step(&|step| step == Step::Crash(first))
-// a node that is only fenced from its storage keeps its other resources running
-|| (cause.chain[0].reason.contains("several nodes") && truth.has_run_twice(first, at))
+                        // a node that is only fenced from its storage keeps its other resources running
+                        || (cause.chain[0].reason.contains("several nodes") && truth.has_run_twice(first, at))
                         || since(&truth.troubled).is_some()
                         // a monitor there can outlive its connection, and then find another role than it expects
                         || (host == Some(Host::REMOTE) && is_any_troubled)
