@@ -93,6 +93,7 @@ mod tests {
         let mut ids = open();
         assert_eq!(ids.last(), 0, "a torn file counts as none");
 
+        fs::remove_dir_all(&directory).unwrap();
         ids.record_use(1 << 32);
         files.flush();
         let (name, result) = std::iter::from_fn(|| results.try_recv().ok()).last().unwrap();

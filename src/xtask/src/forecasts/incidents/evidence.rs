@@ -51,7 +51,7 @@ enum Loss {
     /// A script runs on this host.
     Script(usize, &'static str),
     CutCable,
-    PowerLoss,
+    PowerCut,
     /// Corosync is stopped, with or without the service, and resumes after the first fencing has failed.
     Freeze {
         has_service: bool,
@@ -66,7 +66,7 @@ const LOSSES: [(Loss, &str, &str); 8] = [
         "requested by the cluster's controller on n",
     ),
     (Loss::CutCable, "network", "cut off from the cluster network"),
-    (Loss::PowerLoss, "halted", "power loss"),
+    (Loss::PowerCut, "halted", "power loss"),
     (Loss::Freeze { has_service: false }, "corosync_stalled", "without CPU time"),
     (Loss::Script(2, "stonith_admin --reboot n1"), "requested", "requested by stonith_admin on n3"),
     (Loss::Script(0, "touch /run/stuck-db /run/sick-db"), "scheduled", "the stop of db on n1 failed: 'device is busy'"),
@@ -120,7 +120,7 @@ impl Lab {
         match loss {
             Loss::Script(host, script) => drop(self.shell(*host, script)?),
             Loss::CutCable => self.cluster.lan().cut(0, 0),
-            Loss::PowerLoss => self.cluster.power_off(0),
+            Loss::PowerCut => self.cluster.power_off(0),
             Loss::Freeze { has_service } => {
                 let send = |signal: Signal| {
                     if *has_service {
@@ -142,7 +142,7 @@ impl Lab {
         }
 
         let answer = self.await_answer(1, "n1", |answer| answer["node"]["fenced"].as_f64() > Some(begin))?;
-        if matches!(loss, Loss::CutCable | Loss::PowerLoss) && !text_of(&answer).contains("cannot be told apart") {
+        if matches!(loss, Loss::CutCable | Loss::PowerCut) && !text_of(&answer).contains("cannot be told apart") {
             return Err(format!("the peers cannot know the cause yet, but say {answer}"));
         }
         Ok(())
