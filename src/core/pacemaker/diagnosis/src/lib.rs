@@ -19,6 +19,7 @@ mod inquiry;
 pub mod journal;
 mod preview;
 mod readiness;
+mod secrets;
 mod ties;
 mod trigger;
 mod verdict;

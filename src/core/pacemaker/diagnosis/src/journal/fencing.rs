@@ -3,6 +3,7 @@
 //! Upstream's fencer tells its clients neither the device nor the agent's standard error. Both are only in the delegate's log.
 
 use super::{Sign, shorten};
+use crate::secrets::has_secret_word;
 use core_agents::ExecStatus;
 use core_fencer::Coverage;
 use core_messages::fencer::FenceResult;
@@ -14,8 +15,6 @@ use std::{cmp::Reverse, collections::BTreeMap};
 /// Maximum number of an agent's runs that are taken from one part of the log, and of characters of an error.
 const RUNS_MAX: usize = 8;
 const ERROR_MAX: usize = 200;
-/// Parts of the names of parameters and options that hold credentials.
-const SECRET_WORDS: [&str; 7] = ["pass", "secret", "token", "key", "community", "credential", "authorization"];
 
 /// How a fencing was requested and carried out. The names of the fields are a stored format.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -123,15 +122,14 @@ impl Run<'_> {
 
 /// Removes from an agent's message what may be secret. Every local user can read the result on the page.
 fn redact(message: &str, cib: &Document) -> String {
-    let is_secret = |name: &str| SECRET_WORDS.iter().any(|word| name.to_lowercase().contains(word));
-
     // Templates and references can supply a device's parameters, so those of all resources count.
     let resources = cib.child(cib.root(), Some("configuration")).and_then(|all| cib.child(all, Some("resources")));
     let sets = resources.into_iter().flat_map(|all| cib.walk(all).nodes());
     let pairs = sets.filter(|set| cib.is_named(*set, "instance_attributes")).flat_map(|set| cib.elements(set));
     let mut parameters: Vec<(&str, &str)> =
         pairs.filter_map(|pair| cib.attribute(pair, "name").zip(cib.attribute(pair, "value"))).collect();
-    parameters.retain(|(name, value)| !name.starts_with("pcmk_") && value.len() > if is_secret(name) { 0 } else { 3 });
+    parameters
+        .retain(|(name, value)| !name.starts_with("pcmk_") && value.len() > if has_secret_word(name) { 0 } else { 3 });
     parameters.sort_by_key(|(_, value)| Reverse(value.len()));
     let text = parameters.into_iter().fold(message.to_owned(), |text, (_, value)| text.replace(value, "***"));
 
@@ -144,7 +142,7 @@ fn redact(message: &str, cib: &Document) -> String {
         }
         kept += word;
         let has_login = text[kept.len()..].starts_with("//") && text.contains('@');
-        if (is_secret(word) || has_login) && kept.len() < text.len() {
+        if (has_secret_word(word) || has_login) && kept.len() < text.len() {
             kept += "...";
             break;
         }

@@ -21,9 +21,8 @@ pub(crate) fn checksum(content: &[u8], length: usize) -> String {
 
 /// Returns whether a parameter looks as if it had a secret, also inside a list of options or a URL.
 pub(crate) fn is_sensitive(name: &str, value: &str) -> bool {
-    const MARKS: [&str; 9] = ["pass", "pwd", "secret", "token", "key", "credential", "community", "auth", "@"];
     let text = format!("{name}={value}").to_lowercase();
-    value == SECRET || MARKS.iter().any(|mark| text.contains(mark))
+    value == SECRET || crate::secrets::has_secret_word(&text) || text.contains("auth") || text.contains('@')
 }
 
 /// Returns the key for a primitive on a node, or for a fence device and its target. It does not depend on secrets, so that

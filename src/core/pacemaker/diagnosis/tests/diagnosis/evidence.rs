@@ -93,6 +93,7 @@ fn an_agent_s_error_is_read_from_the_log_without_credentials() {
         ("ERROR: Unable to connect to bmc.example with x7", "ERROR: Unable to connect to *** with ***"),
         ("Failed: ipmitool -Pfrom-script chassis", "Failed: ipmitool ..."),
         ("Failed: wrong password=from-script", "Failed: wrong password=..."),
+        ("Failed: pwd=from-script", "Failed: pwd=..."),
         ("Failed: https://admin:from-script@bmc", "Failed: https:..."),
     ] {
         let log = format!(
