@@ -23,7 +23,9 @@ mount --rbind /dev dev
 mount --rbind /sys sys
 pivot_root . mnt
 
-export PATH=/opt/rust/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8 CARGO_HOME=/opt/cargo CARGO_NET_OFFLINE=true
+# Unless its own directory is in PATH, cargo searches that first, and finds rustup's proxies for rustfmt and clippy.
+export PATH=/opt/rust/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/cargo/bin
+export HOME=/root LANG=C.UTF-8 CARGO_HOME=/opt/cargo CARGO_NET_OFFLINE=true
 cd /systole
 umount --lazy /mnt
 
