@@ -19,6 +19,8 @@ fn parameters_equal_those_of_debians_daemon() {
         let lines = dump.lines().filter(|line| !line.starts_with('#') && !line.starts_with("node "));
         let mut theirs: Vec<_> = lines.filter_map(|line| line.split("\t#").next()?.split_once('\t')).collect();
         theirs.sort_unstable();
+        // Debian's daemon sometimes prints everything twice.
+        theirs.dedup();
         let config = Config::parse("ha.cf", text.as_bytes()).unwrap();
         assert_eq!(config.parameters().filter(|(name, _)| *name != "hbversion").collect::<Vec<_>>(), theirs);
     }
