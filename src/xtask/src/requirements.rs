@@ -40,7 +40,9 @@ pub(crate) const DEB: [Requirement; 3] =
     [require("dpkg-shlibdeps", "dpkg-dev"), require("strip", "binutils"), require("libplumb.so.2", "libplumb2")];
 
 /// What tests and benchmarks need.
-pub(crate) const CHECK: [Requirement; 38] = [
+pub(crate) const CHECK: [Requirement; 40] = [
+    require("curl", "curl"),
+    require("pcs", "pcs"),
     require("/usr/include/cmocka.h", "libcmocka-dev"),
     require("init", "systemd-sysv"),
     require("corosync", "corosync"),
