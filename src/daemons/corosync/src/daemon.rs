@@ -15,8 +15,9 @@ use tokio::sync::Notify;
 /// Maximum number of a client's requests in a batch. They share frames and a token visit. The batch also ends when the
 /// coarse clock ticks.
 const BATCH_MAX: usize = 256;
-/// Maximum size of a batch in bytes.
-const BATCH_BYTES_MAX: usize = 4 << 20;
+/// Size in bytes at which a batch ends. A long message is delivered while it is still in the CPU's cache, and its receivers read it
+/// while the daemon handles the next one.
+const BATCH_BYTES_MAX: usize = 128 << 10;
 
 /// What is left in a client's ring buffer after a batch of requests.
 pub(crate) enum Served {
