@@ -6,7 +6,7 @@ use core_cib::manager::remote::LOGIN_MAX;
 use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Manager, Now, Setup, System};
 use core_ipc::{Flags, HEADER_SIZE, StreamDecoder, decode, encode, encode_remote};
 use core_messages::cib::Login;
-use core_peers::{Host, Kind};
+use core_peers::{Compression, Host, Kind};
 use core_values::DateTime;
 use core_xml::{Document, Limits};
 use std::time::Duration;
@@ -55,15 +55,18 @@ fn peer(node: u32, name: &str) -> Host {
 /// Reads a message of another host. A valid one that is meant for this host must stay the same when it is written again.
 pub fn peers(input: &[u8]) {
     let Ok(Some(message)) = core_peers::decode(input, 2, &peer(1, "n1")) else { return };
-    let again = core_peers::encode(&message.text, 1, Kind::Cib, None, &peer(2, "n2"), 7);
+    let again = core_peers::encode(&message.text, 1, Kind::Cib, None, &peer(2, "n2"), 7, Compression::Zlib);
     let again = core_peers::decode(&again, 2, &peer(1, "n1"));
     assert_eq!(again.map(|message| message.map(|message| message.text)), Ok(Some(message.text)));
 }
 
 pub(crate) fn peers_seeds() -> Vec<Vec<u8>> {
-    let message = |text: &str, to| core_peers::encode(text, 1, Kind::Cib, to, &peer(2, "n2"), 7);
-    let ping = "<ping t=\"cib\" cib_op=\"ping\" cib_ping_id=\"1\"/>";
-    vec![message(ping, None), message(ping, Some(&peer(1, "n1"))), message(&"<a b=\"c\"/>".repeat(16_000), None)]
+    let message =
+        |text: &str, to, compression| core_peers::encode(text, 1, Kind::Cib, to, &peer(2, "n2"), 7, compression);
+    let (ping, own) = ("<ping t=\"cib\" cib_op=\"ping\" cib_ping_id=\"1\"/>", peer(1, "n1"));
+    let short = [None, Some(&own)].map(|to| message(ping, to, Compression::Bzip2));
+    let long = [Compression::Bzip2, Compression::Zlib].map(|kind| message(&"<a b=\"c\"/>".repeat(16_000), None, kind));
+    [short, long].concat()
 }
 
 /// Local clients: the name, whether the client is trusted, and whether it may write.

@@ -237,7 +237,7 @@ impl Daemon {
             ClusterEvent::Members(members) => {
                 self.with_manager(|manager, _| manager.finish_shutdown_if_alone(members.len()));
             }
-            ClusterEvent::Message { from, text } => match Document::parse(&text, Limits::default()) {
+            ClusterEvent::Message { from, text } => match Document::parse_owned(text, Limits::default()) {
                 Ok(message) => self.with_manager(|manager, system| manager.receive_from_peer(&from, message, system)),
                 Err(error) => {
                     let text = format!("Invalid XML in message from {from}: {error}");

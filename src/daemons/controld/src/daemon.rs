@@ -232,7 +232,7 @@ impl Daemon {
             ClusterEvent::Members(members) => {
                 self.machine.handle(|controller, now| controller.handle_group(&members, now));
             }
-            ClusterEvent::Message { from, text } => match Document::parse(&text, Limits::default()) {
+            ClusterEvent::Message { from, text } => match Document::parse_owned(text, Limits::default()) {
                 Ok(message) => {
                     self.machine.handle(|controller, now| controller.handle_peer_message(&from, message, now));
                 }

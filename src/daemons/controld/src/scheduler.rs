@@ -32,7 +32,7 @@ pub(crate) async fn serve(machine: Rc<Machine>, requests: Rc<Queue<PlanRequest>>
             continue;
         }
         let buffer = machine.buffer.max(BUFFER_MIN);
-        connection = Connection::open(scheduler::NAME, buffer, &request).await.map(|(new, _)| new);
+        connection = connect_and_send(buffer, &request).await;
         match &connection {
             Some(new) => {
                 let (machine, new) = (machine.clone(), new.clone());
@@ -47,6 +47,14 @@ pub(crate) async fn serve(machine: Rc<Machine>, requests: Rc<Queue<PlanRequest>>
             }
         }
     }
+}
+
+async fn connect_and_send(buffer: usize, request: &Document) -> Option<Connection> {
+    // The reply to this says whether the scheduler reads zlib. bzip2 would delay a new DC's first transition.
+    let hello = scheduler::hello(sys_pacemaker_daemon::release());
+    let (connection, _) = Connection::open(scheduler::NAME, buffer, &hello).await?;
+    connection.call(2, request, CALL_TIMEOUT).await.ok()?;
+    Some(connection)
 }
 
 /// Passes the transition graph in a scheduler's reply to the controller. Ignores other messages.

@@ -147,6 +147,11 @@ impl Client {
         self.is_systole
     }
 
+    /// Returns whether [`Client::send`] waits for a server that is frozen. libqb's needs a byte on its socket for each request.
+    pub fn may_block_on_send(&self) -> bool {
+        !(self.is_systole && matches!(self.transport, Transport::Rings(_)))
+    }
+
     /// Sends a request that consists of `parts`. `EAGAIN` if there is no room or the server accepts no requests.
     pub fn send(&self, parts: &[&[u8]]) -> Result<(), Errno> {
         self.send_with(parts, NO_REQUESTS)

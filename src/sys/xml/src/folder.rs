@@ -5,8 +5,8 @@ use core_schema::{Catalogue, Engine, Message, Schemas, Severity, Subject, Verdic
 use core_types::paths::{FETCHED_SCHEMAS, SCHEMAS};
 use core_xml::Document;
 use std::{
-    cell::RefCell,
-    collections::HashMap,
+    cell::{OnceCell, RefCell},
+    collections::{BTreeSet, HashMap},
     ffi::OsString,
     fs, io,
     path::{Path, PathBuf},
@@ -43,6 +43,23 @@ pub struct Folder {
     path: PathBuf,
     /// The schemas that were compiled so far, or `None` for those that can't be compiled.
     schemas: RefCell<HashMap<String, Option<Schema>>>,
+    /// A tool validates one CIB, and compiling a whole schema would take half of its time.
+    first: OnceCell<Option<PartialSchema>>,
+}
+
+/// The part of a schema that one document needs.
+#[derive(Debug)]
+struct PartialSchema {
+    name: String,
+    /// The names of the elements whose content it describes.
+    elements: BTreeSet<String>,
+    compiled: Schema,
+}
+
+fn element_names(document: &Document) -> BTreeSet<&str> {
+    let mut names = BTreeSet::new();
+    names.extend(document.walk(document.root()).nodes().filter_map(|node| document.name(node)));
+    names
 }
 
 impl Folder {
@@ -77,7 +94,24 @@ impl Folder {
 
     /// Returns a folder without compiled schemas. Does not access the file system.
     fn at(path: &Path) -> Folder {
-        Folder { path: path.to_owned(), schemas: RefCell::default() }
+        Folder { path: path.to_owned(), schemas: RefCell::default(), first: OnceCell::new() }
+    }
+
+    /// Validates a document with the part of a schema that the first one needed. `None` if only the whole schema can decide.
+    fn accept_quickly(&self, document: &Document, schema: &str) -> Option<Verdict> {
+        let names = element_names(document);
+        let compile = || {
+            let text = core_schema::simplified_for(&|name| names.contains(name), schema, &|file| self.source(file))?;
+            let elements = names.iter().map(|name| (*name).to_owned()).collect();
+            Some(PartialSchema { name: schema.to_owned(), elements, compiled: Schema::parse(&text).ok()? })
+        };
+        let partial = self.first.get_or_init(compile).as_ref()?;
+        if partial.name != schema || names.iter().any(|name| !partial.elements.contains(*name)) {
+            return None;
+        }
+
+        let (valid, messages) = partial.compiled.validate(&mut Tree::build(document)?);
+        (valid? && messages.is_empty()).then_some(Verdict { valid: true, messages })
     }
 
     /// Returns the path of a file: in the folder, unless it is only among the fetched ones.
@@ -98,6 +132,13 @@ impl Engine for Folder {
     /// fails, the document counts as valid, with an error message.
     fn validate(&self, subject: Subject<'_>, schema: &str) -> Verdict {
         let mut schemas = self.schemas.borrow_mut();
+        if let Subject::Tree(document) = subject
+            && schemas.is_empty()
+            && let Some(verdict) = self.accept_quickly(document, schema)
+        {
+            return verdict;
+        }
+
         let mut messages = Vec::new();
         let compiled = schemas.entry(schema.to_owned()).or_insert_with(|| {
             let file = self.file(&format!("{schema}.rng"));

@@ -479,7 +479,12 @@ impl Cib {
             if Version::of(data, element, known) < current {
                 return Err(CibError::OldData);
             }
-            self.document.replace(self.document.root(), data, element);
+            // Each join sends a peer's CIB, which has a digest. Usually only the time of its last write differs.
+            if request.digest.is_some() && self.document.has_content_of(data, element) {
+                self.document.replace_root_attributes(data, element);
+            } else {
+                self.document.replace(self.document.root(), data, element);
+            }
             return Ok(());
         }
         let whole = request.section == Some("all") || request.section.is_some_and(|section| section == name);

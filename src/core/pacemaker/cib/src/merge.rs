@@ -112,10 +112,12 @@ impl Merger {
         target: Element,
         (data, element): Data<'_>,
     ) -> Result<(), CibError> {
+        // Most elements of a history are new, and need no search for their old values.
+        let is_empty = cib.attributes(target).next().is_none();
         let mut has_grown = false;
         for attribute in data.attributes(element) {
             let (name, value) = (attribute.name(), attribute.value());
-            let old = cib.attribute(target, name);
+            let old = if is_empty { None } else { cib.attribute(target, name) };
             has_grown |= old.is_none();
             let assigned = old
                 .filter(|_| self.increments == Increments::Evaluated)

@@ -55,7 +55,9 @@ pub enum Digest<'a> {
 /// pacemaker, whose CIB manager must be able to start with the files.
 #[must_use]
 pub fn store(cib: &Cib, now: &str, escapes: Escapes) -> Stored {
-    let mut document = cib.document().clone();
+    let whole = cib.document();
+    let status = whole.child(whole.root(), Some("status"));
+    let mut document = status.map_or_else(|| whole.clone(), |status| whole.extract_without(whole.root(), status));
     let root = document.root();
     document.set_attribute(root, "num_updates", "0");
     document.set_attribute(root, "cib-last-written", now);

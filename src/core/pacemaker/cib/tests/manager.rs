@@ -549,3 +549,18 @@ fn an_xpath_beyond_a_limit_does_not_count_as_no_match() {
         assert!(reply.contains(expected), "{reply}");
     }
 }
+
+#[test]
+fn daemons_get_the_patchset_without_the_copy_of_the_request() {
+    let mut table = Table::new();
+    for (client, name) in [(READER, "crmd"), (OTHER, "crm_mon")] {
+        let kind = "cib_notify_type='cib_diff_notify' cib_notify_activate='1'";
+        table.send(client, 1, RESPONSE, &format!("<c cib_op='cib_notify' cib_clientname='{name}' {kind}/>"));
+    }
+
+    let actions = table.send(ONE, 2, RESPONSE, &command("cib_create", 4096, "cib_section='resources'", PRIMITIVE));
+    let [daemon, tool] = [READER, OTHER].map(|client| received(&actions, client).concat());
+    let copy = format!("<cib_update>{PRIMITIVE}</cib_update>");
+    assert!(tool.contains(&copy), "{tool}");
+    assert_eq!(daemon, tool.replace(&copy, ""));
+}

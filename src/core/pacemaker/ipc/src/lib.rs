@@ -15,7 +15,7 @@ mod remote;
 
 pub use events::{EventQueue, Flushed, QUEUE_MAX, Sent};
 pub use message::{DecodeError, EncodeError, Flags, HEADER_SIZE, Message, TEXT_MAX, decode, encode};
-pub use packing::{as_c_text, pack, unpack};
+pub use packing::{as_c_text, deflate, pack, unpack};
 pub use parts::Format;
 pub use remote::{REMOTE_HEADER_SIZE, RemoteError, StreamDecoder, encode_remote};
 

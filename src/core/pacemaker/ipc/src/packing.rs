@@ -29,7 +29,7 @@ pub fn unpack(packed: &[u8], length: usize) -> Result<Vec<u8>, DecodeError> {
 
 /// Does the same as [`pack`] in a small part of the time, with a longer result that only Systole reads. Leaves `message` as
 /// it is if that does not fit.
-pub(crate) fn deflate(text: &[u8], limit: usize, message: &mut Vec<u8>) -> Option<()> {
+pub fn deflate(text: &[u8], limit: usize, message: &mut Vec<u8>) -> Option<()> {
     let mut packed = Vec::new();
     ZlibEncoder::new(text.chain(&[0][..]), flate2::Compression::new(2)).read_to_end(&mut packed).ok()?;
     (message.len() + packed.len() <= limit).then(|| message.append(&mut packed))

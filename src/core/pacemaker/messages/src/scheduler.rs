@@ -78,6 +78,14 @@ pub fn is_follow_up(request: &Document) -> bool {
     request.attribute(request.root(), "reference").is_some_and(|reference| reference.ends_with(FOLLOW_UP))
 }
 
+/// Creates the first request on a connection, which the scheduler only acknowledges.
+#[must_use]
+pub fn hello(release: Release) -> Document {
+    let task = controller::task::HELLO;
+    envelope::Request { task, to: NAME, from: controller::NAME, host: None, reference: task }
+        .document("create_request", release)
+}
+
 /// Creates a request for a transition. The reply repeats the reference.
 #[must_use]
 pub fn plan(reference: &str, cib: &Document, release: Release) -> Document {

@@ -15,8 +15,8 @@ mod remote;
 
 pub use members::{Change, Members};
 pub use message::{
-    DecodeError, Envelope, HEADER_SIZE, Host, Kind, PeerMessage, SENDER_NAME_AT, claimed_size, decode, decode_any,
-    encode,
+    Compression, DecodeError, Envelope, HEADER_SIZE, Host, Kind, PeerMessage, SENDER_NAME_AT, claimed_size, decode,
+    decode_any, encode, offers_zlib,
 };
 pub use nodes::{Learned, Node, Nodes};
 pub use outbox::{Outbox, OutboxFull};

@@ -1,8 +1,9 @@
 //! Members of a CPG group and the names of their nodes.
 
-use crate::{Host, Node, Nodes};
+use crate::{Compression, Host, Node, Nodes};
 use core_cpg::wire::{Address, reason};
 use core_types::{Level, LogLine};
+use std::collections::BTreeSet;
 
 /// The reference's function that logs changes of a group.
 const MEMBERSHIP: &str = "pcmk_cpg_membership";
@@ -32,6 +33,9 @@ pub struct Members {
     own: Host,
     pid: u32,
     peers: Nodes<Peer>,
+    /// The other nodes whose latest process has not offered zlib. Those that have left count, too: one may return while a
+    /// message is on its way.
+    needing_bzip2: BTreeSet<u32>,
     /// Number of changes so far, for the log.
     changes: u32,
 }
@@ -41,7 +45,14 @@ impl Members {
     #[must_use]
     pub fn new(group: &str, own: Host, pid: u32) -> Members {
         let own_peer = Peer { is_member: true, pids: vec![pid] };
-        Members { group: group.to_owned(), peers: Nodes::new(own.clone(), own_peer), own, pid, changes: 0 }
+        Members {
+            group: group.to_owned(),
+            peers: Nodes::new(own.clone(), own_peer),
+            needing_bzip2: BTreeSet::new(),
+            own,
+            pid,
+            changes: 0,
+        }
     }
 
     /// Returns the log lines which say that the local node is a member.
@@ -87,6 +98,18 @@ impl Members {
     /// whether the name has changed.
     pub fn set_name(&mut self, node: u32, name: &str) -> bool {
         self.peers.get(node).is_some() && self.peers.learn(&Host { node, name: name.into() }).has_changed
+    }
+
+    /// Records that a node's process has offered zlib.
+    pub fn accept_zlib(&mut self, node: u32) {
+        self.needing_bzip2.remove(&node);
+    }
+
+    /// Returns the fastest format that all nodes read.
+    #[must_use]
+    pub fn compression(&self) -> Compression {
+        // A daemon that has just started knows nothing about the others yet.
+        if self.active_count() > 1 && self.needing_bzip2.is_empty() { Compression::Zlib } else { Compression::Bzip2 }
     }
 
     /// Returns the members without the nodes on which a change brings a new process, or `None` if there is no such node.
@@ -169,7 +192,9 @@ impl Members {
             let text = format!("{event} detected duplicate local pid {pid}");
             return lines.push(LogLine::new(Level::Warning, MEMBERSHIP, text));
         }
-        self.peers.get_or_add(node);
+        if !self.peers.get_or_add(node).pids.contains(&pid) {
+            self.needing_bzip2.insert(node);
+        }
         if self.name(node).is_none()
             && let Some(name) = name_of(node)
         {
@@ -309,5 +334,28 @@ mod tests {
         assert_eq!(members.host("n5").node, 6);
         assert_eq!(members.name(5), None);
         assert_eq!(members.active_count(), 3);
+    }
+
+    #[test]
+    fn zlib_needs_an_offer_from_the_latest_process_of_each_node() {
+        let mut group = Members::new("cib", Host { node: 1, name: "n1".into() }, 1);
+        let [own, second, third, restarted] =
+            [(1, 1), (2, 2), (3, 3), (2, 4)].map(|(node, pid)| Address::new(node, pid, reason::JOIN));
+        let after = |group: &mut Members, members: &[Address], left: &[Address], offers: &[u32]| {
+            group.change(Change { members, left, joined: &[] }, &|_| None);
+            offers.iter().for_each(|node| group.accept_zlib(*node));
+            group.compression()
+        };
+
+        assert_eq!(after(&mut group, &[own], &[], &[]), Compression::Bzip2);
+        assert_eq!(after(&mut group, &[own, second, third], &[], &[2]), Compression::Bzip2);
+        assert_eq!(after(&mut group, &[own, second], &[third], &[]), Compression::Bzip2, "it may return");
+        assert_eq!(after(&mut group, &[own, second, third], &[], &[3]), Compression::Zlib);
+        assert_eq!(after(&mut group, &[own, second], &[third], &[]), Compression::Zlib);
+        assert_eq!(
+            after(&mut group, &[own, restarted], &[second], &[]),
+            Compression::Bzip2,
+            "it may be upstream's now"
+        );
     }
 }

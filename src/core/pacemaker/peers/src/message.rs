@@ -1,6 +1,6 @@
 //! Encodes and decodes messages: a header and XML text with a NUL byte at its end. Long text is compressed.
 
-use core_ipc::{TEXT_MAX, as_c_text, pack, unpack};
+use core_ipc::{TEXT_MAX, as_c_text, deflate, pack, unpack};
 use core_types::{CsError, mar::ResponseHeader};
 use core_values::NodeName;
 use std::mem::offset_of;
@@ -10,6 +10,24 @@ use zerocopy::{FromBytes, Immutable, IntoBytes, KnownLayout};
 const NAME_MAX: usize = 256;
 /// Minimum length of text that is compressed, in bytes with the NUL byte (`CRM_BZ2_THRESHOLD`).
 const PACKED_FROM: usize = 128 << 10;
+
+/// What a sender that reads [`Compression::Zlib`] puts in the recipient's process id. Upstream neither sets nor reads that field.
+const ZLIB_OFFER: u32 = u32::from_le_bytes(*b"zlib");
+
+/// The format of a long text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Compression {
+    /// Upstream's. It needs a third of a second for the CIB of a large cluster, which each join sends.
+    Bzip2,
+    /// Thirty times as fast, but only for receivers that have offered it.
+    Zlib,
+}
+
+/// Returns whether the sender of a message reads [`Compression::Zlib`].
+#[must_use]
+pub fn offers_zlib(message: &[u8]) -> bool {
+    split(message).is_ok_and(|(header, _)| header.to.pid == ZLIB_OFFER)
+}
 
 /// The kind of daemon that a message is for or from (`enum crm_ais_msg_types`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -193,11 +211,19 @@ fn text_of(header: &Header, rest: &[u8]) -> Result<String, DecodeError> {
     Ok(as_c_text(text)?)
 }
 
-/// Encodes a message from process `pid` on `own` to a node or, for `None`, to all. `id` is the sender's count.
+/// Encodes a message from the daemon `pid` on `own` to a node or, for `None`, to all. `id` is the sender's count.
 #[must_use]
-pub fn encode(text: &str, id: u32, kind: Kind, to: Option<&Host>, own: &Host, pid: u32) -> Vec<u8> {
+pub fn encode(
+    text: &str,
+    id: u32,
+    kind: Kind,
+    to: Option<&Host>,
+    own: &Host,
+    pid: u32,
+    compression: Compression,
+) -> Vec<u8> {
     let envelope = Envelope { to, to_kind: kind as u32, is_local: false, from: &own.name, from_kind: kind as u32, pid };
-    envelope.encode(text.as_bytes(), id)
+    envelope.encode_with(text.as_bytes(), id, ZLIB_OFFER, compression)
 }
 
 /// The recipient and the sender of a message of any program.
@@ -221,15 +247,20 @@ impl Envelope<'_> {
     /// Encodes a message with a text that has no NUL byte. `id` is the sender's count.
     #[must_use]
     pub fn encode(&self, text: &[u8], id: u32) -> Vec<u8> {
+        self.encode_with(text, id, 0, Compression::Bzip2)
+    }
+
+    fn encode_with(&self, text: &[u8], id: u32, offer: u32, compression: Compression) -> Vec<u8> {
         let all = Host { node: 0, name: NodeName::default() };
-        let to = WireHost { local: self.is_local.into(), ..self.to.unwrap_or(&all).to_wire(self.to_kind, 0) };
+        let to = WireHost { local: self.is_local.into(), ..self.to.unwrap_or(&all).to_wire(self.to_kind, offer) };
         let from = Host { node: 0, name: self.from.into() }.to_wire(self.from_kind, self.pid);
         let length = text.len() + 1;
         let mut header =
             Header { qb: ResponseHeader::default(), id, is_packed: 0, to, from, size: length as u32, packed_size: 0 };
         let mut message = vec![0; HEADER_SIZE];
+        let compress = if compression == Compression::Zlib { deflate } else { pack };
         // only if that makes it shorter
-        if length >= PACKED_FROM && pack(text, HEADER_SIZE + length, &mut message).is_some() {
+        if length >= PACKED_FROM && compress(text, HEADER_SIZE + length, &mut message).is_some() {
             header.is_packed = 1;
             header.packed_size = (message.len() - HEADER_SIZE) as u32;
         } else {
@@ -253,7 +284,7 @@ mod tests {
     }
 
     fn to_n2(text: &str) -> Vec<u8> {
-        encode(text, 7, Kind::Cib, Some(&host(2, "n2")), &host(1, "n1"), 99)
+        encode(text, 7, Kind::Cib, Some(&host(2, "n2")), &host(1, "n1"), 99, Compression::Bzip2)
     }
 
     #[test]
@@ -263,7 +294,7 @@ mod tests {
         assert_eq!(HEADER_SIZE, 592);
         // class, size, error; id, compression; for recipient and sender: node, process, local, kind, length of the name; sizes
         let words = [0, 8, 16, 24, 28, 32, 36, 40, 44, 48, 308, 312, 316, 320, 324, 584, 588].map(word);
-        assert_eq!(words, [0, 597, 1, 7, 0, 2, 0, 0, 3, 2, 0, 99, 0, 3, 2, 5, 0]);
+        assert_eq!(words, [0, 597, 1, 7, 0, 2, ZLIB_OFFER, 0, 3, 2, 0, 99, 0, 3, 2, 5, 0]);
         assert_eq!(bytes[52..54], *b"n2");
         assert_eq!(bytes[328..330], *b"n1");
         assert_eq!(bytes[592..], *b"<a/>\0");
@@ -272,12 +303,25 @@ mod tests {
     }
 
     #[test]
+    fn only_daemons_offer_zlib_and_they_read_both_formats() {
+        let long = "<a b=\"c\"/>".repeat(20_000);
+        for (compression, start) in [(Compression::Bzip2, b'B'), (Compression::Zlib, 0x78)] {
+            let bytes = encode(&long, 1, Kind::Cib, None, &host(1, "n1"), 9, compression);
+            assert_eq!((offers_zlib(&bytes), bytes[HEADER_SIZE]), (true, start));
+            assert_eq!(decode_any(&bytes).unwrap().text, long);
+        }
+
+        let program = Envelope { to: None, to_kind: 0, is_local: false, from: "n1", from_kind: 9, pid: 9 };
+        assert!(!offers_zlib(&program.encode(b"<a/>", 1)));
+    }
+
+    #[test]
     fn messages_for_other_nodes_are_ignored() {
         for other in [host(3, "n2"), host(2, "n3")] {
             assert_eq!(decode(&to_n2("<a/>"), 1, &other), Ok(None));
         }
-        let to_all = encode("<a/>", 1, Kind::Cib, None, &host(1, "n1"), 9);
-        let by_name = encode("<a/>", 1, Kind::Cib, Some(&host(0, "n2")), &host(1, "n1"), 9);
+        let to_all = encode("<a/>", 1, Kind::Cib, None, &host(1, "n1"), 9, Compression::Bzip2);
+        let by_name = encode("<a/>", 1, Kind::Cib, Some(&host(0, "n2")), &host(1, "n1"), 9, Compression::Bzip2);
         for bytes in [to_all, by_name] {
             assert!(decode(&bytes, 1, &host(2, "n2")).unwrap().is_some());
         }

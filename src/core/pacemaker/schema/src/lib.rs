@@ -23,7 +23,7 @@ pub use catalogue::{Catalogue, NONE, Schema, Upgrade};
 pub use message::{Line, MESSAGES_MAX, Message, Place, Severity, numbered};
 pub use newer::files_in;
 pub use schemas::Schemas;
-pub use simplified::simplified;
+pub use simplified::{simplified, simplified_for};
 pub use update::{Update, UpgradeMode};
 
 use core_xml::Document;

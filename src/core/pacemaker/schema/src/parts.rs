@@ -66,10 +66,10 @@ impl Parts {
         is_status_free.then(|| Parts { selections, ids, references, values: Values::of(schema, source) })
     }
 
-    /// Returns whether only attribute values changed and the new values are always valid. The CIB is then still valid without
+    /// Returns whether only the status changed, and values that are always valid. The CIB is then still valid without
     /// validation.
     pub(crate) fn only_allowed_values_changed(&self, cib: &Document) -> bool {
-        let changed = cib.changed_values();
+        let changed = cib.changed_values(cib.child(cib.root(), Some("status")));
         changed.is_some_and(|changed| {
             changed.into_iter().all(|(node, attribute)| self.values.is_always_valid(cib, node, attribute))
         })

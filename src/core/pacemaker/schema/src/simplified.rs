@@ -22,11 +22,22 @@ const ATTRIBUTES: [&str; 6] = ["name", "combine", "href", "type", "datatypeLibra
 /// Returns the text of one grammar that combines all files of a schema. Returns `None` if a file is missing, files
 /// refer to each other in a cycle, or their structure is unsupported.
 pub fn simplified(schema: &str, source: &dyn Fn(&str) -> Option<String>) -> Option<String> {
+    simplified_for(&|_| true, schema, source)
+}
+
+/// Does the same as [`simplified`] for documents whose elements all have names that are `used`. The grammar does not describe the
+/// content of other elements, which is most of it for a small CIB.
+pub fn simplified_for(
+    used: &dyn Fn(&str) -> bool,
+    schema: &str,
+    source: &dyn Fn(&str) -> Option<String>,
+) -> Option<String> {
     let plain = |file: &str| source(file).filter(|text| is_in_one_namespace(text));
     let grammars = Grammars::load(file(schema), &plain)?;
     let mut simplifier = Simplifier {
         external: external_files(&grammars),
         grammars: &grammars,
+        used,
         writer: Writer::new(Vec::new()),
         has_inner: false,
     };
@@ -38,9 +49,11 @@ pub fn simplified(schema: &str, source: &dyn Fn(&str) -> Option<String>) -> Opti
 /// Returns whether a text only uses RELAX NG's namespace, except for annotations in attributes with other names.
 fn is_in_one_namespace(text: &str) -> bool {
     let (name, value) = NAMESPACE;
-    let mut prefixes = text.split("xmlns:").skip(1).map(|declared| declared.split('=').next().unwrap_or_default());
+    // The search for one character is several times as fast as that for a word.
+    let declared: Vec<&str> = text.match_indices('x').filter_map(|(at, _)| text[at..].strip_prefix(name)).collect();
+    let mut prefixes = declared.iter().filter_map(|rest| rest.strip_prefix(':')?.split('=').next());
     let is_own = |prefix| ATTRIBUTES.iter().any(|own| text.contains(&format!("{prefix}:{own}")));
-    text.matches("xmlns=").count() == 1
+    declared.iter().filter(|rest| rest.starts_with('=')).count() == 1
         && text.contains(&format!("{name}=\"{value}\""))
         && prefixes.all(|prefix| !text.contains(&format!("<{prefix}:")) && !is_own(prefix))
 }
@@ -62,9 +75,8 @@ fn hrefs(document: &Document, is_match: impl Fn(&str) -> bool) -> impl Iterator<
 fn is_in_cycle(grammars: &Grammars, file: &str) -> bool {
     let mut seen = HashSet::new();
     let mut pending = vec![file];
-    while let Some(document) = pending.pop().and_then(|name| grammars.files.get(name)) {
-        let new = hrefs(document, |kind| matches!(kind, "externalRef" | "include"));
-        pending.extend(new.filter(|name| seen.insert(*name)));
+    while let Some(referred) = pending.pop().and_then(|name| grammars.references.get(name)) {
+        pending.extend(referred.iter().map(String::as_str).filter(|name| seen.insert(*name)));
     }
     seen.contains(file)
 }
@@ -83,6 +95,7 @@ enum Scope {
 
 struct Simplifier<'a> {
     grammars: &'a Grammars,
+    used: &'a dyn Fn(&str) -> bool,
     external: BTreeSet<&'a str>,
     writer: Writer<Vec<u8>>,
     /// Whether the current grammar contains others.
@@ -189,7 +202,11 @@ impl<'a> Simplifier<'a> {
             Kind::Element("grammar") => self.write_grammar(file, node),
             Kind::Element(name) => {
                 self.write_start(name, schema_attributes(document, node))?;
-                document.children(node).try_for_each(|child| self.write_pattern(file, child, scope))?;
+                if name == "element" && document.attribute(node, "name").is_some_and(|own| !(self.used)(own.trim())) {
+                    self.write(Event::Empty(BytesStart::new("empty")))?;
+                } else {
+                    document.children(node).try_for_each(|child| self.write_pattern(file, child, scope))?;
+                }
                 self.write_end(name)
             }
             Kind::Text(text) | Kind::Cdata(text) => self.write(Event::Text(BytesText::new(text))),

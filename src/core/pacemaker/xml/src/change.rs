@@ -87,11 +87,20 @@ impl Document {
     }
 
     /// Returns the attributes whose values changed since tracking began, with their elements. Returns `None` without tracking, or
-    /// if anything else changed.
+    /// if anything else changed. Changes in the content of `ignored` do not count.
     #[must_use]
-    pub fn changed_values(&self) -> Option<Vec<(Element, Attribute<'_>)>> {
+    pub fn changed_values(&self, ignored: Option<Element>) -> Option<Vec<(Element, Attribute<'_>)>> {
         let mut changed = Vec::new();
         for undo in &self.journal.as_ref()?.0 {
+            let parent = match undo {
+                Undo::Unlink { parent, .. } | Undo::Move { parent, .. } => Some(*parent),
+                Undo::Link(node) | Undo::Attributes(node, _) => self.parent(*node),
+                Undo::Root(_) => None,
+            };
+            if parent.is_some_and(|parent| self.ancestors(parent).any(|node| Some(node) == ignored)) {
+                continue;
+            }
+
             let Undo::Attributes(node, old) = undo else { return None };
             if self.attributes(*node).count() != old.length() {
                 return None;
@@ -474,11 +483,9 @@ impl Document {
         top_copy.expect("a walk leaves its top last")
     }
 
-    /// Appends the attributes of another document's element.
+    /// Gives a new element the attributes of another document's.
     pub(crate) fn copy_attributes(&mut self, node: Element, from: &Document, element: Element) {
-        for attribute in from.attributes(element) {
-            self.append_attribute(node, attribute.name, attribute.value);
-        }
+        self.node_mut(node).attributes = self.storage.push_attributes(from.attributes(element));
     }
 
     /// Links a new node before `next` or as the last child. With tracking, marks it as created, sets `marks` on it and

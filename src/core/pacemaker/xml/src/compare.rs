@@ -10,6 +10,7 @@ use crate::{
     journal::Deletion,
     node::{Attribute, Element, Kind, Marks},
     rank_index::RankIndex,
+    walk::Step,
 };
 use std::collections::{HashMap, HashSet};
 
@@ -54,6 +55,26 @@ impl Document {
             }
         }
         new
+    }
+
+    /// Returns whether the root has exactly the name and the descendants of another document's element.
+    #[must_use]
+    pub fn has_content_of(&self, other: &Document, top: Element) -> bool {
+        let is_same = |steps| match steps {
+            (Step::Enter(own), Step::Enter(node)) => {
+                self.kind(own) == other.kind(node) && (node == top || self.attributes(own).eq(other.attributes(node)))
+            }
+            (Step::Leave(_), Step::Leave(_)) => true,
+            _ => false,
+        };
+        self.walk(self.root()).zip(other.walk(top)).all(is_same)
+    }
+
+    /// Replaces the root's attributes by those of another document's element. With tracking, only differences count as changes.
+    pub fn replace_root_attributes(&mut self, other: &Document, top: Element) {
+        if !self.attributes(self.root()).eq(other.attributes(top)) {
+            self.set_attributes(self.root(), other.attributes(top));
+        }
     }
 
     /// Records the result of a comparison as deletions and marks, as if the changes had been tracked.

@@ -67,6 +67,7 @@ impl Document {
     }
 
     /// Returns a stored node. Panics if it was released.
+    #[inline]
     pub(crate) fn node(&self, node: Element) -> &Node {
         self.nodes[node.index()].as_ref().expect("a node that is still there")
     }
@@ -84,6 +85,7 @@ impl Document {
 
     /// Returns the kind of a node.
     #[must_use]
+    #[inline]
     pub fn kind(&self, node: Element) -> Kind<'_> {
         match self.node(node).content {
             Content::Element(name) => Kind::Element(self.storage.text(name)),
@@ -95,6 +97,7 @@ impl Document {
 
     /// Returns the name of an element; `None` for other nodes.
     #[must_use]
+    #[inline]
     pub fn name(&self, node: Element) -> Option<&str> {
         match self.node(node).content {
             Content::Element(name) => Some(self.storage.text(name)),
@@ -120,6 +123,7 @@ impl Document {
 
     /// Returns the value of the attribute `id`.
     #[must_use]
+    #[inline]
     pub fn id(&self, node: Element) -> Option<&str> {
         self.attribute(node, "id")
     }
@@ -147,6 +151,7 @@ impl Document {
     }
 
     /// Returns the attributes of an element in document order.
+    #[inline]
     pub fn attributes(&self, node: Element) -> impl Iterator<Item = Attribute<'_>> {
         let attributes = self.storage.attributes(self.node(node).attributes);
         attributes.filter(|attribute| !attribute.marks.contains(Marks::DELETED))
@@ -154,12 +159,14 @@ impl Document {
 
     /// Returns the parent of a node; `None` for the root.
     #[must_use]
+    #[inline]
     pub fn parent(&self, node: Element) -> Option<Element> {
         self.node(node).parent
     }
 
     /// Returns the next sibling.
     #[must_use]
+    #[inline]
     pub fn next(&self, node: Element) -> Option<Element> {
         self.node(node).next
     }
@@ -172,6 +179,7 @@ impl Document {
 
     /// Returns the first child.
     #[must_use]
+    #[inline]
     pub fn first_child(&self, node: Element) -> Option<Element> {
         self.node(node).first
     }
@@ -267,17 +275,13 @@ impl Document {
         if !self.storage.has_grown() {
             return;
         }
-        let old = std::mem::take(&mut self.storage);
+        let new = self.storage.empty_like();
+        let old = std::mem::replace(&mut self.storage, new);
         for node in self.nodes.iter_mut().flatten() {
             let (Content::Element(text) | Content::Text(text) | Content::Comment(text) | Content::Cdata(text)) =
                 &mut node.content;
             *text = self.storage.push_text(old.text(*text));
-            let mut attributes = Span::default();
-            for attribute in old.attributes(node.attributes) {
-                let entry = self.storage.push_attribute(attribute);
-                attributes = self.storage.push_entry(attributes, entry);
-            }
-            node.attributes = attributes;
+            node.attributes = self.storage.push_attributes(old.attributes(node.attributes));
         }
         self.storage.set_used();
     }

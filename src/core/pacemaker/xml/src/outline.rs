@@ -7,7 +7,7 @@ use crate::{
     escape::{escape_for_old_digest, escape_standard},
     node::{Element, Kind, Marks},
     patchset::DIFFERENCE_MARKER,
-    text::Escapes,
+    text::{Escapes, is_plain_text},
     walk::Step,
 };
 
@@ -125,10 +125,15 @@ impl<'a> Outline<'a> {
             Kind::Text(_) | Kind::Cdata(_) => return None,
         };
         let escape = if self.escapes == Escapes::Legacy { escape_for_old_digest } else { escape_standard };
+        let hides_any = document.attribute(node, "hidden").is_some();
         for attribute in document.attributes(node).filter(|found| self.shows_markers || found.name != DIFFERENCE_MARKER)
         {
             tag.extend([" ", attribute.name, "=\""]);
-            escape(if is_hidden(document, node, attribute.name) { MASK } else { attribute.value }, &mut tag);
+            match attribute.value {
+                _ if hides_any && is_hidden(document, node, attribute.name) => tag.push_str(MASK),
+                value if is_plain_text(value) => tag.push_str(value),
+                value => escape(value, &mut tag),
+            }
             tag.push('"');
         }
         Some(tag + if stays_open { ">" } else { "/>" })

@@ -94,6 +94,15 @@ impl Storage {
         Storage { text, entries: Vec::new(), used: 0 }
     }
 
+    /// Returns an empty storage that can become as large as this one without moving.
+    pub(crate) fn empty_like(&self) -> Storage {
+        Storage {
+            text: String::with_capacity(self.text.len()),
+            entries: Vec::with_capacity(self.entries.len()),
+            used: 0,
+        }
+    }
+
     /// Returns the size of both lists in bytes, including unused parts.
     fn size(&self) -> usize {
         self.text.len() + self.entries.len() * size_of::<Entry>()
@@ -124,6 +133,7 @@ impl Storage {
         self.text
     }
 
+    #[inline]
     pub(crate) fn text(&self, span: Span) -> &str {
         &self.text[span.range()]
     }
@@ -142,6 +152,7 @@ impl Storage {
     }
 
     /// Returns the stored attributes in a list, also deleted ones.
+    #[inline]
     pub(crate) fn entries(&self, list: Span) -> &[Entry] {
         &self.entries[list.range()]
     }
@@ -152,6 +163,7 @@ impl Storage {
     }
 
     /// Returns the attributes in a list, also deleted ones.
+    #[inline]
     pub(crate) fn attributes(&self, list: Span) -> impl Iterator<Item = Attribute<'_>> {
         self.entries(list).iter().map(|entry| self.attribute(*entry))
     }
@@ -173,6 +185,16 @@ impl Storage {
         let list = if list.range().end == self.entries.len() { list } else { self.copy_attribute_list(list) };
         self.entries.push(entry);
         Span::new(list.range().start, self.entries.len())
+    }
+
+    /// Stores a list of attributes with their names and values, but without their marks.
+    pub(crate) fn push_attributes<'a>(&mut self, attributes: impl Iterator<Item = Attribute<'a>>) -> Span {
+        let start = self.entries.len();
+        for attribute in attributes {
+            let entry = Entry::new(self.push_text(attribute.name), self.push_text(attribute.value));
+            self.entries.push(entry);
+        }
+        Span::new(start, self.entries.len())
     }
 
     /// Adds a list of attributes.

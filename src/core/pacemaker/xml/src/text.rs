@@ -215,7 +215,7 @@ const fn is_plain(byte: u8) -> bool {
 }
 
 /// Returns whether [`is_plain`] holds for all bytes of a value.
-fn is_plain_text(value: &str) -> bool {
+pub(crate) fn is_plain_text(value: &str) -> bool {
     plain_length(value.as_bytes()) == value.len()
 }
 

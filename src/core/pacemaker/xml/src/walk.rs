@@ -18,6 +18,7 @@ impl<'a> Children<'a> {
 impl Iterator for Children<'_> {
     type Item = Element;
 
+    #[inline]
     fn next(&mut self) -> Option<Element> {
         let node = self.next?;
         self.next = self.document.next(node);
@@ -60,10 +61,21 @@ impl<'a> Walk<'a> {
 
     /// Returns only the nodes, parents before children.
     pub fn nodes(self) -> impl Iterator<Item = Element> {
-        self.filter_map(|step| match step {
+        let Walk { document, top, step } = self;
+        let after = move |mut node: Element| {
+            while node != top {
+                match document.next(node) {
+                    Some(next) => return Some(next),
+                    None => node = document.parent(node)?,
+                }
+            }
+            None
+        };
+        let first = step.and_then(|step| match step {
             Step::Enter(node) => Some(node),
-            Step::Leave(_) => None,
-        })
+            Step::Leave(node) => after(node),
+        });
+        std::iter::successors(first, move |node| document.first_child(*node).or_else(|| after(*node)))
     }
 }
 
@@ -113,6 +125,7 @@ impl Document {
 impl Iterator for Walk<'_> {
     type Item = Step;
 
+    #[inline]
     fn next(&mut self) -> Option<Step> {
         let step = self.step?;
         self.step = match step {

@@ -360,3 +360,55 @@ fn a_format_1_deletion_keeps_the_order_of_the_version_attributes() {
     old.apply(&patchset.diff, false).unwrap();
     assert!(old.with_id("shop").is_empty());
 }
+
+#[test]
+fn only_the_attributes_of_the_root_may_differ_in_the_same_content() {
+    let has_same_content = |from, to| {
+        let other = parse(&CIB.replace(from, to));
+        parse(CIB).has_content_of(&other, other.root())
+    };
+    assert!(has_same_content("epoch=\"7\"", "epoch=\"8\""));
+
+    for (from, to) in [
+        ("Dummy", "Stateful"),
+        ("<!--one-->", "<!--two-->"),
+        ("<nodes/><resources>", "<resources><nodes/>"),
+        ("</status>", "</status><more/>"),
+        ("<node_state id=\"1\"/>", ""),
+        ("id=\"b\" class=\"ocf\"", "class=\"ocf\" id=\"b\""),
+    ] {
+        assert!(!has_same_content(from, to), "{to}");
+    }
+}
+
+#[test]
+fn replacing_the_attributes_of_the_root_has_the_patchset_of_a_replacement() {
+    let old = parse(CIB);
+    for new in
+        ["epoch=\"7\"", "epoch=\"8\"", "a=\"b\" epoch=\"7\"", ""].map(|to| parse(&CIB.replace("epoch=\"7\"", to)))
+    {
+        let result_of = |change: &dyn Fn(&mut Document)| {
+            let mut cib = old.clone();
+            cib.track();
+            change(&mut cib);
+            (text(&cib), cib.patchset((&old, old.root())).map(|patchset| text(&patchset.diff)))
+        };
+        let expected = result_of(&|cib| {
+            cib.replace(cib.root(), &new, new.root());
+        });
+        assert_eq!(result_of(&|cib| cib.replace_root_attributes(&new, new.root())), expected);
+    }
+}
+
+#[test]
+fn only_changes_within_the_ignored_element_are_ignored() {
+    let mut cib = parse(CIB);
+    let status = cib.child(cib.root(), Some("status")).unwrap();
+    cib.track();
+    cib.remove(find(&cib, "1"));
+    cib.append_element_with(status, "node_state", [("id", "2")]);
+    assert_eq!((cib.changed_values(Some(status)), cib.changed_values(None)), (Some(Vec::new()), None));
+
+    cib.set_attribute(status, "new", "value");
+    assert_eq!(cib.changed_values(Some(status)), None);
+}

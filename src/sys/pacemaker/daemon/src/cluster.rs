@@ -2,7 +2,7 @@
 
 use crate::{Logger, option};
 use core_cpg::wire::GroupName;
-use core_peers::{Change, HEADER_SIZE, Host, Kind, Members, Outbox, decode, encode};
+use core_peers::{Change, HEADER_SIZE, Host, Kind, Members, Outbox, decode, encode, offers_zlib};
 use core_types::{CsError, Level};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -129,7 +129,7 @@ impl Cluster {
         let queued = self.outbox.borrow_mut().push(|id| {
             let members = self.members.borrow();
             let to = to.map(|name| members.host(name));
-            encode(text, id, self.kind, to.as_ref(), members.own(), std::process::id())
+            encode(text, id, self.kind, to.as_ref(), members.own(), std::process::id(), members.compression())
         });
         if let Err(error) = queued {
             self.logger.log(Level::Error, "crm_cs_flush", &error.to_string());
@@ -216,6 +216,9 @@ impl Cluster {
     fn decode_message(&self, node: u32, bytes: &[u8]) -> (bool, Option<ClusterEvent>) {
         const FUNCTION: &str = "pcmk_message_common_cs";
         let mut members = self.members.borrow_mut();
+        if offers_zlib(bytes) {
+            members.accept_zlib(node);
+        }
         let message = match decode(bytes, node, members.own()) {
             Ok(Some(message)) => message,
             Ok(None) => return (false, None),

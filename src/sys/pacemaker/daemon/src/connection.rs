@@ -18,6 +18,9 @@ use tokio::task::spawn_blocking;
 /// Default timeout for a reply.
 pub const CALL_TIMEOUT: Duration = Duration::from_secs(60);
 
+/// A request of this length is never split into parts, so it is sent completely or not at all.
+const ONE_PART_MAX: usize = core_ipc::BUFFER_DEFAULT as usize;
+
 /// An error of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CallError {
@@ -33,11 +36,11 @@ pub enum CallError {
 #[derive(Clone)]
 pub struct Connection {
     client: Arc<Client>,
-    /// Locked from a call's request to its reply, so that no other call discards that reply.
-    call_lock: Arc<Mutex<()>>,
+    /// Locked from a call's request to its reply, so that no other call discards that reply. It has the buffer for replies.
+    call_lock: Arc<Mutex<Vec<u8>>>,
     /// Locked while a request is sent, so that no other one comes between its parts.
     send_lock: Arc<Mutex<()>>,
-    /// Whether an event has shown that the daemon reads zlib's format.
+    /// Whether a reply has shown that the daemon reads zlib's format.
     allows_zlib: Arc<AtomicBool>,
 }
 
@@ -50,8 +53,8 @@ impl Connection {
 
     fn new(client: Client) -> Connection {
         Connection {
+            call_lock: Arc::new(Mutex::new(vec![0; client.max_message()])),
             client: Arc::new(client),
-            call_lock: Arc::default(),
             send_lock: Arc::default(),
             allows_zlib: Arc::default(),
         }
@@ -75,6 +78,15 @@ impl Connection {
         send_request(&self.client, request, deadline).ok()
     }
 
+    /// Sends an encoded request if that needs no wait. Waking another thread costs more than sending a short one.
+    fn try_send(&self, request: &[u8]) -> Option<()> {
+        if request.len() > ONE_PART_MAX || self.client.may_block_on_send() {
+            return None;
+        }
+        let _locks = (self.call_lock.try_lock().ok()?, self.send_lock.try_lock().ok()?);
+        send_request(&self.client, request, Some(Instant::now())).ok()
+    }
+
     /// Sends a request and returns its reply. `id` is the number of the message. It must differ from that of an
     /// earlier call that failed, whose reply may still arrive.
     ///
@@ -87,12 +99,13 @@ impl Connection {
         let message = self.encode(id, message, flags)?;
         let connection = self.clone();
         let exchange = move || {
-            let Connection { client, call_lock, .. } = &connection;
-            let _lock = call_lock.lock().unwrap_or_else(PoisonError::into_inner);
+            let Connection { client, call_lock, allows_zlib, .. } = &connection;
+            let mut buffer = call_lock.lock().unwrap_or_else(PoisonError::into_inner);
             let deadline = Some(Instant::now() + timeout);
             connection.send_now(&message, deadline)?;
-            let reply = receive_reply(client, &mut vec![0; client.max_message()], id, deadline, drop).ok()?;
-            Document::parse(&reply.text, Limits::default()).ok()
+            let reply = receive_reply(client, &mut buffer, id, deadline, drop).ok()?;
+            allows_zlib.fetch_or(reply.flags.contains(Flags::ALLOWS_ZLIB), Ordering::Relaxed);
+            Document::parse_owned(reply.text, Limits::default()).ok()
         };
         spawn_blocking(exchange).await.ok().flatten().ok_or(CallError::Lost)
     }
@@ -111,6 +124,9 @@ impl Connection {
     /// [`CallError`]
     pub async fn send_with(&self, id: i32, message: &Document, flags: Flags) -> Result<(), CallError> {
         let message = self.encode(id, message, flags)?;
+        if self.try_send(&message).is_some() {
+            return Ok(());
+        }
         let connection = self.clone();
         let send = move || connection.send_now(&message, Some(Instant::now() + CALL_TIMEOUT));
         spawn_blocking(send).await.ok().flatten().ok_or(CallError::Lost)
@@ -132,7 +148,6 @@ impl Connection {
                     if format.receive(&mut event)
                         && let Some((flags, message)) = decode_message(&event)
                     {
-                        self.allows_zlib.fetch_or(flags.contains(Flags::ALLOWS_ZLIB), Ordering::Relaxed);
                         handle(flags, message);
                     }
                 }
@@ -147,7 +162,7 @@ impl Connection {
 fn decode_message(bytes: &[u8]) -> Option<(Flags, Document)> {
     let message = decode(bytes, TEXT_MAX).ok()?;
     // a fence action in the scheduler's graph has one attribute for each of the node's attributes
-    Some((message.flags, Document::parse(&message.text, Limits::any_width()).ok()?))
+    Some((message.flags, Document::parse_owned(message.text, Limits::any_width()).ok()?))
 }
 
 #[cfg(test)]

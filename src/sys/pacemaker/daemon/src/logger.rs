@@ -129,13 +129,13 @@ impl Logger {
             if level > self.level && !self.trace.is_traced(self.daemon, function, text) {
                 continue;
             }
-            let line = format!("({function}) \t{}: {text}\n", level_name(level));
+            let line = ["(", function, ") \t", level_name(level), ": ", text, "\n"];
             if self.stderr {
-                output += &line;
+                output.extend(line);
             }
             if !self.files.is_empty() {
                 stamped += &stamp;
-                stamped += &line;
+                stamped.extend(line);
             }
         }
         if !output.is_empty() {

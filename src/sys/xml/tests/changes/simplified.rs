@@ -97,3 +97,22 @@ fn simplified_schemas_report_the_same_messages() {
     });
     outcome.unwrap_or_else(|error| panic!("{error}"));
 }
+
+#[test]
+fn the_first_document_gets_the_verdict_of_the_whole_schema() {
+    let Some(whole) = installed() else { return };
+    let names: Vec<&str> = whole.catalogue().schemas().iter().map(|schema| schema.name.as_str()).collect();
+    let samples = samples();
+    let mut runner = proptest::test_runner::TestRunner::new(ProptestConfig::with_cases(400));
+    let outcome = runner.run(&(any::<Index>(), any::<Index>(), edits()), |(sample, name, changes)| {
+        let fresh = Folder::open(Path::new(paths::SCHEMAS)).expect("a folder");
+        let (text, name): (&String, &&str) = (sample.get(&samples), name.get(&names));
+        // The second one may have elements that the first one lacks.
+        for document in [changed(text, name, &changes), changed(text, name, &[])] {
+            let one = (fresh.is_valid(&document), sorted_messages(&fresh));
+            prop_assert_eq!(one, (whole.is_valid(&document), sorted_messages(&whole)), "{:?}", document);
+        }
+        Ok(())
+    });
+    outcome.unwrap_or_else(|error| panic!("{error}"));
+}

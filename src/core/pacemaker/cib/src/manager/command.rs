@@ -388,7 +388,7 @@ impl Manager {
         if !context.options.contains(CallOptions::INHIBIT_NOTIFY) {
             let rc = failure.error.rc();
             let message = messages::change(self.cib.document(), context.request, rc, data, &diff);
-            self.notify(Notification::Diff, &message);
+            self.notify(Notification::Diff, message);
         }
     }
 
@@ -436,7 +436,7 @@ impl Manager {
         let Some(diff) = patch else { return };
         if !context.options.contains(CallOptions::INHIBIT_NOTIFY) {
             let message = messages::change(self.cib.document(), context.request, 0, data, &diff);
-            self.notify(Notification::Diff, &message);
+            self.notify(Notification::Diff, message);
         }
         let sections = match (context.operation, replaced) {
             (Operation::Erase, _) => messages::SECTIONS.iter().map(|section| section.1).sum(),
@@ -458,7 +458,7 @@ impl Manager {
         };
         self.log(Level::Info, "cib_replace_notify", text);
         let message = messages::replaced(self.cib.document(), 0, sections);
-        self.notify(Notification::Replace, &message);
+        self.notify(Notification::Replace, message);
     }
 
     /// Sends the outcome of a request to the local client, the requesting peer, or both. With `DISCARD_REPLY`, only a

@@ -408,9 +408,20 @@ impl Manager {
     }
 
     /// Sends a notification to all its subscribers.
-    fn notify(&mut self, kind: Notification, message: &Document) {
+    fn notify(&mut self, kind: Notification, mut message: Document) {
+        let is_daemon = |client: &Client| client.name.as_deref().is_some_and(sender::is_daemon);
+        self.notify_those(|client| client.notifications.contains(&kind) && !is_daemon(client), &message);
+
+        // No daemon reads the copy of the request's data, which is as long as the patchset.
+        if let Some(copy) = message.child(message.root(), Some(messages::UPDATE)) {
+            message.remove(copy);
+        }
+        self.notify_those(|client| client.notifications.contains(&kind) && is_daemon(client), &message);
+    }
+
+    fn notify_those(&mut self, is_meant: impl Fn(&Client) -> bool, message: &Document) {
         let (mut to, mut remote, mut buffer) = (Vec::new(), Vec::new(), usize::MAX);
-        for (id, client) in self.clients.iter().filter(|(_, client)| client.notifications.contains(&kind)) {
+        for (id, client) in self.clients.iter().filter(|(_, client)| is_meant(client)) {
             match client.identity.channel {
                 Channel::Local { buffer: own, .. } => {
                     to.push(*id);

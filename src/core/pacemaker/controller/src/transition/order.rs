@@ -137,7 +137,9 @@ impl Order {
             usage.total += 1;
             for host in hosts {
                 *usage.operations.entry(host).or_default() += 1;
-                *usage.migrations.entry(host).or_default() += usize::from(*is_migration);
+                if *is_migration {
+                    *usage.migrations.entry(host).or_default() += 1;
+                }
             }
         }
         usage

@@ -10,7 +10,7 @@ use crate::{
     node::{Element, Kind},
     walk::Step,
 };
-use std::{borrow::Cow, collections::HashMap};
+use std::borrow::Cow;
 
 /// A node in the sense of XPath.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -22,9 +22,9 @@ pub(super) enum Item {
     Attribute(Element, usize),
 }
 
-/// The numbers of all nodes in document order. They are computed at the first use.
+/// The numbers of all nodes in document order, by their places in the arena. They are computed at the first use.
 #[derive(Default)]
-pub(super) struct Order(HashMap<Element, usize>);
+pub(super) struct Order(Vec<usize>);
 
 impl Order {
     /// Sorts nodes in document order and removes duplicates.
@@ -38,14 +38,17 @@ impl Order {
             return Ok(());
         }
         if self.0.is_empty() {
-            self.0 = document.walk(document.root()).nodes().zip(0..).collect();
-            budget.spend(self.0.len())?;
+            for (number, node) in document.walk(document.root()).nodes().enumerate() {
+                self.0.resize(self.0.len().max(node.index() + 1), 0);
+                self.0[node.index()] = number;
+                budget.spend(1)?;
+            }
         }
         budget.spend(items.len().saturating_mul(items.len().ilog2() as usize))?;
         items.sort_unstable_by_key(|item| match item {
             Item::Document => (0, 0),
-            Item::Node(node) => (self.0[node] + 1, 0),
-            Item::Attribute(node, place) => (self.0[node] + 1, place + 1),
+            Item::Node(node) => (self.0[node.index()] + 1, 0),
+            Item::Attribute(node, place) => (self.0[node.index()] + 1, place + 1),
         });
         items.dedup();
         Ok(())
@@ -180,6 +183,7 @@ fn visit_preceding<E>(
 }
 
 /// Returns whether a node passes the test of a step.
+#[inline]
 pub(super) fn passes(document: &Document, item: Item, test: &Test) -> bool {
     match (item, test) {
         (_, Test::Node) => true,
