@@ -22,6 +22,7 @@ pub mod mutate;
 pub mod pcmk;
 pub mod qb;
 pub mod records;
+pub mod replies;
 pub mod ring;
 pub mod scheduler;
 mod seeds;
@@ -77,7 +78,7 @@ const fn edits(name: &'static str, run: fn(&[u8]), seeds: fn() -> Vec<Vec<u8>>) 
 }
 
 /// All targets.
-pub const TARGETS: [Target; 39] = [
+pub const TARGETS: [Target; 41] = [
     records("qb_handshake", qb::handshake, seeds::handshake),
     bytes("qb_answer", qb::answer, seeds::answer),
     records("qb_shared", qb::shared, seeds::shared),
@@ -116,6 +117,8 @@ pub const TARGETS: [Target; 39] = [
     records("engine", engine::run, seeds::engine),
     bytes("pcmk_ipc", pcmk::ipc, pcmk::ipc_seeds),
     bytes("pcmk_peers", pcmk::peers, pcmk::peers_seeds),
+    edits("pcmk_replies", replies::run, replies::seeds),
+    records("pcmk_parts", replies::parts, replies::parts_seeds),
     records("cib_manager", pcmk::manager, pcmk::manager_seeds),
     records("attributes", attributes::attributes, attributes::seeds),
     records("ais_calls", ais::calls, ais::seeds),
