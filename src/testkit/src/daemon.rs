@@ -91,7 +91,7 @@ impl Daemon {
         let children = fs::read_to_string(format!("/proc/{0}/task/{0}/children", self.process.id()))?;
         // nsenter forks to enter the process namespace; the daemon is its child.
         let pid = children.split_whitespace().next().ok_or_else(|| io::Error::other("the daemon is gone"))?;
-        resident_kib(Path::new(&format!("/proc/{pid}")))
+        memory_kib(Path::new(&format!("/proc/{pid}")), "VmRSS")
     }
 
     /// Waits until the daemon serves clients and is quorate. Fails with the end of its log if it exits or exceeds
@@ -122,12 +122,12 @@ impl Daemon {
     }
 }
 
-/// Returns a process's resident memory in KiB. `process` is its folder below `/proc`. Fails if it has ended.
-pub(crate) fn resident_kib(process: &Path) -> io::Result<u64> {
+/// Returns a size in a process's status, such as `VmRSS`, in KiB. `process` is its folder below `/proc`. Fails if it has ended.
+pub(crate) fn memory_kib(process: &Path, field: &str) -> io::Result<u64> {
     let status = fs::read_to_string(process.join("status"))?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
+    let line = status.lines().find_map(|line| line.strip_prefix(field)?.strip_prefix(':'));
     let value = line.and_then(|rest| rest.split_whitespace().next()?.parse().ok());
-    value.ok_or_else(|| io::Error::other("no VmRSS: the process has ended"))
+    value.ok_or_else(|| io::Error::other(format!("no {field}: the process has ended")))
 }
 
 impl Drop for Daemon {

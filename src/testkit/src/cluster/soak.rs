@@ -1,4 +1,4 @@
-//! A soak test: two members and a remote node with all of Systole's daemons work steadily for a chosen time. Descriptors, resident
+//! A soak test: two members and a remote node with all of Systole's daemons work steadily for a chosen time. Descriptors, private
 //! memory and shared memory must level off; [`Series::is_leak`] decides.
 
 mod growth;
@@ -6,10 +6,10 @@ mod growth;
 pub use growth::{Series, Thirds};
 
 use super::{Cluster, Part, trials::REMOTES};
-use crate::{daemon::resident_kib, lan::host_name};
+use crate::{daemon::memory_kib, lan::host_name};
 use std::{
     fmt::{self, Write},
-    fs,
+    fs, io,
     os::unix::fs::MetadataExt,
     path::Path,
     sync::atomic::{AtomicBool, Ordering},
@@ -48,9 +48,16 @@ const NO_BLACKBOX: &str = "logging {\n\tblackbox: off\n";
 const PROPERTIES: &str = "crm_attribute -t crm_config -n pe-input-series-max -v 10";
 
 /// What is sampled of each daemon, and the maximum growth that counts as level. Each of two clients that are connected in most
-/// samples may add two descriptors and seven files with 1.6 MiB, and little resident memory.
-const FIGURES: [(&str, u64); 4] =
-    [("descriptors", 4), ("resident KiB", 512), ("files in /dev/shm", 14), ("KiB in /dev/shm", 3300)];
+/// samples may add two descriptors and seven files with 1.6 MiB in nine mappings, and little private memory.
+///
+/// Resident memory as a whole says little: a quiet connection takes hours to touch each page of its fixed-size ring buffers.
+const FIGURES: [(&str, u64); 5] = [
+    ("descriptors", 4),
+    ("private KiB", 512),
+    ("shared mappings", 18),
+    ("files in /dev/shm", 14),
+    ("KiB in /dev/shm", 3300),
+];
 
 /// The result of a run.
 #[derive(Debug)]
@@ -218,14 +225,22 @@ fn sample(cluster: &Cluster, watched: &[Watched]) -> Result<Vec<u64>, String> {
     let figures = watched.iter().map(|Watched { host, name, pid }| {
         let place = lan.host(*host).map_err(|error| error.to_string())?;
         let process = place.path(&format!("/proc/{pid}"));
-        let of_process =
-            fs::read_dir(process.join("fd")).and_then(|files| Ok((files.count(), resident_kib(&process)?)));
-        let (descriptors, resident) = of_process.map_err(|error| format!("{name} on {}: {error}", host_name(*host)))?;
+        let [descriptors, private, mappings] =
+            process_usage(&process).map_err(|error| format!("{name} on {}: {error}", host_name(*host)))?;
         // a connection's folder begins with the server's pid
         let (files, bytes) = shared_memory_usage(&place.path("/dev/shm"), &format!("qb-{pid}-"));
-        Ok([descriptors as u64, resident, files, bytes / 1024])
+        Ok([descriptors, private, mappings, files, bytes / 1024])
     });
     Ok(figures.collect::<Result<Vec<_>, String>>()?.concat())
+}
+
+/// Returns a process's descriptors, the KiB of its heap and stacks, and its shared mappings, including those of deleted files.
+fn process_usage(process: &Path) -> io::Result<[u64; 3]> {
+    let descriptors = fs::read_dir(process.join("fd"))?.count();
+    let private = memory_kib(process, "RssAnon")? + memory_kib(process, "VmSwap")?;
+    let is_shared = |line: &&str| line.split(' ').nth(1).is_some_and(|rights| rights.ends_with('s'));
+    let mappings = fs::read_to_string(process.join("maps"))?.lines().filter(is_shared).count();
+    Ok([descriptors as u64, private, mappings as u64])
 }
 
 /// Returns how many entries of a folder begin with a name, with all that is below them, and the bytes that they occupy. Skips
