@@ -8,8 +8,9 @@
 #   make test            runs the tests that need neither root nor upstream; ONLY=controller selects test programs
 #   make lint            runs rustfmt, shellcheck, clippy and rustdoc
 #   make everything      runs all suites, which takes hours; after an interruption or a failure, it goes on where it was
+#   make release-check   runs each kind of suite on the release build of one commit; see CONTRIBUTING.md
 #   make help            prints this text, the table of suites, and their settings
-#   make deb             builds Debian packages in target/deb; see docs/guide/install.md
+#   make deb             builds Debian packages in target/deb; SIGNING_KEY= signs their repository; see docs/guide/install.md
 #   make tarball         packs the sources and those of all crates in target/tarball
 #   make install         installs; DESTDIR= prefix= libdir= sbindir= includedir= sysconfdir= localstatedir= mandir= unitdir=
 #                        daemondir=
@@ -36,10 +37,12 @@ FIGURE ?=
 FIGURES ?=
 MINUTES ?= 30
 TEST_BUILD ?=
-BUILD = $(if $(TEST_BUILD),--test-build)
+STAGED ?=
+BUILD = $(if $(TEST_BUILD),--test-build) $(if $(STAGED),--staged)
 
 CARGO ?= cargo
-XTASK = @command -v $(CARGO) >/dev/null || { echo "cargo is missing: install Rust 1.90 or later, https://rustup.rs" >&2; exit 1; }; $(RUN)
+XTASK = @command -v $(CARGO) >/dev/null || { echo "cargo is missing: install Rust 1.90 or later, https://rustup.rs" >&2; exit 1; }; \
+	$(if $(SYSTOLE_XTASK),"$(SYSTOLE_XTASK)",$(RUN))
 RUN = $(CARGO) run --quiet --package xtask --
 LAYOUT = --destdir "$(DESTDIR)" --prefix "$(prefix)" --libdir "$(libdir)" --sbindir "$(sbindir)" \
 	--includedir "$(includedir)" --sysconfdir "$(sysconfdir)" --localstatedir "$(localstatedir)" \
@@ -52,17 +55,23 @@ help:
 	@sed -n '/^#/!q; s/^# \?//p' Makefile; echo; cat src/xtask/suites.txt
 
 demo playground: RUN = $(CARGO) run --quiet --profile demo --no-default-features --package xtask --
-demo deb lint tarball:
+audit demo lint sanitize tarball:
 	$(XTASK) $@
+
+deb:
+	$(XTASK) $@ --key="$$SIGNING_KEY"
+
+msrv release-check:
+	$(XTASK) $@ --minimum-rust="$$MINIMUM_RUST"
 
 playground:
 	$(XTASK) $@ --cib="$$CIB"
 
-browser clusters:
+browser:
 	$(XTASK) $@ $(BUILD)
 
 # With a test among its targets, cargo gives xtask's dependencies the features that all tests need, and builds them only once.
-check test lint pacemaker: RUN = $(CARGO) build --bin xtask --test manual && "$(TARGET_FOLDER)/debug/xtask"
+check test lint pacemaker sanitize release-check: RUN = $(CARGO) build --bin xtask --test manual && "$(TARGET_FOLDER)/debug/xtask"
 TARGET_FOLDER = $(shell $(CARGO) metadata --format-version 1 --no-deps | sed 's/.*"target_directory":"\([^"]*\)".*/\1/')
 
 check test:
@@ -74,10 +83,13 @@ soak:
 compare:
 	$(XTASK) compare $(if $(ONLY),--only "$(ONLY)")
 
-everything fencing machines moments traps:
+machines:
+	$(XTASK) $@ $(if $(STAGED),--staged) --only "$(ONLY)"
+
+everything fencing moments traps:
 	$(XTASK) $@ --only "$(ONLY)"
 
-lab pacemaker:
+clusters lab pacemaker:
 	$(XTASK) $@ $(BUILD) --only "$(ONLY)"
 
 bench figures:
@@ -105,4 +117,4 @@ install uninstall:
 clean:
 	$(CARGO) clean
 
-.PHONY: all help everything deb tarball demo playground check test lint compare clusters soak pacemaker machines fencing lab fuzz browser repeats drill parity sim moments traps bench figures install uninstall clean
+.PHONY: all help audit msrv sanitize release-check everything deb tarball demo playground check test lint compare clusters soak pacemaker machines fencing lab fuzz browser repeats drill parity sim moments traps bench figures install uninstall clean

@@ -86,18 +86,36 @@ static void queries(cib_t *cib, const char *name, double seconds, int count, con
 	printf("%s %d %.1f\n", name, count, done / (now() - start));
 }
 
-/* Starts another client that makes changes until it is killed. */
-static pid_t changes(void)
+/* Starts another client that makes changes until it is killed: at most one in each interval of seconds. */
+static pid_t changes(double interval)
 {
 	pid_t child = fork();
 
 	if (child == 0) {
 		cib_t *cib = connected("changes");
 
-		for (long value = 1L << 32;; value++)
+		for (long value = 1L << 32;; value++) {
+			double next = now() + interval, left;
+
 			modify(cib, value);
+			if ((left = next - now()) > 0)
+				usleep(left * 1e6);
+		}
 	}
 	return child;
+}
+
+static void queries_beside_changes(const char *name, double seconds, int count, double interval)
+{
+	/* a connection does not survive a fork */
+	pid_t child = changes(interval);
+	cib_t *cib = connected("bench");
+
+	queries(cib, name, seconds, count, NULL, 0);
+	fflush(stdout);
+	cib->cmds->signoff(cib);
+	kill(child, SIGKILL);
+	waitpid(child, NULL, 0);
 }
 
 int main(int argc, char **argv)
@@ -107,7 +125,6 @@ int main(int argc, char **argv)
 	char wanted[80];
 	cib_t *cib;
 	long done;
-	pid_t child;
 
 	crm_log_init("bench", LOG_CRIT, FALSE, FALSE, argc, argv, TRUE);
 	cib = connected("bench");
@@ -124,12 +141,7 @@ int main(int argc, char **argv)
 	cib->cmds->signoff(cib);
 	fflush(stdout);
 
-	/* a connection does not survive a fork */
-	child = changes();
-	cib = connected("bench");
-	queries(cib, "queries_of_all_beside_changes_per_second", seconds, count, NULL, 0);
-	cib->cmds->signoff(cib);
-	kill(child, SIGKILL);
-	waitpid(child, NULL, 0);
+	queries_beside_changes("whole_queries_per_second_beside_5_changes_per_second", seconds, count, 0.2);
+	queries_beside_changes("whole_queries_per_second_beside_unlimited_changes", seconds, count, 0);
 	return 0;
 }

@@ -25,8 +25,6 @@ const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 const HOST_FILES: [&str; 2] = ["capi-tests", "src/daemons/execd/tests/agent.sh"];
 /// A source with this word needs what pacemaker 3.0 has removed or keeps internal.
 const ONLY_2_1: &str = "T_ONLY_2_1";
-/// Time limit of one program, in seconds.
-const PROGRAM_SECONDS: u32 = 100;
 
 /// Returns a program outside `capi-tests` that runs on the hosts of the folder `group`. `crate_folder` has it in `tests/programs`.
 #[must_use]
@@ -133,10 +131,7 @@ impl ClientPrograms {
         for program in &self.programs {
             let is_fresh = needs_fresh_daemon(&program.source);
             let mut service = kept.take().filter(|_| !is_fresh).unwrap_or_else(start);
-            let binary = self.folder.join(&program.binary);
-            let command: Vec<&OsStr> =
-                [binary.as_os_str()].into_iter().chain(program.argument.as_deref().map(OsStr::new)).collect();
-            outcomes.push(service.host().run(libraries, PROGRAM_SECONDS, &command).expect("nsenter runs"));
+            outcomes.push(program.run(&self.folder, service.host(), libraries).expect("nsenter runs"));
             kept = (!is_fresh && service.alive()).then_some(service);
         }
         outcomes

@@ -1,10 +1,18 @@
 //! Compiles the test programs, in C or C++.
 
+use crate::{
+    host::{Host, Outcome},
+    memory,
+};
 use std::{
+    ffi::OsStr,
     fs, io,
     path::{Path, PathBuf},
     process::Command,
 };
+
+/// Time limit of one program, in seconds. Its own alarm (t.h) comes first.
+pub(crate) const PROGRAM_SECONDS: u32 = 100;
 
 /// Folders of capi-tests that are not compared: AIS, which Debian lacks, benchmarks, clusters and the demo.
 const NOT_COMPARED: [&str; 4] = ["ais", "bench", "cluster", "demo"];
@@ -54,6 +62,17 @@ pub struct Program {
     pub group: String,
     /// The .c or .cc file.
     pub source: PathBuf,
+}
+
+impl Program {
+    /// Runs the program from the folder of compiled ones, on the libraries in a folder or on the reference's (`None`).
+    pub(crate) fn run(&self, compiled: &Path, host: &Host, libraries: Option<&Path>) -> io::Result<Outcome> {
+        let (sanitizer, binary) = (libraries.and(memory::sanitizer()), compiled.join(&self.binary));
+        let mut command: Vec<&OsStr> = sanitizer.iter().map(OsStr::new).collect();
+        command.push(binary.as_os_str());
+        command.extend(self.argument.iter().map(OsStr::new));
+        host.run(libraries, PROGRAM_SECONDS, &command)
+    }
 }
 
 /// Returns all programs that are compared, sorted by name.
@@ -110,6 +129,8 @@ pub fn compile(source: &Path, include_tests: &Path, against: Against, output: &P
     command.args([standard, "-Wall", "-O1", "-pipe", "-pthread", "-I"]).arg(include_tests);
     if let Against::Systole { include, libdir } = against {
         command.arg("-I").arg(include).arg("-I").arg(include.join("pacemaker")).arg("-L").arg(libdir);
+        // This also guards the program's own variables, to which the libraries write.
+        command.args(memory::sanitizer().map(|_| "-fsanitize=address"));
     }
     let group = source.parent().and_then(Path::file_name).unwrap_or_default().to_string_lossy();
     let text = fs::read_to_string(source).map_err(|error| format!("{}: {error}", source.display()))?;

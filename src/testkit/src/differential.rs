@@ -2,7 +2,7 @@
 //! daemons. All combinations must print what the reference alone prints.
 
 use crate::{
-    compile::{self, Program},
+    compile::{self, PROGRAM_SECONDS, Program},
     daemon::{Daemon, Transport},
     host::Outcome,
     service::{self, Daemons, Service},
@@ -17,9 +17,6 @@ use std::{
     path::{Path, PathBuf},
     thread,
 };
-
-/// Time limit of one program, in seconds. Its own alarm (t.h) comes first.
-const PROGRAM_SECONDS: u32 = 100;
 
 /// The status of a program that its alarm has ended.
 const ALARM: &str = "signal 14";
@@ -265,10 +262,7 @@ fn start_corosync(combination: &Combination, transport: Transport, log: &Path) -
 
 /// Runs a compiled program on the service's host with the combination's libraries, for at most [`PROGRAM_SECONDS`].
 fn run_program(service: &Service, combination: &Combination, program: &Program) -> Result<Outcome, String> {
-    let binary = combination.programs.join(&program.binary);
-    let command: Vec<&OsStr> =
-        [binary.as_os_str()].into_iter().chain(program.argument.as_deref().map(OsStr::new)).collect();
-    let outcome = service.host().run(combination.libraries.as_deref(), PROGRAM_SECONDS, &command);
+    let outcome = program.run(&combination.programs, service.host(), combination.libraries.as_deref());
     match outcome.map_err(|error| error.to_string())? {
         // a part of the output is no result, even if all combinations print the same part
         Outcome { status, stdout, .. } if status == ALARM => {

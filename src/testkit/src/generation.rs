@@ -3,6 +3,7 @@
 use crate::{
     host::Outcome,
     library::{Folder, assert_same_lines, build, profile_folder, skipped},
+    memory,
     pacemaker::RELEASE_VARIABLE,
 };
 use std::{
@@ -122,6 +123,17 @@ impl Program {
     /// Returns the words that run the program on Systole's libraries or on the reference's, also on a virtual host.
     #[must_use]
     pub fn words(&self, is_systole: bool) -> Vec<String> {
+        self.words_with(is_systole, memory::sanitizer().filter(|_| is_systole))
+    }
+
+    /// Returns the words that run the program on Systole's libraries under valgrind. `None` for Debian 13, whose loader this
+    /// machine's valgrind does not know, and while [`Program::words`] has the sanitizer.
+    #[must_use]
+    pub fn valgrind_words(&self) -> Option<Vec<String>> {
+        (!self.generation.is_3() && memory::sanitizer().is_none()).then(|| self.words_with(true, memory::checker()))
+    }
+
+    fn words_with(&self, is_systole: bool, checker: impl IntoIterator<Item = String>) -> Vec<String> {
         let Program { generation, path, folder } = self;
         let own = if is_systole { format!("{}:", folder.0.display()) } else { String::new() };
         let search = format!("{own}{}", generation.libraries().display());
@@ -136,9 +148,11 @@ impl Program {
             } else {
                 "ld-linux-aarch64.so.1"
             });
+            words.extend(checker);
             words.extend([loader.display().to_string(), "--library-path".to_owned(), search]);
         } else {
             words.push(format!("LD_LIBRARY_PATH={search}"));
+            words.extend(checker);
         }
         words.push(path.display().to_string());
         words
@@ -152,15 +166,10 @@ impl Program {
         found
     }
 
-    /// Runs the program on Systole's libraries under valgrind, which must find no invalid access and no lost memory. Does nothing
-    /// for Debian 13, whose loader this machine's valgrind does not know.
+    /// Runs [`Program::valgrind_words`], if there are any. valgrind must find no invalid access and no lost memory.
     #[track_caller]
     pub fn assert_no_memory_errors(&self, arguments: &[&str]) {
-        if !self.generation.is_3() {
-            let mut words = self.words(true);
-            let valgrind =
-                ["valgrind", "-q", "--error-exitcode=99", "--leak-check=full", "--errors-for-leak-kinds=definite"];
-            words.splice(words.len() - 1..words.len() - 1, valgrind.map(str::to_owned));
+        if let Some(words) = self.valgrind_words() {
             self.run(&words, arguments);
         }
     }

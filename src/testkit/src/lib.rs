@@ -11,6 +11,7 @@ pub mod host;
 pub mod lan;
 pub mod library;
 pub mod machine;
+pub mod memory;
 pub mod needs;
 pub mod network_conditions;
 pub mod node;

@@ -55,7 +55,9 @@ fn a_panic_ends_each_daemon_by_sigabrt() {
         let _ignored = pacemaker::shell(&host, &format!("kill $(pidof {package})"));
         let end = daemon.end();
         assert_eq!(end.status, "signal 6", "{package}: {end:?}");
-        assert!(end.stderr.contains("panicked"), "{package}: {end:?}");
+        for part in ["panicked at", ".rs:", concat!("Systole ", env!("CARGO_PKG_VERSION"))] {
+            assert!(end.stderr.contains(part), "{package}: {end:?}");
+        }
         std::fs::remove_file(host.path("/run/clock-fails")).expect("removed");
     }
 }

@@ -15,20 +15,25 @@ pub(crate) fn build() -> Result<()> {
     println!("building libraries and daemons for release");
     let mut cargo = cargo_build("release", all_packages()?)?;
     remap_source_paths(&mut cargo)?;
+    // Debug information for the compressors' C code would contain paths of this machine.
+    cargo.env("CFLAGS", format!("-g0 {}", env::var("CFLAGS").unwrap_or_default()));
     run::run(&mut cargo)
+}
+
+/// Returns the names under which cargo builds the C libraries.
+pub(crate) fn all_libraries() -> Vec<String> {
+    let names = layout::libraries().chain(families::libraries()).map(|(name, _)| name.to_owned());
+    names.chain(standalone_products()).collect()
 }
 
 /// Returns cargo's options for the crates of all programs and C libraries.
 pub(crate) fn all_packages() -> Result<Vec<String>> {
-    let products = layout::libraries()
-        .map(|(name, _)| name)
-        .chain(layout::programs())
-        .chain(families::products())
-        .map(str::to_owned);
-    packages_making(&products.chain(standalone_products()).collect::<Vec<_>>())
+    let programs = layout::programs().chain(families::executables()).map(str::to_owned);
+    packages_making(&programs.chain(all_libraries()).collect::<Vec<_>>())
 }
 
-fn packages_making(products: &[impl AsRef<str>]) -> Result<Vec<String>> {
+/// Returns cargo's options for the crates of these programs and C libraries.
+pub(crate) fn packages_making(products: &[impl AsRef<str>]) -> Result<Vec<String>> {
     let products: Vec<&str> = products.iter().map(AsRef::as_ref).collect();
     Ok(Crates::read()?.making(&products).map(|(_, found)| format!("--package={}", found.name)).collect())
 }
@@ -82,11 +87,7 @@ fn remap_source_paths(cargo: &mut Command) -> Result<()> {
 /// Returns the release build's folder. The error names missing libraries and programs.
 pub(crate) fn release_folder() -> Result<PathBuf> {
     let release = layout::target()?.join("release");
-    let libraries = layout::libraries()
-        .chain(families::libraries())
-        .map(|(name, _)| name.to_owned())
-        .chain(standalone_products())
-        .map(|name| release.join(format!("lib{name}.so")));
+    let libraries = all_libraries().into_iter().map(|name| release.join(format!("lib{name}.so")));
     let files = libraries.chain(layout::programs().chain(families::executables()).map(|name| release.join(name)));
     let missing: Vec<String> = files.filter(|path| !path.exists()).map(|path| path.display().to_string()).collect();
     if missing.is_empty() {

@@ -159,6 +159,16 @@ pub(crate) fn run_long_tests(tally: &mut Tally) -> Result<()> {
     Ok(())
 }
 
+/// Runs the tests that consist of C programs, for all libraries.
+pub(crate) fn run_c_programs(tally: &mut Tally) -> Result<()> {
+    debian_13::system()?;
+    let mut programs = build_tests(tally);
+    programs.retain(TestProgram::runs_c_programs);
+    run_programs(tally, programs)?;
+    compare_with_reference(tally, &stage::stage_for_tests()?, None);
+    Ok(())
+}
+
 /// Compares the libraries of pacemaker 3.0 with those of the Debian 13 system.
 fn check_newer_api(tally: &mut Tally, stage: &Stage) {
     match debian_13::system() {

@@ -20,6 +20,7 @@ macro_rules! eprintln {
 
 mod abi;
 mod arm64;
+mod audit;
 mod bench;
 mod browser;
 mod build;
@@ -59,9 +60,11 @@ mod playground;
 mod pool;
 mod prototypes;
 mod public_api;
+mod release_check;
 mod repeats;
 mod requirements;
 mod run;
+mod sanitize;
 mod sim;
 mod stage;
 mod tally;
@@ -86,12 +89,31 @@ struct Arguments {
     task: Task,
 }
 
+#[derive(clap::Args)]
+struct MinimumRust {
+    /// The directory of the minimum supported Rust, if rustup does not have it.
+    #[arg(long, default_value = "")]
+    minimum_rust: String,
+}
+
 #[derive(Subcommand)]
 enum Task {
     /// Builds libraries and daemons for release and stages them in the target folder.
     Build,
     /// Builds Debian packages in the target folder.
-    Deb,
+    Deb {
+        /// Sign the apt repositories with this key of GnuPG.
+        #[arg(long, default_value = "")]
+        key: String,
+    },
+    /// Checks the licences, sources and advisories of the dependencies, and the workflow.
+    Audit,
+    /// Builds with the minimum supported Rust version.
+    Msrv(MinimumRust),
+    /// Runs the C programs on libraries that are built with AddressSanitizer.
+    Sanitize,
+    /// Runs each kind of suite on the release build of one commit.
+    ReleaseCheck(MinimumRust),
     /// Prints the licences of everything that is linked into libraries and daemons.
     Copyright,
     /// Packs the sources with those of all crates.
@@ -163,6 +185,9 @@ enum Task {
         /// Run only the trials whose names contain this text: systemd, watchdog, disks.
         #[arg(long, default_value = "")]
         only: String,
+        /// Use the packages of an earlier `make deb`.
+        #[arg(long)]
+        staged: bool,
     },
     /// Runs pacemaker's own tests of its fencer on Systole's.
     Fencing {
@@ -205,7 +230,11 @@ enum Task {
 fn main() -> ExitCode {
     let outcome = match Arguments::parse().task {
         Task::Build => stage::build_and_stage().map(|stage| println!("staged in {}", stage.root.display())),
-        Task::Deb => deb::deb(),
+        Task::Deb { key } => deb::deb(&key),
+        Task::Audit => audit::audit(),
+        Task::Msrv(options) => audit::msrv(&options.minimum_rust),
+        Task::Sanitize => sanitize::sanitize(),
+        Task::ReleaseCheck(options) => release_check::release_check(&options.minimum_rust),
         Task::Copyright => deb::print_copyright(),
         Task::Tarball => tarball::tarball(),
         Task::Install(layout) => install::install(&layout),
@@ -225,7 +254,7 @@ fn main() -> ExitCode {
         Task::Pacemaker { only, build } => pacemaker::pacemaker(&only, &build),
         Task::Drill(choice) => drill::drill(&choice),
         Task::Parity(choice) => parity::parity(&choice),
-        Task::Machines { only } => machines::machines(&only),
+        Task::Machines { only, staged } => machines::machines(&only, staged),
         Task::Fencing { only } => fencing::fencing(&only),
         Task::Lab(choice) => lab::lab(&choice),
         Task::Bench(choice) => bench::bench(&choice),

@@ -2,7 +2,7 @@
 
 use crate::{
     Result, check, crmsh, cts_cli,
-    deb::{guide, layouts, migration, regression, viewer},
+    deb::{guide, layouts, migration, regression, release, viewer},
     forecasts, hosts, layout, packages, playground, run,
     stage::{self, Stage},
     tally::Tally,
@@ -23,6 +23,7 @@ const SUITES: &[Suite] = &[
     ("crmsh", crmsh::run),
     ("migration", migration::migrate),
     ("upgrade", migration::upgrade),
+    ("release", |_| release::upgrade()),
     ("regression-exec", |stage| regression::run("cts-exec", stage)),
     ("regression-remote", |stage| regression::run("cts-exec --pacemaker-remote", stage)),
     ("regression-fencing", |stage| regression::run("cts-fencing", stage)),

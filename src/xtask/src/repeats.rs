@@ -219,7 +219,7 @@ fn corosync_timeouts(cluster: &Cluster) -> Result<Duration> {
 }
 
 /// Adds dummy resources with a monitor, and waits until they run.
-fn add_resources(cluster: &Cluster, count: usize) -> Result<()> {
+pub(crate) fn add_resources(cluster: &Cluster, count: usize) -> Result<()> {
     let add = "{ echo '<resources>'; for i in $(seq $0); do
             echo \"<primitive id='r$i' class='ocf' provider='pacemaker' type='Dummy'>\"
             echo \"<operations><op id='r$i-monitor' name='monitor' interval='60s'/></operations></primitive>\"
@@ -238,7 +238,7 @@ fn running_on(cluster: &Cluster, host: usize) -> BTreeMap<OsString, SystemTime> 
 }
 
 /// Waits until the cluster has settled, and exactly `count` dummy resources run.
-fn await_resources(cluster: &Cluster, count: usize) -> Result<()> {
+pub(crate) fn await_resources(cluster: &Cluster, count: usize) -> Result<()> {
     let hosts = || (0..cluster.size()).filter(|host| cluster.has_power(*host));
     let are_all_running =
         |cluster: &Cluster| hosts().map(|host| running_on(cluster, host).len()).sum::<usize>() == count;

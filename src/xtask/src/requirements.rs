@@ -40,7 +40,9 @@ pub(crate) const DEB: [Requirement; 3] =
     [require("dpkg-shlibdeps", "dpkg-dev"), require("strip", "binutils"), require("libplumb.so.2", "libplumb2")];
 
 /// What tests and benchmarks need.
-pub(crate) const CHECK: [Requirement; 40] = [
+pub(crate) const CHECK: [Requirement; 42] = [
+    require("gpg", "gpg"),
+    require("gpg-agent", "gpg-agent"),
     require("curl", "curl"),
     require("pcs", "pcs"),
     require("/usr/include/cmocka.h", "libcmocka-dev"),
@@ -115,7 +117,8 @@ pub(crate) const PLAYGROUND: [Requirement; 9] = [
 pub(crate) const LINT: [Requirement; 1] = [require("shellcheck", "shellcheck")];
 
 /// Other software that runs on clusters.
-pub(crate) const CLUSTER_SOFTWARE: [Requirement; 17] = [
+pub(crate) const CLUSTER_SOFTWARE: [Requirement; 18] = [
+    require("gdb", "gdb"),
     require("/usr/lib/ocf/resource.d/pacemaker/Stateful", "pacemaker-resource-agents"),
     require("pgrep", "procps"),
     require("python3", "python3"),

@@ -21,11 +21,17 @@ pub(crate) struct Choice {
     /// Use the build of `make check` instead of that for release.
     #[arg(long)]
     test_build: bool,
+    /// Use the installation in this subdirectory of the target directory, such as an earlier version's.
+    #[arg(long)]
+    tree: Option<String>,
 }
 
 impl Choice {
     /// Returns the stage, after building and filling it unless that was declined.
     pub(crate) fn stage(&self) -> Result<Stage> {
+        if let Some(name) = &self.tree {
+            return Stage::in_target(name, "release");
+        }
         match (self.staged, self.test_build) {
             (true, true) => Stage::for_tests(),
             (true, false) => Stage::for_release(),

@@ -154,6 +154,12 @@ impl TestProgram {
         matches!(folder, Some("crmcluster" | "crmcommon" | "pacemaker" | "pe_rules" | "pe_status"))
     }
 
+    /// Returns whether the program runs C programs that `make sanitize` can give other libraries.
+    pub(crate) fn runs_c_programs(&self) -> bool {
+        let endings = [" slow_pacemaker_3", "hbclient slow", "ccm slow_clusters", "ais libraries"];
+        self.is_integration_test && (self.uses_debian_13() || endings.iter().any(|end| self.name.ends_with(end)))
+    }
+
     /// Runs the program to its end and returns its output, duration and failure. Keeps the output in a file in `logs`.
     fn run(&self, logs: &Path) -> Outcome {
         let log = logs.join(format!("{}.log", self.name.replace([' ', '/'], "-")));

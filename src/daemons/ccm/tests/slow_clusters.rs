@@ -76,7 +76,10 @@ impl Trial {
     /// Keeps one of Debian's programs running with each kind of libraries. It ends whenever there is no daemon.
     fn watch(&self, host: usize, program: &str) {
         for libraries in LIBRARIES {
-            let run = format!("LD_LIBRARY_PATH=/usr/lib/{libraries:?} stdbuf -oL /usr/libexec/heartbeat/{program}");
+            let sanitizer = testkit::memory::sanitizer().unwrap_or_default();
+            let run = format!(
+                "LD_LIBRARY_PATH=/usr/lib/{libraries:?} stdbuf -oL {sanitizer} /usr/libexec/heartbeat/{program}"
+            );
             let file = output_file(program, libraries);
             self.cluster.spawn(host, &format!("while :; do {run} > {file} 2>&1; sleep 0.5; done"));
         }

@@ -2,13 +2,14 @@
 
 use crate::Syslog;
 use std::ffi::CStr;
+use std::io::{self, Write};
 use std::sync::OnceLock;
 use std::{mem, ptr};
 
 static CRASH_HOOK: OnceLock<fn()> = OnceLock::new();
 
 /// Makes every panic, in any thread, end the process by SIGABRT, as a failed assertion ends the reference's daemons.
-/// `name` is the daemon's name in syslog, which gets the panic's message. Call this first in `main()`.
+/// `name` is the daemon's name in syslog, which gets the version and the panic's location and message. Call this first in `main()`.
 ///
 /// A daemon that continued could serve a partial change. Rust's exit status for panics, 101, would reset the node: pacemakerd
 /// reads it as a request to do so (`CRM_EX_PANIC`).
@@ -16,8 +17,10 @@ pub fn abort_on_panic(name: &'static CStr) {
     let report = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         report(panic);
-        let text = panic.to_string().replace('\n', " ");
+        let version = env!("CARGO_PKG_VERSION");
+        let text = format!("Systole {version} {panic}").replace('\n', " ");
         Syslog::open(name, libc::LOG_DAEMON).write(CRITICAL, &text);
+        let _ignored = writeln!(io::stderr(), "This is a bug in Systole {version}. Aborting."); // it may be closed
         std::process::abort();
     }));
 }

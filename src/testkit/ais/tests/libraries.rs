@@ -4,6 +4,7 @@
 
 use std::{collections::BTreeSet, env, fs, path::Path, thread};
 use test_ais::{Ais, Build, Corosync, LIBRARIES, can_run, project_file};
+use testkit::memory;
 
 /// The programs in their order, with their arguments for the shell, in which `$1` is the resource agent.
 const PROGRAMS: [(&str, &str); 10] = [
@@ -24,8 +25,6 @@ const UNVERSIONED: &str = "saCkptSectionOverwrite saEvtEventAllocate saTmrFinali
     saLckLockPurge saLckOptionCheck saLckLimitGet saMsgMessageSendReceive saMsgMessageDataFree saMsgQueueRetentionTimeSet \
     saMsgQueueGroupNotificationFree saMsgQueueCapacityThresholdsSet saMsgQueueCapacityThresholdsGet saMsgMetadataSizeGet \
     saMsgLimitGet";
-
-const VALGRIND: &str = "valgrind -q --error-exitcode=99 --leak-check=full --errors-for-leak-kinds=definite";
 
 /// Returns the functions that a library's header declares.
 fn declared_functions(library: &str) -> Vec<String> {
@@ -62,12 +61,13 @@ fn all_121_functions_work_on_both_corosyncs() {
     assert_eq!(used.len(), 121);
 
     let agent = build.aisd().with_file_name("amf");
-    let checker = env::var_os("SYSTOLE_VALGRIND").map_or("", |_| VALGRIND);
+    let valgrind = env::var_os("SYSTOLE_VALGRIND").map(|_| memory::checker().join(" "));
+    let checker = valgrind.or_else(memory::sanitizer).unwrap_or_default();
     let run_all = |corosync: Corosync| {
         let cluster = Ais::start(1, &corosync.program(), build.aisd());
         for (program, (source, arguments)) in programs.iter().zip(PROGRAMS) {
             // longjmp out of a callback leaks
-            let script = format!(r#"exec {} "$0" {arguments}"#, if source == "unwind.cc" { "" } else { checker });
+            let script = format!(r#"exec {} "$0" {arguments}"#, if source == "unwind.cc" { "" } else { &checker });
             let output =
                 cluster.run(0, Path::new("sh"), &["-c", &script, &program.to_string_lossy(), &agent.to_string_lossy()]);
             assert!(output.ends_with("end\n"), "{source} on {corosync:?}'s corosync: {output}");

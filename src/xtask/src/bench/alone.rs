@@ -5,11 +5,13 @@ use crate::{
     Result,
     combinations::REFERENCE_DAEMON,
     layout::{self, LIBRARIES},
+    run,
     stage::Stage,
 };
 use std::{
     fs,
     path::{Path, PathBuf},
+    process::Command,
 };
 use testkit::daemon::{Daemon, Transport};
 
@@ -61,7 +63,10 @@ fn library_sizes(libraries: Option<&Path>) -> Result<Vec<Figure>> {
     let size = |(name, version): &(&str, &str)| {
         let major = version.split('.').next().unwrap_or(version);
         let path = folder.join(format!("lib{name}.so.{major}"));
-        let length = fs::metadata(&path).map_err(|error| format!("{}: {error}", path.display()))?.len();
+        // as in a package
+        let stripped = layout::target()?.join("bench/stripped.so");
+        run::run(Command::new("strip").arg("-o").arg(&stripped).arg(&path))?;
+        let length = fs::metadata(&stripped).map_err(|error| format!("{}: {error}", path.display()))?.len();
         Ok(Figure::without_size(format!("size of lib{name}, KiB"), length as f64 / 1024.0))
     };
     LIBRARIES.iter().map(size).collect()

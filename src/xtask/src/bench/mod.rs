@@ -13,6 +13,7 @@ mod manual;
 mod rings;
 mod scheduler;
 mod table;
+mod takeover;
 mod tools;
 mod trace;
 
@@ -46,6 +47,8 @@ pub(crate) struct Choice {
 enum Part {
     /// Whole clusters that lose a node.
     Failover,
+    /// A large cluster that loses its DC.
+    Takeover,
     /// corosync on one node.
     Alone,
     /// Rings of several nodes.
@@ -87,6 +90,7 @@ impl Choice {
         println!("measuring: {name}");
         let table = match part {
             Part::Failover => failover::measure(figure, stage),
+            Part::Takeover => takeover::measure(stage),
             Part::Alone => alone::measure(self.seconds, stage),
             Part::Ring => rings::measure(self.seconds, figure, stage),
             Part::Faults => faults::measure(figure, stage),

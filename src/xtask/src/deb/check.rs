@@ -1,7 +1,11 @@
 //! Tests the packages: each build gives the same bytes, lintian reports nothing, and on a virtual host they replace Debian's
 //! files, work, and give them back.
 
-use super::{QUICK, pack_overlays, pack_standalone, repository, run_script};
+use super::{
+    Audience, pack_overlays, pack_standalone,
+    repository::{self, SigningKey},
+    run_script,
+};
 use crate::{
     Result, debian_13, families,
     generation::{Generation, NEWER},
@@ -89,11 +93,11 @@ pub(crate) fn check(tally: &mut Tally, stage: &Stage) {
         Ok(target) => target.join("deb-check"),
         Err(reason) => return tally.fail(&reason),
     };
-    let packages = match pack_overlays(stage, &folder.join("first"), QUICK) {
+    let packages = match pack_overlays(stage, &folder.join("first"), Audience::Tests) {
         Ok(packages) => packages,
         Err(reason) => return tally.fail(&format!("packages: {reason}")),
     };
-    let standalone = pack_standalone(stage, &folder.join("first"), QUICK).unwrap_or_else(|reason| {
+    let standalone = pack_standalone(stage, &folder.join("first"), Audience::Tests).unwrap_or_else(|reason| {
         tally.fail(&format!("standalone packages: {reason}"));
         Vec::new()
     });
@@ -101,8 +105,12 @@ pub(crate) fn check(tally: &mut Tally, stage: &Stage) {
     let is_complete = run_script(Command::new("sh"), STANDALONE_IS_COMPLETE, &newer).map(drop);
     tally.record("standalone packages have what their scripts and DLM need", is_complete);
     for generation in Generation::built() {
-        let written =
-            repository::write(&folder.join("first"), generation, &[&packages[..], &standalone].concat(), QUICK);
+        let written = repository::write(
+            &folder.join("first"),
+            generation,
+            &[&packages[..], &standalone].concat(),
+            Audience::Tests,
+        );
         let name = format!("apt finds `systole` and all that it needs on Debian {}", generation.debian.0);
         match testkit::needs::missing_for_namespaces() {
             Some(reason) => tally.skip(&format!("{name}: {reason}")),
@@ -123,8 +131,13 @@ pub(crate) fn check(tally: &mut Tally, stage: &Stage) {
     });
 }
 
-/// Lets the apt of a Debian release plan the installation from a repository.
+/// Signs a repository with a new key, and lets the apt of a Debian release plan the installation from it.
 fn check_repository(repository: PathBuf, generation: &Generation) -> Result<()> {
+    let home = testkit::library::Folder::new("keys");
+    let create = "gpg --homedir \"$0\" --batch --passphrase '' --quick-generate-key test@example.org ed25519";
+    run_script(Command::new("sh"), create, slice::from_ref(&home.0))?;
+    SigningKey::find("test@example.org", Some(&home.0))?.sign(&repository)?;
+
     let system = (generation != Generation::of_system()).then(debian_13::system).transpose()?;
     let host =
         Host::boot("repository", system.as_ref(), &["/dev/shm", "/run"], None).map_err(|error| error.to_string())?;
@@ -133,7 +146,7 @@ fn check_repository(repository: PathBuf, generation: &Generation) -> Result<()> 
 
 /// Packs the staged files again. The packages must have the same bytes.
 fn pack_again(stage: &Stage, folder: &Path, packages: &[PathBuf]) -> Result<()> {
-    for (first, second) in packages.iter().zip(pack_overlays(stage, folder, QUICK)?) {
+    for (first, second) in packages.iter().zip(pack_overlays(stage, folder, Audience::Tests)?) {
         if read(first)? != read(&second)? {
             return Err(format!("{} and {} differ", first.display(), second.display()));
         }

@@ -5,7 +5,7 @@
 //! Debian's fence agent switches the nodes through simulated IPMI controllers.
 
 use super::{
-    QUICK,
+    Audience,
     migration::{retry_until_ok, run_on, to_text},
     pack, repository, run_script,
 };
@@ -103,7 +103,10 @@ pub(crate) fn follow(stage: &Stage) -> Result<()> {
     let archive = [folder.join("archive")];
     run_script(Command::new("sh"), include_str!("guide-archive.sh"), &archive)?;
     let packages = folder.join("packages");
-    let arguments = [archive[0].clone(), repository::write(&packages, &OLDER, &pack(stage, &packages, QUICK)?, QUICK)?];
+    let arguments = [
+        archive[0].clone(),
+        repository::write(&packages, &OLDER, &pack(stage, &packages, Audience::Tests)?, Audience::Tests)?,
+    ];
     let lan = Lan::start(NODES + 1, 1, 0, &folder.join("disks")).map_err(to_text)?;
     let mut reader = Reader { lan: &lan, nodes: Vec::new(), lost: OnceLock::new(), reboots: AtomicUsize::new(0) };
     for node in 0..NODES {

@@ -4,7 +4,7 @@
 //! The commands that change the packages are read from systole-migration(7). They run without pauses, as if they were pasted.
 
 use super::{
-    QUICK, guide,
+    Audience, guide,
     migration::{retry_until_ok, run_on, to_text},
     pack, pack_standalone, repository, run_script,
 };
@@ -57,8 +57,9 @@ fn prepare_files(stage: &Stage, folder: &Path) -> Result<()> {
     run_script(Command::new("sh"), include_str!("scripts/layouts-archive.sh"), &[folder.to_owned()])?;
 
     let packages = folder.join("packages");
-    let packed = [pack(stage, &packages, QUICK)?, pack_standalone(stage, &packages, QUICK)?].concat();
-    repository::write(&packages, &OLDER, &packed, QUICK)?;
+    let packed =
+        [pack(stage, &packages, Audience::Tests)?, pack_standalone(stage, &packages, Audience::Tests)?].concat();
+    repository::write(&packages, &OLDER, &packed, Audience::Tests)?;
 
     install::install_from(&Layout::below(&folder.join("private")).with_prefix(PRIVATE_PREFIX), &stage.built)?;
     let usr = Layout::below(&folder.join("usr"));

@@ -1,7 +1,7 @@
 //! Migrates a running cluster of three systems to Systole's packages and back, with the commands of systole-migration(7), or from
 //! Debian 12 to 13. Meanwhile, another host pings an address that the cluster manages, and the other members change attributes.
 
-use super::{QUICK, pack, run_script};
+use super::{Audience, pack, run_script};
 use crate::{
     Result, debian_13,
     layout::{self, DAEMONS, Layout},
@@ -37,7 +37,8 @@ const TOLERANCE: u32 = 10;
 const CONFIGURE: &str = include_str!("scripts/migration-configure.sh");
 
 /// Starts the cluster on a node. An error has the end of the log.
-const START: &str = "systemctl start corosync pacemaker || { journalctl --no-pager --lines 20 >&2; exit 1; }";
+pub(super) const START: &str =
+    "systemctl start corosync pacemaker || { journalctl --no-pager --lines 20 >&2; exit 1; }";
 
 /// Moves the resources away and restarts everything, as the manual page says.
 const RESTART: &str = include_str!("scripts/migration-restart.sh");
@@ -122,18 +123,23 @@ pub(crate) fn upgrade(stage: &Stage) -> Result<()> {
 }
 
 /// Fails if more than [`TOLERANCE`] pings more were lost than in the first round.
-fn compare_losses(lost: u32, reference: u32) -> Result<()> {
+pub(super) fn compare_losses(lost: u32, reference: u32) -> Result<()> {
     if lost > reference + TOLERANCE {
         return Err(format!("{lost} pings were lost, but {reference} in the first round"));
     }
     Ok(())
 }
 
-/// Starts a cluster of Debian's daemons with the address. `test` gets it, and the folder with Systole's packages.
+/// Packs the stage, and does the same as [`with_debian_cluster`]. `test` also gets the folder with the packages.
 fn with_cluster(name: &str, stage: &Stage, test: impl FnOnce(&mut Machines, &Path) -> Result<()>) -> Result<()> {
+    let packages = layout::target()?.join(name).join("packages");
+    pack(stage, &packages, Audience::Tests)?;
+    with_debian_cluster(name, |cluster| test(cluster, &packages))
+}
+
+/// Starts a cluster of Debian's daemons with the address, and passes it to `test`.
+pub(super) fn with_debian_cluster(name: &str, test: impl FnOnce(&mut Machines) -> Result<()>) -> Result<()> {
     let folder = layout::target()?.join(name);
-    let packages = folder.join("packages");
-    pack(stage, &packages, QUICK)?;
     let lan = Lan::start(MEMBERS + 1, 1, 0, &folder.join("disks")).map_err(to_text)?;
     let hosts: Vec<&Host> = (0..=MEMBERS).map(|host| lan.host(host)).collect::<io::Result<_>>().map_err(to_text)?;
     let [members @ .., client] = hosts.as_slice() else { return Err("there are no hosts".to_owned()) };
@@ -146,18 +152,18 @@ fn with_cluster(name: &str, stage: &Stage, test: impl FnOnce(&mut Machines, &Pat
     }
     await_online(&machines)?;
     run_on(&machines[0], CONFIGURE, &[ADDRESS.into()])?;
-    test(&mut Machines { machines, client }, &packages)
+    test(&mut Machines { machines, client })
 }
 
 /// The members, and the host that pings.
-struct Machines<'a> {
-    machines: Vec<Machine>,
+pub(super) struct Machines<'a> {
+    pub(super) machines: Vec<Machine>,
     client: &'a Host,
 }
 
 impl Machines<'_> {
     /// Prepares and restarts one node after another; see [`Machines::change_each`].
-    fn restart_each(&mut self, name: &str, prepare: impl Fn(&Machine) -> Result<()>) -> Result<u32> {
+    pub(super) fn restart_each(&mut self, name: &str, prepare: impl Fn(&Machine) -> Result<()>) -> Result<u32> {
         self.change_each(name, |machine| {
             prepare(&machine)?;
             run_on(&machine, RESTART, &[])?;
@@ -194,8 +200,13 @@ impl Machines<'_> {
 /// Copies the packages in this machine's folder to a system, and installs them.
 pub(super) fn install(machine: &Machine, packages: &Path) -> Result<()> {
     const FOLDER: &str = "/var/cache/apt/archives";
-    extract(machine, FOLDER, &archive(Command::new("tar"), packages, &["."])?)?;
+    copy_folder(packages, machine, FOLDER)?;
     run_on(machine, INSTALL, &[FOLDER.into()]).map(drop)
+}
+
+/// Copies the content of one of this machine's folders into a system's.
+pub(super) fn copy_folder(from: &Path, machine: &Machine, to: &str) -> Result<()> {
+    extract(machine, to, &archive(Command::new("tar"), from, &["."])?)
 }
 
 /// Returns the archive that `tar` makes of these paths in a folder.
@@ -212,7 +223,7 @@ fn extract(machine: &Machine, folder: &str, archive: &[u8]) -> Result<()> {
 }
 
 /// Waits until `crm_mon` on each member shows all three nodes online.
-fn await_online(machines: &[Machine]) -> Result<()> {
+pub(super) fn await_online(machines: &[Machine]) -> Result<()> {
     retry_until_ok(|| {
         for machine in machines {
             run_on(machine, ARE_ONLINE, &[])?;

@@ -13,6 +13,7 @@ pub(crate) mod guide;
 pub(crate) mod layouts;
 pub(crate) mod migration;
 pub(crate) mod regression;
+pub(crate) mod release;
 mod repository;
 mod scripts;
 mod standalone;
@@ -30,7 +31,9 @@ use crate::{
     version::Version,
 };
 use contents::Package;
+use repository::SigningKey;
 use std::{
+    collections::BTreeSet,
     fs,
     path::{Path, PathBuf},
     process::Command,
@@ -44,20 +47,39 @@ const MANUAL: &str = "systole-migration";
 /// a commit must give the same bytes.
 const PACK: &str = include_str!("scripts/pack.sh");
 
-/// How much packages are compressed: for users, and for tests, which need not wait so long.
-const SMALL: u8 = 6;
-const QUICK: u8 = 1;
+/// The directory beside packages that has those with their debug symbols.
+const SYMBOLS: &str = "dbgsym";
 
-/// Builds everything for release and packs it in the target folder.
-pub(crate) fn deb() -> Result<()> {
+/// Who gets the packages.
+#[derive(Clone, Copy)]
+enum Audience {
+    Users,
+    /// They need no debug symbols, and should not wait for the best compression.
+    Tests,
+}
+
+/// Builds everything for release and packs it in the target folder. Signs the repositories with a GnuPG `key`, unless it is empty.
+pub(crate) fn deb(key: &str) -> Result<()> {
     packages::for_deb()?;
+    let key = (!key.is_empty()).then(|| SigningKey::find(key, None)).transpose()?;
     let folder = layout::target()?.join("deb");
     let stage = stage::build_and_stage()?;
-    let packages = [pack_overlays(&stage, &folder, SMALL)?, pack_standalone(&stage, &folder, SMALL)?].concat();
+
+    println!("packing the programs, the libraries and their debug symbols");
+    let mut packages = pack_overlays(&stage, &folder, Audience::Users)?;
+    packages.extend(pack_standalone(&stage, &folder, Audience::Users)?);
     packages.iter().for_each(|package| println!("{}", package.display()));
+    for symbols in packages.iter().map(|package| package.with_file_name(SYMBOLS)).collect::<BTreeSet<_>>() {
+        packages.extend(install::files(&symbols)?);
+    }
+
     for generation in Generation::built() {
-        let repository = repository::write(&folder, generation, &packages, SMALL)?;
-        println!("apt's source for Debian {}: deb [trusted=yes] file:{} ./", generation.debian.0, repository.display());
+        let repository = repository::write(&folder, generation, &packages, Audience::Users)?;
+        let trust = match &key {
+            Some(key) => format!("signed-by={}", key.sign(&repository)?.display()),
+            None => "trusted=yes".to_owned(),
+        };
+        println!("apt's source for Debian {}: deb [{trust}] file:{} ./", generation.debian.0, repository.display());
     }
     println!(
         "install all parts with `apt install systole`, or one with `apt install ./PACKAGE.deb`; then see `man {MANUAL}`"
@@ -75,13 +97,13 @@ pub(crate) fn print_copyright() -> Result<()> {
     Ok(())
 }
 
-/// Packs the staged files in a new folder, compressed with this level of xz. Returns the packages' paths.
-fn pack(stage: &Stage, folder: &Path, level: u8) -> Result<Vec<PathBuf>> {
+/// Packs the staged files in a new folder. Returns the packages' paths.
+fn pack(stage: &Stage, folder: &Path, audience: Audience) -> Result<Vec<PathBuf>> {
     if folder.exists() {
         // apt would get several versions of each package.
         fs::remove_dir_all(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
     }
-    Build::new(folder, level)?.pack_all(
+    Build::new(folder, audience)?.pack_all(
         contents::packages(),
         |package| package.name.clone(),
         |package, tree| package.recipe(stage, tree),
@@ -89,10 +111,10 @@ fn pack(stage: &Stage, folder: &Path, level: u8) -> Result<Vec<PathBuf>> {
 }
 
 /// Does the same as [`pack`], and also packs Heartbeat and AIS, in folders below `folder`.
-fn pack_overlays(stage: &Stage, folder: &Path, level: u8) -> Result<Vec<PathBuf>> {
-    let mut paths = pack(stage, folder, level)?;
+fn pack_overlays(stage: &Stage, folder: &Path, audience: Audience) -> Result<Vec<PathBuf>> {
+    let mut paths = pack(stage, folder, audience)?;
     for family in &FAMILIES {
-        let build = Build::new(&folder.join(family.name), level)?;
+        let build = Build::new(&folder.join(family.name), audience)?;
         let recipe = |component: &&Component, tree: &Path| families::recipe(family, component, stage, tree);
         let components = family.components.iter().collect();
         paths.extend(build.pack_all(components, |component: &&Component| component.package.to_owned(), recipe)?);
@@ -101,10 +123,10 @@ fn pack_overlays(stage: &Stage, folder: &Path, level: u8) -> Result<Vec<PathBuf>
 }
 
 /// Packs the standalone packages for each Debian release in a folder such as `debian-12` below `folder`. Returns their paths.
-fn pack_standalone(stage: &Stage, folder: &Path, level: u8) -> Result<Vec<PathBuf>> {
+fn pack_standalone(stage: &Stage, folder: &Path, audience: Audience) -> Result<Vec<PathBuf>> {
     let mut paths = Vec::new();
     for generation in Generation::built() {
-        let build = Build::new(&folder.join(generation.folder()), level)?;
+        let build = Build::new(&folder.join(generation.folder()), audience)?;
         let recipe = |name: &&str, tree: &Path| standalone::recipe(name, generation, stage, tree);
         paths.extend(build.pack_all(standalone::NAMES.into(), |name| (*name).to_owned(), recipe)?);
     }
@@ -161,14 +183,14 @@ impl Package {
 /// What all packages in one folder share.
 struct Build {
     folder: PathBuf,
-    level: u8,
+    audience: Audience,
     version: Version,
     crates: Crates,
 }
 
 impl Build {
-    fn new(folder: &Path, level: u8) -> Result<Build> {
-        Ok(Build { folder: folder.to_owned(), level, version: Version::read()?, crates: Crates::read()? })
+    fn new(folder: &Path, audience: Audience) -> Result<Build> {
+        Ok(Build { folder: folder.to_owned(), audience, version: Version::read()?, crates: Crates::read()? })
     }
 
     /// Builds packages on all processors. Returns the paths of all files in the folder.
@@ -204,7 +226,11 @@ impl Build {
         let mut command = Command::new("sh");
         command.args(["-ec", PACK]).arg(&self.folder).current_dir(&work);
         command.args(items.iter().filter(is_built).map(|item| &item.path));
-        command.env("SOURCE_DATE_EPOCH", self.version.time.to_string()).env("LEVEL", self.level.to_string());
+        command.env("SOURCE_DATE_EPOCH", self.version.time.to_string()).env("NAME", name);
+        match self.audience {
+            Audience::Users => command.env("LEVEL", "6").env("SYMBOLS", self.folder.join(SYMBOLS)),
+            Audience::Tests => command.env("LEVEL", "1").env("SYMBOLS", ""),
+        };
         run::output(&mut command)?;
         fs::remove_dir_all(&work).map_err(|error| format!("{}: {error}", work.display()))
     }

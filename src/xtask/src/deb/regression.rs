@@ -1,7 +1,7 @@
 //! Runs Debian 13's tests of single daemons on two systems: one with Debian's daemons, and one with Systole's packages.
 
 use super::{
-    QUICK,
+    Audience,
     migration::{install, run_on, to_text},
     pack,
 };
@@ -18,7 +18,7 @@ const RUN: &str = include_str!("scripts/regression-run.sh");
 pub(crate) fn run(suite: &str, stage: &Stage) -> Result<()> {
     let (system, folder) = (debian_13::system()?, layout::target()?.join("regression").join(suite.replace(' ', "")));
     let packages = folder.join("packages");
-    pack(stage, &packages, QUICK)?;
+    pack(stage, &packages, Audience::Tests)?;
     let lan = Lan::start(2, 1, 0, &folder.join("disks")).map_err(to_text)?;
     let run = |host: usize, packages: Option<&Path>| -> Result<String> {
         let machine = lan.host(host).and_then(|host| Machine::boot_from(host, &system.root)).map_err(to_text)?;

@@ -1,14 +1,14 @@
 //! The folders from which apt installs Systole by name: one for each Debian release.
 
 use super::{
-    Build, Recipe,
+    Audience, Build, Recipe,
     contents::{self, CREDIT, Package, Part},
     run_script,
 };
 use crate::{
     Result,
     generation::{Generation, OLDER},
-    layout,
+    layout, run,
 };
 use std::{
     path::{Path, PathBuf},
@@ -41,14 +41,15 @@ fn recipe(parts: &[Package]) -> Recipe {
 }
 
 /// Writes a release's repository below `folder`, with those of the `packed` files that are for it.
-pub(super) fn write(folder: &Path, generation: &Generation, packed: &[PathBuf], level: u8) -> Result<PathBuf> {
+pub(super) fn write(folder: &Path, generation: &Generation, packed: &[PathBuf], audience: Audience) -> Result<PathBuf> {
     let repository = path(folder, generation);
     let (parts, others): (Vec<_>, Vec<_>) =
         contents::packages().into_iter().partition(|package| fits(package, generation));
-    Build::new(&repository, level)?.pack("systole", |_| Ok(recipe(&parts)))?;
+    Build::new(&repository, audience)?.pack("systole", |_| Ok(recipe(&parts)))?;
     let is_for_others = |file: &&PathBuf| {
         let name = file.file_name().unwrap_or_default().to_string_lossy();
-        others.iter().any(|package| name.split('_').next() == Some(&package.name))
+        let name = name.split('_').next().unwrap_or_default().trim_end_matches("-dbgsym");
+        others.iter().any(|package| package.name == name)
             || Generation::built()
                 .iter()
                 .any(|other| other != generation && file.starts_with(folder.join(other.folder())))
@@ -56,4 +57,36 @@ pub(super) fn write(folder: &Path, generation: &Generation, packed: &[PathBuf], 
     let arguments: Vec<PathBuf> =
         [&repository].into_iter().chain(packed.iter().filter(|file| !is_for_others(file))).cloned().collect();
     run_script(Command::new("sh"), INDEX, &arguments).map(|_| repository)
+}
+
+/// A secret key of GnuPG.
+pub(super) struct SigningKey {
+    name: String,
+    /// GnuPG's directory, if it is not the user's.
+    home: Option<PathBuf>,
+}
+
+impl SigningKey {
+    /// Finds a key by its id or its owner's address.
+    pub(super) fn find(name: &str, home: Option<&Path>) -> Result<SigningKey> {
+        let key = SigningKey { name: name.to_owned(), home: home.map(Path::to_owned) };
+        run::output(key.gpg().args(["--list-secret-keys", "--", name])).map_err(|reason| {
+            format!("can't sign with the key `{name}`: {reason}; `gpg --list-secret-keys` shows this user's keys")
+        })?;
+        Ok(key)
+    }
+
+    /// Signs a repository, and adds the public key to it. Returns the path of that.
+    pub(super) fn sign(&self, repository: &Path) -> Result<PathBuf> {
+        let [index, signed, public] = ["Release", "InRelease", "systole.asc"].map(|name| repository.join(name));
+        run::run(self.gpg().args(["--local-user", &self.name, "--clearsign", "--output"]).args([signed, index]))?;
+        run::run(self.gpg().arg("--output").arg(&public).args(["--armor", "--export", "--", &self.name]))?;
+        Ok(public)
+    }
+
+    fn gpg(&self) -> Command {
+        let mut gpg = Command::new("gpg");
+        gpg.args(["--yes", "--quiet"]).envs(self.home.iter().map(|home| ("GNUPGHOME", home)));
+        gpg
+    }
 }

@@ -1,7 +1,7 @@
 //! Runs the unit of `cluster-status` from its package, on a system with systemd.
 
 use super::{
-    QUICK,
+    Audience,
     migration::{install, run_on, to_text},
     pack,
 };
@@ -15,7 +15,7 @@ const TRIAL: &str = include_str!("scripts/viewer-trial.sh");
 pub(crate) fn run(stage: &Stage) -> Result<()> {
     let folder = layout::target()?.join("viewer");
     let packages = folder.join("packages");
-    pack(stage, &packages, QUICK)?;
+    pack(stage, &packages, Audience::Tests)?;
     let lan = Lan::start(1, 1, 0, &folder.join("disks")).map_err(to_text)?;
     let machine = lan.host(0).and_then(Machine::boot).map_err(to_text)?;
     install(&machine, &packages)?;

@@ -55,9 +55,14 @@ impl Item {
 
 /// Installs the release build, removes files that earlier versions left, and prints the number of items.
 pub(crate) fn install(layout: &Layout) -> Result<()> {
-    let built = build::release_folder()?;
-    // this comes first, because the installation may replace the program
+    let mut built = build::release_folder()?;
+    let stripped = testkit::library::Folder::new("install");
     if layout.destdir.is_empty() {
+        // A packager moves the line tables to a package of their own. On a node, they would take most of a gigabyte.
+        copy_without_line_tables(&all_items(layout, &built)?, &built, &stripped.0)?;
+        built.clone_from(&stripped.0);
+        // this comes first, because the installation may replace the program
+
         record_features(Path::new(PACEMAKERD), Path::new(PACEMAKER_FEATURES));
     }
     let count = install_from(layout, &built)?;
@@ -69,6 +74,18 @@ pub(crate) fn install(layout: &Layout) -> Result<()> {
         println!("note: the tools, headers and .pc files in {} now come before the system's", layout.prefix());
     }
     println!("{count} files, links and folders installed; `make uninstall` with the same settings removes them");
+    Ok(())
+}
+
+/// Copies the items' programs and libraries from the folder `built` to another one. They keep the names of their functions.
+fn copy_without_line_tables(items: &[Item], built: &Path, to: &Path) -> Result<()> {
+    for item in items {
+        if let Content::Copy(from) = &item.content
+            && let Ok(name) = from.strip_prefix(built)
+        {
+            run::run(Command::new("strip").args(["--strip-debug", "-o"]).arg(to.join(name)).arg(from))?;
+        }
+    }
     Ok(())
 }
 

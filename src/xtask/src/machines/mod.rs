@@ -38,12 +38,14 @@ const TRIALS: [(&str, &Generation, usize, &str); 7] = [
 
 /// Builds the Debian packages and a disk image with them, and runs the trials whose names contain `only`. Returns an
 /// error if one fails.
-pub(crate) fn machines(only: &str) -> Result<()> {
+pub(crate) fn machines(only: &str, is_built: bool) -> Result<()> {
     if !TRIALS.iter().any(|(name, ..)| name.contains(only)) {
         return Err(format!("no trial's name contains `{only}`"));
     }
     packages::for_machines()?;
-    deb::deb()?;
+    if !is_built {
+        deb::deb("")?;
+    }
     let target = layout::target()?;
     let trials: Vec<_> = TRIALS.iter().filter(|(name, ..)| name.contains(only)).collect();
     let folder_of = |generation: &Generation| target.join("machines").join(generation.debian.1);

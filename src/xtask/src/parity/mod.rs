@@ -50,9 +50,6 @@ pub(crate) struct Choice {
     /// The clusters to compare with upstream.
     #[arg(long, value_delimiter = ',', default_value = "systole,systole-dc,upstream-dc")]
     lineups: Vec<Lineup>,
-    /// Test the installation in this subdirectory of the target directory instead of building one.
-    #[arg(long)]
-    tree: Option<String>,
     /// Start from an earlier Systole's installation in this subdirectory, in the lineup `former`.
     #[arg(long)]
     former: Option<String>,
@@ -97,7 +94,7 @@ pub(crate) fn parity(choice: &Choice) -> Result<()> {
     let tree = |name: &String| Stage::in_target(name, "release");
     let width = usize::from(choice.at_once);
     let lab = Lab {
-        stage: choice.tree.as_ref().map_or_else(|| choice.build.stage(), tree)?,
+        stage: choice.build.stage()?,
         former: choice.former.as_ref().map(tree).transpose()?,
         lineups: &choice.lineups,
         width: (width / cases.len().max(1)).max(1),

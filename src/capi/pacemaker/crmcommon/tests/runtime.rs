@@ -10,8 +10,6 @@ use testkit::{
 };
 
 const COROSYNC: &str = "/usr/sbin/corosync";
-const VALGRIND: [&str; 5] =
-    ["valgrind", "-q", "--error-exitcode=99", "--leak-check=full", "--errors-for-leak-kinds=definite"];
 /// Creates a CIB with which the node becomes the DC after a second, and a process that pacemakerd takes for sbd.
 const PREPARE: &str = include_str!("scripts/runtime-prepare.sh");
 
@@ -47,12 +45,10 @@ fn compare(name: &str, expected: &[&str]) {
         let program = compile(&generation, name);
         let reference = run(&host, &program.words(false), &[]);
         assert_contains(&reference, expected);
-        let mut words = program.words(true);
-        assert_same_lines(&reference, &run(&host, &words, &[]));
+        assert_same_lines(&reference, &run(&host, &program.words(true), &[]));
         let own = generation.compile_with_own_headers(&source(name), &["crmcommon"]);
         assert_same_lines(&reference, &run(&host, &own.words(true), &[]));
-        if !generation.is_3() {
-            words.splice(words.len() - 1..words.len() - 1, VALGRIND.map(str::to_owned));
+        if let Some(words) = program.valgrind_words() {
             assert_same_lines(&reference, &run(&host, &words, &[]));
         }
     }

@@ -48,8 +48,8 @@ fn call_all_functions(daemon: Origin) {
     }
     let Some(cluster) = start_pair([daemon; 2], PING) else { return };
     let program = compile(&cluster, "functions");
-    let valgrind = "valgrind -q --error-exitcode=9 --leak-check=full --errors-for-leak-kinds=definite";
-    for (library, wrapper) in [(Debian, ""), (Systole, valgrind)] {
+    let checker = testkit::memory::checker().join(" ");
+    for (library, wrapper) in [(Debian, ""), (Systole, checker.as_str())] {
         println!("with the library of {library:?}");
         cluster.select_library(0, "hbclient", library);
         cluster.await_success(0, "cl_status clientstatus n1 test | grep -qx offline");

@@ -12,8 +12,6 @@ use testkit::{
 };
 
 const COROSYNC: &str = "/usr/sbin/corosync";
-const VALGRIND: [&str; 6] =
-    ["valgrind", "-q", "--vgdb=no", "--error-exitcode=99", "--leak-check=full", "--errors-for-leak-kinds=definite"];
 
 /// The libraries that a program runs on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,24 +32,20 @@ pub(crate) fn start_corosync(host: &Host) -> Running {
 /// A program for one generation.
 pub(crate) struct Compiled {
     program: Program,
-    is_3: bool,
 }
 
 /// Compiles a program for each generation.
 pub(crate) fn compile(name: &str, generations: impl IntoIterator<Item = Generation>, more: &[&str]) -> Vec<Compiled> {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/programs").join(name);
     let libraries = [&["crmcluster", "crmcommon"], more].concat();
-    let compile =
-        |generation: Generation| Compiled { program: generation.compile(&source, &libraries), is_3: generation.is_3() };
+    let compile = |generation: Generation| Compiled { program: generation.compile(&source, &libraries) };
     generations.into_iter().map(compile).collect()
 }
 
 impl Compiled {
     pub(crate) fn start(&self, host: &Host, side: Side, variables: &[&str], arguments: &[&str]) -> Process {
-        let mut words = self.program.words(side == Side::Systole);
-        if side == Side::Systole && !self.is_3 {
-            words.splice(words.len() - 1..words.len() - 1, VALGRIND.map(str::to_owned));
-        }
+        let checked = self.program.valgrind_words().filter(|_| side == Side::Systole);
+        let words = checked.unwrap_or_else(|| self.program.words(side == Side::Systole));
         let mut command = host.command("timeout");
         command.args(["300", "env"]).args(variables).args(words).args(arguments).stdout(Stdio::piped());
         let mut child = command.spawn().expect("nsenter runs");

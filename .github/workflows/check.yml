@@ -1,0 +1,56 @@
+# The suites of .ci/run and the quick parts of a release check, as separate jobs.
+name: check
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  suite:
+    name: ${{ matrix.command }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container:
+      # The tests compare Systole with Debian 12's packages, and their virtual hosts need namespaces.
+      image: rust:1.95-bookworm
+      options: --privileged --init
+    strategy:
+      fail-fast: false
+      matrix:
+        command:
+          - make lint
+          - make test
+          - make check
+          - make pacemaker TEST_BUILD=1 ONLY="long tools"
+          - make pacemaker TEST_BUILD=1 ONLY=regression-exec
+          - make pacemaker TEST_BUILD=1 ONLY="guide migration stacks-remotes-systole,systole stacks-remotes-systole13,systole13"
+          - make parity TEST_BUILD=1 ONLY=sample
+          - make sanitize
+          - make audit
+          - make msrv
+          - make deb
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # a version has the number of commits
+          persist-credentials: false
+      - run: rustup component add clippy rustfmt
+      - if: matrix.command == 'make msrv'
+        run: rustup toolchain install --profile minimal "$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)"
+      - run: ${{ matrix.command }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-${{ strategy.job-index }}
+          path: |
+            target/test-logs
+            target/daemon-logs
+            target/sanitize/reports
