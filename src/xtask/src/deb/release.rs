@@ -5,7 +5,12 @@ use super::{
     migration::{START, await_online, compare_losses, copy_folder, retry_until_ok, run_on, with_debian_cluster},
     repository,
 };
-use crate::{Result, generation::OLDER, layout, run, version::Version};
+use crate::{
+    Result,
+    generation::OLDER,
+    layout, run,
+    version::{CHANGED, Version},
+};
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -25,7 +30,8 @@ const STEPS: &str = include_str!("scripts/release-steps.sh");
 pub(crate) fn upgrade() -> Result<()> {
     let version = Version::read()?.name;
     let new = repository::path(&layout::target()?.join("deb"), &OLDER);
-    if !fs::read_to_string(new.join("Packages")).is_ok_and(|index| index.contains(&format!("Version: {version}\n"))) {
+    let index = fs::read_to_string(new.join("Packages")).unwrap_or_default();
+    if version.ends_with(CHANGED) || !index.contains(&format!("Version: {version}\n")) {
         super::deb("")?;
     }
     let old = build_last_release()?;

@@ -9,6 +9,10 @@ update() {
   apt update
 }
 
+lists_failure() {
+  cluster-status incidents | tee /dev/stderr | grep database | grep fail
+}
+
 ring_number() {
   od -An -td8 "/var/lib/corosync/ringid_$(crm_node --cluster-id)"
 }
@@ -23,11 +27,12 @@ use)
   crm configure primitive database ocf:pacemaker:Dummy op monitor interval=1s
   crm_resource --resource database --set-parameter fake --parameter-value "it's <é>"
   crm_resource --wait
+  sleep 12 # an earlier failure would be part of the last incident
   crm_resource --fail --resource database --node "$(crm_resource --locate --resource database --quiet)"
   crm_resource --wait
   ;;
 remember)
-  cluster-status incidents | grep 'database.*fail'
+  lists_failure
   cibadmin --query --scope resources > resources.xml
   ring_number > ring
   cp -a /var/lib/pacemaker/cib /var/lib/pacemaker/pengine /var/lib/cluster-status/journal .
@@ -48,7 +53,7 @@ compare)
   cibadmin --query --scope resources | cmp - resources.xml
   [ "$(ring_number)" -gt "$(cat ring)" ]
   cmp --bytes "$(wc -c < journal)" journal /var/lib/cluster-status/journal
-  cluster-status incidents | grep 'database.*fail'
+  lists_failure
   for input in $(bzgrep -ls 'dc-version.*systole' pengine/*.bz2); do
     crm_simulate --simulate --xml-file "$input" > /dev/null
     echo "replayed $input"
