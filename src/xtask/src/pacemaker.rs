@@ -6,6 +6,7 @@ use crate::{
     forecasts, hosts, layout, packages, playground, run,
     stage::{self, Stage},
     tally::Tally,
+    tarball,
     trials::{is_named, run_trials, select_trials},
 };
 use std::time::Instant;
@@ -24,6 +25,7 @@ const SUITES: &[Suite] = &[
     ("migration", migration::migrate),
     ("upgrade", migration::upgrade),
     ("release", |_| release::upgrade()),
+    ("rpm", |_| tarball::check_rpm()),
     ("regression-exec", |stage| regression::run("cts-exec", stage)),
     ("regression-remote", |stage| regression::run("cts-exec --pacemaker-remote", stage)),
     ("regression-fencing", |stage| regression::run("cts-fencing", stage)),

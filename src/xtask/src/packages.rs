@@ -19,6 +19,11 @@ pub(crate) fn for_deb() -> Result<()> {
     ensure_installed(&DEB)
 }
 
+/// Installs the missing packages for building RPM packages; see [`ensure_installed`].
+pub(crate) fn for_rpm() -> Result<()> {
+    ensure_installed(&crate::requirements::RPM)
+}
+
 /// Installs the missing packages for the demo; see [`ensure_installed`].
 pub(crate) fn for_demo() -> Result<()> {
     ensure_installed(&[&BUILD[..], &STACK].concat())

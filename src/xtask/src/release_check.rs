@@ -76,6 +76,7 @@ fn prepare_machine() -> Result<()> {
         packages::for_fencing,
         packages::for_lab,
         packages::for_machines,
+        packages::for_rpm,
     ];
     installations.iter().try_for_each(|install| install())?;
     packages::pacemaker_source()?;

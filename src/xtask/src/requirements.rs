@@ -39,6 +39,10 @@ pub(crate) const BUILD: [Requirement; 12] = [
 pub(crate) const DEB: [Requirement; 3] =
     [require("dpkg-shlibdeps", "dpkg-dev"), require("strip", "binutils"), require("libplumb.so.2", "libplumb2")];
 
+/// What building RPM packages needs.
+pub(crate) const RPM: [Requirement; 3] =
+    [require("rpmbuild", "rpm"), require("debugedit", "debugedit"), require("eu-strip", "elfutils")];
+
 /// What tests and benchmarks need.
 pub(crate) const CHECK: [Requirement; 42] = [
     require("gpg", "gpg"),

@@ -1,11 +1,12 @@
 //! `make tarball`: an archive with the sources of the commit and of all crates, which builds without network access.
 
 use crate::{
-    Result, layout, run,
+    Result, layout, packages, run,
     version::{self, Version},
 };
 use core_types::COROSYNC_VERSION;
 use std::{fs, process::Command};
+use testkit::library::Folder;
 
 /// Writes the commit's files to the folder `$0`, with the crates in `vendor`, and packs them. `$1` is the time of all files. A
 /// commit always gives the same bytes.
@@ -19,18 +20,7 @@ pub(crate) fn tarball() -> Result<()> {
     }
     let folder = layout::target()?.join("tarball");
     let tree = folder.join(format!("systole-{}", version.name));
-    let spec = fs::read_to_string(layout::root().join("packaging/systole.spec.in"))
-        .map_err(|error| format!("packaging/systole.spec.in: {error}"))?;
-    let date = run::output(Command::new("date").env("LC_ALL", "C").args([
-        "-ud",
-        &format!("@{}", version.time),
-        "+%a %b %d %Y",
-    ]))?;
-    let spec = spec
-        .replace("@VERSION@", &version.name)
-        .replace("@COROSYNC@", COROSYNC_VERSION)
-        .replace("@DATE_AND_AUTHOR@", &format!("{} {}", date.trim(), version.maintainer));
-    let files = [(version::FILE, version.to_text()), ("systole.spec", spec)];
+    let files = [(version::FILE, version.to_text()), ("systole.spec", rpm_spec(&version)?)];
     let write = || -> std::io::Result<()> {
         if folder.exists() {
             fs::remove_dir_all(&folder)?;
@@ -44,4 +34,29 @@ pub(crate) fn tarball() -> Result<()> {
     run::run(&mut command)?;
     println!("{}.tar.xz", tree.display());
     Ok(())
+}
+
+fn rpm_spec(version: &Version) -> Result<String> {
+    let spec = fs::read_to_string(layout::root().join("packaging/systole.spec.in"))
+        .map_err(|error| format!("packaging/systole.spec.in: {error}"))?;
+    let date = run::output(Command::new("date").env("LC_ALL", "C").args([
+        "-ud",
+        &format!("@{}", version.time),
+        "+%a %b %d %Y",
+    ]))?;
+    Ok(spec
+        .replace("@VERSION@", &version.name)
+        .replace("@COROSYNC@", COROSYNC_VERSION)
+        .replace("@DATE_AND_AUTHOR@", &format!("{} {}", date.trim(), version.maintainer)))
+}
+
+/// Builds the RPM packages from the release build. A daemon must be stripped, and `systole-debuginfo` must have its line tables.
+pub(crate) fn check_rpm() -> Result<()> {
+    packages::for_rpm()?;
+    let (version, folder) = (Version::read()?, Folder::new("rpm"));
+    fs::write(folder.0.join("systole.spec"), rpm_spec(&version)?).map_err(|error| format!("systole.spec: {error}"))?;
+
+    let mut shell = Command::new("sh");
+    shell.args(["-ec", include_str!("scripts/tarball-check-rpm.sh")]).arg(&folder.0).arg(&version.name);
+    run::run(shell.env("SYSTOLE_XTASK", layout::program()?).current_dir(layout::root()))
 }
