@@ -78,7 +78,7 @@ pub fn trim_heap() {
 /// threads.
 pub fn limit_malloc_retention() {
     #[cfg(target_env = "gnu")]
-    tune_malloc(&[(libc::M_MMAP_THRESHOLD, LARGE), (libc::M_TRIM_THRESHOLD, 4 * LARGE), (libc::M_ARENA_MAX, 1)]);
+    tune_malloc(&[(libc::M_MMAP_THRESHOLD, LARGE), (libc::M_TRIM_THRESHOLD, LARGE), (libc::M_ARENA_MAX, 1)]);
 }
 
 /// Makes the C library keep some freed memory. This suits processes that allocate and free large messages all the time: new
@@ -99,7 +99,7 @@ fn tune_malloc(settings: &[(i32, i32)]) {
 /// Free memory at the heap's end that [`raise_malloc_retention`] allows, in bytes.
 const RETAINED: i32 = 8 << 20;
 /// Minimum size of the blocks that [`limit_malloc_retention`] is about, in bytes.
-const LARGE: i32 = 1 << 20;
+const LARGE: i32 = 128 << 10;
 
 /// Writes the process id and a newline.
 pub fn write_pid_to(mut file: impl Write) -> io::Result<()> {
