@@ -120,7 +120,7 @@ fn lose_dc(cluster: &mut Cluster) -> Result<Vec<Figure>> {
 
     await_resources(cluster, RESOURCES)?;
     cluster.power_on(lost)?;
-    cluster.await_online(&Vec::from_iter(0..NODES))?;
+    cluster.await_online(&(0..NODES).collect::<Vec<_>>())?;
     Ok(figures)
 }
 
