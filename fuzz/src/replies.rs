@@ -30,7 +30,9 @@ struct Findings(BTreeSet<&'static str>);
 
 impl Findings {
     fn add<T>(&mut self, name: &'static str, found: impl IntoIterator<Item = T>) {
-        if found.into_iter().map(black_box).fold(false, |_, _| true) {
+        // Some readers are lazy, so all items must be consumed.
+        for item in found {
+            black_box(item);
             self.0.insert(name);
         }
     }

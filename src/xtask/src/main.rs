@@ -102,7 +102,7 @@ enum Task {
     Build,
     /// Builds Debian packages in the target folder.
     Deb {
-        /// Sign the apt repositories with this key of GnuPG.
+        /// Sign the apt repositories with this GnuPG key.
         #[arg(long, default_value = "")]
         key: String,
     },

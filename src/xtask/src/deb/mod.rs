@@ -47,14 +47,14 @@ const MANUAL: &str = "systole-migration";
 /// a commit must give the same bytes.
 const PACK: &str = include_str!("scripts/pack.sh");
 
-/// The directory beside packages that has those with their debug symbols.
+/// The subdirectory for debug symbol packages.
 const SYMBOLS: &str = "dbgsym";
 
 /// Who gets the packages.
 #[derive(Clone, Copy)]
 enum Audience {
     Users,
-    /// They need no debug symbols, and should not wait for the best compression.
+    /// Tests need no debug symbols, and should not wait for the best compression.
     Tests,
 }
 

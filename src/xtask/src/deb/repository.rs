@@ -59,7 +59,7 @@ pub(super) fn write(folder: &Path, generation: &Generation, packed: &[PathBuf], 
     run_script(Command::new("sh"), INDEX, &arguments).map(|_| repository)
 }
 
-/// A secret key of GnuPG.
+/// A GnuPG secret key.
 pub(super) struct SigningKey {
     name: String,
     /// GnuPG's directory, if it is not the user's.
@@ -76,7 +76,7 @@ impl SigningKey {
         Ok(key)
     }
 
-    /// Signs a repository, and adds the public key to it. Returns the path of that.
+    /// Signs a repository, and adds the public key to it. Returns the public key's path.
     pub(super) fn sign(&self, repository: &Path) -> Result<PathBuf> {
         let [index, signed, public] = ["Release", "InRelease", "systole.asc"].map(|name| repository.join(name));
         run::run(self.gpg().args(["--local-user", &self.name, "--clearsign", "--output"]).args([signed, index]))?;

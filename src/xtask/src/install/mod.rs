@@ -61,8 +61,8 @@ pub(crate) fn install(layout: &Layout) -> Result<()> {
         // A packager moves the line tables to a package of their own. On a node, they would take most of a gigabyte.
         copy_without_line_tables(&all_items(layout, &built)?, &built, &stripped.0)?;
         built.clone_from(&stripped.0);
-        // this comes first, because the installation may replace the program
 
+        // this comes first, because the installation may replace the program
         record_features(Path::new(PACEMAKERD), Path::new(PACEMAKER_FEATURES));
     }
     let count = install_from(layout, &built)?;
