@@ -35,6 +35,7 @@ mod tests {
         assert!(matches!(parsed(&["-x"]), Command::Refuse(_)));
         assert!(matches!(parsed(&["other"]), Command::Refuse(_)));
         assert!(matches!(parsed(&["metadata"]), Command::Print(_)));
-        assert!(matches!(parsed(&["version"]), Command::Print(text) if text.starts_with("CRM Version: 2.1.5 (")));
+        let version = format!("CRM Version: {} (", sys_pacemaker_daemon::nearest_release().version());
+        assert!(matches!(parsed(&["version"]), Command::Print(text) if text.starts_with(&version)));
     }
 }

@@ -60,7 +60,8 @@ mod tests {
 
     #[test]
     fn options_select_what_the_fencer_is_connected_to() {
-        let alone = Options { is_alone: true, ..Options::default() };
+        let has_peers = sys_pacemaker_daemon::nearest_release().has(Change::StandAloneFencerHasPeers);
+        let alone = Options { is_alone: !has_peers, ignores_cib: has_peers, ..Options::default() };
         assert_eq!(parsed(&["-s"]), Command::Run(alone));
         let tested = Options { ignores_cib: true, log_files: vec!["/a".into()], verbose: 1, ..Options::default() };
         assert_eq!(parsed(&["-c", "-V", "-l", "/a"]), Command::Run(tested));

@@ -72,7 +72,8 @@ mod tests {
 
     #[test]
     fn features_name_the_version_that_programs_look_for() {
-        let Command::Print(text) = parsed(&["--features"]) else { panic!("a text") };
+        assert_eq!(parsed(&["--features"]), Command::Print(features::text(sys_pacemaker_daemon::nearest_release())));
+        let text = features::text(core_types::Release::OLDEST);
         assert!(text.starts_with("Pacemaker 2.1.5 (Build: ") && text.contains("\n Supporting v3.16.1: "), "{text}");
         let Command::Print(xml) = parsed(&["-F", "--output-as=xml"]) else { panic!("a text") };
         assert!(xml.contains("request=\"pacemakerd -F --output-as=xml\"") && xml.contains("<feature>"), "{xml}");

@@ -38,10 +38,10 @@ pub(crate) struct Daemon {
 
 /// Returns the environment variables that are added for all daemons. Most settings are set with the prefix `PCMK_` and
 /// the older `HA_`.
-fn child_environment(is_standby: bool, debug: bool, has_sbd: bool) -> Vec<(String, String)> {
+fn child_environment(is_standby: bool, debug: bool, has_sbd: bool, release: Release) -> Vec<(String, String)> {
     let flag = |flag| if flag { "1" } else { "0" };
     let mut settings = vec![("cluster_type", "corosync")];
-    if !sys_pacemaker_daemon::release().has(core_types::Change::NoOldAgentVariables) {
+    if !release.has(core_types::Change::NoOldAgentVariables) {
         settings.extend([("mcp", "true"), ("quorum_type", "corosync")]);
     }
     if option("debug").is_none() {
@@ -71,8 +71,8 @@ fn read_settings(has_sbd: bool, release: Release, variable: impl Fn(&str) -> Opt
 
 impl Daemon {
     pub(crate) fn new(environment: Environment, logger: Rc<Logger>, is_standby: bool, debug: bool) -> Daemon {
-        let settings =
-            read_settings(sbd_pid().is_some(), sys_pacemaker_daemon::release(), |name| std::env::var(name).ok());
+        let release = sys_pacemaker_daemon::release();
+        let settings = read_settings(sbd_pid().is_some(), release, |name| std::env::var(name).ok());
         let clock = Clock::start();
         Daemon {
             connections: Connections::new(environment, logger.clone()),
@@ -80,7 +80,7 @@ impl Daemon {
             launcher: RefCell::new(Launcher::new(settings, clock.now())),
             clock,
             processes: RefCell::default(),
-            variables: child_environment(is_standby, debug, settings.has_sbd),
+            variables: child_environment(is_standby, debug, settings.has_sbd, release),
             exit_code: Cell::new(None),
             stops_corosync: Cell::new(false),
             wake: Notify::new(),
@@ -330,8 +330,10 @@ mod tests {
         let flags =
             ["SBD_SYNC_RESOURCE_STARTUP", "PCMK_fail_fast"].map(read).map(|read| (read.waits_for_sbd, read.fail_fast));
         assert_eq!(flags, [(true, false), (false, true)]);
-        let variables: Vec<String> =
-            child_environment(true, false, true).iter().map(|(name, value)| format!("{name}={value}")).collect();
+        let variables: Vec<String> = child_environment(true, false, true, Release::OLDEST)
+            .iter()
+            .map(|(name, value)| format!("{name}={value}"))
+            .collect();
         let expected = "HA_mcp=true PCMK_cluster_type=corosync PCMK_quorum_type=corosync PCMK_node_start_state=standby \
                         PCMK_watchdog=true LC_ALL=C OCF_OUTPUT_FORMAT=text";
         assert!(expected.split(' ').all(|variable| variables.iter().any(|set| set == variable)), "{variables:?}");

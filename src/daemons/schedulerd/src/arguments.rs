@@ -31,7 +31,7 @@ mod tests {
     #[test]
     fn the_manual_page_has_each_cluster_option_with_its_default() {
         let page = include_str!("../../../../man/pacemaker-schedulerd.7").replace('\\', "");
-        let metadata = core_status::metadata(sys_pacemaker_daemon::nearest_release());
+        let metadata = core_status::metadata(core_types::Release::OLDEST);
         let parameters: Vec<&str> = metadata.split("<parameter name=\"").skip(1).collect();
         assert!(!parameters.is_empty());
         for parameter in parameters {
