@@ -8,19 +8,29 @@ use std::{mem, ptr};
 
 static CRASH_HOOK: OnceLock<fn()> = OnceLock::new();
 
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// Adds the version to the location and the message that a panic prints.
+pub fn name_version_on_panic() {
+    let report = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |panic| {
+        report(panic);
+        let _ignored = writeln!(io::stderr(), "This is a bug in Systole {VERSION}."); // it may be closed
+    }));
+}
+
 /// Makes every panic, in any thread, end the process by SIGABRT, as a failed assertion ends the reference's daemons.
 /// `name` is the daemon's name in syslog, which gets the version and the panic's location and message. Call this first in `main()`.
 ///
 /// A daemon that continued could serve a partial change. Rust's exit status for panics, 101, would reset the node: pacemakerd
 /// reads it as a request to do so (`CRM_EX_PANIC`).
 pub fn abort_on_panic(name: &'static CStr) {
+    name_version_on_panic();
     let report = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         report(panic);
-        let version = env!("CARGO_PKG_VERSION");
-        let text = format!("Systole {version} {panic}").replace('\n', " ");
+        let text = format!("Systole {VERSION} {panic}").replace('\n', " ");
         Syslog::open(name, libc::LOG_DAEMON).write(CRITICAL, &text);
-        let _ignored = writeln!(io::stderr(), "This is a bug in Systole {version}. Aborting."); // it may be closed
         std::process::abort();
     }));
 }

@@ -15,7 +15,7 @@ mod state_file;
 mod syslog;
 mod time;
 
-pub use crash::{abort_on_panic, on_crash};
+pub use crash::{abort_on_panic, name_version_on_panic, on_crash};
 pub use links::{LinkedTool, command_line, run_linked};
 pub use lock_file::{LockError, LockFile};
 pub use names::{Family, InterfaceAddress, group_id, interface_addresses, local_addresses, name_of};

@@ -51,6 +51,7 @@ use tokio::{
 use watcher::{Viewer, Watcher};
 
 fn main() -> ExitCode {
+    sys_os::name_version_on_panic();
     clap_complete::CompleteEnv::with_factory(Arguments::command).var(core_types::COMPLETION_VARIABLE).complete();
     let arguments = Arguments::parse();
     // a check frees and needs large blocks in quick turns, and then ends
