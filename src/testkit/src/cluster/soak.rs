@@ -44,6 +44,11 @@ const ROUND: &str = include_str!("scripts/soak-round.sh");
 /// Keeps corosync's log lines out of its memory. They fill 8 MiB in about half an hour, which would hide a leak.
 const NO_BLACKBOX: &str = "logging {\n\tblackbox: off\n";
 
+/// Fills the journal of [`VIEWER`] to its limit of facts. Each round adds one, so an empty journal would grow for hours.
+const FILL_JOURNAL: &str = r#"mkdir -p /run/journal
+fact='{"at":'$(date +%s)'000,"fact":{"configuration":["cib-bootstrap-options"]}}'
+{ echo '{"format":1}'; yes "$fact" | head -n 60000; } >/run/journal/journal"#;
+
 /// Keeps the scheduler's files few.
 const PROPERTIES: &str = "crm_attribute -t crm_config -n pe-input-series-max -v 10";
 
@@ -127,7 +132,10 @@ fn start_daemons(cluster: &mut Cluster, viewer: &Path) -> Result<(), String> {
         &["cibadmin", "--modify", "--allow-create", "-o", "resources", "-X", &resources_xml()],
     )?;
     let serve = [&*viewer.to_string_lossy(), "--serve", "--journal=/run/journal"];
-    (0..MEMBERS).try_for_each(|host| cluster.spawn_background(host, VIEWER, &serve))?;
+    for host in 0..MEMBERS {
+        cluster.run_checked(host, ROUND_TIMEOUT, &["sh", "-ec", FILL_JOURNAL])?;
+        cluster.spawn_background(host, VIEWER, &serve)?;
+    }
     await_resources(cluster)
 }
 
