@@ -29,13 +29,14 @@ pub(crate) fn fuzz(target: Option<&str>, seconds: u32, keep: bool) -> Result<()>
     if wanted.is_empty() {
         return Err(format!("no such target; the targets are: {}", known.join(" ")));
     }
-    for name in wanted {
+    for name in &wanted {
         println!("\n== {name}");
         run_fuzzer(&paths, name, seconds)?;
         if keep {
             minimise_corpus(&paths, name)?;
         }
     }
+    println!("{} targets passed {seconds} s each", wanted.len());
     Ok(())
 }
 

@@ -54,5 +54,9 @@ pub(crate) fn sim(seeds: &Seeds) -> Result<()> {
         [&[], &["administration"], &["forecasts"], &["moments"], &["upgrade"], &["model"], &["fencing"]];
     let others = kinds.map(|kind| run("pacemaker-sim", "pacemaker-sim", &[kind, arguments].concat()));
     let ais = if seeds.pacemaker { Ok(()) } else { run("ais-sim", "ais-sim", arguments) };
-    others.into_iter().chain([ais]).fold(corosync, Result::and)
+    others.into_iter().chain([ais]).fold(corosync, Result::and)?;
+    if !seeds.trace {
+        println!("each simulation passed {count} seeds from {from}");
+    }
+    Ok(())
 }
