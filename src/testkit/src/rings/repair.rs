@@ -145,6 +145,10 @@ fn duration_of(sickness: Sickness) -> Nanos {
 pub fn measure(ring: &mut WitnessedRing, sickness: Sickness, sequel: Sequel) -> Result<Recovery, String> {
     let hosts = ring.cluster.size();
     Repaired::new(ring).await_ring()?;
+    if sickness == Sickness::Deaf {
+        // It would also fall mute once its ARP entries expire. The kernel chooses that time at random, between 15 and 45 s.
+        require_success(ring, 0, "echo 3600000 | tee /proc/sys/net/ipv4/neigh/*/base_reachable_time_ms")?;
+    }
     settle(ring, (1, if sickness == Sickness::FullQueue { 50 } else { 1400 }))?;
 
     let (begin, mut last, mut fault) = (Instant::now(), 0, ServiceMeter::new(hosts));
