@@ -171,6 +171,7 @@ pub(super) static WORDS: &[Word] = &[
     word(Meanwhile, "other-probe", |s, _| s.probe_slowly("other", "BYSTANDER")).tested_by("power-loss"),
     word(Meanwhile, "busy", starve_controllers).needs("restart"),
     word(Meanwhile, "reverted", |s, _| s.clear()).special(),
+    word(Meanwhile, "slow-fencing", |s, node| fence_slowly(s, node, 3)).of(MEMBERS).special(),
     word(Meanwhile, "hanging-device", hang_device).special(),
     word(Event, "restart", |s, node| s.restart(node)).of(NODES),
     word(Event, "standby", |s, node| s.set_standby(node, "on").settle().set_standby(node, "off")).of(NODES),
@@ -460,9 +461,11 @@ fn swap_stacks(scenario: &mut Scenario) -> &mut Scenario {
 
 /// Cuts off a node whose fencing takes long, as with `fence_kdump`.
 fn isolate(scenario: &mut Scenario, node: Node) -> &mut Scenario {
-    scenario
-        .run(&format!("for member in n1 n2 n3; do order always power {node} $member 35; done"))
-        .then(Step::Isolate(node))
+    fence_slowly(scenario, node, 35).then(Step::Isolate(node))
+}
+
+fn fence_slowly(scenario: &mut Scenario, node: Node, seconds: u32) -> &mut Scenario {
+    scenario.run(&format!("for member in n1 n2 n3; do order always power {node} $member {seconds}; done"))
 }
 
 fn add_resource(scenario: &mut Scenario, _: Value) -> &mut Scenario {
