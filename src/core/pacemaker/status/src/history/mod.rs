@@ -178,7 +178,7 @@ fn read_lock(status: &mut Status, rsc: RscId, node: NodeIndex, element: Element)
     let text = status.input.cib.attribute(element, "shutdown-lock");
     let Some(time) = text.and_then(leading_integer).map(|(time, _)| time).filter(|time| *time != 0) else { return };
     let limit = status.options.shutdown_lock_limit;
-    if limit > 0 && status.input.now.timestamp() > time + limit {
+    if limit > 0 && status.input.now.timestamp() > time.saturating_add(limit) {
         status.require(rsc, Task::DeleteHistory, node);
     } else {
         status[rsc].lock = Some((node, time));
