@@ -1,4 +1,7 @@
-/* Functions for programs that only fence, also when the library is loaded at run time. */
+/*
+ * Functions for programs that only fence, also when the library is loaded at run time.
+ * T_FRESH: the last fencing outlasts this program, so a later one would receive its event.
+ */
 #include "common.h"
 
 static void times(const char *name)

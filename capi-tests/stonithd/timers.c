@@ -1,6 +1,7 @@
 /*
  * Time limits for results. This program's own g_timeout_add() and its variants print the time that the library asks for,
  * and make it 100 times as short.
+ * T_FRESH: the last fencing outlasts this program, so a later one would receive its event.
  */
 #include "common.h"
 
