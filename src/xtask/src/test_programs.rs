@@ -162,7 +162,9 @@ impl TestProgram {
 
     /// Runs the program to its end and returns its output, duration and failure. Keeps the output in a file in `logs`.
     fn run(&self, logs: &Path) -> Outcome {
-        let log = logs.join(format!("{}.log", self.name.replace([' ', '/'], "-")));
+        // An integration test can have the name of the program that it tests, whose unit tests run at the same time.
+        let kind = if self.is_integration_test { "" } else { ".unit" };
+        let log = logs.join(format!("{}{kind}.log", self.name.replace([' ', '/'], "-")));
         let begin = Instant::now();
         let failure = self.run_into(&log).err();
         let output = String::from_utf8_lossy(&fs::read(&log).unwrap_or_default()).into_owned();
