@@ -6,5 +6,8 @@ rm -rf "$1.build"
 git clone --quiet --no-checkout . "$1.build"
 git -C "$1.build" checkout --quiet "$0"
 nice make -C "$1.build" deb
+
+# apt ignores an index that is older than the one it has, and the new release was built first.
+sed -i "s/^Date: .*/Date: $(date -Ru -d "@$(git log -1 --format=%ct "$0")")/" "$1.build"/target/deb/apt/*/Release
 mv "$1.build/target/deb" "$1"
 rm -rf "$1.build"
