@@ -1,7 +1,7 @@
-//! The rules by which Systole decides differently from every release of Pacemaker.
+//! The safeguards: rules by which Systole decides differently from every release of Pacemaker, and the switch for them.
 //!
-//! Upstream's behaviour is the default. A rule stays only while a test shows the harm that it prevents and `make parity` passes
-//! with it. Whoever applies one logs [`Departure::line`], so that an administrator can tell these decisions from upstream's.
+//! Upstream's behaviour is the default. A safeguard stays only while a test shows the harm that it prevents and `make parity`
+//! passes with it. Code asks [`Safeguards::apply`] at the point where the decision would differ.
 
 use core_types::{Level, LogLine};
 use std::fmt::Display;
@@ -16,6 +16,17 @@ macro_rules! departures {
         }
 
         impl Departure {
+            /// All safeguards, in the order of the manual.
+            pub const ALL: &[Departure] = &[$(Departure::$name,)+];
+
+            /// Returns the name in the log and in [`Safeguards::PROPERTY`].
+            #[must_use]
+            pub fn name(self) -> &'static str {
+                match self {
+                    $(Departure::$name => stringify!($name),)+
+                }
+            }
+
             fn text(self) -> &'static str {
                 match self {
                     $(Departure::$name => $text,)+
@@ -70,5 +81,54 @@ impl Departure {
     /// Returns the log line for a decision about `subject`.
     pub fn line(self, subject: impl Display) -> LogLine {
         LogLine::new(Level::Info, "departure", format!("{}: {subject} | rule={self:?}", self.text()))
+    }
+}
+
+/// The safeguards that are turned on. By default, all are.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Safeguards {
+    disabled: Vec<Departure>,
+    unknown: Vec<String>,
+}
+
+impl Safeguards {
+    /// The cluster property that turns safeguards off.
+    pub const PROPERTY: &str = "disabled-safeguards";
+
+    /// Reads a value of [`Safeguards::PROPERTY`]: `all`, `none`, or names separated by commas or spaces. Case is ignored.
+    #[must_use]
+    pub fn parse(value: &str) -> Safeguards {
+        let mut safeguards = Safeguards::default();
+        let words = value.split(|character: char| character == ',' || character.is_whitespace());
+
+        for word in words.filter(|word| !word.is_empty() && !word.eq_ignore_ascii_case("none")) {
+            match Departure::ALL.iter().find(|departure| departure.name().eq_ignore_ascii_case(word)) {
+                Some(departure) => safeguards.disabled.push(*departure),
+                None if word.eq_ignore_ascii_case("all") => safeguards.disabled = Departure::ALL.to_vec(),
+                None => safeguards.unknown.push(word.to_owned()),
+            }
+        }
+        safeguards
+    }
+
+    /// Returns the words of the value that name no safeguard. The other words still apply.
+    #[must_use]
+    pub fn unknown_names(&self) -> &[String] {
+        &self.unknown
+    }
+
+    /// Returns whether a safeguard is on, for code that only prepares its decision.
+    #[must_use]
+    pub fn is_on(&self, departure: Departure) -> bool {
+        !self.disabled.contains(&departure)
+    }
+
+    /// Returns whether a safeguard decides about `subject`. If so, `log` gets the line that tells the administrator.
+    pub fn apply(&self, departure: Departure, subject: impl Display, log: impl FnOnce(LogLine)) -> bool {
+        let is_on = self.is_on(departure);
+        if is_on {
+            log(departure.line(subject));
+        }
+        is_on
     }
 }
