@@ -15,6 +15,8 @@ use std::collections::BTreeMap;
 
 /// Origin of a result that a node stores in the CIB when it gets it.
 pub(crate) const STORED: &str = "do_update_resource";
+/// The same origin as Pacemaker 3.0 names it.
+const STORED_BY_3_0: &str = "controld_update_resource_history";
 
 /// Why an entry was written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,6 +26,17 @@ pub(crate) enum Origin {
     /// A join has repeated an earlier result.
     Join,
     Other,
+}
+
+impl Origin {
+    /// Returns the origin of an entry.
+    pub(crate) fn of(document: &Document, entry: Element) -> Origin {
+        match document.attribute(entry, ORIGIN) {
+            Some(STORED | STORED_BY_3_0) => Origin::Executor,
+            Some(REPEATED) => Origin::Join,
+            _ => Origin::Other,
+        }
+    }
 }
 
 /// An operation in a history (`lrm_rsc_op`).
@@ -64,11 +77,7 @@ impl<'a> HistoryEntry<'a> {
             },
             call: number("call-id").unwrap_or(-1),
             migration_target: if task == Task::MigrateTo { text("migrate_target") } else { None },
-            origin: match text(ORIGIN) {
-                Some(STORED) => Origin::Executor,
-                Some(REPEATED) => Origin::Join,
-                _ => Origin::Other,
-            },
+            origin: Origin::of(document, element),
             operation,
             resource,
             task,
@@ -83,6 +92,18 @@ impl<'a> HistoryEntry<'a> {
     /// Returns whether the exit code differs from the one that the transition key expects.
     pub(crate) fn has_failed(&self) -> bool {
         self.code != self.key.expected_code
+    }
+
+    /// Returns whether this is a probe that has failed without finding out anything.
+    pub(crate) fn is_inconclusive(&self) -> bool {
+        let is_active = matches!(self.code, ocf::OK | ocf::PROMOTED | ocf::FAILED_PROMOTED);
+        self.task == Task::Monitor && !is_active && !self.has_found_nothing()
+    }
+
+    /// Returns whether this is a probe that shows its resource as stopped. Upstream also concludes that where it cannot run.
+    pub(crate) fn has_found_nothing(&self) -> bool {
+        self.task == Task::Monitor
+            && matches!(self.code, ocf::NOT_RUNNING | ocf::NOT_INSTALLED | ocf::INVALID_PARAMETER)
     }
 
     /// Compares two entries of one history in time.

@@ -5,6 +5,7 @@ use crate::{
     cib::{Call, Calls, query},
     context::Context,
     decision::Decision,
+    evidence::retire_removed,
     graph::Graph,
     history::Histories,
     in_flight::InFlight,
@@ -228,7 +229,8 @@ fn find_doubts(cib: &Document, in_flight: &InFlight, context: &mut Context) -> V
 
     let may_be_busy =
         |node: &NodeName| context.peers.find(node).is_some_and(|peer| peer.is_active() && peer.is_upstream());
-    let unshown = context.evidence.doubts(&histories, may_be_busy);
+    let mut unshown = context.evidence.doubts(&histories, may_be_busy);
+    retire_removed(&mut unshown, cib, context);
 
     let mut doubts = in_flight.doubts(context.evidence);
     doubts.extend(unshown.into_iter().filter(|doubt| !in_flight.has(&doubt.node, &doubt.resource)));

@@ -24,13 +24,23 @@ use core_xml::Document;
 use std::collections::BTreeMap;
 
 /// Removes the node with this id, or else with this name, from the known nodes (`crm_node --remove`), unless it is
-/// active.
+/// active. The administrator thereby says that nothing runs there.
 pub(crate) fn forget_node(id: Option<u32>, name: Option<&str>, context: &mut Context) {
     let meant = match id {
         Some(id) => context.peers.get(id),
         None => name.and_then(|name| context.peers.find(name)),
     };
-    if let Some(id) = meant.filter(|peer| !peer.is_active()).map(Node::id) {
+    if meant.is_some_and(|peer| peer.is_active()) {
+        return;
+    }
+
+    let is_connected = |name: &str| context.remote_nodes.find(name).is_some_and(|(_, is_up)| is_up);
+    if let Some(name) = meant.map(|peer| -> &str { peer.name() }).or(name)
+        && !is_connected(name)
+    {
+        context.evidence.record_fencing(&name.into());
+    }
+    if let Some(id) = meant.map(Node::id) {
         context.peers.remove(id);
     }
 }

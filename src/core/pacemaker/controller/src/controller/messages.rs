@@ -2,6 +2,7 @@
 
 use super::machine::Controller;
 use crate::{
+    evidence::handle_retirement_notice,
     executor::handle_deletion_notice,
     graph::Maintenance,
     interface::Action,
@@ -164,6 +165,7 @@ impl Controller {
                 handle_noop(sender, message, context);
                 handle_return_notice(message, context);
                 handle_deletion_notice(sender, message, context);
+                handle_retirement_notice(message, context);
                 parts.executor.handle_intent_notice(sender, message, context);
                 let reports = Report::read_all(message);
                 for report in &reports {

@@ -23,12 +23,20 @@ pub(super) enum Stage {
     Fenced,
 }
 
+/// The operations of a resource on one node, in the order in which a transition runs them.
+const SEQUENCE: [Task; 7] =
+    [Task::Monitor, Task::MigrateTo, Task::Demote, Task::Stop, Task::MigrateFrom, Task::Start, Task::Promote];
+/// The call id of a result that the DC has recorded after a timeout.
+const GIVEN_UP: u32 = u32::MAX;
+
 /// The highest role that a resource may have on a node, and the operation that says so.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Fact {
     pub(super) role: Role,
     pub(super) key: TransitionKey,
     pub(super) stage: Stage,
+    /// `None` in a result from a node with release 0.2.0, which does not send it.
+    pub(super) task: Option<Task>,
 }
 
 impl Fact {
@@ -40,7 +48,7 @@ impl Fact {
             Task::MigrateTo => (Role::Started, Stage::Leaving(migration_target?.into())),
             _ => return None,
         };
-        Some(Fact { role, key: key.clone(), stage })
+        Some(Fact { role, key: key.clone(), stage, task: Some(task.clone()) })
     }
 
     /// Returns what follows from a one-time operation in a history. One that has failed may or may not have had its effect.
@@ -51,8 +59,7 @@ impl Fact {
 
         let has_succeeded = entry.status == ExecStatus::Done && entry.code == ocf::OK;
         let role = match (&entry.task, entry.code) {
-            // Upstream also concludes that a resource is not running where it cannot run.
-            (Task::Monitor, ocf::NOT_RUNNING | ocf::NOT_INSTALLED | ocf::INVALID_PARAMETER) => Role::Stopped,
+            _ if entry.has_found_nothing() => Role::Stopped,
             (Task::Monitor, ocf::PROMOTED | ocf::FAILED_PROMOTED) | (Task::Promote, _) => Role::Promoted,
             (Task::Stop, _) if has_succeeded => Role::Stopped,
             (Task::Demote, _) if !has_succeeded => Role::Promoted,
@@ -61,12 +68,13 @@ impl Fact {
             }
             _ => return None,
         };
-        Some(Fact { role, key: entry.key.clone(), stage: Stage::Ended(u32::try_from(entry.call).unwrap_or(u32::MAX)) })
+        let stage = Stage::Ended(u32::try_from(entry.call).unwrap_or(GIVEN_UP));
+        Some(Fact { role, key: entry.key.clone(), stage, task: Some(entry.task.clone()) })
     }
 
     /// Returns what a migration with this key says about its target.
     pub(super) fn of_arrival(key: &TransitionKey) -> Fact {
-        Fact { role: Role::Started, key: key.clone(), stage: Stage::Arriving }
+        Fact { role: Role::Started, key: key.clone(), stage: Stage::Arriving, task: Some(Task::MigrateFrom) }
     }
 
     pub(super) fn is_active(&self) -> bool {
@@ -81,16 +89,38 @@ impl Fact {
         }
 
         Some(match (&self.stage, &old.stage) {
-            (_, Stage::Fenced) => false,
-            // A late result replaces the timeout that the DC has recorded for the same action.
-            (Stage::Ended(call), Stage::Ended(old_call)) => call >= old_call || self.key == old.key,
-            // A migration comes before everything else that a transition does on its source.
-            (Stage::Ended(_), Stage::Leaving(_)) => true,
-            (Stage::Leaving(_), _) => false,
-            // Apart from that, a transition first lowers a role and then raises it.
-            (Stage::Ended(_), _) => self.role >= old.role,
-            _ => self.role > old.role,
+            (Stage::Ended(call), Stage::Ended(old_call)) if self.task.is_none() || old.task.is_none() => {
+                // The same result is worth more with its task.
+                (call.wrapping_add(1), self.task.is_some()) >= (old_call.wrapping_add(1), old.task.is_some())
+            }
+            _ => self.position() >= old.position(),
         })
+    }
+
+    /// Returns the place of the fact within its transition.
+    fn position(&self) -> impl Ord {
+        // A result of an unknown task ends a migration, but settles no start.
+        let task = self.task.as_ref().unwrap_or(&Task::MigrateTo);
+        let step = SEQUENCE.iter().position(|step| step == task);
+
+        // A late result replaces the timeout that the DC has recorded for the same action.
+        let progress = match self.stage {
+            Stage::Arriving | Stage::Fenced => (0, 0),
+            Stage::Sent | Stage::Leaving(_) => (1, 0),
+            Stage::Ended(GIVEN_UP) => (2, 0),
+            Stage::Ended(call) => (3, call),
+        };
+        (self.stage == Stage::Fenced, step, progress, self.role)
+    }
+
+    /// Returns whether both facts are results of one action.
+    pub(super) fn is_same_result(&self, other: &Fact) -> bool {
+        self.key == other.key && matches!((&self.stage, &other.stage), (Stage::Ended(_), Stage::Ended(_)))
+    }
+
+    /// Returns whether the facts come from the DCs of two partitions with the same term, so that neither is later.
+    pub(super) fn is_rival_of(&self, other: &Fact) -> bool {
+        self.key.term().is_some() && self.key.term() == other.key.term() && self.key.controller != other.key.controller
     }
 
     /// Returns whether this fact from a history replaces another one. Without terms the history is trusted, as upstream trusts it,
@@ -105,6 +135,9 @@ impl Fact {
     pub(super) fn write(&self, data: &mut Document, element: Element) {
         data.set_attribute(element, "role", &format!("{:?}", self.role));
         data.set_attribute(element, "key", &self.key.to_string());
+        if let Some(task) = &self.task {
+            data.set_attribute(element, "task", task.name());
+        }
         match &self.stage {
             Stage::Sent => {}
             Stage::Fenced => data.set_attribute(element, "fenced", "true"),
@@ -124,6 +157,16 @@ impl Fact {
             _ if text("fenced").is_some() => Stage::Fenced,
             _ => Stage::Sent,
         };
-        Some(Fact { role: Role::parse(text("role")?)?, key: TransitionKey::parse(text("key")?)?, stage })
+
+        let role = Role::parse(text("role")?)?;
+        let implied = match stage {
+            Stage::Sent if role == Role::Promoted => Some(Task::Promote),
+            // This also stands for a start, whose result is later than both.
+            Stage::Sent | Stage::Arriving => Some(Task::MigrateFrom),
+            Stage::Leaving(_) => Some(Task::MigrateTo),
+            Stage::Ended(_) | Stage::Fenced => None,
+        };
+        let task = text("task").map(Task::of).or(implied);
+        Some(Fact { role, key: TransitionKey::parse(text("key")?)?, stage, task })
     }
 }

@@ -9,7 +9,7 @@ use crate::{
 };
 use core_agents::ocf;
 use core_messages::controller::TransitionKey;
-use core_status::{Doubt, Role, Task};
+use core_status::{Doubt, Role, Task, without_instance};
 use core_values::NodeName;
 use core_xml::Document;
 use std::collections::BTreeMap;
@@ -20,8 +20,21 @@ const LIST: &str = "evidence";
 const FACTS_MAX: usize = 50_000;
 
 /// Answers the question whether a resource may be active or promoted on a node.
+///
+/// Each has one latest fact, or one for each of several DCs with the same term. The one with the highest role is last, and counts.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Evidence(BTreeMap<NodeName, BTreeMap<String, Fact>>);
+pub(crate) struct Evidence(BTreeMap<NodeName, BTreeMap<String, Vec<Fact>>>);
+
+/// How a fact has become known. That decides if the keys do not tell whether it is the latest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Source {
+    /// It has only just come about.
+    Live,
+    /// The CIB or the executor has it now.
+    History,
+    /// Another controller remembers it.
+    Peer,
+}
 
 /// Returns the latest of a history's entries that says something about its resource.
 fn latest<'a, 'd>(entries: impl Iterator<Item = &'a HistoryEntry<'d>>) -> Option<(&'a HistoryEntry<'d>, Fact)> {
@@ -36,16 +49,29 @@ fn is_shown(fact: &Fact, history: &[HistoryEntry]) -> bool {
     // A failure that no DC has ordered, as from `crm_resource --fail`, replaces the last result. The scheduler recovers from it.
     let last = results().max_by_key(|entry| entry.call);
     last.is_some_and(|entry| entry.code != ocf::OK && Fact::of_entry(entry).is_none())
-        || latest(results()).is_some_and(|(_, result)| result.supersedes(fact))
+        || latest(results()).is_some_and(|(_, result)| result.supersedes(fact) || result.is_same_result(fact))
+}
+
+/// Returns the fact that counts for each resource of a node.
+fn latest_of(facts: &BTreeMap<String, Vec<Fact>>) -> impl Iterator<Item = (&String, &Fact)> {
+    facts.iter().filter_map(|(resource, rivals)| Some((resource, rivals.last()?)))
 }
 
 impl Evidence {
     fn fact(&self, node: &NodeName, resource: &str) -> Option<&Fact> {
-        self.0.get(node)?.get(resource)
+        self.0.get(node)?.get(resource)?.last()
     }
 
     fn facts(&self) -> impl Iterator<Item = (&NodeName, &String, &Fact)> {
-        self.0.iter().flat_map(|(node, facts)| facts.iter().map(move |(resource, fact)| (node, resource, fact)))
+        self.0.iter().flat_map(|(node, facts)| latest_of(facts).map(move |(resource, fact)| (node, resource, fact)))
+    }
+
+    /// Returns whether a fact says that a resource may be active. That about an instance of a unique clone ends with a later
+    /// one without the instance's number: the clone has become anonymous, and no operation will have the old name again.
+    fn is_open(&self, node: &NodeName, resource: &str, fact: &Fact) -> bool {
+        let name = without_instance(resource);
+        let is_renamed = name != resource && self.fact(node, name).is_some_and(|new| new.supersedes(fact));
+        fact.is_active() && !is_renamed
     }
 
     /// Returns the highest role that a resource may have on a node.
@@ -55,8 +81,8 @@ impl Evidence {
 
     /// Returns the resources that may be active on a node.
     pub(crate) fn active_on(&self, node: &NodeName) -> impl Iterator<Item = &str> {
-        let facts = self.0.get(node).into_iter().flatten();
-        facts.filter(|(_, fact)| fact.is_active()).map(|(resource, _)| resource.as_str())
+        let facts = self.0.get(node).into_iter().flat_map(latest_of);
+        facts.filter(|(resource, fact)| self.is_open(node, resource, fact)).map(|(resource, _)| resource.as_str())
     }
 
     /// Returns the highest term of any other controller than the one with this id; 0 if there is none.
@@ -65,35 +91,44 @@ impl Evidence {
         foreign.filter_map(TransitionKey::term).max().unwrap_or(0)
     }
 
-    /// Stores a fact unless a later one is known. `is_live` says that it has only just come about.
-    fn record(&mut self, node: &NodeName, resource: &str, fact: Fact, is_live: bool) {
-        let is_news = self.fact(node, resource).is_none_or(|old| {
-            let is_later = if is_live { fact.follows(old) != Some(false) } else { fact.supersedes(old) };
-            is_later && *old != fact
-        });
-        if !is_news {
+    /// Stores a fact unless a later one is known.
+    fn record(&mut self, node: &NodeName, resource: &str, fact: Fact, source: Source) {
+        let stays = |old: &Fact| source != Source::Live && fact.is_rival_of(old);
+        let is_later = |old: &Fact| match source {
+            Source::Live => fact.follows(old) != Some(false),
+            Source::History => fact.supersedes(old),
+            Source::Peer if old.key.transition < 0 => fact.supersedes(old),
+            Source::Peer => fact.follows(old) == Some(true),
+        };
+        let mut known = self.0.get(node).and_then(|facts| facts.get(resource)).into_iter().flatten();
+        if !known.all(|old| *old != fact && (stays(old) || is_later(old))) {
             return;
         }
 
-        let key = fact.key.clone();
         let facts = self.0.entry(node.clone()).or_default();
         if facts.len() >= FACTS_MAX {
-            facts.retain(|_, fact| fact.is_active());
+            facts.retain(|_, rivals| rivals.iter().any(Fact::is_active));
         }
-        let old = facts.insert(resource.to_owned(), fact);
+        let rivals = facts.entry(resource.to_owned()).or_insert_with(|| Vec::with_capacity(1));
+        let replaced: Vec<Fact> = rivals.extract_if(.., |old| !stays(old)).collect();
+        let key = fact.key.clone();
+        rivals.push(fact);
+        rivals.sort_by(|one, other| (one.role, &one.key.controller).cmp(&(other.role, &other.key.controller)));
 
         // If this controller has missed the migration's end, it may have missed a later stop on the target as well.
-        if let Some(Fact { stage: Stage::Leaving(target), key: migration, .. }) = old
-            && (is_live || key == migration)
-        {
-            self.end_migration(&target, resource);
+        for old in replaced {
+            if let Stage::Leaving(target) = old.stage
+                && (source == Source::Live || key == old.key)
+            {
+                self.end_migration(&target, resource);
+            }
         }
     }
 
     /// Takes back a probe or a stop on the target of a migration that was still under way, because the resource may have arrived
     /// afterwards. Returns whether there was one.
     fn end_migration(&mut self, target: &NodeName, resource: &str) -> bool {
-        let fact = self.0.get_mut(target).and_then(|facts| facts.get_mut(resource));
+        let fact = self.0.get_mut(target).and_then(|facts| facts.get_mut(resource)?.last_mut());
         let Some(fact) = fact.filter(|fact| !fact.is_active() && fact.stage != Stage::Fenced) else { return false };
         *fact = Fact::of_arrival(&fact.key);
         true
@@ -105,15 +140,15 @@ impl Evidence {
         let Some(fact) = Fact::of_order(&operation.task, &key, operation.meta("migrate_target")) else { return };
 
         if let Stage::Leaving(target) = &fact.stage {
-            self.record(target, &operation.resource, Fact::of_arrival(&key), true);
+            self.record(target, &operation.resource, Fact::of_arrival(&key), Source::Live);
         }
-        self.record(&operation.node.as_str().into(), &operation.resource, fact, true);
+        self.record(&operation.node.as_str().into(), &operation.resource, fact, Source::Live);
     }
 
     /// Records an operation that an executor has run for a crashed controller.
     pub(crate) fn record_activation(&mut self, node: &NodeName, resource: &str, task: &Task, key: &str) {
         if let Some(fact) = TransitionKey::parse(key).and_then(|key| Fact::of_order(task, &key, None)) {
-            self.record(node, resource, fact, false);
+            self.record(node, resource, fact, Source::History);
         }
     }
 
@@ -129,10 +164,12 @@ impl Evidence {
 
     fn record_latest(&mut self, histories: &Histories, is_live: fn(&HistoryEntry) -> bool) {
         for (node, entries) in histories.iter() {
-            let Some((entry, fact)) = latest(entries.iter()) else { continue };
-            self.record(node, entry.resource, fact, is_live(entry));
+            // A failed probe is missing information. While it is in the history, the scheduler recovers from it.
+            let Some((entry, fact)) = latest(entries.iter().filter(|entry| !entry.is_inconclusive())) else { continue };
+            let source = if is_live(entry) { Source::Live } else { Source::History };
+            self.record(node, entry.resource, fact, source);
             if let Some(target) = entry.migration_target {
-                self.record(&target.into(), entry.resource, Fact::of_arrival(&entry.key), is_live(entry));
+                self.record(&target.into(), entry.resource, Fact::of_arrival(&entry.key), source);
             }
         }
     }
@@ -140,10 +177,12 @@ impl Evidence {
     /// Records that nothing runs on a fenced node. Returns whether that puts the target of one of its migrations in doubt.
     pub(crate) fn record_fencing(&mut self, node: &NodeName) -> bool {
         let mut migrations = Vec::new();
-        for (resource, fact) in self.0.get_mut(node).into_iter().flatten() {
-            fact.role = Role::Stopped;
-            if let Stage::Leaving(target) = std::mem::replace(&mut fact.stage, Stage::Fenced) {
-                migrations.push((target, resource.clone()));
+        for (resource, rivals) in self.0.get_mut(node).into_iter().flatten() {
+            for fact in rivals {
+                fact.role = Role::Stopped;
+                if let Stage::Leaving(target) = std::mem::replace(&mut fact.stage, Stage::Fenced) {
+                    migrations.push((target, resource.clone()));
+                }
             }
         }
 
@@ -160,9 +199,10 @@ impl Evidence {
     /// way, and a probe would time out behind it. The scheduler repeats the operation instead, as upstream's does.
     pub(crate) fn doubts(&self, histories: &Histories, may_be_busy: impl Fn(&NodeName) -> bool) -> Vec<Doubt> {
         let mut doubts = Vec::new();
-        for (node, resource, fact) in self.facts().filter(|(.., fact)| fact.is_active()) {
+        for (node, resource, fact) in self.facts().filter(|(node, resource, fact)| self.is_open(node, resource, fact)) {
             let is_repeated = matches!(fact.stage, Stage::Sent | Stage::Leaving(_)) && may_be_busy(node);
-            if !is_shown(fact, histories.get(node, resource)) && !is_repeated {
+            let names = [resource, without_instance(resource)];
+            if !names.iter().any(|name| is_shown(fact, histories.get(node, name))) && !is_repeated {
                 doubts.push(Doubt {
                     node: node.to_string(),
                     resource: resource.clone(),
@@ -195,8 +235,8 @@ impl Evidence {
 
         for (node, facts) in &self.0 {
             let mut list = None;
-            for (resource, fact) in
-                facts.iter().filter(|(resource, fact)| fact.is_active() || newest == Some((node, resource)))
+            for (resource, fact) in latest_of(facts)
+                .filter(|(resource, fact)| self.is_open(node, resource, fact) || newest == Some((node, resource)))
             {
                 debug_assert!(
                     !fact.is_active() || fact.stage != Stage::Fenced,
@@ -211,7 +251,7 @@ impl Evidence {
 
     /// Reads the evidence in a message.
     pub(crate) fn read(message: &Document) -> Evidence {
-        let read_fact = |element| Some((message.id(element)?.to_owned(), Fact::read(message, element)?));
+        let read_fact = |element| Some((message.id(element)?.to_owned(), vec![Fact::read(message, element)?]));
         let read_list = |list| Some((message.id(list)?.into(), message.elements(list).filter_map(read_fact).collect()));
         Evidence(descendants(message, message.root(), LIST).filter_map(read_list).collect())
     }
@@ -219,12 +259,16 @@ impl Evidence {
     /// Adds a peer's facts where they are certainly later than the known ones.
     pub(crate) fn merge(&mut self, other: Evidence) {
         for (node, facts) in other.0 {
-            for (resource, fact) in facts {
-                let is_later = |old: &Fact| old.key.transition < 0 || fact.follows(old) == Some(true);
-                if self.fact(&node, &resource).is_none_or(is_later) {
-                    self.record(&node, &resource, fact, false);
-                }
+            for (resource, rivals) in facts {
+                rivals.into_iter().for_each(|fact| self.record(&node, &resource, fact, Source::Peer));
             }
+        }
+    }
+
+    /// Drops what is known about a resource on a node.
+    pub(super) fn forget(&mut self, node: &NodeName, resource: &str) {
+        if let Some(facts) = self.0.get_mut(node) {
+            facts.remove(resource);
         }
     }
 }

@@ -2,11 +2,10 @@
 
 use super::run::Run;
 use crate::{
-    cib::ORIGIN,
     context::{Context, INCREMENT},
     decision::{JoinDecision, Next},
     diff::{ATTRIBUTES, Finding},
-    history::{HistoryEntry, Origin, STORED},
+    history::{HistoryEntry, Origin},
     in_flight::InFlight,
     peers::Progress,
     state::State,
@@ -53,7 +52,7 @@ impl Run {
         context: &mut Context,
     ) {
         let is_copy = is_replacement(notification);
-        let is_new = |entry| !is_copy && notification.attribute(entry, ORIGIN) == Some(STORED);
+        let is_new = |entry| !is_copy && Origin::of(notification, entry) == Origin::Executor;
         let results = found.iter().flat_map(Finding::results).filter(|(entry, _)| is_new(*entry));
         let ids: BTreeSet<Option<u32>> = results.map(|(_, node)| node.parse().ok()).collect();
         // any node may have the connection to a remote one

@@ -1,6 +1,7 @@
 //! Clusters of controllers without other daemons. Each test brings about one exact order of events.
 
 mod cluster;
+mod evidence;
 mod fencing;
 mod nodes;
 mod operations;

@@ -12,6 +12,8 @@ pub(crate) fn on_connection(key: &str, more: &str) -> String {
 /// Returns a cluster with an open connection. Its DC waits for the scheduler.
 fn connected() -> Cluster {
     let mut cluster = Cluster::with_agents();
+    cluster.configure("resources", "<primitive id='db' class='ocf' provider='test' type='Test'/>");
+    cluster.configure("resources", "<primitive id='far' class='ocf' provider='pacemaker' type='remote'/>");
     cluster.run(&[on_connection("far_start_0", "")]);
     cluster.with(2, |controller, now| controller.handle_remote_connected("far", Ok(()), now));
     cluster.run_until_idle();

@@ -2,17 +2,17 @@
 
 use crate::cluster::{ALL, Cluster, operation};
 
-const PROBE: &str = "CRM_meta_op_target_rc='7'";
+pub(crate) const PROBE: &str = "CRM_meta_op_target_rc='7'";
 const ROUTE: &str = "CRM_meta_migrate_source='n2' CRM_meta_migrate_target='n3'";
 
-fn play(cluster: &mut Cluster, key: &str, node: u32, more: &str, code: i32) {
+pub(crate) fn play(cluster: &mut Cluster, key: &str, node: u32, more: &str, code: i32) {
     cluster.run(&[operation(key, node, more)]);
     cluster.finish(key, code);
     cluster.change_configuration();
 }
 
 /// Returns a cluster in which these resources run on node 2, and were probed everywhere.
-fn running(resources: &[&str]) -> Cluster {
+pub(crate) fn running(resources: &[&str]) -> Cluster {
     let mut cluster = Cluster::with_agents();
     cluster.set_option("stonith-enabled", "false");
     for id in resources {
@@ -26,28 +26,28 @@ fn running(resources: &[&str]) -> Cluster {
     cluster
 }
 
-fn prefer(cluster: &mut Cluster, id: &str, node: u32) {
+pub(crate) fn prefer(cluster: &mut Cluster, id: &str, node: u32) {
     cluster.configure("constraints", &format!("<rsc_location id='{id}-home' rsc='{id}' node='n{node}' score='100'/>"));
 }
 
-fn ban_without_discovery(cluster: &mut Cluster, node: u32) {
+pub(crate) fn ban_without_discovery(cluster: &mut Cluster, node: u32) {
     let ban = format!("<rsc_location id='ban' rsc='db' node='n{node}' score='-INFINITY' resource-discovery='never'/>");
     cluster.configure("constraints", &ban);
 }
 
-fn refresh(cluster: &mut Cluster, node: u32, id: &str) {
+pub(crate) fn refresh(cluster: &mut Cluster, node: u32, id: &str) {
     cluster.request(node, "lrm_delete", id);
     cluster.run_until_idle();
 }
 
 #[test]
-fn a_resource_without_a_history_is_probed_before_it_starts_elsewhere_also_without_discovery() {
+fn a_resource_without_a_history_is_probed_before_it_starts_elsewhere_also_without_startup_probes() {
     let losses: [fn(&mut Cluster); 2] = [|cluster| cluster.restart(2), |cluster| refresh(cluster, 2, "db")];
     for lose_history in losses {
         for (code, next) in [(0, "db_stop_0@n2"), (7, "db_start_0@n3")] {
             let mut cluster = running(&["db"]);
             prefer(&mut cluster, "db", 3);
-            ban_without_discovery(&mut cluster, 2);
+            cluster.set_option("enable-startup-probes", "false");
             lose_history(&mut cluster);
 
             assert_eq!(cluster.run_plan(), ["db_monitor_0@n2"]);

@@ -1,0 +1,80 @@
+//! Retires the evidence about resources and nodes that the administrator has removed, so that a successor with the same name
+//! does not inherit it. Only the DC reads the whole CIB, so it tells the other controllers.
+
+use crate::{
+    cib::{STATUS, append, descendants, elements_at},
+    context::Context,
+    message::Message,
+};
+use core_messages::controller::task;
+use core_status::{Doubt, without_instance};
+use core_xml::Document;
+use std::collections::BTreeSet;
+
+/// The element of a notice that names a resource on a node. Upstream and release 0.2.0 ignore it.
+const RETIRED: &str = "retired_fact";
+
+/// The names of the resources and nodes that a CIB still has.
+#[derive(Default)]
+struct Subjects<'a> {
+    names: BTreeSet<&'a str>,
+    bundles: Vec<&'a str>,
+}
+
+impl<'a> Subjects<'a> {
+    fn of(cib: &'a Document) -> Subjects<'a> {
+        let mut subjects = Subjects::default();
+        for element in elements_at(cib, &["configuration"]).flat_map(|section| cib.walk(section).nodes()) {
+            let text = |name| cib.attribute(element, name);
+            match cib.name(element) {
+                Some("primitive") => subjects.names.extend(text("id")),
+                Some("bundle") => subjects.bundles.extend(text("id")),
+                Some("node") if text("type") != Some("remote") => subjects.names.extend(text("uname")),
+                Some("nvpair") if text("name") == Some("remote-node") => subjects.names.extend(text("value")),
+                _ => {}
+            }
+        }
+
+        // A removed resource or connection lives on as an orphan while it has a history.
+        let histories = elements_at(cib, &[STATUS]).flat_map(|state| descendants(cib, state, "lrm_resource"));
+        subjects.names.extend(histories.filter_map(|history| cib.id(history)));
+        subjects
+    }
+
+    fn has(&self, name: &str) -> bool {
+        let is_part_of = |bundle: &&str| name.strip_prefix(*bundle).is_some_and(|rest| rest.starts_with('-'));
+        self.names.contains(without_instance(name)) || self.bundles.iter().any(is_part_of)
+    }
+}
+
+/// Removes the doubts whose resource or node is gone, and has all controllers forget their evidence.
+pub(crate) fn retire_removed(doubts: &mut Vec<Doubt>, cib: &Document, context: &mut Context) {
+    if doubts.is_empty() {
+        return;
+    }
+
+    let subjects = Subjects::of(cib);
+    let has_node = |node: &str| subjects.has(node) || context.peers.find(node).is_some();
+    let retired: Vec<Doubt> =
+        doubts.extract_if(.., |doubt| !subjects.has(&doubt.resource) || !has_node(&doubt.node)).collect();
+    if retired.is_empty() {
+        return;
+    }
+
+    let mut notice = Document::new("retired_facts");
+    let root = notice.root();
+    for Doubt { node, resource, .. } in &retired {
+        append(&mut notice, root, RETIRED, &[("node", node), ("resource", resource)]);
+    }
+    handle_retirement_notice(&notice, context);
+    context.send(Message::to_all(task::NOOP).with_data(notice));
+}
+
+/// Forgets the evidence that a message of the DC names, if any.
+pub(crate) fn handle_retirement_notice(message: &Document, context: &mut Context) {
+    for element in descendants(message, message.root(), RETIRED) {
+        if let Some((node, resource)) = message.attribute(element, "node").zip(message.attribute(element, "resource")) {
+            context.evidence.forget(&node.into(), resource);
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! Evidence yields to the administrator, and ends with its subject.
+
+use crate::{
+    cluster::Cluster,
+    safety::{PROBE, ban_without_discovery, play, refresh, running},
+};
+use core_messages::controller::{Request, task};
+use core_status::Role;
+use core_types::Release;
+
+/// Asserts the role that two controllers think `db` may have on node 2.
+#[track_caller]
+fn assert_possible_role(cluster: &mut Cluster, role: Role) {
+    for node in [1, 3] {
+        cluster.with(node, |controller, _| assert_eq!(controller.possible_role("n2", "db"), role, "on node {node}"));
+    }
+}
+
+#[test]
+fn a_failed_probe_neither_adds_evidence_nor_ends_it() {
+    let mut cluster = running(&["db"]);
+    for node in [2, 3] {
+        play(&mut cluster, "db_monitor_0", node, PROBE, 1);
+        assert!(!cluster.doubts().contains(&format!("db@n{node}")));
+        refresh(&mut cluster, node, "db");
+    }
+    assert_eq!(cluster.doubts(), ["db@n2"]);
+}
+
+#[test]
+fn no_agent_runs_where_discovery_is_off() {
+    let mut cluster = running(&["db"]);
+    ban_without_discovery(&mut cluster, 2);
+    refresh(&mut cluster, 2, "db");
+    assert_eq!(cluster.run_plan(), ["db_start_0@n1"]);
+}
+
+#[test]
+fn the_probe_of_an_anonymous_instance_ends_the_doubt_about_a_unique_one() {
+    for code in [0, 1, 7] {
+        let mut cluster = running(&["db"]);
+        play(&mut cluster, "db:0_start_0", 3, "", 0);
+        refresh(&mut cluster, 3, "db:0");
+        assert_eq!(cluster.doubts(), ["db:0@n3"]);
+
+        play(&mut cluster, "db_monitor_0", 3, PROBE, code);
+        assert!(cluster.doubts().is_empty(), "{code}");
+    }
+}
+
+#[test]
+fn all_controllers_forget_a_removed_resource_with_its_history() {
+    let mut cluster = running(&["db"]);
+    cluster.delete("//primitive[@id='db']");
+    cluster.change_configuration();
+    assert_possible_role(&mut cluster, Role::Started);
+
+    (1..=3).for_each(|node| refresh(&mut cluster, node, "db"));
+    assert_possible_role(&mut cluster, Role::Stopped);
+}
+
+#[test]
+fn all_controllers_forget_a_removed_node_unless_it_is_active() {
+    for (is_lost, role) in [(false, Role::Started), (true, Role::Stopped)] {
+        let mut cluster = running(&["db"]);
+        if is_lost {
+            cluster.power_off(2);
+        }
+
+        let request = Request { task: task::FORGET_NODE, to: "crmd", from: "tool", host: None, reference: "1" };
+        let mut message = request.document("tool", Release::OLDEST);
+        message.set_attribute(message.root(), "uname", "n2");
+        cluster.with(1, |controller, now| controller.handle_client("tool", "root", message, now));
+        cluster.run_until_idle();
+        assert_possible_role(&mut cluster, role);
+    }
+}
