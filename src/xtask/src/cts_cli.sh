@@ -13,6 +13,7 @@ nice -n 19 timeout 1200 ./cts-cli -s > summary 2>&1 < /dev/null || { grep -v '^\
 
 comparable() {
   sed -E '/Begin test: Get .* metadata/,/End test/{/<(long|short)desc/d}' "$1" |
+    sed '/<parameter name="disabled-safeguards"/,/<.parameter>/d' |
     if [ -n "$LD_LIBRARY_PATH" ]; then cat; else without_own_words; fi
 }
 without_own_words() {

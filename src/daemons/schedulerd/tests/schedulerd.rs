@@ -180,7 +180,12 @@ fn metadata_equals_the_references_except_for_descriptions() {
     };
     let expected = of(REFERENCE);
     assert!(expected.iter().any(|line| line.contains("no-quorum-policy")), "{expected:?}");
-    assert_eq!(of(SYSTOLE), expected);
+
+    let mut found = of(SYSTOLE);
+    let own = found.iter().position(|line| line.contains("disabled-safeguards")).expect("the switch is listed");
+    let switch: String = found.drain(own..own + 3).collect();
+    assert!(switch.contains(r#"type="string" default="none""#), "{switch}");
+    assert_eq!(found, expected);
 }
 
 #[test]

@@ -216,6 +216,7 @@ later_releases() {
   exits 111 crm_rule -c -r noon -d '2026-01-01 08:00:00Z'
   holds 'iso8601 -d 2026-01-01T12:00:00-0130 | grep 12:00:00Z'
   holds '! crm_attribute --list-options=cluster --all | grep fencing-action'
+  holds 'crm_attribute --list-options=cluster | grep disabled-safeguards:'
   exits 64 cibadmin
   exits 105 env CIB_file= cibadmin -Q
 

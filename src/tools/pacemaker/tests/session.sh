@@ -202,5 +202,5 @@ END
   for list in 'crm_attribute --list-options=cluster' 'crm_resource --list-options=primitive' 'crm_resource --list-options=fencing'; do
     $list --output-as=xml
   done | grep '<parameter \|<content\|<option\|<deprecated' |
-    awk '/<parameter/ { name = $2 } { print name $0 }' | sort
+    awk '/<parameter/ { name = $2 } { print name $0 }' | grep -v disabled-safeguards | sort
 }

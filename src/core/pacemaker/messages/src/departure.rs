@@ -61,8 +61,8 @@ departures! {
     NotificationsOutlastElections: "An instance is notified although its node is joining again",
     OutagesComeFirst: "On a busy node, resources that are down start before others move",
     ShutdownAwaitsProbes: "A node shuts down only after its other operations",
-    InterruptedMigrationsEndCleanly: "A migration that cannot be completed is stopped on its target, too",
-    LoopsAreBroken: "An ordering is dropped because the transition would wait for itself",
+    InterruptedMigrationsEndCleanly: "An interrupted migration is completed, or else stopped on its target, too",
+    MinoritiesSpareRemoteNodes: "A partition without quorum does not fence a remote node that others may have taken over",
 
     // Failures
     FailuresAwaitRecovery: "A failure does not expire before its recovery",

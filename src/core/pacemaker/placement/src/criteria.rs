@@ -1,8 +1,9 @@
 //! What else decides where a resource may run (`apply_node_criteria()`).
 
 use crate::{Location, Locations};
+use core_messages::departure::Departure;
 use core_status::{Discovery, Failures, NodeIndex, RscFlags, RscId, Status, Task};
-use core_types::{Change, Level, leading_integer};
+use core_types::{Level, leading_integer};
 use core_values::INFINITY;
 
 /// What changed the scores of a resource.
@@ -74,7 +75,7 @@ fn add_stickiness(status: &mut Status, rsc: RscId) {
     let resource = &status[rsc];
     let node = match (&resource.running_on[..], resource.partial_migration) {
         ([node], _) => *node,
-        (_, Some((_, target))) if status.has(Change::InterruptedMigrationsEndCleanly) => target,
+        (_, Some((_, target))) if status.has_safeguard(Departure::InterruptedMigrationsEndCleanly) => target,
         _ => return,
     };
     if resource.is(RscFlags::MANAGED)
@@ -82,6 +83,9 @@ fn add_stickiness(status: &mut Status, rsc: RscId) {
         && (status.options.is_symmetric || resource.allowed.get(node).is_some())
     {
         status.add_location(rsc, Some(node), resource.stickiness);
+        if status[rsc].running_on.len() > 1 {
+            status.depart(Departure::InterruptedMigrationsEndCleanly, rsc, Some(node));
+        }
     }
 }
 

@@ -3,6 +3,7 @@
 //! The reference logs these where it reads a setting, for each instance of a clone again. Here they are found after a transition
 //! was planned, once for each definition, so that reading the configuration stays simple.
 
+use core_messages::departure::Safeguards;
 use core_placement::{Target, parse_resource_pattern, resolve, sets_of};
 use core_rules::limits::{self, Violation};
 use core_status::{DefinitionId, Operation, Role, RscFlags, RscId, Status};
@@ -111,6 +112,13 @@ fn audit_options(status: &Status, audit: &mut Audit) {
     }
     for (name, value) in &options.invalid {
         let text = format!("Using default value for cluster option '{name}' because '{value}' is invalid");
+        audit.error("cluster_option_value", text);
+    }
+    for name in options.safeguards.unknown_names() {
+        let text = format!(
+            "Ignoring '{name}' in cluster option '{}' because no safeguard has that name",
+            Safeguards::PROPERTY
+        );
         audit.error("cluster_option_value", text);
     }
     if !options.startup_fencing {

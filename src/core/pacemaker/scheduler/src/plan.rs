@@ -66,12 +66,26 @@ pub fn first_transition(release: Release) -> u32 {
 
 /// Plans the transition from a cluster's state to the desired one.
 #[must_use]
-pub fn schedule(mut status: Status, settings: Settings) -> Plan {
+pub fn schedule(status: Status, settings: Settings) -> Plan {
+    let mut plan = plan_with_migrations(status, settings);
+
+    // `resource-discovery` is only known once the constraints are applied. Each round has fewer doubts.
+    loop {
+        let forbidden = action::forbidden_doubts(plan.status());
+        if forbidden.is_empty() {
+            return plan;
+        }
+        plan = plan_with_migrations(plan.status().without_doubts(&forbidden), settings);
+    }
+}
+
+/// Plans a transition in which each interrupted migration either ends or is given up.
+fn plan_with_migrations(mut status: Status, settings: Settings) -> Plan {
     // only a whole plan shows whether a migration that has begun can end
     let can_go_on = |status: &Status, rsc: RscId| {
         status[rsc].partial_migration.is_some() && status[rsc].is(RscFlags::ALLOW_MIGRATE)
     };
-    while status.has(Change::InterruptedMigrationsEndCleanly)
+    while status.has_safeguard(Departure::InterruptedMigrationsEndCleanly)
         && status.resources.ids().any(|rsc| can_go_on(&status, rsc))
     {
         let plan = plan_once(status.clone(), settings);
@@ -83,7 +97,7 @@ pub fn schedule(mut status: Status, settings: Settings) -> Plan {
         }
         for rsc in abandoned {
             status[rsc].flags.remove(RscFlags::ALLOW_MIGRATE);
-            status.note_departure(Departure::InterruptedMigrationsEndCleanly, rsc, None);
+            status.depart(Departure::InterruptedMigrationsEndCleanly, rsc, None);
         }
     }
     plan_once(status, settings)

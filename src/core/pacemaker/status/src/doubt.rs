@@ -3,7 +3,7 @@
 //! The DC lists its doubts in the status section of the scheduler's input, where upstream's scheduler and tools ignore them. The
 //! list is never stored in the CIB. Even an empty one says that the controller understands holds in a graph.
 
-use crate::{Input, NodeIndex, Role, RscId};
+use crate::{Input, NodeIndex, Role, RscId, Status};
 use core_xml::{Document, Element};
 
 const LIST: &str = "doubts";
@@ -86,4 +86,31 @@ pub struct Unsettled {
     pub node: NodeIndex,
     /// See [`Remedy`].
     pub remedy: Remedy,
+    /// See [`Basis`].
+    pub basis: Basis,
+    /// The controller's doubt; `None` if only the connection to the node is missing.
+    pub doubt: Option<Doubt>,
+}
+
+/// Why the plan counts a resource in doubt as active on its node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Basis {
+    /// Its history shows its role, so upstream counts it, too.
+    History,
+    /// Only the controller's evidence shows its role.
+    Evidence,
+    /// It may have a higher role than the plan assumes.
+    Uncounted,
+}
+
+impl Status {
+    /// Reads the state again, as if the controller did not have these doubts.
+    #[must_use]
+    pub fn without_doubts(&self, dropped: &[&Doubt]) -> Status {
+        let mut input = Input::clone(&self.input);
+        let mut doubts = Doubt::read_all(&input.cib).unwrap_or_default();
+        doubts.retain(|doubt| !dropped.contains(&doubt));
+        Doubt::write_all(&doubts, &mut input.cib);
+        Status::read(input)
+    }
 }

@@ -2,9 +2,9 @@
 //!
 //! Tools search the log for these lines, so they have the reference's texts and the names of its functions.
 
-use crate::{NodeIndex, RscId, Runnability, Status, Task, operation_key};
+use crate::{NodeIndex, RscId, Runnability, Status, Task, doubt::can_hold, operation_key};
 use core_messages::departure::Departure;
-use core_types::{Level, LogLine};
+use core_types::{Change, Level, LogLine};
 
 /// The lines for the log, oldest first.
 #[derive(Clone, Debug, Default)]
@@ -51,12 +51,31 @@ impl Status {
         });
     }
 
-    /// Notes that a decision about a resource departs from upstream's.
-    pub fn note_departure(&mut self, departure: Departure, rsc: RscId, node: Option<NodeIndex>) {
-        if self.input.time_text.is_some() {
-            let place = node.map(|node| format!(" on {}", self[node].name)).unwrap_or_default();
-            self.log.notes.push(departure.line(format!("{}{place}", self[rsc].id)));
+    /// Returns whether a safeguard is on, for code that only prepares its decision.
+    #[must_use]
+    pub fn has_safeguard(&self, departure: Departure) -> bool {
+        let is_available = match departure {
+            Departure::EvidenceOutlivesHistory | Departure::OperationsAreAwaited | Departure::ReconnectComesFirst => {
+                can_hold(&self.input)
+            }
+            _ => self.has(Change::SchedulerHasSafeguards),
+        };
+        is_available && self.options.safeguards.is_on(departure)
+    }
+
+    /// Returns whether a safeguard decides about a resource, and notes that.
+    pub fn depart(&mut self, departure: Departure, rsc: RscId, node: Option<NodeIndex>) -> bool {
+        if !self.has_safeguard(departure) {
+            return false;
         }
+
+        let place = node.map(|node| format!(" on {}", self[node].name)).unwrap_or_default();
+        let subject = format!("{}{place}", self[rsc].id);
+        self.options.safeguards.apply(departure, subject, |line| {
+            if self.input.time_text.is_some() {
+                self.log.notes.push(line);
+            }
+        })
     }
 
     /// Notes that a fail count will be reset.

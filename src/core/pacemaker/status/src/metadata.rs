@@ -1,7 +1,8 @@
 //! Descriptions of the scheduler's cluster options, for users and their tools.
 
 use crate::options::{Kind, options_of};
-use core_types::Release;
+use core_messages::departure::Safeguards;
+use core_types::{Change, Release};
 use core_values::Description;
 
 /// What each option does: in a few words, and what else users should know.
@@ -84,9 +85,19 @@ const TEXTS: [(&str, &str, &str); 32] = [
 const SERIES: &str = "0 saves none, -1 saves all.";
 const SCORES: &str = "For the strategies custom and progressive.";
 
+/// Systole's own option. It gets no default among the cluster's values, which C programs can list.
+const SAFEGUARDS: Description<'static> = Description {
+    name: Safeguards::PROPERTY,
+    kind: "string",
+    default: Some("none"),
+    short: "Which safeguards of Systole are turned off",
+    long: "The value is all, none, or names separated by commas. Without a safeguard, Systole decides as upstream Pacemaker does.",
+    words: &[],
+};
+
 /// Describes the scheduler's cluster options.
 pub fn option_descriptions(release: Release) -> impl Iterator<Item = Description<'static>> {
-    options_of(release).zip(TEXTS).map(|((name, kind, default), (_, short, long))| {
+    let upstream = options_of(release).zip(TEXTS).map(|((name, kind, default), (_, short, long))| {
         let (kind, words): (_, &[&str]) = match kind {
             Kind::Boolean => ("boolean", &[]),
             Kind::Time => ("time", &[]),
@@ -101,7 +112,8 @@ pub fn option_descriptions(release: Release) -> impl Iterator<Item = Description
             long: if long.is_empty() { short } else { long },
             words,
         }
-    })
+    });
+    upstream.chain(release.has(Change::SchedulerHasSafeguards).then_some(SAFEGUARDS))
 }
 
 /// Returns the options' metadata in the format of resource agents.

@@ -1,6 +1,7 @@
 //! Cluster options that the scheduler knows (`pe_opts`), with their defaults.
 
 use crate::Input;
+use core_messages::departure::Safeguards;
 use core_rules::{Context, FIRST_OPTION_SET, sets_in};
 use core_types::{Change, Release, leading_integer};
 use core_values::{INFINITY, is_true, parse_boolean, parse_interval, parse_score};
@@ -78,8 +79,9 @@ pub struct Options {
     pub priority_fencing_delay: i32,
     /// Seconds after which a member without a controller is fenced. 0 means never.
     pub node_pending_timeout: i64,
-    /// Whether a partition without quorum may fence a remote node that other nodes could reach, too.
-    pub fences_remote_without_quorum: bool,
+    /// Whether a partition without quorum may fence a remote node that other nodes could reach, too. `None` if the release has
+    /// no such option.
+    pub fences_remote_without_quorum: Option<bool>,
     /// Whether all resources must stop.
     pub stop_all: bool,
     /// Whether resources that are no longer configured are stopped.
@@ -102,6 +104,8 @@ pub struct Options {
     pub health: HealthStrategy,
     /// Scores of the health values red, yellow and green.
     pub health_scores: [i32; 3],
+    /// The safeguards that are turned on. [`crate::Status::depart`] applies them.
+    pub safeguards: Safeguards,
     /// Names and values of options that were replaced by defaults.
     pub invalid: Vec<(&'static str, String)>,
 }
@@ -251,11 +255,9 @@ impl Options {
             } else {
                 0
             },
-            fences_remote_without_quorum: if release.has(Change::FenceRemoteWithoutQuorum) {
-                flag("fence-remote-without-quorum")
-            } else {
-                !release.has(Change::MinoritiesSpareRemoteNodes)
-            },
+            fences_remote_without_quorum: release
+                .has(Change::FenceRemoteWithoutQuorum)
+                .then(|| flag("fence-remote-without-quorum")),
             stop_all: flag("stop-all-resources"),
             stop_orphans: flag("stop-orphan-resources"),
             cancel_orphan_operations: flag("stop-orphan-actions"),
@@ -272,6 +274,7 @@ impl Options {
             },
             health,
             health_scores,
+            safeguards: Safeguards::parse(text(Safeguards::PROPERTY)),
             invalid,
             values,
         }

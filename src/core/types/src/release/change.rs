@@ -164,24 +164,14 @@ changes! {
     LeftoverMonitorsAreHarmless: [2, 1, 6];
     /// A result that has expired does not change the state of its resource.
     ExpiredResultsAreIgnored: [2, 1, 6];
-    /// A group's member starts only after an active later one has stopped.
-    MembersStartAfterLaterStops: [2, 1, 6];
-    /// Interleaved bundles order the resource inside a container where it is meant, and not the container.
-    InterleavingFindsContent: [2, 1, 6];
     /// A node that has a state but no name yet counts as seen, and is not fenced.
     NamelessNodesAreSeen: [2, 1, 7];
-    /// Each instance of an ordered clone waits for all earlier ones, and not only for its neighbour.
-    OrderedInstancesWaitForAll: [2, 1, 7];
     /// Live migrations, unfencing and the connections of remote nodes do not wait for themselves.
     TransitionsDoNotWaitForThemselves;
-    /// A guest's connection migrates even if the guest itself has migrated in an earlier transition.
-    GuestsOutliveAbortedMigrations;
-    /// A failed action does not expire before the stop or the fencing that it calls for.
-    FailuresAwaitRecovery;
-    /// An interrupted migration either ends on its target, or the resource stops on both nodes.
-    InterruptedMigrationsEndCleanly;
-    /// Releases without `fence-remote-without-quorum` behave as if it were false.
-    MinoritiesSpareRemoteNodes;
+    /// A monitor's failure is cleared at its expiry even if it has no fail count.
+    UncountedFailuresExpire;
+    /// The scheduler has the safeguards that apply to a plain CIB, and lists the option that turns safeguards off.
+    SchedulerHasSafeguards;
 
     // the scheduler: placement
 
@@ -224,6 +214,12 @@ changes! {
 
     // the scheduler: actions
 
+    /// A group's member starts only after an active later one has stopped.
+    MembersStartAfterLaterStops: [2, 1, 6];
+    /// Interleaved bundles order the resource inside a container where it is meant, and not the container.
+    InterleavingFindsContent: [2, 1, 6];
+    /// Each instance of an ordered clone waits for all earlier ones, and not only for its neighbour.
+    OrderedInstancesWaitForAll: [2, 1, 7];
     /// A cloned fence device waits for the probes of all instances, as other clones do.
     ClonedDevicesAreProbedAlike: [2, 1, 6];
     /// The kind of an order between sets follows from the first set's action.
@@ -310,15 +306,10 @@ impl Change {
             self,
             Change::LeftoverMonitorsAreHarmless
                 | Change::ExpiredResultsAreIgnored
-                | Change::MembersStartAfterLaterStops
-                | Change::InterleavingFindsContent
                 | Change::NamelessNodesAreSeen
-                | Change::OrderedInstancesWaitForAll
                 | Change::TransitionsDoNotWaitForThemselves
-                | Change::GuestsOutliveAbortedMigrations
-                | Change::FailuresAwaitRecovery
-                | Change::InterruptedMigrationsEndCleanly
-                | Change::MinoritiesSpareRemoteNodes
+                | Change::UncountedFailuresExpire
+                | Change::SchedulerHasSafeguards
         )
     }
 }

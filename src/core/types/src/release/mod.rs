@@ -278,7 +278,7 @@ mod tests {
 
     #[test]
     fn a_fix_for_all_is_only_missing_in_an_older_exact_release() {
-        let has = |version| release(version).has(Change::OrderedInstancesWaitForAll);
+        let has = |version| release(version).has(Change::NamelessNodesAreSeen);
         assert_eq!(["2.1.5", "2.1.6-exact", "2.1.7-exact"].map(has), [true, false, true]);
     }
 

@@ -8,6 +8,10 @@
 //! the actions of their cases and the order between them are compared.
 //!
 //! With `--record`, the reference's `crm_simulate` writes the expected results of the cases in `cases` anew.
+//!
+//! A sample of the cases also serves to test doubts; see [`doubts`].
+
+mod doubts;
 
 use core_scheduler::{Plan, first_transition};
 use core_status::Outline;
@@ -36,27 +40,8 @@ const DATES: [(&str, &str); 4] = [
 ];
 /// Cases that upstream does not run, because their expected results are out of date.
 const OUTDATED: [&str; 2] = ["bundle-interleave-down", "bundle-order-partial"];
-/// The cases of 2.1.5 that show a fault which Systole has fixed for all releases. They are equal with [`Release::exact`].
-const FIXED: &[&str] = &[
-    "bug-lf-2422",
-    "bundle-nested-colocation",
-    "bundle-order-startup-clone-2",
-    "bundle-probe-remotes",
-    "bundle-replicas-change",
-    "clone-order-16instances",
-    "group-fail",
-    "guest-host-not-fenceable",
-    "inc4",
-    "migrate-fail-7",
-    "migrate-partial-2",
-    "order-clone",
-    "unfence-definition",
-    "unfence-parameters",
-    "unmanaged-block-restart",
-    "utilization-complex",
-];
-/// Those among them whose fault later releases have, too.
-const FIXED_IN_ALL: &[&str] = &["migrate-fail-7", "migrate-partial-2"];
+/// The cases that a safeguard changes. They are equal with [`Release::exact`].
+const FIXED: &[&str] = &["migrate-fail-7", "migrate-partial-2"];
 /// The time of the simulations. It is later than all results in the cases.
 const NOW: i64 = 1_790_000_000;
 const PARTS: [&str; 5] = ["scores", "dot", "graph", "summary", "explanations"];
@@ -192,11 +177,13 @@ impl<'a> Case<'a> {
             return differences(release.exact());
         }
         let mut faults = differences(release);
-        let fixed = if release == Release::OLDEST { FIXED } else { FIXED_IN_ALL };
-        if fixed.contains(&self.name.as_str()) {
+        if FIXED.contains(&self.name.as_str()) {
             let is_fixed = !faults.is_empty();
             faults = differences(release.exact());
             faults.extend((!is_fixed).then(|| ("is not fixed", String::new())));
+        }
+        if doubts::is_sampled(&self.name) {
+            faults.extend(doubts::find_harm(cib, release).map(|harm| ("is worse with doubts", harm)));
         }
         faults
     }

@@ -49,6 +49,7 @@ pub(super) fn schedule_departures(draft: &mut Draft) {
         let departure = Departure::of(&draft.status, node, may_fence);
         if draft.status[node].is_unclean() && !draft.status.is_guest(node) && departure != Some(Departure::Fence) {
             is_safe = false;
+            draft.status.note_spared(node);
             let text = format!("Node {} is unclean but cannot be fenced", draft.status[node].name);
             draft.status.log.report(Level::Warning, PLANNER, text);
         }

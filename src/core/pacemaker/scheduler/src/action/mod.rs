@@ -20,6 +20,7 @@ pub(crate) use fence::{fencing_of, prepare_fencing, unfencing_of};
 pub(crate) use item::{Action, ActionFlags, Key, Origin, Reason};
 pub(crate) use notify::{Notifications, is_planned_round};
 pub(crate) use primitive::stop_unassigned;
+pub(crate) use probe::forbidden_doubts;
 pub(crate) use remote::connection_host;
 pub(crate) use store::{ActionId, ActionIds, Actions};
 

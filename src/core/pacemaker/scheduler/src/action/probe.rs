@@ -3,7 +3,7 @@
 use super::{fence::order_after_unfencing, remote::has_lost_connection};
 use crate::{Draft, Key, OrderFlags, assign::sort_by_number};
 use core_agents::ocf;
-use core_status::{Discovery, Kind, NodeIndex, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled};
+use core_status::{Discovery, Doubt, Kind, NodeIndex, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled};
 use core_types::Change;
 use core_values::is_true;
 
@@ -32,9 +32,19 @@ pub(super) fn schedule_probes(draft: &mut Draft) {
     }
 }
 
-/// Creates the actions that settle doubts, wherever they can run. The agent has run there before, so no option forbids them.
+/// Returns the doubts about resources that the administrator has forbidden to look for on their nodes.
+pub(crate) fn forbidden_doubts(status: &Status) -> Vec<&Doubt> {
+    // Inside a bundle, the cluster sets `resource-discovery` itself.
+    let is_forbidden = |Unsettled { rsc, node, .. }: &&Unsettled| {
+        !(status.resources.is_content(*rsc) || (status[*node].probes_enabled && allows_discovery(status, *rsc, *node)))
+    };
+    let doubts = status.unsettled.iter().filter(is_forbidden).filter_map(|unsettled| unsettled.doubt.as_ref());
+    doubts.filter(|doubt| doubt.awaits.is_none()).collect()
+}
+
+/// Creates the actions that settle doubts, wherever they can run. They are no startup probes: the agent has run there before.
 pub(super) fn schedule_remedies(draft: &mut Draft) {
-    for Unsettled { rsc, node, remedy } in draft.status.unsettled.clone() {
+    for Unsettled { rsc, node, remedy, .. } in draft.status.unsettled.clone() {
         let status = &draft.status;
         let guest = status.guest_container(node).map(|container| Guest::of(status, node, container));
         let is_reachable =
@@ -45,6 +55,7 @@ pub(super) fn schedule_remedies(draft: &mut Draft) {
         match remedy {
             Remedy::Probe if is_reachable => {
                 let probe = draft.ensure_operation(rsc, Task::Monitor, Some(node), false);
+                draft[probe].require();
                 draft[probe].expect_code(ocf::NOT_RUNNING);
                 order_after_unfencing(draft, rsc, node, probe, OrderFlags::OPTIONAL);
             }
@@ -73,9 +84,15 @@ fn can_host(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
 fn needs_probe(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
     let resource = &status[rsc];
     let is_content = resource.container.is_some() && !resource.is_connection;
-    if is_content || resource.is(RscFlags::ORPHAN) || resource.known_on.contains(&node) {
-        return false;
-    }
+    !is_content
+        && !resource.is(RscFlags::ORPHAN)
+        && !resource.known_on.contains(&node)
+        && allows_discovery(status, rsc, node)
+}
+
+/// Returns whether a primitive's `resource-discovery` allows a probe on a node.
+fn allows_discovery(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
+    let resource = &status[rsc];
     let is_exclusive = resource.exclusive_discovery || status[status.resources.top_level(rsc)].exclusive_discovery;
     match resource.allowed.get(node).map(|entry| entry.discovery) {
         Some(Discovery::Exclusive) => true,

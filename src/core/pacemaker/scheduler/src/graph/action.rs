@@ -2,6 +2,7 @@
 
 use crate::{ActionFlags, ActionId, Draft, Key, action::connection_host};
 use core_messages::controller::task::MAINTENANCE;
+use core_messages::departure::Departure;
 use core_status::{NodeIndex, RscFlags, RscId, Status, Task, operation_key};
 use core_types::Change;
 use core_xml::{Document, Element};
@@ -337,8 +338,8 @@ fn write_downed_nodes(draft: &Draft, graph: &mut Document, element: Element, id:
         (Task::Stop, Some(rsc)) if draft.status[rsc].is_connection => {
             let mut inputs = draft.links.before(id).iter().map(|link| &draft[draft.links[*link].first]);
             // a loss that the DC does not expect aborts the transition, and the next one restarts a guest without a connection
-            let protects_guest =
-                draft.status[rsc].container.is_some() && draft.status.has(Change::GuestsOutliveAbortedMigrations);
+            let protects_guest = draft.status[rsc].container.is_some()
+                && draft.status.has_safeguard(Departure::InterruptedMigrationsEndCleanly);
             let migrates = inputs.any(|input| {
                 input.rsc == Some(rsc) && input.task == Task::MigrateFrom && (input.is_runnable() || !protects_guest)
             });

@@ -1,6 +1,7 @@
 //! Turns orders into links between the actions that exist now, and drops links that would keep a transition from ending.
 
 use crate::{ActionFlags, ActionId, ActionIds, Draft, End, LinkId, Order, OrderFlags, graph::is_input};
+use core_messages::departure::Departure;
 use core_status::{Role, Task};
 use core_types::{Change, Level};
 use std::collections::HashSet;
@@ -23,11 +24,13 @@ pub(super) fn link_order(draft: &mut Draft, order: &Order) {
 
 /// Returns whether `then` is the stop that a guest's migration has left on its source, and `first` an action on the guest's
 /// connection. The guest runs on, so that its connection may still follow it.
-fn is_left_by_guest(draft: &Draft, first: ActionId, then: ActionId) -> bool {
+fn is_left_by_guest(draft: &mut Draft, first: ActionId, then: ActionId) -> bool {
     let connection = draft[first].rsc.map(|rsc| &draft.status[rsc]).filter(|resource| resource.is_connection);
     draft[then].is(ActionFlags::DANGLING)
         && connection.is_some_and(|connection| connection.container == draft[then].rsc)
-        && draft.status.has(Change::GuestsOutliveAbortedMigrations)
+        && draft[then]
+            .rsc
+            .is_some_and(|guest| draft.status.depart(Departure::InterruptedMigrationsEndCleanly, guest, None))
 }
 
 /// Returns the actions that an order puts first. If there are none, creates an unrunnable one for other resources to depend

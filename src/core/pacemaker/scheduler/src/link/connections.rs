@@ -5,7 +5,7 @@
 //! of the old connection or the start of the new one waits for does not wait for the new one. Without an old connection, a probe cannot
 //! run earlier, and is not waited for.
 
-use super::waits::{break_link, inputs, planned};
+use super::waits::{inputs, planned};
 use crate::{ActionFlags, ActionId, Draft, LinkId, OrderFlags};
 use core_status::{RscId, Task};
 use std::collections::BTreeSet;
@@ -33,15 +33,15 @@ fn untangle(draft: &mut Draft, connection: RscId) {
         if is_probe && ends.is_empty() {
             for later in draft.links.after(action).to_vec() {
                 if awaited.contains(&draft.links[later].then) {
-                    break_link(draft, later);
+                    draft.links[later].disable();
                 }
             }
         } else if is_probe {
-            break_link(draft, link);
+            draft.links[link].disable();
             draft[action].flags |= ActionFlags::ON_OLD_CONNECTION;
             ends.iter().for_each(|end| draft.link(action, *end, OrderFlags::OPTIONAL | OrderFlags::PRESERVE));
         } else if !is_there && matches!(draft[action].task, Task::Stop | Task::MigrateTo) {
-            break_link(draft, link);
+            draft.links[link].disable();
         }
     }
 }

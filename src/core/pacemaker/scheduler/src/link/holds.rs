@@ -8,7 +8,9 @@
 use super::waits::{awaited_by, planned};
 use crate::{ActionFlags, ActionId, Draft, OrderFlags, graph::belongs_in_graph};
 use core_messages::scheduler::{AWAIT_RESULT, PLAN_AGAIN};
-use core_status::{NodeIndex, Remedy, RscFlags, RscId, Task, Unsettled};
+use core_status::{
+    Basis, NodeIndex, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled, parse_at_least, without_instance,
+};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The way in which an action changes a role.
@@ -26,6 +28,55 @@ impl Direction {
             _ => None,
         }
     }
+}
+
+/// Which of the actions that are ordered after another one must wait.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Followers {
+    All(Direction),
+    /// The starts and promotions on one node.
+    RisingOn(NodeIndex),
+}
+
+impl Followers {
+    /// Returns the followers of an action of a resource in doubt that need a hold of their own, if any do.
+    fn of(draft: &Draft, doubt: &Unsettled, action: ActionId, direction: Direction) -> Option<Followers> {
+        if doubt.basis == Basis::Uncounted {
+            return Some(Followers::All(direction));
+        }
+
+        // The graph already orders what follows a planned action. Beyond that, the plan relies only on the roles that it keeps.
+        let status = &draft.status;
+        let role = if draft[action].task == Task::Promote { Role::Promoted } else { Role::Started };
+        if direction == Direction::Down || !keeps_role(status, doubt.rsc, role) {
+            return None;
+        }
+
+        let is_local = doubt.basis == Basis::History && has_substitute(status, doubt.rsc, role);
+        Some(if is_local { Followers::RisingOn(doubt.node) } else { Followers::All(direction) })
+    }
+}
+
+/// Returns whether a primitive has at least this role before and after the transition.
+fn keeps_role(status: &Status, rsc: RscId, role: Role) -> bool {
+    let resource = &status[rsc];
+    resource.assigned.is_some() && resource.role.min(resource.next_role) >= role
+}
+
+/// Returns whether instances that are not in doubt keep a role of a clone, so that nothing on other nodes needs this instance.
+fn has_substitute(status: &Status, rsc: RscId, role: Role) -> bool {
+    let clone = status.resources.top_level(rsc);
+    if !status[clone].is_anonymous_clone() || status.resources.is_bundled(rsc) {
+        return false;
+    }
+
+    let is_substitute = |other: &RscId| {
+        without_instance(&status[*other].id) == without_instance(&status[rsc].id)
+            && keeps_role(status, *other, role)
+            && status.unsettled.iter().all(|doubt| doubt.rsc != *other)
+    };
+    let needed = parse_at_least(status.resources.meta(clone, "clone-min"), 1).unsigned_abs() as usize;
+    status.resources.tree(clone).into_iter().filter(is_substitute).take(needed).count() == needed
 }
 
 /// Adds a hold for each doubt that an operation under way or an action of this transition will settle.
@@ -88,7 +139,7 @@ fn create_hold(draft: &mut Draft, task: &str, doubt: &Unsettled) -> ActionId {
 struct Holder {
     /// The actions that have a hold already, or must not get one.
     decided: BTreeSet<ActionId>,
-    visited: BTreeSet<(ActionId, Direction)>,
+    visited: BTreeSet<(ActionId, Followers)>,
     /// The actions on the node behind each connection and container.
     behind: BTreeMap<RscId, Vec<ActionId>>,
     shutdowns: BTreeMap<NodeIndex, ActionId>,
@@ -121,7 +172,12 @@ impl Holder {
         dependents.extend(self.shutdowns.remove(&doubt.node));
         for action in own {
             match Direction::of(&draft[action].task) {
-                Some(direction) => self.collect_followers(draft, action, direction, &mut dependents),
+                Some(direction) => {
+                    dependents.push(action);
+                    if let Some(followers) = Followers::of(draft, doubt, action, direction) {
+                        self.collect_followers(draft, action, followers, &mut dependents);
+                    }
+                }
                 // Other probes are only wrong while an operation can still change what they find.
                 None if draft[action].key.is_once(&Task::Monitor) && !matches!(doubt.remedy, Remedy::Await(_)) => {}
                 None => dependents.push(action),
@@ -145,15 +201,22 @@ impl Holder {
 
     /// Adds an action and all that follow it in its direction, whether they are planned or not. A stop that is not planned
     /// restarts nothing, so the search never turns from stops to starts.
-    fn collect_followers(&mut self, draft: &Draft, first: ActionId, direction: Direction, found: &mut Vec<ActionId>) {
+    fn collect_followers(&mut self, draft: &Draft, first: ActionId, followers: Followers, found: &mut Vec<ActionId>) {
+        let (direction, node) = match followers {
+            Followers::All(direction) => (direction, None),
+            Followers::RisingOn(node) => (Direction::Up, Some(node)),
+        };
+
         let mut left = vec![first];
         while let Some(action) = left.pop() {
             let task = &draft[action].task;
             let is_turn = Direction::of(task).is_some_and(|own| own != direction);
-            if is_turn || *task == Task::Fence || !self.visited.insert((action, direction)) {
+            if is_turn || *task == Task::Fence || !self.visited.insert((action, followers)) {
                 continue;
             }
-            found.push(action);
+            if node.is_none() || draft[action].node == node {
+                found.push(action);
+            }
 
             let links = draft.links.after(action).iter().map(|link| draft.links[*link]);
             let orders = links.filter(|link| !(OrderFlags::LOAD | OrderFlags::ANTI_COLOCATION).contains(link.kinds));

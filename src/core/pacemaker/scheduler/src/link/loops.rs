@@ -4,10 +4,9 @@
 
 use super::{
     connections::untangle_connections,
-    waits::{awaited_by, break_link, inputs, planned},
+    waits::{awaited_by, inputs, planned},
 };
 use crate::{ActionFlags, ActionId, Draft, LinkId, Reason, action::Origin, graph::belongs_in_graph};
-use core_messages::departure::Departure;
 use core_status::{RscFlags, Task};
 
 /// Breaks the loops in a plan. Returns whether that has ended migrations; the rules of links must then apply again.
@@ -38,7 +37,7 @@ fn probe_before_unfencing(draft: &mut Draft, unfencing: ActionId) {
     for link in draft.links.after(unfencing).to_vec() {
         let later = draft.links[link].then;
         if draft[later].key.is_once(&Task::Monitor) && earlier.contains(&later) {
-            break_link(draft, link);
+            draft.links[link].disable();
         }
     }
 }
@@ -54,7 +53,6 @@ fn end_stuck_migrations(draft: &mut Draft) -> bool {
         let Some(departure) = planned(draft, rsc, Task::MigrateTo).pop() else { continue };
         let is_loop = |link: &LinkId| awaited_by(draft, vec![draft.links[*link].first]).contains(&departure);
         let Some(link) = inputs(draft, departure).find(is_loop).map(|link| draft.links[link]) else { continue };
-        draft.status.note_departure(Departure::LoopsAreBroken, rsc, None);
         for stop in draft.actions.with_task(rsc, Task::Stop) {
             has_ended |= draft[stop].is(ActionFlags::MIGRATABLE);
             draft[stop].flags.remove(ActionFlags::MIGRATABLE);

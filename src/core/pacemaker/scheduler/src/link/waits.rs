@@ -5,7 +5,6 @@ use crate::{
     action::is_planned_round,
     graph::{belongs_in_graph, will_be_input},
 };
-use core_messages::departure::Departure;
 use core_status::{RscId, Task};
 use std::collections::BTreeSet;
 
@@ -30,13 +29,4 @@ pub(super) fn awaited_by(draft: &Draft, mut left: Vec<ActionId>) -> BTreeSet<Act
         left.extend(inputs(draft, action).map(|link| draft.links[link].first).filter(|first| found.insert(*first)));
     }
     found
-}
-
-/// Drops a link through which the transition would wait for itself.
-pub(super) fn break_link(draft: &mut Draft, link: LinkId) {
-    draft.links[link].disable();
-    let waiting = &draft.actions[draft.links[link].then];
-    if let Some(rsc) = waiting.rsc {
-        draft.status.note_departure(Departure::LoopsAreBroken, rsc, waiting.node);
-    }
 }

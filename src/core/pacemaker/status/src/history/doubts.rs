@@ -1,7 +1,8 @@
 //! Applies the controller's doubts, after the histories of their nodes. Upstream has no counterpart.
 //!
 //! A resource in doubt counts as active, so the plan is the one that its lost history would have given. In particular, an
-//! unreachable node is fenced exactly if upstream would fence it for an active resource.
+//! unreachable node is fenced exactly if upstream would fence it for an active resource. That includes unmanaged resources and nodes
+//! in maintenance: without them, the plan would be for a state that never existed.
 
 use super::{
     PENDING,
@@ -9,7 +10,7 @@ use super::{
     outcome::{Outcome, can_reconnect, merge_role},
 };
 use crate::{
-    Doubt, Intent, NodeIndex, OnFail, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled, without_instance,
+    Basis, Doubt, Intent, NodeIndex, OnFail, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled, without_instance,
 };
 use core_messages::{attributes::UNFENCED_ATTRIBUTE, departure::Departure};
 
@@ -27,23 +28,6 @@ pub(super) fn apply_ready(status: &mut Status, doubts: &mut Vec<Doubt>) -> bool 
 }
 
 fn apply(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
-    if status[node].maintenance || is_known_to_be_down(status, node) {
-        return;
-    }
-    let shown = find_active(status, node, &doubt.resource);
-    let Some(rsc) = shown.or_else(|| find_recorded_resource(status, node, &doubt.resource)) else { return };
-    if !status[rsc].is(RscFlags::MANAGED) || (doubt.awaits.is_none() && is_left_to_history(status, rsc, node)) {
-        return;
-    }
-
-    // A second copy is not assumed, because that would restart the first one. Its node is probed, or fenced anyway. Only a
-    // remote node needs an active resource as the reason to fence it.
-    let needs_reason = status.is_remote(node) && !is_reachable(status, node);
-    let is_plausible = !is_second_copy(status, rsc, node, doubt.role) && !awaits_unfencing(status, rsc, node);
-    if doubt.role > Role::Stopped && (needs_reason || is_plausible) {
-        assume_role(status, rsc, node, doubt.role);
-    }
-
     let history = status.input.recorded_operations(&status[node].name, &doubt.resource);
     let (departure, remedy) = match &doubt.awaits {
         Some(key) => (Departure::OperationsAreAwaited, Remedy::Await(key.clone())),
@@ -52,19 +36,64 @@ fn apply(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
         }
         None => (Departure::EvidenceOutlivesHistory, Remedy::Refresh),
     };
-    status.note_departure(departure, rsc, Some(node));
-    status.unsettled.push(Unsettled { rsc, node, remedy });
+    if !status.has_safeguard(departure) || is_known_to_be_down(status, node) {
+        return;
+    }
+
+    let shown = find_active(status, node, &doubt.resource);
+    let Some(rsc) = shown.or_else(|| find_recorded_resource(status, node, &doubt.resource)) else { return };
+    if doubt.awaits.is_none() && is_left_to_history(status, rsc, node) {
+        return;
+    }
+
+    // The cluster neither deletes the history of an unmanaged resource nor fences for it, so nothing would end such a doubt.
+    let is_managed = status[rsc].is(RscFlags::MANAGED) && !status[node].maintenance;
+    if !is_managed && (remedy == Remedy::Refresh || !status[node].online) {
+        return;
+    }
+
+    // A second copy is not assumed, because that would restart the first one. Its node is probed, or fenced anyway. Only a
+    // remote node needs an active resource as the reason to fence it.
+    let needs_reason = status.is_remote(node) && !is_reachable(status, node) && !has_moved_away(status, rsc, node);
+    let is_plausible = !is_second_copy(status, rsc, node, doubt.role) && !awaits_unfencing(status, rsc, node);
+    let mut basis = Basis::Uncounted;
+    if doubt.role > Role::Stopped && (needs_reason || is_plausible) {
+        basis = if shown.is_some() && status[rsc].role >= doubt.role { Basis::History } else { Basis::Evidence };
+        assume_role(status, rsc, node, doubt.role);
+    }
+
+    status.depart(departure, rsc, Some(node));
+    status.unsettled.push(Unsettled { rsc, node, remedy, basis, doubt: Some(doubt.clone()) });
 }
 
-/// Returns whether nothing can be active on a node: a member was fenced or has shut down, or a guest goes down with its container.
+/// Returns whether nothing can be active on a node: a member was fenced or has shut down, a guest goes down with its container,
+/// or the administrator has retired a remote node.
 fn is_known_to_be_down(status: &Status, id: NodeIndex) -> bool {
     let node = &status[id];
     if status.is_guest(id) {
         return !node.online && !can_reconnect(status, id);
     }
 
+    if let Some(connection) = node.connection {
+        return is_closed(status, connection) && status[connection].target_role == Some(Role::Stopped);
+    }
+
     let has_joined = node.online && (!node.pending || node.intent != Intent::None);
     !status.is_remote(id) && !node.is_unclean() && !has_joined
+}
+
+/// Returns whether a connection is down without a failure.
+fn is_closed(status: &Status, connection: RscId) -> bool {
+    status[connection].running_on.is_empty() && !status[connection].is(RscFlags::FAILED)
+}
+
+/// Returns whether a resource is healthy elsewhere since the connection to a remote node was closed. No start is due that
+/// would justify fencing that node.
+fn has_moved_away(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
+    let is_elsewhere = matches!(status[rsc].running_on[..], [other] if other != node && is_reachable(status, other));
+    is_elsewhere
+        && !status[rsc].is(RscFlags::FAILED)
+        && status[node].connection.is_some_and(|connection| is_closed(status, connection))
 }
 
 /// Returns whether a node can run an operation without a new connection.
@@ -109,12 +138,16 @@ fn is_left_to_history(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
 /// Returns whether a role on a node would be one too many.
 fn is_second_copy(status: &Status, rsc: RscId, node: NodeIndex, role: Role) -> bool {
     let is_elsewhere = |rsc: RscId| status[rsc].running_on.iter().any(|other| *other != node);
-    if role != Role::Promoted {
+    if role != Role::Promoted || is_elsewhere(rsc) {
         return is_elsewhere(rsc);
     }
 
-    let mut parts = status.resources.tree(status.resources.top_level(rsc)).into_iter();
-    parts.any(|part| status[part].is_primitive() && status[part].role == Role::Promoted && is_elsewhere(part))
+    let top = &status[status.resources.top_level(rsc)];
+    let is_promoted =
+        |part: RscId| status[part].is_primitive() && status[part].role == Role::Promoted && is_elsewhere(part);
+    let promoted =
+        top.children.iter().filter(|instance| status.resources.tree(**instance).into_iter().any(is_promoted));
+    top.clone_kind().is_some_and(|kind| promoted.count() >= kind.promoted_max.max(1) as usize)
 }
 
 /// Makes a resource active on a node, as a successful operation in its history would.

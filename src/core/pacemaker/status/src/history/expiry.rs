@@ -46,7 +46,7 @@ pub(super) fn has_expired(status: &mut Status, rsc: RscId, node: NodeIndex, entr
 
 /// Returns whether a result is cleared at its expiry even without a fail count. Each transition would start a failed monitor again.
 fn expires_without_fail_count(status: &Status, entry: &HistoryEntry) -> bool {
-    entry.is_last_failure() && entry.interval > 0 && status.has(Change::FailuresAwaitRecovery)
+    entry.is_last_failure() && entry.interval > 0 && status.has(Change::UncountedFailuresExpire)
 }
 
 /// Returns the age of a result, and records when it or its fail count will expire.
@@ -60,10 +60,11 @@ fn age_of(status: &mut Status, rsc: RscId, node: NodeIndex, entry: &HistoryEntry
     } else if is_young && expires_without_fail_count(status, entry) {
         status.recheck.add(changed.saturating_add(timeout).saturating_add(1));
     }
-    if is_young || alive.count != 0 || ignores_timeout(status, rsc, entry) {
-        Age::Current
-    } else if awaits_recovery(status, rsc, node, entry) {
-        status.note_departure(Departure::FailuresAwaitRecovery, rsc, Some(node));
+    let is_current = is_young || alive.count != 0 || ignores_timeout(status, rsc, entry);
+    if is_current
+        || (awaits_recovery(status, rsc, node, entry)
+            && status.depart(Departure::FailuresAwaitRecovery, rsc, Some(node)))
+    {
         Age::Current
     } else if status.recorded_failures(node, rsc).count == 0 {
         Age::Expired
@@ -95,7 +96,7 @@ fn ignores_timeout(status: &Status, rsc: RscId, entry: &HistoryEntry) -> bool {
 /// however long ago that was. A monitor reports only changes, so its failure must count if no DC has seen it.
 fn awaits_recovery(status: &Status, rsc: RscId, node: NodeIndex, entry: &HistoryEntry) -> bool {
     let is_failure = !matches!(entry.code, ocf::OK | ocf::DEGRADED | ocf::DEGRADED_PROMOTED);
-    if !is_failure || !status.has(Change::FailuresAwaitRecovery) || !status[rsc].is(RscFlags::MANAGED) {
+    if !is_failure || !status[rsc].is(RscFlags::MANAGED) {
         return false;
     }
 

@@ -6,8 +6,7 @@
 use super::PENDING;
 use crate::{HistoryEntry, NodeIndex, RscId, Status, Task};
 use core_agents::ocf;
-use core_messages::controller::TransitionKey;
-use core_types::Change;
+use core_messages::{controller::TransitionKey, departure::Departure};
 use std::cmp::Ordering;
 
 /// What a migration has left, as seen from the node whose history is being read.
@@ -102,7 +101,7 @@ impl<'a> Migration<'a> {
         let arrival = self.arrival().filter(|arrival| has_ended_with(arrival, ocf::OK));
         if self.may_be_active(&self.target, arrival) {
             let is_recovered = self.has_later_action(&self.source, self.entry, true)
-                && self.status.has(Change::InterruptedMigrationsEndCleanly);
+                && self.status.has_safeguard(Departure::InterruptedMigrationsEndCleanly);
             match self.target.node {
                 Some(on) if !is_recovered => Aftermath::AlsoActive { on, has_failed: false },
                 Some(on) if !self.is_started_on_target() => Aftermath::LeftBehind { on },
@@ -122,7 +121,7 @@ impl<'a> Migration<'a> {
             self.only(&self.source, &Task::MigrateTo, is_ours).filter(|entry| has_ended_with(entry, ocf::OK));
         // nothing migrates from where it is stopped. A stop that is the source's last action is newer, whatever the two clocks say
         let is_stopped = self.stop(&self.source).is_some_and(|stop| !self.has_later_action(&self.source, stop, true))
-            && self.status.has(Change::InterruptedMigrationsEndCleanly);
+            && self.status.has_safeguard(Departure::InterruptedMigrationsEndCleanly);
         let source = self.source.node.filter(|_| !is_stopped && self.may_be_active(&self.source, departure));
         source.map_or(Aftermath::ActiveHere, |on| Aftermath::AlsoActive { on, has_failed: true })
     }

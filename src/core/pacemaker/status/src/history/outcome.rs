@@ -7,8 +7,7 @@
 
 use super::active::add_running;
 use crate::{
-    NodeIndex, OnFail, Remedy, RequiredAction, Role, RscFlags, RscId, Standby, Status, Task, Trust, Unsettled,
-    doubt::can_hold,
+    Basis, NodeIndex, OnFail, Remedy, RequiredAction, Role, RscFlags, RscId, Standby, Status, Task, Trust, Unsettled,
 };
 use core_messages::departure::Departure;
 use core_values::INFINITY;
@@ -44,9 +43,13 @@ impl Outcome {
 
             // The failure is ignored below because the node is unclean, but a new connection will revoke that.
             let is_overlooked = due != OnFail::Ignore && status.is_remote(node) && status[node].trust == Trust::Suspect;
-            if status[rsc].is(RscFlags::MANAGED) && (is_guest_spared || (is_overlooked && can_hold(&status.input))) {
-                status.note_departure(Departure::ReconnectComesFirst, rsc, Some(node));
-                status.unsettled.push(Unsettled { rsc, node, remedy: Remedy::Probe });
+            if status[rsc].is(RscFlags::MANAGED)
+                && (is_guest_spared || is_overlooked)
+                && status.depart(Departure::ReconnectComesFirst, rsc, Some(node))
+            {
+                // After a failed demotion, the history shows too low a role.
+                let basis = if due == OnFail::Ignore { Basis::History } else { Basis::Uncounted };
+                status.unsettled.push(Unsettled { rsc, node, remedy: Remedy::Probe, basis, doubt: None });
             }
         }
         let outcome =
@@ -151,7 +154,11 @@ pub(super) fn can_reconnect(status: &Status, node: NodeIndex) -> bool {
     let runs_once = hosts.len() == 1 || status[container].partial_migration.is_some();
     let is_running = runs_once && hosts.iter().all(|host| status[*host].online && !status[*host].is_unclean());
 
-    is_running && !has_failed && status[connection].running_on.is_empty() && can_hold(&status.input)
+    // The stop of a failed connection is the first step of the guest's recovery, which must go on after an abort.
+    let is_recovering = || status.failures.iter().any(|failure| failure.rsc == connection);
+    let is_disconnected = status[connection].running_on.is_empty() && !is_recovering();
+
+    is_running && !has_failed && is_disconnected && status.has_safeguard(Departure::ReconnectComesFirst)
 }
 
 /// Returns the node that a resource is the connection to.

@@ -260,7 +260,7 @@ impl<'a> Replay<'a> {
             Aftermath::LeftBehind { on } => {
                 add_running(self.status, rsc, on, false);
                 self.status.require(rsc, Task::Stop, on);
-                self.status.note_departure(Departure::InterruptedMigrationsEndCleanly, rsc, Some(on));
+                self.status.depart(Departure::InterruptedMigrationsEndCleanly, rsc, Some(on));
             }
             Aftermath::UnderWay { source, target } => {
                 add_running(self.status, rsc, target, false);

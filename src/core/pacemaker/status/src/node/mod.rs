@@ -7,7 +7,7 @@ pub use states::{Intent, RemoteState, Standby, Trust};
 pub use table::Nodes;
 
 use crate::{NodeIndex, RscId, Status, scores::Discovery};
-use core_messages::attributes::FAIL_COUNT;
+use core_messages::{attributes::FAIL_COUNT, departure::Departure};
 use core_values::is_true;
 use std::collections::BTreeMap;
 
@@ -199,11 +199,27 @@ impl Status {
             let is_fencible = |host: NodeIndex| self[host].online || (!self.is_guest(host) && self.can_fence(host));
             return self[container].running_on.iter().all(|host| is_fencible(*host));
         }
+        let is_spared = self.has_safeguard(Departure::MinoritiesSpareRemoteNodes);
+        self.can_fence_with_device(node, is_spared)
+    }
+
+    /// Notes if only a safeguard keeps a remote node from being fenced.
+    pub fn note_spared(&mut self, node: NodeIndex) {
+        if let Some(connection) = self[node].connection
+            && !self.can_fence(node)
+            && self.can_fence_with_device(node, false)
+        {
+            self.depart(Departure::MinoritiesSpareRemoteNodes, connection, None);
+        }
+    }
+
+    /// Returns whether a member or remote node can be fenced. `is_spared` applies in releases without `fence-remote-without-quorum`.
+    fn can_fence_with_device(&self, node: NodeIndex, is_spared: bool) -> bool {
         let options = &self.options;
         // without quorum, another partition may have taken over a remote node
         let is_contested = self[node]
             .connection
-            .filter(|_| !options.fences_remote_without_quorum)
+            .filter(|_| !options.fences_remote_without_quorum.unwrap_or(!is_spared))
             .is_some_and(|connection| self[connection].allowed.nodes().any(|host| !self[host].online));
         let is_ours = self[node].online && !is_contested;
         options.fencing_enabled
