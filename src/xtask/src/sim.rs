@@ -1,6 +1,6 @@
 //! `make sim`: runs the simulations, optimised and with all checks: corosync alone, also on sick networks, whole clusters,
 //! administered and upgraded ones, predicted losses, stories with two disturbances, pacemaker on a model of corosync, fencers alone,
-//! and aisd. Also `make moments`.
+//! clusters with and without safeguards, and aisd. Also `make moments`.
 
 use crate::{Result, run};
 use clap::Args;
@@ -50,8 +50,16 @@ pub(crate) fn sim(seeds: &Seeds) -> Result<()> {
         let sick = run("testkit", "sim", &[&["sick"], arguments].concat());
         run("testkit", "sim", arguments).and(sick)
     };
-    let kinds: [&[&str]; 7] =
-        [&[], &["administration"], &["forecasts"], &["moments"], &["upgrade"], &["model"], &["fencing"]];
+    let kinds: [&[&str]; 8] = [
+        &[],
+        &["administration"],
+        &["forecasts"],
+        &["moments"],
+        &["safeguards"],
+        &["upgrade"],
+        &["model"],
+        &["fencing"],
+    ];
     let others = kinds.map(|kind| run("pacemaker-sim", "pacemaker-sim", &[kind, arguments].concat()));
     let ais = if seeds.pacemaker { Ok(()) } else { run("ais-sim", "ais-sim", arguments) };
     others.into_iter().chain([ais]).fold(corosync, Result::and)?;

@@ -140,7 +140,7 @@ const MOMENT_TRAPS: [(Trap, [&str; 4]); 3] = [
         Trap {
             name: "requests stay unsent when the fencer is back",
             file: "controller/src/fencing/requests.rs",
-            place: "for_each(|number| «self.begin_request(number, context)»)",
+            place: "for_each(|number| «self.send_request(number, context)»)",
             wrong: "drop(number)",
         },
         ["pacemaker-sim", "moments", "cases", "levels/*/*/dc-fencer"],

@@ -20,18 +20,10 @@ use std::{
 };
 use sys_pacemaker_daemon::{Ended, RemoteLink};
 use sys_tls::{Certificates, Identity, Session, is_refusal, min_prime_bits, priorities};
-use tokio::{
-    net::TcpStream,
-    task::{spawn_blocking, spawn_local},
-    time::{sleep, timeout},
-};
+use tokio::{net::TcpStream, task::spawn_blocking, time::timeout};
 
 /// The user that the key belongs to.
 const USER: &CStr = c"lrmd";
-/// Time between two looks at a watched port.
-const WATCH_INTERVAL: Duration = Duration::from_secs(1);
-/// Maximum time for one look, with the name lookup.
-const LOOK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A message to a remote node's executor.
 enum Outgoing {
@@ -84,9 +76,6 @@ impl Remotes {
                 let (remotes, machine) = (self.clone(), machine.clone());
                 let outgoing = Worker::start(|queue| serve(remotes, machine, node.clone(), address, timeout, queue));
                 self.0.borrow_mut().insert(node, Remote { outgoing, sessions: Sessions::default() });
-            }
-            RemoteAction::Watch { address, port, timeout: limit } => {
-                spawn_local(timeout(limit, watch(machine.clone(), node, (address, port))));
             }
             RemoteAction::Disconnect => drop(self.0.borrow_mut().remove(&node)),
             RemoteAction::Send(message) => self.send(&node, message),
@@ -146,14 +135,6 @@ async fn serve(
         machine.handle(|controller, now| controller.handle_executor_reply(number, None, now));
     }
     machine.handle(|controller, now| controller.handle_remote_lost(&node, now));
-}
-
-/// Tells the controller when a node's port accepts a connection. It sends nothing, so that it takes no other controller's place.
-async fn watch(machine: Rc<Machine>, node: String, address: (String, u16)) {
-    while !matches!(timeout(LOOK_TIMEOUT, TcpStream::connect(&address)).await, Ok(Ok(_))) {
-        sleep(WATCH_INTERVAL).await;
-    }
-    machine.handle(|controller, now| controller.handle_remote_listening(&node, now));
 }
 
 /// Returns a failure to connect after which another attempt may succeed.

@@ -2,7 +2,7 @@
 
 use crate::inputs::{ERRORS, Inputs, OTHERS, Unsaved, WARNINGS};
 use core_ipc::ClientId;
-use core_messages::scheduler::{ACK, ACK_INVALID, NACK, Request, is_follow_up, reply};
+use core_messages::scheduler::{ACK, ACK_INVALID, NACK, Request, reply};
 use core_scheduler::{Settings, first_transition, schedule};
 use core_schema::{Acceptance, Schemas};
 use core_status::{Input, Options, Status};
@@ -60,8 +60,7 @@ impl Daemon {
         let limit = outcome.options.as_ref().and_then(|options| options.text(series.option));
         let time = sys_pacemaker_daemon::time_of_day().as_secs();
         let mut inputs = self.inputs.borrow_mut();
-        let is_calm = is_follow_up(request) && outcome.graph.first_child(outcome.graph.root()).is_none();
-        let slot = if is_calm { Err(inputs.skip()) } else { inputs.reserve(&cib, series, limit) };
+        let slot = inputs.reserve(&cib, series, limit);
         let place = inputs.last_file().map_or_else(String::new, |file| format!(", saving inputs in {file}"));
         let text = format!("Calculated transition {}{remark}{place}", outcome.number);
         self.log(level, "pcmk__log_transition_summary", &text);
@@ -81,7 +80,7 @@ impl Daemon {
         }
         self.send(to, Delivery::Event, &reply, Escapes::of_cib(&cib));
         match slot.map(|slot| inputs.save(slot, cib, time)) {
-            Ok(Ok(())) | Err(Unsaved::Calm) => {}
+            Ok(Ok(())) => {}
             Err(Unsaved::Unchanged) => {
                 self.log(Level::Info, PLAN, "Input has not changed since last time, not saving to disk");
             }

@@ -34,8 +34,6 @@ pub(crate) enum Unsaved {
     Unchanged,
     /// The cluster's options forbid to save such inputs.
     Disabled,
-    /// It only confirms that a transition has left no work. Such inputs would push those of real transitions out.
-    Calm,
 }
 
 /// The saved inputs.
@@ -76,12 +74,6 @@ impl Inputs {
         let file = self.folder.join(format!("{}-{number}.bz2", series.name));
         (self.last_digest, self.last_file) = (None, Some(file.clone()));
         Ok(Slot { file, counter, next: next_number(number, limit), digest })
-    }
-
-    /// Leaves an input out that has no file, and returns why.
-    pub(crate) fn skip(&mut self) -> Unsaved {
-        (self.last_digest, self.last_file) = (None, None);
-        Unsaved::Calm
     }
 
     /// Writes an input, with `time` as its `execution-date`, in seconds since 1970.

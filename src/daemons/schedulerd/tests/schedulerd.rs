@@ -83,10 +83,8 @@ fn the_client() {
     let mut answer = vec![0; BUFFER];
     for (number, cib) in cibs.iter().enumerate() {
         let cib = Document::parse(cib, Limits::default()).expect("a CIB");
-        let is_follow_up = files.get(number).is_some_and(|file| file.ends_with("2-follow-up.xml"));
-        let suffix = if is_follow_up { "-follow-up" } else { "" };
         let request = format!(
-            "<request t='crmd' version='3.16.1' subt='request' reference='{number}{suffix}' crm_task='pe_calc' \
+            "<request t='crmd' version='3.16.1' subt='request' reference='{number}' crm_task='pe_calc' \
              crm_sys_to='pengine' crm_sys_from='crmd'><crm_xml>{}</crm_xml></request>",
             cib.text(cib.root(), Form::Compact)
         );
@@ -194,21 +192,4 @@ fn replies_as_3_0_count_from_one_and_name_no_problems() {
     let first = &replies[1];
     assert!(first.contains(" version=\"3.20.0\"") && first.contains("transition_id=\"1\""), "{first}");
     assert!(first.contains("crm-tgraph-in") && !first.contains("-errors=") && !first.contains("-warnings="), "{first}");
-}
-
-#[test]
-fn an_empty_plan_is_not_saved_if_it_only_follows_a_transition() {
-    let temporary = testkit::library::Folder::new("schedulerd");
-    let folder = temporary.0.clone();
-    for (epoch, name) in [(1, "1.xml"), (2, "2-follow-up.xml")] {
-        let cib = format!(
-            "<cib validate-with='pacemaker-3.9' crm_feature_set='3.16.1' epoch='{epoch}' num_updates='0' admin_epoch='0' \
-             have-quorum='1'><configuration><crm_config/><nodes/><resources/><constraints/></configuration><status/></cib>"
-        );
-        fs::write(folder.join(name), cib).expect("a temporary file");
-    }
-    let replies = replies_of(SYSTOLE, &folder);
-    let Some(replies) = replies else { return };
-    let graphs: Vec<&String> = replies.iter().filter(|reply| reply.contains("<transition_graph")).collect();
-    assert_eq!([0, 1].map(|index| graphs[index].contains("crm-tgraph-in")), [true, false], "{graphs:?}");
 }

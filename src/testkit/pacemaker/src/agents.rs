@@ -272,10 +272,14 @@ impl Cluster {
     /// Changes the state of a resource on a node.
     pub(crate) fn set_role(&mut self, node: usize, resource: Resource, role: Role) {
         self.trace(&format!("{}: {resource:?} is {role:?}", self.nodes[node].name));
-        match role {
+        self.harm.advance(&self.nodes, self.queue.now);
+        let before = match role {
             Role::Stopped => self.nodes[node].resources.remove(&resource),
             _ => self.nodes[node].resources.insert(resource, role),
         };
+        if before > Some(role) {
+            self.harm.record_stop(resource);
+        }
     }
 
     /// Carries out the action of a fence agent that began on `node` at `since`, and returns its exit code. A fenced node

@@ -4,6 +4,7 @@ use crate::{
     agents::AgentFaults,
     corosync::{Corosync, Deliveries, Delivery, Engines, Message, Model, Network},
     events::{Event, Events, Input, Process},
+    harm::Harm,
     judge::{Flaw, Judge, Rule},
     moments::Witnesses,
     mutation::Mutation,
@@ -47,6 +48,9 @@ pub(crate) struct Cluster {
     pub(crate) are_attribute_daemons_busy: bool,
     /// The journals of `cluster-status`, if they are judged.
     pub(crate) witnesses: Option<Witnesses>,
+    /// Whether the last transition had no actions.
+    pub(crate) was_last_plan_empty: bool,
+    pub(crate) harm: Harm,
     pub(crate) is_traced: bool,
     pub(crate) mutation: Option<Mutation>,
     /// Hash of all log lines.
@@ -84,6 +88,8 @@ impl Cluster {
             first_device: None,
             are_attribute_daemons_busy: false,
             witnesses: None,
+            was_last_plan_empty: true,
+            harm: Harm::default(),
             is_traced,
             digest: 0,
         }

@@ -97,8 +97,6 @@ pub(crate) enum Segment {
     Event(Rc<Document>),
     /// The connection is closed or refused.
     Closed,
-    /// A watched port has accepted the connection.
-    Listening,
     /// The time to connect is up.
     Timeout,
 }

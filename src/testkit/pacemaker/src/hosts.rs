@@ -70,6 +70,9 @@ impl Cluster {
             return;
         }
         self.trace(&format!("{} loses its power", self.nodes[node].name));
+        self.harm.advance(&self.nodes, self.queue.now);
+        self.harm.record_power_loss(node);
+
         let own = &mut self.nodes[node];
         Part::CHILDREN.into_iter().chain([Part::Launcher, Part::Tools]).for_each(|part| own.end(part));
         own.has_power = false;

@@ -43,6 +43,8 @@ pub enum Rule {
     Forecast,
     /// The journal of `cluster-status` has the true causes and downtimes, on each member that has stayed up.
     Journal,
+    /// With at most one fault, the safeguards add no fencing, stop or downtime.
+    Safeguards,
     /// Corosync keeps its own guarantees.
     Corosync,
     /// No daemon panics.

@@ -13,6 +13,7 @@ mod daemons;
 mod events;
 mod faults;
 pub mod fencing;
+mod harm;
 mod hosts;
 mod judge;
 pub mod moments;
@@ -21,6 +22,7 @@ mod node;
 mod part;
 mod queue;
 mod run;
+mod safeguards;
 mod systemd;
 mod upgrade;
 

@@ -59,6 +59,13 @@ const UPGRADED: Simulation = Simulation {
     ..CLUSTERS
 };
 
+const SAFEGUARDS: Simulation = Simulation {
+    name: "clusters with and without safeguards",
+    run: |seed| run_cluster(seed, Kind::Safeguards),
+    trace: |seed| trace_cluster(seed, Kind::Safeguards),
+    ..CLUSTERS
+};
+
 const MOMENTS: Simulation = Simulation {
     name: "stories with two disturbances",
     run: |seed| run_cluster(seed, Kind::Moments),
@@ -110,6 +117,7 @@ fn main() -> ExitCode {
         ["fencing", ref rest @ ..] => (&FENCERS, rest),
         ["administration", ref rest @ ..] => (&ADMINISTERED, rest),
         ["upgrade", ref rest @ ..] => (&UPGRADED, rest),
+        ["safeguards", ref rest @ ..] => (&SAFEGUARDS, rest),
         ["model", ref rest @ ..] => (&MODELS, rest),
         ["moments", "cases", only] => return run_cases(only, 1),
         ["moments", "cases", only, every] => return every.parse().map_or_else(|_| usage(), |n| run_cases(only, n)),
@@ -136,7 +144,7 @@ fn main() -> ExitCode {
 
 fn usage() -> ExitCode {
     eprintln!(
-        "usage: pacemaker-sim [administration | forecasts | upgrade | model | moments | fencing] {{seeds FROM COUNT | trace SEED}}\n\
+        "usage: pacemaker-sim [administration | forecasts | upgrade | model | moments | safeguards | fencing] {{seeds FROM COUNT | trace SEED}}\n\
          \x20      pacemaker-sim moments cases NAME [EVERY]\n\
          \x20      pacemaker-sim failover"
     );

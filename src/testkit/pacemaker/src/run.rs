@@ -8,7 +8,7 @@ use crate::{
     moments,
     mutation::Mutation,
     node::{Node, node_id},
-    upgrade,
+    safeguards, upgrade,
 };
 use core_xml::{Document, Form, Limits};
 use scenario::Scenario;
@@ -87,6 +87,8 @@ pub enum Kind {
     Moments,
     /// An administered cluster loses a node in a calm state, for which `cluster-status check` has made a prediction.
     Forecast,
+    /// A scenario with at most one fault runs with all safeguards and with none.
+    Safeguards,
 }
 
 /// Simulates a cluster for a seed. `mutation` injects a bug. `is_traced` prints all events.
@@ -96,6 +98,9 @@ pub enum Kind {
 pub fn run(seed: u64, kind: Kind, mutation: Option<Mutation>, is_traced: bool) -> Result<Outcome, Violation> {
     if kind == Kind::Moments {
         return moments::run_seed(seed, is_traced);
+    }
+    if kind == Kind::Safeguards {
+        return safeguards::run_seed(seed, is_traced);
     }
     let scenario = matches!(kind, Kind::Administration | Kind::Forecast).then(|| Scenario::new(seed));
     let corosync = if kind == Kind::Model { Corosync::Model } else { Corosync::Real };

@@ -56,6 +56,12 @@ const KINDS: [&[Kind]; 4] = [
     &[Kind::Freeze, Kind::Fence, Kind::PowerOff, Kind::Split, Kind::KillCorosync],
 ];
 
+impl Kind {
+    fn is_fault(self) -> bool {
+        matches!(self, Kind::Kill | Kind::Clock) || KINDS[2..].concat().contains(&self)
+    }
+}
+
 /// What a seed does to a cluster.
 #[derive(Clone, Debug)]
 pub struct Scenario {
@@ -69,9 +75,36 @@ impl Scenario {
     /// Returns the scenario of a seed.
     #[must_use]
     pub fn new(seed: u64) -> Scenario {
+        Scenario::generate(seed, seed >= FIRST_WIDE_SEED, |generator| {
+            for count in ROUNDS {
+                generator.add_round(count);
+            }
+            generator.add_end();
+        })
+    }
+
+    /// Returns a scenario with a few commands and at most one fault.
+    #[must_use]
+    pub fn with_one_fault(seed: u64) -> Scenario {
+        Scenario::generate(seed, true, |generator| {
+            let kinds = generator.choose_kinds();
+            let (faults, mut chosen): (Vec<Kind>, Vec<Kind>) = kinds.iter().partition(|kind| kind.is_fault());
+            if let Some(fault) = faults.first() {
+                let place = generator.random.choose(&[0, chosen.len()]);
+                chosen.insert(place, *fault);
+            }
+
+            for kind in &chosen {
+                generator.add_step(*kind, 0);
+            }
+            generator.end_round(&chosen);
+        })
+    }
+
+    /// Chooses a configuration, and lets `add_steps` continue after the first calm.
+    fn generate(seed: u64, is_wide: bool, add_steps: impl FnOnce(&mut Generator<'_>)) -> Scenario {
         let mut random = Random::new(seed);
         let mut configuration = Configuration::choose(&mut random);
-        let is_wide = seed >= FIRST_WIDE_SEED;
         if is_wide {
             configuration.widen(&mut random);
         }
@@ -86,10 +119,7 @@ impl Scenario {
             removed: None,
             last_id: 3,
         };
-        for count in ROUNDS {
-            generator.add_round(count);
-        }
-        generator.add_end();
+        add_steps(&mut generator);
         let steps = generator.steps;
         Scenario { configuration, steps }
     }
@@ -192,6 +222,11 @@ impl Generator<'_> {
                 self.add(step);
             }
         }
+        self.end_round(&kinds);
+    }
+
+    /// Ends the faults of a round with these kinds of steps, and waits for the calm.
+    fn end_round(&mut self, kinds: &[Kind]) {
         // recovery must not depend on the return of a host
         let stays_off = self.off.first().copied().filter(|_| self.removed.is_none() && self.random.permille(500));
         let stays_off = stays_off.filter(|host| *host != Host::REMOTE || !self.configuration.connects_for_ever());

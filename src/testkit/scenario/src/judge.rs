@@ -19,6 +19,8 @@ use std::{
 pub const WATCH: Duration = Duration::from_secs(8);
 /// Maximum time for a step that waits, if actions are quick. After it, the last flaw is a violation.
 pub const STEP_TIMEOUT: Duration = Duration::from_secs(240);
+/// Maximum number of plans without an event between two calms.
+const RECHECKS_MAX: u8 = 4;
 
 /// What a cluster says about itself.
 #[derive(Clone, Debug, Default)]
@@ -55,6 +57,8 @@ pub struct Judge {
     to_fence: BTreeSet<Host>,
     /// Whether the last step has pushed a configuration.
     is_pushing: bool,
+    /// The number of plans that [`Judge::allow_recheck`] has allowed since the last calm.
+    rechecks: u8,
 }
 
 impl Judge {
@@ -72,6 +76,7 @@ impl Judge {
             unfenced: BTreeSet::new(),
             to_fence: BTreeSet::new(),
             is_pushing: false,
+            rechecks: 0,
         }
     }
 
@@ -352,6 +357,24 @@ impl Judge {
         self.monitored.clear();
     }
 
+    /// Returns whether the scheduler wants actions that a calm cluster would have run.
+    fn has_work_left(&self, actions: &[String]) -> bool {
+        // an expired fail count has no effect. If its entry was lost or a clock has jumped, no timer is set for its removal
+        let expires = self.configuration.has_option("failure-timeout", "20s");
+        // The scheduler always wants to connect to the remote node. After its shutdown, that waits for the next event.
+        let awaits_remote =
+            self.off.contains(&Host::REMOTE) && actions.iter().any(|action| action.starts_with("remote_start_0"));
+        !awaits_remote && actions.iter().any(|action| !(expires && action.contains("_clear_failcount_")))
+    }
+
+    /// Returns whether an idle DC needs another plan, and may have it. As with upstream, what a transition leaves undone waits for
+    /// `cluster-recheck-interval`, and tests cut that wait short.
+    pub fn allow_recheck(&mut self, snapshot: &Snapshot) -> bool {
+        let is_allowed = self.has_work_left(&snapshot.actions) && self.rechecks < RECHECKS_MAX;
+        self.rechecks += u8::from(is_allowed);
+        is_allowed
+    }
+
     /// Checks that a cluster whose DC is idle is calm. If so, earlier steps are no causes any more. `is_complete` demands
     /// that everything runs.
     ///
@@ -372,12 +395,7 @@ impl Judge {
         if let Some(((resource, host), action)) = self.activity.any_running() {
             return Err((Rule::Calm, format!("{} of {} still runs on {host:?}", action.name(), resource.id())));
         }
-        // an expired fail count has no effect. If its entry was lost or a clock has jumped, no timer is set for its removal
-        let expires = self.configuration.has_option("failure-timeout", "20s");
-        // The scheduler always wants to connect to the remote node. After its shutdown, the DC waits until it is back.
-        let awaits_remote =
-            self.off.contains(&Host::REMOTE) && actions.iter().any(|action| action.starts_with("remote_start_0"));
-        if !awaits_remote && actions.iter().any(|action| !(expires && action.contains("_clear_failcount_"))) {
+        if self.has_work_left(actions) {
             return Err((Rule::Calm, format!("the scheduler still wants {}", actions.join(", "))));
         }
         if roles != self.activity.roles() {
@@ -392,6 +410,7 @@ impl Judge {
             self.check_all_run()?;
         }
         self.runs = Some(Runs::default());
+        self.rechecks = 0;
         self.causes.reset(hosts.filter(|host| !online.contains(host)));
         roles.keys().for_each(|place| self.record_presence(*place));
         Ok(())

@@ -58,6 +58,7 @@ pub(super) fn show(cluster: &mut Cluster) -> Result<()> {
     println!(
         "\n7. Starting pacemaker on both hosts: pacemakerd, and the six daemons that it watches. All of them are Systole's"
     );
+    println!("a new cluster first waits 20 seconds (dc-deadtime) for a host that already leads it");
     let begin = Instant::now();
     MEMBERS.iter().try_for_each(|host| cluster.start_pacemaker(*host))?;
     cluster.await_online(&MEMBERS)?;

@@ -326,6 +326,11 @@ impl Drill {
         self.watch.judge.begin_watch();
         self.watch.pass(WATCH)?;
         let snapshot = self.take_snapshot()?;
+        if snapshot.as_ref().is_ok_and(|snapshot| self.watch.judge.allow_recheck(snapshot))
+            && let Ok(dc) = self.find_idle_dc()?
+        {
+            self.watch.query(dc, "crm_attribute --name last-lrm-refresh --update \"$(date +%s)\"")?;
+        }
         Ok(snapshot.and_then(|snapshot| self.watch.judge.check_calm(&snapshot, is_complete).map_err(describe)))
     }
 }

@@ -8,7 +8,7 @@ use crate::{
     context::Context,
     timers::Timer,
 };
-use core_messages::departure::Departure;
+use core_types::Level;
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
@@ -66,7 +66,7 @@ impl Awaited {
             Some(_) if context.timers.is_running(Timer::Attributes) => {}
             Some(until) => {
                 let names: Vec<&str> = self.0.values().flat_map(BTreeMap::keys).map(String::as_str).collect();
-                context.depart(Departure::PlansAwaitAttributes, names.join(", "));
+                context.log(Level::Info, "do_pe_invoke", format!("Waiting for node attributes: {}", names.join(", ")));
                 context.start_timer(Timer::Attributes, until - now);
             }
         }

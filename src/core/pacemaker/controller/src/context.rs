@@ -88,9 +88,9 @@ impl Context<'_> {
         self.add_action(Action::Log(LogLine::new(level, function, text)));
     }
 
-    /// Logs that a decision about `subject` departs from upstream's.
-    pub(crate) fn depart(&mut self, departure: Departure, subject: impl std::fmt::Display) {
-        self.add_action(Action::Log(departure.line(subject)));
+    /// Returns whether a safeguard decides about `subject`, and logs that if so.
+    pub(crate) fn depart(&mut self, departure: Departure, subject: impl std::fmt::Display) -> bool {
+        self.options.safeguards.apply(departure, subject, |line| self.add_action(Action::Log(line)))
     }
 
     /// Sends a message; see [`Decision::Send`].

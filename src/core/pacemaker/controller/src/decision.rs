@@ -79,8 +79,6 @@ pub(crate) enum Decision {
     AddController(NodeName),
     /// Notify the parts that it has left the group.
     RemoveController(NodeName),
-    /// Count the controller on the node with this id as lost, although it is in the group.
-    GiveUpController(u32),
     /// Record the loss of the node with this id, as the DC.
     DeclareLost(u32),
 
@@ -88,8 +86,6 @@ pub(crate) enum Decision {
     RequestPlan { input: &'static str },
     /// Request a transition after `transition-delay`.
     PlanAfterDelay,
-    /// Request a transition that shows whether the last one has left work.
-    FollowUp,
     /// Wait for the next event, as the DC.
     BecomeIdle,
     /// Make the next plan wait until the CIB has a node's attribute. `None` stands for any value.

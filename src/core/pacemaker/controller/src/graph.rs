@@ -1,12 +1,9 @@
 //! Reads the scheduler's transition graph into types. `transition` runs it.
 
-use crate::{
-    cib::{IN_MAINTENANCE, descendants},
-    operation::Operation,
-};
+use crate::{cib::IN_MAINTENANCE, operation::Operation};
 use core_agents::ocf;
 use core_messages::controller::TransitionKey;
-use core_status::Task;
+use core_status::{Task, split_operation_key};
 use core_transition::graph::{Action, ActionKind, Transition};
 use core_types::leading_integer;
 use core_values::{NodeName, pairs_in, parse_interval, parse_score};
@@ -31,8 +28,6 @@ pub(crate) struct Step {
     pub(crate) router: Option<String>,
     /// The members whose job limits apply: the router, else both nodes of a migration, else its own node.
     pub(crate) hosts: Vec<String>,
-    /// The numbers of the actions that it waits for.
-    pub(crate) inputs: Vec<i64>,
     /// The ids of the nodes that it takes down.
     pub(crate) downed: Vec<String>,
     pub(crate) expected_code: i32,
@@ -41,7 +36,6 @@ pub(crate) struct Step {
     /// Whether it has `on-fail=ignore`.
     pub(crate) is_failure_ignored: bool,
     pub(crate) is_unfencing: bool,
-    pub(crate) is_on_connection: bool,
     /// Whether it only deletes a history from the CIB, which the DC does itself.
     pub(crate) is_cib_only: bool,
     /// The resource's id, with the number of a clone's instance.
@@ -64,9 +58,6 @@ impl Step {
             (None, Some(source), Some(target)) => vec![*source, *target],
             _ => text("on_node").into_iter().collect(),
         };
-        let synapse = graph.parent(action.element).and_then(|set| graph.parent(set));
-        let triggers = synapse.into_iter().flat_map(|synapse| descendants(graph, synapse, "trigger"));
-        let inputs = triggers.flat_map(|trigger| graph.elements(trigger));
         let downed = graph.child(action.element, Some("downed")).into_iter().flat_map(|list| graph.elements(list));
 
         Step {
@@ -77,18 +68,21 @@ impl Step {
             node_id: owned("on_node_uuid"),
             router: text("router_node").map(str::to_owned),
             hosts: hosts.into_iter().map(str::to_owned).collect(),
-            inputs: inputs.filter_map(|input| graph.id(input)?.parse().ok()).collect(),
             downed: downed.filter_map(|node| graph.id(node)).map(str::to_owned).collect(),
             expected_code: meta.get("op_target_rc").and_then(|code| code.parse().ok()).unwrap_or(ocf::OK).max(0),
             is_awaited: !meta.get("op_no_wait").is_some_and(|value| core_values::is_true(value)),
             is_failure_ignored: has_meta("on_fail", "ignore"),
             is_unfencing: has_meta("stonith_action", "on"),
-            is_on_connection: core_peers::is_connection(of_resource("provider"), of_resource("type")),
             is_cib_only: text("mode") == Some("cib"),
             instance: of_resource("long-id").or_else(|| of_resource("id")).unwrap_or_default().to_owned(),
             timeout: millis("timeout"),
             start_delay: millis("start_delay"),
         }
+    }
+
+    /// Returns whether it is a monitor that runs once.
+    pub(crate) fn is_probe(&self) -> bool {
+        self.task == Task::Monitor && split_operation_key(&self.key).is_some_and(|(.., interval)| interval == 0)
     }
 
     /// Returns the id of an operation's resource, which differs for each instance of a clone.

@@ -165,15 +165,6 @@ pub enum RemoteAction {
         /// Maximum time.
         timeout: Duration,
     },
-    /// Wait until the node's port accepts connections, and call [`crate::Controller::handle_remote_listening`] then.
-    Watch {
-        /// Name or address of the host.
-        address: String,
-        /// TCP port.
-        port: u16,
-        /// Maximum time.
-        timeout: Duration,
-    },
     /// Close the connection, or stop connecting, and end the sessions of the node's clients.
     Disconnect,
     /// Send a message to the node's executor, which passes it on to a client there.

@@ -27,8 +27,6 @@ use std::{sync::Arc, time::Duration};
 
 /// Attribute of the announcement of a controller that has never joined. The reference ignores it.
 pub(crate) const IS_NEW: &str = "is_new";
-/// Time in which a DC answers a node that announces itself. Without an answer, and if all nodes are there, there is no DC.
-const ANSWER_GRACE: Duration = Duration::from_millis(500);
 
 /// The DC, as a member knows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -115,7 +113,6 @@ impl Leadership {
         context.start_timer(Timer::Leader, context.options.leader_timeout);
         let announcement = Message::new(task::ANNOUNCE, part::LEADER, part::CONTROLLER, None);
         context.send(if context.has_joined { announcement } else { announcement.with(IS_NEW, true) });
-        self.update_no_leader_timer(context);
     }
 
     /// Forgets the DC and sends this node's vote, in `S_ELECTION`.
@@ -152,17 +149,6 @@ impl Leadership {
         context.decide(Decision::LookForLeader { input: "I_PENDING" });
     }
 
-    /// Starts a short timer for an election if this node waits for a DC and all configured nodes are active. A DC would
-    /// answer within that time. Otherwise, stops the timer.
-    pub(crate) fn update_no_leader_timer(&self, context: &mut Context) {
-        let are_there = context.peers.iter().filter(|peer| peer.is_configured()).all(|peer| peer.is_active());
-        if context.state == State::Pending && self.dc.is_none() && are_there && !context.settings.nodes.is_empty() {
-            context.start_timer(Timer::NoLeader, ANSWER_GRACE);
-        } else {
-            context.stop_timer(Timer::NoLeader);
-        }
-    }
-
     /// Unsets the known DC, and refuses its operations that still wait.
     fn forget_leader(&mut self, context: &mut Context) {
         context.decide(JoinDecision::WithdrawConfirmation);
@@ -185,7 +171,6 @@ impl Leadership {
         }
         self.dc = Some(dc.clone());
         self.dc_feature_set = feature_set.as_str().into();
-        context.stop_timer(Timer::NoLeader);
         if let Some(peer) = context.peers.find_mut(name) {
             peer.set_expected(Expected::Member);
         }

@@ -42,7 +42,6 @@ mod operation;
 mod options;
 mod peers;
 mod plan;
-mod port;
 mod properties;
 mod quorum;
 mod remote;

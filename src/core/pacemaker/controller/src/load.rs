@@ -145,12 +145,17 @@ impl Jobs {
         allowed.max(1) as usize
     }
 
-    /// Returns how many operations may run at the same time in the cluster; 0 for any number. `limit` is `batch-limit`. Only an
-    /// overloaded CIB manager slows the whole cluster down: each result goes through all of them.
+    /// Returns how many operations may run at the same time in the cluster; 0 for any number. `limit` is `batch-limit`. One
+    /// overloaded node slows the whole cluster down, because its CIB manager has to apply each result.
     pub(crate) fn total_jobs_max(&self, limit: usize, context: &Context) -> usize {
-        let is_overloaded = self.nodes.values().any(|throttle| throttle.level >= level::EXTREME);
-        let reduced = (context.peers.active_count() / 4).max(1);
-        if is_overloaded && (limit == 0 || limit > reduced) { reduced } else { limit }
+        let nodes_per_job = match self.nodes.values().map(|throttle| throttle.level).max() {
+            Some(level::EXTREME) => 4,
+            Some(level::HIGH) => 2,
+            _ => return limit,
+        };
+
+        let reduced = (context.peers.active_count() / nodes_per_job).max(1);
+        if limit == 0 { reduced } else { limit.min(reduced) }
     }
 }
 

@@ -70,23 +70,17 @@ pub(crate) fn time_out_controller(id: u32, context: &mut Context) {
     let text =
         format!("The controller on {} did not get ready within {READY_TIMEOUT:?} after its restart", peer.name());
     context.log(Level::Warning, "peer_update_callback", text);
-    give_up_controller(id, context);
+
+    if let Some(peer) = context.peers.get_mut(id) {
+        peer.mark_stalled();
+    }
+    context.stop_timer(Timer::Return(id));
+    context.decide(Decision::DeclareLost(id));
     context.decide(JoinDecision::Continue);
 }
 
-/// Counts a controller that is in the group as lost, until it gets ready.
-pub(crate) fn give_up_controller(id: u32, context: &mut Context) {
-    let Some(peer) = context.peers.get_mut(id) else { return };
-    peer.mark_stalled();
-    context.depart(Departure::UnaccountedNodesAreLost, format!("node {id}"));
-    context.stop_timer(Timer::Return(id));
-    context.decide(Decision::DeclareLost(id));
-}
-
-/// Updates the timer for a missing DC. As the DC, outside of elections, writes the nodes to the CIB and sends join
-/// offers to new ones.
-pub(crate) fn consider_new_nodes(leadership: &Leadership, context: &mut Context) {
-    leadership.update_no_leader_timer(context);
+/// As the DC, outside of elections, writes the nodes to the CIB and sends join offers to new ones.
+pub(crate) fn consider_new_nodes(context: &mut Context) {
     if context.leads && !context.is_voting {
         // A joining node applies writes to its own old configuration, which could overtake the DC's. The join writes the list.
         if context.peers.active_count() > context.peers.count(Progress::Confirmed) {
@@ -101,10 +95,17 @@ pub(crate) fn consider_new_nodes(leadership: &Leadership, context: &mut Context)
 /// Handles a controller that left the group. If it left unexpectedly and its node is still a member, it gets time
 /// to return. Starts an election if it was the DC.
 pub(crate) fn lose_controller(id: u32, leadership: &Leadership, context: &mut Context) {
+    // The DC knows whether it has let the node go. If not, and the node is still there, its controller has crashed.
+    if !context.leads || context.peers.get(id).is_some_and(|peer| !peer.is_member()) {
+        accept_stop_request(id, context);
+    }
+
     let Some(peer) = context.peers.get_mut(id) else { return };
     peer.mark_offline();
+
     let name = peer.name().to_owned();
-    let has_crashed = peer.health() == Health::Crashed;
+    let has_crashed =
+        peer.health() == Health::Crashed && context.options.safeguards.is_on(Departure::ControllersMayReturn);
     context.remote_nodes.record_lost_host(&name, context.now.monotonic);
     context.decide(Decision::RemoveController(name.clone()));
     context.log(Level::Info, "peer_update_callback", format!("Node {name} is no longer a peer"));
@@ -123,12 +124,31 @@ pub(crate) fn lose_controller(id: u32, leadership: &Leadership, context: &mut Co
     }
 }
 
+/// Counts a node that has left as stopped if it had asked to stop. All members do so, because the
+/// DC may stop at the same time. The scheduler still fences the node if its history shows an active, managed resource.
+fn accept_stop_request(id: u32, context: &mut Context) {
+    let Some(peer) = context.peers.get(id).filter(|peer| peer.is_leaving()) else { return };
+    let name = peer.name().clone();
+
+    let is_interrupted = peer.announces_stop() && peer.expected() != Expected::Down;
+    let is_unaccounted = is_interrupted && context.evidence.active_on(&name).next().is_some();
+    if is_unaccounted && context.depart(Departure::UnaccountedNodesAreLost, name) {
+        return;
+    }
+    if let Some(peer) = context.peers.get_mut(id) {
+        peer.set_expected(Expected::Down);
+    }
+}
+
 /// Stores corosync's members. Returns the ids of the nodes that have joined or left.
 pub(crate) fn update_members(members: &[Host], context: &mut Context) -> Vec<u32> {
     for host in members {
         context.peers.learn_from_list(host);
     }
-    if context.settings.is_restarted && !context.has_joined {
+    if context.settings.is_restarted
+        && !context.has_joined
+        && context.options.safeguards.is_on(Departure::ControllersMayReturn)
+    {
         await_missing_controllers(members, context);
     }
     context.peers.set_members(members, context.now.epoch)
@@ -141,6 +161,7 @@ pub(crate) fn handle_member_change(id: u32, run: &Run, context: &mut Context) {
     let pending_timeout = context.options.pending_timeout.filter(|_| peer.is_pending());
     if !peer.is_present() {
         peer.reset_health();
+        accept_stop_request(id, context);
         context.stop_timer(Timer::Ready(id));
         if context.may_return(id) {
             context.stop_timer(Timer::Return(id));

@@ -44,7 +44,7 @@ pub(crate) fn write_states(nodes: &[u32], fields: Fields, origin: &str, context:
     let mut unknown = Vec::new();
     for peer in nodes.iter().filter_map(|id| context.peers.get(*id)).filter(|peer| !peer.name().is_empty()) {
         let entry = Entry::of(peer);
-        if peer.has_known_state() {
+        if peer.has_known_state() || !context.options.safeguards.is_on(Departure::UnaccountedNodesAreLost) {
             append_state(&mut known, &entry, peer, fields, context.state_form(), origin);
         } else {
             let mut status = Document::new(STATUS);
@@ -90,16 +90,15 @@ pub(crate) fn correct_nodes(cib: &Document, context: &mut Context) -> bool {
     let is_listed = |id: u32| context.peers.get(id).is_some_and(|peer| entries.contains(&Entry::of(peer)));
     let has_state = |id: u32| find_state(cib, id).is_some_and(|state| is_online(cib, state));
     let has_joined = context.peers.ids(|peer| peer.progress() == Progress::Confirmed && peer.is_active());
-    let missing: Vec<u32> = has_joined.into_iter().filter(|id| !is_listed(*id) || !has_state(*id)).collect();
+    let mut missing: Vec<u32> = has_joined.into_iter().filter(|id| !is_listed(*id) || !has_state(*id)).collect();
+    missing.retain(|id| context.depart(Departure::DeletedNodesRejoin, format!("node {id}")));
+
     let has_new_names = context.peers.set_entries(entries);
     let has_changed = delete_former_identities(cib, context)
         || record_absent_nodes(cib, context)
         || delete_refuted_histories(cib, context);
     for peer in context.peers.iter_mut().filter(|peer| missing.contains(&peer.id())) {
         peer.set_progress(Progress::None);
-    }
-    for id in &missing {
-        context.depart(Departure::DeletedNodesRejoin, format!("node {id}"));
     }
 
     let has_unaccounted = mark_unaccounted_nodes(cib, context);
@@ -140,9 +139,10 @@ fn delete_refuted_histories(cib: &Document, context: &mut Context) -> bool {
     };
     let histories = Histories::of_nodes(cib, has_left);
 
-    let refuted = context.evidence.refuted(&histories);
+    let mut refuted = context.evidence.refuted(&histories);
+    refuted
+        .retain(|(node, resource)| context.depart(Departure::EvidenceOutlivesHistory, format!("{resource} on {node}")));
     for (node, resource) in &refuted {
-        context.depart(Departure::StopsOutliveHistory, format!("{resource} on {node}"));
         let path = format!("{}//lrm_resource[@id={}]", context.state_path(node), XPath::literal(resource));
         context.delete_from_cib(format!("the outdated history of {resource}"), path, AS_DC);
     }
@@ -176,26 +176,28 @@ fn delete_former_identities(cib: &Document, context: &mut Context) -> bool {
 /// corosync ran say that nothing runs there. Returns whether there were any.
 fn mark_unaccounted_nodes(cib: &Document, context: &mut Context) -> bool {
     let is_trusted = |state| cib.attribute(state, "in_ccm").is_some() && cib.attribute(state, "expected").is_none();
-    let lost = context
+    let mut lost = context
         .peers
         .ids(|peer| peer.is_unaccounted() && !peer.is_online() && find_state(cib, peer.id()).is_some_and(is_trusted));
 
-    for id in &lost {
-        context.depart(Departure::UnaccountedNodesAreLost, format!("node {id}"));
-        expect_member(*id, context);
-    }
+    lost.retain(|id| expect_member(*id, context));
     !lost.is_empty()
 }
 
 /// Records that resources may run on a node whose controller this one has seen, unless it knows that the node is down. Only a node's
-/// own shutdown or its fencing show that, and a restored CIB does not.
-pub(crate) fn expect_member(id: u32, context: &mut Context) {
-    if context.peers.get(id).is_some_and(|peer| peer.is_unaccounted() || peer.expected() == Expected::Member) {
-        let mut status = Document::new(STATUS);
-        let root = status.root();
-        append(&mut status, root, NODE_STATE, &[("id", &id.to_string()), ("expected", "member")]);
-        context.write_cib("the state of a lost node", modify(STATUS, status, AS_DC));
+/// own shutdown or its fencing show that, and a restored CIB does not. Returns whether it did.
+pub(crate) fn expect_member(id: u32, context: &mut Context) -> bool {
+    let may_be_up =
+        context.peers.get(id).is_some_and(|peer| peer.is_unaccounted() || peer.expected() == Expected::Member);
+    if !may_be_up || !context.depart(Departure::UnaccountedNodesAreLost, format!("node {id}")) {
+        return false;
     }
+
+    let mut status = Document::new(STATUS);
+    let root = status.root();
+    append(&mut status, root, NODE_STATE, &[("id", &id.to_string()), ("expected", "member")]);
+    context.write_cib("the state of a lost node", modify(STATUS, status, AS_DC));
+    true
 }
 
 /// Removes a node's transient attributes.

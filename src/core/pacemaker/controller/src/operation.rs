@@ -135,11 +135,6 @@ impl Operation {
         !matches!(self.task, Task::Cancel | Task::Delete | Task::Notify | Task::MetaData)
     }
 
-    /// Returns whether the CIB may show the operation while it runs. The entry of a reload would hide the resource's role.
-    pub(crate) fn has_pending_entry(&self) -> bool {
-        self.is_recorded() && !self.is_reload()
-    }
-
     /// Returns whether the history needs the agent's meta-data.
     pub(crate) fn needs_metadata(&self) -> bool {
         core_agents::records_parameters(self.task.name()) && Class::of(&self.agent.class).has_parameters()

@@ -1,6 +1,7 @@
 //! The cluster's options for controllers (`controld_control.c`, 2.1.5).
 
 use crate::interface::parse_count;
+use core_messages::departure::Safeguards;
 use core_rules::{FIRST_OPTION_SET, effective_values, sets_in};
 use core_status::resolve_option_names;
 use core_types::{Change, Level, Release, leading_integer};
@@ -104,6 +105,7 @@ pub(crate) struct Options {
     /// `stonith-watchdog-timeout`, unless it is off.
     pub(crate) watchdog_timeout: Option<String>,
     pub(crate) has_cluster_name: bool,
+    pub(crate) safeguards: Safeguards,
     /// Log lines about invalid values and former names.
     pub(crate) problems: Vec<(Level, String)>,
     /// The options as they are in the CIB.
@@ -196,6 +198,7 @@ impl Options {
             has_probes: values.get("enable-startup-probes").and_then(|text| parse_boolean(text)).unwrap_or(true),
             watchdog_timeout: watchdog_timeout.map(str::to_owned),
             has_cluster_name: valid.contains_key("cluster-name"),
+            safeguards: Safeguards::parse(values.get(Safeguards::PROPERTY).map_or("", String::as_str)),
             problems,
             section,
         }

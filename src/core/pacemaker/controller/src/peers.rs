@@ -35,6 +35,17 @@ pub(crate) enum Health {
     Stalled,
 }
 
+/// Whether a node wants to stop. Until it has stopped, resources may run there.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Leaving {
+    #[default]
+    No,
+    /// Its controller will just leave the group, as upstream's does.
+    Silently,
+    /// Its controller will say when it has stopped.
+    WithNotice,
+}
+
 /// The state that the cluster expects of a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Expected {
@@ -78,11 +89,12 @@ pub(crate) struct Peer {
     was_seen: bool,
     /// Whether its controller was in the group at any time.
     had_controller: bool,
+    /// Whether its controller has ever left the group.
+    was_lost: bool,
     health: Health,
     progress: Progress,
     expected: Expected,
-    /// Whether it wants to stop. Until it has stopped, resources may run there.
-    is_leaving: bool,
+    leaving: Leaving,
     /// Whether its controller has replaced one that crashed. Upstream's does not say.
     is_restarted: Option<bool>,
 }
@@ -125,12 +137,12 @@ impl Peer {
 
     /// Returns whether the node wants to stop.
     pub(crate) fn is_leaving(&self) -> bool {
-        self.is_leaving
+        self.leaving != Leaving::No
     }
 
-    /// Returns whether the node's controller has replaced one that crashed.
-    pub(crate) fn is_restarted(&self) -> bool {
-        self.is_restarted == Some(true)
+    /// Returns whether the node wants to stop, and will say when it has.
+    pub(crate) fn announces_stop(&self) -> bool {
+        self.leaving == Leaving::WithNotice
     }
 
     /// Returns whether the node has joined with upstream's controller.
@@ -170,8 +182,8 @@ impl Peer {
     }
 
     /// Records that the node wants to stop.
-    pub(crate) fn mark_leaving(&mut self) {
-        self.is_leaving = true;
+    pub(crate) fn mark_leaving(&mut self, leaving: Leaving) {
+        self.leaving = self.leaving.max(leaving);
     }
 
     /// Records that nothing runs on the node any more: it has stopped, or was fenced.
@@ -191,7 +203,7 @@ impl Peer {
         }
         if is_new {
             self.expected = Expected::Unknown;
-            self.is_leaving = false;
+            self.leaving = Leaving::No;
         }
         is_new
     }
@@ -199,6 +211,7 @@ impl Peer {
     /// Records that the node's controller has left the group. It has crashed if the node is still a member and has not
     /// stopped.
     pub(crate) fn mark_offline(&mut self) {
+        self.was_lost = true;
         self.is_online = false;
         self.member_since = 0;
         self.progress = Progress::None;
@@ -397,6 +410,11 @@ impl Peers {
         names
     }
 
+    /// Returns whether another controller has left the group since this one started.
+    pub(crate) fn has_lost_any(&self) -> bool {
+        self.iter().any(|peer| peer.was_lost)
+    }
+
     /// Returns the number of nodes in exactly this phase of the join.
     pub(crate) fn count(&self, progress: Progress) -> usize {
         self.iter().filter(|peer| peer.progress == progress).count()
@@ -410,10 +428,5 @@ impl Peers {
     /// Returns whether the node with this name is a member whose controller is in the group.
     pub(crate) fn is_active(&self, name: &str) -> bool {
         self.find(name).is_some_and(|peer| peer.is_active())
-    }
-
-    /// Returns whether a node of corosync's list is absent, and may not have stopped cleanly.
-    pub(crate) fn is_any_missing(&self) -> bool {
-        self.iter().any(|peer| peer.is_configured && !peer.is_member && peer.expected != Expected::Down)
     }
 }

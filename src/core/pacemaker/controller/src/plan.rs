@@ -17,7 +17,7 @@ use crate::{
     term::Term,
     timers::Timer,
 };
-use core_messages::{cib::CallOptions, departure::Departure, exit, scheduler};
+use core_messages::{cib::CallOptions, exit, scheduler};
 use core_status::{Doubt, set_cluster_option};
 use core_types::{Level, Now};
 use core_values::NodeName;
@@ -29,13 +29,8 @@ const SCHEDULER_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Time for which the scheduler may be lost again and again, before another node becomes the DC.
 const SCHEDULER_LOSS_TIMEOUT: Duration = Duration::from_secs(10);
-/// Interval at which an idle DC reads the time of day, while a rule waits for it.
-const CLOCK_INTERVAL: Duration = Duration::from_secs(60);
 /// Maximum number of corrections of the CIB's nodes for one transition. If they do not last, the cluster must still go on.
 const CORRECTIONS_MAX: u8 = 3;
-
-/// Maximum number of transitions that follow each other without an event. Plans may take turns for ever.
-const FOLLOW_UPS_MAX: u8 = 4;
 
 /// The progress of a request for a new transition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -63,8 +58,6 @@ pub(crate) struct Plan {
     corrections: u8,
     /// When the scheduler was first lost since its last answer.
     lost_since: Option<Duration>,
-    /// Number of requests since the last event that only followed a transition.
-    follow_ups: u8,
     awaited: Awaited,
     term: Term,
 }
@@ -75,21 +68,9 @@ impl Plan {
         self.step = Step::None;
     }
 
-    /// Starts a request, and drops an earlier one. It first waits for the changes among the open `calls`. `is_follow_up` says that
-    /// it only follows a transition.
-    pub(crate) fn request(&mut self, calls: &Calls, is_follow_up: bool) {
+    /// Starts a request, and drops an earlier one. It first waits for the changes among the open `calls`.
+    pub(crate) fn request(&mut self, calls: &Calls) {
         self.step = Step::Waiting(calls.last());
-        self.follow_ups = if is_follow_up { self.follow_ups + 1 } else { 0 };
-    }
-
-    /// Returns whether another transition may follow without an event.
-    pub(crate) fn may_follow_up(&self) -> bool {
-        self.follow_ups < FOLLOW_UPS_MAX
-    }
-
-    /// Returns whether the last request only followed a transition.
-    pub(crate) fn is_follow_up(&self) -> bool {
-        self.follow_ups > 0
     }
 
     /// Returns whether the CIB must be read again, because its nodes were corrected.
@@ -168,15 +149,6 @@ impl Plan {
         let doubts = find_doubts(&cib, in_flight, context);
         Doubt::write_all(&doubts, &mut cib);
 
-        // If all daemons have crashed at once, no evidence is left.
-        let crashed = context.peers.names(|peer| peer.is_restarted());
-        if let Some(node) = crashed.first()
-            && !context.options.has_probes
-        {
-            context.depart(Departure::RestartForcesProbes, node);
-            set_cluster_option(&mut cib, "enable-startup-probes", "true");
-        }
-
         let root = cib.root();
         cib.set_attribute(root, "dc-uuid", &context.own.node.to_string());
         cib.set_attribute(root, "have-quorum", if quorum.has_quorum() { "1" } else { "0" });
@@ -185,7 +157,7 @@ impl Plan {
         }
         set_cluster_option(&mut cib, "have-watchdog", if context.settings.has_watchdog { "true" } else { "false" });
 
-        let reference = scheduler::reference(context.now.epoch, number, self.is_follow_up());
+        let reference = scheduler::reference(context.now.epoch, number);
         context.start_timer(Timer::Scheduler, SCHEDULER_TIMEOUT);
         self.step = Step::Asked(reference.clone());
         context.add_action(Action::Plan(reference, cib));
@@ -237,11 +209,9 @@ fn find_doubts(cib: &Document, in_flight: &InFlight, context: &mut Context) -> V
     doubts
 }
 
-/// Returns whether a node may join soon: its controller is being restarted, or the quorum was just restored.
-/// The scheduler would fence it, so it is not called until that is decided.
+/// Returns whether a crashed controller may still return. The scheduler would fence its node, so it is not called until then.
 fn awaits_nodes(context: &Context) -> bool {
-    let may_follow = context.timers.is_running(Timer::Quorum) && context.peers.is_any_missing();
-    may_follow || context.timers.running().any(|timer| matches!(timer, Timer::Return(_)))
+    context.timers.running().any(|timer| matches!(timer, Timer::Return(_)))
 }
 
 /// Requests a new transition after `transition-delay`.
@@ -254,27 +224,16 @@ pub(crate) fn plan_after_delay(context: &mut Context) {
     }
 }
 
-/// Starts the timers of an idle DC. `recheck_by` is the time that the scheduler has named, in seconds since 1970. A
+/// Starts the timer of an idle DC. `recheck_by` is the time that the scheduler has named, in seconds since 1970. A
 /// controller that is to stop wakes up to repeat its request.
 pub(crate) fn schedule_recheck(recheck_by: Option<i64>, context: &mut Context) {
     let interval = context.options.recheck_interval;
     let until = recheck_by.map(|at| u64::try_from(at - context.now.epoch).unwrap_or(0));
     let until = until.map(|seconds| Duration::from_secs(seconds).max(Duration::from_millis(500)));
-    let wait = until.into_iter().chain(Some(interval).filter(|interval| !interval.is_zero())).min();
-    let wait = if context.is_stopping { Some(stop::REPEAT_INTERVAL) } else { wait };
-    if let Some(wait) = wait {
-        context.start_timer(Timer::Recheck, wait);
-    }
-    if until.is_some() {
-        context.start_timer(Timer::Clock, CLOCK_INTERVAL);
-    }
-}
+    let wait = if context.is_stopping { stop::REPEAT_INTERVAL } else { interval.min(until.unwrap_or(interval)) };
 
-/// Requests a transition if the time that the scheduler has named has passed. Otherwise, restarts the timer.
-pub(crate) fn check_clock(recheck_by: Option<i64>, context: &mut Context) {
-    if recheck_by.is_some_and(|at| at <= context.now.epoch) {
-        context.decide(Decision::RequestPlan { input: "I_PE_CALC" });
-    } else {
-        context.start_timer(Timer::Clock, CLOCK_INTERVAL);
+    // An interval of 0 also turns off the times that the scheduler names.
+    if !wait.is_zero() {
+        context.start_timer(Timer::Recheck, wait);
     }
 }

@@ -1,8 +1,17 @@
 //! The end of a controller. The DC stops the node's resources first.
 
 use crate::{
-    cib::Fields, context::Context, decision::Decision, executor::Executor, interface::Action, leadership::Leadership,
-    message::Message, node_entries::write_states, peers::Expected, state::State, timers::Timer,
+    cib::Fields,
+    context::Context,
+    decision::Decision,
+    executor::Executor,
+    interface::Action,
+    leadership::Leadership,
+    message::Message,
+    node_entries::write_states,
+    peers::{Expected, Leaving},
+    state::State,
+    timers::Timer,
 };
 use core_messages::{
     controller::task,
@@ -21,6 +30,8 @@ pub(crate) const REPEAT_INTERVAL: Duration = Duration::from_secs(10);
 const STARTUP_TIME: Duration = Duration::from_secs(2);
 /// Attribute of a controller's last message before an orderly exit. The reference ignores it.
 const HAS_STOPPED: &str = "has_stopped";
+/// Attribute of a shutdown request whose sender will send that last message.
+const ANNOUNCES_STOP: &str = "announces_stop";
 
 /// The progress of this controller's shutdown.
 #[derive(Clone, Copy, Debug, Default)]
@@ -83,7 +94,7 @@ impl Stop {
     fn request_stop(&mut self, context: &mut Context) {
         self.asked = Some(context.now.monotonic);
         context.log(Level::Info, "do_shutdown_req", "Sending shutdown request to all peers");
-        context.send(Message::to_all(task::SHUTDOWN_REQUEST));
+        context.send(Message::to_all(task::SHUTDOWN_REQUEST).with(ANNOUNCES_STOP, true));
 
         // The removal from this controller's start may still wait for a hung or starting attribute daemon, and undo what the DC sets.
         if context.settings.is_restarted || context.now.monotonic < self.withdrawn + STARTUP_TIME {
@@ -133,9 +144,10 @@ impl Stop {
         let shown = executor.active_resources(context);
         let is_hidden =
             |resource: &str| !shown.contains(&resource) && !executor.ends_with_failure(&context.own.name, resource);
+        let is_unaccounted =
+            executor.changes_resources() || context.evidence.active_on(&context.own.name).any(is_hidden);
 
-        if executor.changes_resources() || context.evidence.active_on(&context.own.name).any(is_hidden) {
-            context.depart(Departure::UnaccountedNodesAreLost, &context.own.name);
+        if is_unaccounted && context.depart(Departure::UnaccountedNodesAreLost, &context.own.name) {
             context.decide(Decision::ReleaseLeadership);
             self.leave(context);
         } else {
@@ -171,9 +183,10 @@ impl Stop {
 
 /// Marks a node as leaving. The DC also sets the node's `shutdown` attribute, which makes the scheduler stop its
 /// resources.
-pub(crate) fn handle_stop_request(from: &str, context: &mut Context) {
+pub(crate) fn handle_stop_request(from: &str, message: &Document, context: &mut Context) {
     if let Some(peer) = context.peers.find_mut(from) {
-        peer.mark_leaving();
+        let announces_stop = message.attribute(message.root(), ANNOUNCES_STOP).is_some();
+        peer.mark_leaving(if announces_stop { Leaving::WithNotice } else { Leaving::Silently });
     }
     if context.leads {
         let text = format!("Creating shutdown request for {from} (state={})", context.state.name());

@@ -9,8 +9,6 @@ use std::{collections::BTreeMap, time::Duration};
 pub(crate) enum Timer {
     /// No DC has offered to join, or it has not let this node join.
     Leader,
-    /// All nodes are there, and none of them leads.
-    NoLeader,
     /// This node has not answered the DC's offer.
     Offer(u32),
     /// Nodes have not sent their histories.
@@ -35,8 +33,6 @@ pub(crate) enum Timer {
     Scheduler,
     /// Rules that depend on the time must be evaluated again.
     Recheck,
-    /// The time of day may have been stepped past the time at which a rule changes.
-    Clock,
     /// The result of this action of the transition has not arrived.
     Action(i64),
     /// The result of an operation that a member has reported as under way has not arrived.
@@ -58,14 +54,12 @@ pub(crate) enum Timer {
 pub(crate) enum FencingTimer {
     /// The result of the request with this number.
     Result(u32),
-    /// The end of another client's fencing, before the request with this number is sent.
-    Other(u32),
-    /// A device that the fencers did not know yet.
-    Device,
     /// The exchange of the fencers' histories.
     History,
     /// The next query for the nodes that fence themselves.
     Watchdog,
+    /// The other members' checks of their watchdogs, after this node has failed its own.
+    Unguarded,
 }
 
 /// What an operation on the connection to a remote node waits for.
@@ -105,7 +99,7 @@ impl Timers {
             Timer::Offer(_) => state == State::Integrating,
             Timer::Finalization => state == State::Finalizing,
             Timer::Scheduler => state == State::Planning,
-            Timer::Recheck | Timer::Clock | Timer::Delay | Timer::Score => state == State::Idle,
+            Timer::Recheck | Timer::Delay | Timer::Score => state == State::Idle,
             _ => true,
         });
     }

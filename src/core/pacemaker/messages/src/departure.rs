@@ -39,12 +39,8 @@ macro_rules! departures {
 departures! {
     // Where a resource may be active
     EvidenceOutlivesHistory: "A resource may be active although its history does not show that",
-    StopsOutliveHistory: "A history is deleted because its resource has stopped since",
     OperationsAreAwaited: "Dependent actions wait for an operation that is still under way",
     ReconnectComesFirst: "A node is reconnected and probed before its resource is recovered",
-    RestartForcesProbes: "Probes are enabled because a controller has crashed",
-    PendingEntriesComeFirst: "An operation is given up because its pending entry may not have reached the other members",
-    UnfinishedOperationsFail: "An operation without a result counts as timed out",
     ReloadKeepsPromotion: "The reload of a promoted instance is recorded as a promotion",
 
     // Membership
@@ -53,26 +49,17 @@ departures! {
     DeletedNodesRejoin: "A running node joins again because the CIB has lost it",
 
     // Transitions
-    PlansAwaitAttributes: "The scheduler waits for node attributes that are on their way to the CIB",
-    ScoresAwaitResults: "The scheduler waits briefly for the result of the agent that has changed a promotion score",
-    FollowUp: "Work that the last transition has left is done without waiting for an event",
-    ReturningRemotesAreConnected: "A remote node is reconnected without waiting for an event",
-    TransitionsOutlastReplacement: "The election after a replaced CIB waits for the running transition",
     NotificationsOutlastElections: "An instance is notified although its node is joining again",
-    OutagesComeFirst: "On a busy node, resources that are down start before others move",
-    ShutdownAwaitsProbes: "A node shuts down only after its other operations",
+    ShutdownAwaitsProbes: "A node shuts down only after its probes",
     InterruptedMigrationsEndCleanly: "An interrupted migration is completed, or else stopped on its target, too",
     MinoritiesSpareRemoteNodes: "A partition without quorum does not fence a remote node that others may have taken over",
 
     // Failures
     FailuresAwaitRecovery: "A failure does not expire before its recovery",
-    ClearedFailuresAreRechecked: "A resource is checked again because its failure was cleared before its recovery",
-    LostConnectionsFail: "The loss of a remote connection is a failure although no monitor was running",
 
     // Fencing
     UnfencingAwaitsJoin: "A node is unfenced only after its controller has joined",
-    OtherFencingIsAwaited: "A request to fence waits for a fencing that is already under way",
-    MissingDevicesAreRetried: "Fencing is tried again because the fencers may not know their devices yet",
+    UnguardedNodesStopCleanly: "A node that lacks its watchdog stops its resources before it leaves",
     EarlierBootWasFenced: "A node keeps running because it was fenced before it started",
     HungDelegatesComeLast: "Another node runs the fence device because the last attempt has timed out",
 }

@@ -57,13 +57,10 @@ impl<'a> Request<'a> {
     }
 }
 
-/// The end of the reference of a request that only checks whether a transition has left work.
-const FOLLOW_UP: &str = "-follow-up";
-
 /// Returns the reference for a request, from the time in seconds since 1970 and a number.
 #[must_use]
-pub fn reference(epoch: i64, number: u32, is_follow_up: bool) -> String {
-    format!("{PLAN}-dc-{epoch}-{number}{}", if is_follow_up { FOLLOW_UP } else { "" })
+pub fn reference(epoch: i64, number: u32) -> String {
+    format!("{PLAN}-dc-{epoch}-{number}")
 }
 
 /// The task of a pseudo action that waits for an operation which the transition has not ordered. It never completes: the result
@@ -71,12 +68,6 @@ pub fn reference(epoch: i64, number: u32, is_follow_up: bool) -> String {
 pub const AWAIT_RESULT: &str = "await_result";
 /// The task of a pseudo action that follows the probe of a resource in doubt. It never completes either, but aborts the transition.
 pub const PLAN_AGAIN: &str = "plan_again";
-
-/// Returns whether a request only checks whether the transition before it has left work.
-#[must_use]
-pub fn is_follow_up(request: &Document) -> bool {
-    request.attribute(request.root(), "reference").is_some_and(|reference| reference.ends_with(FOLLOW_UP))
-}
 
 /// Creates the first request on a connection, which the scheduler only acknowledges.
 #[must_use]

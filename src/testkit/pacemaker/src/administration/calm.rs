@@ -65,6 +65,21 @@ impl Cluster {
         flaw.or_else(|| self.find_dc_flaw())
     }
 
+    /// Has an idle DC plan again if its last transition has left work, and returns whether it did. After an empty transition, such
+    /// work means that the DC has missed an event.
+    pub(crate) fn recheck(&mut self) -> bool {
+        let Some(dc) = self.find_dc().filter(|_| !self.was_last_plan_empty) else { return false };
+        let Some(cib) = self.nodes[dc].current_cib() else { return false };
+        let snapshot = take_snapshot(self.read_status(dc, cib.clone()));
+
+        let is_allowed = self.judge.scenario.as_mut().is_some_and(|judge| judge.allow_recheck(&snapshot));
+        if is_allowed {
+            self.trace(&format!("RECHECK for {:?}", snapshot.actions));
+            self.request_plan();
+        }
+        is_allowed
+    }
+
     /// Returns why a cluster that was watched is not calm. `is_complete` demands that everything runs.
     pub(crate) fn find_calm_flaw(&mut self, is_complete: bool) -> Option<Flaw> {
         if let flaw @ Some(_) = self.find_dc_flaw().or_else(|| self.find_different_cib()) {

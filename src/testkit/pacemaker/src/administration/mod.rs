@@ -61,6 +61,11 @@ impl Administrator<'_> {
     /// Boots the cluster and takes all steps. Returns the longest time that one has waited, or the first violation.
     pub(crate) fn run(cluster: &mut Cluster, steps: &[(Duration, Step)]) -> Result<Duration, Flaw> {
         cluster.schedule_first_boots();
+        Administrator::take_steps(cluster, steps)
+    }
+
+    /// Does the same with a cluster that runs already.
+    pub(crate) fn take_steps(cluster: &mut Cluster, steps: &[(Duration, Step)]) -> Result<Duration, Flaw> {
         let mut administrator = Administrator::new(cluster);
         for (pause, step) in steps {
             administrator.wait(*pause)?;
@@ -154,6 +159,9 @@ impl Administrator<'_> {
         }
         if !self.tools.are_done() {
             return Ok(Some((Rule::Leader, "commands do not end".to_owned())));
+        }
+        if self.cluster.recheck() {
+            return Ok(Some((Rule::Leader, "transitions leave work".to_owned())));
         }
         self.cluster.judge.begin_watch();
         self.wait(WATCH)?;

@@ -365,11 +365,14 @@ impl Tools {
 }
 
 impl Cluster {
-    /// Makes the DC plan, as a cleanup does. A remote node needs that after a clean stop if the controller that watched it has ended.
-    pub(crate) fn request_reconnection(&mut self) {
+    /// Makes the DC plan, as a cleanup does.
+    pub(crate) fn request_plan(&mut self) {
+        self.set_option("last-lrm-refresh", &self.queue.now.as_millis().to_string());
+    }
+
+    /// Sets a cluster option on the DC, if there is one.
+    pub(crate) fn set_option(&mut self, name: &str, value: &str) {
         let Some(dc) = self.find_dc() else { return };
-        let set =
-            write_set("cluster_property_set", "cib-bootstrap-options", "last-lrm-refresh", self.queue.now.as_millis());
-        modify(self, dc, "crm_config", &set);
+        modify(self, dc, "crm_config", &write_set("cluster_property_set", "cib-bootstrap-options", name, value));
     }
 }

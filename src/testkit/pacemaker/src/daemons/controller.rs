@@ -52,8 +52,6 @@ pub(crate) struct Controller {
     fencer: Option<ClientId>,
     /// Its connection to the remote node.
     pub(crate) link: Option<Link>,
-    /// Whether it watches the port of that node.
-    pub(super) is_watching: bool,
 
     exit: Option<Exit>,
 }
@@ -103,7 +101,6 @@ impl Cluster {
             running: None,
             fencer: None,
             link: None,
-            is_watching: false,
 
             exit: None,
         });

@@ -65,9 +65,6 @@ impl Cluster {
             fencings: BTreeMap::new(),
         };
         self.nodes[node].executor = Some(executor);
-        if self.nodes[node].is_remote() {
-            self.answer_watchers();
-        }
         self.carry_out_for_executor(node);
     }
 

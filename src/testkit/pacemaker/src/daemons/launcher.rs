@@ -24,10 +24,9 @@ impl Cluster {
 
     /// Starts `pacemakerd`, or the executor of a remote node.
     pub(crate) fn start_pacemaker(&mut self, node: usize) {
-        let is_watched =
-            self.members().iter().any(|member| member.controller.as_ref().is_some_and(|own| own.is_watching));
-        if self.nodes[node].is_remote() && self.nodes[node].is_stopping && !is_watched {
-            self.request_reconnection();
+        // After a clean stop, a remote node is only reconnected at the next event.
+        if self.nodes[node].is_remote() && self.nodes[node].is_stopping {
+            self.request_plan();
         }
 
         let own = &mut self.nodes[node];

@@ -93,10 +93,6 @@ impl Cluster {
             let request = Input::Request(link.client, link.last_id, Flags::empty(), Rc::new(message.clone()));
             return self.send_on_link(node, request);
         }
-        if let (RemoteAction::Watch { .. }, Some(own)) = (action, &mut self.nodes[node].controller) {
-            own.is_watching = true;
-            return self.answer_watchers();
-        }
         let RemoteAction::Connect { timeout, .. } = action else { return };
         let remote = self.remote();
         let (client, life) = (self.nodes[remote].new_client_id(), self.nodes[remote].life(Part::Executor));
@@ -106,22 +102,6 @@ impl Cluster {
         let failure = Input::Remote(client, Segment::Timeout);
         self.queue.add(timeout, Event::Input(node, Part::Controller, self.nodes[node].life(Part::Controller), failure));
         self.send_on_link(node, Input::Connect(client));
-    }
-
-    /// Tells the controllers that watch the remote node's port if it accepts connections.
-    pub(super) fn answer_watchers(&mut self) {
-        let remote = self.remote();
-        if !self.nodes[remote].executor.as_ref().is_some_and(|executor| executor.is_listening) {
-            return;
-        }
-
-        for node in 0..remote {
-            if self.nodes[node].controller.as_mut().is_some_and(|own| std::mem::take(&mut own.is_watching)) {
-                let to = (node, Part::Controller, self.nodes[node].life(Part::Controller));
-                let client = self.nodes[remote].new_client_id();
-                self.transmit(remote, to, Input::Remote(client, Segment::Listening));
-            }
-        }
     }
 
     /// Sends an input to the remote executor. Its host resets the connection if that executor has ended.
@@ -158,9 +138,6 @@ impl Cluster {
     /// Passes what has happened on a connection to its controller.
     pub(super) fn handle_segment(&mut self, node: usize, client: ClientId, segment: Segment) {
         let name = scenario::Host::REMOTE.name();
-        if matches!(segment, Segment::Listening) {
-            return self.drive_controller(node, |machine, now| machine.handle_remote_listening(name, now));
-        }
         let Some(link) = self.link(node).filter(|link| link.client == client) else { return };
         match segment {
             Segment::Reply(..) if !link.is_open => {
@@ -179,7 +156,7 @@ impl Cluster {
                 let failure = ConnectFailure { reason: "no answer".to_owned(), is_final: false };
                 self.drive_controller(node, |machine, now| machine.handle_remote_connected(name, Err(failure), now));
             }
-            Segment::Timeout | Segment::Listening => {}
+            Segment::Timeout => {}
             Segment::Closed => {
                 let unanswered = std::mem::take(&mut link.unanswered);
                 self.close_link(node);

@@ -36,6 +36,7 @@ impl Cluster {
         }
         let status = self.read_status(node, Rc::unwrap_or_clone(cib));
         let graph = core_scheduler::schedule(status, core_scheduler::Settings::default()).write_graph(number);
+        self.was_last_plan_empty = graph.first_child(graph.root()).is_none();
         let delay = self.random_delay((2, 40));
         self.queue_input(
             Some(Part::Scheduler),

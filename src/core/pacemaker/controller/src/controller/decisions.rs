@@ -7,7 +7,7 @@ use crate::{
     in_flight::InFlight,
     interface::Action,
     leadership::step_down,
-    membership::{declare_lost, delete_attributes_of_lost_nodes, give_up_controller},
+    membership::{declare_lost, delete_attributes_of_lost_nodes},
     plan::{plan_after_delay, schedule_recheck},
     properties::{read_options, write_properties},
     remote::{record_fenced_guest, report_remote},
@@ -55,13 +55,11 @@ impl Controller {
                 self.parts.jobs.forget_node(&name);
                 self.parts.fencing.outdate_fencing_requests(&name);
             }
-            Decision::GiveUpController(id) => self.step(|_, context| give_up_controller(id, context)),
             Decision::DeclareLost(id) => self.step(|parts, context| declare_lost(id, &parts.run, context)),
 
-            Decision::RequestPlan { input } => self.request_plan(input, false),
+            Decision::RequestPlan { input } => self.request_plan(input),
             Decision::PlanAfterDelay => self.step(|_, context| plan_after_delay(context)),
-            Decision::FollowUp if self.parts.plan.may_follow_up() => self.request_plan("I_PE_CALC", true),
-            Decision::FollowUp | Decision::BecomeIdle => self.become_idle(),
+            Decision::BecomeIdle => self.become_idle(),
             Decision::AwaitAttribute { node, name, value } => {
                 self.parts.plan.await_attribute(&node, name, value, self.now);
             }
@@ -234,16 +232,16 @@ impl Controller {
         // the former DC may have got the request
         self.parts.stop.forget_request();
         self.step(|parts, context| parts.stop.repeat_stop_request(context));
-        self.request_plan("I_FINALIZED", false);
+        self.request_plan("I_FINALIZED");
     }
 
     /// Starts a request for a new transition, as the DC, and drops an earlier one. It first waits for the open changes
     /// of the CIB. `input` names the reason in the log.
-    pub(super) fn request_plan(&mut self, input: &str, is_follow_up: bool) {
+    pub(super) fn request_plan(&mut self, input: &str) {
         if self.is_leader() {
             self.enter_state(State::Planning, input);
             self.timers.stop(Timer::Scheduler);
-            self.parts.plan.request(&self.calls, is_follow_up);
+            self.parts.plan.request(&self.calls);
         }
     }
 

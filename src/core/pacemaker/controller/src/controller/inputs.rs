@@ -17,10 +17,8 @@ use crate::{
     },
     message::Message,
     operation::Agent,
-    plan::check_clock,
     properties::{are_changed, options_in_reply, read_options},
     quorum::QuorumReport,
-    remote::announce_return,
     state::State,
     timers::Timer,
 };
@@ -71,7 +69,7 @@ impl Controller {
                 controller.step(|parts, context| parts.executor.rejoin_if_unconfirmed(context));
             }
             if has_new {
-                controller.step(|parts, context| consider_new_nodes(&parts.leadership, context));
+                controller.step(|_, context| consider_new_nodes(context));
             }
         });
     }
@@ -95,7 +93,7 @@ impl Controller {
             controller.step(|parts, context| parts.quorum.set_quorum(QuorumReport { is_quorate, is_first }, context));
             let from = if controller.is_leader() { part::LEADER } else { part::CONTROLLER };
             controller.send(Message::new(task::NOOP, part::CONTROLLER, from, None));
-            controller.step(|parts, context| consider_new_nodes(&parts.leadership, context));
+            controller.step(|_, context| consider_new_nodes(context));
         });
     }
 
@@ -146,7 +144,7 @@ impl Controller {
                     });
                 } else if self.parts.plan.is_corrected() && self.state == State::Planning {
                     // after a join, the plan follows its end
-                    self.request_plan("I_PE_CALC", false);
+                    self.request_plan("I_PE_CALC");
                 }
             }
             Call::Permission(deletion) => {
@@ -199,7 +197,7 @@ impl Controller {
                 controller.step(|_, context| read_options(context));
             }
             if concerns(notification, "/cib/configuration") {
-                controller.step(|parts, context| parts.fencing.handle_changed_configuration(&parts.remotes, context));
+                controller.step(|parts, context| parts.fencing.review_watchdogs(&parts.remotes, context));
             }
             if controller.is_leader() {
                 controller.step(|parts, context| {
@@ -220,8 +218,7 @@ impl Controller {
                 return;
             };
 
-            controller
-                .step(|parts, context| parts.run.load_graph(graph, term, parts.plan.is_follow_up(), input, context));
+            controller.step(|parts, context| parts.run.load_graph(graph, term, input, context));
             controller.enter_state(State::Running, "I_PE_SUCCESS");
         });
     }
@@ -272,8 +269,7 @@ impl Controller {
     pub fn handle_executor_event(&mut self, remote: Option<&str>, notice: &Document, now: Now) {
         self.handle_input(now, |controller| match (Event::of(notice).map(|event| event.operation), remote) {
             (_, Some(node)) if is_relayed(notice) => {
-                controller
-                    .step(|parts, context| parts.sessions.handle_relayed(node, notice, &mut parts.remotes, context));
+                controller.step(|parts, context| parts.sessions.handle_relayed(node, notice, &parts.remotes, context));
             }
             (Some(ExecutorOperation::Execute), _) => controller.step(|parts, context| {
                 parts.executor.handle_result_notice(remote.unwrap_or(&context.own.name), notice, context);
@@ -315,11 +311,6 @@ impl Controller {
         });
     }
 
-    /// Handles a remote node whose watched port accepts connections again.
-    pub fn handle_remote_listening(&mut self, node: &str, now: Now) {
-        self.handle_step(now, |_, context| announce_return(node, context));
-    }
-
     /// Handles a connection to a remote node that was lost.
     pub fn handle_remote_lost(&mut self, node: &str, now: Now) {
         self.handle_step(now, |parts, context| {
@@ -355,7 +346,7 @@ impl Controller {
         match timer {
             // the DC that has offered to join may no longer lead
             Timer::Leader if self.parts.leadership.dc().is_some() => self.look_for_leader("I_PENDING"),
-            Timer::Leader | Timer::NoLeader => self.call_election("I_DC_TIMEOUT"),
+            Timer::Leader => self.call_election("I_DC_TIMEOUT"),
             Timer::Offer(node) => self.step(|_, context| time_out_offer(node, context)),
             Timer::Finalization => {
                 self.log(Level::Error, "crm_timer_popped", "Nodes did not complete their join in time");
@@ -371,7 +362,7 @@ impl Controller {
                 }
             }
             Timer::Attributes => self.step(|parts, context| parts.plan.stop_awaiting_attributes(context)),
-            Timer::Delay => self.request_plan("I_PE_CALC", false),
+            Timer::Delay => self.request_plan("I_PE_CALC"),
             Timer::Score => self.step(|parts, context| parts.run.abort_transition(ATTRIBUTES, context)),
             Timer::Quorum => self.step(|parts, context| parts.run.abort_transition("Quorum gained", context)),
             Timer::Scheduler => {
@@ -380,9 +371,8 @@ impl Controller {
             }
             Timer::Recheck => {
                 self.log(Level::Info, "crm_timer_popped", "Cluster Recheck Timer just popped | input=I_PE_CALC");
-                self.request_plan("I_PE_CALC", false);
+                self.request_plan("I_PE_CALC");
             }
-            Timer::Clock => self.step(|parts, context| check_clock(parts.run.recheck_by(), context)),
             Timer::Action(action) => self.step(|parts, context| parts.run.handle_action_timeout(action, context)),
             Timer::InFlight => self.step(|parts, context| parts.in_flight.handle_deadline(context)),
             Timer::Operation(number) => {

@@ -10,7 +10,7 @@ use crate::{
     load::Throttle,
     membership::mark_ready,
     message::Message,
-    remote::{handle_remote_state, handle_return_notice},
+    remote::handle_remote_state,
     remote_nodes::RemoteState,
     report::Report,
     requests::{
@@ -156,14 +156,14 @@ impl Controller {
                     context,
                 );
             }),
-            task::SHUTDOWN_REQUEST => self.step(|_, context| handle_stop_request(sender, context)),
+            task::SHUTDOWN_REQUEST => self.step(|_, context| handle_stop_request(sender, message, context)),
             task::SHUTDOWN => {
                 self.step(|parts, context| parts.stop.handle_stop_order(sender, &parts.leadership, context));
             }
             task::SHUTDOWN_LOCAL => self.step(|parts, context| parts.stop.begin_stop(context)),
             task::NOOP => self.step(|parts, context| {
                 handle_noop(sender, message, context);
-                handle_return_notice(message, context);
+                parts.fencing.handle_watchdog_notice(sender, message);
                 handle_deletion_notice(sender, message, context);
                 handle_retirement_notice(message, context);
                 parts.executor.handle_intent_notice(sender, message, context);

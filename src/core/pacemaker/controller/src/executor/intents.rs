@@ -30,7 +30,8 @@ fn activates_elsewhere(operation: &Operation, context: &Context) -> bool {
 impl Executor {
     /// Returns whether an operation has to wait for its pending entry. The first call writes that.
     pub(super) fn awaits_entry(&mut self, waiting: &mut Waiting, context: &mut Context) -> bool {
-        if waiting.intent == Intent::Unwritten && activates_elsewhere(&waiting.operation, context) {
+        let keeps_evidence = context.options.safeguards.is_on(Departure::EvidenceOutlivesHistory);
+        if keeps_evidence && waiting.intent == Intent::Unwritten && activates_elsewhere(&waiting.operation, context) {
             let number = self.next_number();
             let entry = Finished::pending(waiting.operation.clone(), context.now.epoch);
             let change = self.change_for(&entry, None, context);
@@ -61,7 +62,7 @@ impl Executor {
     /// Joins again if an entry is on its way, since it may not reach the others. The join refuses its operation, and removes it.
     pub(crate) fn rejoin_if_unconfirmed(&self, context: &mut Context) {
         if self.waiting.iter().any(|waiting| matches!(waiting.intent, Intent::Sent(_))) {
-            context.depart(Departure::PendingEntriesComeFirst, &context.own.name);
+            context.depart(Departure::EvidenceOutlivesHistory, &context.own.name);
             join_again(context);
         }
     }

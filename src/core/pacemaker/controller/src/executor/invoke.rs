@@ -28,8 +28,11 @@ fn refusal_of(operation: &Operation, is_known: bool, context: &mut Context) -> O
         Task::Start if context.is_stopping => Some("Not attempting start due to shutdown in progress"),
         _ if is_member => None,
         Task::Stop => None,
-        Task::Notify if is_known && context.has_joined => {
-            context.depart(Departure::NotificationsOutlastElections, operation.key());
+        Task::Notify
+            if is_known
+                && context.has_joined
+                && context.depart(Departure::NotificationsOutlastElections, operation.key()) =>
+        {
             None
         }
         _ => Some("Controller cannot attempt actions at this time"),

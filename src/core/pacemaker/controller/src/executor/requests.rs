@@ -19,6 +19,7 @@ use core_messages::{
     controller::{Header, data_in, part, task, user_of},
     departure::Departure,
 };
+use core_peers::is_connection;
 use core_status::Task;
 use core_types::Level;
 use core_xml::{Document, Element};
@@ -60,7 +61,13 @@ impl Executor {
             (task::FAIL, _) => self.fail_resource(&requester, message, data, context),
             (task::REPROBE, _) | (_, Task::Reprobe) => {
                 let node = target_node(message, data, context);
-                self.reprobe_node(&node, &requester, connected, context);
+                let is_for_all = data.and_then(|data| message.attribute(data, "on_node")).is_none();
+                let remote = if context.is_local_node(&node) {
+                    self.refreshed_remotes(is_for_all, connected, context)
+                } else {
+                    Vec::new()
+                };
+                self.reprobe_node(&node, &requester, &remote, context);
             }
             (task::DELETE, _) | (_, Task::Delete) => {
                 if let Some(operation) = read_operation(message, data, Task::Delete, context) {
@@ -146,19 +153,32 @@ impl Executor {
         self.send_result(&answer, Some(requester), context);
     }
 
-    /// Deletes a node's history and cancels its recurring operations, so that the DC probes all resources again. For
-    /// this node, does the same on the connected remote nodes.
-    fn reprobe_node(&mut self, node: &str, requester: &Requester, connected: &[String], context: &mut Context) {
+    /// Returns the remote nodes that a refresh of this node includes. One that `is_for_all` nodes also includes those without a
+    /// connection, whose histories nobody else would delete.
+    fn refreshed_remotes(&self, is_for_all: bool, connected: &[String], context: &Context) -> Vec<String> {
+        let mut nodes = connected.to_vec();
+        if is_for_all {
+            let own = self.histories.get(context.own.name.as_str()).into_iter().flatten();
+            let connections =
+                own.filter(|(_, History { agent, .. })| is_connection(agent.provider.as_deref(), Some(&agent.kind)));
+            nodes.extend(connections.map(|(node, _)| node.clone()).filter(|node| !connected.contains(node)));
+        }
+        nodes
+    }
+
+    /// Deletes the histories of a node and some `remote` ones and cancels their recurring operations, so that the DC probes all
+    /// resources again.
+    fn reprobe_node(&mut self, node: &str, requester: &Requester, remote: &[String], context: &mut Context) {
         const FUNCTION: &str = "handle_reprobe_op";
         context.log(Level::Notice, FUNCTION, "Forcing the status of all resources to be redetected");
-        let remote = if context.is_local_node(node) { connected.to_vec() } else { Vec::new() };
         for node in remote.iter().map(String::as_str).chain([node]) {
             self.cancel_recurring(|operation| operation.node == node, context);
             self.forget_resources(node);
             let path = format!("{}/lrm", context.state_path(node));
             delete_history(format!("the history of {node}"), path, CallOptions::empty(), context);
-            context.set_node_attribute(node, "probe_complete", None);
         }
+        context.set_node_attribute(node, "probe_complete", None);
+
         if !matches!(requester.part.as_str(), part::TRANSITION | "pengine") {
             let answer = Message::new(task::INVOKE, &requester.part, part::EXECUTOR, requester.host.as_deref());
             context.decide(Decision::Route(answer));
@@ -172,15 +192,19 @@ impl Executor {
     pub(crate) fn delete_last_failure(&mut self, node: &str, resource: &str, key: Option<&str>, context: &mut Context) {
         let open = self.history(node, resource).and_then(History::open_failure);
         let is_meant = |failed: &Operation| key.is_none_or(|key| failed.key() == key);
-        if open.is_some_and(|failed| is_meant(failed) && (failed.interval == 0 || failed.is_on_connection())) {
+        let is_unrecovered =
+            open.is_some_and(|failed| is_meant(failed) && (failed.interval == 0 || failed.is_on_connection()));
+        if is_unrecovered && context.depart(Departure::FailuresAwaitRecovery, format!("{resource} on {node}")) {
             self.cancel_recurring(|operation| operation.is_for(node, resource), context);
-            context.depart(Departure::ClearedFailuresAreRechecked, format!("{resource} on {node}"));
             self.empty_history(node, resource, context);
             return;
         }
         delete_failure_entry(node, resource, key, context);
         let Some(history) = self.history_mut(node, resource) else { return };
         for monitor in history.forget_failure(key) {
+            if !context.depart(Departure::FailuresAwaitRecovery, format!("{resource} on {node}")) {
+                continue;
+            }
             self.cancel_recurring(|other| other.node == node && other.key() == monitor.key(), context);
             delete_history_entry(&monitor, None, context);
         }

@@ -122,13 +122,12 @@ impl Executor {
         let history = self.history(&finished.operation.node, &finished.operation.resource);
         if let Some(history) = history {
             history.order_in_time(&mut finished);
-            finished.keeps_promotion =
-                finished.operation.is_reload() && !finished.has_failed() && history.is_promoted();
+            finished.keeps_promotion = finished.operation.is_reload()
+                && !finished.has_failed()
+                && history.is_promoted()
+                && context.depart(Departure::ReloadKeepsPromotion, &finished.operation.resource);
         }
         let operation = &finished.operation;
-        if finished.keeps_promotion {
-            context.depart(Departure::ReloadKeepsPromotion, &operation.resource);
-        }
 
         // a reload does not show the role. Without an earlier result it is not recorded, so that a probe follows
         let is_known = !operation.agent.kind.is_empty() && (history.is_some() || !operation.is_reload());
@@ -149,10 +148,16 @@ impl Executor {
     /// Stores an operation as pending in the CIB, unless `record-pending` is off or its result will not be stored. Without
     /// probes, on a remote node and for a migration, only this entry shows the operation if this controller is lost.
     pub(super) fn record_pending(&self, operation: &Operation, context: &mut Context) {
+        // The entry of a reload would hide the resource's role.
+        let hides_role = operation.is_reload() && context.options.safeguards.is_on(Departure::ReloadKeepsPromotion);
+        if !operation.is_recorded() || hides_role {
+            return;
+        }
+
         let is_needed =
             !context.options.has_probes || !context.is_local_node(&operation.node) || operation.task == Task::MigrateTo;
-        let is_wanted = is_needed || operation.meta("record_pending").is_none_or(core_values::is_true);
-        if operation.has_pending_entry() && is_wanted {
+        let is_wanted = operation.meta("record_pending").is_none_or(core_values::is_true);
+        if is_wanted || (is_needed && context.depart(Departure::EvidenceOutlivesHistory, operation.key())) {
             self.store_result(&Finished::pending(operation.clone(), context.now.epoch), None, context);
         }
     }

@@ -103,8 +103,13 @@ impl Executor {
 
     /// Records a timeout for a pending operation. Its agent may run on, as one that cannot be killed does.
     pub(crate) fn give_up(&mut self, number: u32, reason: &str, context: &mut Context) {
+        if !self
+            .operation(number)
+            .is_some_and(|operation| context.depart(Departure::OperationsAreAwaited, operation.key()))
+        {
+            return;
+        }
         let Some((operation, call, locked_since)) = self.end_pending(number, true, context) else { return };
-        context.depart(Departure::UnfinishedOperationsFail, operation.key());
 
         let call = if call > 0 { call } else { self.next_call_id(&operation) };
         let result = (ocf::UNKNOWN_ERROR, ExecStatus::Timeout);

@@ -6,7 +6,7 @@ use crate::{
     operation::{Agent, Operation},
     timers::Timer,
 };
-use core_messages::exit;
+use core_messages::{departure::Departure, exit};
 use core_status::Task;
 use core_types::Level;
 use std::collections::BTreeMap;
@@ -221,6 +221,10 @@ impl Executor {
         let Some(Operation { task, resource, .. }) = operations.find(is_activating) else {
             return exit::ERROR;
         };
+        if !context.depart(Departure::UnaccountedNodesAreLost, &context.own.name) {
+            return exit::ERROR;
+        }
+
         let text =
             format!("Staying down because the executor was lost while {task} of {resource} may still be running");
         context.log(Level::Critical, "lrm_connection_destroy", text);

@@ -1,7 +1,6 @@
 //! The connection to the fencer, and the DC's requests to fence nodes.
 //!
-//! A request waits for the connection, and briefly for another client's fencing of the same node: the loss of the node may be
-//! its result, and would be fenced a second time. Every request ends with a result or a timeout.
+//! A request waits for the connection. Every request ends with a result or a timeout.
 
 use super::{
     results::{look_for_own_fencing, record_fenced},
@@ -21,8 +20,7 @@ use crate::{
 use core_agents::{ExecStatus, Outcome};
 use core_messages::{
     attributes::UNFENCED_ATTRIBUTE,
-    departure::Departure,
-    fencer::{Call, Event, FenceResult, Notification, Options, Request, code, history_in},
+    fencer::{Call, Event, FenceResult, Notification, Options, Request, code},
 };
 use core_transition::graph::Action as GraphAction;
 use core_types::Level;
@@ -33,10 +31,6 @@ use std::time::Duration;
 const RESERVED_CALLS: i32 = 100;
 /// Time that the fencer gets for its answer, in addition to the timeout of the fencing.
 const ANSWER_GRACE: Duration = Duration::from_secs(60);
-/// Maximum wait for another client's fencing. After it, the fencer merges the two requests.
-const OTHER_FENCING_TIMEOUT: Duration = Duration::from_secs(3);
-/// Delays before further attempts if no device can fence a node. The fencers may not have read the latest configuration yet.
-const DEVICE_DELAYS: [Duration; 3] = [Duration::from_secs(1), Duration::from_secs(2), Duration::from_secs(4)];
 /// Delay before the fencers exchange their histories after the connection to a new fencer.
 const FIRST_HISTORY_DELAY: Duration = Duration::from_secs(30);
 /// Timeout of requests that fence no node, in seconds.
@@ -52,7 +46,7 @@ impl Fencing {
         context.start_timer(Timer::Fencing(FencingTimer::History), FIRST_HISTORY_DELAY);
         self.review_watchdogs(remotes, context);
         let numbers: Vec<u32> = self.requests.open.keys().copied().collect();
-        numbers.into_iter().for_each(|number| self.begin_request(number, context));
+        numbers.into_iter().for_each(|number| self.send_request(number, context));
     }
 
     /// Handles the loss of the fencer: the requests that it had have failed.
@@ -60,13 +54,8 @@ impl Fencing {
         let requests = &mut self.requests;
         requests.is_connected = false;
         requests.calls.clear();
-        let mut sent = Vec::new();
-        for (number, open) in &mut requests.open {
-            match open.phase {
-                Phase::Sent => sent.push(*number),
-                _ => open.phase = Phase::Unsent,
-            }
-        }
+        let sent = requests.open.iter().filter(|(_, open)| open.phase == Phase::Sent);
+        let sent: Vec<u32> = sent.map(|(number, _)| *number).collect();
         let lost = Outcome::new(code::ERROR, ExecStatus::NotConnected).into();
         sent.into_iter().for_each(|number| self.end_request(number, &lost, context));
     }
@@ -82,15 +71,6 @@ impl Fencing {
         match Notification::of(message) {
             Some(Notification::Result(call, result)) => match self.requests.calls.remove(&call) {
                 Some(Purpose::Fence(number)) => self.end_request(number, &result, context),
-                Some(Purpose::History(number)) => {
-                    let is_busy =
-                        history_in(message).iter().any(|entry| !entry.state.has_ended() && entry.action != "on");
-                    if !is_busy {
-                        self.send_request(number, context);
-                    } else if let Some(open) = self.requests.open.get(&number) {
-                        context.depart(Departure::OtherFencingIsAwaited, &open.order.target);
-                    }
-                }
                 Some(Purpose::Watchdog) => handle_watchdog_nodes(&result, remotes, context),
                 None => {}
             },
@@ -145,27 +125,16 @@ impl Fencing {
         let number = requests.last_request;
         requests.open.insert(number, Open { action, order, phase: Phase::Unsent, is_outdated: false });
         start_result_timer(number, timeout, context);
-        self.begin_request(number, context);
+        self.send_request(number, context);
     }
 
-    /// Asks the fencer whether a request's node is being fenced. Its answer comes after the notifications of all earlier fencing.
-    fn begin_request(&mut self, number: u32, context: &mut Context) {
-        let requests = &mut self.requests;
-        let Some(open) = requests.open.get_mut(&number).filter(|_| requests.is_connected) else { return };
-        open.phase = Phase::Waiting;
-        if open.order.is_unfencing() {
-            return self.send_request(number, context);
-        }
-        let request = Request::History { target: Some(open.order.target.clone()) };
-        self.query_fencer(Some(Purpose::History(number)), request, Options::empty(), context);
-        context.start_timer(Timer::Fencing(FencingTimer::Other(number)), OTHER_FENCING_TIMEOUT);
-    }
-
-    /// Sends a waiting request to the fencer.
+    /// Sends an unsent request to the fencer, if there is a connection.
     fn send_request(&mut self, number: u32, context: &mut Context) {
-        context.stop_timer(Timer::Fencing(FencingTimer::Other(number)));
-        let open = self.requests.open.get_mut(&number);
-        let Some(open) = open.filter(|open| open.phase == Phase::Waiting) else { return };
+        let Some(open) = self.requests.open.get_mut(&number) else { return };
+        if !self.requests.is_connected || open.phase == Phase::Sent {
+            return;
+        }
+
         open.phase = Phase::Sent;
         let (FencingOrder { target, action, timeout, delay, .. }, id) = (open.order.clone(), open.action.id);
         let text = format!("Requesting fencing ({action}) of node {target} | action={id} timeout={timeout}s");
@@ -178,25 +147,11 @@ impl Fencing {
         self.call_fencer(Some(Purpose::Fence(number)), Call { request, options, timeout }, context);
     }
 
-    /// Handles the end of another fencing of a node. A success completes the requests that were not sent yet, and after a failure
-    /// they are sent.
-    pub(super) fn handle_other_fencing(&mut self, target: &str, is_done: bool, context: &mut Context) {
-        for number in self.requests.numbers(target, &[Phase::Unsent, Phase::Waiting]) {
-            if !is_done {
-                self.send_request(number, context);
-            } else if let Some(open) = self.remove_request(number, context) {
-                context.decide(Decision::FinishAction { number: open.action.id, has_failed: false });
-            }
-        }
-    }
-
     /// Removes a request with its calls and timers.
     fn remove_request(&mut self, number: u32, context: &mut Context) -> Option<Open> {
-        for timer in [FencingTimer::Result(number), FencingTimer::Other(number)] {
-            context.stop_timer(Timer::Fencing(timer));
-        }
+        context.stop_timer(Timer::Fencing(FencingTimer::Result(number)));
         let requests = &mut self.requests;
-        requests.calls.retain(|_, purpose| ![Purpose::Fence(number), Purpose::History(number)].contains(purpose));
+        requests.calls.retain(|_, purpose| *purpose != Purpose::Fence(number));
         requests.open.remove(&number)
     }
 
@@ -253,19 +208,12 @@ impl Fencing {
         }
     }
 
-    /// Counts a failed attempt to fence a node, and returns what follows the transition. Without a device, only a few delayed
-    /// attempts follow, which do not count.
+    /// Counts a failed attempt to fence a node, and returns what follows the transition. Without a device, another
+    /// attempt would fail, too.
     fn count_fencing_failure(&mut self, target: &str, status: ExecStatus, context: &mut Context) -> Next {
         let failures = self.failures_of(target);
-        let has_no_device = status == ExecStatus::NoFenceDevice;
-        if let Some(delay) = DEVICE_DELAYS.get(failures.without_device).filter(|_| has_no_device) {
-            failures.without_device += 1;
-            context.depart(Departure::MissingDevicesAreRetried, target);
-            context.start_timer(Timer::Fencing(FencingTimer::Device), *delay);
-            return Next::Wait;
-        }
-        failures.count += 1;
-        if failures.count >= context.options.fencing_attempts_max {
+        *failures += 1;
+        if *failures >= context.options.fencing_attempts_max {
             context.log(
                 Level::Warning,
                 "too_many_st_failures",
@@ -273,7 +221,7 @@ impl Fencing {
             );
             return Next::Wait;
         }
-        if has_no_device { Next::Wait } else { Next::Plan }
+        if status == ExecStatus::NoFenceDevice { Next::Wait } else { Next::Plan }
     }
 
     /// Carries out what an expired timer stands for; see [`FencingTimer`].
@@ -284,11 +232,10 @@ impl Fencing {
                     Outcome::with_reason(code::ERROR, ExecStatus::Timeout, "The fencer did not answer in time");
                 self.end_request(number, &outcome.into(), context);
             }
-            FencingTimer::Other(number) => self.send_request(number, context),
-            FencingTimer::Device => context.abort_transition("Another attempt to find a fence device"),
             FencingTimer::History => {
                 self.query_fencer(None, Request::History { target: None }, Options::BROADCAST, context);
             }
+            FencingTimer::Unguarded => self.leave_unguarded(context),
             FencingTimer::Watchdog => self.query_watchdog_nodes(remotes, context),
         }
     }

@@ -1,6 +1,6 @@
 //! What follows from a fencing, whoever has requested it.
 
-use super::state::{Failures, Fencing, HISTORY_DELAY};
+use super::state::{Fencing, HISTORY_DELAY};
 use crate::{
     cib::{AS_DC, Call, Fields, STATUS, append_state, modify, query},
     context::Context,
@@ -9,7 +9,7 @@ use crate::{
     leadership::Leadership,
     node_entries::delete_state,
     peers::{Expected, Peer, Progress},
-    remote::{Remotes, record_fenced_remote},
+    remote::record_fenced_remote,
     state::State,
     timers::{FencingTimer, Timer},
 };
@@ -25,7 +25,7 @@ use core_values::NodeName;
 use core_xml::Document;
 
 impl Fencing {
-    pub(super) fn failures_of(&mut self, host: &str) -> &mut Failures {
+    pub(super) fn failures_of(&mut self, host: &str) -> &mut u32 {
         self.failures.entry(host.to_ascii_lowercase()).or_default()
     }
 
@@ -43,16 +43,11 @@ impl Fencing {
     /// an exchange of the fencers' histories. Open requests for its node are outdated.
     pub(crate) fn handle_new_fencing_peer(&mut self, host: &str, context: &mut Context) {
         self.former_leaders.retain(|name| name != host);
+        self.unguarded.remove(&host.into());
         if context.leads {
             context.start_timer(Timer::Fencing(FencingTimer::History), HISTORY_DELAY);
         }
         self.outdate_fencing_requests(host);
-    }
-
-    /// Handles a change of the configuration: there may be new devices, or other nodes with watchdogs.
-    pub(crate) fn handle_changed_configuration(&mut self, remotes: &Remotes, context: &mut Context) {
-        self.failures.values_mut().for_each(|failures| failures.without_device = 0);
-        self.review_watchdogs(remotes, context);
     }
 
     /// Sends alerts and logs the result of any fencing. If this node was fenced, exits or resets it, unless it can
@@ -123,17 +118,17 @@ impl Fencing {
             let is_recorded = is_own && self.requests.covers_notification(&target);
             let has_returned = details.was_absent
                 && context.peers.find(&target).is_some_and(|peer| peer.progress() == Progress::Confirmed);
-            if is_done && !is_recorded && has_returned {
+            if is_done && !is_recorded && has_returned && context.depart(Departure::EarlierBootWasFenced, &target) {
                 // what runs there has started since, and the node joins again. Its access to the disks may be gone
                 context.set_node_attribute(&target, UNFENCED_ATTRIBUTE, None);
             } else if is_done && !is_recorded && record_fenced(&target, context) {
                 context.log(Level::Info, FUNCTION, format!("External fencing operation from {client} fenced {target}"));
                 context.abort_transition("External Fencing Operation");
             }
-            return self.handle_other_fencing(&target, is_done, context);
+            return;
         }
         if !is_done {
-            self.failures_of(&target).count += 1;
+            *self.failures_of(&target) += 1;
             return;
         }
         let is_leader = leadership.dc().is_none_or(|dc| dc.is_named(&target));
@@ -159,17 +154,19 @@ impl Fencing {
     }
 }
 
-/// Returns whether a report that this node was fenced is about its previous boot, so that the controller need not
-/// exit. That holds if the node has not joined yet, or was absent when the fencing began. It never holds for a controller that was
-/// restarted after a crash.
-pub(super) fn can_continue_after_fencing(fencing: &Details, context: &Context) -> bool {
-    !context.settings.is_restarted && (!context.has_joined || fencing.was_absent)
+/// Returns whether a report that this node was fenced is about its previous boot, so that the controller need not exit.
+fn can_continue_after_fencing(fencing: &Details, context: &mut Context) -> bool {
+    // A node that was only cut off was absent, too. It has seen its peers go, and may have lost its disks instead of its power.
+    let has_started_since = fencing.was_absent && !context.peers.has_lost_any();
+    let is_new = !context.settings.is_restarted && (!context.has_joined || has_started_since);
+
+    is_new && context.depart(Departure::EarlierBootWasFenced, &context.own.name)
 }
 
 /// Handles the end of a fencing that was about this node's previous boot. The DC may have recorded that the node has not joined.
 pub(crate) fn join_after_fencing(context: &mut Context) {
     context.log(Level::Notice, "handle_fence_notification", "This node was fenced before it started");
-    context.depart(Departure::EarlierBootWasFenced, &context.own.name);
+    context.set_node_attribute(&context.own.name, UNFENCED_ATTRIBUTE, None);
     if context.state == State::Member {
         context.decide(Decision::LookForLeader { input: "I_PENDING" });
     }

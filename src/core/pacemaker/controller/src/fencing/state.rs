@@ -16,8 +16,6 @@ pub(super) const HISTORY_DELAY: Duration = Duration::from_secs(5);
 pub(super) enum Phase {
     /// There is no connection to the fencer.
     Unsent,
-    /// Another client may be fencing the node.
-    Waiting,
     /// The fencer works on it.
     Sent,
 }
@@ -45,27 +43,13 @@ pub(super) struct Requests {
 }
 
 impl Requests {
-    /// Returns the numbers of the requests to turn off or reboot a node that are in one of these phases.
-    pub(super) fn numbers(&self, target: &str, phases: &[Phase]) -> Vec<u32> {
-        let is_meant =
-            |open: &Open| phases.contains(&open.phase) && !open.order.is_unfencing() && open.order.target == target;
-        self.open.iter().filter(|(_, open)| is_meant(open)).map(|(number, _)| *number).collect()
-    }
-
     /// Returns whether the result of an own request covers the notification of this controller's fencing of a node. It does
     /// not if the request has timed out, or if the fencer was lost.
     pub(super) fn covers_notification(&mut self, target: &str) -> bool {
-        self.recorded.remove(&target.to_ascii_lowercase()) || !self.numbers(target, &[Phase::Sent]).is_empty()
+        let is_meant =
+            |open: &Open| open.phase == Phase::Sent && !open.order.is_unfencing() && open.order.target == target;
+        self.recorded.remove(&target.to_ascii_lowercase()) || self.open.values().any(is_meant)
     }
-}
-
-/// The failed attempts in a row to fence a node.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Failures {
-    /// Those that count for `stonith-max-attempts`.
-    pub(super) count: u32,
-    /// Those that found no device, since the last change of the configuration.
-    pub(super) without_device: usize,
 }
 
 /// Why the fencer was called.
@@ -73,8 +57,6 @@ pub(super) struct Failures {
 pub(super) enum Purpose {
     /// To fence a node for the request with this number.
     Fence(u32),
-    /// To learn whether the node of the request with this number is being fenced already.
-    History(u32),
     /// To learn which nodes fence themselves.
     Watchdog,
 }
@@ -83,12 +65,14 @@ pub(super) enum Purpose {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Fencing {
     pub(super) requests: Requests,
-    /// Failures by the node's name in lower case.
-    pub(super) failures: BTreeMap<String, Failures>,
+    /// The number of failed attempts in a row to fence a node, by its name in lower case.
+    pub(super) failures: BTreeMap<String, u32>,
     /// Former DCs that were fenced. The next DC records it.
     pub(super) former_leaders: Vec<NodeName>,
     /// Time until the fencer is asked again which nodes fence themselves.
     pub(super) watchdog_interval: Duration,
+    /// The members that are about to leave because they lack their watchdogs.
+    pub(super) unguarded: BTreeSet<NodeName>,
     /// Whether there has ever been a connection to the fencer.
     pub(super) has_connected: bool,
 }

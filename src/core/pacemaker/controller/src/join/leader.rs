@@ -310,7 +310,9 @@ impl DcJoin {
 pub(crate) fn handle_replaced(notification: &Document, context: &mut Context) {
     // any node may be the DC of the next join
     if is_replaced_by_user(notification) && changes_status(notification) {
-        declared_down(notification).into_iter().for_each(|id| expect_member(id, context));
+        for id in declared_down(notification) {
+            expect_member(id, context);
+        }
     }
     if context.leads && context.state != State::Stopping && are_nodes_replaced(notification, context.settings.release) {
         handle_replaced_status(context);
@@ -334,15 +336,13 @@ pub(crate) fn handle_announcement(from: &str, message: &Document, context: &mut 
     context.decide(JoinDecision::SendOffers);
 }
 
-/// Continues the join without a node that has not answered its offer. It counts as lost, because the CIB may not have its history.
+/// Continues the join without a node that has not answered its offer. It stays pending, and resources may run there.
 pub(crate) fn time_out_offer(id: u32, context: &mut Context) {
     let Some(peer) = context.peers.get_mut(id).filter(|peer| peer.progress() == Progress::Welcomed) else { return };
     peer.set_progress(Progress::None);
     let text = format!("Nodes did not respond to the join offer: {}", peer.name());
     context.log(Level::Warning, "crm_timer_popped", text);
-    if id != context.own.node {
-        context.decide(Decision::GiveUpController(id));
-    }
+    expect_member(id, context);
     context.decide(JoinDecision::Continue);
 }
 
@@ -363,16 +363,16 @@ pub(crate) fn handle_stored_history(host: &str, failed: Option<i32>, context: &m
 /// Handles a replacement of the CIB's nodes or status, as the DC. Histories that nodes have sent before are lost with it,
 /// whoever has caused it. Those nodes have to join again.
 fn handle_replaced_status(context: &mut Context) {
-    match context.state {
+    let state = context.state;
+    match state {
         // its winner has all nodes join
         State::Electing => {}
         // this may be the join's own synchronization, and all histories follow it
         State::Finalizing if is_synchronizing(context) && context.peers.count(Progress::Confirmed) == 0 => {}
         State::Integrating | State::Finalizing => context.decide(JoinDecision::Start { input: "I_ELECTION_DC" }),
         // The join would wait for the transition anyway, and upstream's members would refuse its last notifications meanwhile.
-        State::Running => {
+        State::Running if context.depart(Departure::NotificationsOutlastElections, &context.own.name) => {
             write_nodes(context);
-            context.depart(Departure::TransitionsOutlastReplacement, &context.own.name);
             context.decide(Decision::Abort { next: Next::Election, reason: "CIB replacement" });
         }
         _ => {

@@ -11,13 +11,14 @@ use crate::{
     decision::{Decision, FencingDecision, JoinDecision},
     executor::Executor,
     leadership::{Dc, Leadership},
+    peers::Leaving,
     remote::Remotes,
     start_state::{STANDBY, standby_for},
     state::State,
     stop,
     timers::Timer,
 };
-use core_messages::{attributes::FEATURE_SET_ATTRIBUTE, cib::CallOptions, exit};
+use core_messages::{attributes::FEATURE_SET_ATTRIBUTE, cib::CallOptions, departure::Departure, exit};
 use core_types::Level;
 use core_xml::{Document, Element};
 
@@ -176,7 +177,7 @@ impl MemberJoin {
 /// Records that the DC wants to stop.
 fn mark_leaving_dc(dc: &Dc, context: &mut Context) {
     if let Some(peer) = context.peers.find_mut(&dc.name) {
-        peer.mark_leaving();
+        peer.mark_leaving(Leaving::Silently);
     }
 }
 
@@ -195,7 +196,9 @@ pub(crate) fn write_start_state(found: Option<&Document>, context: &mut Context)
         descendants(found, found.root(), "nvpair").filter(move |pair| found.attribute(*pair, "name") == Some(name))
     };
     // users may have changed the state before this controller's predecessor crashed
-    let is_set = context.settings.is_restarted && named(FEATURE_SET_ATTRIBUTE).next().is_some();
+    let is_set = context.settings.is_restarted
+        && named(FEATURE_SET_ATTRIBUTE).next().is_some()
+        && context.depart(Departure::ControllersMayReturn, &context.own.name);
     let Some(standby) = start_standby(context).filter(|_| !is_set) else {
         context.decide(JoinDecision::Confirm);
         return;

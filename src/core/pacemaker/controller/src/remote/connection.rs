@@ -1,7 +1,7 @@
 //! Opens, checks and closes the connections to remote nodes.
 
 use super::{
-    operations::{FAILED, end_on_connection, record_stopped_connection},
+    operations::{FAILED, end_on_connection, fail_monitors, record_stopped_connection},
     remotes::{Connection, Phase, Remotes, Takeover},
     state::{record_remote_down, record_remote_up},
 };
@@ -11,11 +11,14 @@ use crate::{
     decision::{FencingDecision, RemoteDecision},
     executor::{Executor, Known},
     interface::{Action, ConnectFailure, Greeting, RemoteAction},
-    port::{endpoint, watch_port},
+    operation::Operation,
     timers::{ConnectionTimer, Timer},
 };
 use core_agents::{ExecStatus, ocf};
-use core_messages::{cib::CallOptions, executor::Command};
+use core_messages::{
+    cib::CallOptions,
+    executor::{Command, REMOTE_PORT},
+};
 use core_status::Task;
 use core_types::Level;
 use core_xml::Document;
@@ -244,13 +247,6 @@ impl Remotes {
         self.drop_connection(&node, executor, context);
     }
 
-    /// Records that a node has asked for its shutdown. It no longer listens.
-    pub(super) fn expect_shutdown(&mut self, node: &str) {
-        if let Some(connection) = self.connections.get_mut(node) {
-            connection.is_leaving = true;
-        }
-    }
-
     /// Records that another controller will connect to the remote node, after `migrate_to`.
     pub(super) fn expect_takeover(&mut self, node: &str) {
         if let Some(connection) = self.connections.get_mut(node) {
@@ -281,11 +277,6 @@ impl Remotes {
         }
     }
 
-    /// Returns whether another controller is to take a connection over, or has done so.
-    pub(super) fn is_moving(&self, node: &str) -> bool {
-        self.connections.get(node).is_some_and(|connection| connection.takeover != Takeover::None)
-    }
-
     /// Returns whether the stop of a connection has to wait until another controller has taken it over.
     pub(super) fn awaits_takeover(&self, node: &str) -> bool {
         self.connections.get(node).is_some_and(|connection| connection.takeover == Takeover::Expected)
@@ -298,11 +289,7 @@ impl Remotes {
         let node = operation.resource.clone();
         let was_taken = self.connections.get(&node).is_some_and(|known| known.takeover == Takeover::Done);
         context.add_action(Action::Remote(node.clone(), RemoteAction::Disconnect));
-
-        if self.connections.remove(&node).is_some_and(|known| known.is_leaving) {
-            watch_port(operation, context);
-        }
-
+        self.connections.remove(&node);
         executor.forget_executor(&node, context);
         context.decide(RemoteDecision::CloseSessions(node.clone()));
         if !was_taken {
@@ -328,7 +315,7 @@ impl Remotes {
             return record_stopped_connection(node, executor, context);
         }
         context.log(Level::Error, FUNCTION, format!("Lost connection to Pacemaker Remote node {node}"));
-        self.fail_monitors(node, "Lost connection to remote executor", executor, context);
+        fail_monitors(node, "Lost connection to remote executor", executor, context);
         self.drop_connection(node, executor, context);
     }
 
@@ -336,7 +323,7 @@ impl Remotes {
     pub(crate) fn fail_connection(&mut self, node: &str, executor: &mut Executor, context: &mut Context) {
         if let Some(connection) = self.connections.get_mut(node).filter(|known| known.phase == Phase::Open) {
             connection.is_fenced = true;
-            self.fail_monitors(node, "Remote node was fenced", executor, context);
+            fail_monitors(node, "Remote node was fenced", executor, context);
         }
     }
 
@@ -347,4 +334,14 @@ impl Remotes {
         context.decide(RemoteDecision::CloseSessions(node.to_owned()));
         executor.forget_executor(node, context);
     }
+}
+
+/// Returns the address and the port in an operation on a connection.
+fn endpoint(operation: &Operation, context: &Context) -> (String, u16) {
+    let parameter = |name: &str| operation.parameters.get(name).filter(|value| !value.is_empty()).cloned();
+    let address = parameter("server").or_else(|| parameter("addr")).unwrap_or_else(|| operation.resource.clone());
+
+    let parse_port = |text: &str| text.trim().parse().ok().filter(|port| *port > 0);
+    let default = context.settings.remote_port.as_deref().and_then(parse_port).unwrap_or(REMOTE_PORT);
+    (address, parameter("port").and_then(|port| parse_port(&port)).unwrap_or(default))
 }

@@ -9,10 +9,8 @@ mod connection;
 mod operations;
 mod relay;
 mod remotes;
-mod restart;
 mod state;
 
 pub(crate) use relay::Sessions;
 pub(crate) use remotes::Remotes;
-pub(crate) use restart::{announce_return, handle_return_notice};
 pub(crate) use state::{handle_remote_state, record_fenced_guest, record_fenced_remote, report_remote};

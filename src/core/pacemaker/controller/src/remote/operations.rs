@@ -8,7 +8,6 @@ use crate::{
     timers::{ConnectionTimer, Timer},
 };
 use core_agents::{ExecStatus, ocf};
-use core_messages::departure::Departure;
 use core_status::Task;
 use std::time::Duration;
 
@@ -84,20 +83,14 @@ impl Remotes {
             self.close_connection(number, executor, context);
         }
     }
+}
 
-    /// Fails all recurring monitors of a connection. Without one, as after a refresh, records a failure all the same: the scheduler
-    /// cannot recover a node whose connection seems to work or to have been stopped.
-    pub(super) fn fail_monitors(&self, node: &str, reason: &str, executor: &mut Executor, context: &mut Context) {
-        let is_meant = |operation: &Operation| {
-            operation.is_on_connection() && operation.resource == node && operation.interval > 0
-        };
-        for number in executor.pending_numbers(is_meant) {
-            end_on_connection(number, FAILED, reason, executor, context);
-        }
-        if !executor.ends_with_failure(&context.own.name, node) && !self.is_moving(node) {
-            context.depart(Departure::LostConnectionsFail, node);
-            record_unordered(node, Task::of("asyncmon"), FAILED, reason, executor, context);
-        }
+/// Fails all recurring monitors of a connection. Without one, the next operation on its node shows the loss.
+pub(super) fn fail_monitors(node: &str, reason: &str, executor: &mut Executor, context: &mut Context) {
+    let is_meant =
+        |operation: &Operation| operation.is_on_connection() && operation.resource == node && operation.interval > 0;
+    for number in executor.pending_numbers(is_meant) {
+        end_on_connection(number, FAILED, reason, executor, context);
     }
 }
 
@@ -125,21 +118,10 @@ pub(super) fn record_stopped_connection(node: &str, executor: &mut Executor, con
         context.stop_connection_timers(number);
         executor.end_pending(number, true, context);
     }
-    record_unordered(node, Task::Stop, DONE, "", executor, context);
-}
 
-/// Records a result for an operation on a connection that the cluster has not ordered.
-fn record_unordered(
-    node: &str,
-    task: Task,
-    result: (i32, ExecStatus),
-    reason: &str,
-    executor: &mut Executor,
-    context: &mut Context,
-) {
     let own = context.own.name.clone();
     let agent = Agent { class: "ocf".into(), provider: Some("pacemaker".into()), kind: "remote".into() };
-    let operation = Operation { agent, ..Operation::new(&own, node, task) };
+    let operation = Operation { agent, ..Operation::new(&own, node, Task::Stop) };
     let call = executor.last_call(&own, node).saturating_add(1);
-    executor.record_result(Finished::without_agent(operation, call, result, reason, context.now.epoch), None, context);
+    executor.record_result(Finished::without_agent(operation, call, DONE, "", context.now.epoch), None, context);
 }

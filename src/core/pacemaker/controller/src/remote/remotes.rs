@@ -44,8 +44,6 @@ pub(super) struct Connection {
     pub(super) is_guest: bool,
     /// Whether the node was fenced. Nothing runs there, although the connection may seem to be open.
     pub(super) is_fenced: bool,
-    /// Whether the node has asked for its shutdown.
-    pub(super) is_leaving: bool,
     /// The value of `stonith-watchdog-timeout` that the node has checked its watchdog against.
     pub(super) checked_timeout: Option<String>,
     /// Whether the node is in maintenance mode. The cluster does not recover what fails there.

@@ -223,6 +223,8 @@ fn write_remote_state(node: &str, attributes: &[(&str, &str)], origin: &str, con
 pub(crate) fn record_fenced_remote(node: &str, context: &mut Context) {
     let now = context.now.epoch.to_string();
     write_remote_state(node, &[(FENCED, &now)], "send_stonith_update", context);
-    forget_attributes(node, context);
+
+    // The attribute daemons keep the node's other values: its fence agent may have set one for the recovery.
+    context.set_node_attribute(node, attributes::UNFENCED_ATTRIBUTE, None);
     delete_state(node, CallOptions::SCOPE_LOCAL, context);
 }

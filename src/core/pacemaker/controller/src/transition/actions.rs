@@ -10,7 +10,6 @@ use crate::{
     message::Message,
     operation::Operation,
     peers::{Entry, Expected},
-    port::watch_port,
     timers::Timer,
 };
 use core_agents::{ExecStatus, ocf};
@@ -91,16 +90,6 @@ impl Run {
                 self.abort_transition("Node failure", context);
             }
             return;
-        }
-
-        // Upstream's controller does not watch for the return of its remote node.
-        let ends_connection = step.is_on_connection && step.task == Task::Stop && !step.downed.is_empty();
-        if ends_connection
-            && context.peers.find(router).is_some_and(|peer| peer.is_upstream())
-            && let Some(stop) = graph.operation(step, &self.transition_key(step))
-            && stop.meta("container").is_none()
-        {
-            watch_port(&stop, context);
         }
 
         let key = self.transition_key(step).to_string();

@@ -15,7 +15,6 @@ use core_agents::{ExecStatus, ocf};
 use core_messages::{
     cib::is_replacement,
     controller::{TRANSITION_KEY, TransitionKey, data_in},
-    departure::Departure,
 };
 use core_status::{Task, without_instance};
 use core_types::Level;
@@ -78,7 +77,6 @@ impl Run {
         match finding {
             Finding::Score if context.state == State::Idle && context.options.delay.is_zero() => {
                 if !context.timers.is_running(Timer::Score) {
-                    context.depart(Departure::ScoresAwaitResults, format!("{SCORE_DELAY:?}"));
                     context.start_timer(Timer::Score, SCORE_DELAY);
                 }
             }

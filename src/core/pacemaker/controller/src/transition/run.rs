@@ -10,9 +10,9 @@ use crate::{
     state::State,
     timers::Timer,
 };
-use core_messages::{controller::TransitionKey, departure::Departure, exit};
+use core_messages::{controller::TransitionKey, exit};
 use core_status::Task;
-use core_transition::graph::{ActionKind, Counts, End, Outcome, Transition};
+use core_transition::graph::{Counts, End, Outcome, Transition};
 use core_types::Level;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -90,9 +90,7 @@ impl Run {
             context.log(Level::Debug, FUNCTION, format!("Abort {reason} suppressed: state={}", context.state.name()));
             return;
         }
-        if !context.peers.is_any_missing() {
-            context.stop_timer(Timer::Quorum);
-        }
+        context.stop_timer(Timer::Quorum);
         let is_changed = self.abort(next, priority);
         let text = format!("Transition {} aborted: {reason} | complete={is_over}", self.number());
         context.log(if is_changed { Level::Notice } else { Level::Info }, FUNCTION, text);
@@ -101,28 +99,11 @@ impl Run {
         }
     }
 
-    /// Replaces the transition with a graph of this `term`. `input` is the scheduler's input file, for the log. A transition that
-    /// `is_follow_up` and would only repeat the last one does not run.
-    pub(crate) fn load_graph(
-        &mut self,
-        graph: Graph,
-        term: u32,
-        is_follow_up: bool,
-        input: &str,
-        context: &mut Context,
-    ) {
+    /// Replaces the transition with a graph of this `term`. `input` is the scheduler's input file, for the log.
+    pub(crate) fn load_graph(&mut self, graph: Graph, term: u32, input: &str, context: &mut Context) {
         debug_assert!(self.active.is_empty(), "the results of the last transition would be lost");
         let text = format!("Processing graph {} derived from {input}", graph.number);
         context.log(Level::Info, "do_te_invoke", text);
-
-        let mut repeats = false;
-        if is_follow_up && work_of(graph.steps()).next().is_some() {
-            let done: BTreeSet<_> = work_of(self.started_steps()).collect();
-            repeats = work_of(graph.steps()).all(|work| done.contains(&work));
-            if !repeats {
-                context.depart(Departure::FollowUp, format!("transition {}", graph.number));
-            }
-        }
 
         *self = Run {
             queues: Some(Order::new(&graph)),
@@ -131,31 +112,10 @@ impl Run {
             input: input.to_owned(),
             ..Run::default()
         };
-        if repeats {
-            self.abort_transition_with(Next::Wait, core_values::INFINITY, "It repeats the last one", context);
-        }
     }
 
     fn started_steps(&self) -> impl Iterator<Item = &Step> {
         self.started.iter().filter_map(|number| self.graph.as_ref()?.step(*number))
-    }
-
-    /// Returns whether another plan should look for work that the transition has left, such as the monitor after a demotion.
-    fn needs_follow_up(&self) -> bool {
-        work_of(self.started_steps()).next().is_some() && !self.has_final_stop()
-    }
-
-    /// Returns whether the transition has stopped something that only stays stopped until the next plan: a resource with
-    /// `multiple-active=stop_only`, or the connection to a remote node that shuts down.
-    fn has_final_stop(&self) -> bool {
-        let operations = || self.started_steps().filter(|step| step.action.kind == ActionKind::Resource);
-        let starts = operations().filter(|step| matches!(step.task, Task::Start | Task::MigrateFrom));
-        let started: BTreeSet<&str> = starts.map(Step::instance).collect();
-        let has_fenced = self.started_steps().any(|step| step.task == Task::Fence && !step.is_unfencing);
-
-        let mut seen = BTreeSet::new();
-        let mut stops = operations().filter(|step| step.task == Task::Stop && !started.contains(step.instance()));
-        stops.any(|step| !seen.insert(step.instance()) || (step.is_on_connection && !has_fenced))
     }
 
     /// Aborts the running transition with the highest priority, and has a new one computed. Only has an effect on the
@@ -207,7 +167,6 @@ impl Run {
             Next::Election => context.decide(Decision::CallElection { input: "I_ELECTION" }),
             // nodes have waited for the end of the transition
             _ if context.state != State::Running => context.decide(JoinDecision::Continue),
-            Next::Idle if self.needs_follow_up() => context.decide(Decision::FollowUp),
             Next::Idle | Next::Wait => context.decide(Decision::BecomeIdle),
             Next::Plan => context.decide(Decision::PlanAfterDelay),
             Next::Stop if context.is_stopping => context.decide(Decision::FinishStop),
@@ -240,9 +199,4 @@ impl Run {
         let task = self.started_steps().find(|step| step.downed.iter().any(|downed| downed == node))?.task.clone();
         Some(if task == Task::Fence { Loss::Fencing } else { Loss::Shutdown { task } })
     }
-}
-
-/// Returns the keys and nodes of the steps that are no pseudo actions.
-fn work_of<'a>(steps: impl Iterator<Item = &'a Step>) -> impl Iterator<Item = [&'a str; 2]> {
-    steps.filter(|step| step.action.kind != ActionKind::Pseudo).map(|step| [step.key.as_str(), step.node.as_str()])
 }

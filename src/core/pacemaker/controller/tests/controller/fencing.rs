@@ -6,10 +6,10 @@ use crate::{
 };
 use core_agents::{ExecStatus, Outcome};
 use core_controller::{Controller, State};
-use core_messages::fencer::{FenceResult, Options, State as Stage, total_timeout};
+use core_messages::fencer::{FenceResult, Options, total_timeout};
 
 /// Returns the action of a transition that reboots node 3, or unfences it with `on`.
-fn fencing(action: &str) -> String {
+pub(crate) fn fencing(action: &str) -> String {
     format!(
         "<crm_event id='ID' operation='stonith' on_node='n3' on_node_uuid='3'>\
          <attributes CRM_meta_stonith_action='{action}'/></crm_event>"
@@ -25,12 +25,6 @@ pub(crate) fn without_node_3() -> Cluster {
     cluster
 }
 
-/// Runs a transition that fences node 3. The fencer has these other operations on it.
-fn begin_fencing(cluster: &mut Cluster, others: &[Stage]) {
-    cluster.run(&[fencing("reboot")]);
-    cluster.answer_fencer_call(1, &FenceResult::success(), others);
-}
-
 fn failure(status: ExecStatus) -> FenceResult {
     Outcome::new(1, status).into()
 }
@@ -41,43 +35,12 @@ fn listing(nodes: &str) -> FenceResult {
 }
 
 #[test]
-fn a_node_that_a_user_is_fencing_is_not_fenced_again() {
-    let mut cluster = without_node_3();
-    begin_fencing(&mut cluster, &[Stage::Done, Stage::Running]);
-    cluster.report_fencing("n3", "user", true, false);
-    cluster.pass_seconds(5);
-    assert!(cluster.fencing_requests().is_empty());
-    assert!(!cluster.is_unclean(3));
-}
-
-#[test]
-fn a_result_that_overtakes_the_answer_about_the_history_prevents_the_request() {
-    let mut cluster = without_node_3();
-    cluster.run(&[fencing("reboot")]);
-    cluster.report_fencing("n3", "user", true, false);
-    cluster.answer_fencer_call(1, &FenceResult::success(), &[Stage::Done]);
-    assert!(cluster.fencing_requests().is_empty());
-}
-
-#[test]
-fn another_fencing_that_fails_or_hangs_delays_the_request_only_briefly() {
-    for has_failed in [true, false] {
-        let mut cluster = without_node_3();
-        begin_fencing(&mut cluster, &[Stage::Running]);
-        if has_failed {
-            cluster.report_fencing("n3", "user", false, false);
-        } else {
-            cluster.pass_seconds(3);
-        }
-        assert_eq!(cluster.fencing_requests(), ["n3"]);
-    }
-}
-
-#[test]
 fn a_waiting_request_is_dropped_when_the_quorum_is_lost() {
     let mut cluster = without_node_3();
-    begin_fencing(&mut cluster, &[Stage::Running]);
+    cluster.with(1, Controller::handle_fencer_lost);
+    cluster.run(&[fencing("reboot")]);
     cluster.report_members(&[1]);
+    cluster.with(1, Controller::handle_fencer_connected);
     cluster.pass_seconds(3);
     assert!(cluster.fencing_requests().is_empty());
     assert_eq!(cluster.state(1), State::Planning);
@@ -86,7 +49,7 @@ fn a_waiting_request_is_dropped_when_the_quorum_is_lost() {
 #[test]
 fn a_request_without_an_answer_fails_after_the_time_that_the_fencer_names() {
     let mut cluster = without_node_3();
-    begin_fencing(&mut cluster, &[]);
+    cluster.run(&[fencing("reboot")]);
     let longer = total_timeout(cluster.fencer_calls.last().unwrap().1, 200);
     cluster.with(1, |controller, now| controller.handle_fencer_message(&longer, now));
     cluster.pass_seconds(259);
@@ -101,8 +64,8 @@ fn a_request_without_an_answer_fails_after_the_time_that_the_fencer_names() {
 #[test]
 fn the_notification_of_an_own_fencing_does_not_count_again() {
     let mut cluster = without_node_3();
-    begin_fencing(&mut cluster, &[]);
-    cluster.answer_fencer_call(1, &FenceResult::success(), &[]);
+    cluster.run(&[fencing("reboot")]);
+    cluster.answer_fencer_call(1, &FenceResult::success());
     cluster.report_fencing("n3", "controller", true, false);
     assert!(!cluster.has_logged("External fencing"));
     assert_eq!(cluster.read("//node_state[@id='3']", "expected").as_deref(), Some("down"));
@@ -122,14 +85,11 @@ fn a_request_waits_for_a_restarted_fencer_but_not_beyond_its_timeout() {
 }
 
 #[test]
-fn a_missing_device_is_looked_for_three_more_times() {
+fn without_a_device_the_dc_waits_for_the_next_event() {
     let mut cluster = Cluster::of(&ALL);
-    for delay in [1, 2, 4, 100] {
-        cluster.run(&[fencing("on")]);
-        cluster.answer_fencer_call(1, &failure(ExecStatus::NoFenceDevice), &[]);
-        assert_eq!(cluster.state(1), State::Idle);
-        cluster.pass_seconds(delay);
-    }
+    cluster.run(&[fencing("on")]);
+    cluster.answer_fencer_call(1, &failure(ExecStatus::NoFenceDevice));
+    cluster.pass_seconds(10);
     assert_eq!(cluster.state(1), State::Idle);
 }
 
@@ -138,8 +98,8 @@ fn the_dc_gives_up_after_the_maximum_of_attempts() {
     let mut cluster = without_node_3();
     cluster.set_option("stonith-max-attempts", "2");
     for next in [State::Planning, State::Idle] {
-        begin_fencing(&mut cluster, &[]);
-        cluster.answer_fencer_call(1, &failure(ExecStatus::Error), &[]);
+        cluster.run(&[fencing("reboot")]);
+        cluster.answer_fencer_call(1, &failure(ExecStatus::Error));
         assert_eq!(cluster.state(1), next);
     }
 }
@@ -149,7 +109,7 @@ fn the_next_plan_knows_that_a_node_was_unfenced() {
     let mut cluster = Cluster::of(&ALL);
     cluster.unwritten = Some(Vec::new());
     cluster.run(&[fencing("on")]);
-    cluster.answer_fencer_call(1, &FenceResult::success(), &[]);
+    cluster.answer_fencer_call(1, &FenceResult::success());
     cluster.change_configuration();
     assert!(cluster.plan_request.is_none());
     cluster.write_attributes();
@@ -161,7 +121,7 @@ fn a_node_that_reboots_unnoticed_by_corosync_is_no_longer_unfenced() {
     for is_result_late in [false, true] {
         let mut cluster = Cluster::of(&ALL);
         cluster.run(&[fencing("on")]);
-        let answer = |cluster: &mut Cluster| cluster.answer_fencer_call(1, &FenceResult::success(), &[]);
+        let answer = |cluster: &mut Cluster| cluster.answer_fencer_call(1, &FenceResult::success());
         if !is_result_late {
             answer(&mut cluster);
         }
@@ -185,7 +145,7 @@ fn an_unfencing_that_began_before_the_controller_of_its_node_does_not_count() {
     cluster.start(3, false);
     cluster.report_members(&ALL);
     cluster.report_controllers(&ALL);
-    cluster.answer_fencer_call(1, &FenceResult::success(), &[]);
+    cluster.answer_fencer_call(1, &FenceResult::success());
     assert!(cluster.state(1) == State::Planning && !cluster.attributes.contains_key("#node-unfenced"));
 }
 
@@ -231,9 +191,10 @@ fn a_node_that_cannot_fence_itself_stops_its_resources_and_stays_down() {
         let mut cluster = cluster.with_nodes(&ALL);
         cluster.set_option("stonith-watchdog-timeout", timeout);
         // the fencer has not read the option yet
-        cluster.answer_fencer_call(3, &failure(ExecStatus::NoFenceDevice), &[]);
+        cluster.answer_fencer_call(3, &failure(ExecStatus::NoFenceDevice));
         cluster.pass_seconds(1);
-        cluster.answer_fencer_call(3, &listing(listed), &[]);
+        cluster.answer_fencer_call(3, &listing(listed));
+        cluster.pass_seconds(2);
         assert_eq!(cluster.planned_node(3).is_leaving(), must_stop, "{timeout} {listed:?}");
         assert_eq!((&cluster.exits[..], &cluster.stops[..]), (&[][..], &[][..]));
         if must_stop {
@@ -265,31 +226,19 @@ fn only_a_listed_remote_node_checks_its_watchdog() {
         cluster.with(2, |controller, now| controller.handle_remote_connected("far", Ok(()), now));
         for _ in 0..2 {
             cluster.pass_seconds(2);
-            cluster.answer_fencer_call(2, &listing(listed), &[]);
+            cluster.answer_fencer_call(2, &listing(listed));
         }
         assert_eq!(cluster.executors.checks, expected);
     }
 }
 
 #[test]
-fn attempts_without_a_device_do_not_count_for_the_maximum() {
-    let mut cluster = Cluster::of(&ALL);
-    cluster.set_option("stonith-max-attempts", "2");
-    cluster.run(&[fencing("on")]);
-    cluster.answer_fencer_call(1, &failure(ExecStatus::NoFenceDevice), &[]);
-    cluster.pass_seconds(1);
-    cluster.run(&[fencing("on")]);
-    cluster.answer_fencer_call(1, &failure(ExecStatus::Error), &[]);
-    assert_eq!(cluster.state(1), State::Planning);
-}
-
-#[test]
 fn the_dc_goes_on_if_the_cib_manager_refuses_the_result_of_a_fencing() {
     let mut cluster = without_node_3();
-    begin_fencing(&mut cluster, &[]);
+    cluster.run(&[fencing("reboot")]);
     cluster.refuses_changes = true;
-    cluster.answer_fencer_call(1, &FenceResult::success(), &[]);
+    cluster.answer_fencer_call(1, &FenceResult::success());
     assert!(cluster.has_logged("Could not change the state of a fenced node in the CIB"));
     assert!(cluster.exits.is_empty() && cluster.stops.is_empty() && !cluster.has_logged("Sending shutdown request"));
-    assert_eq!(cluster.state(1), State::Planning);
+    assert_eq!(cluster.state(1), State::Idle);
 }

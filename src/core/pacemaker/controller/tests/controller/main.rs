@@ -9,5 +9,6 @@ mod plans;
 mod races;
 mod releases;
 mod remote;
+mod safeguards;
 mod safety;
 mod waits;

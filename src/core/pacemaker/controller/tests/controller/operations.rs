@@ -59,7 +59,6 @@ fn each_of_two_refreshes_in_one_second_starts_a_transition() {
     let mut cluster = with_db();
     cluster.run(&[operation("web_start_0", 2, "")]);
     cluster.finish("web_start_0", 0);
-    cluster.run(&[]);
     for resource in ["db", "web"] {
         assert_eq!(cluster.state(1), State::Idle);
         cluster.request(2, "lrm_delete", resource);
@@ -100,7 +99,6 @@ fn a_monitor_can_be_cancelled_during_its_start_delay() {
         )]);
         cluster.change_configuration();
         cluster.run(&[cancel()]);
-        cluster.run(&[]);
         assert_eq!(cluster.state(1), State::Idle, "record-pending={pending}");
         assert_eq!(cluster.read(&format!("//lrm_rsc_op[@id='{MONITOR}']"), "id"), None);
     }
@@ -182,14 +180,14 @@ fn a_changed_job_limit_counts_at_once() {
 }
 
 #[test]
-fn a_busy_node_ends_outages_first_and_then_interruptions() {
+fn a_busy_node_gets_its_actions_in_the_order_of_the_graph() {
     let mut cluster = Cluster::with_agents();
     cluster.set_option("node-action-limit", "1");
     let actions = [("b_stop_0", 3), ("a_stop_0", 2), ("b_start_0", 2), ("c_start_0", 2), ("d_promote_0", 2)];
     cluster.run(&actions.map(|(key, node)| operation(key, node, "")));
     cluster.executors.runs.retain(|run| run.key != "b_stop_0");
 
-    for key in ["c_start_0", "d_promote_0", "b_start_0", "a_stop_0"] {
+    for key in ["a_stop_0", "b_start_0", "c_start_0", "d_promote_0"] {
         assert_eq!(cluster.executors.runs.last().map(|run| run.key.as_str()), Some(key));
         cluster.finish(key, 0);
     }
@@ -214,17 +212,6 @@ fn the_dc_gives_an_action_up_whose_node_does_not() {
     assert_eq!(cluster.state(1), State::Running);
     cluster.pass_seconds(1);
     assert!(cluster.has_logged("aborted: Action lost") && cluster.is_unclean(2));
-}
-
-#[test]
-fn a_plan_follows_each_transition_with_actions_but_does_not_repeat_it() {
-    let mut cluster = with_db();
-    cluster.run(&[operation("db_stop_0", 2, "")]);
-    cluster.finish("db_stop_0", 0);
-    assert_eq!(cluster.state(1), State::Planning);
-    let runs = cluster.executors.runs.len();
-    cluster.run(&[operation("db_stop_0", 2, "")]);
-    assert_eq!((cluster.state(1), cluster.executors.runs.len()), (State::Idle, runs));
 }
 
 #[test]
@@ -313,7 +300,6 @@ fn a_monitor_that_leaves_the_cib_after_the_answer_to_its_cancellation_starts_a_t
     cluster.change_configuration();
     cluster.loses_changes = true;
     cluster.run(&[cancel()]);
-    cluster.run(&[]);
     assert_eq!(cluster.state(1), State::Idle);
     cluster.delete(&format!("//lrm_rsc_op[@id='{MONITOR}']"));
     assert_eq!(cluster.state(1), State::Planning);
@@ -328,17 +314,6 @@ fn the_late_result_of_a_monitor_that_a_refresh_has_cancelled_is_not_recorded() {
     cluster.run_until_idle();
     assert_eq!(cluster.read(&format!("//lrm_rsc_op[@id='{MONITOR}']"), "id"), None);
     assert_eq!(cluster.state(1), State::Planning);
-}
-
-#[test]
-fn at_most_four_plans_follow_each_other_without_an_event() {
-    let mut cluster = with_db();
-    for number in 0..5 {
-        let key = format!("r{number}_start_0");
-        cluster.run(&[operation(&key, 2, "")]);
-        cluster.finish(&key, 0);
-        assert_eq!(cluster.state(1), if number < 4 { State::Planning } else { State::Idle }, "{key}");
-    }
 }
 
 #[test]
@@ -370,8 +345,12 @@ fn a_degraded_result_is_removed_with_its_monitor_but_a_failure_stays() {
 }
 
 #[test]
-fn only_an_overloaded_cib_manager_slows_other_nodes_down() {
-    for (load, running) in [(Load { average: 100.0, cib: 0.0 }, 4), (Load { average: 0.0, cib: 2.0 }, 1)] {
+fn only_an_overloaded_node_slows_other_nodes_down() {
+    for (load, running) in [
+        (Load { average: 3.0, cib: 0.0 }, 4),
+        (Load { average: 100.0, cib: 0.0 }, 1),
+        (Load { average: 0.0, cib: 2.0 }, 1),
+    ] {
         let mut cluster = Cluster::with_agents();
         cluster.with(3, |controller, now| controller.handle_load(load, now));
         cluster.run_until_idle();
@@ -390,6 +369,7 @@ fn a_failure_that_is_cleared_before_its_recovery_takes_the_history_with_it() {
         if is_recovered {
             cluster.run(&[operation("db_stop_0", 2, "")]);
             cluster.finish("db_stop_0", 0);
+            cluster.change_configuration();
         }
         clear_failures(&mut cluster);
         assert_eq!(cluster.read("//lrm_rsc_op[@id='db_last_failure_0']", "id"), None);

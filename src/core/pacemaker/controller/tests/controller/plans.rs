@@ -110,22 +110,13 @@ fn the_loss_of_a_node_that_runs_only_corosync_starts_a_transition() {
 }
 
 #[test]
-fn further_nodes_have_time_to_follow_the_one_that_restores_the_quorum() {
-    for follows in [true, false] {
-        let mut cluster = Cluster::of(&[1]);
-        cluster.run(&[]);
-        cluster.start(2, false);
-        cluster.report_members(&[1, 2]);
-        cluster.report_controllers(&[1, 2]);
-        cluster.pass_seconds(4);
-        assert!(cluster.plan_request.is_none());
-        if follows {
-            cluster.report_members(&ALL);
-        } else {
-            cluster.pass_seconds(1);
-        }
-        assert_eq!(cluster.is_unclean(3), !follows);
-    }
+fn the_join_that_restores_the_quorum_is_followed_by_a_plan_at_once() {
+    let mut cluster = Cluster::of(&[1]);
+    cluster.run(&[]);
+    cluster.start(2, false);
+    cluster.report_members(&[1, 2]);
+    cluster.report_controllers(&[1, 2]);
+    assert!(cluster.planned().options.has_quorum);
 }
 
 #[test]
@@ -199,61 +190,20 @@ fn the_next_dc_knows_what_a_restarted_controller_has_forgotten() {
 }
 
 #[test]
-fn a_restarted_controller_turns_probes_on_even_if_the_status_is_lost() {
-    let mut cluster = Cluster::with_agents();
-    cluster.set_option("enable-startup-probes", "false");
-    assert!(!cluster.planned().options.startup_probes);
-    cluster.restart(2);
-    assert!(cluster.planned().options.startup_probes);
-}
-
-#[test]
-fn a_step_of_the_clock_past_the_time_of_a_rule_is_noticed_within_a_minute() {
-    let mut cluster = Cluster::of(&ALL);
-    let (reference, _) = cluster.plan_request.take().unwrap();
-    cluster.with(1, |controller, now| {
-        let graph = parse(&format!("<transition_graph transition_id='0' recheck-by='{}'/>", now.epoch + 600));
-        controller.handle_graph(&reference, graph, "a file", now);
-    });
-    cluster.pass_seconds(60);
-    assert_eq!(cluster.state(1), State::Idle);
-    cluster.clock_offset += 3600;
-    cluster.pass_seconds(60);
-    assert_eq!(cluster.state(1), State::Planning);
-}
-
-#[test]
-fn a_transition_that_gets_stuck_is_planned_again_if_it_has_done_something() {
-    for key in ["db_stop_0", "db_notify_0"] {
-        let mut cluster = Cluster::with_agents();
-        let (first, stuck) =
-            (operation(key, 2, "").replace("ID", "0"), operation("db_start_0", 2, "").replace("ID", "1"));
-        let graph = parse(&format!(
-            "<transition_graph transition_id='0'><synapse><action_set>{first}</action_set><inputs/></synapse>\
-             <synapse><action_set>{stuck}</action_set><inputs><trigger><rsc_op id='2'/></trigger></inputs></synapse></transition_graph>"
-        ));
+fn the_time_of_a_rule_counts_unless_the_recheck_interval_is_0() {
+    for (interval, state) in [("15min", State::Planning), ("0", State::Idle)] {
+        let mut cluster = Cluster::of(&ALL);
+        cluster.set_option("cluster-recheck-interval", interval);
         let (reference, _) = cluster.plan_request.take().unwrap();
-        cluster.with(1, |controller, now| controller.handle_graph(&reference, graph, "a file", now));
-        cluster.run_until_idle();
-        cluster.finish(key, 0);
-        assert!(cluster.has_logged("Terminated"));
-        assert_eq!(cluster.state(1), State::Planning);
+        cluster.with(1, |controller, now| {
+            let graph = parse(&format!("<transition_graph transition_id='0' recheck-by='{}'/>", now.epoch + 30));
+            controller.handle_graph(&reference, graph, "a file", now);
+        });
+        cluster.pass_seconds(29);
+        assert_eq!(cluster.state(1), State::Idle);
+        cluster.pass_seconds(1);
+        assert_eq!(cluster.state(1), state);
     }
-}
-
-#[test]
-fn the_time_of_a_rule_counts_also_with_a_recheck_interval_of_0() {
-    let mut cluster = Cluster::of(&ALL);
-    cluster.set_option("cluster-recheck-interval", "0");
-    let (reference, _) = cluster.plan_request.take().unwrap();
-    cluster.with(1, |controller, now| {
-        let graph = parse(&format!("<transition_graph transition_id='0' recheck-by='{}'/>", now.epoch + 30));
-        controller.handle_graph(&reference, graph, "a file", now);
-    });
-    cluster.pass_seconds(29);
-    assert_eq!(cluster.state(1), State::Idle);
-    cluster.pass_seconds(1);
-    assert_eq!(cluster.state(1), State::Planning);
 }
 
 #[test]
@@ -280,16 +230,6 @@ fn a_changed_promotion_score_leaves_its_agent_time_to_report_a_failure() {
         cluster.pass_seconds(1);
         assert_eq!(cluster.state(1), State::Planning, "{name}");
     }
-}
-
-#[test]
-fn no_plan_follows_the_stop_of_a_resource_that_was_active_twice() {
-    let mut cluster = Cluster::with_agents();
-    cluster.run(&[operation("db_stop_0", 2, ""), operation("db_stop_0", 3, "")]);
-    cluster.finish("db_stop_0", 0);
-    cluster.executors.runs.pop();
-    cluster.finish("db_stop_0", 0);
-    assert_eq!(cluster.state(1), State::Idle);
 }
 
 #[test]

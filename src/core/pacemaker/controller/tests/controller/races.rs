@@ -151,7 +151,6 @@ fn the_dc_does_not_wait_for_a_replaced_controller() {
 fn the_dc_does_not_wait_for_a_controller_that_has_not_joined_and_accepts_its_successor() {
     let mut cluster = with_open_offer();
     cluster.pass_seconds(181);
-    cluster.run(&[operation("db_start_0", 3, "")]);
     assert_eq!(cluster.state(1), State::Planning);
     cluster.isolated.clear();
     cluster.start(3, true);
@@ -268,7 +267,7 @@ fn a_new_dc_uses_its_own_cib_if_its_cib_manager_takes_no_other() {
     cluster.start(1, true);
     cluster.report_members(&ALL);
     cluster.report_controllers(&ALL);
-    cluster.pass_seconds(1);
+    cluster.pass_seconds(21);
     assert_eq!(cluster.state(1), State::Planning);
     assert_eq!(cluster.state(2), State::Member);
 }
@@ -357,15 +356,47 @@ fn a_node_that_is_lost_before_its_resources_have_stopped_is_fenced() {
 }
 
 #[test]
-fn a_node_stops_only_after_its_probes_and_not_if_they_find_a_resource() {
-    for (code, stops) in [(7, &[(3, 0)][..]), (0, &[])] {
+fn a_shutdown_that_is_aborted_does_not_take_the_last_notification_with_it() {
+    let mut cluster = Cluster::with_agents();
+    let after_stop = "<inputs><trigger><rsc_op id='0'/></trigger></inputs>";
+    cluster.run_graph(&format!(
+        "<synapse><action_set>{}</action_set></synapse>\
+         <synapse priority='1000000'><action_set>{}</action_set>{after_stop}</synapse>\
+         <synapse><action_set><crm_event id='2' operation='do_shutdown' on_node='n3'/></action_set>{after_stop}</synapse>",
+        operation("db_stop_0", 3, "").replace("ID", "0"),
+        operation("db_notify_0", 2, "").replace("ID", "1"),
+    ));
+
+    cluster.add_to_state(3, &attribute_of(3, "master-db", "0"));
+    cluster.finish("db_stop_0", 0);
+    assert_eq!(cluster.executors.runs.last().unwrap().key, "db_notify_0");
+}
+
+#[test]
+fn an_upstream_member_that_leaves_with_the_dc_is_only_fenced_for_an_active_resource() {
+    for has_stopped in [true, false] {
         let mut cluster = Cluster::with_agents();
-        cluster.with(3, Controller::handle_stop);
+        cluster.start_db(3);
+        let request = Request {
+            task: task::SHUTDOWN_REQUEST,
+            to: part::CONTROLLER,
+            from: part::CONTROLLER,
+            host: None,
+            reference: "1",
+        };
+        for node in [1, 2] {
+            let message = request.document("test", core_types::Release::OLDEST);
+            cluster.with(node, |controller, now| controller.handle_peer_message("n3", message, now));
+        }
         cluster.run_until_idle();
-        let shutdown = "<crm_event id='ID' operation='do_shutdown' on_node='n3' on_node_uuid='3'/>".to_owned();
-        cluster.run(&[shutdown, operation("db_monitor_0", 3, "CRM_meta_op_target_rc='7'")]);
-        assert_eq!(cluster.stops, []);
-        cluster.finish("db_monitor_0", code);
-        assert_eq!(cluster.stops, stops, "{code}");
+        if has_stopped {
+            cluster.run(&[operation("db_stop_0", 3, "")]);
+            cluster.finish("db_stop_0", 0);
+        }
+
+        cluster.isolated.extend([1, 3]);
+        cluster.report_controllers(&[2]);
+        cluster.report_members(&[2]);
+        assert_eq!(cluster.is_unclean(3), !has_stopped);
     }
 }

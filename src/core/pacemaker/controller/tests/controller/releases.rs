@@ -7,7 +7,6 @@ use crate::{
 use core_controller::{Action, Greeting, State};
 use core_messages::{
     controller::{Request, add_data, task},
-    fencer::FenceResult,
     nodes,
 };
 use core_types::Release;
@@ -89,7 +88,6 @@ fn the_fencing_timeout_of_a_graph_has_two_names() {
         let (reference, _) = cluster.plan_request.take().unwrap();
         cluster.with(1, |controller, now| controller.handle_graph(&reference, graph, "a file", now));
         cluster.run_until_idle();
-        cluster.answer_fencer_call(1, &FenceResult::success(), &[]);
         assert!(cluster.has_logged("timeout=777"), "{name}");
     }
 }

@@ -41,7 +41,6 @@ fn a_monitor_repeats_and_fails_without_an_answer() {
     cluster.run(&[on_connection("far_monitor_5000", "")]);
     cluster.pass_seconds(10);
     assert_eq!(cluster.executors.pokes, 3);
-    cluster.run(&[]);
     cluster.executors.is_silent = true;
     // without a timeout of its own, it has its interval
     cluster.pass_seconds(9);
@@ -83,9 +82,8 @@ fn a_new_connection_does_not_forget_the_active_resources_of_its_node() {
 }
 
 #[test]
-fn the_loss_of_a_connection_is_one_failure_unless_it_moves() {
-    for (before, failed) in
-        [("far_monitor_5000", Some("monitor")), ("far_monitor_0", Some("asyncmon")), ("far_migrate_to_0", None)]
+fn the_loss_of_a_connection_is_only_a_failure_of_its_monitor() {
+    for (before, failed) in [("far_monitor_5000", Some("monitor")), ("far_monitor_0", None), ("far_migrate_to_0", None)]
     {
         let mut cluster = connected();
         cluster.run(&[on_connection(before, "")]);
@@ -96,24 +94,42 @@ fn the_loss_of_a_connection_is_one_failure_unless_it_moves() {
 }
 
 #[test]
-fn the_loss_of_a_connection_is_a_failure_also_after_a_refresh() {
+fn a_refresh_of_all_nodes_deletes_the_history_of_a_disconnected_one() {
     let mut cluster = connected();
+    cluster.run(&[on_remote_node("db_start_0")]);
+    cluster.finish("db_start_0", 0);
+    cluster.change_configuration();
+    cluster.run(&[on_connection("far_stop_0", "")]);
+    assert!(cluster.read("//lrm_resource[@id='db']", "id").is_some());
+
     cluster.request(2, "probe_again", "far");
-    cluster.with(2, |controller, now| controller.handle_remote_lost("far", now));
     cluster.run_until_idle();
-    assert_eq!(cluster.read("//lrm_rsc_op[@id='far_last_failure_0']", "operation").as_deref(), Some("asyncmon"));
+    assert_eq!(cluster.read("//lrm_resource[@id='db']", "id"), None);
 }
 
 #[test]
-fn a_probe_that_is_on_its_way_does_not_hide_the_loss_of_a_connection() {
+fn the_fencing_of_a_remote_node_leaves_its_values_in_the_attribute_daemons() {
     let mut cluster = connected();
+    cluster.purged.clear();
+    cluster.report_fencing("far", "user", true, false);
+    assert!(cluster.has_logged("External fencing"));
+    assert!(cluster.purged.is_empty());
+    assert_eq!(cluster.attributes["#node-unfenced"], None);
+}
+
+#[test]
+fn a_connection_that_is_lost_after_a_refresh_leaves_its_resources_in_doubt() {
+    let mut cluster = connected();
+    cluster.run(&[on_remote_node("db_start_0")]);
+    cluster.finish("db_start_0", 0);
     cluster.request(2, "probe_again", "far");
     cluster.run_until_idle();
-    let probe = on_connection("far_monitor_0", "CRM_meta_op_target_rc='7'");
-    cluster.order(&[probe]);
+
+    cluster.order(&[on_connection("far_monitor_0", "CRM_meta_op_target_rc='7'")]);
     cluster.with(2, |controller, now| controller.handle_remote_lost("far", now));
     cluster.run_until_idle();
-    assert_eq!(cluster.read("//lrm_rsc_op[@id='far_last_0']", "rc-code").as_deref(), Some("1"));
+    cluster.change_configuration();
+    assert_eq!(cluster.doubts(), ["db@far"]);
 }
 
 #[test]
@@ -243,17 +259,6 @@ fn a_remote_target_of_a_migration_is_probed_again_if_the_source_reboots_unfenced
         cluster.report_controllers(&[1, 2, 3]);
         assert_eq!(cluster.doubts().contains(&"db@far".to_owned()), has_migrated);
     }
-}
-
-#[test]
-fn no_plan_follows_the_stop_of_a_connection_until_its_node_is_back() {
-    let mut cluster = connected();
-    cluster.run(&[on_connection("far_stop_0", "").replace("</rsc_op>", "<downed><node id='far'/></downed></rsc_op>")]);
-    assert_eq!(cluster.state(1), State::Idle);
-
-    cluster.with(2, |controller, now| controller.handle_remote_listening("far", now));
-    cluster.run_until_idle();
-    assert_eq!(cluster.state(1), State::Planning);
 }
 
 #[test]

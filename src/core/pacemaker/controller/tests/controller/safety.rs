@@ -146,6 +146,6 @@ fn a_restored_history_is_deleted_only_if_its_node_is_known_to_be_down() {
             }
         });
         assert_eq!(cluster.read("//node_state[@id='2']//lrm_resource", "id").is_none(), is_fenced);
-        assert_eq!(cluster.has_logged("rule=StopsOutliveHistory"), is_fenced);
+        assert_eq!(cluster.has_logged("rule=EvidenceOutlivesHistory"), is_fenced);
     }
 }

@@ -41,13 +41,14 @@ fn a_restarted_controller_that_has_joined_is_not_given_up_later() {
 }
 
 #[test]
-fn a_node_that_stays_silent_until_the_timeout_of_a_join_is_fenced() {
+fn a_node_that_stays_silent_until_the_timeout_of_a_join_stays_pending() {
     let mut cluster = with_open_offer();
     cluster.configure("status", "<node_state id='3' expected='down'/>");
     cluster.pass_seconds(179);
     assert_eq!(cluster.state(1), State::Integrating);
     cluster.pass_seconds(1);
-    assert!(cluster.state(1) == State::Planning && cluster.is_unclean(3));
+    assert!(cluster.planned_node(3).pending);
+    assert!(!cluster.is_unclean(3));
 }
 
 #[test]
@@ -165,4 +166,18 @@ fn a_healthy_cluster_does_not_complain() {
     cluster.start_db(2);
     assert_eq!(cluster.complaints(), [""; 0]);
     assert_eq!(cluster.refused_changes, [""; 0]);
+}
+
+#[test]
+fn a_complete_cluster_also_waits_for_the_dead_time() {
+    let mut cluster = Cluster::new();
+    cluster.set_option("dc-deadtime", "60s");
+    ALL.into_iter().for_each(|node| cluster.start(node, false));
+    cluster.report_members(&ALL);
+    cluster.report_controllers(&ALL);
+
+    cluster.pass_seconds(59);
+    assert_eq!(cluster.state(1), State::Pending);
+    cluster.pass_seconds(1);
+    assert_eq!(cluster.state(1), State::Planning);
 }

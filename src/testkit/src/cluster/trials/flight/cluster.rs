@@ -44,8 +44,7 @@ fn install_files(cluster: &Cluster) -> io::Result<()> {
     install_script(&cluster.folder, "agent", &fill(cluster, include_str!("files/agent")))
 }
 
-/// Starts a cluster without resources. The members join one by one, so that n1 is the DC: once all are there, Systole's vote
-/// after half a second without an offer, and the reference's new DC can be slower.
+/// Starts a cluster without resources. The members join one by one, so that n1 is the DC.
 pub(super) fn start(cluster: &mut Cluster) -> Result<(), String> {
     let all = members(cluster);
     install_files(cluster).map_err(|error| format!("the agents: {error}"))?;

@@ -1,4 +1,4 @@
-//! A transition leaves work behind. The cluster must do it, although no further event and no recheck makes the DC plan.
+//! A transition leaves work behind. The cluster must do it at the next event.
 
 use super::{
     super::{
@@ -16,6 +16,11 @@ use crate::cluster::Cluster;
 /// The name of the process of `pacemaker-remoted`, as the kernel shortens it.
 const REMOTE_PROCESS: &str = "pacemaker-remot";
 
+/// Makes the DC plan again, as `cluster-recheck-interval` would.
+fn recheck(cluster: &Cluster) -> Result<(), String> {
+    run_script(cluster, DC, "crm_attribute --name last-lrm-refresh --update \"$(date +%s)\"")
+}
+
 /// Lets a monitor with `on-fail=demote` fail once. The instance must be promoted again, and then be monitored.
 pub(super) fn demote(cluster: &mut Cluster) -> Result<(), String> {
     set_promotion_score(cluster, ACTOR, 10)?;
@@ -25,6 +30,7 @@ pub(super) fn demote(cluster: &mut Cluster) -> Result<(), String> {
     let journal = Journal::from_now(cluster)?;
     order(cluster, "monitor store n2", Order::FailOnce(1))?;
     journal.await_line(cluster, "end promote store n2 0")?;
+    recheck(cluster)?;
     // The second monitor shows that it recurs.
     for _ in 0..2 {
         Journal::from_now(cluster)?.await_line(cluster, "end monitor store n2 8")?;
@@ -84,6 +90,7 @@ fn restart_remote_once(cluster: &mut Cluster) -> Result<(), String> {
         prints_on_remote(cluster, &["pgrep", "--runstates", "D,R,S", "-x", REMOTE_PROCESS]) == Some(false)
     })?;
     start_and_await_remote(cluster)?;
+    recheck(cluster)?;
     await_restart(cluster, &journal)?;
     journal.check_fenced_at_most(&[])
 }
@@ -101,6 +108,7 @@ pub(super) fn reboot_remote(cluster: &mut Cluster) -> Result<(), String> {
         // The power switch can only turn a host off.
         cluster.restore_power(cluster.remote())?;
         start_and_await_remote(cluster)?;
+        recheck(cluster)?;
     }
     await_restart(cluster, &journal)?;
     journal.check_fenced_at_most(&["n5"])

@@ -2,7 +2,7 @@
 
 use super::{ALL, Cluster};
 use core_agents::{ExecStatus, Outcome};
-use core_messages::fencer::{self, FenceResult, Fencing, HistoryEntry, Report, Request, State};
+use core_messages::fencer::{self, FenceResult, Fencing, Report, Request};
 use core_values::NodeName;
 
 impl Cluster {
@@ -15,22 +15,10 @@ impl Cluster {
         requests.collect()
     }
 
-    /// Answers a node's last call to its fencer. `history` has the states of other operations on the node that it names.
-    pub(crate) fn answer_fencer_call(&mut self, node: u32, result: &FenceResult, history: &[State]) {
+    /// Answers a node's last call to its fencer.
+    pub(crate) fn answer_fencer_call(&mut self, node: u32, result: &FenceResult) {
         let (_, id, call) = self.fencer_calls.iter().rfind(|(caller, ..)| *caller == node).expect("a call");
-        let mut reply = fencer::reply_to(&call.document("", *id), result);
-        let entry = |state: &State| HistoryEntry {
-            id: None,
-            target: "n3".into(),
-            action: "reboot".to_owned(),
-            origin: None,
-            delegate: None,
-            client_name: None,
-            ended: (0, 0),
-            state: *state,
-            result: FenceResult::success(),
-        };
-        fencer::add_history(&mut reply, &history.iter().map(entry).collect::<Vec<_>>());
+        let reply = fencer::reply_to(&call.document("", *id), result);
         self.with(node, |controller, now| controller.handle_fencer_message(&reply, now));
         self.run_until_idle();
     }

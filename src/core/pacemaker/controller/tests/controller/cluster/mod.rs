@@ -7,7 +7,7 @@ mod fencer;
 use core_cib::Cib;
 use core_controller::{Action, Agent, Controller, Now, RemoteAction, Settings, State};
 use core_messages::{
-    attributes::changes_in,
+    attributes::{Task, changes_in},
     cib::{self as messages, CallOptions, CibError, Command, Operation},
     controller::{Request, TransitionKey, add_data},
     fencer::Call,
@@ -48,6 +48,8 @@ pub(crate) struct Cluster {
     pub(crate) plan_request: Option<(String, Document)>,
     /// The attributes that controllers have set, with their last values. Nodes are not told apart.
     pub(crate) attributes: BTreeMap<String, Option<String>>,
+    /// The nodes whose values the attribute daemons were told to forget.
+    pub(crate) purged: Vec<String>,
     /// Changes of attributes that wait for [`Cluster::write_attributes`]; `None` if they are written at once.
     pub(crate) unwritten: Option<Vec<Command>>,
     /// What all controllers start with.
@@ -140,6 +142,7 @@ impl Cluster {
             exits: Vec::new(),
             plan_request: None,
             attributes: BTreeMap::new(),
+            purged: Vec::new(),
             unwritten: None,
             settings: Settings {
                 nodes: hosts(&ALL),
@@ -270,6 +273,9 @@ impl Cluster {
     /// Remembers the changes in a message to the attribute daemon, and has the new values written to the CIB.
     fn set_attributes(&mut self, message: &Document) {
         for change in changes_in(message) {
+            if change.task == Some(Task::RemovePeer) {
+                self.purged.extend(change.host.clone());
+            }
             let (Some(name), Some(host)) = (change.name, change.host) else { continue };
             if let (Some(value), Ok(node)) = (&change.value, host[1..].parse()) {
                 let command = addition(node, &attribute_of(node, &name, value));
@@ -454,7 +460,16 @@ impl Cluster {
         let synapse = |(index, action): (usize, &String)| {
             format!("<synapse><action_set>{}</action_set><inputs/></synapse>", action.replace("ID", &index.to_string()))
         };
-        let synapses: String = actions.iter().enumerate().map(synapse).collect();
+        self.order_graph(&actions.iter().enumerate().map(synapse).collect::<String>());
+    }
+
+    /// Gives the DC on node 1 a transition with these synapses, and carries out its orders.
+    pub(crate) fn run_graph(&mut self, synapses: &str) {
+        self.order_graph(synapses);
+        self.run_until_idle();
+    }
+
+    fn order_graph(&mut self, synapses: &str) {
         let graph =
             parse(&format!("<transition_graph transition_id='{}'>{synapses}</transition_graph>", self.transitions));
         self.transitions += 1;

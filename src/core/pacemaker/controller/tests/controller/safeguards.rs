@@ -1,0 +1,241 @@
+//! Each safeguard of the controller prevents a harm, and changes nothing in the nearest situation without that harm.
+
+use crate::{
+    cluster::{ALL, Cluster, operation},
+    fencing::fencing,
+};
+use core_controller::Controller;
+use core_messages::{
+    departure::{Departure, Safeguards},
+    fencer::FenceResult,
+};
+
+/// Returns what a scenario gives with a safeguard, and then without. `db` runs on node 3 at its begin.
+fn on_and_off<T>(departure: Departure, scenario: impl Fn(&mut Cluster) -> T) -> [T; 2] {
+    ["none", departure.name()].map(|disabled| {
+        let mut cluster = Cluster::with_agents();
+        cluster.start_db(3);
+        cluster.set_option(Safeguards::PROPERTY, disabled);
+        scenario(&mut cluster)
+    })
+}
+
+fn is_fencing_planned(cluster: &Cluster) -> bool {
+    cluster.plan_request.is_some() && cluster.is_unclean(3)
+}
+
+#[test]
+fn controllers_may_return_prevents_the_fencing_of_a_node_whose_controller_restarts() {
+    let is_fenced = on_and_off(Departure::ControllersMayReturn, |cluster| {
+        cluster.run(&[]);
+        cluster.report_controllers(&[1, 2]);
+        cluster.pass_seconds(1);
+        let was_planned = is_fencing_planned(cluster);
+
+        cluster.restart(3);
+        was_planned || is_fencing_planned(cluster)
+    });
+    assert_eq!(is_fenced, [false, true]);
+}
+
+#[test]
+fn controllers_may_return_leaves_the_fencing_after_a_power_loss_immediate() {
+    let is_fenced = on_and_off(Departure::ControllersMayReturn, |cluster| {
+        cluster.power_off(3);
+        is_fencing_planned(cluster)
+    });
+    assert_eq!(is_fenced, [true, true]);
+}
+
+/// Lets node 3 lose its network while it shuts down, after a refresh of `db`. Returns whether it is fenced.
+fn cut_off_during_shutdown(cluster: &mut Cluster) -> bool {
+    cluster.with(3, Controller::handle_stop);
+    cluster.request(3, "lrm_delete", "db");
+    cluster.run_until_idle();
+    cluster.power_off(3);
+    is_fencing_planned(cluster)
+}
+
+#[test]
+fn unaccounted_nodes_are_lost_prevents_a_second_copy_beside_a_node_that_has_not_finished_stopping() {
+    assert_eq!(on_and_off(Departure::UnaccountedNodesAreLost, cut_off_during_shutdown), [true, false]);
+}
+
+#[test]
+fn unaccounted_nodes_are_lost_leaves_a_node_alone_whose_resources_have_stopped() {
+    let is_fenced = on_and_off(Departure::UnaccountedNodesAreLost, |cluster| {
+        cluster.run(&[operation("db_stop_0", 3, "")]);
+        cluster.finish("db_stop_0", 0);
+        cut_off_during_shutdown(cluster)
+    });
+    assert_eq!(is_fenced, [false, false]);
+}
+
+#[test]
+fn deleted_nodes_rejoin_prevents_the_fencing_of_a_running_node() {
+    let is_fenced = on_and_off(Departure::DeletedNodesRejoin, |cluster| {
+        cluster.delete("//node_state[@id='3']");
+        is_fencing_planned(cluster)
+    });
+    assert_eq!(is_fenced, [false, true]);
+}
+
+#[test]
+fn deleted_nodes_rejoin_leaves_an_absent_node_deleted() {
+    let nodes = on_and_off(Departure::DeletedNodesRejoin, |cluster| {
+        cluster.power_off(3);
+        cluster.delete("//node[@id='3']|//node_state[@id='3']");
+        cluster.planned().nodes.ids().count()
+    });
+    assert_eq!(nodes, [2, 2]);
+}
+
+/// Reloads `db` after another operation, and returns the operation in its history.
+fn reload_after(key: &str) -> [String; 2] {
+    on_and_off(Departure::ReloadKeepsPromotion, |cluster| {
+        for key in [key, "db_reload-agent_0"] {
+            cluster.run(&[operation(key, 3, "")]);
+            cluster.finish(key, 0);
+            cluster.change_configuration();
+        }
+        cluster.read("//lrm_rsc_op[@id='db_last_0']", "operation").unwrap()
+    })
+}
+
+#[test]
+fn reload_keeps_promotion_prevents_a_primary_that_looks_unpromoted() {
+    assert_eq!(reload_after("db_promote_0"), ["promote", "start"]);
+}
+
+#[test]
+fn reload_keeps_promotion_leaves_a_demoted_instance_unpromoted() {
+    assert_eq!(reload_after("db_demote_0"), ["start", "start"]);
+}
+
+/// Returns whether node 3 runs an operation that it gets while it joins again.
+fn runs_during_join(key: &str) -> [bool; 2] {
+    on_and_off(Departure::NotificationsOutlastElections, |cluster| {
+        cluster.run_graph(&format!(
+            "<synapse><action_set>{}</action_set></synapse>\
+             <synapse priority='1000000'><action_set>{}</action_set><inputs><trigger><rsc_op id='0'/></trigger></inputs></synapse>",
+            operation("db_promote_0", 2, "").replace("ID", "0"),
+            operation(key, 3, "").replace("ID", "1"),
+        ));
+
+        // Only node 3 loses the DC for a moment, and calls an election.
+        cluster.report_group_to(3, &[2, 3]);
+        cluster.report_group_to(3, &ALL);
+        cluster.run_until_idle();
+        cluster.finish("db_promote_0", 0);
+        cluster.executors.runs.iter().any(|run| run.key == key)
+    })
+}
+
+#[test]
+fn notifications_outlast_elections_prevents_a_replica_that_misses_its_new_primary() {
+    assert_eq!(runs_during_join("db_notify_0"), [true, false]);
+}
+
+#[test]
+fn notifications_outlast_elections_leaves_an_unknown_resource_unnotified() {
+    assert_eq!(runs_during_join("web_notify_0"), [false, false]);
+}
+
+/// Returns whether node 2 shuts down although a probe there ends with this code.
+fn stops_despite_probe(code: i32) -> [bool; 2] {
+    on_and_off(Departure::ShutdownAwaitsProbes, |cluster| {
+        cluster.with(2, Controller::handle_stop);
+        cluster.run_until_idle();
+
+        let shutdown = "<crm_event id='ID' operation='do_shutdown' on_node='n2' on_node_uuid='2'/>".to_owned();
+        cluster.run(&[operation("db_monitor_0", 2, "CRM_meta_op_target_rc='7'"), shutdown]);
+        if cluster.stops.is_empty() {
+            cluster.finish("db_monitor_0", code);
+        }
+        cluster.stops == [(2, 0)]
+    })
+}
+
+#[test]
+fn shutdown_awaits_probes_prevents_a_node_from_leaving_a_resource_behind() {
+    assert_eq!(stops_despite_probe(0), [false, true]);
+}
+
+#[test]
+fn shutdown_awaits_probes_leaves_an_idle_node_free_to_stop() {
+    assert_eq!(stops_despite_probe(7), [true, true]);
+}
+
+fn is_unfenced(cluster: &mut Cluster) -> bool {
+    cluster.run(&[fencing("on")]);
+    cluster.fencing_requests() == ["n3"]
+}
+
+#[test]
+fn unfencing_awaits_join_prevents_disk_access_for_resources_that_run_on() {
+    let results = on_and_off(Departure::UnfencingAwaitsJoin, |cluster| {
+        cluster.report_fencing("n3", "user", true, false);
+        is_unfenced(cluster)
+    });
+    assert_eq!(results, [false, true]);
+}
+
+#[test]
+fn unfencing_awaits_join_leaves_the_unfencing_of_a_member_immediate() {
+    assert_eq!(on_and_off(Departure::UnfencingAwaitsJoin, is_unfenced), [true, true]);
+}
+
+/// Lets node 3 return before the result of its fencing. Returns whether its controller exits.
+fn exits_after_return(has_rebooted: bool) -> [bool; 2] {
+    on_and_off(Departure::EarlierBootWasFenced, |cluster| {
+        cluster.isolated.insert(3);
+        for side in [&[1, 2][..], &[3]] {
+            cluster.report_controllers(side);
+            cluster.report_members(side);
+        }
+        if has_rebooted {
+            cluster.start(3, false);
+        }
+
+        cluster.isolated.clear();
+        cluster.report_members(&ALL);
+        cluster.report_controllers(&ALL);
+        cluster.report_fencing("n3", "user", true, true);
+        cluster.exits == [3]
+    })
+}
+
+#[test]
+fn earlier_boot_was_fenced_prevents_the_exit_of_a_node_that_has_rebooted() {
+    assert_eq!(exits_after_return(true), [false, true]);
+}
+
+#[test]
+fn earlier_boot_was_fenced_leaves_a_node_that_was_only_cut_off_to_exit() {
+    assert_eq!(exits_after_return(false), [true, true]);
+}
+
+/// Lets these nodes find that they lack their watchdogs. Returns whether node 3 exits without stopping `db`.
+fn abandons_resource(unguarded: &[u32]) -> [bool; 2] {
+    on_and_off(Departure::UnguardedNodesStopCleanly, |cluster| {
+        cluster.set_option("stonith-watchdog-timeout", "10s");
+        for node in unguarded {
+            cluster.answer_fencer_call(*node, &FenceResult::success());
+        }
+        cluster.pass_seconds(2);
+
+        let has_exited = cluster.exits.contains(&3);
+        assert_eq!(cluster.planned_node(3).is_leaving(), !has_exited);
+        has_exited
+    })
+}
+
+#[test]
+fn unguarded_nodes_stop_cleanly_prevents_a_second_copy_on_the_other_nodes() {
+    assert_eq!(abandons_resource(&[3]), [false, true]);
+}
+
+#[test]
+fn unguarded_nodes_stop_cleanly_leaves_resources_running_if_no_node_has_a_watchdog() {
+    assert_eq!(abandons_resource(&ALL), [true, true]);
+}

@@ -1,0 +1,71 @@
+//! What a run has cost its users: lost nodes, stops and downtime.
+
+use crate::node::Node;
+use scenario::{Resource, Role};
+use std::{collections::BTreeMap, time::Duration};
+
+/// Downtime by which two runs may differ. They draw other delays once they diverge, and a reboot alone varies by 12 s.
+const DOWNTIME_MARGIN: Duration = Duration::from_secs(15);
+
+/// The harm since a point in time.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Harm {
+    /// By the index of the node.
+    power_losses: BTreeMap<usize, usize>,
+    /// Stops and demotions.
+    stops: BTreeMap<Resource, usize>,
+    downtimes: BTreeMap<Resource, Duration>,
+    /// The time up to which `downtimes` are counted.
+    counted_until: Duration,
+}
+
+impl Harm {
+    /// Begins to count at `now`.
+    pub(crate) fn since(now: Duration) -> Harm {
+        Harm { counted_until: now, ..Harm::default() }
+    }
+
+    /// Returns the time up to which the downtime is counted.
+    pub(crate) fn counted_until(&self) -> Duration {
+        self.counted_until
+    }
+
+    /// Counts the downtime up to `now`. Call it before a role changes.
+    pub(crate) fn advance(&mut self, nodes: &[Node], now: Duration) {
+        let elapsed = now - std::mem::replace(&mut self.counted_until, now);
+        for resource in Resource::ALL {
+            let serving = if resource == Resource::Store { Role::Promoted } else { Role::Started };
+            if nodes.iter().all(|node| node.resources.get(&resource) < Some(&serving)) {
+                *self.downtimes.entry(resource).or_default() += elapsed;
+            }
+        }
+    }
+
+    /// Counts a stop or a demotion.
+    pub(crate) fn record_stop(&mut self, resource: Resource) {
+        *self.stops.entry(resource).or_default() += 1;
+    }
+
+    /// Counts a power loss, whatever has caused it.
+    pub(crate) fn record_power_loss(&mut self, node: usize) {
+        *self.power_losses.entry(node).or_default() += 1;
+    }
+
+    /// Describes the first way in which this harm is greater than another.
+    pub(crate) fn find_excess(&self, other: &Harm) -> Option<String> {
+        let loss = self.power_losses.iter().find(|(node, count)| other.power_losses.get(node) < Some(count));
+        if let Some((node, count)) = loss {
+            return Some(format!("node {} loses its power {count} times", node + 1));
+        }
+
+        let stop = self.stops.iter().find(|(resource, count)| other.stops.get(resource) < Some(count));
+        if let Some((resource, count)) = stop {
+            return Some(format!("{resource:?} is stopped or demoted {count} times"));
+        }
+
+        self.downtimes.iter().find_map(|(resource, own)| {
+            let extra = own.saturating_sub(other.downtimes.get(resource).copied().unwrap_or_default());
+            (extra > DOWNTIME_MARGIN).then(|| format!("{resource:?} is down for {} s longer", extra.as_secs()))
+        })
+    }
+}
