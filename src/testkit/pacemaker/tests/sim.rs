@@ -191,6 +191,12 @@ fn every_guarantee_holds_in_stories_with_two_disturbances() {
 }
 
 #[test]
+fn the_safeguards_add_no_harm_with_at_most_one_fault() {
+    let results = run_in_parallel(STORY_SEEDS, |seed| run(seed as u64, Kind::Safeguards, None, false));
+    assert_no_violation(&results);
+}
+
+#[test]
 fn every_guarantee_holds_in_a_sample_of_each_story_and_at_moments_that_have_failed() {
     let samples = Story::NAMES.map(|story| Selection::new(&format!("{story}/clean"), MOMENT_SAMPLE));
     let failed = FAILED_MOMENTS.lines().filter_map(|line| line.split_whitespace().next().filter(|name| *name != "#"));

@@ -3,6 +3,7 @@
 use crate::{Cluster, events::Input, part::Part};
 use core_status::{Doubt, Input as State, Status};
 use core_xml::Document;
+use scenario::Host;
 use std::{rc::Rc, time::Duration};
 
 /// Time after which the controller gives up connecting to the scheduler.
@@ -36,6 +37,7 @@ impl Cluster {
         }
         let status = self.read_status(node, Rc::unwrap_or_clone(cib));
         let graph = core_scheduler::schedule(status, core_scheduler::Settings::default()).write_graph(number);
+        self.record_connection_move(&graph);
         self.was_last_plan_empty = graph.first_child(graph.root()).is_none();
         let delay = self.random_delay((2, 40));
         self.queue_input(
@@ -45,6 +47,15 @@ impl Cluster {
             delay,
             Input::Planned(reference, Rc::new(graph)),
         );
+    }
+
+    /// Tells the judge to which member a graph moves the remote node's connection. If that member is lost, the connection fails.
+    fn record_connection_move(&mut self, graph: &Document) {
+        let is_arrival = |action: &_| graph.attribute(*action, "operation_key") == Some("remote_migrate_from_0");
+        let arrival = graph.walk(graph.root()).nodes().find(is_arrival);
+        if let Some(Host(target)) = arrival.and_then(|action| Host::named(graph.attribute(action, "on_node")?)) {
+            self.judge.record_connection(target);
+        }
     }
 
     /// Returns the cluster's state in a CIB, at a node's time of day.
