@@ -16,7 +16,7 @@ use crate::{
     timers::Timer,
 };
 use core_agents::ExecStatus;
-use core_messages::controller::TRANSITION_KEY;
+use core_messages::{controller::TRANSITION_KEY, departure::Departure};
 use core_status::Doubt;
 use core_types::Level;
 use core_values::NodeName;
@@ -65,7 +65,7 @@ impl InFlight {
 
     /// Replaces what is known about the nodes in a member's reports, as the DC.
     pub(crate) fn handle_reports(&mut self, member: &str, reports: Vec<Report>, context: &mut Context) {
-        if !context.leads {
+        if !context.leads || !context.options.safeguards.is_on(Departure::OperationsAreAwaited) {
             return;
         }
         for Report { node, operations } in reports {

@@ -7,7 +7,7 @@
 
 use crate::NOW;
 use core_scheduler::{Plan, Settings, schedule};
-use core_status::{Doubt, Input, RscFlags, Status, without_instance};
+use core_status::{Doubt, Input, RscFlags, RscId, Status, without_instance};
 use core_transition::graph::{ActionKind, Outcome, Transition};
 use core_types::Release;
 use core_values::DateTime;
@@ -117,7 +117,7 @@ fn harm_after_refresh(status: &Status, subject: Option<&str>) -> Vec<String> {
     let with = changes(&plan(&cib, status.input.release).1, is_active);
 
     // A refresh lifts bans, so what was stopped may start. That is no harm, and neither is another instance of an anonymous clone.
-    let is_single = |rsc| status[rsc].is(RscFlags::UNIQUE) && !status[rsc].running_on.is_empty();
+    let is_single = |rsc: RscId| status[rsc].is(RscFlags::UNIQUE) && !status[rsc].running_on.is_empty();
     let is_harmful = |change: &&String| match change.strip_prefix("start ").and_then(|rest| rest.split(' ').next()) {
         Some(name) => status.resources.find(name).is_some_and(is_single),
         None => true,

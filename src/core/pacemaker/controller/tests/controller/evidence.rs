@@ -1,7 +1,7 @@
 //! Evidence yields to the administrator, and ends with its subject.
 
 use crate::{
-    cluster::Cluster,
+    cluster::{Cluster, operation},
     safety::{PROBE, ban_without_discovery, play, refresh, running},
 };
 use core_messages::controller::{Request, task};
@@ -73,5 +73,17 @@ fn all_controllers_forget_a_removed_node_unless_it_is_active() {
         cluster.with(1, |controller, now| controller.handle_client("tool", "root", message, now));
         cluster.run_until_idle();
         assert_possible_role(&mut cluster, role);
+    }
+}
+
+#[test]
+fn a_new_dc_ignores_reported_operations_if_their_safeguard_is_off() {
+    for (disabled, is_waiting) in [("none", true), ("OperationsAreAwaited", false)] {
+        let mut cluster = running(&["db"]);
+        cluster.set_option("disabled-safeguards", disabled);
+        cluster.run(&[operation("db_stop_0", 2, "")]);
+
+        cluster.power_off(1);
+        assert_eq!(cluster.has_logged("for an operation of db on n2"), is_waiting);
     }
 }
