@@ -7,12 +7,10 @@ use core_service::Peer;
 use core_types::{ConnId, ServiceId};
 use std::rc::Rc;
 use std::time::Duration;
-use sys_poll::{HandshakeSlot, Readable};
+use sys_poll::{HANDSHAKE_TIMEOUT, HandshakeSlot, Readable};
 use sys_qb::{Accept, Handshake, Server};
 use tokio::sync::Notify;
 use tokio::task::spawn_local;
-
-const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Accepts a service's clients until its socket fails.
 pub(crate) async fn listen(daemon: Rc<Daemon>, service: ServiceId, server: Server) -> std::io::Result<()> {

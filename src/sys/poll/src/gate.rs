@@ -3,7 +3,11 @@
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
+use std::time::Duration;
 use tokio::sync::Notify;
+
+/// Maximum duration of a local client's handshake. libqb has no limit, and a client on a swapping host can need many seconds.
+pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Maximum number of handshakes of one user at a time. Each costs two descriptors.
 const HANDSHAKES_MAX: usize = 256;

@@ -2,7 +2,7 @@
 
 mod gate;
 
-pub use gate::{AdmissionGate, HandshakeSlot};
+pub use gate::{AdmissionGate, HANDSHAKE_TIMEOUT, HandshakeSlot};
 use std::io;
 use std::os::fd::{AsFd, AsRawFd, OwnedFd, RawFd};
 use std::sync::Arc;

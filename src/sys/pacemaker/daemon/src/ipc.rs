@@ -7,14 +7,12 @@ use core_xml::Limits;
 use nix::errno::Errno;
 use std::rc::Rc;
 use std::time::Duration;
-use sys_poll::{HandshakeSlot, Readable};
+use sys_poll::{HANDSHAKE_TIMEOUT, HandshakeSlot, Readable};
 use sys_qb::{Accept, Handshake, Hello, Received, Server, TransportType};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::Notify;
 use tokio::task::{spawn_local, yield_now};
 
-/// Maximum duration of a handshake.
-const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Maximum number of connections of one user other than root. Each has its own ring buffers.
 const CONNECTIONS_MAX: usize = 256;
 /// Maximum length of a message that a client can have buffers for, in bytes, unless `PCMK_ipc_buffer` is larger.
