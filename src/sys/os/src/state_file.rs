@@ -5,8 +5,31 @@ use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
-/// Replaces a file. Once this returns, the new content survives a crash; until then, the old content does.
+/// Number of bytes that a disk writes completely or not at all.
+const SECTOR: usize = 512;
+
+/// Replaces a file. Once this returns, the new content survives a crash if the disk can sync; until then, the old content does.
+/// An existing file with a counter or the like can also be replaced on a full disk.
 pub fn store_file(directory: &Path, name: &str, mode: u32, content: &[u8]) -> io::Result<()> {
+    write_and_rename(directory, name, mode, content)
+        .or_else(|error| overwrite(&directory.join(name), content).map_err(|_| error))
+}
+
+/// Writes over an existing file, which needs neither a free block nor a free inode. Refuses if a crash could leave a mixture of
+/// the old and the new content.
+fn overwrite(path: &Path, content: &[u8]) -> io::Result<()> {
+    let mut file = OpenOptions::new().write(true).open(path)?;
+    if content.len() > SECTOR || file.metadata()?.len() > content.len() as u64 {
+        return Err(io::ErrorKind::Unsupported.into());
+    }
+
+    file.write_all(content)?;
+    let _ignored = file.sync_data(); // upstream's Corosync never syncs, so this must not stop a daemon
+    Ok(())
+}
+
+/// Writes a new file, and gives it the name of the old one.
+fn write_and_rename(directory: &Path, name: &str, mode: u32, content: &[u8]) -> io::Result<()> {
     let (path, temporary) = (directory.join(name), directory.join(format!("{name}.new")));
     if let Err(error) = write_and_sync(&temporary, mode, content).and_then(|()| fs::rename(&temporary, &path)) {
         let _ignored = fs::remove_file(&temporary); // it is useless, and may be what fills the disk

@@ -2,13 +2,15 @@
 
 use crate::daemon::{BINARY, Conf, Daemon, PID_FILE, READY, names, send, wait_until};
 use crate::hostile::deaf::private_memory;
-use crate::machine::{in_namespaces, report_skipped};
+use crate::machine::{in_namespaces, mount, report_skipped};
 use nix::sys::signal::Signal;
+use std::io::{Read, Write};
 use std::os::unix::net::UnixDatagram;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 use sys_qb::Client;
+use zerocopy::IntoBytes;
 
 /// A tool of the reference, as distributions install it.
 const CMAPCTL: &str = "/usr/sbin/corosync-cmapctl";
@@ -48,6 +50,40 @@ fn memory_stays_level_while_clients_come_and_go() {
         let after = private_memory(daemon.pid());
         assert!(after < before + 100, "{before} KiB became {after} KiB with clients that come and go");
         daemon.stop(Signal::SIGTERM).assert("level", 0, "exiting normally");
+    });
+}
+
+#[test]
+fn ring_ids_are_stored_on_a_full_disk() {
+    in_namespaces("life::ring_ids_are_stored_on_a_full_disk", || {
+        const FILE: &str = "/var/lib/corosync/ringid_1";
+        let stored = || u64::from_ne_bytes(std::fs::read(FILE).expect("a file").try_into().expect("eight bytes"));
+        Conf::default().write();
+
+        // The file takes the last page, or the last inode.
+        for limit in ["size=4k", "nr_inodes=2"] {
+            mount(&["-t", "tmpfs", "-o", limit, "full", "/var/lib/corosync"]);
+            std::fs::write(FILE, 100_u64.to_ne_bytes()).expect("room for one file");
+
+            let daemon = Daemon::start_serving();
+            assert_eq!(stored(), 1124, "{limit}: the reserve");
+            daemon.stop(Signal::SIGTERM).assert(limit, 0, "exiting normally");
+            assert_eq!(stored(), 105, "{limit}: the last ring");
+        }
+    });
+}
+
+#[test]
+fn a_client_that_stalls_before_its_request_is_accepted() {
+    in_namespaces("life::a_client_that_stalls_before_its_request_is_accepted", || {
+        Conf::default().write();
+        let _daemon = Daemon::start_serving();
+        let mut socket = testkit::rogue::dial("cmap").expect("a socket");
+        std::thread::sleep(Duration::from_secs(4));
+
+        socket.write_all(core_qb::ConnectionRequest::new(1 << 20).as_bytes()).expect("an open connection");
+        socket.read_exact(&mut [0]).expect("a reply");
+        assert_eq!(names("/dev/shm").len(), 1, "the connection's directory");
     });
 }
 
