@@ -173,8 +173,9 @@ impl Configured {
 
     /// Locks memory, acquires the lock file, opens the transport and creates the engine.
     pub(crate) fn prepare(mut self, lock_file: &Path) -> Result<Ready, Box<(Failed, Logger)>> {
-        let locked =
-            sys_os::lock_memory().inspect_err(|error| self.logger.log("MAIN", Level::Warning, format_args!("{error}")));
+        if let Err(error) = sys_os::lock_memory() {
+            self.logger.log("MAIN", Level::Warning, format_args!("{error}"));
+        }
         let lock = match LockFile::acquire(lock_file) {
             Ok(lock) => lock,
             Err(error) => {
@@ -197,10 +198,6 @@ impl Configured {
         };
         match self.open(&files) {
             Ok((engine, network, services, ring_ids)) => {
-                // the transport has loaded its libraries by now
-                if let Ok(Err(error)) = locked.map(|()| sys_os::lock_code()) {
-                    self.logger.log("MAIN", Level::Warning, format_args!("Could not lock the code in memory: {error}"));
-                }
                 let io = DaemonIo { clients: Default::default(), network, schedmiss: Default::default() };
                 let ipc = if self.options.socket_ipc { TransportType::Socket } else { TransportType::Shm };
                 let shell = DaemonShell::new(io, self.logger, ring_ids, ipc);

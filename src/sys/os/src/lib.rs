@@ -28,7 +28,7 @@ pub use process::{
 pub use process::{process_users, random, trim_heap, uuid, variable, write_pid_to};
 pub use ready::notify_ready;
 pub use schedule::{
-    MemoryLockError, highest_rr_priority, lock_code, lock_memory, move_to_root_cgroup, round_robin, set_group_priority,
+    MemoryLockError, highest_rr_priority, lock_memory, move_to_root_cgroup, round_robin, set_group_priority,
 };
 pub use spool::Spool;
 pub use state_file::store_file;

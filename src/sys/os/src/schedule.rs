@@ -18,30 +18,15 @@ pub enum MemoryLockError {
     Lock(Errno),
 }
 
-/// Locks all current and future memory of the process, without a limit. Pages are locked when they are first used: clients'
-/// ring buffers are mostly unused, and would otherwise cost their full size.
+/// Locks all current and future memory of the process, without a limit.
 pub fn lock_memory() -> Result<(), MemoryLockError> {
     setrlimit(Resource::RLIMIT_MEMLOCK, RLIM_INFINITY, RLIM_INFINITY).map_err(MemoryLockError::Limit)?;
-    let on_fault = MlockAllFlags::from_bits_retain(libc::MCL_ONFAULT);
-    mlockall(MlockAllFlags::MCL_CURRENT | MlockAllFlags::MCL_FUTURE | on_fault).map_err(MemoryLockError::Lock)
+    lock_all_pages().map_err(MemoryLockError::Lock)
 }
 
-/// Loads the code and the constants of the program and of its libraries, and locks them. Otherwise, code that first runs during a
-/// fault is read from the disk then.
-pub fn lock_code() -> io::Result<()> {
-    for (start, end) in fs::read_to_string("/proc/self/maps")?.lines().filter_map(private_part_of_file) {
-        // SAFETY: mlock(2) changes no content, and fails for a range that is not mapped.
-        Errno::result(unsafe { libc::mlock(std::ptr::without_provenance(start), end - start) })?;
-    }
-    Ok(())
-}
-
-/// Returns the addresses in a line of `/proc/PID/maps` if they are a readable, private mapping of a file.
-fn private_part_of_file(line: &str) -> Option<(usize, usize)> {
-    let [range, access, _, _, _, path, ..] = line.split_ascii_whitespace().collect::<Vec<_>>()[..] else { return None };
-    let (start, end) =
-        range.split_once('-').filter(|_| access.starts_with('r') && access.ends_with('p') && path.starts_with('/'))?;
-    usize::from_str_radix(start, 16).ok().zip(usize::from_str_radix(end, 16).ok())
+/// Loads and locks each page when it is mapped. A page that is locked only at its first use can be swapped out before that.
+fn lock_all_pages() -> Result<(), Errno> {
+    mlockall(MlockAllFlags::MCL_CURRENT | MlockAllFlags::MCL_FUTURE)
 }
 
 /// Returns the highest priority of round-robin scheduling.
@@ -95,21 +80,21 @@ mod tests {
     }
 
     #[test]
-    fn all_code_is_resident_and_locked_afterwards() {
-        lock_code().expect("this program fits the usual RLIMIT_MEMLOCK of 8 MiB");
-        let text = fs::read_to_string("/proc/self/smaps").unwrap();
-        let lines: Vec<&str> = text.lines().collect();
-        let mappings = lines.split_inclusive(|line| line.starts_with("VmFlags:"));
-        let sizes =
-            mappings.filter(|mapping| mapping[0].contains(" r-xp ") && mapping[0].contains(" /")).map(|mapping| {
-                let field = |name| mapping.iter().find_map(|line| line.strip_prefix(name)).map(str::trim);
-                assert_eq!(field("Size:"), field("Rss:"), "{mapping:?}");
-                // `Locked:` is this process's share, which is 0 kB for a small library that many others use
-                assert!(
-                    field("VmFlags:").is_some_and(|flags| flags.split(' ').any(|flag| flag == "lo")),
-                    "{mapping:?}"
-                );
-            });
-        assert!(sizes.count() >= 2, "the program and the C library");
+    fn new_memory_is_resident_before_its_first_use() {
+        const CAP_IPC_LOCK: u64 = 1 << 14;
+        const SIZE_KIB: u64 = 64 << 10;
+        let status = |name, radix| {
+            let text = fs::read_to_string("/proc/self/status").unwrap();
+            let value = text.split_whitespace().skip_while(|word| *word != name).nth(1).unwrap();
+            u64::from_str_radix(value, radix).unwrap()
+        };
+        if status("CapEff:", 16) & CAP_IPC_LOCK == 0 || lock_all_pages() == Err(Errno::ENOMEM) {
+            return eprintln!("skipped: no right to lock memory");
+        }
+
+        let _unused = std::hint::black_box(Vec::<u8>::with_capacity((SIZE_KIB << 10) as usize));
+        let resident = status("RssAnon:", 10);
+        nix::sys::mman::munlockall().unwrap();
+        assert!(resident >= SIZE_KIB, "{resident} KiB");
     }
 }
