@@ -69,6 +69,8 @@ pub(crate) struct Link {
     /// Number of further quick pings for a link that is down.
     rescue_pings: u8,
     last_pong: Nanos,
+    /// Whether a pause has extended the deadline since the last pong.
+    is_deadline_extended: bool,
     /// When the link was created or went down.
     since: Nanos,
     path: Path,
@@ -92,6 +94,7 @@ impl Link {
             pongs: 0,
             rescue_pings: 0,
             last_pong: now,
+            is_deadline_extended: false,
             since: now,
             path: Path::default(),
             is_peer_upstream: false,
@@ -169,8 +172,14 @@ impl Link {
         self.pinger.is_overdue() || self.path.is_too_narrow()
     }
 
-    /// Extends the pong deadline by a pause in which this process did not read packets.
+    /// Extends the pong deadline by a pause in which this process did not read packets. Only one pause counts for each pong, or a
+    /// starved node would keep using a dead link.
     pub(crate) fn extend_pong_deadline(&mut self, pause: Nanos) {
+        if self.is_deadline_extended {
+            return;
+        }
+
+        self.is_deadline_extended = true;
         self.last_pong += pause;
         self.pinger.skip_pause(pause);
     }
@@ -265,6 +274,7 @@ impl Link {
             self.pongs = 0;
         }
         self.last_pong = now;
+        self.is_deadline_extended = false;
         self.pinger.record_pong(sent, self.connected, now);
         if let Some(size) = self.path.end_check() {
             let (node, link) = id;

@@ -201,6 +201,20 @@ fn a_pause_of_the_process_takes_no_link_down() {
 }
 
 #[test]
+fn repeated_pauses_do_not_keep_a_dead_link_up() {
+    let mut network = SimulatedNetwork::new(2, 1, Policy::Passive);
+    network.run(12_000 * MILLIS);
+    network.cut(1, 0, 0, true);
+
+    for _ in 0..2 {
+        assert!(network.status(0, 1).connected);
+        network.sleep(0, 1000 * MILLIS);
+        network.run(20 * MILLIS);
+    }
+    assert!(!network.status(0, 1).connected);
+}
+
+#[test]
 fn packet_loss_takes_no_link_down() {
     let mut network = SimulatedNetwork::new(2, 1, Policy::Passive);
     network.await_links();

@@ -61,13 +61,6 @@ impl Timers {
         self.0[timer as usize] = at;
     }
 
-    /// Moves a timer by `time` if it is armed, but not beyond `latest`.
-    pub(crate) fn postpone(&mut self, timer: Timer, time: Nanos, latest: Nanos) {
-        if self.is_armed(timer) {
-            self.arm(timer, (self.0[timer as usize] + time).min(latest));
-        }
-    }
-
     pub(crate) fn disarm(&mut self, timer: Timer) {
         self.0[timer as usize] = Nanos::MAX;
     }

@@ -103,11 +103,17 @@ fn a_change_of_the_lists_gives_a_silent_node_another_consensus() {
 }
 
 #[test]
-fn a_node_that_was_paused_in_gather_accuses_nobody() {
+fn a_starved_node_gives_up_on_silent_nodes_after_one_consensus() {
     let mut totem = alone();
+    let old_ring = totem.ring();
     receive_join(&mut totem, 0, &[1, 2, 3]);
-    totem.handle_timeout(10_000 * MILLIS);
-    drain(&mut totem, 10_000 * MILLIS);
-    assert_eq!(run_until(&mut totem, 13_000 * MILLIS), []);
-    assert_eq!(totem.state(), State::Gather);
+
+    // The process stands still for a second, and runs for a quarter. Consensus is due at 3.6 s.
+    for resumed in [1000, 2250, 3500].map(|time| time * MILLIS) {
+        totem.handle_timeout(resumed);
+        drain(&mut totem, resumed);
+        assert_eq!(totem.ring(), old_ring);
+        run_until(&mut totem, resumed + 250 * MILLIS);
+    }
+    assert_ne!(totem.ring(), old_ring);
 }

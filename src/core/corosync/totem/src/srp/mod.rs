@@ -399,9 +399,9 @@ impl Srp {
         self.now = now;
         let late = now.saturating_sub(self.timers.next().unwrap_or(now));
         if late > PAUSE_THRESHOLD {
-            // the join messages of that time have not been read
+            // The join messages of that time have not been read. The consensus timer still runs, as upstream's does: fencing by
+            // watchdog relies on an isolated node giving up its quorum in time.
             self.silences.skip_pause(late, now);
-            self.timers.postpone(Timer::Consensus, late, now + millis_to_nanos(self.config.consensus));
         }
         while let Some(timer) = self.timers.pop_expired(now) {
             self.handle_timer(timer);
