@@ -195,9 +195,10 @@ impl Knet {
         let (nodes, mut context) = self.split_send_context(shell);
         let Some(node) = nodes.get_mut(&id) else { return false };
         let has_usable_link = node.has_usable_link();
-        let Some((&number, link)) =
-            node.links.iter_mut().find(|(_, link)| is_same_address(link.endpoints.remote, from))
-        else {
+
+        // NAT can change the source port, so the port only chooses between links with the same address.
+        let links = node.links.iter_mut().filter(|(_, link)| link.endpoints.remote.ip() == from.ip());
+        let Some((&number, link)) = links.min_by_key(|(_, link)| link.endpoints.remote.port() != from.port()) else {
             return false;
         };
         link.stats.rx_data_packets += 1;
@@ -216,7 +217,7 @@ impl Knet {
 
     /// Returns whether both this node and `sender` take part in the relay, and `from` is the address of an enabled link to it.
     fn is_relay_peer(&self, sender: u16, from: SocketAddr) -> bool {
-        let is_its_address = |link: &Link| link.enabled && is_same_address(link.endpoints.remote, from);
+        let is_its_address = |link: &Link| link.enabled && link.endpoints.remote.ip() == from.ip();
         let node = self.nodes.get(&NodeId(sender.into())).filter(|_| self.relay.is_some());
         node.is_some_and(|node| node.offer.is_marked() && node.links.values().any(is_its_address))
     }

@@ -129,3 +129,20 @@ fn only_a_packet_from_its_origin_s_address_is_forwarded() {
         assert_eq!(network.take_received(1).len(), frames, "from {from}");
     }
 }
+
+#[test]
+fn a_sender_is_known_by_its_ip_address_whatever_its_port_is() {
+    let mut network = broken();
+    let data = Data { seq: 9, compression: 0, everyone: false, count: 1, index: 0 };
+    let direct = wire::data_header(3, data).to_vec();
+    let relayed = wire::relayed_header(3, Ends { origin: 2, destination: 1, run: 7 }, data).to_vec();
+
+    for header in [direct, relayed] {
+        let packet = [&header[..], b"frame"].concat();
+        network.arrive(0, address(7, 0), &packet);
+        assert!(network.take_received(0).is_empty());
+
+        network.arrive(0, (address(2, 0).ip(), 40_000).into(), &packet);
+        assert_eq!(network.take_received(0), [b"frame"]);
+    }
+}
