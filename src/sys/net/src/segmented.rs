@@ -4,12 +4,12 @@
 //! the wire there are single datagrams: the kernel splits a batch as late as possible (`UDP_SEGMENT`) and joins
 //! received datagrams early (`UDP_GRO`).
 
-use crate::DATAGRAM_MAX;
+use crate::{DATAGRAM_MAX, PRIORITY, open_socket};
 use nix::errno::Errno;
 use nix::libc;
 use nix::sys::socket::sockopt::{self, SetStruct};
 use nix::sys::socket::{ControlMessageOwned, MsgFlags, SockaddrStorage, getsockopt, recvmsg, setsockopt};
-use socket2::{Domain, MsgHdr, Protocol, SockAddr, Socket, Type};
+use socket2::{MsgHdr, SockAddr, Socket};
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::io::{self, IoSlice, IoSliceMut};
@@ -23,8 +23,6 @@ pub const BATCH_MAX: usize = 65535;
 
 /// Kernel buffer in each direction, in bytes (`KNET_RING_RCVBUFF`).
 const SOCKET_BUFFER: usize = 8 << 20;
-/// Priority among the host's packets (`TC_PRIO_INTERACTIVE`).
-const PRIORITY: u32 = 6;
 /// Number of datagrams that every kernel accepts in one batch (`UDP_MAX_SEGMENTS`).
 const SEGMENTS_MAX: usize = 64;
 /// Attempts to send before an error is returned. The socket also reports errors of earlier datagrams, but each only
@@ -112,13 +110,11 @@ impl SegmentedSocket {
     /// Without the privilege for this, the error is `ENAMETOOLONG`, as in libknet. Without `force`, the system's limits
     /// apply.
     pub fn bind(local: SocketAddr, force: bool) -> io::Result<SegmentedSocket> {
-        let socket = Socket::new(Domain::for_address(local), Type::DGRAM, Some(Protocol::UDP))?;
-        socket.set_nonblocking(true)?;
+        let socket = open_socket(local.ip())?;
         enlarge_buffers(&socket, force)?;
         socket.set_priority(PRIORITY)?;
-        // both options apply to IPv6 sockets, too, though IPv6 packets do not show the type of service
+        // this applies to IPv6 sockets, too, though IPv6 packets do not show the type of service
         socket.set_tos_v4(libc::IPTOS_LOWDELAY.into())?;
-        socket.set_freebind_v4(true)?;
         if local.is_ipv6() {
             socket.set_only_v6(true)?;
             setsockopt(&socket, MtuDiscover6, &libc::IPV6_PMTUDISC_PROBE)?;
@@ -327,7 +323,7 @@ fn to_network_error(message: &ControlMessageOwned, to: Option<&SockaddrStorage>)
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
     use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
     use nix::sched::{CloneFlags, unshare};
@@ -455,7 +451,7 @@ mod tests {
     }
 
     /// Runs a test in its own network namespace, without other hosts and with an MTU of 1500 bytes.
-    fn in_namespace(test: fn(local: &str, to: SocketAddr)) {
+    pub(crate) fn in_namespace(test: fn(local: &str, to: SocketAddr)) {
         let run = move || {
             if let Err(errno) = unshare(CloneFlags::CLONE_NEWNET) {
                 assert_eq!(errno, nix::errno::Errno::EPERM);

@@ -3,16 +3,15 @@
 //! Three sockets: one receives frames for the group, one receives frames for this node (tokens), and the third, whose port is
 //! one lower, sends all frames. A node does not receive its own multicasts.
 
+use crate::PRIORITY;
 use nix::sys::epoll::{Epoll, EpollCreateFlags, EpollEvent, EpollFlags};
-use socket2::{Domain, Protocol, Socket, Type};
+use socket2::Socket;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
 use std::os::fd::{AsFd, BorrowedFd};
 
 /// Requested size of the kernel's buffer, in bytes (`MCAST_SOCKET_BUFFER_SIZE`).
-const SOCKET_BUFFER: usize = 320 * 1024;
-/// Priority of tokens among a host's packets (`TC_PRIO_INTERACTIVE`).
-const PRIORITY: u32 = 6;
+const SOCKET_BUFFER: usize = 1 << 20;
 
 /// The receivers of multicasts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -149,9 +148,7 @@ impl AsFd for Udp {
 
 /// Opens an unbound, non-blocking UDP socket of the family of `own`, with `SO_REUSEADDR`.
 fn open_socket(own: IpAddr) -> io::Result<Socket> {
-    let domain = if own.is_ipv4() { Domain::IPV4 } else { Domain::IPV6 };
-    let socket = Socket::new(domain, Type::DGRAM, Some(Protocol::UDP))?;
-    socket.set_nonblocking(true)?;
+    let socket = crate::open_socket(own)?;
     socket.set_reuse_address(true)?;
     Ok(socket)
 }

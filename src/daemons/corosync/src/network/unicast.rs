@@ -1,4 +1,4 @@
-//! Implements transport udpu with one socket on an interface that may go down (`totemudpu.c`).
+//! Implements transport udpu on an interface that may go down (`totemudpu.c`).
 //!
 //! The socket stays bound while the interface is down, so that no other process can take its address. Meanwhile nothing
 //! is sent, so that this node forms its own ring.
@@ -26,7 +26,7 @@ impl Unicast {
         let own = link.members.iter().find(|member| member.nodeid == config.nodeid).map(|member| member.address);
         let own = own.or(link.local).ok_or("the local node has no address on link 0")?;
         let local = SocketAddr::new(own, link.port);
-        let socket = Udpu::bind(local, config.timers.block_unlisted_ips)
+        let mut socket = Udpu::bind(local, config.timers.block_unlisted_ips)
             .map_err(|error| format!("bind token socket failed: {} on {local}", error_with_errno(&error)))?;
         if let Err(error) = socket.set_dscp(config.dscp) {
             lines.push((Level::Warning, format!("Cannot apply totem.ip_dscp: {}", error_with_errno(&error))));
@@ -45,8 +45,11 @@ impl Unicast {
         match change {
             TransportChange::Add { member, .. } => {
                 lines.push((Level::Notice, format!("adding new UDPU member {{{}}}", member.address)));
-                if member.nodeid != config.nodeid {
-                    self.socket.add_peer(member.nodeid, member.address);
+                if member.nodeid != config.nodeid
+                    && let Err(error) = self.socket.add_peer(member.nodeid, member.address)
+                {
+                    let cause = error_with_errno(&error);
+                    lines.push((Level::Warning, format!("Could not create socket for new member: {cause}")));
                 }
             }
             TransportChange::Remove { member, .. } => {
@@ -78,7 +81,10 @@ impl Unicast {
         match destination {
             _ if !self.is_bound_to_network() => Ok(()),
             Destination::Node(node) => self.socket.send(node, frame),
-            Destination::Everyone => self.socket.send_all(frame),
+            Destination::Everyone => {
+                self.socket.send_all(frame);
+                Ok(())
+            }
         }
     }
 }

@@ -2,7 +2,10 @@
 
 use nix::ifaddrs::getifaddrs;
 use nix::net::if_::if_nametoindex;
-use nix::sys::socket::{setsockopt, sockopt::RcvBufForce};
+use nix::sys::socket::{
+    setsockopt,
+    sockopt::{RcvBufForce, SndBufForce},
+};
 use socket2::{Domain, InterfaceIndexOrAddress, SockRef, Socket, Type};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
@@ -10,6 +13,9 @@ use std::os::fd::{AsFd, BorrowedFd};
 
 /// Size of the receive buffer, in bytes. It holds all small messages that a peer may send without an acknowledgement.
 const BUFFER: usize = 2 << 20;
+/// Size of the send buffer for each destination, in bytes. It exceeds what can wait for ARP (`unres_qlen_bytes`), so that a host that
+/// is switched off leaves room for the others.
+const SEND_BUFFER: usize = 256 << 10;
 
 /// Returns an interface's broadcast address, or `None` if it has none.
 #[must_use]
@@ -49,6 +55,7 @@ impl Port {
             IpAddr::from(Ipv6Addr::UNSPECIFIED)
         };
         let _ignored = setsockopt(&socket, RcvBufForce, &BUFFER); // a smaller one only causes retransmissions
+        let _ignored = setsockopt(&socket, SndBufForce, &(SEND_BUFFER * destinations.len())); // needs privileges
         // an alias such as eth0:1 is no device
         let device = interface.split(':').next().unwrap_or(interface).to_owned();
         let port = Port { socket: socket.into(), device, destinations };
@@ -97,4 +104,32 @@ impl AsFd for Port {
 pub(crate) fn send_to_all(socket: &UdpSocket, packet: &[u8], destinations: &[SocketAddr]) -> io::Result<()> {
     let errors = destinations.iter().filter_map(|destination| socket.send_to(packet, destination).err());
     errors.filter(|error| error.kind() != io::ErrorKind::WouldBlock).reduce(|first, _| first).map_or(Ok(()), Err)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use nix::sched::{CloneFlags, unshare};
+
+    #[test]
+    fn peers_that_are_switched_off_do_not_block_the_others() {
+        let in_namespace = || {
+            if let Err(errno) = unshare(CloneFlags::CLONE_NEWNET) {
+                assert_eq!(errno, nix::errno::Errno::EPERM);
+                return eprintln!("skipped: no right to create a network namespace");
+            }
+            let set_up = "ip link add one type veth peer two; ip address add 10.0.0.9/24 dev one
+                for device in lo one two; do ip link set $device up; done";
+            assert!(std::process::Command::new("sh").args(["-ec", set_up]).status().unwrap().success());
+
+            // Only the last address, this host's own, answers.
+            let destinations = (1..=9).map(|host| ([10, 0, 0, host], 694).into()).collect();
+            let port = Port::open("one", destinations, 1, false).unwrap();
+            for number in 0..=255 {
+                port.send(&[number; 1400]).unwrap();
+                assert_eq!(port.receive(&mut [0; 1]).unwrap(), [number]);
+            }
+        };
+        std::thread::spawn(in_namespace).join().unwrap();
+    }
 }
