@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 
 const FUNCTIONS: &str = "gnutls_(init|deinit|handshake|bye|strerror|priority_(set_direct|init|deinit|kx_list)|transport_set_int2|\
-    credentials_set|record_(send|recv)|dh_set_prime_bits|anon_(allocate|free)_(client|server)_credentials|\
+    credentials_set|record_(send|recv|get_direction)|dh_set_prime_bits|anon_(allocate|free)_(client|server)_credentials|\
     anon_set_server_known_dh_params|sec_param_to_pk_bits|\
     psk_(allocate|free|set)_client_credentials|psk_(allocate|free)_server_credentials|psk_set_server_(credentials_(file|function)|known_dh_params)|session_(get|set)_ptr|\
     certificate_((allocate|free)_credentials|set_x509_(trust|crl|key)_file|server_set_request|get_ours)|\
-    x509_crt_(init|deinit|import|get_expiration_time)|session_set_verify_cert)";
+    x509_crt_(init|deinit|import|get_expiration_time)|session_(set_verify_cert|key_update))";
 
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");

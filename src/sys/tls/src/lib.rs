@@ -25,6 +25,9 @@ use std::os::fd::{AsRawFd, RawFd};
 use std::ptr::{null, null_mut};
 use std::rc::Rc;
 
+/// Number of calls without a result after which the caller gets [`io::ErrorKind::Interrupted`], and can do other work.
+const REPEATS_MAX: usize = 64;
+
 /// An error of GnuTLS.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}", describe(*.0))]
@@ -197,9 +200,32 @@ impl Session {
     pub fn handshake(&mut self) -> io::Result<()> {
         let tls = gnutls()?;
         // SAFETY: gnutls_handshake(3): a session
-        check(unsafe { tls.gnutls_handshake(self.session) })?;
+        self.repeat_while_readable(|| Ok(check(unsafe { tls.gnutls_handshake(self.session) })?))?;
         self.is_established = true;
         Ok(())
+    }
+
+    /// Calls GnuTLS so that `WouldBlock` means that the socket is not ready. GnuTLS also returns `GNUTLS_E_AGAIN` after a record
+    /// without data, such as a key update, and an edge-triggered event loop would never report what has arrived behind that.
+    fn repeat_while_readable<T>(&self, mut call: impl FnMut() -> io::Result<T>) -> io::Result<T> {
+        for _ in 0..REPEATS_MAX {
+            match call() {
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock && self.can_read_on()? => {}
+                outcome => return outcome,
+            }
+        }
+        Err(io::ErrorKind::Interrupted.into())
+    }
+
+    /// Returns whether GnuTLS has stopped while reading, and the socket has more data, its end or an error.
+    fn can_read_on(&self) -> Result<bool, TlsError> {
+        let tls = gnutls()?;
+        // SAFETY: gnutls_record_get_direction(3): a session
+        let was_reading = unsafe { tls.gnutls_record_get_direction(self.session) } == 0;
+
+        let mut socket = libc::pollfd { fd: self.as_raw_fd(), events: libc::POLLIN, revents: 0 };
+        // SAFETY: poll(2): one structure, which outlives the call
+        Ok(was_reading && unsafe { libc::poll(&mut socket, 1, 0) } != 0)
     }
 }
 
@@ -211,8 +237,10 @@ fn to_byte_count(result: isize) -> io::Result<usize> {
 impl Read for Session {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let tls = gnutls()?;
-        // SAFETY: gnutls_record_recv(3): a session, and room for so many bytes
-        to_byte_count(unsafe { tls.gnutls_record_recv(self.session, buffer.as_mut_ptr().cast(), buffer.len()) })
+        self.repeat_while_readable(|| {
+            // SAFETY: gnutls_record_recv(3): a session, and room for so many bytes
+            to_byte_count(unsafe { tls.gnutls_record_recv(self.session, buffer.as_mut_ptr().cast(), buffer.len()) })
+        })
     }
 }
 
@@ -410,6 +438,29 @@ mod tests {
             let mut client = Session::with_key(stream, user, &[key; 16], "NORMAL", 0).expect("a key");
             let mut server = serving.session(accepted(&listener)).expect("valid priorities");
             assert_eq!(shake_hands(&mut client, &mut server).1.is_ok(), is_admitted, "{user:?}");
+        }
+    }
+
+    #[test]
+    fn data_behind_a_key_update_is_read_without_another_wait() {
+        let file = tempfile::NamedTempFile::new().expect("a temporary file");
+        fs::write(&file, format!("alice:{}\n", "61".repeat(16))).expect("a file");
+        let serving = Server::with_keys("NORMAL", &file.path().display().to_string()).expect("a valid file");
+        let (listener, stream) = connected();
+        let mut sender = Session::with_key(stream, c"alice", &[b'a'; 16], "NORMAL", 0).expect("a key");
+        let mut receiver = serving.session(accepted(&listener)).expect("valid priorities");
+        assert!(matches!(shake_hands(&mut sender, &mut receiver), (Ok(()), Ok(()))));
+
+        let mut buffer = [0; 2000];
+        for _direction in 0..2 {
+            // SAFETY: gnutls_session_key_update(3): a session whose handshake is complete
+            check(unsafe { gnutls().unwrap().gnutls_session_key_update(sender.session, 0) }).expect("TLS 1.3");
+            sender.write_all(&[7; 1000]).expect("a record");
+            while wait(|| receiver.stream.peek(&mut buffer)).expect("a connection") < 1000 {}
+
+            assert_eq!(receiver.read(&mut buffer).expect("the record"), 1000);
+            assert_eq!(receiver.read(&mut buffer).unwrap_err().kind(), io::ErrorKind::WouldBlock);
+            std::mem::swap(&mut sender, &mut receiver);
         }
     }
 
