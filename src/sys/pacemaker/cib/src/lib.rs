@@ -156,9 +156,12 @@ fn write_new(directory: &Path, content: &str, owner: Option<Owner>) -> io::Resul
     }
 }
 
-/// Writes a directory's renamed and linked files to disk.
-fn sync_directory(directory: &Path) -> io::Result<()> {
-    File::open(directory)?.sync_all()
+/// Writes a directory's renamed and linked files to disk. A failure is only logged: the files are in place.
+fn sync_directory(directory: &Path, lines: &mut Vec<LogLine>) {
+    if let Err(error) = File::open(directory).and_then(|opened| opened.sync_all()) {
+        let text = format!("Could not sync {}: {}", directory.display(), os_error(&error));
+        lines.push(LogLine::new(Level::Error, "pcmk__sync_directory", text));
+    }
 }
 
 #[cfg(test)]

@@ -136,7 +136,7 @@ fn save(
         Ok(_) => fs::rename(&new, path).and_then(|()| fs::rename(&new_digest, digest_path(path))),
         Err(error) => Err(io::Error::other(format!("verification of the new file failed: {error}"))),
     };
-    activated.and_then(|()| sync_directory(directory)).map_err(|error| {
+    activated.map(|()| sync_directory(directory, lines)).map_err(|error| {
         let _ignored = (fs::remove_file(&new), fs::remove_file(&new_digest)); // either may be renamed already
         (format!("Couldn't rename {} as {}", new.display(), path.display()), error)
     })
@@ -163,9 +163,14 @@ fn back_up(
                 .map_err(|error| (format!("Could not set owner of {}", to.display()), error))?;
         }
     }
-    store_backup_number(&counter, number, owner)
-        .and_then(|()| sync_directory(directory))
-        .map_err(|error| (format!("Could not write {}", counter.display()), error))?;
+
+    // As upstream, go on: a failure would make the CIB manager stop writing the CIB altogether.
+    if let Err(error) = store_backup_number(&counter, number, owner) {
+        let text = format!("Could not write {}: {}", counter.display(), os_error(&error));
+        lines.push(LogLine::new(Level::Error, "pcmk__write_series_sequence", text));
+    }
+    sync_directory(directory, lines);
+
     lines.push(LogLine::new(
         Level::Info,
         "cib_file_backup",
@@ -190,5 +195,22 @@ fn ignore_not_found(result: io::Result<()>) -> io::Result<()> {
     match result {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unwritable_backup_counter_is_only_logged() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("cib.xml");
+        fs::write(&path, "<cib/>").unwrap();
+        fs::create_dir(directory.path().join(stored::LAST)).unwrap();
+
+        let mut lines = Vec::new();
+        back_up(directory.path(), &path, None, &mut lines).unwrap();
+        assert!(lines[0].text.contains("cib.last: Is a directory"), "{}", lines[0].text);
     }
 }
