@@ -196,6 +196,9 @@ impl Totem {
                 for &node in &configuration.left {
                     self.assembler.forget(node);
                 }
+                if !configuration.joined.is_empty() {
+                    self.srp.sender.restart_messages();
+                }
                 Some(Action::Configuration(configuration))
             }
             Event::Log(level, line) => Some(Action::Log { level, line }),

@@ -12,8 +12,6 @@ type Ring = (RingId, u32);
 #[derive(Debug)]
 struct Sent {
     length: usize,
-    /// The sender's ring when it was accepted.
-    ring: Ring,
     /// The last message that the sender had received before.
     after: Option<Id>,
 }
@@ -90,9 +88,8 @@ impl Totem {
             }
             HostEvent::Accepted { id, length } => {
                 self.refused.remove(id);
-                let ring = self.history.get(&instance).and_then(|epochs| epochs.last()).map(|epoch| epoch.ring);
                 let after = self.last_delivered.get(&instance).copied();
-                self.sent.insert(*id, Sent { length: *length, ring: ring.unwrap_or_default(), after });
+                self.sent.insert(*id, Sent { length: *length, after });
                 Ok(())
             }
             HostEvent::Delivered { from, message } => self.check_delivery(instance, *from, message),
@@ -274,7 +271,7 @@ impl Totem {
         all.extend(self.check_order(q.0, b, p.0, of_p).err());
         let (Some(next), Some(follows)) = (p.1.get(p.2 + 1), q.1.get(q.2 + 1)) else { return all };
         if next.ring == follows.ring {
-            all.extend(self.check_common_move(p.0, a, of_p, q.0, b, of_q).err());
+            all.extend(Self::check_common_move(p.0, a, of_p, q.0, b, of_q).err());
         }
         for (next, other, follows) in [(next, q.0, follows), (follows, p.0, next)] {
             if next.came_with.contains(&other.0) && follows.ring.0.seq < next.ring.0.seq {
@@ -299,7 +296,7 @@ impl Totem {
         // If p received a message before one that q received in the regular configuration, q must have both.
         let Some(common) = a.regular.iter().rposition(|id| of_q.regular.contains(id)) else { return Ok(()) };
         for id in &a.regular[..common] {
-            if !of_q.regular.contains(id) && !self.may_have_missed_start(*id, a.ring, q) {
+            if !of_q.regular.contains(id) {
                 let sent = self.sent.get(id);
                 return Err(broken!("T6", "{q:?} lacks {id:?} in ring {}, {p:?} has it; {sent:?}", a.ring.0));
             }
@@ -310,7 +307,6 @@ impl Totem {
     /// Checks two hosts that move from one ring to the same next ring. They must have the same transitional
     /// configuration, with both in it (T9), and must have received the same messages (T8).
     fn check_common_move(
-        &self,
         p: Instance,
         a: &Epoch,
         of_p: &Positions,
@@ -323,29 +319,12 @@ impl Totem {
         if with_p != with_q || !with_p.contains(&p.0) || !with_p.contains(&q.0) {
             return Err(broken!("T9", "{p:?} leaves {ring} with {with_p:?}, {q:?} with {with_q:?}"));
         }
-        let differ = |one: &Positions, other: &Positions, lacking: Instance| {
-            one.all
-                .keys()
-                .find(|id| !other.all.contains_key(id) && !self.may_have_missed_start(**id, a.ring, lacking))
-                .copied()
-        };
-        match differ(of_p, of_q, q).or_else(|| differ(of_q, of_p, p)) {
+        let differ =
+            |one: &Positions, other: &Positions| one.all.keys().find(|id| !other.all.contains_key(id)).copied();
+        match differ(of_p, of_q).or_else(|| differ(of_q, of_p)) {
             Some(id) => Err(broken!("T8", "{p:?} and {q:?} leave {ring} together, but differ in {id:?}")),
             None => Ok(()),
         }
-    }
-
-    /// Returns whether a host may lack a message of `ring` because it missed the first fragments. That is so unless it
-    /// moved with the sender through every ring from the message's acceptance to `ring`.
-    fn may_have_missed_start(&self, id: Id, ring: Ring, instance: Instance) -> bool {
-        let Some(sent) = self.sent.get(&id) else { return false };
-        let path = self.history.get(&(id.from, id.life)).into_iter().flatten();
-        let path = path.skip_while(|epoch| epoch.ring != sent.ring).map(|epoch| epoch.ring);
-        let path: Vec<_> = path.take_while(|&on| on != ring).chain([ring]).collect();
-        let own = self.history.get(&instance).into_iter().flatten().skip_while(|epoch| epoch.ring != sent.ring);
-        let own: Vec<_> = own.take(path.len()).collect();
-        let same = own.iter().map(|epoch| epoch.ring).eq(path);
-        !same || own.iter().skip(1).any(|epoch| !epoch.came_with.contains(&id.from))
     }
 }
 

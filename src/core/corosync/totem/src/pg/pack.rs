@@ -2,6 +2,8 @@
 //!
 //! There are two send queues. During a sync, new messages use the second one. Older messages must not overtake them, and
 //! wait in the first one until the sync ends (`new_message_queue_trans`).
+//!
+//! A message that is half sent when a node joins is sent again from its start. Upstream sends only the rest, which that node drops.
 
 use super::{Group, HEADER, RawPacked};
 use crate::buffer::{Bytes, Pool};
@@ -9,8 +11,8 @@ use crate::wire::MCAST_HEADER;
 use core_types::{Guarantee, MESSAGE_SIZE_MAX};
 use std::collections::VecDeque;
 use std::sync::Arc;
-use zerocopy::IntoBytes;
 use zerocopy::byteorder::NativeEndian;
+use zerocopy::{FromBytes, IntoBytes};
 
 /// Maximum number of messages in a frame.
 const PACKED_MAX: usize = 1024;
@@ -20,6 +22,8 @@ const HEADROOM: usize = MCAST_HEADER + HEADER + 2 * PACKED_MAX;
 const FRAGMENT_MIN: usize = 64;
 /// Number of frames in a queue that do not count as room (`cs_queue_avail`).
 const RESERVED_SLOTS: usize = 2;
+/// A message for zero groups, which no receiver delivers.
+const FOR_NO_GROUP: [u8; 2] = [0; 2];
 
 /// A frame that waits for the token.
 #[derive(Debug)]
@@ -41,6 +45,15 @@ pub enum Refused {
     TooBig,
 }
 
+/// A sent part of a message whose end is not sent yet.
+#[derive(Debug)]
+struct SentFragment {
+    block: Bytes,
+    /// `fragmented` of its frame.
+    number: u8,
+    guarantee: Guarantee,
+}
+
 /// The frames that wait for the token, and the open frame to which messages are still added.
 #[derive(Debug, Default)]
 struct SendQueue {
@@ -50,6 +63,8 @@ struct SendQueue {
     lengths: Vec<u16>,
     /// `fragmented` of the frame before the open one.
     continuation: u8,
+    /// The start of the message that the next frame continues.
+    half_sent: Vec<SentFragment>,
 }
 
 /// The queues of frames to send.
@@ -79,6 +94,8 @@ impl Sender {
         self.syncing = syncing;
         if !syncing {
             let [regular, sync] = &mut self.queues;
+            // Receivers do not combine fragments from within a sync with later ones.
+            sync.restart_message();
             regular.queue.append(&mut sync.queue);
         }
     }
@@ -160,6 +177,30 @@ impl Sender {
         self.send_queue().queue.pop_front()
     }
 
+    /// Records that the frame from [`Sender::pop`] is sent. Its header must be written by now, because this may share its buffer.
+    pub(crate) fn record_sent(&mut self, frame: &Bytes, guarantee: Guarantee) {
+        let Ok((header, lengths)) = RawPacked::<NativeEndian>::read_from_prefix(&frame[MCAST_HEADER..]) else { return };
+        let count = usize::from(header.count.get());
+        let half_sent = &mut self.send_queue().half_sent;
+
+        let ends_message = count > 1 || header.fragmented == 0;
+        if ends_message {
+            half_sent.clear();
+        }
+
+        if header.fragmented != 0
+            && let Some(&length) = lengths[..2 * count].last_chunk()
+        {
+            let block = frame.part(frame.len() - usize::from(u16::from_ne_bytes(length)), frame.len());
+            half_sent.push(SentFragment { block, number: header.fragmented, guarantee });
+        }
+    }
+
+    /// Queues the start of each half-sent message again, for new members. The queues can exceed their limit by that much.
+    pub(crate) fn restart_messages(&mut self) {
+        self.queues.iter_mut().for_each(SendQueue::restart_message);
+    }
+
     /// Returns the selected queue: the sync queue during a sync, else the regular one.
     fn send_queue(&mut self) -> &mut SendQueue {
         &mut self.queues[usize::from(self.syncing)]
@@ -167,6 +208,31 @@ impl Sender {
 }
 
 impl SendQueue {
+    /// Puts the fragments of a half-sent message back before its rest. No node has delivered that message yet.
+    fn restart_message(&mut self) {
+        if self.half_sent.is_empty() {
+            return;
+        }
+
+        // Upstream's receivers discard a message that starts while they await a continuation. But after a frame that ends in no
+        // fragment, they await nothing, whatever they had before.
+        let mut again = SendQueue::default();
+        again.queue_block(&FOR_NO_GROUP, 0, Guarantee::Agreed);
+        for fragment in self.half_sent.drain(..) {
+            again.queue_block(&fragment.block, fragment.number, fragment.guarantee);
+        }
+
+        again.queue.append(&mut self.queue);
+        self.queue = again.queue;
+    }
+
+    /// Queues a frame with one block. No frame may be open.
+    fn queue_block(&mut self, block: &[u8], fragmented: u8, guarantee: Guarantee) {
+        self.open = Some(Arc::new([&[0; HEADROOM], block].concat()));
+        self.lengths.push(block.len() as u16);
+        self.close_with(fragmented, guarantee);
+    }
+
     /// Returns the length of the open frame's lengths and blocks, in bytes.
     fn open_frame_length(&self) -> usize {
         self.open.as_ref().map_or(0, |open| open.len() - HEADROOM + 2 * self.lengths.len())

@@ -9,9 +9,14 @@ use std::collections::VecDeque;
 const MTU: usize = 1382;
 
 fn frames(sender: &mut Sender) -> Vec<Bytes> {
+    send_frames(sender, usize::MAX)
+}
+
+/// Sends up to `count` frames, and returns their contents.
+fn send_frames(sender: &mut Sender, count: usize) -> Vec<Bytes> {
     sender.close_open_frame();
-    let pop = || sender.pop().map(|waiting| waiting.frame);
-    std::iter::from_fn(pop).map(|frame| frame.part(MCAST_HEADER, frame.len())).collect()
+    let send = || sender.pop().inspect(|sent| sender.record_sent(&sent.frame, sent.guarantee));
+    std::iter::from_fn(send).take(count).map(|sent| sent.frame.part(MCAST_HEADER, sent.frame.len())).collect()
 }
 
 fn ready() -> (Sender, Assembler, Pool) {
@@ -100,7 +105,40 @@ fn a_message_above_the_limit_is_dropped() {
     assert!(out.is_empty());
 }
 
+#[test]
+fn a_restarted_message_follows_a_frame_that_resets_upstreams_receivers() {
+    let (mut sender, _, mut pool) = ready();
+    sender.push(&mut pool, Group::Services, Guarantee::Agreed, &[&[1; 6000]]).expect("room");
+    let start = send_frames(&mut sender, 2);
+    sender.restart_messages();
+
+    assert_eq!(&*send_frames(&mut sender, 1)[0], b"\0\0\0\0\0\0\x01\0\x02\0\0\0");
+    assert_eq!(send_frames(&mut sender, 2), start);
+}
+
 proptest! {
+    #[test]
+    fn new_members_deliver_the_same_as_old_ones(
+        sizes in prop::collection::vec(0usize..9000, 1..12),
+        frames_between_joins in prop::collection::vec(0usize..9, 1..8),
+    ) {
+        let (mut sender, mut old_member, mut pool) = ready();
+        let sent: Vec<Vec<u8>> = sizes.iter().map(|&size| (0..size).map(|at| (at % 251) as u8).collect()).collect();
+        for body in &sent {
+            sender.push(&mut pool, Group::Services, Guarantee::Agreed, &[body]).expect("room");
+        }
+
+        let mut delivered = Vec::new();
+        for count in frames_between_joins.into_iter().chain([usize::MAX]) {
+            sender.restart_messages();
+            let frames = send_frames(&mut sender, count);
+            let messages = unpack(&mut old_member, &frames);
+            prop_assert_eq!(&unpack(&mut Assembler::new(), &frames), &messages);
+            delivered.extend(messages);
+        }
+        prop_assert_eq!(delivered, sent);
+    }
+
     #[test]
     fn packed_messages_are_unpacked_unchanged(messages in prop::collection::vec((0usize..6000, any::<bool>()), 1..40), cut in 0usize..99) {
         let (mut sender, mut assembler, mut pool) = ready();

@@ -321,6 +321,9 @@ impl Srp {
         if let Some(bytes) = frame.get_mut() {
             bytes[..header.len()].copy_from_slice(&header);
         }
+        if !encapsulated {
+            self.sender.record_sent(&frame, guarantee);
+        }
         let queue = if encapsulated { &mut self.recovery } else { &mut self.regular };
         queue.add(seq, Item { frame: frame.clone(), from: self.me, swapped: false });
         self.stats.mcast_tx += u64::from(!encapsulated);
