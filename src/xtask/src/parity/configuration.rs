@@ -1,6 +1,10 @@
 //! A scenario's services and settings, and the CIB configuration that follows from them.
 
+use super::real::Real;
 use testkit::lan;
+
+/// The names of the members. A cluster has the first ones.
+pub(super) const MEMBERS: &[&str] = &["n1", "n2", "n3", "n4"];
 
 /// The name of the remote node.
 pub(super) const REMOTE: &str = "far";
@@ -45,15 +49,26 @@ impl Service {
     }
 }
 
+/// What a fenced node loses.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Fencing {
+    #[default]
+    Power,
+    Disks,
+    DisksAndPower,
+}
+
 /// What a cluster is configured with. Settings apply to the first service, the subject.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Configuration {
     pub(super) members: usize,
+    /// A user's configuration, which replaces all services and settings.
+    pub(super) real: Option<Real>,
     pub(super) services: Vec<Service>,
     /// The node that the subject prefers. Other services prefer the last member.
     pub(super) home: &'static str,
     pub(super) has_remote: bool,
-    pub(super) has_unfencing: bool,
+    pub(super) fencing: Fencing,
     pub(super) options: Vec<(&'static str, &'static str)>,
 
     /// The subject's meta-attributes.
@@ -119,7 +134,7 @@ pub(super) fn without_discovery(constraint: &str) -> String {
 
 impl Configuration {
     pub(super) fn member_names(&self) -> &'static [&'static str] {
-        &["n1", "n2", "n3"][..self.members]
+        &MEMBERS[..self.members]
     }
 
     pub(super) fn last_member(&self) -> &'static str {
@@ -210,18 +225,29 @@ impl Configuration {
         let outlets: Vec<String> = nodes.map(|node| format!("{node}:{}", lan::host_name(self.host_of(node)))).collect();
         let outlets = ("pcmk_host_map", &*outlets.join(";"));
 
-        let power = primitive("power", DEVICE, &parameters("power", &[outlets]), &[]);
-        if !self.has_unfencing {
-            return (power, String::new());
-        }
-
-        let content = parameters("disk", &[outlets, ("storage", "true")]) + &meta("disk", &[("provides", "unfencing")]);
+        let power = |id| primitive(id, DEVICE, &parameters(id, &[outlets]), &[]);
+        let disk = |id| {
+            let content = parameters(id, &[outlets, ("storage", "true")]) + &meta(id, &[("provides", "unfencing")]);
+            primitive(id, DEVICE, &content, &[])
+        };
         let level = "<fencing-level id='all' target-pattern='n.|far' index='1' devices='disk,power'/>";
-        (power + &primitive("disk", DEVICE, &content, &[]), format!("<fencing-topology>{level}</fencing-topology>"))
+
+        // Constraints name the last device, whatever it cuts.
+        match self.fencing {
+            Fencing::Power => (power("power"), String::new()),
+            Fencing::Disks => (disk("power"), String::new()),
+            Fencing::DisksAndPower => {
+                (power("power") + &disk("disk"), format!("<fencing-topology>{level}</fencing-topology>"))
+            }
+        }
     }
 
     /// Returns the `configuration` element.
     pub(super) fn to_xml(&self) -> String {
+        if let Some(real) = &self.real {
+            return real.xml.clone();
+        }
+
         let (mut resources, topology) = self.fencing_xml();
         let mut constraints = self.preferences("power", self.bystander());
 
@@ -240,9 +266,7 @@ impl Configuration {
         resources += &(plain("other", "") + &self.resources);
         constraints += &(self.preferences("other", self.bystander()) + &self.constraints);
 
-        // Other clusters on this machine must not throttle this one.
-        let usual =
-            [("dc-deadtime", "10s"), ("cluster-delay", "10s"), ("load-threshold", "0%"), ("stonith-action", "off")];
+        let usual = [("dc-deadtime", "10s"), ("cluster-delay", "10s"), ("stonith-action", "off")];
         let options =
             attribute_set("cluster_property_set", "cib-bootstrap-options", &[&usual[..], &self.options].concat());
         format!(

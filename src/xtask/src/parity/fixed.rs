@@ -6,12 +6,16 @@ pub(super) struct Case {
     pub(super) name: String,
     pub(super) is_fixed: bool,
     pub(super) is_in_sample: bool,
+    /// Whether it also runs on mixed clusters.
+    pub(super) is_mixed: bool,
     /// Harms that a cluster of only Systole must avoid, although upstream has them.
     pub(super) forbidden: Vec<&'static str>,
     /// Harms that it must cause, although upstream does not: a fencing that is needed.
     pub(super) required: Vec<&'static str>,
-    /// Findings that are intended.
+    /// Findings that are intended while the safeguards are on.
     pub(super) excused: Vec<&'static str>,
+    /// Findings that a bug fix causes, also with the safeguards off.
+    pub(super) bug_fixes: Vec<&'static str>,
 }
 
 impl Case {
@@ -24,6 +28,9 @@ impl Case {
     pub(super) fn check_name(&self) -> crate::Result<()> {
         if self.is_ring() {
             super::rings::Scenario::parse(&self.name).map(drop)
+        } else if super::words::real_case(&self.name)?.is_some() {
+            // The configuration may not have been downloaded yet.
+            Ok(())
         } else {
             super::words::parse(&self.name).map(drop)
         }
@@ -32,7 +39,7 @@ impl Case {
     /// Returns the fixed set's case with this name, or else one without any rules of its own.
     pub(super) fn named(name: &str) -> Case {
         let fixed = all().into_iter().find(|case| case.name == name);
-        fixed.unwrap_or_else(|| Case { name: name.to_owned(), ..Case::default() })
+        fixed.unwrap_or_else(|| Case { name: name.to_owned(), is_mixed: true, ..Case::default() })
     }
 }
 
@@ -42,6 +49,8 @@ pub(super) fn all() -> Vec<Case> {
     for line in lines.filter(|line| !line.is_empty() && !line.starts_with('#')) {
         match (line.split_once(' ').unwrap_or((line, "")), cases.last_mut()) {
             (("sample", ""), Some(case)) => case.is_in_sample = true,
+            (("mixed", ""), Some(case)) => case.is_mixed = true,
+            (("bugfix", named), Some(case)) => case.bug_fixes.extend(named.split_once(' ').map(|(_, finding)| finding)),
             (("never", harm), Some(case)) => case.forbidden.push(harm),
             (("always", harm), Some(case)) => {
                 case.required.push(harm);

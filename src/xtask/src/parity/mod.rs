@@ -1,18 +1,24 @@
 //! `make parity`: runs scenarios on upstream, on Systole and on mixed clusters, and fails where Systole is worse.
+//! With its safeguards off, it must not differ at all.
 //!
 //! | file | part |
 //! |---|---|
-//! | `words`, `scenario`, `configuration` | what a scenario's name means |
+//! | `words`, `events`, `scenario`, `configuration`, `real` | what a scenario's name means |
 //! | `fixed`, `generator` | where names come from |
-//! | `run`, `status` | one run on real daemons |
-//! | `timeline`, `verdict` | what happened, and whether it is worse |
+//! | `run`, `status`, `cib` | one run on real daemons |
+//! | `timeline`, `outcome`, `constraints`, `verdict` | what happened, and how it differs |
 //! | `lab` | the runs that a scenario needs, and the cache of upstream's |
 //! | `rings` | scenarios for Corosync alone |
 
+mod cib;
 mod configuration;
+mod constraints;
+mod events;
 mod fixed;
 mod generator;
 mod lab;
+mod outcome;
+mod real;
 mod rings;
 mod run;
 mod scenario;
@@ -35,7 +41,7 @@ use testkit::lan;
 /// The scenarios and the programs to compare.
 #[derive(clap::Args)]
 pub(crate) struct Choice {
-    /// Run these scenarios, with spaces between them, or `sample`, `rings` or `clusters`. The timelines of a single one are printed.
+    /// Run these scenarios, with spaces between them, or `sample`, `rings`, `clusters` or `real`. The timelines of a single one are printed.
     #[arg(long, default_value = "")]
     only: String,
     /// Generate this many scenarios instead of running the fixed set.
@@ -47,9 +53,15 @@ pub(crate) struct Choice {
     /// Only print the names of the scenarios.
     #[arg(long)]
     list: bool,
-    /// The clusters to compare with upstream.
-    #[arg(long, value_delimiter = ',', default_value = "systole,systole-dc,upstream-dc")]
+    /// The clusters to compare with upstream, instead of each scenario's own. `upstream` alone only fills the cache.
+    #[arg(long, value_delimiter = ',')]
     lineups: Vec<Lineup>,
+    /// Judge Systole's last recordings again, and run only what has none. Use this only while its programs are the same.
+    #[arg(long)]
+    resume: bool,
+    /// How often upstream runs before a difference counts.
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..))]
+    upstream_runs: u8,
     /// Start from an earlier Systole's installation in this subdirectory, in the lineup `former`.
     #[arg(long)]
     former: Option<String>,
@@ -68,6 +80,7 @@ impl Choice {
                 (self.from..).take(count).map(|seed| Case::named(&generator::generate(seed))).collect()
             }
             ("sample", _) => fixed::all().into_iter().filter(|case| case.is_in_sample).collect(),
+            ("real", _) => fixed::all().into_iter().filter(|case| case.name.starts_with(real::PREFIX)).collect(),
             (kind @ ("rings" | "clusters"), _) => {
                 fixed::all().into_iter().filter(|case| case.is_ring() == (kind == "rings")).collect()
             }
@@ -97,6 +110,8 @@ pub(crate) fn parity(choice: &Choice) -> Result<()> {
         stage: choice.build.stage()?,
         former: choice.former.as_ref().map(tree).transpose()?,
         lineups: &choice.lineups,
+        is_resuming: choice.resume,
+        upstream_runs: choice.upstream_runs.into(),
         width: (width / cases.len().max(1)).max(1),
         is_verbose: cases.len() == 1,
     };
@@ -110,11 +125,13 @@ pub(crate) fn parity(choice: &Choice) -> Result<()> {
         names.iter().zip(results).for_each(|(name, result)| tally.record(name, result));
     }
 
-    let examine = |case: Case| {
+    // The first real configuration may start a download, so this is not left to the threads.
+    let scenarios = cases.iter().map(|case| Ok((case, words::parse(&case.name)?))).collect::<Result<_>>()?;
+    let examine = |(case, scenario): (&Case, _)| {
         let begin = Instant::now();
-        let result = lab.examine(&case);
+        let result = lab.examine(case, &scenario);
         (format!("{} ({} s)", case.name, begin.elapsed().as_secs()), result)
     };
-    pool::run(cases, width, examine, |(name, result)| tally.record(&name, result));
+    pool::run(scenarios, width, examine, |(name, result)| tally.record(&name, result));
     tally.print_summary()
 }

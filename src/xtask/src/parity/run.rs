@@ -1,11 +1,13 @@
 //! Runs a scenario once on real daemons, and returns its timeline. Leaves all judgement to `verdict`.
 
 use super::{
+    cib::Cib,
     configuration::{REMOTE, Service},
     scenario::{Node, SBD_TIMEOUT, Scenario, Step},
     status::Status,
     timeline::{FIRST_PHASE, LAST_PHASE, events},
 };
+use core_types::paths::{FENCE_AGENTS, OCF_AGENTS};
 use std::{
     collections::{BTreeMap, BTreeSet},
     error::Error,
@@ -17,17 +19,19 @@ use std::{
     time::{Duration, Instant},
 };
 use testkit::{
-    cluster::{Build, Cluster, conf::NetworkSettings},
+    cluster::{Build, Cluster, conf::NetworkSettings, power::install_script},
     lan,
     machine::Machine,
 };
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
+const AGENT: &str = include_str!("files/Service");
+const FENCE_AGENT: &str = include_str!("files/fence_parity");
 /// The scripts in each host's `/usr/sbin`.
 pub(super) const SCRIPTS: [(&str, &str); 4] = [
-    ("Service", include_str!("files/Service")),
-    ("fence_parity", include_str!("files/fence_parity")),
+    ("Service", AGENT),
+    ("fence_parity", FENCE_AGENT),
     ("parity-host", include_str!("files/parity-host")),
     ("podman", include_str!("files/podman")),
 ];
@@ -71,8 +75,14 @@ struct Run<'a> {
     cluster: Cluster,
 }
 
-/// Runs a scenario with logs in `directory`. `stacks` has an entry for each node. Fails only if the harness does.
-pub(super) fn run(scenario: &Scenario, stacks: BTreeMap<Node, Stacks>, directory: &Path) -> crate::Result<String> {
+/// Runs a scenario with logs in `directory`. `stacks` has an entry for each node, and `disabled` is the value of
+/// `disabled-safeguards`. Fails only if the harness does.
+pub(super) fn run(
+    scenario: &Scenario,
+    stacks: BTreeMap<Node, Stacks>,
+    disabled: &str,
+    directory: &Path,
+) -> crate::Result<String> {
     let members = scenario.configuration.member_names();
     let bare = |node| Build { programs: Vec::new(), ..stacks[node].installed.clone() };
     let builds: Vec<Build> = members.iter().map(bare).collect();
@@ -96,23 +106,19 @@ pub(super) fn run(scenario: &Scenario, stacks: BTreeMap<Node, Stacks>, directory
         mark: 0,
         systemds: BTreeMap::new(),
     };
-    let timeline = run.play();
+    let timeline = run.install_files(disabled).and_then(|()| run.play());
     run.save_disks();
     timeline.map_err(|error| format!("{error}; logs are in {}", directory.display()))
 }
 
 impl Run<'_> {
     fn play(&mut self) -> Result<String> {
-        self.install_files()?;
         self.report("-", &format!("phase {FIRST_PHASE}"))?;
         self.form_cluster()?;
 
         let scenario = self.scenario;
         scenario.preparation.iter().try_for_each(|step| self.perform(step))?;
-        self.shell(
-            "n1",
-            "cibadmin --modify --allow-create --scope configuration --xml-file $SHARED/configuration.xml",
-        )?;
+        self.shell("n1", "load_configuration")?;
         scenario.steps.iter().try_for_each(|step| self.perform(step))?;
 
         self.report("-", &format!("phase {LAST_PHASE}"))?;
@@ -122,10 +128,56 @@ impl Run<'_> {
         for (node, state) in &self.status.shown {
             self.report(node, &format!("shown {state}"))?;
         }
+        self.report_cibs()?;
         self.timeline()
     }
 
-    fn install_files(&self) -> Result<()> {
+    /// Reports the node attributes, and a checksum of each running member's CIB.
+    fn report_cibs(&self) -> Result<()> {
+        let query = |node: Node| {
+            let xml = self.shell(node, "timeout 10 cibadmin --query | tee $SHARED/$NODE.cib.xml").ok();
+            (node, xml.as_deref().and_then(Cib::parse))
+        };
+        let checksum = |cib: Option<&Cib>| cib.map_or(0, Cib::checksum);
+
+        // An update may arrive between two queries.
+        let mut copies = Vec::new();
+        for _ in 0..3 {
+            copies = self.running.iter().copied().filter(|node| *node != REMOTE).map(query).collect();
+            if copies.iter().map(|(_, cib)| checksum(cib.as_ref())).collect::<BTreeSet<_>>().len() <= 1 {
+                break;
+            }
+            sleep(Duration::from_secs(1));
+        }
+
+        for (node, cib) in &copies {
+            self.report(node, &format!("cib {:x}", checksum(cib.as_ref())))?;
+        }
+        let first = copies.iter().find_map(|(_, cib)| cib.as_ref());
+        for [node, name, value] in first.map(Cib::node_attributes).unwrap_or_default() {
+            self.report(node, &format!("attribute {name} {value}"))?;
+        }
+        Ok(())
+    }
+
+    /// Puts a stub in the place of each agent that the configuration names.
+    fn install_stubs(&self) -> Result<()> {
+        let providers = self.directory.join("providers");
+        install_script(&providers.join("parity"), "Service", AGENT)?;
+
+        for path in self.scenario.configuration.real.iter().flat_map(|real| &real.stubs) {
+            match path.rsplit_once('/').ok_or("a stub has no directory")? {
+                (FENCE_AGENTS, name) => self.cluster.add_script(name, FENCE_AGENT)?,
+                (directory, name) => {
+                    install_script(&providers.join(Path::new(directory).strip_prefix(OCF_AGENTS)?), name, AGENT)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn install_files(&self, disabled: &str) -> Result<()> {
+        self.install_stubs()?;
         for (name, script) in SCRIPTS {
             self.cluster.add_script(name, script)?;
         }
@@ -137,7 +189,7 @@ impl Run<'_> {
         let nodes = self.scenario.nodes();
         let hosts: Vec<_> = nodes.iter().map(|node| format!("{} {node}\n", lan::address(self.host(node), 0))).collect();
         fs::write(self.directory.join("hosts"), format!("127.0.0.1 localhost\n{}", hosts.concat()))?;
-        fs::write(self.directory.join("cib.xml"), include_str!("files/first-cib.xml"))?;
+        fs::write(self.directory.join("cib.xml"), include_str!("files/first-cib.xml").replace("DISABLED", disabled))?;
         Ok(fs::write(self.directory.join("configuration.xml"), self.scenario.configuration.to_xml())?)
     }
 
@@ -149,16 +201,27 @@ impl Run<'_> {
         }
         self.shell("n1", "install --owner=hacluster --mode=600 $SHARED/cib.xml /var/lib/pacemaker/cib")?;
 
-        let members: Vec<usize> = (0..self.cluster.size()).collect();
-        members.iter().try_for_each(|host| self.cluster.start_corosync(*host))?;
-        self.cluster.await_ring(&members)?;
-        for node in nodes {
-            self.start(node)?;
+        self.form_ring()?;
+        for group in [&nodes[..1], &nodes[1..]] {
+            group.iter().try_for_each(|node| self.start(node))?;
             if !self.wait_until(TIMEOUT, |run| run.idle_status().is_some())? {
-                return Err(format!("{node} does not join the empty cluster").into());
+                return Err(format!("{} did not join the empty cluster", group.join(" or ")).into());
             }
         }
         Ok(())
+    }
+
+    fn form_ring(&mut self) -> Result<()> {
+        let members: Vec<usize> = (0..self.cluster.size()).collect();
+        members.iter().try_for_each(|host| self.cluster.start_corosync(*host))?;
+        Ok(self.cluster.await_ring(&members)?)
+    }
+
+    fn start_members(&mut self) -> Result<()> {
+        let members = self.scenario.configuration.member_names();
+        members.iter().try_for_each(|node| self.boot(node))?;
+        self.form_ring()?;
+        members.iter().try_for_each(|node| self.start(node))
     }
 
     fn host(&self, node: &str) -> usize {
@@ -201,14 +264,19 @@ impl Run<'_> {
                 events(timeline.get(run.mark..).unwrap_or_default()).any(|event| event.text.starts_with(text))
             })?,
             Step::Settle => self.settle()?,
-            Step::Stop(node) => self.stop(node)?,
-            Step::Phase(name) => return self.report("-", &format!("phase {name}")),
+            Step::Stop(node) => self.stop(&[node]),
+            Step::StopTogether(nodes) => self.stop(nodes),
+            Step::Phase(name) => return self.report_cibs().and_then(|()| self.report("-", &format!("phase {name}"))),
             Step::Start(node) => return self.start(node),
+            Step::StartMembers => return self.start_members(),
             Step::PowerOff(node) => return self.power_off(node, "down"),
-            Step::SwapStack(node) => {
-                let stacks = self.stacks.get_mut(node).ok_or("unknown node")?;
-                std::mem::swap(&mut stacks.installed, &mut stacks.other);
-                return self.power_off(node, "down");
+            Step::SwapStack(node) => return self.swap_stack(node).and_then(|()| self.power_off(node, "down")),
+            // Only a boot changes a host's programs. The resources are files outside the host, and do not notice it.
+            Step::SwapStackInPlace(node) => return self.swap_stack(node).and_then(|()| self.boot(node)),
+            Step::Heal { returning } => {
+                self.cluster.lan().heal_all();
+                self.running.extend(returning);
+                true
             }
             Step::Sleep(seconds) => {
                 sleep(Duration::from_secs(*seconds));
@@ -220,6 +288,12 @@ impl Run<'_> {
             }
         };
         if has_worked { Ok(()) } else { self.report("-", &format!("trouble with {step:?}")) }
+    }
+
+    fn swap_stack(&mut self, node: Node) -> Result<()> {
+        let stacks = self.stacks.get_mut(node).ok_or("unknown node")?;
+        std::mem::swap(&mut stacks.installed, &mut stacks.other);
+        Ok(())
     }
 
     /// Runs a scenario's command, and returns whether it succeeded.
@@ -278,18 +352,18 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Stops a node's daemons in the order of their units, and returns whether they have all exited.
-    fn stop(&mut self, node: Node) -> Result<bool> {
-        if !self.running.contains(node) {
-            return Ok(true);
-        }
+    /// Stops the daemons of these nodes in the order of their units, and returns whether they have all exited.
+    fn stop(&mut self, nodes: &[Node]) -> bool {
+        let stop = |node: Node| {
+            let daemons = if node == REMOTE { "pacemaker-remot sbd" } else { "pacemakerd sbd corosync" };
+            self.shell(node, &format!("for name in {daemons}; do end_process $name; done")).is_ok().then_some(node)
+        };
+        let running = nodes.iter().copied().filter(|node| self.running.contains(node)).collect();
+        let mut stopped = Vec::new();
+        crate::pool::run(running, nodes.len(), stop, |node| stopped.extend(node));
 
-        let daemons = if node == REMOTE { "pacemaker-remot sbd" } else { "pacemakerd sbd corosync" };
-        let has_stopped = self.run_command(node, &format!("for name in {daemons}; do end_process $name; done"))?;
-        if has_stopped {
-            self.running.remove(node);
-        }
-        Ok(has_stopped)
+        self.running.retain(|node| !stopped.contains(node));
+        !nodes.iter().any(|node| self.running.contains(node))
     }
 
     /// Cuts a node's power, and reports that as an event of this kind.
@@ -331,7 +405,7 @@ impl Run<'_> {
     fn wait_until(&mut self, seconds: u32, mut holds: impl FnMut(&Self) -> bool) -> Result<bool> {
         let deadline = Instant::now() + Duration::from_secs(seconds.into());
         while Instant::now() < deadline {
-            sleep(Duration::from_millis(700));
+            sleep(Duration::from_millis(500));
             self.notice_lost_nodes()?;
             if holds(self) {
                 return Ok(true);
@@ -391,7 +465,7 @@ impl Run<'_> {
                 return true;
             }
             if run.idle_status().is_none() {
-                sleep(Duration::from_millis(500));
+                sleep(Duration::from_secs(1));
                 return false;
             }
 

@@ -5,8 +5,8 @@ use super::configuration::{Configuration, REMOTE, Service};
 /// The duration of a slow action in seconds. Waiting for one needlessly exceeds the tolerance for downtime.
 pub(super) const SLOW: u32 = 22;
 
-/// The timeout of sbd's watchdog in seconds.
-pub(super) const SBD_TIMEOUT: u64 = 20;
+/// The default timeout of sbd's watchdog in seconds.
+pub(super) const SBD_TIMEOUT: u64 = 5;
 
 /// The name of a node.
 pub(super) type Node = &'static str;
@@ -26,13 +26,22 @@ pub(super) enum Step {
     /// Waits for this many seconds.
     Sleep(u64),
     Stop(Node),
+    StopTogether(&'static [Node]),
+    /// Boots all members, and starts them at the same time.
+    StartMembers,
     /// Starts a node's daemons unless they run, after booting it if necessary.
     Start(Node),
     PowerOff(Node),
     /// Installs the other stack on a stopped node, and powers it off.
     SwapStack(Node),
+    /// Installs the other stack on a stopped node whose resources keep their roles.
+    SwapStackInPlace(Node),
     /// Cuts a node off from the other nodes, but not from the fence device.
     Isolate(Node),
+    /// Repairs the network. An isolated node that is not `returning` must stay offline.
+    Heal {
+        returning: Option<Node>,
+    },
 }
 
 /// What one run of a cluster does.
@@ -60,6 +69,9 @@ impl Scenario {
 
     /// Replaces the placeholders for the subject's ids and nodes.
     pub(super) fn expand(&self, text: &str) -> String {
+        if let Some(real) = &self.configuration.real {
+            return text.replace("PRIMITIVE", &real.first_primitive);
+        }
         text.replace("SUBJECT", self.subject().id())
             .replace("PRIMITIVE", self.subject().primitive())
             .replace("HOME", self.configuration.home)
@@ -138,6 +150,13 @@ impl Scenario {
         self.run("crm_resource --resource SUBJECT --clear")
     }
 
+    /// Deletes a primitive and its location constraints.
+    pub(super) fn delete(&mut self, id: &str) -> &mut Scenario {
+        self.run(&format!(
+            "cibadmin --delete-all --force --xpath \"//rsc_location[@rsc='{id}']|//primitive[@id='{id}']\""
+        ))
+    }
+
     /// Starts a node again. The cluster reconnects to a remote node only after a cleanup.
     pub(super) fn bring_back(&mut self, node: Node) -> &mut Scenario {
         self.then(Step::Start(node));
@@ -174,6 +193,10 @@ impl Scenario {
 
     /// Makes the subject fail on its preferred node, and waits until the cluster can know.
     pub(super) fn crash(&mut self) -> &mut Scenario {
+        if self.configuration.real.is_some() {
+            return self.run("crash_first_monitored");
+        }
+
         let home = self.configuration.home;
         match self.subject() {
             Service::Database => self.run_on(home, "set_role db Failed").await_event("found db"),

@@ -1,43 +1,115 @@
 //! Compares the outcome of a run with upstream's.
 
-use super::timeline::Outcome;
-use std::collections::BTreeMap;
+use super::outcome::{Counts, Instance, Outcome, Variables};
+use std::collections::{BTreeMap, BTreeSet};
 
-/// A downtime is noticeably longer if it exceeds upstream's by these seconds and this share. Clusters compete for the CPUs.
+/// A downtime is noticeably longer if it exceeds another by these seconds and this share. Clusters compete for the CPUs.
 const TOLERATED_SECONDS: f64 = 8.0;
 const TOLERATED_SHARE: f64 = 0.15;
 
-/// The ways in which a run is worse than another one, each with its measurements.
+/// The ways in which a run differs from another one, each with its measurements.
 pub(super) type Findings = BTreeMap<String, String>;
 
-/// Returns in which ways `ours` is worse than `upstream`.
-pub(super) fn compare(ours: &Outcome, upstream: &Outcome) -> Findings {
-    let mut findings = Findings::new();
+/// What a run must be, compared with upstream's.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Standard {
+    /// With the safeguards off.
+    Equal,
+    /// With the safeguards on: it adds no harm, and omits nothing.
+    NoWorse,
+}
 
-    for (harm, count) in &ours.harms {
-        let usual = upstream.harms.get(harm).unwrap_or(&0);
-        if count > usual {
-            findings.insert(harm.clone(), format!("{count} times instead of {usual}"));
-        }
-    }
-    for duplicate in ours.duplicates.difference(&upstream.duplicates) {
-        findings.insert(duplicate.clone(), "upstream's does not".to_owned());
-    }
-    for (notification, change) in &upstream.notifications {
-        if ours.role_changes.contains(change) && !ours.notifications.contains_key(notification) {
-            findings.insert(notification.clone(), "missing".to_owned());
-        }
-    }
-    for (service, seconds) in &ours.downtimes {
-        let usual = upstream.downtimes.get(service).unwrap_or(&0.0);
+fn only_in(one: &BTreeSet<String>, other: &BTreeSet<String>, detail: &str) -> Findings {
+    one.difference(other).map(|text| (text.clone(), detail.to_owned())).collect()
+}
+
+fn more_often(one: &Counts, other: &Counts, side: &str) -> Findings {
+    let counts = one.iter().map(|(text, count)| (text, count, other.get(text).unwrap_or(&0)));
+    let higher = counts.filter(|(_, count, usual)| count > usual);
+    higher.map(|(text, count, usual)| (text.clone(), format!("{count} times {side}, against {usual}"))).collect()
+}
+
+/// Returns the harm that only `one` has. `side` is its name.
+fn added_harm(one: &Outcome, other: &Outcome, side: &str) -> Findings {
+    let mut findings = more_often(&one.harms(), &other.harms(), side);
+    findings.extend(only_in(&one.duplicates, &other.duplicates, &format!("only {side}")));
+    findings.extend(only_in(&one.violations, &other.violations, &format!("only {side}")));
+
+    for (service, seconds) in &one.downtimes {
+        let usual = other.downtimes.get(service).unwrap_or(&0.0);
         if *seconds > usual * (1.0 + TOLERATED_SHARE) + TOLERATED_SECONDS {
-            findings.insert(service.clone(), format!("{seconds:.0} s instead of {usual:.0} s"));
+            findings.insert(service.clone(), format!("{seconds:.0} s {side}, against {usual:.0} s"));
         }
     }
-    for state in ours.final_state.symmetric_difference(&upstream.final_state) {
-        let side = if ours.final_state.contains(state) { "only here" } else { "only upstream" };
-        findings.insert(format!("end: {state}"), side.to_owned());
+    findings
+}
+
+/// Returns whether a run left a resource alone at a cleanup or refresh. Upstream sometimes restarts healthy resources there. If a
+/// call was needed, the state after the phase differs.
+fn is_spared(ours: &Outcome, Instance { phase, resource, .. }: &Instance) -> bool {
+    let is_called = ours.calls.keys().any(|called| called.phase == *phase && called.resource == *resource);
+    (phase.starts_with("cleanup") || phase.starts_with("refresh")) && !is_called
+}
+
+/// Returns the calls that are missing, or in another order.
+fn omitted_calls(ours: &Outcome, upstream: &Outcome) -> Findings {
+    let mut findings = Findings::new();
+    for (instance, expected) in upstream.calls.iter().filter(|(instance, _)| !is_spared(ours, instance)) {
+        let actual = ours.calls.get(instance).map_or(&[][..], Vec::as_slice);
+        let detail = format!("[{}] instead of [{}]", actual.join(" "), expected.join(" "));
+        let count = |calls: &[String], action| calls.iter().filter(|call| *call == action).count();
+        let missing: Vec<_> =
+            expected.iter().filter(|action| count(actual, *action) < count(expected, *action)).collect();
+
+        if missing.is_empty() && actual.len() == expected.len() && actual != expected {
+            findings.insert(instance.describe("order of calls for"), detail.clone());
+        }
+        findings.extend(missing.into_iter().map(|action| (instance.describe(action), detail.clone())));
     }
+    findings
+}
+
+/// Returns the probes and post-notifications that only `one` has. `side` is its name.
+fn omitted_checks(one: &Outcome, other: &Outcome, side: &str) -> Findings {
+    let mut findings = only_in(&one.probes, &other.probes, &format!("only {side}"));
+    for (key @ (instance, action), expected) in &one.notifications {
+        let actual = other.notifications.get(key).map_or(&[][..], Vec::as_slice);
+        let mut rest = actual.iter();
+        let Some(index) = expected.iter().position(|wanted| !rest.any(|variables| variables == wanted)) else {
+            continue;
+        };
+        if is_spared(other, instance) {
+            continue;
+        }
+
+        let list = |one: &Variables, other| one.difference(other).cloned().collect::<Vec<_>>().join(" ");
+        let detail = if actual.len() == expected.len() {
+            format!(
+                "[{}] {side}, against [{}]",
+                list(&expected[index], &actual[index]),
+                list(&actual[index], &expected[index])
+            )
+        } else {
+            format!("{} times {side}, against {}", expected.len(), actual.len())
+        };
+        findings.insert(instance.describe(&format!("post-{action} for")), detail);
+    }
+    findings
+}
+
+/// Returns in which ways `ours` falls short of a standard.
+fn compare(ours: &Outcome, upstream: &Outcome, standard: Standard) -> Findings {
+    let mut findings = added_harm(ours, upstream, "here");
+    if standard == Standard::Equal {
+        findings.extend(added_harm(upstream, ours, "upstream"));
+        findings.extend(omitted_checks(ours, upstream, "here"));
+    }
+
+    findings.extend(more_often(&upstream.fencings, &ours.fencings, "upstream"));
+    findings.extend(omitted_calls(ours, upstream));
+    findings.extend(omitted_checks(upstream, ours, "upstream"));
+    findings.extend(only_in(&ours.states, &upstream.states, "only here"));
+    findings.extend(only_in(&upstream.states, &ours.states, "only upstream"));
     findings
 }
 
@@ -51,8 +123,8 @@ pub(super) struct Verdict {
 }
 
 impl Verdict {
-    pub(super) fn of(ours: &Outcome, upstream: &[Outcome]) -> Verdict {
-        let all: Vec<Findings> = upstream.iter().map(|upstream| compare(ours, upstream)).collect();
+    pub(super) fn of(ours: &Outcome, upstream: &[Outcome], standard: Standard) -> Verdict {
+        let all: Vec<Findings> = upstream.iter().map(|upstream| compare(ours, upstream, standard)).collect();
         let mut verdict = Verdict::default();
         for (finding, detail) in all.iter().flatten() {
             let count = all.iter().filter(|findings| findings.contains_key(finding)).count();
@@ -68,57 +140,120 @@ impl Verdict {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use super::{
+        Standard::{Equal, NoWorse},
+        *,
+    };
+    use crate::parity::{constraints::Constraints, timeline::events, words};
 
-    const FAILOVER: &str = "0 - phase setup
-1 n2 role db Promoted
-10 - phase loss
-10 n2 down
-14 n2 fenced
-15 n1 notify db post stop n2
-16 n1 role db Promoted
-20 - phase end
-21 n1 monitor db 3000
-";
+    /// A run of [`SCENARIO`] on Debian 12's packages, as the suite has recorded it.
+    const RECORDED: &str = include_str!("files/failover.timeline");
+    const SCENARIO: &str = "pair,database,group,unfencing,power-loss=n2";
 
-    fn changed(old: &str, new: &str) -> Outcome {
-        assert!(FAILOVER.contains(old));
-        Outcome::of(&FAILOVER.replace(old, new))
+    fn outcome(timeline: &str) -> Outcome {
+        Outcome::of(timeline, &Constraints::of(&words::parse(SCENARIO).unwrap().configuration.to_xml()).unwrap())
+    }
+
+    /// Replaces the first event after the setup that begins with `old`. Each of `new` is an event, and `&` is the old one.
+    fn edit(timeline: &str, old: &str, new: &[&str]) -> String {
+        let mut lines: Vec<_> =
+            events(timeline).map(|event| (event.seconds, format!("{} {}", event.node, event.text))).collect();
+        let setup = lines.iter().position(|(_, text)| text.starts_with("- phase power-loss")).unwrap();
+        let index = setup + lines[setup..].iter().position(|(_, text)| text.starts_with(old)).expect(old);
+
+        let (seconds, old) = lines[index].clone();
+        lines.splice(index..=index, new.iter().map(|text| (seconds, text.replace('&', &old))));
+        lines.iter().map(|(seconds, text)| format!("{seconds} {text}")).collect::<Vec<_>>().join("\n")
+    }
+
+    fn findings(ours: &str, upstream: &str, standard: Standard) -> Vec<String> {
+        let findings = compare(&outcome(ours), &outcome(upstream), standard);
+        findings.keys().map(|finding| finding.replace("power-loss=n2: ", "")).collect()
+    }
+
+    #[track_caller]
+    fn assert_found(ours: &str, expected: &[&str]) {
+        assert_eq!(findings(ours, RECORDED, Equal), expected);
+        assert_eq!(findings(ours, RECORDED, NoWorse), expected);
     }
 
     #[test]
-    fn each_kind_of_harm_is_found() {
-        for (old, new, finding) in [
-            ("14 n2 fenced", "14 n2 fenced\n14 n3 fenced", "loss: n3 fenced"),
-            ("14 n2 fenced", "14 n3 reset", "loss: n3 reset"),
-            ("14 n2 fenced", "14 n1 call web stop", "loss: stop web on n1"),
-            ("14 n2 fenced", "14 - failure web_start_0 on n1", "loss: failure web_start_0 on n1"),
-            ("15 n1 notify db post stop n2\n", "", "loss: post-stop of n2 for db on n1"),
-            ("16 n1", "36 n1", "loss: db down"),
-            ("10 n2 down", "10 n1 role db Promoted", "loss: db runs twice"),
-            ("21 n1 monitor db 3000\n", "", "end: monitor db 3000 on n1"),
-            ("16 n1 role db Promoted\n", "", "end: db Promoted on n1"),
+    fn whatever_is_removed_from_a_recorded_run_is_missed() {
+        assert_found(RECORDED, &[]);
+        for (event, finding) in [
+            ("n2 fenced from disks", "n2 fenced from disks"),
+            ("n1 unfence n2", "n2 unfenced"),
+            ("n1 notify db post stop", "post-stop for db on n1"),
+            ("n1 notify db pre demote", "post-demote for db on n1"),
+            ("n1 attribute master-db", "end: attribute master-db 10 on n1"),
+            ("n2 attribute #node-unfenced", "end: attribute #node-unfenced on n2"),
+            ("n1 call db demote", "demote db on n1"),
+            ("n2 call fs probe", "probe fs on n2"),
+            ("n2 role app Started", "end: app Started on n2"),
         ] {
-            let findings = compare(&changed(old, new), &Outcome::of(FAILOVER));
-            assert_eq!(findings.keys().collect::<Vec<_>>(), [finding]);
+            assert_found(&edit(RECORDED, event, &[]), &[finding]);
         }
+        assert_found(&RECORDED.replace("n2 fenced\n", "n2 down\n"), &["n2 fenced"]);
+        assert_found(&RECORDED.replace("n2 monitor fs", "n2 -"), &["end: monitor fs 4000 on n2"]);
     }
 
     #[test]
-    fn a_better_run_has_no_findings() {
-        assert_eq!(compare(&changed("14 n2 fenced\n", ""), &changed("16 n1", "36 n1")), Findings::new());
+    fn each_kind_of_added_harm_is_found() {
+        for (event, finding) in [
+            ("n3 fenced", "n3 fenced"),
+            ("n3 reset", "n3 reset"),
+            ("n1 call other stop", "stop other on n1"),
+            ("- failure fs_start_0 on n1", "failure fs_start_0 on n1"),
+        ] {
+            assert_found(&edit(RECORDED, "n2 down", &["&", event]), &[finding]);
+        }
+        assert_found(
+            &edit(RECORDED, "n2 down", &["n2 role other Started", "n2 role other Stopped", "&"]),
+            &["other runs twice"],
+        );
+        assert_found(&edit(RECORDED, "n2 cib", &["n2 cib 1"]), &["end: the CIBs differ"]);
+    }
+
+    #[test]
+    fn the_variables_of_a_post_notification_count() {
+        assert_found(&edit(RECORDED, "n1 notify db post stop", &["& stop_uname=n3"]), &["post-stop for db on n1"]);
+    }
+
+    #[test]
+    fn a_required_order_counts() {
+        let moved = |event, before| edit(&edit(RECORDED, event, &[]), before, &[event, "&"]);
+        assert_found(&moved("n1 call ip start", "n1 role fs Started"), &["start ip on n1 does not wait for fs"]);
+        assert_found(&moved("n1 call fs stop", "n1 role ip Stopped"), &["stop fs on n1 does not wait for ip"]);
+        let unfenced = edit(RECORDED, "n2 fenced", &["n1 call fs start", "n1 role fs Started", "&"]);
+        assert_found(&unfenced, &["fs recovered before n2 was fenced"]);
+        assert_found(&moved("n1 call db demote", "n1 call db promote"), &["order of calls for db on n1"]);
+        assert_found(&moved("n1 call db promote", "n1 call fs stop"), &[]);
+    }
+
+    #[test]
+    fn a_repeated_pre_notification_is_ignored() {
+        assert_found(&edit(RECORDED, "n1 notify db pre promote", &["&", "&"]), &[]);
+    }
+
+    #[test]
+    fn only_a_restart_at_a_refresh_may_be_spared_and_only_by_safeguards() {
+        let restarting = edit(RECORDED, "n2 down", &["&", "n1 call other stop"]);
+        assert_eq!(findings(RECORDED, &restarting, NoWorse), ["stop other on n1"]);
+
+        let [ours, upstream] = [RECORDED, &restarting].map(|timeline| timeline.replace("power-loss=n2", "refresh"));
+        assert!(findings(&ours, &upstream, NoWorse).is_empty());
+        assert_eq!(findings(&ours, &upstream, Equal), ["refresh: stop other on n1"]);
     }
 
     #[test]
     fn a_finding_is_doubtful_if_upstream_has_it_sometimes() {
-        let slow = || changed("16 n1", "36 n1");
-        let fast = || Outcome::of(FAILOVER);
-        let counts = |upstream: &[Outcome]| {
-            let verdict = Verdict::of(&slow(), upstream);
+        let down_for = |seconds| outcome(&format!("0 n1 role fs Started\n0 n1 down\n{seconds} n2 role fs Started"));
+        let counts = |upstream: [u32; 3]| {
+            let verdict = Verdict::of(&down_for(26), &upstream.map(down_for), NoWorse);
             (verdict.certain.len(), verdict.doubtful.len())
         };
-        assert_eq!(counts(&[fast(), fast(), fast()]), (1, 0));
-        assert_eq!(counts(&[fast(), slow(), fast()]), (0, 1));
-        assert_eq!(counts(&[fast(), slow(), slow()]), (0, 0));
+        assert_eq!(counts([6, 6, 6]), (1, 0));
+        assert_eq!(counts([6, 26, 6]), (0, 1));
+        assert_eq!(counts([6, 26, 26]), (0, 0));
     }
 }

@@ -3,7 +3,11 @@
 //! The first DC is n1. Services prefer the last member, and fail over to n1.
 
 use super::{
-    configuration::{REMOTE, Service, ban_where, location, on_members_only, parameters, plain, without_discovery},
+    configuration::{
+        Fencing, REMOTE, Service, ban_where, location, on_members_only, parameters, plain, without_discovery,
+    },
+    events::{self, fence_slowly},
+    real::{self, Real},
     scenario::{Node, SBD_TIMEOUT, SLOW, Scenario, Step},
 };
 use crate::Result;
@@ -76,6 +80,12 @@ const SIMPLE_OR_DATABASE: &str = "web|group|vm|database";
 /// The words after which the subject does not follow orders.
 const INERT: &str = "unmanaged disabled";
 
+/// The words that work with any configuration, and so may follow `real=CASE`.
+const GENERAL: &str = "debian13 flaky-probe restart standby maintenance node-maintenance rolling upgrade live-upgrade power-loss \
+                       cold-start cleanup refresh push crash";
+/// What `tour` stands for. Upstream's refresh varies most, so nothing comes after it.
+const TOUR: &str = "standby=n1,crash,cleanup,power-loss=n2,restart=n1,refresh";
+
 use Kind::{Event, History, Meanwhile, Setting, Size};
 
 pub(super) static WORDS: &[Word] = &[
@@ -96,7 +106,10 @@ pub(super) static WORDS: &[Word] = &[
         .needs("trio")
         .excludes("no-fencing stopped")
         .tested_by("remote=busy maintenance|power-loss"),
-    word(Setting, "unfencing", use_unfencing).excludes("no-fencing sbd guest bundle").tested_by("power-loss|restart"),
+    word(Setting, "unfencing", |s, _| set_fencing(s, Fencing::DisksAndPower))
+        .excludes("no-fencing sbd guest bundle")
+        .tested_by("power-loss|restart"),
+    word(Setting, "disk-fencing", |s, _| set_fencing(s, Fencing::Disks)).special(),
     word(Setting, "no-fencing", |s, _| s.with_option("stonith-enabled", "false"))
         .excludes("remote on-fail=fence killed"),
     word(Setting, "priorities", add_batch_jobs).excludes("rolling").tested_by("database|group power-loss"),
@@ -130,6 +143,9 @@ pub(super) static WORDS: &[Word] = &[
         .needs(SIMPLE_OR_DATABASE)
         .excludes("home")
         .tested_by("remote|discovery-off power-loss|restart|change"),
+    word(Setting, "flaky-probe", |s, _| s.prepare("order once PRIMITIVE probe n1 0 1"))
+        .needs(SIMPLE_OR_DATABASE)
+        .excludes("probe"),
     word(Setting, "misconfigured", add_misconfigured_resource),
     word(History, "unmanaged", |s, _| s.set_meta("SUBJECT", "is-managed", "false")).needs(SIMPLE_OR_DATABASE),
     word(History, "discovery-off", turn_discovery_off).needs("probe").tested_by("change|restart"),
@@ -180,6 +196,16 @@ pub(super) static WORDS: &[Word] = &[
     word(Event, "upgrade", |s, _| swap_stacks(s)).special(),
     word(Event, "power-loss", |s, node| s.power_cycle(node)).of(NODES),
     word(Event, "isolation", isolate).of(MEMBERS).special(),
+    word(Event, "partition", events::heal_partition).of(MEMBERS).needs("trio").excludes("sbd stopped"),
+    word(Event, "restart-two", events::restart_two).needs("trio").excludes("sbd"),
+    word(Event, "cold-start", events::start_cold).of(&["stop", "blackout"]).excludes("sbd"),
+    word(Event, "kill", events::kill_with_fencing)
+        .of(&["corosync", "based", "controld", "execd", "attrd", "fenced"])
+        .excludes("sbd no-fencing home=far stopped"),
+    word(Event, "node-maintenance", events::restart_in_node_maintenance).of(MEMBERS),
+    word(Event, "live-upgrade", events::upgrade_in_maintenance).special(),
+    word(Event, "readd-node", events::readd_node).of(NODES).excludes("remote=one-route"),
+    word(Event, "dies-at-start", |s, _| s.run_on(s.configuration.home, "touch /run/systemd/doomed").crash()).special(),
     word(Event, "cleanup", |s, _| s.run("crm_resource --cleanup")),
     word(Event, "cleanup-node", |s, node| s.run(&format!("crm_resource --cleanup --resource SUBJECT --node {node}")))
         .of(NODES),
@@ -194,10 +220,8 @@ pub(super) static WORDS: &[Word] = &[
     .of(&["port", "note"])
     .excludes("unit"),
     word(Event, "add", add_resource),
-    word(Event, "delete", |s, _| {
-        s.run("cibadmin --delete-all --force --xpath \"//rsc_location[@rsc='other']|//primitive[@id='other']\"")
-    })
-    .excludes("optional"),
+    word(Event, "delete", |s, _| s.delete("other")).excludes("optional"),
+    word(Event, "readd", |s, _| s.delete("other").settle().run("load_configuration")).excludes("optional"),
     word(Event, "push", push).of(&["configuration", "cib"]),
     word(Event, "crash", |s, _| s.crash())
         .excludes("disabled moved drained stopped failed-migration slow-start slow-promotion slow-migration"),
@@ -217,16 +241,46 @@ pub(super) fn look_up(text: &str) -> Result<(&'static Word, Option<&'static str>
     Ok((word, values.iter().copied().find(|known| *known == value)))
 }
 
+/// Returns the texts of a name's words, without `real=CASE`.
+fn texts(name: &str) -> impl Iterator<Item = &str> {
+    let texts = name.split(',').skip(usize::from(name.starts_with(real::PREFIX)));
+    texts.flat_map(|text| if text == "tour" { TOUR } else { text }.split(','))
+}
+
+/// Returns the scheduler case that a name begins with, if any. Fails if one of its words needs the suite's own services.
+pub(super) fn real_case(name: &str) -> Result<Option<&str>> {
+    let Some(rest) = name.strip_prefix(real::PREFIX) else { return Ok(None) };
+    for text in texts(name) {
+        let (word, _) = look_up(text)?;
+        if !GENERAL.split(' ').any(|general| general == word.name) {
+            return Err(format!("`{text}` does not work with a real configuration; these do: tour {GENERAL}"));
+        }
+    }
+    Ok(rest.split(',').next())
+}
+
+fn use_real(scenario: &mut Scenario, real: &Real) {
+    set_size(scenario, real.members).configuration.real = Some(real.clone());
+    for ticket in &real.tickets {
+        scenario.prepare(&format!("crm_ticket --ticket '{}' --grant --force", ticket.replace('\'', r"'\''")));
+    }
+    scenario.prepare("crm_attribute --name dc-deadtime --update 10s");
+}
+
 /// Builds the scenario with this name.
 pub(super) fn parse(name: &str) -> Result<Scenario> {
     let mut scenario = Scenario { name: name.to_owned(), ..Scenario::default() };
     let mut previous = Size;
+    let case = real_case(name)?;
+    if let Some(case) = case {
+        use_real(&mut scenario, &Real::of_case(case)?);
+    }
 
-    for (index, text) in name.split(',').enumerate() {
+    for (index, text) in texts(name).enumerate() {
         let (word, value) = look_up(text)?;
         let value = value.ok_or_else(|| format!("`{text}`: the values of {} are {:?}", word.name, word.values))?;
-        if [Size, Kind::Service].get(index).is_some_and(|kind| *kind != word.kind) {
-            return Err(format!("`{name}` must begin with pair or trio, and a service"));
+        if case.is_none() && [Size, Kind::Service].get(index).is_some_and(|kind| *kind != word.kind) {
+            return Err(format!("`{name}` must begin with real=CASE, or with pair or trio and a service"));
         }
         if NODES.contains(&value) && !scenario.nodes().contains(&value) {
             return Err(format!("`{text}`: this cluster has no node {value}"));
@@ -270,11 +324,11 @@ fn use_debian_13(scenario: &mut Scenario, _: Value) -> &mut Scenario {
 
 fn use_sbd(scenario: &mut Scenario, _: Value) -> &mut Scenario {
     scenario.has_sbd = true;
-    scenario.with_option("stonith-watchdog-timeout", "40s")
+    scenario.with_option("stonith-watchdog-timeout", "10s")
 }
 
-fn use_unfencing(scenario: &mut Scenario, _: Value) -> &mut Scenario {
-    scenario.configuration.has_unfencing = true;
+fn set_fencing(scenario: &mut Scenario, fencing: Fencing) -> &mut Scenario {
+    scenario.configuration.fencing = fencing;
     scenario
 }
 
@@ -446,7 +500,7 @@ fn hang_device(scenario: &mut Scenario, _: Value) -> &mut Scenario {
 fn restart_in_maintenance(scenario: &mut Scenario, node: Node) -> &mut Scenario {
     scenario.set_option("maintenance-mode", "true").settle().restart(node).settle();
     if scenario.has_sbd {
-        scenario.then(Step::Sleep(SBD_TIMEOUT));
+        scenario.then(Step::Sleep(3 * SBD_TIMEOUT));
     }
     scenario.set_option("maintenance-mode", "false")
 }
@@ -462,10 +516,6 @@ fn swap_stacks(scenario: &mut Scenario) -> &mut Scenario {
 /// Cuts off a node whose fencing takes long, as with `fence_kdump`.
 fn isolate(scenario: &mut Scenario, node: Node) -> &mut Scenario {
     fence_slowly(scenario, node, 35).then(Step::Isolate(node))
-}
-
-fn fence_slowly(scenario: &mut Scenario, node: Node, seconds: u32) -> &mut Scenario {
-    scenario.run(&format!("for member in n1 n2 n3; do order always power {node} $member {seconds}; done"))
 }
 
 fn add_resource(scenario: &mut Scenario, _: Value) -> &mut Scenario {

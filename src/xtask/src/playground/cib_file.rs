@@ -25,7 +25,7 @@ const PACKED: [(&[u8], usize, &[&str]); 4] = [
 ];
 
 /// Returns the text of a CIB that is valid for one of the installed schemas.
-pub(super) fn read(path: &Path) -> Result<String> {
+pub(crate) fn read(path: &Path) -> Result<String> {
     let mut content = File::open(path).and_then(read_limited).map_err(|error| error.to_string())?;
     for (signature, offset, command) in PACKED {
         if content.get(offset..).is_some_and(|rest| rest.starts_with(signature)) {

@@ -4,12 +4,12 @@
 //! files are all in memory. It exits when the pipe from the console closes, and the kernel then removes everything. There is no
 //! cleanup code that a signal could skip.
 
-mod cib_file;
+pub(crate) mod cib_file;
 mod console;
 pub(crate) mod guide;
 mod nodes;
 mod page;
-mod rehearsal;
+pub(crate) mod rehearsal;
 pub(crate) mod server;
 mod setup;
 

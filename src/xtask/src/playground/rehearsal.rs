@@ -19,9 +19,8 @@ const KIND: &str = "playground-kind";
 const HISTORY: [&str; 7] = ["#", "fail-count-", "last-failure-", "master-", "probe_complete", "shutdown", "terminate"];
 
 /// Returns the playground for a valid CIB.
-pub(super) fn plan(cib: &str) -> Result<Setup> {
-    let cib = Document::parse(cib, Limits::default()).map_err(|error| error.to_string())?;
-    let mut cib = Rewriter { cib, notes: Vec::new(), last_id: 0 };
+pub(crate) fn plan(cib: &str) -> Result<Setup> {
+    let mut cib = Rewriter::new(cib)?;
 
     let nodes = cib.find_nodes()?;
     cib.rewrite_nodes(&nodes);
@@ -48,29 +47,35 @@ fn is_connection(provider: &str, agent: &str) -> bool {
     provider.eq_ignore_ascii_case("pacemaker") && agent.eq_ignore_ascii_case("remote")
 }
 
-struct Rewriter {
-    cib: Document,
+/// A CIB that is being searched and changed. The parity suite uses it, too.
+pub(crate) struct Rewriter {
+    pub(crate) cib: Document,
     notes: Vec<String>,
     /// The number in the id of the last new element.
     last_id: usize,
 }
 
 impl Rewriter {
-    fn below(&self, top: Element, name: &str) -> Vec<Element> {
+    pub(crate) fn new(cib: &str) -> Result<Rewriter> {
+        let cib = Document::parse(cib, Limits::default()).map_err(|error| error.to_string())?;
+        Ok(Rewriter { cib, notes: Vec::new(), last_id: 0 })
+    }
+
+    pub(crate) fn below(&self, top: Element, name: &str) -> Vec<Element> {
         self.cib.walk(top).nodes().filter(|element| self.cib.is_named(*element, name)).collect()
     }
 
-    fn all(&self, name: &str) -> Vec<Element> {
+    pub(crate) fn all(&self, name: &str) -> Vec<Element> {
         self.below(self.cib.root(), name)
     }
 
     /// Returns one of the sections that every valid CIB has.
-    fn section(&self, name: &str) -> Element {
+    pub(crate) fn section(&self, name: &str) -> Element {
         self.all(name).first().copied().unwrap_or(self.cib.root())
     }
 
     /// Returns an attribute, or an empty text.
-    fn get(&self, element: Element, name: &str) -> String {
+    pub(crate) fn get(&self, element: Element, name: &str) -> String {
         self.cib.attribute(element, name).unwrap_or_default().to_owned()
     }
 
@@ -81,12 +86,12 @@ impl Rewriter {
             .collect()
     }
 
-    fn value(&self, top: Element, name: &str) -> Option<&str> {
+    pub(crate) fn value(&self, top: Element, name: &str) -> Option<&str> {
         self.cib.attribute(*self.pairs(top, name).first()?, "value")
     }
 
     /// Takes the effect from a pair. It is not removed, because an `id-ref` may name it.
-    fn disable(&mut self, pair: Element) {
+    pub(crate) fn disable(&mut self, pair: Element) {
         self.cib.set_attribute(pair, "name", &format!("unused-{}", self.get(pair, "name")));
     }
 
@@ -113,7 +118,7 @@ impl Rewriter {
     }
 
     /// Returns the class, the provider or the type of a primitive, which may come from its template.
-    fn agent_part(&self, resource: Element, part: &str) -> String {
+    pub(crate) fn agent_part(&self, resource: Element, part: &str) -> String {
         let template = self.cib.attribute(resource, "template").and_then(|id| self.cib.with_id(id).first());
         self.get(template.copied().unwrap_or(resource), part)
     }
@@ -241,7 +246,7 @@ impl Rewriter {
     }
 
     /// Adds a fence device that may run on any node, even in an opt-in cluster.
-    fn add_fence_device(&mut self) -> Element {
+    pub(crate) fn add_fence_device(&mut self) -> Element {
         let device =
             self.add(self.section("resources"), "primitive", &[("class", "stonith"), ("type", "fence_playground")]);
         self.add_location(device, "0", &[("attribute", "#uname"), ("operation", "defined")]);

@@ -14,9 +14,9 @@ pub(super) const CLUSTER_NAME: &str = "playground";
 
 /// A member of the cluster. Its node id is its position, counted from 1.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Node {
+pub(crate) struct Node {
     /// A name that is safe in corosync.conf, in `/etc/hosts` and as a word of a command.
-    pub(super) name: String,
+    pub(crate) name: String,
     pub(super) kind: Kind,
 }
 
@@ -29,12 +29,12 @@ pub(super) enum Kind {
 }
 
 #[derive(Debug)]
-pub(super) struct Setup {
+pub(crate) struct Setup {
     pub(super) cluster_name: String,
-    pub(super) nodes: Vec<Node>,
-    pub(super) cib: String,
+    pub(crate) nodes: Vec<Node>,
+    pub(crate) cib: String,
     /// The paths of the agents that the CIB names, if all agents are to be stubs.
-    pub(super) stubs: Option<BTreeSet<String>>,
+    pub(crate) stubs: Option<BTreeSet<String>>,
     /// How the cluster differs from the user's.
     pub(super) notes: Vec<String>,
 }

@@ -4,6 +4,10 @@
       <cluster_property_set id="cib-bootstrap-options">
         <nvpair id="cib-bootstrap-options-dc-deadtime" name="dc-deadtime" value="2s"/>
       </cluster_property_set>
+      <cluster_property_set id="parity-options">
+        <nvpair id="parity-ignores-other-clusters" name="load-threshold" value="0%"/>
+        <nvpair id="parity-safeguards" name="disabled-safeguards" value="DISABLED"/>
+      </cluster_property_set>
     </crm_config>
     <nodes/>
     <resources/>

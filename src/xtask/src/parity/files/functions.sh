@@ -26,6 +26,23 @@ obey() {
   [ "$seconds" = 0 ] || sleep "$seconds"
 }
 
+# Adds the scenario's configuration to the CIB, or those parts that were deleted.
+load_configuration() {
+  cibadmin --modify --allow-create --scope configuration --xml-file "$SHARED/configuration.xml"
+}
+
+# Makes the first resource fail that is active and has a monitor, if there is one. Waits until the monitor notices.
+crash_first_monitored() {
+  victim=$(awk '$3 == "role" { role[$4 " " $2] = $5; delete seen[$4 " " $2] } $3 == "monitor" { seen[$4 " " $2] }
+    END { for (key in seen) if (role[key] ~ /Started|Promoted/) print key }' "$SHARED/timeline" | sort | head -n 1)
+  [ -n "$victim" ] || return 0
+
+  NODE=${victim#* } STATE=$SHARED/state/${victim#* }
+  mark=$(wc -l <"$SHARED/timeline")
+  set_role "${victim% *}" Stopped
+  until tail -n "+$mark" "$SHARED/timeline" | grep -q ' found '; do sleep 0.5; done
+}
+
 # end_process NAME: asks a daemon to exit, and waits for that.
 end_process() {
   pkill --oldest -x "$1" || return 0
