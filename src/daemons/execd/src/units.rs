@@ -19,6 +19,8 @@ use tokio::task::spawn_local;
 
 /// Number of attempts and their interval for a search while systemd is off the bus.
 const SEARCHES: (u32, Duration) = (30, Duration::from_secs(1));
+/// Time that a search waits for a reply. It outlasts usual operations, because a unit that is not found counts as stopped.
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(780);
 
 /// The connection to systemd, opened by the first call.
 pub(crate) struct Systemd {
@@ -92,7 +94,7 @@ async fn call_with_retries(systemd: &Rc<Systemd>, call: &UnitCall) -> UnitAnswer
     let (attempts, pause) = SEARCHES;
     for _ in 0..attempts {
         let Ok(sent) = send(systemd, call.clone()) else { return UnitAnswer::Unexpected };
-        let answer = sent.answer_or_timeout().await;
+        let Ok(answer) = tokio::time::timeout(SEARCH_TIMEOUT, sent.answer()).await else { break };
         if !answer.is_off_bus() {
             return answer;
         }

@@ -175,13 +175,18 @@ for each in *.d/*; do echo \"$each\"; cat \"$each\"; done";
 
 #[test]
 fn a_start_that_waits_for_another_unit_succeeds() {
-    let Some((host, _running)) = host_with_units("the waiting unit") else { return };
-    let _running = start(&host, SYSTOLE);
-    let output = client_on(&host, "queued");
-    let result = output.lines().find(|line| line.contains("lrmd_rsc_action=\"start\"")).expect("a result");
-    assert!(result.contains("lrmd_exec_rc=\"0\"") && result.contains("lrmd_exec_op_status=\"0\""), "{output}");
-    let log = fs::read_to_string(host.path("/run/log")).expect("a log");
-    assert!(log.contains("systemd ended the job of unit queued"), "{log}");
+    for (release, uses_signal) in [("2.1.5", false), ("2.1.10", true)] {
+        let Some((host, _running)) = host_with_units("the waiting unit") else { return };
+        let release = format!("{}={release}", testkit::pacemaker::RELEASE_VARIABLE);
+        let mut daemon = Running::start(&host, "env", &["PCMK_logfile=/run/log", "PCMK_debug=yes", &release, SYSTOLE]);
+        daemon.await_socket(&host, "lrmd");
+
+        let output = client_on(&host, "queued");
+        let result = output.lines().find(|line| line.contains("lrmd_rsc_action=\"start\"")).expect("a result");
+        assert!(result.contains("lrmd_exec_rc=\"0\"") && result.contains("lrmd_exec_op_status=\"0\""), "{output}");
+        let log = fs::read_to_string(host.path("/run/log")).expect("a log");
+        assert_eq!(log.contains("systemd ended the job of unit queued"), uses_signal, "{log}");
+    }
 }
 
 #[test]
@@ -242,6 +247,26 @@ fn probes_wait_for_the_agents_of_a_killed_executor() {
     assert!(results[0].contains("lrmd_exec_rc=\"0\"") && results[1].contains("lrmd_exec_rc=\"7\""), "{output}");
     let left = shell(&host, "pgrep -f '^sleep 999'; ls /run/pacemaker-execd").stdout;
     assert_eq!(left, "", "the agent was killed at its timeout, and no record is left");
+}
+
+#[test]
+fn agents_run_although_their_records_cannot_be_written() {
+    for options in ["ro", "size=4k"] {
+        let Some(host) = host("no records") else { return };
+        host.write(&format!("{AGENTS}/test/Slow"), SLOW_AGENT).expect("a file of the host");
+        let script = format!(
+            "chmod 755 {AGENTS}/test/Slow; d=/run/pacemaker-execd
+             mkdir -p $d && mount -t tmpfs -o {options} none $d && ! head -c 1M /dev/zero >$d/filler"
+        );
+        let _executor = start(&host, SYSTOLE);
+        client_on(&host, "greeting");
+        assert!(shell(&host, &script).success());
+
+        client_on(&host, "orphans");
+        let started = shell(&host, "for try in $(seq 300); do [ -e /run/state/r2 ] && exit; sleep 0.1; done; exit 1");
+        assert!(started.success(), "{options}");
+        assert!(shell(&host, "grep -q 'Could not record' /run/log").success(), "{options}");
+    }
 }
 
 #[test]

@@ -53,6 +53,12 @@ changes! {
     NoNodeIdForAgents: [3, 0, 1];
     /// `pcmk_host_map` has no escapes, and its ports may contain `:` and `=`.
     PlainHostMaps: [3, 0, 2];
+    /// A name in `pcmk_delay_base` must be the target's whole name.
+    DelaysNeedWholeNames: [3, 0, 2];
+    /// The start or stop of a systemd unit ends with its job, and no longer with a check after a pause.
+    UnitsEndWithJobs: [2, 1, 10], [3, 0, 1];
+    /// A probe waits for a unit that is starting or stopping, and a monitor fails if that lasts for its whole timeout.
+    PendingUnitsTimeOut: [3, 0, 1];
     /// Attribute managers announce that they confirm a message on request.
     AttributesAreConfirmed: [2, 1, 6];
     /// The attribute writer restores its values after a client that is no part of pacemaker has changed the status.

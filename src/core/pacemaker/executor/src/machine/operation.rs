@@ -1,7 +1,7 @@
 //! An operation on a resource, with its state.
 
 use super::OperationId;
-use core_agents::{Class, ExecStatus, Invocation, UnitAction, ocf};
+use core_agents::{Class, ExecStatus, Invocation, UnitAction, UnitCall, ocf};
 use core_ipc::ClientId;
 use core_messages::executor::Request;
 use core_xml::Document;
@@ -73,6 +73,10 @@ pub(super) struct Operation {
     /// Name of the unit, and the last call to systemd.
     pub(super) unit: Option<String>,
     pub(super) unit_action: Option<UnitAction>,
+    /// A call that has failed because systemd was off the bus.
+    pub(super) call_to_repeat: Option<UnitCall>,
+    /// Since when a recurring monitor has found its unit starting or stopping.
+    pub(super) pending_since: Option<Duration>,
     /// Path of systemd's job for a start or stop, as long as the job may be open.
     pub(super) job: Option<String>,
     /// Time at which an operation that waits for systemd times out.
@@ -114,6 +118,8 @@ impl Operation {
             invocation: None,
             unit: None,
             unit_action: None,
+            call_to_repeat: None,
+            pending_since: None,
             job: None,
             deadline: Duration::ZERO,
             first_attempt: None,

@@ -11,6 +11,11 @@ use std::time::Duration;
 const PAUSE_MAX: i64 = 2000;
 const ADVICE: &str = "Investigate reason for timeout, and adjust configured operation timeout if necessary";
 
+/// Returns the result of an operation whose resource has not reached a final state in time.
+pub(super) fn timeout_outcome() -> Outcome {
+    Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Timeout, ADVICE)
+}
+
 impl Operation {
     /// Stores the action, timeout and times before the first retry changes them. Later calls change nothing.
     pub(super) fn record_first_attempt(&mut self) {
@@ -42,7 +47,7 @@ impl Executor {
         if pause >= left {
             let text = format!("Giving up on {name} {requested} (rc={}): timeout ({times})", operation.code);
             self.log(Level::Notice, "action_complete", text);
-            return Some(Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Timeout, ADVICE));
+            return Some(timeout_outcome());
         }
         let (level, state) = match outcome.status {
             _ if outcome.is_success() => (Level::Debug, format!("{name} {requested} may still be in progress")),

@@ -1,18 +1,22 @@
-//! Runs operations on systemd units (`services__execute_systemd()`). systemd replies when a start or stop has begun, and sends a
-//! signal when its job has ended. The operation then becomes a monitor of the unit. Until the signal arrives, the unit is also
-//! polled, because signals are lost while systemd is off the bus.
+//! Runs operations on systemd units (`services__execute_systemd()`). systemd replies when a start or stop has begun. The operation
+//! then becomes a monitor of the unit, which runs after a pause and until the job has ended.
+//!
+//! That pause also exposes a service that dies just after its start: for `Type=simple`, the job ends as soon as the process exists.
+//! Only releases with [`Change::UnitsEndWithJobs`] cut it short when systemd signals the job's end.
+//!
+//! A call is repeated only after the bus has failed it. The bus limits the number of unanswered calls, and would refuse all further
+//! ones if a paused systemd got each call several times.
 
 use super::operation::{State, unsigned_millis};
+use super::retry::timeout_outcome;
 use super::run::Output;
 use super::{Action, Executor, Now, OperationId};
 use core_agents::{Agent, Class, ExecStatus, Outcome, Override, UnitAction, UnitAnswer, UnitCall, UnitStep, ocf};
-use core_types::Level;
+use core_types::{Change, Level};
 use std::time::Duration;
 
 /// Extra time after an operation's timeout before it fails.
 const GRACE: Duration = Duration::from_secs(5);
-/// Time to wait for a reply before the call is repeated.
-const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time between attempts while systemd is off the bus.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
@@ -82,16 +86,19 @@ impl Executor {
         operation.deadline = now.monotonic + unsigned_millis(operation.timeout) + GRACE;
         let text = format!("Performing asynchronous {action} op on systemd unit {unit} for resource {name}");
         self.log(Level::Debug, "services__execute_systemd", text);
-        self.call_systemd(id, None, call, now);
+        self.call_systemd(id, None, call);
     }
 
     /// Queues a call to systemd, after an optional change of the unit's override file. Sets the timer for a missing
     /// reply.
-    fn call_systemd(&mut self, id: OperationId, change: Option<Override>, call: UnitCall, now: Now) {
-        let Some(operation) = self.operations.get(&id) else { return };
+    fn call_systemd(&mut self, id: OperationId, change: Option<Override>, call: UnitCall) {
+        let Some(operation) = self.operations.get_mut(&id) else { return };
+        operation.call_to_repeat = None;
+        let deadline = operation.deadline;
+
         let unit = operation.unit.clone().unwrap_or_default();
         self.actions.push(Action::CallSystemd(id, UnitRequest { unit, change, call }));
-        self.wait_for_systemd(id, REPLY_TIMEOUT, now);
+        self.set_timer(id, Some(deadline));
     }
 
     /// Sets an operation's timer for the next attempt, or for its end if that comes first.
@@ -100,25 +107,22 @@ impl Executor {
         self.set_timer(id, Some(deadline.min(now.monotonic + delay)));
     }
 
-    /// Repeats a call whose reply did not arrive in time, or fails the operation after its timeout.
+    /// Repeats a call that the bus has failed, or fails the operation after its timeout.
     pub(super) fn retry_systemd(&mut self, id: OperationId, now: Now) {
-        let Some(operation) = self.operations.get(&id) else { return };
-        let deadline = operation.deadline;
-        if deadline <= now.monotonic {
-            return self.time_out_unit(id, now);
-        }
-        match operation.unit_action.as_ref().and_then(UnitAction::repeated) {
-            Some(call) => {
-                self.actions.push(Action::Forget(id));
-                self.call_systemd(id, None, call, now);
-            }
-            None => self.set_timer(id, Some(deadline)),
+        let Some(operation) = self.operations.get_mut(&id) else { return };
+        match operation.call_to_repeat.take() {
+            Some(call) if now.monotonic < operation.deadline => self.call_systemd(id, None, call),
+            _ => self.time_out_unit(id, now),
         }
     }
 
     /// Handles the signal that a systemd job has ended (`JobRemoved`) by checking its unit immediately. The signal itself is no
     /// proof, because every user of the bus can send one.
     pub fn job_removed(&mut self, job: &str, now: Now) {
+        if !self.release.has(Change::UnitsEndWithJobs) {
+            return;
+        }
+
         let found = self.operations.iter().find(|(_, operation)| operation.job.as_deref() == Some(job));
         let Some((&id, operation)) = found else { return };
         if operation.state == State::Pending {
@@ -151,19 +155,22 @@ impl Executor {
             Ok(answer) => unit_action.next(answer),
             Err(reason) => UnitStep::Done(Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, reason)),
         };
+        if step == UnitStep::Repeat {
+            operation.call_to_repeat = unit_action.repeated();
+        }
         if let Some(text) = refusal {
             self.log(Level::Info, "set_result_from_method_error", text);
         }
         match step {
-            UnitStep::Call(change, call) => self.call_systemd(id, change, call, now),
+            UnitStep::Call(change, call) => self.call_systemd(id, change, call),
             UnitStep::Repeat => self.wait_for_systemd(id, RETRY_DELAY, now),
             UnitStep::Done(outcome) => self.handle_unit_result(id, outcome, now),
         }
         self.start_ready_operations(now);
     }
 
-    /// Fails an operation on a unit after its timeout and [`GRACE`].
-    pub(super) fn time_out_unit(&mut self, id: OperationId, now: Now) {
+    /// Fails an operation on a unit that systemd has not answered in time.
+    fn time_out_unit(&mut self, id: OperationId, now: Now) {
         let Some(operation) = self.operations.get(&id) else { return };
         let (action, name) = (operation.class.action(&operation.action).to_owned(), operation.resource.clone());
         let unit = operation.unit.clone().unwrap_or_default();
@@ -200,14 +207,25 @@ impl Executor {
     fn check_progress(&mut self, id: OperationId, outcome: Outcome, now: Now) -> Option<Outcome> {
         let operation = self.operations.get_mut(&id)?;
         operation.job = operation.unit_action.as_ref().and_then(UnitAction::job).map(str::to_owned);
-        if operation.is_recurring() || !self.resources.contains_key(&operation.resource) {
+        if !self.resources.contains_key(&operation.resource) {
+            return Some(outcome);
+        }
+
+        let is_pending = outcome.status == ExecStatus::Pending;
+        let must_settle = is_pending && self.release.has(Change::PendingUnitsTimeOut);
+        if operation.is_recurring() {
+            let since = operation.pending_since.take().unwrap_or(now.monotonic);
+            if must_settle && now.monotonic > since + unsigned_millis(operation.timeout) {
+                return Some(timeout_outcome());
+            }
+            operation.pending_since = must_settle.then_some(since);
             return Some(outcome);
         }
         if operation.is_probe() {
-            if operation.job.is_none() || outcome.status != ExecStatus::Pending {
+            let has_inherited_job = is_pending && operation.job.is_some();
+            if !must_settle && !has_inherited_job {
                 return Some(outcome);
             }
-            // the job of an earlier executor is still open
             operation.record_first_attempt();
             return self.schedule_retry(id, &outcome, now);
         }
@@ -223,7 +241,7 @@ impl Executor {
         }
         let first_attempt = operation.first_attempt.as_ref()?;
         let is_stop = is_same(&first_attempt.action, "stop");
-        if !has_begun && outcome.status != ExecStatus::Pending && !(outcome.is_success() && is_stop) {
+        if !has_begun && !is_pending && !(outcome.is_success() && is_stop) {
             let (elapsed, left) = first_attempt.elapsed_and_remaining(now);
             let name = format!("{} systemd {}", operation.resource, first_attempt.action);
             let text = format!("{name} is now complete (elapsed={elapsed}ms, remaining={left}ms)");

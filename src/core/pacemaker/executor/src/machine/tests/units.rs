@@ -4,7 +4,11 @@ use super::*;
 use core_agents::{Class, Override, UnitAnswer, UnitCall};
 
 fn simulation(class: &str) -> Simulation {
-    let mut sim = Simulation::new();
+    simulation_of("2.1.5", class)
+}
+
+fn simulation_of(release: &str, class: &str) -> Simulation {
+    let mut sim = Simulation { executor: Executor::new(release.parse().unwrap()), ..Simulation::new() };
     sim.connect(ONE, true);
     let resource = format!("lrmd_rsc_id=\"u\" lrmd_class=\"{class}\" lrmd_type=\"web\"/>");
     assert_eq!(sim.request(ONE, "lrmd_rsc_register", "", &resource), Some(0));
@@ -70,7 +74,7 @@ const TIME: &str = "lrmd_timeout=\"10000\"";
 
 #[test]
 fn a_start_ends_with_its_job_regardless_of_the_earlier_state() {
-    let mut sim = simulation("systemd");
+    let mut sim = simulation_of("3.0.1", "systemd");
     let begin = sim.millis;
     sim.exec("u", "start", 0, TIME);
     answer_begin(&mut sim, start());
@@ -106,7 +110,7 @@ fn another_client_s_probe_does_not_overtake_a_start() {
     sim.advance(1000);
     answer_state_during_job(&mut sim);
     assert!(sim.unit_questions.is_empty());
-    end_job(&mut sim, "/job");
+    sim.advance(1000);
     answer_state_after_job(&mut sim, "active");
     answer_state(&mut sim, "active");
     assert!(sim.notices(ONE).ends_with(&["start 3 0 0".to_owned(), "monitor 5 0 0".to_owned()]));
@@ -125,7 +129,7 @@ fn a_probe_waits_for_the_job_of_an_earlier_executor() {
         sim.executor.inherit(work.clone(), sim.now());
         sim.exec("u", "monitor", 0, TIME);
         answer_state_during_job(&mut sim);
-        end_job(&mut sim, "/job");
+        sim.advance(1000);
         answer_state_after_job(&mut sim, state);
         assert_eq!(sim.notices(ONE), ["reply 3", expected]);
     }
@@ -214,13 +218,6 @@ fn operations_time_out_if_systemd_does_not_reply() {
 fn calls_are_repeated_while_systemd_restarts() {
     let mut sim = simulation("systemd");
     sim.exec("u", "monitor", 0, "lrmd_timeout=\"40000\"");
-    // the reply was lost
-    let first = sim.unit_questions.clone();
-    sim.unit_questions.clear();
-    sim.advance(9_999);
-    assert!(sim.unit_questions.is_empty());
-    sim.advance(1);
-    assert_eq!(sim.unit_questions, first);
     // systemd is disconnected from the bus for a while
     for _ in 0..3 {
         let away = UnitAnswer::Refused("org.freedesktop.DBus.Error.NoReply".to_owned(), "gone".to_owned());
@@ -279,4 +276,53 @@ fn a_start_of_a_removed_resource_ends_with_its_last_result() {
     assert_eq!(answer(&mut sim, UnitAnswer::Path("/job".to_owned())), start());
     assert_eq!(sim.notices(ONE).last().unwrap(), "start 3 0 0 deleted");
     assert!(sim.executor.operations.is_empty() && sim.executor.run_queues.is_empty());
+}
+
+#[test]
+fn a_unit_that_dies_just_after_its_job_fails_its_start_in_releases_that_pause() {
+    for (release, pauses) in [("2.1.5", true), ("2.1.9", true), ("2.1.10", false), ("3.0.0", true), ("3.0.1", false)] {
+        let mut sim = simulation_of(release, "systemd");
+        sim.exec("u", "start", 0, "lrmd_timeout='100000'");
+        answer_begin(&mut sim, start());
+        end_job(&mut sim, "/job");
+        sim.advance(1999);
+        assert_eq!(sim.unit_questions.is_empty(), pauses, "{release}");
+
+        sim.advance(1);
+        answer_state_after_job(&mut sim, "failed");
+        assert_eq!(sim.notices(ONE).last().unwrap(), "start 3 1 0");
+    }
+}
+
+#[test]
+fn a_paused_systemd_gets_each_call_once() {
+    let mut sim = simulation("systemd");
+    sim.exec("u", "monitor", 0, "lrmd_timeout='100000'");
+    let sent = std::mem::take(&mut sim.unit_questions);
+    sim.advance(99_000);
+    assert_eq!(sim.unit_questions, []);
+
+    sim.unit_questions = sent;
+    answer_state(&mut sim, "active");
+    assert_eq!(sim.notices(ONE).last().unwrap(), "monitor 3 0 0");
+}
+
+#[test]
+fn later_releases_do_not_accept_a_unit_that_stays_pending() {
+    for (release, expected) in [("3.0.0", "monitor 3 193 -1"), ("3.0.1", "monitor 3 1 2")] {
+        let mut sim = simulation_of(release, "systemd");
+        sim.exec("u", "monitor", 6000, TIME);
+        for _ in 0..3 {
+            answer_state(&mut sim, "activating");
+            sim.advance(6000);
+        }
+        assert_eq!(sim.notices(ONE).last().unwrap(), expected);
+    }
+
+    let mut sim = simulation_of("3.0.1", "systemd");
+    sim.exec("u", "monitor", 0, TIME);
+    answer_state(&mut sim, "activating");
+    sim.advance(1000);
+    answer_state(&mut sim, "active");
+    assert_eq!(sim.notices(ONE), ["reply 3", "monitor 3 0 0"]);
 }
