@@ -35,6 +35,8 @@ pub struct Access {
     user: String,
     /// Each rule's mode and XPath.
     rules: Vec<(Marks, Result<XPath, XPathError>)>,
+    /// Whether a `deny` rule with an invalid XPath denies all access.
+    is_strict: bool,
     decisions: RefCell<Vec<Decision>>,
 }
 
@@ -73,7 +75,8 @@ impl Access {
     /// Reads a user's rules and those of its groups. The user has no rules unless the CIB has exactly one `<acls>`.
     #[must_use]
     pub fn of(cib: &Document, user: &str, is_in_group: &dyn Fn(&str) -> bool) -> Access {
-        let mut access = Access { user: user.to_owned(), rules: Vec::new(), decisions: RefCell::default() };
+        let mut access =
+            Access { user: user.to_owned(), rules: Vec::new(), is_strict: true, decisions: RefCell::default() };
         let acls = XPath::parse("//acls").and_then(|xpath| xpath.elements(cib)).unwrap_or_default();
         let [acls] = acls.as_slice() else { return access };
         for entry in cib.elements(*acls) {
@@ -88,6 +91,16 @@ impl Access {
             }
         }
         access
+    }
+
+    /// Returns the rules for a change that all nodes perform. Upstream's nodes skip invalid rules, so every node must.
+    pub(crate) fn for_all_nodes(self) -> Access {
+        Access { is_strict: false, ..self }
+    }
+
+    /// Returns whether the user is denied all access because a rule cannot be evaluated.
+    pub(crate) fn is_locked_out(&self, cib: &Document) -> bool {
+        self.mark_elements(cib).is_err()
     }
 
     /// Adds the rules of a user, group or role, and of the roles that it refers to.
@@ -243,7 +256,9 @@ impl Access {
         for (mode, xpath) in &self.rules {
             match xpath.as_ref().map_err(XPathError::clone).and_then(|xpath| xpath.elements(cib)) {
                 Ok(found) => found.into_iter().for_each(|element| *marks.entry(element).or_default() |= *mode),
-                Err(error) if denies_all(*mode == Marks::DENY, &error) => return Err(CibError::Denied),
+                Err(error) if denies_all(self.is_strict && *mode == Marks::DENY, &error) => {
+                    return Err(CibError::Denied);
+                }
                 Err(_) => {}
             }
         }

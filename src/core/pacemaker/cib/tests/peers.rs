@@ -364,3 +364,33 @@ fn only_tools_wait_for_the_compression_of_a_long_reply() {
         assert_eq!(actions.iter().any(|action| matches!(action, Action::Reply(..))), !waits, "{name}");
     }
 }
+
+/// Creates a manager whose user `alice` may write everything, and has a `deny` rule that upstream skips.
+fn manager_with_invalid_denial() -> Manager {
+    let cib = "<cib validate-with='none' admin_epoch='0' epoch='5' num_updates='0'><configuration><crm_config>\
+        <cluster_property_set id='s'><nvpair id='n' name='enable-acl' value='true'/></cluster_property_set></crm_config>\
+        <acls><acl_role id='r'><acl_permission id='all' kind='write' xpath='/cib'/>\
+        <acl_permission id='typo' kind='deny' xpath='/cib/configuration/acls/'/></acl_role>\
+        <acl_target id='alice'><role id='r'/></acl_target></acls></configuration><status/></cib>";
+    manager_of(Cib::new(parse(cib)).unwrap())
+}
+
+#[test]
+fn a_change_that_an_invalid_rule_denies_reaches_no_peer() {
+    let mut manager = manager_with_invalid_denial();
+    send_request(&mut manager, "cib_bump", "cib_user='alice'");
+
+    let sent = output(&mut manager);
+    assert_eq!(sent.len(), 1, "{sent:?}");
+    assert!(sent[0].contains("cib_rc=\"-13\""), "{sent:?}");
+}
+
+#[test]
+fn a_change_that_upstream_has_admitted_is_performed_despite_an_invalid_rule() {
+    let mut manager = manager_with_invalid_denial();
+    receive_from_n2(&mut manager, "<x t='cib' cib_op='cib_bump' cib_user='alice' cib_delegated_from='n2'/>");
+
+    send_request(&mut manager, "cib_query", "");
+    let reply = output(&mut manager).concat();
+    assert!(reply.contains(" epoch=\"6\""), "{reply}");
+}

@@ -64,7 +64,7 @@ impl Manager {
             Route::Ignore => {}
             Route::Forward => {
                 let context = RequestContext::of(&request, operation, system);
-                if let Err(failure) = self.cib.admit(&context.change_request(None)) {
+                if let Err(failure) = self.admit(&context) {
                     self.log_failure(&failure);
                     let outcome = self.refusal_outcome(failure, None);
                     self.send_reply(&context, &outcome, ReplyTargets { client: true, peer: false }, from);
@@ -145,9 +145,7 @@ impl Manager {
         system: System<'_>,
     ) {
         let context = &RequestContext::of(request, operation, system);
-        if self.options.vary {
-            self.options = Options::of(self.cib.document(), &system.local_time);
-        }
+        self.refresh_options(system);
         let outcome = if let Some(broken) = self.broken {
             let reason = format!("Refusing requests until the CIB is repaired and pacemaker restarts: {broken}");
             self.log(Level::Error, "cib_process_request", reason);
@@ -207,13 +205,6 @@ impl Manager {
         let access = self.access(context);
         let rejected = (error == CibError::Schema).then(|| Box::new(self.cib.document().clone()));
         self.refusal_outcome(Failure { rejected, ..error.into() }, access.as_ref())
-    }
-
-    /// Returns the access rules of a request's user; `None` if none apply.
-    pub(super) fn access(&self, context: &RequestContext<'_>) -> Option<Access> {
-        let (user, host) = (context.user, context.system.host);
-        let needed = self.options.access_rules && Access::is_needed_by(user);
-        needed.then(|| Access::of(self.cib.document(), user, &|group| host.is_in_group(user, group)))
     }
 
     /// Performs an operation that does not change the CIB: a query, ping, sync, shutdown or request for schemas, or one
@@ -299,7 +290,7 @@ impl Manager {
             self.log(Level::Notice, "cib_server_process_diff", text);
             return Err(CibError::DiffResync).into();
         }
-        let access = self.access(context);
+        let access = self.access(context).map(Access::for_all_nodes);
         let request = context.change_request(access.as_ref());
         let transacted = (context.operation == Operation::CommitTransaction).then(|| self.perform_transaction(context));
         let perform = |cib: &mut Cib, versioning| match &transacted {

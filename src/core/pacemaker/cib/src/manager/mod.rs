@@ -7,6 +7,7 @@
 //!
 //! Left to others: connections and queues, the managers' CPG group, the disk, and the clock.
 
+mod access;
 mod calls;
 mod command;
 mod context;

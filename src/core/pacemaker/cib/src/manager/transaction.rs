@@ -2,7 +2,7 @@
 
 use super::context::RequestContext;
 use super::{Manager, messages};
-use crate::{Cib, CibError, Operation, Versioning};
+use crate::{Access, Cib, CibError, Operation, Versioning};
 use core_types::Level;
 use core_xml::{Document, compare_versions};
 use std::cmp::Ordering;
@@ -43,7 +43,7 @@ impl Manager {
                 return Err(CibError::Unsupported);
             }
             let part = RequestContext::of(request, operation, context.system);
-            let access = self.access(&part);
+            let access = self.access(&part).map(Access::for_all_nodes);
             let changed = cib.change(&part.change_request(access.as_ref()), Versioning::Managed, context.system.host);
             changed.map(drop).map_err(|failure| failure.error)
         });

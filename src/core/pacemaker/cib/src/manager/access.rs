@@ -1,0 +1,30 @@
+//! Selects a request's access rules, and refuses what only Systole refuses before other nodes learn of it.
+
+use super::{Manager, System, context::RequestContext, options::Options};
+use crate::{Access, CibError, change::Failure};
+
+impl Manager {
+    /// Reads the options again if they depend on the time.
+    pub(super) fn refresh_options(&mut self, system: System<'_>) {
+        if self.options.vary {
+            self.options = Options::of(self.cib.document(), &system.local_time);
+        }
+    }
+
+    /// Returns the access rules of a request's user; `None` if none apply.
+    pub(super) fn access(&self, context: &RequestContext<'_>) -> Option<Access> {
+        let (user, host) = (context.user, context.system.host);
+        let needed = self.options.access_rules && Access::is_needed_by(user);
+        needed.then(|| Access::of(self.cib.document(), user, &|group| host.is_in_group(user, group)))
+    }
+
+    /// Checks a local client's request before it is forwarded. Afterwards, upstream's nodes would perform it despite a refusal.
+    pub(super) fn admit(&mut self, context: &RequestContext<'_>) -> Result<(), Failure> {
+        self.refresh_options(context.system);
+        if self.access(context).is_some_and(|access| access.is_locked_out(self.cib.document())) {
+            return Err(CibError::Denied.into());
+        }
+
+        self.cib.admit(&context.change_request(None))
+    }
+}
