@@ -10,8 +10,8 @@ use std::time::Duration;
 
 /// Time in which a daemon must accept the connection of a check.
 pub const CHECK_TIMEOUT: Duration = Duration::from_secs(2);
-/// Time from the result of a check to the next check. Each check is for one daemon, in rotation. So a daemon that hangs is
-/// killed after 34 to 40 s, and later if others are slow, too.
+/// Minimum time between the starts of two checks. Each check is for one daemon, in rotation. So a daemon that hangs is
+/// killed after 30 to 36 s, and later if others are slow, too.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Number of failed checks after which a daemon is killed.
 const MISSES_MAX: u32 = 5;
@@ -43,8 +43,6 @@ struct Process {
     ends: u32,
     /// Number of failed checks in a row.
     misses: u32,
-    /// Whether it was killed because of its checks, and has not ended yet.
-    is_stuck: bool,
     /// Whether it is started once corosync is back.
     waits_for_cluster: bool,
 }
@@ -89,6 +87,7 @@ pub struct Launcher {
     is_fatal: bool,
     /// Monotonic time of the last check that counts as a sign of life for sbd.
     last_success: Duration,
+    last_check: Duration,
     next_check: Duration,
     /// Index of the next daemon to check.
     next_to_check: usize,
@@ -101,8 +100,7 @@ impl Launcher {
     /// Creates the state machine. No daemon runs yet.
     #[must_use]
     pub fn new(settings: Settings, now: Now) -> Launcher {
-        let process =
-            Process { pid: None, restarts: true, ends: 0, misses: 0, is_stuck: false, waits_for_cluster: false };
+        let process = Process { pid: None, restarts: true, ends: 0, misses: 0, waits_for_cluster: false };
         Launcher {
             settings,
             state: State::Init,
@@ -112,6 +110,7 @@ impl Launcher {
             stop_restarts: 0,
             is_fatal: false,
             last_success: now.monotonic,
+            last_check: now.monotonic,
             next_check: now.monotonic + CHECK_INTERVAL,
             next_to_check: 0,
             notified_sbd: None,
@@ -226,7 +225,6 @@ impl Launcher {
         const FUNCTION: &str = "pcmk_child_exit";
         let name = daemon.definition().name;
         let pid = self.process(daemon).pid.take().unwrap_or_default();
-        self.process(daemon).is_stuck = false;
         match ending {
             ProcessExit::Code(0) => {
                 self.log(Level::Info, FUNCTION, format!("{name}[{pid}] exited with status 0 (OK)"));
@@ -323,18 +321,18 @@ impl Launcher {
     pub fn handle_check(&mut self, daemon: Daemon, liveness: Liveness, now: Now) {
         const FUNCTION: &str = "check_next_subdaemon";
         let name = daemon.definition().name;
-        self.next_check = now.monotonic + CHECK_INTERVAL;
+        self.next_check = now.monotonic.max(self.last_check + CHECK_INTERVAL);
         let Some(pid) = self.process(daemon).pid else {
             // not a problem during the stop, or while it waits for corosync
             if self.stop.is_some() {
-                self.record_success(now);
+                self.last_success = now.monotonic;
             }
             return;
         };
         match liveness {
             Liveness::Serves => {
                 self.process(daemon).misses = 0;
-                self.record_success(now);
+                self.last_success = now.monotonic;
                 if daemon == Daemon::Controld && self.stop.is_some() {
                     self.continue_stop(now);
                 }
@@ -345,7 +343,6 @@ impl Launcher {
                 let (misses, restarts) = (process.misses, process.restarts);
                 if misses >= MISSES_MAX {
                     process.misses = 0;
-                    process.is_stuck = true;
                     let text = format!(
                         "{name}[{pid}] is unresponsive to ipc after {misses} tries but we found the pid so have it killed \
                          that we can restart"
@@ -356,7 +353,7 @@ impl Launcher {
                     let text = format!("{name}[{pid}] is unresponsive to ipc after {misses} tries");
                     self.log(Level::Notice, FUNCTION, text);
                     if restarts {
-                        self.record_success(now);
+                        self.last_success = now.monotonic;
                     }
                 }
             }
@@ -364,7 +361,6 @@ impl Launcher {
                 // the tracked process does not serve the socket
                 self.add_action(Action::Signal(daemon, Signal::Kill));
                 self.process(daemon).pid = Some(other);
-                self.process(daemon).is_stuck = false;
                 self.add_action(Action::Adopt(daemon, other));
             }
             Liveness::Foreign => {
@@ -372,13 +368,6 @@ impl Launcher {
                 self.log(Level::Critical, FUNCTION, text);
                 self.add_action(Action::Exit(exit::FATAL));
             }
-        }
-    }
-
-    /// Records a sign of life for sbd. There is none while a killed daemon does not end: only a reset helps then.
-    fn record_success(&mut self, now: Now) {
-        if !self.processes.iter().any(|process| process.is_stuck) {
-            self.last_success = now.monotonic;
         }
     }
 
@@ -453,6 +442,7 @@ impl Launcher {
     /// Checks the next daemon if that is due, and escalates a stop that takes too long.
     pub fn tick(&mut self, now: Now) {
         if now.monotonic >= self.next_check {
+            self.last_check = now.monotonic;
             // the result sets the time again, unless it is about a process that has ended meanwhile
             self.next_check = now.monotonic + CHECK_TIMEOUT + CHECK_INTERVAL;
             self.add_action(Action::Check(DAEMONS[self.next_to_check]));

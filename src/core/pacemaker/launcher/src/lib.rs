@@ -4,7 +4,7 @@
 //! results of checks and the time, and returns [`Action`]s.
 //!
 //! - A daemon that ends is started again at once, up to a limit, unless it says that a restart cannot help.
-//! - A daemon that runs but does not serve its socket is killed. Until it has ended, sbd gets no sign of life.
+//! - A daemon that runs but does not serve its socket is killed.
 //! - One daemon at a time is asked to stop. The others keep running until it has ended; for the controller, they are
 //!   even started again.
 //!

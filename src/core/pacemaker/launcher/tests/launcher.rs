@@ -266,7 +266,7 @@ fn a_daemon_that_serves_nobody_is_killed() {
 #[test]
 fn a_frozen_daemon_is_killed_but_no_sooner_than_by_the_reference() {
     // the reference needs at least 30 s for one daemon, and 50 s if the whole host is slow
-    for (frozen, spared, killed) in [(vec![Daemon::Controld], 30, 40), (DAEMONS.to_vec(), 50, 80)] {
+    for (frozen, spared, killed) in [(vec![Daemon::Controld], 30, 37), (DAEMONS.to_vec(), 50, 62)] {
         for phase in 0..6 {
             let mut node = Node::running(Settings::default());
             node.wait(phase);
@@ -285,15 +285,11 @@ fn a_frozen_daemon_is_killed_but_no_sooner_than_by_the_reference() {
 }
 
 #[test]
-fn sbd_gets_no_sign_of_life_until_a_killed_daemon_has_ended() {
+fn a_killed_daemon_that_waits_for_its_disk_does_not_reset_the_node() {
     let mut node = Node::running(Settings::default());
     node.frozen.push(Daemon::Based);
     node.wait(100);
-    assert!(node.ping("sbd", 1).1 <= 40);
-    node.frozen.clear();
-    node.end(Daemon::Based, &ProcessExit::Signal(9, "Killed".to_owned()));
-    node.wait(4);
-    assert_eq!(node.ping("sbd", 1).1, 104);
+    assert!(node.ping("sbd", 1).1 >= 97);
 }
 
 #[test]
