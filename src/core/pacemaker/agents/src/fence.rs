@@ -78,7 +78,7 @@ impl FenceAction<'_> {
             if let Some(argument) = self.wanted_host_argument(device) {
                 let is_alias = |name: &str| name == argument || (argument == PORT && name == PLUG);
                 configured.retain(|(name, value)| !(is_alias(name) && value.eq_ignore_ascii_case("dynamic")));
-                if !configured.iter().any(|(name, _)| is_alias(name)) {
+                if !configured.iter().any(|(name, _)| *name == argument) {
                     added.retain(|(name, _)| *name != argument);
                     added.push((argument, ports.get(target).map_or(target, String::as_str).to_owned()));
                 }
@@ -156,8 +156,8 @@ mod tests {
     #[test]
     fn nothing_that_is_added_overrides_a_configured_parameter() {
         for (device, expected) in [
-            (vec![("plug", "vm7")], "nodename=n1;plug=vm7;"),
-            (vec![("plug", "vm7"), (HOST_ARGUMENT, "port")], "nodename=n1;plug=vm7;"),
+            (vec![("plug", "vm7")], "nodename=n1;port=n1;plug=vm7;"),
+            (vec![("plug", "vm7"), (HOST_ARGUMENT, "port")], "nodename=n1;port=n1;plug=vm7;"),
             (vec![("plug", "dynamic")], "nodename=n1;port=n1;"),
             (vec![("port", "vm7"), (HOST_ARGUMENT, "plug")], "nodename=n1;plug=n1;port=vm7;"),
             // fence_virt's name for `port`, and fence_pve's for `nodename`

@@ -57,15 +57,14 @@ pub(crate) fn base_name(name: &str) -> &str {
     name.rsplit('/').next().unwrap_or_default()
 }
 
-/// Creates the run of a device's agent (`make_args()`). `node_id` is the target's if the agent needs it. Returns the reason if a
-/// parameter cannot be passed.
+/// Creates the run of a device's agent (`make_args()`). `node_id` is the target's if the agent needs it.
 pub(crate) fn agent_for(
     device: &Device,
     action: &str,
     target: Option<&str>,
     node_id: Option<u32>,
     lines: &mut Vec<LogLine>,
-) -> Result<Agent, String> {
+) -> Agent {
     let (own, kind) = (&device.parameters, &device.definition.agent);
     if let (Some(target), Some(id)) = (target, node_id) {
         let action = own.action(action);
@@ -76,10 +75,7 @@ pub(crate) fn agent_for(
     let port = target.and_then(|target| Some((target.to_owned(), device.port(target)?.to_owned())));
     let run = FenceAction { agent: kind, action, target, node_id, host_argument };
     let parameters = run.parameters(own.all(), &port.into_iter().collect(), &device.features.old_names);
-    if let Some(name) = parameters.iter().find(|(name, value)| name.contains(['=', '\n']) || value.contains('\n')) {
-        return Err(format!("Parameter '{}' contains a line break or '='", name.0.escape_debug()));
-    }
-    Ok(Agent { path: agent_path(kind), device: device.definition.id.clone(), parameters })
+    Agent { path: agent_path(kind), device: device.definition.id.clone(), parameters }
 }
 
 #[cfg(test)]
@@ -91,7 +87,7 @@ mod tests {
     fn input(parameters: &[(&str, &str)], supports: Supports, target: Option<&str>) -> String {
         let mut device = device("fence_x", parameters);
         device.features.supports = supports;
-        let agent = agent_for(&device, "off", target, None, &mut Vec::new()).unwrap();
+        let agent = agent_for(&device, "off", target, None, &mut Vec::new());
         let read = |name: &str| (name == "password").then(|| b"se\xffcret".to_vec());
         String::from_utf8_lossy(&agent.input(read).unwrap()).into_owned()
     }
@@ -107,7 +103,7 @@ mod tests {
             (vec![("pcmk_host_argument", "uuid"), ("ip", "1")], port, "nodename=n1\nuuid=n1\nip=1\n"),
             (vec![("pcmk_host_argument", "none")], port, "nodename=n1\n"),
             (vec![("port", "5")], port, "nodename=n1\nport=5\n"),
-            (vec![("plug", "vm7")], port, "nodename=n1\nplug=vm7\n"),
+            (vec![("plug", "vm7")], port, "nodename=n1\nport=n1\nplug=vm7\n"),
             (vec![("port", "Dynamic")], port, "nodename=n1\nport=n1\n"),
         ] {
             assert_eq!(input(&parameters, supports, Some("n1")), format!("{expected}action=off\n"), "{parameters:?}");
@@ -118,15 +114,14 @@ mod tests {
     #[test]
     fn secrets_replace_their_placeholders() {
         assert_eq!(input(&[("password", SECRET)], Supports::PORT, None), "password=se\u{fffd}cret\naction=off\n");
-        let agent = agent_for(&device("fence_x", &[("key", SECRET)]), "off", None, None, &mut Vec::new()).unwrap();
+        let agent = agent_for(&device("fence_x", &[("key", SECRET)]), "off", None, None, &mut Vec::new());
         assert_eq!(agent.input(|_| None), Err(StartError::NoSecrets));
     }
 
     #[test]
-    fn parameters_cannot_add_others() {
-        for (name, value) in [("ip", "1\naction=on"), ("ip\naction", "on"), ("a=b", "c")] {
-            let refused = agent_for(&device("fence_x", &[(name, value)]), "off", None, None, &mut Vec::new());
-            assert!(refused.is_err_and(|reason| !reason.contains('\n')), "{name:?}");
+    fn a_line_break_in_a_parameter_neither_prevents_fencing_nor_changes_the_action() {
+        for value in ["1\n", "1\naction=on"] {
+            assert_eq!(input(&[("ip", value)], Supports::PORT, None), format!("ip={value}\naction=off\n"));
         }
     }
 
@@ -139,7 +134,7 @@ mod tests {
     fn later_releases_add_fewer_parameters() {
         let device = |release: &str, parameters| device_in(release.parse().unwrap(), "fence_x", parameters);
         let input = |device: Device| {
-            let agent = agent_for(&device, "off", Some("n1"), None, &mut Vec::new()).unwrap();
+            let agent = agent_for(&device, "off", Some("n1"), None, &mut Vec::new());
             String::from_utf8(agent.input(|_| None).unwrap()).unwrap()
         };
         assert_eq!(input(device("2.1.11", &[])), "nodename=n1\nport=n1\naction=off\n");

@@ -5,6 +5,7 @@
 
 use crate::levels::NodeAttributes;
 use crate::{Settings, WATCHDOG_DEVICE};
+use core_messages::departure::Safeguards;
 use core_messages::fencer::{Device, Level};
 use core_peers::Host;
 use core_placement::{Locations, apply_criteria, is_in_effect};
@@ -25,6 +26,7 @@ pub(crate) struct Configuration {
     pub(crate) nodes: Vec<Host>,
     /// Time after which a lost node has fenced itself by its watchdog; 0 if nodes do not do this.
     pub(crate) watchdog_timeout: Duration,
+    pub(crate) safeguards: Safeguards,
 }
 
 /// Returns the CIB without its status. `local_node` is in it, even if the cluster has not added it yet.
@@ -97,6 +99,7 @@ impl Configuration {
                 })
                 .collect(),
             watchdog_timeout: Duration::from_millis(u64::try_from(timeout).unwrap_or(0)),
+            safeguards: Safeguards::parse(status.options.text(Safeguards::PROPERTY).unwrap_or_default()),
         }
     }
 }
@@ -248,6 +251,12 @@ mod tests {
         assert_eq!(found.nodes, [(1, "n1"), (2, "n2")].map(|(node, name)| Host { node, name: name.into() }));
         assert_eq!(found.attributes["n2"].get("rack").map(String::as_str), Some("2"));
         assert_eq!(read("", "", "").0.watchdog_timeout, Duration::ZERO);
+    }
+
+    #[test]
+    fn the_switch_for_safeguards_is_read() {
+        let (found, _) = read("<nvpair id='d' name='disabled-safeguards' value='all'/>", "", "");
+        assert_eq!(found.safeguards, Safeguards::parse("all"));
     }
 
     #[test]

@@ -147,7 +147,7 @@ impl Coverage {
                     Answer::No(_) => continue,
                     answer => matches!(answer, Answer::Ask(_)),
                 };
-                let (delay_base, delay_max) = device.parameters.delays(Some(target));
+                let (delay_base, delay_max) = device.delays(Some(target));
                 let of_agent = device.parameters.get("delay").and_then(|seconds| seconds.parse().ok());
                 let delay_base = delay_base.saturating_add(of_agent.unwrap_or(0));
                 let timeout =

@@ -138,10 +138,12 @@ impl Fencer {
 
     /// Passes nodes, devices, levels and watchdog settings from the CIB to the owner and the delegate.
     fn configure(&mut self, found: Configuration, now: Now) {
-        let Configuration { devices, levels, attributes, nodes, watchdog_timeout } = found;
+        let Configuration { devices, levels, attributes, nodes, watchdog_timeout, safeguards } = found;
         self.change_nodes(|known| known.configure(nodes));
         self.delegate.configure(devices, !watchdog_timeout.is_zero(), now);
         self.owner.set_levels(levels);
+        self.delegate.set_safeguards(safeguards.clone());
+        self.owner.set_safeguards(safeguards);
         self.owner.set_node_attributes(attributes);
         let nodes = self.delegate.watchdog_nodes().filter(|nodes| !nodes.is_empty());
         let nodes = nodes.map(|nodes| nodes.iter().cloned().collect());
@@ -224,10 +226,7 @@ impl Fencer {
             Some(peer) if Operation::of(&request) == Some(Operation::Relay) => {
                 self.owner.receive_from_peer(peer, &request, now);
             }
-            Some(peer) => {
-                let devices = self.owner.level_devices(&request);
-                self.delegate.receive_from(peer, &request, devices, now);
-            }
+            Some(peer) => self.delegate.receive_from(peer, &request, now),
             None => self.handle_client_request(&request, now),
         }
     }

@@ -55,10 +55,15 @@ impl DeviceQuery {
     #[must_use]
     pub fn run(&self, action: &str, target: Option<&str>, node_id: Option<u32>) -> Option<Agent> {
         let node_id = if self.device.wants_node_id() { node_id } else { None };
-        let mut run = agent_for(&self.device, action, target, node_id, &mut Vec::new()).ok()?;
+        let mut run = agent_for(&self.device, action, target, node_id, &mut Vec::new());
         if self.is_plugin() {
             run.path = self.metadata().path;
             run.parameters.insert(0, ("plugin".to_owned(), self.device.definition.agent.clone()));
+        }
+
+        // A further line could hide an action.
+        if run.parameters.iter().any(|(name, value)| name.contains(['=', '\n']) || value.trim_end().contains('\n')) {
+            return None;
         }
 
         // Agents trim names, and some still accept former names for the action.

@@ -166,8 +166,7 @@ impl Delegate {
         const FUNCTION: &str = "schedule_stonith_command";
         let Command { action, device, timeout, .. } = command;
         let configured = self.devices.get(device).filter(|_| is_fencing(action));
-        let (mut base, mut max) =
-            configured.map_or((0, 0), |device| device.parameters.delays(command.target.as_deref()));
+        let (mut base, mut max) = configured.map_or((0, 0), |device| device.delays(command.target.as_deref()));
         if max == 0 {
             max = base;
         }
@@ -221,7 +220,7 @@ impl Delegate {
     }
 
     /// Starts attempt `number` of an action; `began` is the start of the first one. Fails the action if its device is
-    /// gone or a parameter cannot be passed. The watchdog runs no agent.
+    /// gone. The watchdog runs no agent.
     fn run_attempt(&mut self, id: RunId, number: u32, began: Duration, now: Now) {
         let Some(command) = self.commands.get_mut(&id) else { return };
         let Some(device) = self.devices.get(&command.device) else {
@@ -251,13 +250,10 @@ impl Delegate {
             timed_out: false,
         });
         self.output.extend(lines.into_iter().map(Action::Log));
-        match agent {
-            _ if self.is_watchdog(id) => self.run_watchdog(id, now),
-            Ok(agent) => self.output.push(Action::Run(id, agent)),
-            Err(reason) => {
-                let result = Outcome::with_reason(code::ERROR, ExecStatus::Error, reason).into();
-                self.complete_command(id, &result, 0, now);
-            }
+        if self.is_watchdog(id) {
+            self.run_watchdog(id, now);
+        } else {
+            self.output.push(Action::Run(id, agent));
         }
     }
 

@@ -1,8 +1,8 @@
 //! Why an action of a device runs: for a request, or for a search that must know whether the device can fence a target.
 
 use super::RequestContext;
-use core_messages::fencer::{FenceResult, Fencing, Operation};
-use std::collections::{BTreeSet, VecDeque};
+use core_messages::fencer::{Fencing, Operation};
+use std::collections::VecDeque;
 
 /// Why an action runs.
 #[derive(Clone, Debug)]
@@ -24,15 +24,11 @@ pub(super) struct Order {
     pub(super) operation: Operation,
     pub(super) fencing: Fencing,
     pub(super) next: VecDeque<String>,
-    /// Ids of the devices that were found first, if others were not asked whether they can fence the target.
-    pub(super) first: BTreeSet<String>,
-    /// The result of the last one of these.
-    pub(super) failure: Option<FenceResult>,
 }
 
 impl Order {
     pub(super) fn new(context: RequestContext, operation: Operation, fencing: Fencing) -> Order {
-        Order { context, operation, fencing, next: VecDeque::new(), first: BTreeSet::new(), failure: None }
+        Order { context, operation, fencing, next: VecDeque::new() }
     }
 
     /// Returns the name of the client that requested it, for the log.

@@ -1,11 +1,10 @@
 //! Reads the metadata of agents. Each agent runs once for that, and again if it fails.
 
-use super::{Delegate, RequestContext};
+use super::Delegate;
 use crate::action::{Action, AgentExit, RunId};
 use crate::agent::{Agent, base_name};
 use crate::device::{Device, Features};
 use core_types::{Level, Now};
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Time limit for an agent's answer.
@@ -63,18 +62,6 @@ impl Delegate {
         self.output.push(Action::Run(run, Agent::without_device(agent, "metadata")));
     }
 
-    /// Asks the agents of all devices without metadata again at once. Requests wait for the answers.
-    pub(super) fn repeat_failed_metadata(&mut self, now: Now) {
-        let agents: BTreeSet<String> = self.devices.values().map(|device| device.definition.agent.clone()).collect();
-        for agent in agents {
-            match self.agents.get_mut(&agent) {
-                Some(Metadata::Failed { .. }) => self.request_metadata(&agent, None, now),
-                Some(Metadata::Running { delay, .. }) => *delay = None,
-                Some(Metadata::Known(_)) | None => {}
-            }
-        }
-    }
-
     /// Returns the agent whose metadata a process prints.
     pub(super) fn agent_of(&self, process: RunId) -> Option<String> {
         let is_it = |metadata: &Metadata| matches!(metadata, Metadata::Running { run, .. } if *run == process);
@@ -119,7 +106,7 @@ impl Delegate {
             }
         }
         for context in std::mem::take(&mut self.held) {
-            self.handle_request(RequestContext { was_held: true, ..context }, now);
+            self.handle_request(context, now);
         }
     }
 

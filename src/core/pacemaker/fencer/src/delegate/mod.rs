@@ -17,6 +17,7 @@ use crate::action::{Action, AgentExit, RunId};
 use crate::device::Device;
 use crate::nodes::Nodes;
 use command::Command;
+use core_messages::departure::Safeguards;
 use core_types::{Now, Release};
 use core_values::NodeName;
 use core_xml::Document;
@@ -31,10 +32,6 @@ struct RequestContext {
     request: Document,
     /// Name of the node whose fencer sent it, or `None` for a client of this node.
     peer: Option<NodeName>,
-    /// Ids of the devices in the target's levels.
-    level_devices: Vec<String>,
-    /// Whether the request has waited for metadata before.
-    was_held: bool,
 }
 
 /// The devices of this node and everything that runs or waits there.
@@ -52,8 +49,7 @@ pub(crate) struct Delegate {
     searches: BTreeMap<u64, Search>,
     /// Requests that wait for an agent's metadata.
     held: Vec<RequestContext>,
-    /// When nodes could last not be fenced, by their names in lower case.
-    failures: BTreeMap<String, Duration>,
+    safeguards: Safeguards,
     nodes: Nodes,
     /// Names of all nodes whose fencers can receive messages.
     members: BTreeSet<NodeName>,
@@ -75,7 +71,7 @@ impl Delegate {
             commands: BTreeMap::new(),
             searches: BTreeMap::new(),
             held: Vec::new(),
-            failures: BTreeMap::new(),
+            safeguards: Safeguards::default(),
             nodes: Nodes::default(),
             members: BTreeSet::new(),
             watchdog_nodes: None,
@@ -101,6 +97,11 @@ impl Delegate {
     /// Sets the ids and names of the cluster's nodes, for agents that need the id.
     pub(crate) fn set_nodes(&mut self, nodes: Nodes) {
         self.nodes = nodes;
+    }
+
+    /// Sets the safeguards that are on.
+    pub(crate) fn set_safeguards(&mut self, safeguards: Safeguards) {
+        self.safeguards = safeguards;
     }
 
     /// Returns the ids of devices that leave nodes off when they are to reboot them.

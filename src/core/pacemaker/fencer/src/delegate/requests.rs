@@ -21,17 +21,13 @@ const CONFIRMATION: &str = "manual_ack";
 impl Delegate {
     /// Handles a request of a client.
     pub(crate) fn receive(&mut self, request: &Document, now: Now) {
-        let context =
-            RequestContext { request: request.clone(), peer: None, level_devices: Vec::new(), was_held: false };
+        let context = RequestContext { request: request.clone(), peer: None };
         self.handle_request(context, now);
     }
 
-    /// Handles a request of a node's fencer. `level_devices` has the devices in the target's levels.
-    pub(crate) fn receive_from(&mut self, peer: &str, request: &Document, level_devices: Vec<String>, now: Now) {
-        self.handle_request(
-            RequestContext { request: request.clone(), peer: Some(peer.into()), level_devices, was_held: false },
-            now,
-        );
+    /// Handles a request of a node's fencer.
+    pub(crate) fn receive_from(&mut self, peer: &str, request: &Document, now: Now) {
+        self.handle_request(RequestContext { request: request.clone(), peer: Some(peer.into()) }, now);
     }
 
     /// Calls the handler for a request, then starts queued actions. A handler returns `Err` for a result that is known
@@ -124,10 +120,6 @@ impl Delegate {
         if fencing.device.as_deref() == Some(CONFIRMATION) {
             return Ok(());
         }
-        // only its metadata tells whether a device unfences, and on which node
-        if fencing.action == "on" && !context.was_held {
-            self.repeat_failed_metadata(now);
-        }
         let target = Some(fencing.target.as_str()).filter(|target| !target.is_empty());
         let allows_self = options_in(&context.request).contains(Options::ALLOW_SELF);
         let goal = Goal::Answer(Box::new(context.clone()));
@@ -166,7 +158,7 @@ impl Delegate {
         Ok(())
     }
 
-    /// Logs and reports the failure of an order for which no device, or no further device, was found.
+    /// Logs and reports the failure of an order for which no device was found.
     pub(super) fn report_early_failure(&mut self, order: &Order, result: &FenceResult) {
         let Fencing { action, target, .. } = &order.fencing;
         let summary = Summary { action, target: Some(target), device: None, pid: 0 };

@@ -2,11 +2,11 @@
 
 use super::command::{Command, State, removed_device};
 use super::job::{Job, Order};
-use super::search::Goal;
 use super::{Delegate, RequestContext};
 use crate::action::{Action, RunId};
 use crate::device::is_fencing;
 use core_agents::{ExecStatus, Outcome, output_lines};
+use core_messages::departure::Departure;
 use core_messages::fencer::{
     Event, FenceResult, Fencing, Operation, Options, Report, client_of, fenced, notification, options_in,
 };
@@ -29,7 +29,7 @@ impl Delegate {
     }
 
     /// Removes an action that has its final result. A check continues its search. An order continues with the next
-    /// device or a wider search, or else its result is reported. `pid` is 0 if no agent ran.
+    /// device, or else its result is reported. `pid` is 0 if no agent ran.
     pub(super) fn complete_command(&mut self, id: RunId, result: &FenceResult, pid: u32, now: Now) {
         let Some(Command { job, action, target, device, is_outdated, .. }) = self.commands.remove(&id) else { return };
         let (action, device) = (action.as_str(), device.as_str());
@@ -53,16 +53,10 @@ impl Delegate {
                 let times = (order.fencing.timeout, order.fencing.delay.min(0));
                 self.queue_command((Job::Order(order), &next), (action, target.as_deref()), times, now);
             }
-            None if !result.is_success() && !is_required && !order.first.is_empty() && order.failure.is_none() => {
-                order.failure = Some(result.clone());
-                let timeout = order.fencing.timeout;
-                self.start_search(Goal::Fence(order), (action, target.as_deref()), (timeout, true), now);
-            }
             None => {
-                self.record_target_result(target.as_deref(), result, now);
                 self.report_result(&order, Some(device), result, false);
-                if result.is_success() && !is_outdated {
-                    self.share_result(&order, summary, result);
+                if result.is_success() {
+                    self.share_result(&order, summary, result, is_outdated);
                 }
             }
         }
@@ -118,7 +112,7 @@ impl Delegate {
 
     /// Answers other clients' queued requests for the same action, target and device with this result
     /// (`reply_to_duplicates()`). Requests whose agents already run get their own results.
-    fn share_result(&mut self, order: &Order, done: Summary<'_>, result: &FenceResult) {
+    fn share_result(&mut self, order: &Order, done: Summary<'_>, result: &FenceResult, is_outdated: bool) {
         let is_same = |command: &Command| match &command.job {
             Job::Order(other) => {
                 matches!(command.state, State::Queued { .. })
@@ -132,6 +126,13 @@ impl Delegate {
         };
         let same: Vec<RunId> =
             self.commands.iter().filter(|(_, command)| is_same(command)).map(|(id, _)| *id).collect();
+        let log = |line| self.output.push(Action::Log(line));
+        let target = done.target.unwrap_or_default();
+        if is_outdated && !same.is_empty() && self.safeguards.apply(Departure::ReturnedNodesAreFencedAgain, target, log)
+        {
+            return;
+        }
+
         for id in same {
             let Some(Command { job: Job::Order(other), action, target, .. }) = self.commands.remove(&id) else {
                 continue;
@@ -157,7 +158,6 @@ impl Delegate {
         self.commands.retain(|_, command| match (&mut command.job, &mut command.state) {
             (Job::Order(order), State::Running(attempt)) if order.fencing.id == id => {
                 order.next.clear();
-                order.first.clear();
                 attempt.forbid_retries();
                 true
             }

@@ -4,16 +4,10 @@ use super::job::{Job, Order, SearchId};
 use super::{Delegate, RequestContext};
 use crate::device::{Answer, Task};
 use core_agents::{ExecStatus, Outcome};
-use core_messages::fencer::{FenceResult, Offers, Options, Supports, code, options_in};
+use core_messages::fencer::{FenceResult, Offers, Supports, code};
 use core_types::{Level, Now};
 use core_values::NodeName;
 use std::collections::BTreeSet;
-use std::time::Duration;
-
-/// Time after a failure in which the devices for a target are searched completely at once.
-const FAILURE_AGE_MAX: Duration = Duration::from_secs(600);
-/// Maximum number of targets whose failures are kept.
-const FAILURES_MAX: usize = 1000;
 
 /// What the devices are needed for.
 #[derive(Clone, Debug)]
@@ -33,15 +27,6 @@ impl Goal {
     }
 }
 
-/// The devices that a search must know about.
-enum SearchScope {
-    All,
-    /// One that can fence the target. Others are not asked then.
-    One,
-    /// Those in the target's levels.
-    These(Vec<String>),
-}
-
 /// A search for devices.
 #[derive(Clone, Debug)]
 pub(super) struct Search {
@@ -56,8 +41,6 @@ pub(super) struct Search {
     open: usize,
     /// Ids of the devices that can.
     found: BTreeSet<String>,
-    /// Whether an agent could not be asked.
-    has_failures: bool,
 }
 
 impl Search {
@@ -79,56 +62,24 @@ fn describe_failure(outcome: &Outcome, action: &str) -> String {
 }
 
 impl Delegate {
-    /// Returns which devices a search must check, so that fencing does not wait for the agents of others.
-    fn search_scope(&self, goal: &Goal, action: &str, target: Option<&str>, now: Now) -> SearchScope {
-        let context = goal.context();
-        let is_repeated = match goal {
-            Goal::Answer(context) => context.peer.is_none(),
-            Goal::Fence(order) => order.failure.is_some(),
-        };
-        let has_failed = |target: &str| {
-            let failure = self.failures.get(&target.to_ascii_lowercase());
-            failure.is_some_and(|at| *at + FAILURE_AGE_MAX > now.monotonic)
-        };
-        // each device that must turn a node on has to be found
-        if is_repeated || action == "on" || target.is_none_or(has_failed) {
-            SearchScope::All
-        } else if !options_in(&context.request).contains(Options::TOPOLOGY) {
-            SearchScope::One
-        } else if context.level_devices.is_empty() {
-            SearchScope::All
-        } else {
-            SearchScope::These(context.level_devices.clone())
-        }
-    }
-
-    /// Records the time of a failure on a target, or clears it after a success. After a recent failure, searches check
-    /// all devices.
-    pub(super) fn record_target_result(&mut self, target: Option<&str>, result: &FenceResult, now: Now) {
-        let Some(target) = target.map(str::to_ascii_lowercase) else { return };
-        self.failures.retain(|known, at| *known != target && *at + FAILURE_AGE_MAX > now.monotonic);
-        if !result.is_success() && self.failures.len() < FAILURES_MAX {
-            self.failures.insert(target, now.monotonic);
-        }
-    }
-
     /// Finds the devices that can run an action on a target (`get_capable_devices()`), and queues `list` or `status`
-    /// where needed. Holds the request back while a needed device waits for metadata. `timeout` is in seconds.
+    /// where needed. Holds the request back while a device waits for metadata. `timeout` is in seconds.
     pub(super) fn start_search(
         &mut self,
-        mut goal: Goal,
+        goal: Goal,
         (action, target): (&str, Option<&str>),
         (timeout, allows_self): (i32, bool),
         now: Now,
     ) {
-        let scope = self.search_scope(&goal, action, target, now);
-        let (mut found, mut questions, mut unknown) = (BTreeSet::new(), Vec::new(), Vec::new());
+        if self.devices.values().any(|device| self.awaits_metadata(device)) {
+            self.held.push(goal.context().clone());
+            return;
+        }
+
+        let mut found = BTreeSet::new();
+        let mut questions = Vec::new();
         let mut lines = Vec::new();
         for (id, device) in &self.devices {
-            if self.awaits_metadata(device) {
-                unknown.push(id.clone());
-                continue;
-            }
             let Some(target) = target else {
                 found.insert(id.clone());
                 continue;
@@ -149,21 +100,6 @@ impl Delegate {
                 found.insert(id.clone());
             }
         }
-        let is_needed = |id: &String| match &scope {
-            SearchScope::All => true,
-            SearchScope::One => found.is_empty(),
-            SearchScope::These(ids) => ids.contains(id),
-        };
-        if unknown.iter().any(is_needed) {
-            return self.held.push(goal.context().clone());
-        }
-        let count = questions.len();
-        questions.retain(|(id, _)| is_needed(id));
-        if let Goal::Fence(order) = &mut goal
-            && (!unknown.is_empty() || questions.len() < count)
-        {
-            order.first.clone_from(&found);
-        }
         lines.into_iter().for_each(|text| self.output.log(Level::Info, "can_fence_host_with_device", text));
         let search = Search {
             goal,
@@ -173,7 +109,6 @@ impl Delegate {
             allows_self,
             open: questions.len(),
             found,
-            has_failures: false,
         };
         if search.open == 0 {
             return self.finish_search(search, now);
@@ -203,7 +138,6 @@ impl Delegate {
             if check == "status" {
                 // the codes are those of a node that is on or off
                 can = result.outcome.status == ExecStatus::Done && matches!(result.outcome.code, 0 | 2);
-                search.has_failures |= result.outcome.status != ExecStatus::Done;
                 if !can && result.outcome != Outcome::new(code::ERROR, ExecStatus::Done) {
                     lines.push((Level::Warning, assume(&describe_failure(&result.outcome, check))));
                 }
@@ -215,7 +149,6 @@ impl Delegate {
                     let reason = describe_failure(&result.outcome, check);
                     lines.push((Level::Info, format!("Reusing most recent target list for {device} because {reason}")));
                 } else {
-                    search.has_failures = true;
                     lines.push((Level::Warning, assume(&describe_failure(&result.outcome, check))));
                     if known.fall_back_to_status() {
                         lines.push((Level::Notice, format!("Switching to pcmk_host_check='status' for {device}")));
@@ -239,7 +172,7 @@ impl Delegate {
     /// Answers the query with the devices that were found, or queues the fencing on the first of them. Reports a
     /// failure if there is none to fence with.
     fn finish_search(&mut self, search: Search, now: Now) {
-        let Search { goal, action, target, timeout, allows_self, mut found, has_failures, .. } = search;
+        let Search { goal, action, target, timeout, allows_self, mut found, .. } = search;
         match goal {
             Goal::Answer(context) => {
                 let task = target.as_deref().map(|target| Task {
@@ -268,9 +201,6 @@ impl Delegate {
                     };
                     found.retain(can);
                 }
-                if order.failure.is_some() {
-                    found.retain(|id| !order.first.contains(id));
-                }
                 let target = target.unwrap_or_default();
                 self.output.log(
                     Level::Info,
@@ -279,24 +209,13 @@ impl Delegate {
                 );
                 order.next = found.into_iter().collect();
                 let Some(first) = order.next.pop_front() else {
-                    let result = order.failure.take().unwrap_or_else(|| no_device(&target, has_failures));
-                    self.record_target_result(Some(&target), &result, now);
+                    let reason = format!("No device configured for target '{target}'");
+                    let result = Outcome::with_reason(code::ERROR, ExecStatus::NoFenceDevice, reason).into();
                     return self.report_early_failure(&order, &result);
                 };
-                let delay = if order.failure.is_some() { order.fencing.delay.min(0) } else { order.fencing.delay };
+                let delay = order.fencing.delay;
                 self.queue_command((Job::Order(order), &first), (&action, Some(&target)), (timeout, delay), now);
             }
         }
     }
-}
-
-/// Returns the result if no device can fence a target. With `has_failures`, an agent did not answer; the result is then
-/// a plain error, so that the cluster tries again.
-fn no_device(target: &str, has_failures: bool) -> FenceResult {
-    let (status, reason) = if has_failures {
-        (ExecStatus::Error, format!("No device answered whether it can fence '{target}'"))
-    } else {
-        (ExecStatus::NoFenceDevice, format!("No device configured for target '{target}'"))
-    };
-    Outcome::with_reason(code::ERROR, status, reason).into()
 }

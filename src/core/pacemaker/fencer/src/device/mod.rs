@@ -155,6 +155,11 @@ impl Device {
         self.parameters.timeout(self.supported_action(action))
     }
 
+    /// Returns the minimum and maximum delay in seconds before `target` is fenced.
+    pub(crate) fn delays(&self, target: Option<&str>) -> (i32, i32) {
+        self.parameters.delays(target, self.release)
+    }
+
     /// Returns whether this node may run an action (`localhost_is_eligible()`).
     fn may_run(&self, task: Task<'_>) -> bool {
         let is_own = task.local_node == task.target;
@@ -180,7 +185,6 @@ impl Device {
             None if ["pcmk_host_list", "pcmk_host_map"].iter().any(|name| self.parameters.get(name).is_some()) => {
                 Ok(HostCheck::StaticList)
             }
-            None if !self.features.is_known => Ok(HostCheck::Status),
             None if supports.contains(Supports::LIST) => Ok(HostCheck::DynamicList),
             None if supports.contains(Supports::STATUS) => Ok(HostCheck::Status),
             None => Ok(HostCheck::None),
@@ -241,8 +245,7 @@ impl Device {
     /// Returns the timeout and delays of an action on this device, whether it is required, and whether this node must
     /// not run it.
     fn limits(&self, task: Task<'_>) -> ActionSettings {
-        let (delay_base, delay_max) =
-            if is_fencing(task.action) { self.parameters.delays(Some(task.target)) } else { (0, 0) };
+        let (delay_base, delay_max) = if is_fencing(task.action) { self.delays(Some(task.target)) } else { (0, 0) };
         ActionSettings {
             required: self.is_required(task.action),
             disallowed: !self.may_run(task),

@@ -1,6 +1,6 @@
 //! Parameters of a fence device that are for pacemaker, not for the agent.
 
-use core_types::{Level, LogLine, leading_integer};
+use core_types::{Change, Level, LogLine, Release, leading_integer};
 use core_values::parse_interval;
 use std::collections::{BTreeMap, btree_map::Entry};
 
@@ -120,19 +120,29 @@ impl Parameters {
     }
 
     /// Returns the minimum and maximum delay in seconds before `target` is fenced.
-    pub(crate) fn delays(&self, target: Option<&str>) -> (i32, i32) {
-        let base = self.get("pcmk_delay_base").map_or(0, |text| delay_for(text, target));
+    pub(crate) fn delays(&self, target: Option<&str>, release: Release) -> (i32, i32) {
+        let base = self.get("pcmk_delay_base").map_or(0, |text| delay_for(text, target.unwrap_or_default(), release));
         let max = self.get("pcmk_delay_max").and_then(seconds).unwrap_or(0);
         (base, max)
     }
 }
 
 /// Returns the seconds for `target` in a `pcmk_delay_base` such as `5` or `n1:5;n2:3`; 0 if it has none.
-fn delay_for(text: &str, target: Option<&str>) -> i32 {
-    let entries = || text.split([';', ' ', '\t']).filter(|entry| !entry.is_empty());
-    let is_own = |name: &str| target.is_some_and(|target| target.eq_ignore_ascii_case(name));
-    let own = entries().filter_map(|entry| entry.split_once(':')).find(|(name, _)| is_own(name));
-    let delay = own.map(|(_, delay)| delay).or_else(|| entries().find(|entry| !entry.contains(':')));
+fn delay_for(text: &str, target: &str, release: Release) -> i32 {
+    let needs_whole_name = release.has(Change::DelaysNeedWholeNames);
+    let is_match = |(name, delay): &(&str, &str)| {
+        let compared = if needs_whole_name { Some(target) } else { target.get(..name.len()) };
+        !name.is_empty() && !delay.is_empty() && compared.is_some_and(|compared| compared.eq_ignore_ascii_case(name))
+    };
+    let mut entries = text.split([';', ' ', '\t']).filter(|entry| !entry.is_empty());
+
+    // `n1` is also the start of `n10`, so the longest name wins, and the first among equal ones.
+    let matches = entries.clone().filter_map(|entry| entry.split_once(':')).filter(is_match);
+    let delay = match matches.min_by_key(|(name, _)| std::cmp::Reverse(name.len())) {
+        Some((_, delay)) => Some(delay),
+        None if needs_whole_name => Some(text.trim()),
+        None => entries.next().filter(|entry| !entry.contains(':')),
+    };
     delay.and_then(seconds).unwrap_or(0)
 }
 
@@ -187,14 +197,25 @@ mod tests {
     }
 
     #[test]
-    fn delays_belong_to_whole_names() {
-        let base = |text: &str, target: &str| parameters(&[("pcmk_delay_base", text)]).delays(Some(target)).0;
+    fn a_delay_belongs_to_the_longest_start_of_the_name() {
+        let base =
+            |text: &str, target: &str| parameters(&[("pcmk_delay_base", text)]).delays(Some(target), Release::OLDEST).0;
         assert_eq!(base("5", "n1"), 5);
         assert_eq!(base("5s", "n1"), 5);
         assert_eq!(base("n1:3;n10:1s", "n1"), 3);
         assert_eq!(base("n1:3;n10:1s", "N10"), 1);
         assert_eq!(base("n1:3 n10:1s", "n10"), 1);
         assert_eq!(base("n1:3;n10:1s", "n2"), 0);
+        assert_eq!(base("n1:3;n10:1s", "n1.example.com"), 3);
+        assert_eq!(base("n1:3;n10:1s", "n10.example.com"), 1);
+        assert_eq!(base("n1:;:2;site:4", "site-a"), 4);
+        assert_eq!([base("5;n1:3", "n2"), base("n1:3;5", "n2")], [5, 0]);
+    }
+
+    #[test]
+    fn later_releases_need_the_whole_name_for_a_delay() {
+        let base = |release: &str| delay_for("n1:3", "n1.example.com", release.parse().unwrap());
+        assert_eq!(["3.0.1", "3.0.2"].map(base), [3, 0]);
     }
 
     #[test]

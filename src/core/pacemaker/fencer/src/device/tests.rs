@@ -52,7 +52,7 @@ fn the_check_follows_from_what_the_agent_supports() {
     assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask("status"));
     device = super::testing::device("fence_x", &[]);
     device.features.is_known = false;
-    assert_eq!(device.can_fence(task("off", "n1"), NOW), Answer::Ask("status"), "no metadata");
+    assert_eq!(can_fence(&device, task("off", "n1")), Some(true), "no metadata");
     let unknown = super::testing::device("fence_x", &[("pcmk_host_check", "maybe")]);
     assert_eq!(can_fence(&unknown, task("off", "n1")), Some(false));
 }

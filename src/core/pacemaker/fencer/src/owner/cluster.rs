@@ -2,6 +2,7 @@
 
 use crate::nodes::Nodes;
 use core_agents::ExecStatus;
+use core_messages::departure::Safeguards;
 use core_messages::fencer::FenceResult;
 use core_types::Release;
 use core_values::NodeName;
@@ -31,6 +32,7 @@ pub(super) struct Cluster {
     pub(super) devices_staying_off: BTreeSet<String>,
     /// The delegates whose attempts have timed out since the last successful fencing, the latest one last.
     pub(super) hung_delegates: Vec<NodeName>,
+    pub(super) safeguards: Safeguards,
 }
 
 impl Cluster {

@@ -7,6 +7,7 @@ use super::work::{ActiveOperation, Conclusion};
 use super::{Owner, presumed_failure};
 use crate::{Action, Now};
 use core_agents::ExecStatus;
+use core_messages::departure::Departure;
 use core_messages::fencer::{Event, FenceResult, Fencing, Options, notification, timeout_update, total_timeout};
 use core_types::Level;
 use core_values::NodeName;
@@ -24,7 +25,13 @@ impl Owner {
     pub(super) fn start_request(&mut self, id: &str, can_forward: bool, now: Now) {
         let Some(operation) = self.history.get(id) else { return };
         if let Some(original) = self.find_original(operation) {
-            return self.merge_duplicate(id, &original, now);
+            let is_outdated = original.is_outdated;
+            let original = original.fencing.id.clone();
+            let log = |line| self.output.push(Action::Log(line));
+            let target = &operation.fencing.target;
+            if !(is_outdated && self.cluster.safeguards.apply(Departure::ReturnedNodesAreFencedAgain, target, log)) {
+                return self.merge_duplicate(id, &original, now);
+            }
         }
         if self.cluster.is_local(&operation.fencing.target) && operation.caller.is_some() {
             let is_other = |peer: &&NodeName| !self.cluster.is_local(peer);
@@ -55,7 +62,8 @@ impl Owner {
     }
 
     /// Finds the operation whose result a request can share: the oldest one that does the same for a client of another name.
-    fn find_original(&self, request: &Operation) -> Option<String> {
+    /// Outdated ones come last.
+    fn find_original(&self, request: &Operation) -> Option<&Operation> {
         let Fencing { id, target, action, client_name, replaces, .. } = &request.fencing;
         if replaces.is_some() {
             return None; // the target waits until this operation is announced
@@ -67,8 +75,7 @@ impl Owner {
                 && other.fencing.action == *action
                 && other.fencing.client_name != *client_name
         };
-        let oldest = self.history.iter().filter(is_same).min_by_key(|operation| operation.number);
-        oldest.map(|operation| operation.fencing.id.clone())
+        self.history.iter().filter(is_same).min_by_key(|operation| (operation.is_outdated, operation.number))
     }
 
     /// Makes a request wait for the result of the operation `original`, and reports a total timeout to its client.
@@ -116,7 +123,7 @@ impl Owner {
                 let text = format!("No longer waiting for overdue operation {original:.8} | id={id:.8}");
                 self.output.log(Level::Notice, "merge_duplicates", text);
                 if let Some(original) = self.history.get_mut(&original) {
-                    original.is_outdated = true;
+                    original.is_overdue = true;
                 }
                 self.start_request(id, true, now);
             }

@@ -31,10 +31,10 @@ use crate::nodes::Nodes;
 use crate::{Action, Now, Output};
 use cluster::Cluster;
 use context::Context;
-use core_messages::fencer::{Fencing, Level, Options};
+use core_messages::departure::Safeguards;
+use core_messages::fencer::Level;
 use core_types::Release;
 use core_values::NodeName;
-use core_xml::Document;
 use history::History;
 use op::Stage;
 pub(crate) use op::{Operation, is_presumed, presumed_failure};
@@ -87,6 +87,7 @@ impl Owner {
         let old = std::mem::replace(&mut self.cluster.members, members);
         let left: Vec<NodeName> = old.difference(&self.cluster.members).cloned().collect();
         for peer in left {
+            self.cluster.hung_delegates.retain(|hung| *hung != peer);
             for id in self.history.ids(|operation| matches!(operation.stage, Stage::Active(_))) {
                 self.run_step(&id, now, |work, context| work.peer_left(&peer, context));
             }
@@ -108,10 +109,9 @@ impl Owner {
         self.levels.configure(levels, &mut self.output);
     }
 
-    /// Returns the devices in the levels of the node that a request of another fencer is about. Empty if it uses no levels.
-    pub(crate) fn level_devices(&mut self, request: &Document) -> Vec<String> {
-        let fencing = Fencing::of(request).filter(|fencing| fencing.options.contains(Options::TOPOLOGY));
-        fencing.map(|fencing| self.levels.of(&fencing.target, &mut self.output).concat()).unwrap_or_default()
+    /// Sets the safeguards that are on.
+    pub(crate) fn set_safeguards(&mut self, safeguards: Safeguards) {
+        self.cluster.safeguards = safeguards;
     }
 
     /// Sets the permanent attributes of nodes, by which levels can choose their targets.

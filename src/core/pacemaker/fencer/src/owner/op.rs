@@ -109,7 +109,9 @@ pub(crate) struct Operation {
     pub(super) missed_start: bool,
     /// Whether the target's fencer has joined the group since the start.
     pub(super) has_target_returned: bool,
-    /// Whether new requests must not wait for the result: the target has returned since the start, or the owner is overdue.
+    /// Whether new requests must not wait for the result, because the owner is overdue.
+    pub(super) is_overdue: bool,
+    /// Whether the target has returned since the start of its fencing, or left since the start of its unfencing.
     pub(super) is_outdated: bool,
     /// Whether the operation has been in the stage [`Stage::AwaitingTarget`].
     pub(super) has_awaited_target: bool,
@@ -149,6 +151,7 @@ impl Operation {
             caller: None,
             missed_start: false,
             has_target_returned: false,
+            is_overdue: false,
             is_outdated: false,
             has_awaited_target: false,
         }
@@ -199,7 +202,7 @@ impl Operation {
             Stage::Ending => self.result.is_success() && !self.fencing.options.contains(Options::CONFIRMED),
             Stage::Duplicate { .. } | Stage::Forwarded { .. } | Stage::Ended => false,
         };
-        is_open && !self.is_outdated && !self.has_owner(&self.fencing.target)
+        is_open && !self.is_overdue && !self.has_owner(&self.fencing.target)
     }
 
     /// Returns when the operation's next timer expires.

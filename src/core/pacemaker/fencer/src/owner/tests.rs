@@ -5,6 +5,7 @@ mod clocks;
 mod histories;
 mod random;
 mod requests;
+mod safeguards;
 mod topologies;
 mod watchdogs;
 

@@ -6,7 +6,7 @@ use super::choose::{Offers, Requirement};
 use super::context::Context;
 use super::phase::{Phase, Plan};
 use super::timeouts::{Times, duration, with_margin};
-use crate::WATCHDOG_DEVICE;
+use crate::{Action, WATCHDOG_DEVICE};
 use core_agents::{ExecStatus, Outcome};
 use core_messages::departure::Departure;
 use core_messages::fencer::{FenceResult, Fencing, Offer, Report, code};
@@ -14,6 +14,9 @@ use core_types::{Change, Level};
 use core_values::NodeName;
 use std::collections::BTreeSet;
 use std::time::Duration;
+
+/// Time in which another fencer must answer the query to replace a delegate that has hung.
+const ALTERNATIVES_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The result of an operation.
 #[derive(Clone, Debug)]
@@ -49,6 +52,8 @@ pub(super) struct ActiveOperation {
     unanswered: BTreeSet<NodeName>,
     /// End of the query's timer. It matters until the end: failures after it are timeouts.
     query_until: Duration,
+    /// End of [`ALTERNATIVES_TIMEOUT`]; `None` if no delegate has hung, or afterwards.
+    alternatives_until: Option<Duration>,
     /// End of the time for all attempts; `None` before the first.
     total_until: Option<Duration>,
     /// The last total timeout in seconds, until it is reported.
@@ -72,6 +77,8 @@ impl ActiveOperation {
             offers: Offers::default(),
             unanswered: context.cluster.members.clone(),
             query_until: context.now + duration(with_margin(context.fencing.timeout.into())),
+            alternatives_until: (!context.cluster.hung_delegates.is_empty())
+                .then(|| context.now + ALTERNATIVES_TIMEOUT),
             total_until: None,
             new_total: None,
             attempt: None,
@@ -99,7 +106,7 @@ impl ActiveOperation {
     /// Returns when [`ActiveOperation::tick`] is due.
     pub(super) fn deadline(&self) -> Duration {
         match &self.attempt {
-            None => self.total_until.map_or(self.query_until, |total| total.min(self.query_until)),
+            None => self.total_until.into_iter().chain(self.alternatives_until).fold(self.query_until, Duration::min),
             Some(Attempt::Watchdog { until, .. }) => *until,
             Some(Attempt::Ordered { until, .. }) => self.total_until.map_or(*until, |total| total.min(*until)),
         }
@@ -210,8 +217,9 @@ impl ActiveOperation {
         if self.total_until.is_some_and(|until| until <= now) {
             return Some(self.conclude_after_timeout(context));
         }
+        let has_waited = self.alternatives_until.take_if(|until| *until <= now).is_some();
         match &self.attempt {
-            None if now >= self.query_until => self.start_next_attempt(context),
+            None if has_waited || now >= self.query_until => self.start_next_attempt(context),
             Some(Attempt::Ordered { peer, device, until }) if *until <= now => {
                 let action = self.phase().action(action);
                 let text = format!(
@@ -273,18 +281,17 @@ impl ActiveOperation {
             self.ignore_failure(result.outcome.status.name(), context);
             return self.start_next_attempt(context);
         }
-        // "no device" makes the controller give up, so it must not replace the failure of a device
-        if self.failure.is_none() || result.outcome.status != ExecStatus::NoFenceDevice {
-            self.failure = Some(result.clone());
-        }
         let is_over = match &self.plan {
             Some(_) => !self.start_next_level(context),
             None => result.outcome.status == ExecStatus::Timeout,
         };
         if is_over {
-            let result = self.failure.take().unwrap_or(result);
             return Some(self.conclude(result, context));
         }
+
+        // If nobody offers the next level, that is the operation's result.
+        let no_device = Outcome::new(code::ERROR, ExecStatus::NoFenceDevice).into();
+        self.failure = Some(if self.plan.is_some() { no_device } else { result });
         self.start_next_attempt(context)
     }
 
@@ -329,11 +336,7 @@ impl ActiveOperation {
                 continue;
             }
             let wanted = Requirement { device: device.as_deref(), phase, action: phase.action(action), target };
-            if let Some(peer) = self.offers.choose(&wanted, &context.cluster.hung_delegates, is_querying) {
-                if self.offers.choose(&wanted, &[], false).as_ref() != Some(&peer) {
-                    let line = Departure::HungDelegatesComeLast.line(&peer);
-                    context.output.log(line.level, line.function, line.text);
-                }
+            if let Some(peer) = self.choose_delegate(&wanted, context) {
                 self.send_order(&peer, &wanted, context);
                 return None;
             }
@@ -359,6 +362,23 @@ impl ActiveOperation {
                 return Some(self.conclude(result, context));
             }
         }
+    }
+
+    /// Returns the fencer that should run a device; `None` if there is none, or if a better one may still answer.
+    fn choose_delegate(&self, wanted: &Requirement, context: &mut Context) -> Option<String> {
+        let is_querying = self.is_querying(context.now);
+        let usual = self.offers.choose(wanted, &[], is_querying)?;
+
+        // A fencer that has not answered by now may be frozen, and must not hold up the fencing.
+        let is_waiting = is_querying && self.alternatives_until.is_some_and(|until| context.now < until);
+        let other = self.offers.choose(wanted, &context.cluster.hung_delegates, is_waiting);
+        let log = |line| context.output.push(Action::Log(line));
+        if other.as_ref() != Some(&usual)
+            && context.cluster.safeguards.apply(Departure::HungDelegatesComeLast, &usual, log)
+        {
+            return other;
+        }
+        Some(usual)
     }
 
     /// Starts the next level of the topology. Returns false if there is none. Devices that have succeeded run again if

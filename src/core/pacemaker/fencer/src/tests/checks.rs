@@ -49,11 +49,8 @@ fn agents_whose_list_never_worked_are_asked_for_a_status() {
 }
 
 #[test]
-fn a_device_that_fails_is_not_a_missing_one() {
+fn a_device_that_cannot_list_its_targets_counts_as_missing() {
     let mut sim = with_list(&["a"]);
-    let call = sim.fence(ONE, "n1", "off");
-    sim.end("a", 1);
-    assert_eq!(sim.result(call).unwrap().outcome.status, ExecStatus::Error, "the cluster tries again");
     let call = sim.fence(ONE, "n1", "off");
     sim.end("a", 1);
     assert_eq!(sim.result(call).unwrap().outcome.status, ExecStatus::NoFenceDevice);
@@ -85,50 +82,13 @@ fn with_known_and_unknown() -> Simulation {
 }
 
 #[test]
-fn fencing_asks_other_agents_only_if_the_known_device_fails() {
+fn fencing_begins_when_all_agents_have_listed_their_targets() {
     let mut sim = with_known_and_unknown();
     let call = sim.fence(ONE, "n1", "off");
-    assert_eq!(sim.running(), [("a", "off")]);
-    sim.end("a", 0);
-    assert!(sim.result(call).unwrap().is_success());
+    assert_eq!(sim.running(), [("b", "list")]);
 
-    let call = sim.fence(ONE, "n1", "off");
-    sim.end("a", 1);
-    assert_eq!(sim.result(call), None);
-    assert_eq!(sim.running(), vec![("b", "list")]);
     sim.end_with("b", listed("n1"));
-    assert_eq!(sim.running(), [("b", "off")]);
+    sim.end("a", 1);
     sim.end("b", 0);
     assert!(sim.result(call).unwrap().is_success());
-}
-
-#[test]
-fn after_a_failure_all_agents_are_asked_first() {
-    let mut sim = with_known_and_unknown();
-    let call = sim.fence(ONE, "n1", "off");
-    sim.end("a", 3);
-    sim.end_with("b", listed("n2"));
-    assert_eq!(sim.result(call).unwrap().outcome.code, 3, "the result of the device that was used");
-    sim.advance(61);
-    sim.fence(ONE, "n1", "off");
-    assert_eq!(sim.running(), [("b", "list")]);
-    sim.end_with("b", listed("n2"));
-    sim.end("a", 0);
-    sim.advance(61);
-    sim.fence(ONE, "n1", "off");
-    assert_eq!(sim.running(), [("a", "off")], "the node was fenced meanwhile");
-}
-
-#[test]
-fn fencing_does_not_wait_for_the_metadata_of_other_agents() {
-    let mut sim = Simulation::new();
-    assert!(sim.add("a", &[("pcmk_host_list", "n1")]).is_success());
-    sim.metadata = None;
-    let device = Device { id: "b".to_owned(), agent: "fence_slow".to_owned(), ..Device::default() };
-    sim.send(ONE, Request::AddDevice(device), Options::SYNCHRONOUS, 0);
-    sim.fence(ONE, "n1", "off");
-    assert_eq!(sim.running(), vec![("a", "off")]);
-    assert_eq!(sim.asked.len(), 1);
-    sim.fence(ONE, "n2", "off");
-    assert_eq!(sim.running().len(), 1, "only the slow agent may know this node");
 }

@@ -284,18 +284,6 @@ fn too_many_requests_before_the_cib_are_refused() {
 }
 
 #[test]
-fn unfencing_asks_again_for_missing_metadata() {
-    let mut cluster = Cluster::new(&["n1"]);
-    cluster.metadata = "not XML";
-    cluster.add("n1", "d");
-    let call = cluster.fence("n1", "n1", "on");
-    assert_eq!(cluster.result(call).map(|result| result.outcome.status), Some(ExecStatus::NoFenceDevice));
-    cluster.metadata = METADATA;
-    cluster.fence("n1", "n1", "on");
-    assert_eq!(cluster.running(), [("n1", "d")], "{:?}", cluster.log);
-}
-
-#[test]
 fn a_delegate_does_not_share_a_run_from_before_the_target_s_return() {
     let mut cluster = Cluster::new(&["n1", "n2", "n3"]);
     cluster.add("n1", "d");
@@ -332,22 +320,6 @@ fn a_delegate_that_returns_with_another_id_has_lost_its_orders() {
     cluster.with("n1", |fencer, now| fencer.set_members(&hosts, now));
     cluster.deliver();
     assert!(cluster.result(call).is_some_and(|result| !result.is_success()), "{:?}", cluster.log);
-}
-
-#[test]
-fn only_agents_in_the_target_s_levels_are_asked() {
-    let mut cluster = Cluster::new(&["n1"]);
-    cluster.metadata = "<a><action name='list'/></a>";
-    cluster.add("n1", "a");
-    cluster.add("n1", "b");
-    cluster.add_level("n1", "n9", 1, "b");
-    cluster.fence("n1", "n9", "off");
-    assert_eq!(cluster.running(), [("n1", "b")], "{:?}", cluster.log);
-    let question = cluster.processes.remove(0);
-    cluster.ended("n1", question.run, Some(0), "n9");
-    cluster.deliver();
-    assert_eq!(cluster.running(), vec![("n1", "b")]);
-    assert_eq!(cluster.processes[0].parameter("action"), "off");
 }
 
 #[test]

@@ -149,12 +149,3 @@ fn agents_without_reboot_turn_nodes_off() {
     sim.end("a", 0);
     assert!(sim.result(call).unwrap().is_success());
 }
-
-#[test]
-fn a_parameter_with_a_line_break_starts_no_agent_and_is_named_in_the_result() {
-    let mut sim = with_devices(&[("a", &[("ip", "1\naction=on")])]);
-    let call = sim.fence(ONE, "n1", "off");
-    assert!(sim.running().is_empty());
-    let outcome = sim.result(call).unwrap().outcome;
-    assert!(outcome.reason.as_deref().is_some_and(|reason| reason.contains("'ip'")), "{outcome:?}");
-}

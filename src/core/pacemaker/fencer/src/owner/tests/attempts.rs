@@ -141,15 +141,3 @@ fn disallowed_devices_are_not_used() {
     cluster.fence("n1", "c", "on", "n3");
     assert_eq!(cluster.status("c"), Some(ExecStatus::NoFenceDevice));
 }
-
-#[test]
-fn after_a_timeout_the_next_operation_goes_to_another_fencer() {
-    let unverified = working("a").change(|offer| offer.verified = false);
-    let mut cluster = Cluster::new([("n1", vec![Device::new("a", Behaviour::TimesOut)]), ("n2", vec![unverified])]);
-    for client in ["c", "d"] {
-        cluster.fence("n1", client, "off", "n3");
-        cluster.advance(3.0);
-    }
-    assert_eq!(cluster.used.last().unwrap(), "n2: off n3 a");
-    assert_eq!([cluster.is_success("c"), cluster.is_success("d")], [Some(false), Some(true)]);
-}
