@@ -119,3 +119,23 @@ fn a_stand_alone_daemon_needs_no_cib_manager_and_escapes_its_log() {
     let outcome = shell(&host, script);
     assert!(outcome.stdout.contains(r"-> red\u{9b}"), "{outcome:?}");
 }
+
+#[test]
+fn values_are_served_although_the_backup_cannot_be_written() {
+    for options in ["ro", "size=4k"] {
+        let Some(host) = pacemaker::host("attrd: no backup", &[REFERENCE, "/usr/sbin/corosync"], &[]) else { return };
+        let mount = format!(
+            "mkdir -p /run/crm && mount -t tmpfs -o {options} none /run/crm && ! head -c 1M /dev/zero >/run/crm/filler"
+        );
+        prepare(&host, &mount).expect("a file system without room");
+        let _corosync = pacemaker::corosync(&host, "corosync").expect("a cluster");
+        let arguments = [&IN_CLUSTER[1..], &[SYSTOLE, "-s", "-l", "/run/attrd.log"]].concat();
+        let mut daemon = Running::spawn(&host, IN_CLUSTER[0], &arguments, Stdio::null()).expect("nsenter runs");
+        daemon.try_await_socket(&host, "attrd").expect("an attribute daemon");
+
+        let script = "timeout 20 attrd_updater -n color -U red || exit 1
+            for try in $(seq 100); do timeout 5 attrd_updater -n color -Q | grep -q red && exec cat /run/attrd.log; sleep 0.1; done";
+        let outcome = shell(&host, script);
+        assert!(outcome.stdout.contains("Could not write"), "{outcome:?}");
+    }
+}

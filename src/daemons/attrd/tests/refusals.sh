@@ -13,7 +13,7 @@ cibadmin --create --scope configuration --xml-text '<acls><acl_role id="role"><a
   <acl_target id="nobody"><role id="role"/></acl_target></acls>'
 reader attrd_updater -n before -U 1
 crm_attribute --name enable-acl --update true
-if reader attrd_updater -n count -p -U 5; then false; fi
+if reader attrd_updater -n count -U 5; then false; fi
 reader attrd_updater -n allowed -U 1
 attrd_updater -n count -U value++
 for name in before allowed count; do await_value $name '@value = 1'; done

@@ -20,12 +20,15 @@ use core_peers::{
 use core_types::{Level, LogLine, Now, Release};
 use core_values::NodeName;
 use core_xml::Document;
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 /// Time in which the values of a new member normally arrive.
 const VALUES_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// A changed value, for alerts.
+/// A written value, for alerts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ValueChange {
     /// Name of the node.
@@ -132,6 +135,8 @@ pub struct Attributes {
     /// When the writer must have sent its table.
     pub(crate) writer_due: Option<Duration>,
     pub(crate) outbox: Outbox,
+    /// Names of the attributes whose alerts follow the next write.
+    pub(crate) alerts: BTreeSet<String>,
     pub(crate) strays: Strays,
     pub(crate) waits: Waits,
     /// The members for the backup. They are those of the former daemon until the group reports its own.
@@ -160,6 +165,7 @@ impl Attributes {
             writer: None,
             writer_due: None,
             outbox: Outbox::default(),
+            alerts: BTreeSet::new(),
             strays: Strays::default(),
             waits: Waits::default(),
             witnesses: None,

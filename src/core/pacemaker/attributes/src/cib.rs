@@ -85,7 +85,9 @@ pub(crate) fn nodes_in(nodes: &Document) -> BTreeMap<String, Node> {
     let node = |node| {
         let attribute = |name| nodes.attribute(node, name);
         let is_remote = attribute("remote_node").is_some_and(core_values::is_true);
-        let is_online = if is_remote {
+        let is_online = if is_remote && attribute("node_fenced").is_some_and(|time| time != "0") {
+            Some(false)
+        } else if is_remote {
             // a DC of pacemaker 3.0.0 also writes 0 for nodes that are online
             attribute("in_ccm").filter(|time| *time != "0").map(core_values::is_member)
         } else {
@@ -327,7 +329,7 @@ pub(crate) fn erased_nodes(notification: &Document) -> Vec<u32> {
 
 /// Returns whether a notification may report that nodes changed, or that attributes were removed or replaced.
 pub(crate) fn is_relevant(notification: &Document) -> bool {
-    const NODE: [&str; 4] = ["crmd", "in_ccm", "uname", "remote_node"];
+    const NODE: [&str; 5] = ["crmd", "in_ccm", "uname", "remote_node", "node_fenced"];
     let Some(changes) = changes_in(notification) else { return true };
     let is_replacement = is_replacement(notification);
     changes.into_iter().any(|change| {

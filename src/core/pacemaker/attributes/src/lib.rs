@@ -3,10 +3,12 @@
 //! Replaces `daemons/attrd` (2.1.5). A daemon sends each change of a client to all members, which make the changes in one order.
 //! One member, the writer, copies the values to the CIB. The members elect it.
 //!
-//! A node's values are in the CIB exactly while the node is online there. The writer compares the CIB with its table whenever
+//! A member's values are in the CIB exactly while the node is online there. The writer compares the CIB with its table whenever
 //! nodes or values have changed there, and writes the differences. A value is therefore written even if the previous writer, the
 //! DC or the CIB manager lost it. A restarted daemon takes its node's values from the [`Backup`] of its predecessor, or from the
 //! CIB if there is none. If other members know newer ones, they correct them. The backup also has the values of remote nodes.
+//!
+//! A remote node that is down only gets the values that clients set meanwhile, as fence agents do.
 //!
 //! A request of a user with access rules is tried on the CIB first, so that the table never has a value that the user may not set.
 //!
@@ -14,6 +16,7 @@
 //! agents (`core_alerts`).
 #![forbid(unsafe_code)]
 
+mod alerts;
 mod attributes;
 mod backup;
 mod cib;

@@ -92,19 +92,25 @@ impl Nodes {
         }
     }
 
-    /// Returns where a node's values are written. `None` if it has no id, has stopped, or is offline.
+    /// Returns where a node's values are written. `None` if it has no id, has stopped, or is an offline member.
     pub(crate) fn target(&self, host: &str, is_remote: bool) -> Option<Target> {
         if self.member(host).is_some_and(|member| self.stopped.contains(&member.node)) {
             return None;
         }
         let id = self.id_of(host, is_remote)?;
         if let Some(state) = self.states.get(&id) {
-            return (state.is_online != Some(false)).then_some(Target { id, new_name: None });
+            return (state.is_remote || state.is_online != Some(false)).then_some(Target { id, new_name: None });
         }
         let new_name = self.member(host).map(|member| member.name.clone());
         // the DC replaces the state with the former id. Until then, the name must not be there twice
         let has_name = |node: &Node| node.name.as_ref().is_some_and(|name| name == host);
         (new_name.is_none() || !self.states.values().any(has_name)).then_some(Target { id, new_name })
+    }
+
+    /// Returns whether the CIB has a remote node of this name that is offline or fenced.
+    pub(crate) fn is_remote_down(&self, host: &str) -> bool {
+        let state = self.id_of(host, false).and_then(|id| self.states.get(&id));
+        state.is_some_and(|node| node.is_remote && node.is_online == Some(false))
     }
 
     /// Returns whether the CIB says that the node with an id is offline.

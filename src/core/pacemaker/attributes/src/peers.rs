@@ -211,6 +211,7 @@ impl Attributes {
         };
         value.set_user(change.user.as_deref(), true);
         value.is_unconfirmed = false;
+        value.is_set_while_down = source == Source::Client && self.nodes.is_remote_down(host);
         value.is_foreign = source == Source::Client && !from.eq_ignore_ascii_case(host);
         let delay = match self.table.attribute(name).map(|attribute| attribute.dampening()) {
             None | Some(Duration::ZERO) => "no".to_owned(),

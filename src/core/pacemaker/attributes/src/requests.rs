@@ -24,6 +24,8 @@ use std::time::Duration;
 /// Size of all values in bytes up to which clients can add more. The table must fit into one message of 64 MiB, together with
 /// the cluster's own attributes and removed values.
 const TABLE_MAX: usize = 40 << 20;
+/// Start of the names of the private attributes in which `cluster-status` shares its reports.
+const REPORT_PREFIX: &str = "cluster-status-";
 
 /// The reply to a client's request.
 #[derive(Clone, Debug)]
@@ -77,6 +79,10 @@ impl Attributes {
             let Some(name) = &change.name else { continue };
             let new = Attribute::new(change);
             let attribute = self.table.attribute(name).unwrap_or(&new);
+            // Access rules are about the CIB. But no user may keep the cluster's attributes out of it, or forge a report.
+            if attribute.is_private && !is_used_by_cluster(name) && !name.starts_with(REPORT_PREFIX) {
+                continue;
+            }
             for host in self.hosts_of(name, change) {
                 let target = Target { id: self.nodes.id_of(&host, true).unwrap_or(host), new_name: None };
                 pairs.push(Pair::new(target, name, attribute, change.value.as_deref(), self.release));
@@ -128,6 +134,7 @@ impl Attributes {
                     self.table.release(&name);
                 }
                 self.queue_all(Need::Always);
+                self.queue_all_alerts();
             }
             Ok(Task::Query) => return Some(self.answer_query(message)),
             Ok(Task::Sync | Task::SyncResponse | Task::Flush | Task::Confirm) | Err(_) => {

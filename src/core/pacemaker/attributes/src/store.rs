@@ -4,13 +4,13 @@
 //! with all other values of the node, and only when the table has the values of all new members.
 
 use crate::{
-    Action, Attributes, ValueChange,
+    Action, Attributes,
     cib::{self, Pair},
     outbox::{Need, Request, Slot},
 };
 use core_messages::{
     attributes::{FEATURE_SET_ATTRIBUTE, SHUTDOWN_ATTRIBUTE, UNFENCED_ATTRIBUTE},
-    cib::{CibError, may_have_lost_states},
+    cib::{CibError, is_replacement, may_have_lost_states},
 };
 use core_types::{Change, Level, Now};
 use core_xml::Document;
@@ -59,7 +59,11 @@ impl Attributes {
         }
         cib::erased_nodes(notification).into_iter().for_each(|id| self.handle_erasure(id));
         let must_restore = self.release.has(Change::ForeignValuesAreOverwritten) && may_have_lost_states(notification);
-        if must_restore || cib::is_relevant(notification) {
+        let is_relevant = cib::is_relevant(notification);
+        if self.is_writer() && (must_restore || (is_relevant && is_replacement(notification))) {
+            self.queue_all_alerts();
+        }
+        if must_restore || is_relevant {
             self.outbox.invalidate();
         } else if self.is_writer() && cib::is_written_by_peer(notification, &self.own.name) {
             self.outbox.record_rival();
@@ -136,6 +140,7 @@ impl Attributes {
             self.start_election_if_needed(now);
         } else if self.table.attribute(name).is_some_and(|attribute| !attribute.is_private) {
             self.outbox.push(Slot::new(name, host), Need::IfChanged);
+            self.alerts.insert(name.to_owned());
         }
     }
 
@@ -153,6 +158,7 @@ impl Attributes {
                 Some(id) => self.send_purge(id),
                 None => self.send_batch(),
             }
+            self.send_alerts();
         }
         if self.outbox.must_read() {
             self.outbox.begin(Request::Read);
@@ -173,6 +179,10 @@ impl Attributes {
         let value = self.table.value(&slot.name, &slot.host)?;
         let must_wait = slot.name == FEATURE_SET_ATTRIBUTE || self.nodes.member(&slot.host).is_none();
         if must_wait && !self.awaited.is_empty() {
+            return None;
+        }
+        // The controller has erased its other values on purpose. A restored `terminate` would fence the node again.
+        if self.nodes.is_remote_down(&value.host) && !value.is_set_while_down {
             return None;
         }
         let target = self.nodes.target(&value.host, value.is_remote)?;
@@ -224,7 +234,7 @@ impl Attributes {
         }
     }
 
-    /// Writes the next values, if there are any, and sends alerts for those that change.
+    /// Writes the next values, if there are any.
     fn send_batch(&mut self) {
         let mut batch = self.take_batch();
         if batch.pairs.is_empty() {
@@ -236,14 +246,7 @@ impl Attributes {
         let text = format!("Sent CIB request with {} changes for {}", pairs.len(), Vec::from_iter(names).join(", "));
         self.log(Level::Info, "attrd_write_attribute", text);
         self.add_action(Action::Write(cib::write(pairs.iter().map(|(_, pair)| pair), user.clone())));
-        let mut values = Vec::new();
-        for (slot, Pair { target, name, value, .. }) in pairs {
-            if let Some(known) = self.table.value(&name, &slot.host).filter(|known| known.stored != value) {
-                let change = ValueChange { host: known.host.clone(), id: target.id, name, value: value.clone() };
-                self.add_action(Action::Alert(change));
-            }
-            values.push((slot, value));
-        }
+        let values = pairs.into_iter().map(|(slot, pair)| (slot, pair.value)).collect();
         self.outbox.begin(Request::Write { values, user });
     }
 
@@ -281,6 +284,7 @@ impl Attributes {
     fn record_stored(&mut self, slot: Slot, written: Option<String>) {
         let is_writer = self.is_writer();
         let Some(value) = self.table.value_mut(&slot.name, &slot.host) else { return };
+        value.is_set_while_down &= value.current() != written.as_deref();
         value.stored = written;
         if is_writer && value.is_unwritten() {
             self.outbox.push(slot, Need::IfChanged);

@@ -15,8 +15,6 @@ use std::{
 
 /// Maximum dampening. Longer ones are shortened.
 const DAMPENING_MAX: Duration = Duration::from_millis(i32::MAX as u64);
-/// Maximum time that further changes delay a changed value, as a multiple of the dampening.
-const DELAY_FACTOR_MAX: u32 = 10;
 /// Bytes that a value needs in a message, without its texts.
 const VALUE_OVERHEAD: usize = 180;
 /// Size in bytes up to which removed values stay in the table. Queries find them, and their attributes keep their settings.
@@ -25,7 +23,6 @@ const REMOVED_MAX: usize = 2 << 20;
 /// A change that waits for the end of the dampening.
 #[derive(Clone, Debug)]
 struct Held {
-    since: Duration,
     /// The value for a CIB that has none.
     substitute: Option<String>,
 }
@@ -57,6 +54,8 @@ pub(crate) struct Value {
     /// Whether the CIB manager has refused the value for good.
     pub(crate) is_refused: bool,
     pub(crate) is_remote: bool,
+    /// Whether a client has set the value of a remote node that was down, and it has not been written yet.
+    pub(crate) is_set_while_down: bool,
     /// Whether the value was read from the backup or the CIB after a restart, and no writer has confirmed it yet.
     pub(crate) is_unconfirmed: bool,
     /// Whether a client has set the value since the daemon started.
@@ -117,8 +116,6 @@ pub(crate) struct Attribute {
     dampening: Duration,
     /// When the dampening ends.
     due: Option<Duration>,
-    /// Since when values wait for that, with the [`key`] of their nodes.
-    held: BTreeSet<(Duration, String)>,
     /// Values by [`key`] of the node.
     values: BTreeMap<String, Value>,
 }
@@ -139,6 +136,11 @@ impl Attribute {
     /// Returns the time without changes after which values are written.
     pub(crate) fn dampening(&self) -> Duration {
         self.dampening
+    }
+
+    /// Returns whether the dampening runs.
+    pub(crate) fn is_held(&self) -> bool {
+        self.due.is_some()
     }
 
     /// Returns the entries of all nodes.
@@ -295,20 +297,11 @@ impl Table {
         value.size = if new.is_some() { size } else { 0 };
         self.size += value.size;
         if !attribute.dampening.is_zero() {
-            let held = value.held.take().unwrap_or_else(|| Held {
-                since: now,
+            value.held.get_or_insert_with(|| Held {
                 substitute: if source == Source::Client { old.clone() } else { value.current.clone() },
             });
-            let has_returned = source == Source::Client && is_equal(held.substitute.as_deref(), new);
-            if has_returned {
-                attribute.held.remove(&(held.since, key(host)));
-            } else {
-                attribute.held.insert((held.since, key(host)));
-                value.held = Some(held);
-            }
-            let latest = attribute.held.first().map(|(since, _)| *since + attribute.dampening * DELAY_FACTOR_MAX);
-            let due = latest.map(|latest| latest.min(now + attribute.dampening));
-            self.set_timer(name, due);
+            let due = now + attribute.dampening;
+            self.set_timer(name, Some(due));
         }
         self.removed += if new.is_none() { size } else { 0 };
         SetResult::Changed(old)
@@ -333,13 +326,7 @@ impl Table {
     pub(crate) fn release(&mut self, name: &str) -> Vec<String> {
         self.set_timer(name, None);
         let Some(attribute) = self.attributes.get_mut(name) else { return Vec::new() };
-        let hosts: Vec<String> = std::mem::take(&mut attribute.held).into_iter().map(|(_, host)| host).collect();
-        for host in &hosts {
-            if let Some(value) = attribute.values.get_mut(host) {
-                value.held = None;
-            }
-        }
-        hosts
+        attribute.values.iter_mut().filter_map(|(host, value)| value.held.take().map(|_| host.clone())).collect()
     }
 
     /// Returns the names of the attributes whose dampening ends until `time`.
@@ -394,9 +381,6 @@ impl Table {
         for (name, attribute) in &mut self.attributes {
             let Some(value) = attribute.values.remove(&host) else { continue };
             self.size -= value.size;
-            if let Some(held) = &value.held {
-                attribute.held.remove(&(held.since, host.clone()));
-            }
             if name != PROTOCOL_ATTRIBUTE {
                 let update = Change { task: Some(Task::Update), ..attribute.change(name, &value) };
                 removed.push(Removed { update, is_foreign: value.is_foreign });

@@ -46,6 +46,7 @@ impl Attributes {
                 self.confirm_own_values();
                 self.send_table(None);
                 self.outbox.take_over();
+                self.queue_all_alerts();
             }
         }
     }

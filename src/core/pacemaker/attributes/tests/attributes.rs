@@ -322,19 +322,31 @@ fn a_resource_id_is_no_pattern() {
 }
 
 #[test]
-fn each_change_sends_one_alert_also_if_the_writer_changes() {
+fn a_change_an_election_and_a_refresh_send_alerts_for_all_nodes() {
+    let alerts = |group: &mut Group| {
+        group.run_until_idle();
+        let mut values: Vec<_> = group.take_alerts().into_iter().filter_map(|alert| alert.value).collect();
+        values.sort();
+        values
+    };
     let mut group = Group::new(3);
     let writer = group.writers()[0];
     let (one, other) = ((writer + 1) % 3, (writer + 2) % 3);
     group.request(one, &update("a", "1"));
-    group.freeze(writer, true);
+    group.request(one, &update("a", "1"));
+    assert_eq!(alerts(&mut group), ["1"]);
     group.request(other, &update("a", "2"));
+    assert_eq!(alerts(&mut group), ["1", "2"]);
+
     group.kill(writer);
-    group.run_until_idle();
+    assert_eq!(alerts(&mut group), ["1", "2"]);
     group.ask(one, "<m task='refresh'/>");
-    group.run_until_idle();
-    let values: Vec<_> = group.take_alerts().into_iter().filter_map(|alert| alert.value).collect();
-    assert_eq!(values, ["1", "2"]);
+    assert_eq!(alerts(&mut group), ["1", "2"]);
+
+    group.request(one, &group::dampened("b", "3", "5s"));
+    assert_eq!(alerts(&mut group), [""; 0]);
+    group.pass_seconds(5);
+    assert_eq!(alerts(&mut group), ["3"]);
 }
 
 #[test]
@@ -406,12 +418,19 @@ fn remote_nodes_need_no_daemon() {
 }
 
 #[test]
-fn a_remote_node_without_a_time_of_joining_gets_its_values() {
-    for (in_ccm, stored) in [("0", Some("1")), ("false", None)] {
+fn a_remote_node_that_is_down_gets_new_values_but_no_erased_ones() {
+    let remote = |name| Change { host: Some("r1".to_owned()), is_remote: true, ..update(name, "1") };
+    for (state, restored) in [("in_ccm='0'", Some("1")), ("in_ccm='false'", None), ("node_fenced='1000'", None)] {
         let mut group = Group::new(2);
-        group.create_state(&format!("<node_state id='r1' uname='r1' remote_node='true' in_ccm='{in_ccm}'/>"));
-        group.request(0, &Change { host: Some("r1".to_owned()), is_remote: true, ..update("a", "1") });
-        assert_eq!(group.stored("r1", "a"), stored);
+        group.add_remote("r1");
+        group.request(0, &remote("terminate"));
+        group.modify_state(&format!("<node_state id='r1' {state}/>"));
+        group.administer(Operation::Delete, "status", "<transient_attributes id='r1'/>");
+        group.run_until_idle();
+
+        group.request(0, &remote("evacuate"));
+        assert_eq!(group.stored("r1", "evacuate"), Some("1"), "{state}");
+        assert_eq!(group.stored("r1", "terminate"), restored, "{state}");
     }
 }
 

@@ -43,14 +43,15 @@ fn a_value_that_has_returned_does_not_shorten_the_next_dampening() {
 }
 
 #[test]
-fn a_value_that_changes_all_the_time_is_written_after_ten_dampenings() {
+fn a_value_that_changes_all_the_time_is_written_when_it_has_settled() {
     let mut group = connected_group();
-    for second in 0..50 {
+    for second in 0..100 {
         assert_eq!(stored(&group), ["1000"; 3]);
         group.request(0, &update("ping", &second.to_string()));
         group.pass_seconds(1);
     }
-    assert_eq!(stored(&group)[0], "49");
+    group.pass_seconds(4);
+    assert_eq!(stored(&group)[0], "99");
 }
 
 #[test]

@@ -100,8 +100,8 @@ fn group_with_users() -> Group {
 fn a_refused_request_leaves_no_trace() {
     let attempts = [
         update("color", "5"),
-        private("color", Some("5")),
-        private("color", None),
+        private("standby", Some("on")),
+        private("cluster-status-verify", None),
         dampened("color", "5", "1h"),
         Change { set: Some("other".to_owned()), ..update("color", "5") },
     ];
@@ -156,4 +156,11 @@ fn a_request_with_an_invalid_regular_expression_is_refused() {
         let change = Change { name: None, pattern: Some(pattern.to_owned()), ..update("", "1") };
         assert_eq!(request_as(&mut group, "root", &[change]), is_valid, "{pattern}");
     }
+}
+
+#[test]
+fn a_private_attribute_needs_no_right_to_write_the_cib() {
+    let mut group = group_with_users();
+    assert!(request_as(&mut group, "reader", &[private("lsn", Some("5"))]));
+    assert_eq!(group.values("lsn", "n1"), ["5"; 2]);
 }
