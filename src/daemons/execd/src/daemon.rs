@@ -269,7 +269,17 @@ impl Service for Daemon {
         let socket = socket.checked_sub(1)?;
         let mut executor = self.executor.borrow_mut();
         let relay = executor.relay()?;
-        let is_admitted = relay.admits(socket) || (relay.admits_sbd(socket) && sys_pacemaker_daemon::is_sbd(pid));
+        if relay.admits(socket) {
+            return None;
+        }
+        if !sys_pacemaker_daemon::is_sbd(pid) {
+            return Some(Errno::EREMOTEIO);
+        }
+
+        relay.handle_sbd_activity(self.connections.clock().now().monotonic);
+        let is_admitted = relay.admits_sbd(socket);
+        drop(executor);
+        self.run_actions();
         (!is_admitted).then_some(Errno::EREMOTEIO)
     }
 

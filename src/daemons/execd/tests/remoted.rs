@@ -207,13 +207,19 @@ fn tools_learn_that_there_is_no_cluster() {
 
 /// Debian's `crmadmin` pings as sbd does. `make pacemaker ONLY=sbd` has sbd itself.
 #[test]
-fn sbd_gets_the_state_of_a_pacemakerd_while_there_is_a_controller() {
+fn sbd_gets_the_state_of_a_pacemakerd_once_a_controller_relies_on_the_watchdog() {
     let Some(host) = host() else { return };
     let _daemon = start(&host, &[]);
     assert!(shell(&host, "ln -s $(command -v crmadmin) /run/sbd").success());
     let state = |program: &str| shell(&host, &format!("{program} --pacemakerd --quiet")).stdout;
     assert_eq!(state("/run/sbd"), "");
-    let _controller = Controller::new();
+    let mut controller = Controller::new();
+    assert_eq!(state("/run/sbd"), "");
+    controller.await_relayed(ProxyOperation::Destroy);
+
+    // Unlike a number of seconds, this passes the check without a running sbd.
+    controller.send(parse("<c lrmd_op='lrmd_check'><lrmd_calldata><lrmd_op lrmd_watchdog='-1'/></lrmd_calldata></c>"));
+    await_success(&host, "/run/sbd --pacemakerd --quiet | grep -q running");
     assert_eq!([state("/run/sbd"), state("crmadmin")], ["running\n", ""]);
 }
 

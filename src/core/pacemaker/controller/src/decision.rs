@@ -182,8 +182,8 @@ pub(crate) enum RemoteDecision {
     FinishPoke { number: u32, has_answered: bool },
     /// Fail the connection to the remote node with this name, because the node was fenced.
     FailConnection(String),
-    /// Have the remote node with this name check its watchdog.
-    CheckWatchdog(String),
+    /// Tell a remote node whether the cluster relies on its watchdog.
+    CheckWatchdog { node: String, is_listed: bool },
     /// Forget the sessions of the clients on the remote node with this name.
     CloseSessions(String),
     /// Store whether a remote node is up, and notify the DC.

@@ -122,6 +122,18 @@ impl Relay {
         is_launcher && !self.controllers.is_empty() && !self.guard.is_released()
     }
 
+    /// Handles that sbd pings or tries to connect, by finding out whether it must guard the node. Upstream's controller only
+    /// tells that when a session opens.
+    pub fn handle_sbd_activity(&mut self, now: Duration) {
+        const SESSION: &str = "sbd-check";
+        if let Some(&controller) = self.controllers.last()
+            && self.guard.take_prompt(now)
+        {
+            self.notify(controller, SESSION, ClientMessage::Open(socket::QUERIES));
+            self.notify(controller, SESSION, ClientMessage::Destroy);
+        }
+    }
+
     /// Adds sbd as a client of the socket of pacemakerd.
     pub fn handle_sbd_connect(&mut self, id: ClientId, pid: u32) {
         self.log(Level::Notice, "pacemakerd_proxy_accept", "sbd watches this node's state in the cluster");
@@ -148,6 +160,7 @@ impl Relay {
         let Some(ping) = request.filter(is_ping) else {
             return self.actions.push(RelayAction::Disconnect(from));
         };
+        self.handle_sbd_activity(now.monotonic);
         self.actions.extend(awaited.map(|id| RelayAction::Deliver(from, Some(id), launcher::ACK_PENDING.document())));
         let answer = self.guard.answer(ping, now.time_of_day().as_secs(), release);
         self.actions.push(RelayAction::Deliver(from, None, answer));
@@ -329,6 +342,7 @@ mod tests {
     fn with_controller() -> Relay {
         let mut relay = Relay::default();
         relay.add_controller(OLD, false);
+        relay.guard.handle_check(Some("10s"), 0);
         relay
     }
 
@@ -408,6 +422,15 @@ mod tests {
         assert!(!relay.admits_sbd(LAUNCHER));
         relay.add_controller(NEW, false);
         assert!(relay.admits_sbd(LAUNCHER));
+    }
+
+    #[test]
+    fn upstream_s_controller_is_prompted_for_a_check_once_a_minute() {
+        let mut relay = with_controller();
+        for time in [5, 6, 64, 65] {
+            relay.handle_sbd_activity(seconds(time));
+        }
+        assert_eq!(actions(&mut relay), ["1 Open(\"cib_ro\") sbd-check 0x0", "1 Destroy sbd-check 0x0"].repeat(2));
     }
 
     #[test]

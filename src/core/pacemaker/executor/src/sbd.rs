@@ -3,7 +3,7 @@
 //! sbd reads the CIB only after `pacemakerd` has accepted it, and the reference's remote daemon accepts nobody there. Such a node
 //! keeps its watchdog alive when it is cut off. Here, sbd gets the answers of a `pacemakerd`, so that it guards the node:
 //!
-//! - From the first controller on. Before that, sbd waits for the socket, and resets nothing.
+//! - While the cluster relies on the node's watchdog, as a controller's last check has said. Otherwise, sbd waits for the socket, and resets nothing.
 //! - Until the newest controller leaves a node on which no resource is active, or that is in maintenance mode. sbd then waits for
 //!   the socket again. A controller that is cut off does not leave: its connection stays open.
 //!
@@ -15,11 +15,14 @@ use core_messages::{
     launcher::{self, Health},
 };
 use core_types::Release;
+use core_values::parse_millis;
 use core_xml::Document;
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, time::Duration};
 
 /// Maximum number of resources that are known as active. A node that reaches it is guarded until its daemon ends.
 const ACTIVE_MAX: usize = 10_000;
+/// Interval at which upstream's controller is made to repeat its check.
+const PROMPT_INTERVAL: Duration = Duration::from_secs(60);
 
 /// What an executor has to do. A later variant includes the earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,6 +37,10 @@ pub(crate) enum Workload {
 /// Whether sbd must guard the node, and when the cluster was last reachable.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Guard {
+    /// Whether the cluster takes the node for fenced some time after its loss. Otherwise, a reset prevents nothing.
+    is_needed: bool,
+    /// The monotonic time from which the controller may be prompted again.
+    next_prompt: Duration,
     /// The resources whose last result does not show them as stopped. They may have been unregistered since.
     active: BTreeSet<String>,
     /// Whether the newest controller has left while no operation was under way.
@@ -50,14 +57,30 @@ pub(crate) struct Guard {
 }
 
 impl Guard {
-    /// Returns whether the cluster has left the node with nothing that it could start a second time.
+    /// Returns whether the cluster does not rely on a reset, or has left the node with nothing that it could start a second time.
     pub(crate) fn is_released(&self) -> bool {
-        self.is_left && (self.active.is_empty() || self.is_in_maintenance.unwrap_or(self.has_cancelled_all))
+        let is_harmless = self.active.is_empty() || self.is_in_maintenance.unwrap_or(self.has_cancelled_all);
+        !self.is_needed || (self.is_left && is_harmless)
+    }
+
+    /// Records a check with these option bits. It has `stonith-watchdog-timeout` only if that applies to this node.
+    pub(crate) fn handle_check(&mut self, timeout: Option<&str>, bits: i32) {
+        self.is_needed = timeout.is_some_and(|text| parse_millis(text) != Some(0)) && bits & options::UNGUARDED == 0;
+    }
+
+    /// Returns whether to prompt the controller for a check now. Systole's, which announces its mode, sends checks unasked.
+    pub(crate) fn take_prompt(&mut self, now: Duration) -> bool {
+        let is_due = self.is_in_maintenance.is_none() && now >= self.next_prompt;
+        if is_due {
+            self.next_prompt = now + PROMPT_INTERVAL;
+        }
+        is_due
     }
 
     /// Records that a controller has signed on.
     pub(crate) fn handle_arrival(&mut self) {
         self.is_left = false;
+        self.next_prompt = Duration::ZERO;
         self.is_in_maintenance = None;
         self.has_cancelled_all = false;
         self.record_contact();
@@ -119,7 +142,7 @@ mod tests {
 
     /// Returns whether a node is released whose controller leaves after these results of one resource.
     fn is_released_after(results: &[(&str, bool, i32)]) -> bool {
-        let mut guard = Guard::default();
+        let mut guard = Guard { is_needed: true, ..Guard::default() };
         for (action, is_recurring, code) in results {
             guard.handle_result("r", action, *is_recurring, *code);
         }
@@ -154,7 +177,7 @@ mod tests {
             ([run, cancel], Workload::Monitoring, false),
             ([cancel, run], Workload::Idle, false),
         ] {
-            let mut guard = Guard::default();
+            let mut guard = Guard { is_needed: true, ..Guard::default() };
             guard.handle_result("r", "start", false, ocf::OK);
             requests.iter().for_each(|(operation, bits)| guard.handle_request(*operation, *bits));
             assert!(!guard.is_released());
@@ -166,7 +189,7 @@ mod tests {
 
     #[test]
     fn a_node_with_too_many_active_resources_stays_guarded() {
-        let mut guard = Guard::default();
+        let mut guard = Guard { is_needed: true, ..Guard::default() };
         for action in ["start", "stop"] {
             (0..=ACTIVE_MAX).for_each(|number| guard.handle_result(&number.to_string(), action, false, ocf::OK));
         }

@@ -153,8 +153,10 @@ impl Controller {
             RemoteDecision::FailConnection(node) => {
                 self.step(|parts, context| parts.remotes.fail_connection(&node, &mut parts.executor, context));
             }
-            RemoteDecision::CheckWatchdog(node) => {
-                self.step(|parts, context| parts.remotes.check_remote_watchdog(&node, &mut parts.executor, context));
+            RemoteDecision::CheckWatchdog { node, is_listed } => {
+                self.step(|parts, context| {
+                    parts.remotes.check_remote_watchdog(&node, is_listed, &mut parts.executor, context)
+                });
             }
             RemoteDecision::CloseSessions(node) => self.parts.sessions.close_all_of(&node),
             RemoteDecision::Report(state) => {

@@ -172,7 +172,7 @@ impl Controller {
             self.step(|parts, context| parts.leadership.finish_startup(context));
         }
         self.step(|parts, context| parts.jobs.report_load(context));
-        if former.watchdog_timeout != self.options.watchdog_timeout {
+        if former.watchdog_timeout != self.options.watchdog_timeout || former.safeguards != self.options.safeguards {
             self.step(|parts, context| parts.fencing.review_watchdogs(&parts.remotes, context));
         }
     }

@@ -63,8 +63,13 @@ impl Fencing {
 
     /// Asks the fencer which nodes fence themselves, if the answer can matter.
     pub(super) fn query_watchdog_nodes(&mut self, remotes: &Remotes, context: &mut Context) {
+        if context.options.watchdog_timeout.is_none() {
+            check_remote_nodes(remotes, |_| false, context);
+            return;
+        }
+
         let can_matter = watchdog_problem(context).is_some() || !remotes.nodes_with_own_watchdog().is_empty();
-        if context.options.watchdog_timeout.is_none() || !can_matter {
+        if !can_matter {
             return;
         }
         let request = Request::Execute { device: DEVICE.to_owned(), action: "list".to_owned(), target: None };
@@ -87,8 +92,9 @@ fn watchdog_problem(context: &Context) -> Option<String> {
 pub(super) fn handle_watchdog_nodes(result: &FenceResult, remotes: &Remotes, context: &mut Context) {
     let listed = targets_in(result.output.as_deref().unwrap_or_default());
     let is_listed = |node: &str| result.is_success() && (listed.is_empty() || listed.iter().any(|name| name == node));
-    for node in remotes.nodes_with_own_watchdog().into_iter().filter(|node| is_listed(node)) {
-        context.decide(RemoteDecision::CheckWatchdog(node));
+    // An error must not end sbd's guard: the fencer may only be restarting.
+    if result.is_success() {
+        check_remote_nodes(remotes, is_listed, context);
     }
 
     let timer = Timer::Fencing(FencingTimer::Unguarded);
@@ -102,4 +108,11 @@ pub(super) fn handle_watchdog_nodes(result: &FenceResult, remotes: &Remotes, con
     // A node that has yet to join has nothing to keep, and must not get resources meanwhile.
     let may_wait = context.has_joined && context.options.safeguards.is_on(Departure::UnguardedNodesStopCleanly);
     context.start_timer(timer, if may_wait { PEER_CHECK_TIME } else { Duration::ZERO });
+}
+
+/// Tells each remote node whether it fences itself. It keeps that beyond the end of its connection.
+fn check_remote_nodes(remotes: &Remotes, is_listed: impl Fn(&str) -> bool, context: &mut Context) {
+    for node in remotes.nodes_with_own_watchdog() {
+        context.decide(RemoteDecision::CheckWatchdog { is_listed: is_listed(&node), node });
+    }
 }

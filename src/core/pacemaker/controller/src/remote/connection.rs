@@ -188,13 +188,30 @@ impl Remotes {
     }
 
     /// Makes a remote node check its watchdog against `stonith-watchdog-timeout`, once for each value. It exits if that fails.
-    pub(crate) fn check_remote_watchdog(&mut self, node: &str, executor: &mut Executor, context: &mut Context) {
-        let timeout = &context.options.watchdog_timeout;
-        let connection = self.connections.get_mut(node);
-        if let Some(connection) = connection.filter(|connection| connection.checked_timeout != *timeout) {
-            connection.checked_timeout.clone_from(timeout);
-            executor.call_executor(node, crate::executor::Call::Check, Command::check(timeout.as_deref()), context);
+    /// The check also tells it whether sbd must guard it.
+    pub(crate) fn check_remote_watchdog(
+        &mut self,
+        node: &str,
+        is_listed: bool,
+        executor: &mut Executor,
+        context: &mut Context,
+    ) {
+        use core_messages::{departure::Departure::RemoteNodesFenceThemselves, executor::options::UNGUARDED};
+
+        let Some(connection) = self.connections.get_mut(node) else { return };
+        let options = context.options;
+        let timeout = if is_listed { options.watchdog_timeout.as_deref() } else { None };
+        let check = Some((timeout.map(str::to_owned), options.safeguards.is_on(RemoteNodesFenceThemselves)));
+        if connection.last_check == check {
+            return;
         }
+        connection.last_check = check;
+
+        let mut command = Command::check(timeout);
+        if is_listed && !context.depart(RemoteNodesFenceThemselves, node) {
+            command = command.with_options(UNGUARDED.cast_unsigned());
+        }
+        executor.call_executor(node, crate::executor::Call::Check, command, context);
     }
 
     /// Sends a poke to the remote executor for the pending monitor with this number. Without an open connection, the

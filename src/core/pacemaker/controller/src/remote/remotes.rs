@@ -44,8 +44,8 @@ pub(super) struct Connection {
     pub(super) is_guest: bool,
     /// Whether the node was fenced. Nothing runs there, although the connection may seem to be open.
     pub(super) is_fenced: bool,
-    /// The value of `stonith-watchdog-timeout` that the node has checked its watchdog against.
-    pub(super) checked_timeout: Option<String>,
+    /// The `stonith-watchdog-timeout` in the last check of the node's watchdog, and whether sbd was to guard the node.
+    pub(super) last_check: Option<(Option<String>, bool)>,
     /// Whether the node is in maintenance mode. The cluster does not recover what fails there.
     pub(super) is_in_maintenance: bool,
     /// Recurring monitors that have reported a success. They only report a change.

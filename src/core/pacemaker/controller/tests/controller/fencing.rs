@@ -214,7 +214,7 @@ fn a_node_whose_sbd_has_started_late_goes_on() {
 
 #[test]
 fn only_a_listed_remote_node_checks_its_watchdog() {
-    for (listed, expected) in [("n2\n", vec![]), ("n2\nfar\n", vec![Some("10s".to_owned())])] {
+    for (listed, expected) in [("n2\n", vec![None]), ("n2\nfar\n", vec![Some("10s".to_owned())])] {
         let mut cluster = Cluster::new();
         cluster.settings.has_watchdog = true;
         cluster.settings.remote_port = Some("3999".to_owned());
@@ -229,6 +229,9 @@ fn only_a_listed_remote_node_checks_its_watchdog() {
             cluster.answer_fencer_call(2, &listing(listed));
         }
         assert_eq!(cluster.executors.checks, expected);
+
+        cluster.set_option("stonith-watchdog-timeout", "0");
+        assert_eq!(cluster.executors.checks.last(), Some(&None));
     }
 }
 

@@ -88,6 +88,9 @@ impl Executor {
             })),
             Some(Requested::Alert) => Handled::with_code(self.run_alert(&uuid, &request)),
             Some(Requested::Check) => {
+                if let Some(relay) = &mut self.relay {
+                    relay.guard.handle_check(request.watchdog(), request.options());
+                }
                 self.actions.push(Action::CheckWatchdog(request.watchdog().map(str::to_owned)));
                 Handled::with_code(OK)
             }

@@ -101,6 +101,8 @@ pub mod options {
     pub const MANAGED: i32 = 1 << 29;
     /// The opposite of [`MANAGED`]: the node is in maintenance mode.
     pub const IN_MAINTENANCE: i32 = 1 << 28;
+    /// Option of a check of the watchdog, which only Systole's executor knows: sbd must not guard the node.
+    pub const UNGUARDED: i32 = 1 << 27;
 }
 
 /// The operation of a request or notification.
