@@ -269,7 +269,7 @@ impl Service for Daemon {
         let socket = socket.checked_sub(1)?;
         let mut executor = self.executor.borrow_mut();
         let relay = executor.relay()?;
-        if relay.admits(socket) {
+        if relay.admits(socket) && !relay.is_dismissed(pid) {
             return None;
         }
         if !sys_pacemaker_daemon::is_sbd(pid) {

@@ -140,6 +140,12 @@ impl Relay {
         self.sbd.insert(id, pid);
     }
 
+    /// Returns whether a process is a watcher of sbd that is about to learn of its release. It must not connect anywhere.
+    #[must_use]
+    pub fn is_dismissed(&self, pid: u32) -> bool {
+        self.guard.is_released() && self.sbd.values().any(|watcher| *watcher == pid)
+    }
+
     /// Returns whether a client was added with [`Relay::handle_sbd_connect`].
     #[must_use]
     pub fn is_sbd(&self, id: ClientId) -> bool {
@@ -162,7 +168,14 @@ impl Relay {
         };
         self.handle_sbd_activity(now.monotonic);
         self.actions.extend(awaited.map(|id| RelayAction::Deliver(from, Some(id), launcher::ACK_PENDING.document())));
-        let answer = self.guard.answer(ping, now.time_of_day().as_secs(), release);
+
+        // sbd's watcher fails, and so resets the node, if it learns of the release while it is connected to the CIB.
+        let watched = self.sessions.iter().filter(|(_, session)| self.is_dismissed(session.client.pid));
+        let disconnects: Vec<_> = watched.map(|(client, _)| RelayAction::Disconnect(*client)).collect();
+        let can_stop = disconnects.is_empty();
+        self.actions.extend(disconnects);
+
+        let answer = self.guard.answer(ping, can_stop, now.time_of_day().as_secs(), release);
         self.actions.push(RelayAction::Deliver(from, None, answer));
     }
 
@@ -431,6 +444,19 @@ mod tests {
             relay.handle_sbd_activity(seconds(time));
         }
         assert_eq!(actions(&mut relay), ["1 Open(\"cib_ro\") sbd-check 0x0", "1 Destroy sbd-check 0x0"].repeat(2));
+    }
+
+    #[test]
+    fn sbd_loses_the_cib_before_it_learns_of_its_release() {
+        let mut relay = with_controller();
+        relay.handle_sbd_connect(SBD, 1);
+        connect(&mut relay, 10);
+        relay.guard.handle_check(None, 0);
+        assert_eq!([1, 2].map(|pid| relay.is_dismissed(pid)), [true, false]);
+        assert_eq!(ping(&mut relay, 5), "running 5");
+
+        relay.handle_disconnect(ClientId(10));
+        assert_eq!(ping(&mut relay, 6), "shutdown_complete 5");
     }
 
     #[test]

@@ -126,12 +126,12 @@ impl Guard {
         }
     }
 
-    /// Returns the answer to a ping at `epoch`, in seconds since 1970.
-    pub(crate) fn answer(&mut self, ping: &Document, epoch: u64, release: Release) -> Document {
+    /// Returns the answer to a ping at `epoch`, in seconds since 1970. A release is announced only if `can_stop`.
+    pub(crate) fn answer(&mut self, ping: &Document, can_stop: bool, epoch: u64, release: Release) -> Document {
         if std::mem::take(&mut self.has_contact) {
             self.last_contact = epoch;
         }
-        let state = if self.is_released() { Health::STOPPED } else { Health::RUNNING };
+        let state = if can_stop && self.is_released() { Health::STOPPED } else { Health::RUNNING };
         launcher::pong(ping, state, self.last_contact, release)
     }
 }
