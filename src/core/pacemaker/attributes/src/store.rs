@@ -146,6 +146,9 @@ impl Attributes {
 
     /// Ends an attribute's dampening, and writes the values that have waited for that.
     pub(crate) fn end_dampening(&mut self, name: &str, now: Now) {
+        if self.is_writer() {
+            self.alerts.insert(name.to_owned());
+        }
         for host in self.table.release(name) {
             self.write_or_elect(name, &host, now);
         }

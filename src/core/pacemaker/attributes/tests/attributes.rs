@@ -347,6 +347,8 @@ fn a_change_an_election_and_a_refresh_send_alerts_for_all_nodes() {
     assert_eq!(alerts(&mut group), [""; 0]);
     group.pass_seconds(5);
     assert_eq!(alerts(&mut group), ["3"]);
+    group.request(one, &group::dampened("b", "3", "1s"));
+    assert_eq!(alerts(&mut group), ["3"]);
 }
 
 #[test]
