@@ -76,7 +76,13 @@ fn evidence(status: &Status) -> Vec<Doubt> {
     let mut evidence = Vec::new();
     for node in status.nodes.ids().map(|node| &status[node]) {
         for resource in node.running.iter().map(|rsc| &status[*rsc]) {
-            let name = if resource.is(RscFlags::UNIQUE) { &resource.id } else { without_instance(&resource.id) };
+            // Evidence has the name of the history. In old cases, that has a number even for an anonymous instance.
+            let is_recorded = !status.input.recorded_operations(&node.name, &resource.id).is_empty();
+            let name = if is_recorded || resource.is(RscFlags::UNIQUE) {
+                &resource.id
+            } else {
+                without_instance(&resource.id)
+            };
             evidence.push(Doubt {
                 node: node.name.clone(),
                 resource: resource.history_name.as_deref().unwrap_or(name).to_owned(),
