@@ -19,10 +19,11 @@ use core_messages::{
     executor::Command,
 };
 use core_peers::Kind;
-use core_types::Level;
+use core_types::{Level, paths};
 use core_xml::{Document, Limits};
 use std::{
     cell::Cell,
+    path::Path,
     rc::Rc,
     sync::Arc,
     time::{Duration, Instant},
@@ -76,6 +77,9 @@ pub(crate) struct Daemon {
     alerts_changed: Notify,
 }
 
+/// The empty file that the first controller after a boot creates.
+const BOOT_MARKER: &str = "controld-has-run";
+
 /// Returns what the state machine has to know about this node and the cluster. Returns `None` if no UUID can be
 /// created.
 fn settings(logger: &Logger) -> Option<Settings> {
@@ -89,6 +93,7 @@ fn settings(logger: &Logger) -> Option<Settings> {
         sbd_timeout: std::env::var("SBD_WATCHDOG_TIMEOUT").ok(),
         start_state: option("node_start_state"),
         is_restarted: sys_pacemaker_daemon::is_respawned(),
+        has_run_since_boot: std::fs::File::create_new(Path::new(paths::RUNTIME).join(BOOT_MARKER)).is_err(),
         cores: std::thread::available_parallelism().map_or(1, |cores| u32::try_from(cores.get()).unwrap_or(1)),
         jobs_max: option("node_action_limit"),
         cib_timeout: option("cib_timeout"),

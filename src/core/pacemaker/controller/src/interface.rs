@@ -30,6 +30,8 @@ pub struct Settings {
     pub start_state: Option<String>,
     /// Whether pacemakerd started this controller because the last one died. Resources may run then.
     pub is_restarted: bool,
+    /// Whether another controller has run since the machine booted. Its resources may have outlived it.
+    pub has_run_since_boot: bool,
     /// Number of processors.
     pub cores: u32,
     /// Maximum number of operations at the same time (`PCMK_node_action_limit`), in place of the cluster's option.

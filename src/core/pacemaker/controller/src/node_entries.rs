@@ -206,9 +206,9 @@ pub(crate) fn delete_attributes(name: &str, context: &mut Context) {
     context.delete_from_cib(format!("the transient attributes of {name}"), path, CallOptions::SCOPE_LOCAL);
 }
 
-/// Deletes a node's resource history and transient attributes in the CIB.
+/// Deletes a fenced node's resource history, shutdown locks and transient attributes in the CIB.
 pub(crate) fn delete_state(name: &str, options: CallOptions, context: &mut Context) {
-    let path = format!("{}|{}/transient_attributes", former_history_path(name, context), context.state_path(name));
+    let path = format!("{0}/lrm|{0}/transient_attributes", context.state_path(name));
     context.delete_from_cib(format!("all state for node {name}"), path, options);
 }
 

@@ -58,7 +58,6 @@ departures! {
     FailuresAwaitRecovery: "A failure does not expire before its recovery",
 
     // Fencing
-    UnfencingAwaitsJoin: "A node is unfenced only after its controller has joined",
     UnguardedNodesStopCleanly: "A node that lacks its watchdog stops its resources before it leaves",
     EarlierBootWasFenced: "A node keeps running because it was fenced before it started",
     RemoteNodesFenceThemselves: "sbd resets a remote node that loses the cluster, because watchdog fencing relies on that",
@@ -68,7 +67,7 @@ departures! {
 
 impl Departure {
     /// Returns the log line for a decision about `subject`.
-    pub fn line(self, subject: impl Display) -> LogLine {
+    fn line(self, subject: impl Display) -> LogLine {
         LogLine::new(Level::Info, "departure", format!("{}: {subject} | rule={self:?}", self.text()))
     }
 }
@@ -119,5 +118,30 @@ impl Safeguards {
             log(departure.line(subject));
         }
         is_on
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_manual_lists_each_safeguard_with_what_it_prevents_and_costs() {
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../../docs/reference/safeguards.md");
+        let page = std::fs::read_to_string(page).unwrap();
+
+        let rows = page.lines().filter_map(|line| line.strip_prefix("| `")?.split_once("` | "));
+        let listed: Vec<&str> = rows.filter(|(_, cells)| cells.contains(" | ")).map(|(name, _)| name).collect();
+
+        assert_eq!(listed, Departure::ALL.iter().map(|departure| departure.name()).collect::<Vec<_>>());
+    }
+
+    #[test]
+    fn a_misspelt_name_does_not_affect_the_others() {
+        let safeguards = Safeguards::parse("typo,\u{a0}controllersmayreturn ");
+
+        assert_eq!(safeguards.unknown_names(), ["typo"]);
+        assert!(!safeguards.is_on(Departure::ControllersMayReturn));
+        assert!(safeguards.is_on(Departure::OperationsAreAwaited));
     }
 }

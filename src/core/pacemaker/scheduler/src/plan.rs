@@ -126,6 +126,7 @@ fn plan_once(status: Status, settings: Settings) -> Plan {
 
     let notifications = action::create_all(&mut draft);
     link::link_all(&mut draft, &colocations, &mut assignments);
+    link::recheck_after_recovery(&mut draft);
     summary::complete_nodes(&mut draft);
     trace.add_remarks(draft.take_remarks());
     draft.discard_if_too_complex();

@@ -22,6 +22,8 @@ struct Case {
     doubts: String,
     /// Node attributes as `NAME=VALUE`, for each member.
     attributes: [&'static str; 3],
+    /// The same for the remote node.
+    remote_attributes: &'static str,
     /// The members that are down.
     down: Vec<&'static str>,
 }
@@ -81,6 +83,10 @@ impl Case {
 
     fn status(&self, disabled: &str) -> Status {
         let mut nodes = Vec::new();
+        if !self.remote_attributes.is_empty() {
+            let set = format!("<instance_attributes id='a'>{}</instance_attributes>", pairs(self.remote_attributes));
+            nodes.push(format!("<node id='far' uname='far' type='remote'>{set}</node>"));
+        }
         let mut states =
             vec![format!("<node_state id='far' uname='far' remote_node='true'>{}</node_state>", self.histories("far"))];
         for (node, attributes) in MEMBERS.into_iter().zip(self.attributes.map(pairs)) {
@@ -127,7 +133,7 @@ impl Case {
         while let Some(action) = transition.start_next() {
             let text = |name| graph.attribute(action.element, name).unwrap_or_default();
             match (action.kind, text("operation_key").strip_suffix("_0")) {
-                _ if matches!(text("operation"), "await_result" | "plan_again") => continue,
+                _ if matches!(text("operation"), "await_result" | "await_probes" | "plan_again") => continue,
                 (ActionKind::Fencing, _) => actions.push(format!("fence {}", text("on_node"))),
                 (ActionKind::Resource, Some(key)) => actions.push(format!("{key} {}", text("on_node"))),
                 _ => {}
@@ -136,6 +142,12 @@ impl Case {
         }
         actions.sort();
         (actions, format!("{:?}", plan.log(&[])))
+    }
+
+    /// Returns whether the graph has an attribute with this value, with all safeguards on.
+    fn has_in_graph(&self, name: &str, value: &str) -> bool {
+        let graph = schedule(self.status("none"), Settings::default()).write_graph(0);
+        graph.walk(graph.root()).nodes().any(|element| graph.attribute(element, name) == Some(value))
     }
 
     /// Asserts that a safeguard logs its name, and replaces a plan with a harmful action by the expected one.
@@ -207,11 +219,55 @@ fn a_connection_on_a_host_in_maintenance_counts() {
     assert_eq!(case.run("none").0, ["far_monitor n1"]);
 }
 
+/// Returns that service behind a disabled connection.
+fn disconnected_remote_service() -> Case {
+    let disabled = format!("><meta_attributes id='m'>{}</meta_attributes></primitive>", pairs("target-role=Stopped"));
+    Case { resources: primitive("web", "") + &FAR.replace("/>", &disabled), ..forgotten_remote_service() }
+}
+
+#[test]
+fn a_disconnected_remote_node_in_maintenance_keeps_its_service() {
+    let case = Case { remote_attributes: "maintenance=true", ..disconnected_remote_service() };
+    case.assert_prevents("EvidenceOutlivesHistory", "web_start n1", &NOTHING);
+}
+
+#[test]
+fn a_clone_instance_is_no_reason_to_fence_a_remote_node_whose_connection_is_banned() {
+    let constraints = MEMBERS.map(|node| location("far", node, "-INFINITY")).concat();
+    let history = vec!["n1 web start 0", "n2 web start 0", "n3 web start 0"];
+    let case = Case { resources: clone("web", "") + FAR, constraints, history, ..forgotten_remote_service() };
+    case.assert_leaves("EvidenceOutlivesHistory", &NOTHING);
+}
+
+#[test]
+fn resource_discovery_overrides_evidence_only_together_with_a_ban() {
+    let case = |score| Case {
+        resources: primitive("web", ""),
+        constraints: location("web", "n1", "5")
+            + &location("web", "n2", score).replace("/>", " resource-discovery='never'/>"),
+        doubts: doubt("web", "n2", "Started"),
+        ..Case::default()
+    };
+    case("1").assert_prevents("EvidenceOutlivesHistory", "web_start n1", &["web_monitor n2"]);
+    case("-INFINITY").assert_leaves("EvidenceOutlivesHistory", &["web_start n1"]);
+}
+
+#[test]
+fn a_probe_that_confirms_the_plan_does_not_end_the_transition() {
+    assert!(forgotten_primary("").has_in_graph("operation", "plan_again"));
+
+    let replaced = Case { history: vec!["n1 db start 0", "n1 db promote 0"], ..forgotten_primary("") };
+    assert_eq!(replaced.run("none").0.last().map(String::as_str), Some("db_monitor n2"));
+    assert!(!replaced.has_in_graph("operation", "plan_again"));
+}
+
 #[test]
 fn evidence_outlives_history_leaves_a_retired_remote_node_alone() {
-    let disabled = format!("><meta_attributes id='m'>{}</meta_attributes></primitive>", pairs("target-role=Stopped"));
-    let case = Case { resources: primitive("web", "") + &FAR.replace("/>", &disabled), ..forgotten_remote_service() };
-    case.assert_leaves("EvidenceOutlivesHistory", &["web_start n1"]);
+    disconnected_remote_service().assert_leaves("EvidenceOutlivesHistory", &["web_start n1"]);
+
+    let deleted =
+        Case { resources: primitive("web", ""), history: vec!["n1 far stop 0"], ..forgotten_remote_service() };
+    deleted.assert_leaves("EvidenceOutlivesHistory", &["far_delete n1", "web_start n1"]);
 
     let constraints = MEMBERS.map(|node| location("far", node, "-INFINITY")).concat();
     let case = Case { constraints, history: vec!["n1 web start 0"], ..forgotten_remote_service() };
@@ -276,6 +332,7 @@ fn moving_service(meta: &str, history: &[&'static str]) -> Case {
 fn failures_await_recovery_prevents_a_start_beside_a_half_started_copy() {
     let case = moving_service("failure-timeout=60", &["n1 web start 1"]);
     case.assert_prevents("FailuresAwaitRecovery", "web_start n3", &["web_start n3", "web_stop n1"]);
+    assert!(case.has_in_graph("recheck-by", &(NOW + 1).to_string()), "the failure expires after its recovery");
 }
 
 #[test]

@@ -13,11 +13,13 @@ pub struct Recheck {
     timeout: Option<i64>,
     /// Rules write this while they are evaluated.
     rules: Cell<Option<DateTime>>,
+    /// The resources with a failure that expires as soon as it is recovered.
+    pub overdue: Vec<crate::RscId>,
 }
 
 impl Recheck {
     pub(crate) fn after(now: i64) -> Recheck {
-        Recheck { now, timeout: None, rules: Cell::new(None) }
+        Recheck { now, timeout: None, rules: Cell::new(None), overdue: Vec::new() }
     }
 
     /// Returns a context whose rules report when their results change.

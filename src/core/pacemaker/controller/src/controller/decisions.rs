@@ -155,7 +155,7 @@ impl Controller {
             }
             RemoteDecision::CheckWatchdog { node, is_listed } => {
                 self.step(|parts, context| {
-                    parts.remotes.check_remote_watchdog(&node, is_listed, &mut parts.executor, context)
+                    parts.remotes.check_remote_watchdog(&node, is_listed, &mut parts.executor, context);
                 });
             }
             RemoteDecision::CloseSessions(node) => self.parts.sessions.close_all_of(&node),

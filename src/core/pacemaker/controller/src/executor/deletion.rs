@@ -93,6 +93,22 @@ impl Executor {
         self.answer_request(request, result, context);
     }
 
+    /// Removes a node's idle fence devices from its executor. Their probes then find them stopped, and their starts test them again.
+    pub(super) fn unregister_fence_devices(&mut self, node: &str, context: &mut Context) {
+        let is_idle = |device: &str| {
+            self.pending_numbers(|operation| operation.interval == 0 && operation.is_for(node, device)).is_empty()
+        };
+        let histories = self.histories.get(node).into_iter().flatten();
+        let devices: Vec<String> = histories
+            .filter(|(resource, history)| history.agent.class == "stonith" && is_idle(resource))
+            .map(|(device, _)| device.clone())
+            .collect();
+
+        for device in devices {
+            self.call_executor(node, Call::Prepare, Command::unregister(Some(&device)), context);
+        }
+    }
+
     /// Removes a resource's results on a node, so that the DC has it probed.
     pub(super) fn empty_history(&mut self, node: &str, resource: &str, context: &mut Context) {
         if let Some(histories) = self.histories.get_mut(node) {

@@ -173,6 +173,7 @@ impl Executor {
         context.log(Level::Notice, FUNCTION, "Forcing the status of all resources to be redetected");
         for node in remote.iter().map(String::as_str).chain([node]) {
             self.cancel_recurring(|operation| operation.node == node, context);
+            self.unregister_fence_devices(node, context);
             self.forget_resources(node);
             let path = format!("{}/lrm", context.state_path(node));
             delete_history(format!("the history of {node}"), path, CallOptions::empty(), context);

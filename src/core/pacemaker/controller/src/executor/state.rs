@@ -63,7 +63,7 @@ pub(super) struct Request {
 /// Why the executor was called.
 #[derive(Clone, Debug)]
 pub(crate) enum Call {
-    /// To register a resource, or to cancel another controller's operation. The result does not matter.
+    /// To register or unregister a resource, or to cancel another controller's operation. The result does not matter.
     Prepare,
     /// To run the pending operation with this number.
     Run(u32),

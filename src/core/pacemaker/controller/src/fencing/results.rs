@@ -158,7 +158,8 @@ impl Fencing {
 fn can_continue_after_fencing(fencing: &Details, context: &mut Context) -> bool {
     // A node that was only cut off was absent, too. It has seen its peers go, and may have lost its disks instead of its power.
     let has_started_since = fencing.was_absent && !context.peers.has_lost_any();
-    let is_new = !context.settings.is_restarted && (!context.has_joined || has_started_since);
+    let is_first = !context.settings.is_restarted && !context.settings.has_run_since_boot;
+    let is_new = is_first && (!context.has_joined || has_started_since);
 
     is_new && context.depart(Departure::EarlierBootWasFenced, &context.own.name)
 }

@@ -17,7 +17,8 @@ use crate::{
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
     cib::CallOptions,
-    executor::{Command, REMOTE_PORT},
+    departure::Departure::RemoteNodesFenceThemselves,
+    executor::{Command, REMOTE_PORT, options::UNGUARDED},
 };
 use core_status::Task;
 use core_types::Level;
@@ -196,8 +197,6 @@ impl Remotes {
         executor: &mut Executor,
         context: &mut Context,
     ) {
-        use core_messages::{departure::Departure::RemoteNodesFenceThemselves, executor::options::UNGUARDED};
-
         let Some(connection) = self.connections.get_mut(node) else { return };
         let options = context.options;
         let timeout = if is_listed { options.watchdog_timeout.as_deref() } else { None };

@@ -110,13 +110,12 @@ pub(super) fn record_remote_up(node: &str, greeting: &Greeting, context: &mut Co
     let release = context.settings.release;
     let uptime = greeting.uptime.filter(|_| release.has(Change::RemoteAttributesOutliveHost));
     let options = context.history_options();
-    if uptime.is_some_and(|uptime| context.remote_nodes.has_outlived_host(node, uptime, context.now.monotonic)) {
-        let history = former_history_path(node, context);
-        context.delete_from_cib(format!("the former history of {node}"), history, options);
-    } else {
+    let mut old = vec![former_history_path(node, context)];
+    if !uptime.is_some_and(|uptime| context.remote_nodes.has_outlived_host(node, uptime, context.now.monotonic)) {
         forget_attributes(node, context);
-        delete_state(node, options, context);
+        old.push(format!("{}/transient_attributes", context.state_path(node)));
     }
+    context.delete_from_cib(format!("the former state of {node}"), old.join("|"), options);
     if let Some(state) = greeting.start_state.as_deref().filter(|_| release.has(Change::RemoteStartState)) {
         write_remote_start_state(node, state, context);
     }

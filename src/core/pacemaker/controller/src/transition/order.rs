@@ -113,19 +113,16 @@ impl Order {
         };
 
         let has_ended = |id: &i64| started.contains(id) && !active.contains(id);
-        let mut is_held = |action: &Action, departure, node: &str, context: &mut Context| {
-            *self.held.entry(action.id).or_insert_with(|| context.depart(departure, node))
-        };
         let next = transition.start_allowed(|action| match self.needs.get(&action.id) {
             None | Some(Needs::Nothing) => true,
             Some(Needs::Unfencing(node)) => {
                 let peer = context.peers.find(node);
-                let is_ready = peer.is_none_or(|peer| !peer.is_present() || peer.progress() == Progress::Confirmed);
-                is_ready || !is_held(action, Departure::UnfencingAwaitsJoin, node, context)
+                peer.is_none_or(|peer| !peer.is_present() || peer.progress() == Progress::Confirmed)
             }
             Some(Needs::Shutdown(node)) => {
                 let is_ready = self.probes.get(node).is_none_or(|all| all.iter().rev().all(has_ended));
-                is_ready || !is_held(action, Departure::ShutdownAwaitsProbes, node, context)
+                let is_held = || context.depart(Departure::ShutdownAwaitsProbes, node);
+                is_ready || !*self.held.entry(action.id).or_insert_with(is_held)
             }
             Some(Needs::Operation { is_migration, hosts }) => {
                 hosts.iter().all(|host| has_room(host, *is_migration, context))

@@ -167,6 +167,9 @@ fn a_shutdown_lock_is_recorded_and_survives_a_join_only_with_the_option() {
         cluster.finish("db_stop_0", 0);
         cluster.start(2, true);
         assert_eq!(cluster.read("//lrm_resource[@id='db']", "shutdown-lock").as_deref(), lock);
+
+        cluster.report_fencing("n2", "user", true, false);
+        assert_eq!(cluster.read("//lrm_resource[@id='db']", "shutdown-lock"), None, "a fencing ends the lock");
     }
 }
 

@@ -172,28 +172,36 @@ fn is_unfenced(cluster: &mut Cluster) -> bool {
 }
 
 #[test]
-fn unfencing_awaits_join_prevents_disk_access_for_resources_that_run_on() {
-    let results = on_and_off(Departure::UnfencingAwaitsJoin, |cluster| {
-        cluster.report_fencing("n3", "user", true, false);
-        is_unfenced(cluster)
-    });
-    assert_eq!(results, [false, true]);
+fn a_fenced_node_is_not_unfenced_before_it_joins_even_without_safeguards() {
+    for was_fenced in [true, false] {
+        let mut cluster = Cluster::with_agents();
+        cluster.start_db(3);
+        cluster.set_option(Safeguards::PROPERTY, "all");
+        if was_fenced {
+            cluster.report_fencing("n3", "user", true, false);
+        }
+        assert_eq!(is_unfenced(&mut cluster), !was_fenced);
+    }
 }
 
-#[test]
-fn unfencing_awaits_join_leaves_the_unfencing_of_a_member_immediate() {
-    assert_eq!(on_and_off(Departure::UnfencingAwaitsJoin, is_unfenced), [true, true]);
+/// What a node did while it was away.
+#[derive(Clone, Copy, PartialEq)]
+enum Absence {
+    Rebooted,
+    RestartedStack,
+    RanOn,
 }
 
 /// Lets node 3 return before the result of its fencing. Returns whether its controller exits.
-fn exits_after_return(has_rebooted: bool) -> [bool; 2] {
+fn exits_after_return(absence: Absence) -> [bool; 2] {
     on_and_off(Departure::EarlierBootWasFenced, |cluster| {
         cluster.isolated.insert(3);
         for side in [&[1, 2][..], &[3]] {
             cluster.report_controllers(side);
             cluster.report_members(side);
         }
-        if has_rebooted {
+        if absence != Absence::RanOn {
+            cluster.settings.has_run_since_boot = absence == Absence::RestartedStack;
             cluster.start(3, false);
         }
 
@@ -207,12 +215,13 @@ fn exits_after_return(has_rebooted: bool) -> [bool; 2] {
 
 #[test]
 fn earlier_boot_was_fenced_prevents_the_exit_of_a_node_that_has_rebooted() {
-    assert_eq!(exits_after_return(true), [false, true]);
+    assert_eq!(exits_after_return(Absence::Rebooted), [false, true]);
 }
 
 #[test]
 fn earlier_boot_was_fenced_leaves_a_node_that_was_only_cut_off_to_exit() {
-    assert_eq!(exits_after_return(false), [true, true]);
+    assert_eq!(exits_after_return(Absence::RanOn), [true, true]);
+    assert_eq!(exits_after_return(Absence::RestartedStack), [true, true]);
 }
 
 /// Lets these nodes find that they lack their watchdogs. Returns whether node 3 exits without stopping `db`.

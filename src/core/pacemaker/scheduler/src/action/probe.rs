@@ -32,11 +32,13 @@ pub(super) fn schedule_probes(draft: &mut Draft) {
     }
 }
 
-/// Returns the doubts about resources that the administrator has forbidden to look for on their nodes.
+/// Returns the doubts about resources that the administrator has forbidden both to run and to look for on their nodes.
 pub(crate) fn forbidden_doubts(status: &Status) -> Vec<&Doubt> {
     // Inside a bundle, the cluster sets `resource-discovery` itself.
     let is_forbidden = |Unsettled { rsc, node, .. }: &&Unsettled| {
-        !(status.resources.is_content(*rsc) || (status[*node].probes_enabled && allows_discovery(status, *rsc, *node)))
+        let may_run = status[*rsc].allowed.get(*node).is_some_and(|entry| entry.score >= 0);
+        let may_probe = status[*node].probes_enabled && allows_discovery(status, *rsc, *node);
+        !(may_run || may_probe || status.resources.is_content(*rsc))
     };
     let doubts = status.unsettled.iter().filter(is_forbidden).filter_map(|unsettled| unsettled.doubt.as_ref());
     doubts.filter(|doubt| doubt.awaits.is_none()).collect()

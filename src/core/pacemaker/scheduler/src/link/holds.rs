@@ -13,6 +13,9 @@ use core_status::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 
+/// The task of the only hold that completes, like any other pseudo action. All doubts share it, because an action gets only one hold.
+const AWAIT_PROBES: &str = "await_probes";
+
 /// The way in which an action changes a role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Direction {
@@ -102,13 +105,23 @@ pub(super) fn hold_dependents(draft: &mut Draft) {
     let is_first = |node| !gateways(draft, node).any(|rsc| doubted.contains(&rsc));
     let first: Vec<ActionId> =
         remedies.iter().filter(|(doubt, _)| is_first(doubt.node)).map(|(_, remedy)| *remedy).collect();
+    let stays_valid = first.len() == unsettled.len() && unsettled.iter().all(|doubt| is_assumed_stopped(draft, doubt));
     holder.decided.extend(awaited_by(draft, first.clone()).into_iter().chain(first));
 
+    // A probe that finds something aborts the transition anyway. A needless abort can make the next plan swap clone instances.
+    let common = stays_valid.then(|| create_hold(draft, AWAIT_PROBES, &unsettled[0]));
     for (doubt, remedy) in remedies {
-        let hold = create_hold(draft, PLAN_AGAIN, doubt);
+        let hold = common.unwrap_or_else(|| create_hold(draft, PLAN_AGAIN, doubt));
         draft.link(remedy, hold, OrderFlags::OPTIONAL);
         holder.hold_all(draft, doubt, hold);
     }
+}
+
+/// Returns whether the plan is for the state that a doubt's probe expects to find.
+fn is_assumed_stopped(draft: &Draft, doubt: &Unsettled) -> bool {
+    doubt.remedy == Remedy::Probe
+        && !draft.status[doubt.rsc].running_on.contains(&doubt.node)
+        && doubt.basis == Basis::Uncounted
 }
 
 /// Returns the connection and the container through which a node is reached.

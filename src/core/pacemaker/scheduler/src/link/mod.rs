@@ -14,7 +14,7 @@ mod waits;
 pub(crate) use collective::Summaries;
 pub(crate) use store::{Link, LinkId, Links, OrderFlags};
 
-use crate::{Assignments, Colocations, Draft};
+use crate::{ActionFlags, ActionId, Assignments, Colocations, Draft};
 use core_status::{RscId, Task};
 use core_types::Change;
 use propagate::Propagation;
@@ -31,6 +31,17 @@ pub(crate) fn link_all(draft: &mut Draft, colocations: &Colocations, assignments
         Propagation::new(draft, colocations, assignments).update_all();
     }
     holds::hold_dependents(draft);
+}
+
+/// Asks for another plan right after this one if it recovers a failure whose expiry is overdue. A blocked recovery must not, or
+/// the DC would plan endlessly.
+pub(crate) fn recheck_after_recovery(draft: &mut Draft) {
+    let steps = |rsc: &RscId| [Task::Stop, Task::Demote].map(|task| waits::planned(draft, *rsc, task)).concat();
+    let will_run = |step: ActionId| draft[step].is_runnable() && !draft[step].is(ActionFlags::PSEUDO);
+
+    if draft.status.recheck.overdue.iter().flat_map(steps).any(will_run) {
+        draft.status.recheck.add(draft.status.input.now.timestamp().saturating_add(1));
+    }
 }
 
 /// Returns whether a resource that migrates stops on its source, although it does not arrive on its target.

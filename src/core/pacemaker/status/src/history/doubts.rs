@@ -47,8 +47,17 @@ fn apply(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
     }
 
     // The cluster neither deletes the history of an unmanaged resource nor fences for it, so nothing would end such a doubt.
+    // A node's own maintenance does end, and until then the other nodes must not start its resources.
     let is_managed = status[rsc].is(RscFlags::MANAGED) && !status[node].maintenance;
-    if !is_managed && (remedy == Remedy::Refresh || !status[node].online) {
+    if !is_managed && (remedy == Remedy::Refresh || !(status[node].online || status[node].maintenance)) {
+        return;
+    }
+
+    // One more instance of a clone is no reason to fence a remote node whose connection was closed.
+    let is_harmless = doubt.role < Role::Promoted && status[status.resources.top_level(rsc)].is_anonymous_clone();
+    let is_left =
+        status.is_remote(node) && status[node].connection.is_some_and(|connection| is_closed(status, connection));
+    if is_harmless && is_left && !status.is_guest(node) {
         return;
     }
 
@@ -75,7 +84,9 @@ fn is_known_to_be_down(status: &Status, id: NodeIndex) -> bool {
     }
 
     if let Some(connection) = node.connection {
-        return is_closed(status, connection) && status[connection].target_role == Some(Role::Stopped);
+        let is_unwanted =
+            status[connection].target_role == Some(Role::Stopped) || status[connection].is(RscFlags::ORPHAN);
+        return is_closed(status, connection) && is_unwanted && !node.maintenance;
     }
 
     let has_joined = node.online && (!node.pending || node.intent != Intent::None);

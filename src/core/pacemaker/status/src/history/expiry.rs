@@ -61,10 +61,12 @@ fn age_of(status: &mut Status, rsc: RscId, node: NodeIndex, entry: &HistoryEntry
         status.recheck.add(changed.saturating_add(timeout).saturating_add(1));
     }
     let is_current = is_young || alive.count != 0 || ignores_timeout(status, rsc, entry);
-    if is_current
-        || (awaits_recovery(status, rsc, node, entry)
-            && status.depart(Departure::FailuresAwaitRecovery, rsc, Some(node)))
+    if is_current {
+        Age::Current
+    } else if awaits_recovery(status, rsc, node, entry)
+        && status.depart(Departure::FailuresAwaitRecovery, rsc, Some(node))
     {
+        status.recheck.overdue.push(rsc);
         Age::Current
     } else if status.recorded_failures(node, rsc).count == 0 {
         Age::Expired
