@@ -20,7 +20,7 @@ pub(super) struct Instance {
     pub(super) node: String,
 }
 
-/// The variables of a notification that are not empty, as `NAME=VALUE`.
+/// The items of a notification's variables, as `NAME=ITEM*COUNT`.
 pub(super) type Variables = BTreeSet<String>;
 
 /// What happened in a run. Each text begins with its phase.
@@ -73,12 +73,45 @@ impl Outcome {
     }
 }
 
-/// Returns a notification's variable without what has no meaning: the order of a list, and the numbers of instances.
-fn normalize(variable: &str) -> Option<String> {
-    let (name, list) = variable.split_once('=')?;
-    let mut items: Vec<&str> = list.split(',').filter(|item| !item.is_empty()).map(primitive_of).collect();
-    items.sort_unstable();
-    (!items.is_empty()).then(|| format!("{name}={}", items.join(",")))
+/// Returns the actions that add an instance to one of a notification's lists, and those that remove it.
+fn changes_of(list: &str) -> [&'static [&'static str]; 2] {
+    match list {
+        "active" => [&["start"], &["stop"]],
+        "inactive" => [&["stop"], &["start"]],
+        "promoted" | "master" => [&["promote"], &["demote"]],
+        "unpromoted" | "slave" => [&["start", "demote"], &["stop", "promote"]],
+        _ => [&[], &[]],
+    }
+}
+
+/// Returns what the variables of a notification about `action` tell an agent.
+///
+/// They list the state before the transition and all of its actions, so they vary with the moment at which the last transition was
+/// aborted. The subjects of `action` and the state that the actions lead to do not. The numbers of instances have no meaning.
+fn normalize(action: &str, variables: &[&str]) -> Variables {
+    let values: BTreeMap<&str, &str> = variables.iter().filter_map(|variable| variable.split_once('=')).collect();
+    let mut normalized = Variables::new();
+
+    for kind in ["uname", "resource"] {
+        for list in [action, "active", "inactive", "promoted", "master", "unpromoted", "slave", "available", "all"] {
+            // Inactive instances have no node.
+            if list == "inactive" && kind == "uname" {
+                continue;
+            }
+
+            let [adding, removing] = changes_of(list);
+            let mut counts = BTreeMap::<&str, i32>::new();
+            for (names, step) in [(&[list][..], 1), (adding, 1), (removing, -1)] {
+                let texts = names.iter().filter_map(|name| values.get(&*format!("{name}_{kind}")));
+                for item in texts.flat_map(|text| text.split(',')).filter(|item| !item.is_empty()) {
+                    *counts.entry(primitive_of(item)).or_default() += step;
+                }
+            }
+            counts.retain(|_, count| *count != 0);
+            normalized.extend(counts.iter().map(|(item, count)| format!("{list}_{kind}={item}*{count}")));
+        }
+    }
+    normalized
 }
 
 /// The state of a cluster while its timeline is read. Pairs are a resource and a node.
@@ -237,7 +270,7 @@ impl<'a> Replay<'a> {
 
     /// Records a post-notification, and whether at least one pre-notification came before it.
     fn notify(&mut self, resource: &'a str, node: &'a str, action: &'a str, variables: &[&str]) {
-        let mut variables: Variables = variables.iter().copied().filter_map(normalize).collect();
+        let mut variables = normalize(action, variables);
         if self.seen.announced.remove(&((resource, node), action)) {
             variables.insert("pre-notified".to_owned());
         }

@@ -216,7 +216,16 @@ mod tests {
 
     #[test]
     fn the_variables_of_a_post_notification_count() {
-        assert_found(&edit(RECORDED, "n1 notify db post stop", &["& stop_uname=n3"]), &["post-stop for db on n1"]);
+        for changed in ["& stop_uname=n3", "& promote_uname=", "& master_uname=", "& active_resource=db:0"] {
+            assert_found(&edit(RECORDED, "n1 notify db post stop", &[changed]), &["post-stop for db on n1"]);
+        }
+    }
+
+    #[test]
+    fn variables_are_equal_if_a_transition_was_only_cut_in_two() {
+        let notified = |variables| format!("0 n1 notify db post start start_uname=n1 {variables}");
+        let whole = notified("stop_uname=n2 active_uname=n2 slave_uname=n2 unpromoted_uname=n2");
+        assert!(findings(&notified(""), &whole, Equal).is_empty());
     }
 
     #[test]
