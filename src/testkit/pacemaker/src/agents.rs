@@ -13,6 +13,7 @@ use core_fencer::{Agent, RunId};
 use core_messages::attributes::{Change, Task, update};
 use scenario::{Action, Host, Main, Misbehaviour, Pace, Resource, Role};
 use std::{collections::BTreeMap, time::Duration};
+use testkit::random::Random;
 
 /// What fence agents print about themselves.
 const METADATA: &str = "<resource-agent name='fence_sim'><parameters><parameter name='port'/></parameters><actions>\
@@ -113,7 +114,12 @@ impl Cluster {
         if action != Action::Monitor {
             self.judge.check_begin(node, resource, action);
         }
-        let usual = if action == Action::Monitor { (5, 50) } else { (20, 1500) };
+
+        let (least, most) = if action == Action::Monitor { (5, 50) } else { (20, 1500) };
+        let usual = self.duration_seed.map_or((least, most), |seed| {
+            let fixed = least + Random::new(seed << 16 | (resource as u64) << 8 | action as u64).below(most - least);
+            (fixed, fixed)
+        });
         (misbehaviour, self.choose_duration(action, misbehaviour, usual))
     }
 

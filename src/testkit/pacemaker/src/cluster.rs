@@ -26,6 +26,8 @@ const EPOCH: u64 = 1_800_000_000;
 pub(crate) struct Cluster {
     pub(crate) queue: Events,
     pub(crate) random: Random,
+    /// If set, the duration of a healthy action depends only on this number, its resource and its kind.
+    pub(crate) duration_seed: Option<u64>,
     pub(crate) corosync: Corosync,
     pub(crate) network: Box<dyn Network>,
     pub(crate) nodes: Vec<Node>,
@@ -70,6 +72,7 @@ impl Cluster {
         Cluster {
             queue: Events::default(),
             random: Random::new(seed),
+            duration_seed: None,
             corosync,
             network: match corosync {
                 Corosync::Real => Box::new(Engines::new(seed, members)),

@@ -1,6 +1,7 @@
 //! Plays a scenario with all safeguards and with none, and checks that they add no harm.
 //!
-//! Both runs continue from one calm cluster and draw the same random numbers, so they are equal until a safeguard applies.
+//! Both runs continue from one calm cluster and their agents take equally long. Only the delays of messages, fencing and
+//! boots differ, once the runs have diverged.
 
 use crate::{
     Cluster, Corosync, Outcome, Rule, Violation,
@@ -50,7 +51,7 @@ fn play(
     disabled: &str,
     steps: &[(Duration, Step)],
 ) -> (Cluster, Result<Outcome, Violation>) {
-    let mut cluster = Cluster { harm: Harm::since(calm.queue.now), ..calm.clone() };
+    let mut cluster = Cluster { harm: Harm::since(calm.queue.now), duration_seed: Some(seed), ..calm.clone() };
     cluster.trace(&format!("{}={disabled}", Safeguards::PROPERTY));
     cluster.set_option(Safeguards::PROPERTY, disabled);
 
