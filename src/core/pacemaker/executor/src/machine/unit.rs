@@ -80,9 +80,13 @@ impl Executor {
         }
         let Some(unit) = operation.unit.clone() else { return };
         let action = operation.class.action(&operation.action).to_owned();
+
+        // A unit that has crashed is stopped, even while its job waits for other units.
+        let is_stop = operation.first_attempt.as_ref().is_some_and(|first| first.action.eq_ignore_ascii_case("stop"));
+        let job = operation.job.clone().filter(|_| !is_stop || self.release.has(Change::UnitsEndWithJobs));
+
         let (unit_action, call) = UnitAction::begin(&unit, &action, false);
-        (operation.state, operation.unit_action) =
-            (State::CallingSystemd, Some(unit_action.after_job(operation.job.clone())));
+        (operation.state, operation.unit_action) = (State::CallingSystemd, Some(unit_action.after_job(job)));
         operation.deadline = now.monotonic + unsigned_millis(operation.timeout) + GRACE;
         let text = format!("Performing asynchronous {action} op on systemd unit {unit} for resource {name}");
         self.log(Level::Debug, "services__execute_systemd", text);

@@ -162,9 +162,7 @@ fn a_stop_ends_when_the_unit_is_inactive() {
     let mut sim = simulation("systemd");
     sim.exec("u", "stop", 0, TIME);
     answer_begin(&mut sim, stop());
-    sim.advance(1000);
-    answer_state_after_job(&mut sim, "active");
-    for state in ["deactivating", "inactive"] {
+    for state in ["active", "deactivating", "inactive"] {
         sim.advance(1000);
         answer_state(&mut sim, state);
     }
@@ -292,6 +290,17 @@ fn a_unit_that_dies_just_after_its_job_fails_its_start_in_releases_that_pause() 
         answer_state_after_job(&mut sim, "failed");
         assert_eq!(sim.notices(ONE).last().unwrap(), "start 3 1 0");
     }
+}
+
+#[test]
+fn the_stop_of_a_crashed_unit_does_not_wait_for_its_job_in_releases_that_pause() {
+    let mut sim = simulation("systemd");
+    sim.exec("u", "stop", 0, TIME);
+    answer_begin(&mut sim, stop());
+    sim.advance(1000);
+
+    answer_state(&mut sim, "failed");
+    assert_eq!(sim.notices(ONE).last().unwrap(), "stop 3 0 0");
 }
 
 #[test]
