@@ -287,7 +287,7 @@ impl Attributes {
     fn record_stored(&mut self, slot: Slot, written: Option<String>) {
         let is_writer = self.is_writer();
         let Some(value) = self.table.value_mut(&slot.name, &slot.host) else { return };
-        value.is_set_while_down &= value.current() != written.as_deref();
+        value.is_set_while_down &= slot.name != "terminate" || value.current() != written.as_deref();
         value.stored = written;
         if is_writer && value.is_unwritten() {
             self.outbox.push(slot, Need::IfChanged);

@@ -54,7 +54,7 @@ pub(crate) struct Value {
     /// Whether the CIB manager has refused the value for good.
     pub(crate) is_refused: bool,
     pub(crate) is_remote: bool,
-    /// Whether a client has set the value of a remote node that was down, and it has not been written yet.
+    /// Whether a client has set the value of a remote node that was down. For `terminate`, this ends once it is written.
     pub(crate) is_set_while_down: bool,
     /// Whether the value was read from the backup or the CIB after a restart, and no writer has confirmed it yet.
     pub(crate) is_unconfirmed: bool,

@@ -433,6 +433,10 @@ fn a_remote_node_that_is_down_gets_new_values_but_no_erased_ones() {
         group.request(0, &remote("evacuate"));
         assert_eq!(group.stored("r1", "evacuate"), Some("1"), "{state}");
         assert_eq!(group.stored("r1", "terminate"), restored, "{state}");
+
+        group.administer(Operation::Delete, "status", "<transient_attributes id='r1'/>");
+        group.run_until_idle();
+        assert_eq!(group.stored("r1", "evacuate"), Some("1"), "{state}, after an erasure");
     }
 }
 
