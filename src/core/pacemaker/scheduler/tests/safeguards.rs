@@ -229,6 +229,16 @@ fn disconnected_remote_service() -> Case {
 fn a_disconnected_remote_node_in_maintenance_keeps_its_service() {
     let case = Case { remote_attributes: "maintenance=true", ..disconnected_remote_service() };
     case.assert_prevents("EvidenceOutlivesHistory", "web_start n1", &NOTHING);
+
+    let resources = case.resources.replace(&primitive("web", ""), &clone("web", "clone-max=1"));
+    Case { resources, ..case }.assert_prevents("EvidenceOutlivesHistory", "web:0_start n1", &NOTHING);
+}
+
+#[test]
+fn a_fence_device_is_never_in_doubt() {
+    let resources = "<primitive id='power' class='stonith' type='fence_dummy'/>".to_owned();
+    let case = Case { resources, doubts: doubt("power", "n2", "Started"), ..Case::default() };
+    case.assert_leaves("EvidenceOutlivesHistory", &["power_start n1"]);
 }
 
 #[test]
@@ -249,6 +259,8 @@ fn resource_discovery_overrides_evidence_only_together_with_a_ban() {
         ..Case::default()
     };
     case("1").assert_prevents("EvidenceOutlivesHistory", "web_start n1", &["web_monitor n2"]);
+    let in_standby = Case { attributes: ["", "standby=true", ""], ..case("1") };
+    in_standby.assert_prevents("EvidenceOutlivesHistory", "web_start n1", &["web_monitor n2"]);
     case("-INFINITY").assert_leaves("EvidenceOutlivesHistory", &["web_start n1"]);
 }
 
@@ -259,6 +271,10 @@ fn a_probe_that_confirms_the_plan_does_not_end_the_transition() {
     let replaced = Case { history: vec!["n1 db start 0", "n1 db promote 0"], ..forgotten_primary("") };
     assert_eq!(replaced.run("none").0.last().map(String::as_str), Some("db_monitor n2"));
     assert!(!replaced.has_in_graph("operation", "plan_again"));
+
+    let lenient = "<operations><op id='p' name='monitor' interval='0' on-fail='ignore'/></operations></primitive>";
+    let ignored = Case { resources: replaced.resources.replace("</primitive>", lenient), ..replaced };
+    assert!(ignored.has_in_graph("operation", "plan_again"));
 }
 
 #[test]

@@ -24,7 +24,6 @@ use crate::{
 use core_messages::{
     attributes::{FEATURE_SET_ATTRIBUTE, UNFENCED_ATTRIBUTE},
     cib::{CallOptions, CibError, Command, Operation, changes_status},
-    departure::Departure,
 };
 use core_types::Level;
 use core_values::NodeName;
@@ -371,7 +370,7 @@ fn handle_replaced_status(context: &mut Context) {
         State::Finalizing if is_synchronizing(context) && context.peers.count(Progress::Confirmed) == 0 => {}
         State::Integrating | State::Finalizing => context.decide(JoinDecision::Start { input: "I_ELECTION_DC" }),
         // The join would wait for the transition anyway, and upstream's members would refuse its last notifications meanwhile.
-        State::Running if context.depart(Departure::NotificationsOutlastElections, &context.own.name) => {
+        State::Running => {
             write_nodes(context);
             context.decide(Decision::Abort { next: Next::Election, reason: "CIB replacement" });
         }

@@ -3,6 +3,7 @@
 use super::{fence::order_after_unfencing, remote::has_lost_connection};
 use crate::{Draft, Key, OrderFlags, assign::sort_by_number};
 use core_agents::ocf;
+use core_placement::Locations;
 use core_status::{Discovery, Doubt, Kind, NodeIndex, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled};
 use core_types::Change;
 use core_values::is_true;
@@ -33,12 +34,19 @@ pub(super) fn schedule_probes(draft: &mut Draft) {
 }
 
 /// Returns the doubts about resources that the administrator has forbidden both to run and to look for on their nodes.
-pub(crate) fn forbidden_doubts(status: &Status) -> Vec<&Doubt> {
+pub(crate) fn forbidden_doubts<'a>(status: &'a Status, locations: &Locations) -> Vec<&'a Doubt> {
+    // The final scores would not do: standby and colocations lower them, too.
+    let is_banned = |rsc: RscId, node: NodeIndex| {
+        status.resources.tree(status.resources.top_level(rsc)).into_iter().any(|part| {
+            let mut scores = locations.of(part).flat_map(|location| &location.nodes);
+            status[part].exclusive_discovery || scores.any(|(on, score)| *on == node && *score < 0)
+        })
+    };
+
     // Inside a bundle, the cluster sets `resource-discovery` itself.
     let is_forbidden = |Unsettled { rsc, node, .. }: &&Unsettled| {
-        let may_run = status[*rsc].allowed.get(*node).is_some_and(|entry| entry.score >= 0);
         let may_probe = status[*node].probes_enabled && allows_discovery(status, *rsc, *node);
-        !(may_run || may_probe || status.resources.is_content(*rsc))
+        !may_probe && !status.resources.is_content(*rsc) && is_banned(*rsc, *node)
     };
     let doubts = status.unsettled.iter().filter(is_forbidden).filter_map(|unsettled| unsettled.doubt.as_ref());
     doubts.filter(|doubt| doubt.awaits.is_none()).collect()

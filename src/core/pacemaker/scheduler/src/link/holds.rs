@@ -9,7 +9,7 @@ use super::waits::{awaited_by, planned};
 use crate::{ActionFlags, ActionId, Draft, OrderFlags, graph::belongs_in_graph};
 use core_messages::scheduler::{AWAIT_RESULT, PLAN_AGAIN};
 use core_status::{
-    Basis, NodeIndex, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled, parse_at_least, without_instance,
+    Basis, NodeIndex, OnFail, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled, parse_at_least, without_instance,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -105,10 +105,11 @@ pub(super) fn hold_dependents(draft: &mut Draft) {
     let is_first = |node| !gateways(draft, node).any(|rsc| doubted.contains(&rsc));
     let first: Vec<ActionId> =
         remedies.iter().filter(|(doubt, _)| is_first(doubt.node)).map(|(_, remedy)| *remedy).collect();
-    let stays_valid = first.len() == unsettled.len() && unsettled.iter().all(|doubt| is_assumed_stopped(draft, doubt));
+    let stays_valid =
+        first.len() == unsettled.len() && unsettled.iter().all(|doubt| only_confirms_plan(&draft.status, doubt));
     holder.decided.extend(awaited_by(draft, first.clone()).into_iter().chain(first));
 
-    // A probe that finds something aborts the transition anyway. A needless abort can make the next plan swap clone instances.
+    // A needless abort can make the next plan swap clone instances.
     let common = stays_valid.then(|| create_hold(draft, AWAIT_PROBES, &unsettled[0]));
     for (doubt, remedy) in remedies {
         let hold = common.unwrap_or_else(|| create_hold(draft, PLAN_AGAIN, doubt));
@@ -117,11 +118,12 @@ pub(super) fn hold_dependents(draft: &mut Draft) {
     }
 }
 
-/// Returns whether the plan is for the state that a doubt's probe expects to find.
-fn is_assumed_stopped(draft: &Draft, doubt: &Unsettled) -> bool {
-    doubt.remedy == Remedy::Probe
-        && !draft.status[doubt.rsc].running_on.contains(&doubt.node)
-        && doubt.basis == Basis::Uncounted
+/// Returns whether a doubt's remedy is a probe that either finds what the plan has assumed, or aborts the transition.
+fn only_confirms_plan(status: &Status, doubt: &Unsettled) -> bool {
+    let is_assumed_stopped = doubt.basis == Basis::Uncounted && !status[doubt.rsc].running_on.contains(&doubt.node);
+    let probe = status.operations(doubt.rsc).on(Some(doubt.node)).settings(Task::Monitor.name(), 0, &Task::Monitor);
+
+    doubt.remedy == Remedy::Probe && is_assumed_stopped && probe.on_fail != OnFail::Ignore
 }
 
 /// Returns the connection and the container through which a node is reached.

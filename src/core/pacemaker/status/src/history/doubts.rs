@@ -53,11 +53,7 @@ fn apply(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
         return;
     }
 
-    // One more instance of a clone is no reason to fence a remote node whose connection was closed.
-    let is_harmless = doubt.role < Role::Promoted && status[status.resources.top_level(rsc)].is_anonymous_clone();
-    let is_left =
-        status.is_remote(node) && status[node].connection.is_some_and(|connection| is_closed(status, connection));
-    if is_harmless && is_left && !status.is_guest(node) {
+    if is_managed && doubt.role < Role::Promoted && is_abandoned_instance(status, rsc, node) {
         return;
     }
 
@@ -96,6 +92,18 @@ fn is_known_to_be_down(status: &Status, id: NodeIndex) -> bool {
 /// Returns whether a connection is down without a failure.
 fn is_closed(status: &Status, connection: RscId) -> bool {
     status[connection].running_on.is_empty() && !status[connection].is(RscFlags::FAILED)
+}
+
+/// Returns whether a clone may run on all nodes, and this is a remote node whose connection was closed. One more instance is no
+/// reason to fence it.
+fn is_abandoned_instance(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
+    let top = &status[status.resources.top_level(rsc)];
+    let is_unlimited = top.clone_kind().is_some_and(|kind| kind.max as usize >= status.nodes.count());
+
+    top.is_anonymous_clone()
+        && is_unlimited
+        && status.is_remote(node)
+        && status[node].connection.is_some_and(|connection| is_closed(status, connection))
 }
 
 /// Returns whether a resource is healthy elsewhere since the connection to a remote node was closed. No start is due that
@@ -142,8 +150,10 @@ fn is_left_to_history(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
     let is_pending = resource.pending.as_ref().is_some_and(|(task, on)| *task != Task::Monitor && *on == node);
     // Without its parameters, a resource can be neither probed nor stopped.
     let is_removed = status[status.resources.top_level(rsc)].is(RscFlags::ORPHAN);
+    // A refresh stops a fence device, and a second copy does no harm.
+    let is_device = resource.is(RscFlags::FENCE_DEVICE);
 
-    is_migrating || is_removed || (is_pending && is_reachable(status, node))
+    is_migrating || is_removed || is_device || (is_pending && is_reachable(status, node))
 }
 
 /// Returns whether a role on a node would be one too many.
