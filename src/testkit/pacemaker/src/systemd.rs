@@ -29,13 +29,19 @@ impl Cluster {
                     (None, true) => "active",
                     (None, false) => "inactive",
                 };
+                if job.is_none() {
+                    self.note_truth(|truth, _| _ = truth.unconfirmed_units.remove(&node));
+                }
                 // the executor does not say whether it monitors
                 if let Some(judge) = &mut self.judge.scenario {
                     judge.record_monitor(Host(node), Resource::Unit, scenario::Role::Started.monitor_interval());
                 }
                 UnitAnswer::Text(state.to_owned())
             }
-            UnitCall::Start(_) => self.queue_job(node, Action::Start),
+            UnitCall::Start(_) => {
+                self.note_truth(|truth, _| _ = truth.unconfirmed_units.insert(node));
+                self.queue_job(node, Action::Start)
+            }
             UnitCall::Stop(_) => self.queue_job(node, Action::Stop),
             UnitCall::Restart(_) | UnitCall::Reload | UnitCall::List => UnitAnswer::Unexpected,
         };

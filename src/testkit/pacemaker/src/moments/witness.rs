@@ -57,6 +57,8 @@ pub(crate) struct Witnesses {
     /// Each state of the instances, with its begin.
     states: Vec<(Millis, Services)>,
     doubtful: BTreeSet<(Resource, usize)>,
+    /// The nodes whose executors have yet to see that their unit has started. For the cluster, that start still runs.
+    pub(crate) unconfirmed_units: BTreeSet<usize>,
     /// The steps of the story and of its disturbances.
     steps: Vec<(Millis, Step)>,
     /// Since when each node has been cut off, or has lacked a daemon that the others depend on.
@@ -147,7 +149,9 @@ impl Cluster {
             for (resource, role) in &node.resources {
                 let is_in_doubtful_guest =
                     node.is_remote() && witnesses.doubtful.iter().any(|(own, _)| *own == Resource::Machine);
-                let is_doubtful = is_in_doubtful_guest || witnesses.doubtful.contains(&(*resource, index));
+                let is_unconfirmed = *resource == Resource::Unit && witnesses.unconfirmed_units.contains(&index);
+                let is_doubtful =
+                    is_in_doubtful_guest || is_unconfirmed || witnesses.doubtful.contains(&(*resource, index));
                 state.insert((*resource, index), Service { level: level_of(*role), is_doubtful });
             }
             if !node.has_power {
