@@ -8,15 +8,12 @@ use crate::{
     moments,
     mutation::Mutation,
     node::{Node, node_id},
+    outcome::{Outcome, Violation, observe},
     safeguards, upgrade,
 };
-use core_xml::{Document, Form, Limits};
+use core_xml::{Document, Limits};
 use scenario::Scenario;
-use std::{
-    fmt,
-    panic::{AssertUnwindSafe, catch_unwind},
-    time::Duration,
-};
+use std::time::Duration;
 
 /// The first seed with users who change attributes, on the model of corosync. On the real one, all seeds have them.
 pub const FIRST_WITH_CLIENTS: u64 = 100_000;
@@ -34,39 +31,6 @@ const STABILIZE_TIMEOUT: Duration = Duration::from_secs(30);
 const CALM: Duration = Duration::from_secs(20);
 /// Time for a repair that is under way then.
 const REPAIR: Duration = Duration::from_secs(10);
-
-/// The result of a run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Outcome {
-    /// Hash of all log lines.
-    pub digest: u64,
-    /// Number of starts of resources.
-    pub starts: usize,
-    /// Number of times that a node was fenced.
-    pub fencings: usize,
-    /// Time after the faults until everything was well.
-    pub recovery: Duration,
-}
-
-/// Something that users rely on, and that did not hold.
-#[derive(Clone, Debug)]
-pub struct Violation<R = Rule> {
-    /// The seed.
-    pub seed: u64,
-    /// Time since the start of the run.
-    pub at: Duration,
-    /// What did not hold.
-    pub rule: R,
-    /// What happened instead.
-    pub text: String,
-}
-
-impl<R: fmt::Debug> fmt::Display for Violation<R> {
-    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Violation { seed, at, rule, text } = self;
-        write!(to, "seed {seed} violates {rule:?} after {:.3} s: {text}", at.as_secs_f64())
-    }
-}
 
 /// The seeds of [`Kind::Upgrade`] that are multiples of this have faults after the upgrade.
 pub const UPGRADE_WITH_FAULTS: u64 = 17;
@@ -140,32 +104,6 @@ pub fn trace_failover() -> Result<Outcome, Violation> {
         await_health(cluster, STABILIZE_TIMEOUT, Cluster::find_failover_flaw)?;
         Ok(cluster.queue.now - begin)
     })
-}
-
-/// Calls `run`, which returns the time for the recovery. A panic is a violation, and after one, a trace ends with the CIBs.
-pub(crate) fn observe(
-    cluster: &mut Cluster,
-    seed: u64,
-    run: impl FnOnce(&mut Cluster) -> Result<Duration, Flaw>,
-) -> Result<Outcome, Violation> {
-    let result = catch_unwind(AssertUnwindSafe(|| run(cluster)));
-    let result = result.unwrap_or_else(|_| Err((Rule::Panic, "a daemon panicked".to_owned())));
-    let lack = cluster.judge.lack_of_evidence.take().map(|text| (Rule::Evidence, text));
-    match result.and_then(|recovery| lack.map_or(Ok(recovery), Err)) {
-        Ok(recovery) => Ok(Outcome {
-            digest: cluster.digest,
-            starts: cluster.judge.starts,
-            fencings: cluster.judge.fencings,
-            recovery,
-        }),
-        Err((rule, text)) => {
-            for node in cluster.nodes.iter().filter(|_| cluster.is_traced) {
-                let cib = node.current_cib().map(|cib| cib.text(cib.root(), Form::Compact));
-                cluster.trace(&format!("CIB of {}: {}", node.name, cib.as_ref().map_or("none", |text| text.as_str())));
-            }
-            Err(Violation { seed, at: cluster.queue.now, rule, text })
-        }
-    }
 }
 
 /// Returns the nodes for a seed, each with the fixed configuration on its disk.

@@ -7,7 +7,7 @@ use crate::{
     Cluster, Corosync, Outcome, Rule, Violation,
     administration::{Administrator, new_cluster},
     harm::Harm,
-    run::observe,
+    outcome::observe,
 };
 use core_messages::departure::Safeguards;
 use scenario::{Scenario, Step};

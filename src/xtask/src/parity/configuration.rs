@@ -1,6 +1,6 @@
 //! A scenario's services and settings, and the CIB configuration that follows from them.
 
-use super::real::Real;
+use std::collections::BTreeSet;
 use testkit::lan;
 
 /// The names of the members. A cluster has the first ones.
@@ -56,6 +56,19 @@ pub(super) enum Fencing {
     Power,
     Disks,
     DisksAndPower,
+}
+
+/// A user's configuration that runs only stubs.
+#[derive(Clone, Debug)]
+pub(super) struct Real {
+    pub(super) members: usize,
+    /// The `configuration` element.
+    pub(super) xml: String,
+    /// The paths of the agents that it names.
+    pub(super) stubs: BTreeSet<String>,
+    pub(super) tickets: BTreeSet<String>,
+    /// The id of the first primitive that is no fence device.
+    pub(super) first_primitive: String,
 }
 
 /// What a cluster is configured with. Settings apply to the first service, the subject.

@@ -2,8 +2,7 @@
 
 use super::{
     configuration::REMOTE,
-    scenario::{Node, Scenario, Step},
-    words::Value,
+    scenario::{Node, Scenario, Step, Value},
 };
 
 /// Seconds that a fencing takes if the partition is to heal meanwhile.

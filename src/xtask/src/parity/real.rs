@@ -3,7 +3,7 @@
 //! The playground's rehearsal replaces whatever would really run. This module adds what a comparison needs: the suite's node
 //! names, short intervals, and nothing that is random or was turned off for the moment.
 
-use super::configuration::MEMBERS;
+use super::configuration::{MEMBERS, Real};
 use crate::{
     Result, packages,
     playground::{
@@ -24,19 +24,6 @@ const UNUSED: &str = "standby maintenance maintenance-mode stop-all-resources is
     start-delay interval-origin timeout failure-timeout \
     have-watchdog fence-reaction cluster-infrastructure cluster-name \
     pcmk_host_list pcmk_host_map pcmk_host_check pcmk_delay_max pcmk_delay_base";
-
-/// A user's configuration that runs only stubs.
-#[derive(Clone, Debug)]
-pub(super) struct Real {
-    pub(super) members: usize,
-    /// The `configuration` element.
-    pub(super) xml: String,
-    /// The paths of the agents that it names.
-    pub(super) stubs: BTreeSet<String>,
-    pub(super) tickets: BTreeSet<String>,
-    /// The id of the first primitive that is no fence device.
-    pub(super) first_primitive: String,
-}
 
 impl Real {
     /// Reads one of upstream's scheduler cases. Downloads them the first time.

@@ -8,6 +8,9 @@ pub(super) const SLOW: u32 = 22;
 /// The default timeout of sbd's watchdog in seconds.
 pub(super) const SBD_TIMEOUT: u64 = 5;
 
+/// What follows a word's `=`, or the empty text.
+pub(super) type Value = &'static str;
+
 /// The name of a node.
 pub(super) type Node = &'static str;
 

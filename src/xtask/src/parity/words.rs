@@ -4,11 +4,11 @@
 
 use super::{
     configuration::{
-        Fencing, REMOTE, Service, ban_where, location, on_members_only, parameters, plain, without_discovery,
+        Fencing, REMOTE, Real, Service, ban_where, location, on_members_only, parameters, plain, without_discovery,
     },
     events::{self, fence_slowly},
-    real::{self, Real},
-    scenario::{Node, SBD_TIMEOUT, SLOW, Scenario, Step},
+    real,
+    scenario::{Node, SBD_TIMEOUT, SLOW, Scenario, Step, Value},
 };
 use crate::Result;
 
@@ -23,9 +23,6 @@ pub(super) enum Kind {
     Meanwhile,
     Event,
 }
-
-/// What follows a word's `=`, or the empty text.
-pub(super) type Value = &'static str;
 
 type Apply = fn(&mut Scenario, Value) -> &mut Scenario;
 

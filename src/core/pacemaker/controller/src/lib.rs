@@ -48,6 +48,7 @@ mod remote;
 mod remote_nodes;
 mod report;
 mod requests;
+mod retirement;
 mod route;
 mod start_state;
 mod state;

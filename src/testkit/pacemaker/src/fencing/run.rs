@@ -6,7 +6,7 @@ use super::{
     judge::Rule,
     mutation::Mutation,
 };
-use crate::run::Violation;
+use crate::outcome::Violation;
 use core_fencer::Fencer;
 use core_messages::fencer::{FenceResult, Options, Request};
 use std::{

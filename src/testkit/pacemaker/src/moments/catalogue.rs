@@ -4,7 +4,7 @@ use super::{
     disturbance::{Disturbance, THIRD, Victim},
     play::{Length, Play, Staging},
 };
-use crate::{Cluster, Outcome, Violation, administration::new_cluster, corosync::Corosync, run::observe};
+use crate::{Cluster, Outcome, Violation, administration::new_cluster, corosync::Corosync, outcome::observe};
 use scenario::{Cast, History, Host, Main, Resource, Step, Story};
 use std::{fmt, time::Duration};
 use testkit::random::Random;

@@ -2,7 +2,6 @@
 
 use super::machine::Controller;
 use crate::{
-    evidence::handle_retirement_notice,
     executor::handle_deletion_notice,
     graph::Maintenance,
     interface::Action,
@@ -17,6 +16,7 @@ use crate::{
         answer_node_info, answer_node_list, answer_ping, clear_failures, handle_deletion, handle_forget,
         reply_without_dc,
     },
+    retirement::handle_retirement_notice,
     route::{Destination, Source, destination},
     stop::{handle_noop, handle_stop_request},
 };

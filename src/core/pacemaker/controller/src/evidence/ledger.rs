@@ -266,7 +266,7 @@ impl Evidence {
     }
 
     /// Drops what is known about a resource on a node.
-    pub(super) fn forget(&mut self, node: &NodeName, resource: &str) {
+    pub(crate) fn forget(&mut self, node: &NodeName, resource: &str) {
         if let Some(facts) = self.0.get_mut(node) {
             facts.remove(resource);
         }

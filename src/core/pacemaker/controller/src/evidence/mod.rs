@@ -13,9 +13,7 @@
 
 mod fact;
 mod ledger;
-mod removal;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use ledger::Evidence;
-pub(crate) use removal::{handle_retirement_notice, retire_removed};

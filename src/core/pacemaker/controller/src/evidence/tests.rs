@@ -1,6 +1,6 @@
 //! Evidence does not depend on the order in which facts arrive.
 
-use super::Evidence;
+use super::ledger::Evidence;
 use crate::history::Histories;
 use core_messages::controller::TransitionKey;
 use core_status::Role;
