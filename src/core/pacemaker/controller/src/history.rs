@@ -96,10 +96,7 @@ impl<'a> HistoryEntry<'a> {
 
     /// Returns whether this is a probe that has failed without finding out anything.
     pub(crate) fn is_inconclusive(&self) -> bool {
-        let is_active = matches!(
-            self.code,
-            ocf::OK | ocf::DEGRADED | ocf::PROMOTED | ocf::DEGRADED_PROMOTED | ocf::FAILED_PROMOTED
-        );
+        let is_active = matches!(self.code, ocf::OK | ocf::PROMOTED | ocf::FAILED_PROMOTED);
         self.task == Task::Monitor && !is_active && !self.has_found_nothing()
     }
 

@@ -235,6 +235,22 @@ fn a_disconnected_remote_node_in_maintenance_keeps_its_service() {
 }
 
 #[test]
+fn a_follower_does_not_stop_before_the_probe_of_a_resource_in_doubt() {
+    let case = Case {
+        resources: ["base", "web", "app"].map(|id| primitive(id, "")).concat(),
+        constraints: "<rsc_order id='a' first='base' then='web'/><rsc_order id='b' first='web' then='app'/>".to_owned(),
+        history: vec!["n2 app start 0"],
+        doubts: doubt("web", "n1", "Started"),
+        ..Case::default()
+    };
+    let mut plan = schedule(case.status("none"), Settings::default());
+    drop(plan.write_graph(0));
+
+    let edges = plan.write_dot(false, false);
+    assert!(edges.contains(r#""web_monitor_0 n1" -> "app_stop_0 n2""#), "{edges}");
+}
+
+#[test]
 fn a_fence_device_is_never_in_doubt() {
     let resources = "<primitive id='power' class='stonith' type='fence_dummy'/>".to_owned();
     let case = Case { resources, doubts: doubt("power", "n2", "Started"), ..Case::default() };
@@ -261,6 +277,7 @@ fn resource_discovery_overrides_evidence_only_together_with_a_ban() {
     case("1").assert_prevents("EvidenceOutlivesHistory", "web_start n1", &["web_monitor n2"]);
     let in_standby = Case { attributes: ["", "standby=true", ""], ..case("1") };
     in_standby.assert_prevents("EvidenceOutlivesHistory", "web_start n1", &["web_monitor n2"]);
+    case("-1").assert_prevents("EvidenceOutlivesHistory", "web_start n1", &["web_monitor n2"]);
     case("-INFINITY").assert_leaves("EvidenceOutlivesHistory", &["web_start n1"]);
 }
 

@@ -60,9 +60,7 @@ impl Fact {
         let has_succeeded = entry.status == ExecStatus::Done && entry.code == ocf::OK;
         let role = match (&entry.task, entry.code) {
             _ if entry.has_found_nothing() => Role::Stopped,
-            (Task::Monitor, ocf::PROMOTED | ocf::DEGRADED_PROMOTED | ocf::FAILED_PROMOTED) | (Task::Promote, _) => {
-                Role::Promoted
-            }
+            (Task::Monitor, ocf::PROMOTED | ocf::FAILED_PROMOTED) | (Task::Promote, _) => Role::Promoted,
             (Task::Stop, _) if has_succeeded => Role::Stopped,
             (Task::Demote, _) if !has_succeeded => Role::Promoted,
             (Task::Monitor | Task::Start | Task::Stop | Task::Demote | Task::MigrateTo | Task::MigrateFrom, _) => {

@@ -245,7 +245,8 @@ impl Executor {
         }
         let first_attempt = operation.first_attempt.as_ref()?;
         let is_stop = is_same(&first_attempt.action, "stop");
-        if !has_begun && !is_pending && !(outcome.is_success() && is_stop) {
+        let is_in_progress = has_begun || is_pending || (outcome.is_success() && is_stop);
+        if !is_in_progress {
             let (elapsed, left) = first_attempt.elapsed_and_remaining(now);
             let name = format!("{} systemd {}", operation.resource, first_attempt.action);
             let text = format!("{name} is now complete (elapsed={elapsed}ms, remaining={left}ms)");

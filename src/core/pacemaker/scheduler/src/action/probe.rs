@@ -6,7 +6,7 @@ use core_agents::ocf;
 use core_placement::Locations;
 use core_status::{Discovery, Doubt, Kind, NodeIndex, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled};
 use core_types::Change;
-use core_values::is_true;
+use core_values::{INFINITY, is_true};
 
 /// Creates the probes that are needed on all nodes. Fences a remote node that cannot be probed any more.
 pub(super) fn schedule_probes(draft: &mut Draft) {
@@ -38,8 +38,9 @@ pub(crate) fn forbidden_doubts<'a>(status: &'a Status, locations: &Locations) ->
     // The final scores would not do: standby and colocations lower them, too.
     let is_banned = |rsc: RscId, node: NodeIndex| {
         status.resources.tree(status.resources.top_level(rsc)).into_iter().any(|part| {
-            let mut scores = locations.of(part).flat_map(|location| &location.nodes);
-            status[part].exclusive_discovery || scores.any(|(on, score)| *on == node && *score < 0)
+            let for_all_roles = locations.of(part).filter(|location| location.role != Role::Promoted);
+            let mut scores = for_all_roles.flat_map(|location| &location.nodes);
+            status[part].exclusive_discovery || scores.any(|(on, score)| *on == node && *score <= -INFINITY)
         })
     };
 
@@ -68,6 +69,8 @@ pub(super) fn schedule_remedies(draft: &mut Draft) {
                 draft[probe].require();
                 draft[probe].expect_code(ocf::NOT_RUNNING);
                 order_after_unfencing(draft, rsc, node, probe, OrderFlags::OPTIONAL);
+                // Like any probe, it then also precedes the stops of whatever restarts with its resource.
+                draft.order(probe, (rsc, Task::Start), OrderFlags::OPTIONAL);
             }
             Remedy::Refresh if is_reachable => {
                 draft.ensure_operation(rsc, Task::Delete, Some(node), false);

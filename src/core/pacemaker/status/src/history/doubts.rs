@@ -98,11 +98,12 @@ fn is_closed(status: &Status, connection: RscId) -> bool {
 /// reason to fence it.
 fn is_abandoned_instance(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
     let top = &status[status.resources.top_level(rsc)];
-    let is_unlimited = top.clone_kind().is_some_and(|kind| kind.max as usize >= status.nodes.count());
+    let hosts = || status.nodes.ids().filter(|node| !status.is_bundle_node(*node)).count();
+    let is_unlimited = || top.clone_kind().is_some_and(|kind| kind.max as usize >= hosts());
 
     top.is_anonymous_clone()
-        && is_unlimited
         && status.is_remote(node)
+        && is_unlimited()
         && status[node].connection.is_some_and(|connection| is_closed(status, connection))
 }
 
