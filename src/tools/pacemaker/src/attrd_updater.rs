@@ -13,7 +13,7 @@ use core_messages::{
     exit,
 };
 use core_types::{
-    Change::{QueriesAreLocal, TransientUtilization},
+    Change::{QueriesAreLocal, TransientUtilization, UpdatesHaveDelay},
     Release,
 };
 use core_values::Pattern;
@@ -109,13 +109,14 @@ impl Arguments {
             let letter = if task == Task::UpdateBoth { 'B' } else { 'Y' };
             output.line(format_args!("Warning: '{letter}' command given without required --delay"));
         }
+        let has_delay = !self.delete && (task != Task::Update || release.has(UpdatesHaveDelay));
         let change = Change {
             task: Some(task),
             name: self.name,
             pattern: self.pattern.as_ref().map(Pattern::to_string),
             value: self.update.or(self.update_both),
             host: self.node,
-            dampening: self.delay.filter(|_| !self.delete),
+            dampening: self.delay.filter(|_| has_delay),
             set: self.set.filter(|_| !self.delete),
             is_private: self.private,
             is_utilization: self.utilization,

@@ -153,7 +153,8 @@ fn faults_of_the_reference_are_not_copied() {
         for value in $(seq 20); do attrd_updater -n a -U $value -W local; attrd_updater -n a | grep -v "\"$value\""; done
         attrd_updater -n a -D -W local; attrd_updater -n a
         status attrd_updater -n a -U value++ -W local
-        attrd_updater -n late -U 1 -d 1h; settle; status crm_attribute -l reboot -n late
+        attrd_updater -n soon -U 1 -d 1h; settle; status crm_attribute -l reboot -n soon
+        SYSTOLE_PACEMAKER_RELEASE=2.1.7 attrd_updater -n late -U 1 -d 1h; settle; status crm_attribute -l reboot -n late
         status attrd_updater -P '(' -D
         # the reference may disconnect before the attribute daemon has read the removal
         attrd_updater -n gone -U 5 -p -N n3 -W local; crm_node -f -R n3; settle; attrd_updater -n gone -A 2>&1 | grep n3
@@ -167,6 +168,7 @@ fn faults_of_the_reference_are_not_copied() {
         crm_standby -v on; mount --bind -o ro $CIB_file $CIB_file; run crm_standby -Dq"#;
     let expected = r#"name="a" host="n1" value=""
 + attrd_updater -n a -U value++ -W local = 64
++ crm_attribute -l reboot -n soon = 0
 + crm_attribute -l reboot -n late = 105
 + attrd_updater -P ( -D = 64
 + crm_attribute -n a -D = 109

@@ -108,6 +108,8 @@ changes! {
     DescriptionsAreShown: [2, 1, 6];
     /// The history of fencing has microseconds.
     FencingHasMicroseconds: [2, 1, 6];
+    /// `attrd_updater --update` passes on `--delay`.
+    UpdatesHaveDelay: [2, 1, 7];
     /// The status has the feature set only of nodes that have joined.
     FeatureSetNeedsJoin: [2, 1, 7];
     /// There are result codes below -1033.
