@@ -293,13 +293,13 @@ impl Daemon {
         }
     }
 
-    /// Passes this node's load to the controller now and after every [`LOAD_INTERVAL`], forever.
+    /// Passes this node's load to the controller after every [`LOAD_INTERVAL`], forever.
     async fn measure_load(self: Rc<Daemon>) {
         let mut meter = LoadMeter::default();
         loop {
+            tokio::time::sleep(LOAD_INTERVAL).await;
             let load = meter.read();
             self.machine.handle(|controller, now| controller.handle_load(load, now));
-            tokio::time::sleep(LOAD_INTERVAL).await;
         }
     }
 

@@ -65,8 +65,8 @@ pub(crate) struct Jobs {
     cores: u32,
     /// Maximum from the environment.
     own_max: Option<u32>,
-    /// This node's last load.
-    load: Load,
+    /// This node's last load. Until the first one is reported, the DC takes the node for slightly busy.
+    load: Option<Load>,
     /// Level of this node's load and its maximum, as others know them.
     reported: Option<Throttle>,
     /// Level and maximum by name of the node, in lower case.
@@ -76,7 +76,7 @@ pub(crate) struct Jobs {
 impl Jobs {
     pub(crate) fn new(settings: &Settings) -> Jobs {
         let own_max = settings.jobs_max.as_deref().map(parse_count);
-        Jobs { cores: settings.cores.max(1), own_max, load: Load::default(), reported: None, nodes: BTreeMap::new() }
+        Jobs { cores: settings.cores.max(1), own_max, load: None, reported: None, nodes: BTreeMap::new() }
     }
 
     /// Forgets the load of a node that has left.
@@ -111,13 +111,14 @@ impl Jobs {
 
     /// Stores this node's load, and reports it to the other controllers if that changes its limit.
     pub(crate) fn set_load(&mut self, load: Load, context: &mut Context) {
-        self.load = load;
+        self.load = Some(load);
         self.report_load(context);
     }
 
     /// Sends this node's throttle level and job limit to all controllers if they have changed. Both depend on the options.
     pub(crate) fn report_load(&mut self, context: &mut Context) {
-        let level = self.level(self.load, context.options.load_threshold);
+        let Some(load) = self.load else { return };
+        let level = self.level(load, context.options.load_threshold);
         let max = self.own_max(context.options.jobs_max);
         let throttle = Throttle { level, max };
         if context.state == State::Starting || self.reported.replace(throttle) == Some(throttle) {

@@ -176,6 +176,7 @@ fn a_shutdown_lock_is_recorded_and_survives_a_join_only_with_the_option() {
 #[test]
 fn a_changed_job_limit_counts_at_once() {
     let mut cluster = Cluster::with_agents();
+    cluster.with(2, |controller, now| controller.handle_load(Load::default(), now));
     cluster.set_option("node-action-limit", "6");
     let starts: Vec<String> = (0..8).map(|number| operation(&format!("r{number}_start_0"), 2, "")).collect();
     cluster.run(&starts);
@@ -355,6 +356,7 @@ fn only_an_overloaded_node_slows_other_nodes_down() {
         (Load { average: 0.0, cib: 2.0 }, 1),
     ] {
         let mut cluster = Cluster::with_agents();
+        cluster.with(2, |controller, now| controller.handle_load(Load::default(), now));
         cluster.with(3, |controller, now| controller.handle_load(load, now));
         cluster.run_until_idle();
         let starts: Vec<String> = (0..4).map(|number| operation(&format!("r{number}_start_0"), 2, "")).collect();
@@ -377,5 +379,20 @@ fn a_failure_that_is_cleared_before_its_recovery_takes_the_history_with_it() {
         clear_failures(&mut cluster);
         assert_eq!(cluster.read("//lrm_rsc_op[@id='db_last_failure_0']", "id"), None);
         assert_eq!(cluster.read("//lrm_rsc_op[@id='db_last_0']", "id").is_some(), is_recovered);
+    }
+}
+
+#[test]
+fn a_node_gets_half_of_its_jobs_until_it_has_measured_its_load() {
+    for (load, running) in [(None, 2), (Some(Load::default()), 4)] {
+        let mut cluster = Cluster::with_agents();
+        cluster.set_option("node-action-limit", "4");
+        if let Some(load) = load {
+            cluster.with(2, |controller, now| controller.handle_load(load, now));
+        }
+        cluster.run_until_idle();
+
+        cluster.run(&["a", "b", "c", "d"].map(|resource| operation(&format!("{resource}_start_0"), 2, "")));
+        assert_eq!(cluster.executors.runs.len(), running, "{load:?}");
     }
 }
