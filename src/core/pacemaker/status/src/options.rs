@@ -372,8 +372,14 @@ pub fn set_cluster_option(cib: &mut Document, name: &str, value: &str) {
             cib.set_attribute(set, "id", FIRST_OPTION_SET);
             set
         });
+
+        // A renamed pair may have kept the usual id, and a second one would make the CIB invalid.
+        let mut id = format!("{FIRST_OPTION_SET}-{name}");
+        while !cib.with_id(&id).is_empty() {
+            id.push_str("-1");
+        }
         let pair = cib.append_element(set, "nvpair");
-        cib.set_attribute(pair, "id", &format!("{FIRST_OPTION_SET}-{name}"));
+        cib.set_attribute(pair, "id", &id);
         cib.set_attribute(pair, "name", name);
         pairs.push(pair);
     }
@@ -401,5 +407,14 @@ mod tests {
         set_cluster_option(&mut cib, "have-watchdog", "false");
         let status = Status::read(Input::new(cib, DateTime::from_timestamp(0), core_types::Release::OLDEST));
         assert_eq!(status.options.text("have-watchdog"), Some("false"));
+    }
+
+    #[test]
+    fn a_new_option_gets_an_unused_id() {
+        let id = format!("{FIRST_OPTION_SET}-have-watchdog");
+        let mut cib =
+            Document::parse(&format!("<cib><nvpair id='{id}' name='other'/></cib>"), Limits::default()).unwrap();
+        set_cluster_option(&mut cib, "have-watchdog", "false");
+        assert_eq!([cib.with_id(&id).len(), cib.with_id(&format!("{id}-1")).len()], [1, 1]);
     }
 }
