@@ -54,7 +54,7 @@ impl Executor {
         let waiting: Vec<(u32, Operation)> =
             waiting.map(|(number, (request, _))| (*number, request.operation.clone())).collect();
         for (number, deleted) in waiting {
-            if self.is_busy_with(&deleted) {
+            if self.is_busy_with(&deleted.node, &deleted.resource) {
                 continue;
             }
             if deleted.is_on_connection() {
@@ -95,12 +95,9 @@ impl Executor {
 
     /// Removes a node's idle fence devices from its executor. Their probes then find them stopped, and their starts test them again.
     pub(super) fn unregister_fence_devices(&mut self, node: &str, context: &mut Context) {
-        let is_idle = |device: &str| {
-            self.pending_numbers(|operation| operation.interval == 0 && operation.is_for(node, device)).is_empty()
-        };
         let histories = self.histories.get(node).into_iter().flatten();
         let devices: Vec<String> = histories
-            .filter(|(resource, history)| history.agent.class == "stonith" && is_idle(resource))
+            .filter(|(resource, history)| history.agent.class == "stonith" && !self.is_busy_with(node, resource))
             .map(|(device, _)| device.clone())
             .collect();
 

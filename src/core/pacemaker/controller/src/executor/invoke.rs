@@ -71,7 +71,7 @@ impl Executor {
         let is_behind =
             self.waiting.iter().any(|earlier| earlier.operation.is_for(&operation.node, &operation.resource));
         // no executor keeps the operations on a connection in order
-        let is_busy = operation.is_on_connection() && self.is_busy_with(operation);
+        let is_busy = operation.is_on_connection() && self.is_busy_with(&operation.node, &operation.resource);
         let is_known = self.history(&operation.node, &operation.resource).is_some();
         if is_behind || is_busy || self.metadata.blocks(operation) || self.deletions.block(operation) {
             self.waiting.push(waiting);

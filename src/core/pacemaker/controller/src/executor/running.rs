@@ -88,9 +88,17 @@ impl Executor {
     }
 
     /// Returns what is under way on a node. Probes change nothing, and are left out.
+    ///
+    /// So is a migration to a lost member. Its failure would restart the resource, but one that queues behind it can succeed.
     pub(crate) fn report_running(&self, node: String, context: &Context) -> Report {
-        let is_meant =
-            |operation: &Operation| operation.node == node && operation.interval == 0 && !operation.is_probe();
+        let is_doomed = |operation: &Operation| {
+            let target = operation.meta("migrate_target").and_then(|name| context.peers.find(name));
+            operation.task == Task::MigrateTo && target.is_some_and(|target| !target.is_member())
+        };
+        let is_meant = |operation: &Operation| {
+            operation.node == node && operation.interval == 0 && !operation.is_probe() && !is_doomed(operation)
+        };
+
         let pending = self.pending.iter().filter(|(_, pending)| is_meant(&pending.operation));
         let operations = pending.filter_map(|(number, Pending { operation, .. })| {
             // the timer of an operation from this very step does not run yet, and those on connections have their own

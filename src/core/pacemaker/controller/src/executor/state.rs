@@ -187,10 +187,10 @@ impl Executor {
         self.history(node, resource).map_or(0, |history| history.last_call)
     }
 
-    /// Returns whether a one-time operation runs on the resource of `operation`.
-    pub(super) fn is_busy_with(&self, operation: &Operation) -> bool {
+    /// Returns whether a one-time operation of a resource runs on a node.
+    pub(super) fn is_busy_with(&self, node: &str, resource: &str) -> bool {
         let mut all = self.pending.values().map(|pending| &pending.operation);
-        all.any(|other| other.interval == 0 && other.is_for(&operation.node, &operation.resource))
+        all.any(|operation| operation.interval == 0 && operation.is_for(node, resource))
     }
 
     /// Returns whether the history of a resource on a node has a failure that is not recovered yet.

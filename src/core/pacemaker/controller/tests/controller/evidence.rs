@@ -87,3 +87,17 @@ fn a_new_dc_ignores_reported_operations_if_their_safeguard_is_off() {
         assert_eq!(cluster.has_logged("for an operation of db on n2"), is_waiting);
     }
 }
+
+#[test]
+fn a_new_dc_awaits_a_migration_unless_its_target_is_lost() {
+    for (target, is_waiting) in [("n3", true), ("n1", false)] {
+        let mut cluster = running(&["db"]);
+        let route = format!("CRM_meta_migrate_source='n2' CRM_meta_migrate_target='{target}'");
+        cluster.run(&[operation("db_migrate_to_0", 2, &route)]);
+
+        // Corosync reports the new membership before it delivers the election's messages.
+        cluster.report_members(&[2, 3]);
+        cluster.power_off(1);
+        assert_eq!(cluster.has_logged("for an operation of db on n2"), is_waiting, "{target}");
+    }
+}
