@@ -1,6 +1,7 @@
 //! Reads the state of sbd's devices and of DRBD. Other processes do the reading, because a broken disk may never answer.
 
 use crate::drbd::resources_in;
+use core_diagnosis::Variables;
 use core_types::paths;
 use serde_json::Value;
 use std::{
@@ -145,21 +146,14 @@ impl Reader {
 }
 
 /// Returns sbd's configuration, or `None` if it or sbd is missing.
-pub(crate) fn sbd_configuration() -> Option<String> {
-    let bytes = paths::SBD_CONFIGS.iter().find_map(|path| std::fs::read(path).ok())?;
-    Path::new(paths::SBD).exists().then(|| String::from_utf8_lossy(&bytes).into_owned())
-}
-
-/// Returns a variable of sbd's configuration. As in a shell, the last line counts.
-pub(crate) fn sbd_variable<'a>(configuration: &'a str, name: &str) -> Option<&'a str> {
-    let lines = configuration.trim_start_matches('\u{feff}').lines();
-    let value = lines.filter_map(|line| line.trim().strip_prefix(name)?.strip_prefix('=')).next_back()?;
-    Some(value.trim_matches(['"', '\'']))
+pub(crate) fn sbd_configuration() -> Option<Variables> {
+    let files: Vec<Vec<u8>> = paths::SBD_CONFIGS.iter().filter_map(|path| std::fs::read(path).ok()).collect();
+    (!files.is_empty() && Path::new(paths::SBD).exists()).then(|| Variables::parse(files))
 }
 
 /// Returns the paths in `SBD_DEVICE`.
-fn devices_in(configuration: &str) -> Vec<String> {
-    let paths = sbd_variable(configuration, "SBD_DEVICE").unwrap_or_default().split(';').map(str::trim);
+fn devices_in(configuration: &Variables) -> Vec<String> {
+    let paths = configuration.get("SBD_DEVICE").unwrap_or_default().split(';').map(str::trim);
     paths.filter(|path| !path.is_empty()).map(str::to_owned).collect()
 }
 
@@ -185,10 +179,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn devices_are_found_as_a_shell_would() {
-        let devices = |text: &str| devices_in(text).join("|");
+    fn devices_are_found_as_sbd_gets_them() {
+        let devices = |text: &str| devices_in(&Variables::parse([text])).join("|");
         assert_eq!(devices("SBD_DEVICE=\"/dev/a; /dev/b\"\r\n"), "/dev/a|/dev/b");
-        assert_eq!(devices("\u{feff}SBD_DEVICE=/dev/a\n#SBD_DEVICE=/dev/b\n"), "/dev/a");
+        assert_eq!(devices("SBD_DEVICE=\"/dev/a;\\\n/dev/b\"\n"), "/dev/a|/dev/b");
+        assert_eq!(devices("\u{feff}# disks\nSBD_DEVICE=/dev/a\n#SBD_DEVICE=/dev/b\n"), "/dev/a");
         assert_eq!(devices("SBD_DEVICE=/dev/a\nSBD_DEVICE='/dev/b;'\n"), "/dev/b");
         assert_eq!(devices("SBD_PACEMAKER=yes\n"), "");
     }

@@ -3,7 +3,7 @@
 use crate::{
     cibs::ANSWER_TIMEOUT,
     corosync::Corosync,
-    disks::{Disks, sbd_configuration, sbd_variable},
+    disks::{Disks, sbd_configuration},
     fencer,
     verify::exchange,
 };
@@ -44,7 +44,7 @@ pub(crate) async fn of_host(corosync: Option<&Corosync>, disks: &Disks) -> Surro
     if let Some(configuration) = sbd_configuration() {
         let devices = disks.state().await.sbd.and_then(|answer| answer.found).unwrap_or_default();
         sbd = Some(Sbd {
-            watchdog_timeout: sbd_variable(&configuration, "SBD_WATCHDOG_TIMEOUT").map(str::to_owned),
+            watchdog_timeout: configuration.get("SBD_WATCHDOG_TIMEOUT").map(str::to_owned),
             devices: devices.into_iter().map(|device| (device.path, device.timeouts)).collect(),
         });
     }

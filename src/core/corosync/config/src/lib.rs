@@ -19,6 +19,7 @@ mod number;
 mod parse;
 mod process;
 mod reload;
+mod sections;
 mod sources;
 mod store;
 mod system_info;
@@ -29,6 +30,7 @@ pub use error::{Error, Place};
 pub use parse::{Files, parse};
 pub use process::{CgroupMove, Priority, ProcessOptions, set_read_only_keys};
 pub use reload::{RELOAD_ERROR, Reload, reload, set_reload_error, without_reloads};
+pub use sections::{Section, read_sections};
 pub use sources::Sources;
 pub use system_info::{IpVersion, KeyError, SystemInfo};
 pub use totem::{

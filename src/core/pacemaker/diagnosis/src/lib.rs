@@ -22,6 +22,7 @@ mod readiness;
 mod secrets;
 mod ties;
 mod trigger;
+mod variables;
 mod verdict;
 pub mod verify;
 
@@ -33,6 +34,7 @@ pub use inquiry::{Answer, Awaited, Elsewhere, Inquiry, Tale};
 pub use preview::{Disruption, Edit, EditKind, Preview, with_configuration};
 pub use readiness::{Certainty, Evidence, Readiness, Subject, report::NodeReport};
 pub use trigger::{Author, Trigger, TriggerKind};
+pub use variables::Variables;
 pub use verdict::{NetworkFault, Reach, Verdict};
 
 use core_scheduler::{Plan, Settings, schedule};

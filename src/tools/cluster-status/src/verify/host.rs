@@ -1,7 +1,10 @@
 //! Runs the queries of `verify` on this host, each with a deadline.
 
 use crate::{cibs::ANSWER_TIMEOUT, fencer};
-use core_diagnosis::verify::{Host, NoReply, PACEMAKER_SETTINGS, Query, Reply, variables_in};
+use core_diagnosis::{
+    Variables,
+    verify::{Host, NoReply, PACEMAKER_SETTINGS, Query, Reply},
+};
 use core_messages::fencer::State;
 use std::{
     collections::BTreeMap,
@@ -47,12 +50,11 @@ impl LocalHost {
     pub(super) fn new(is_interrupted: Arc<AtomicBool>) -> LocalHost {
         // What works only with the administrator's search path or proxy would fail in the cluster.
         let mut environment: BTreeMap<_, _> = env::vars_os().map(|(name, _)| (name, None)).collect();
-        let settings: String =
-            PACEMAKER_SETTINGS.iter().map(|path| fs::read_to_string(path).unwrap_or_default() + "\n").collect();
+        let settings = Variables::parse(PACEMAKER_SETTINGS.iter().filter_map(|path| fs::read(path).ok()));
         let defaults = [("PATH", PATH), ("HA_cluster_type", "corosync"), ("HA_quorum_type", "corosync")];
         // Agents then log to standard error, and an expected failure alarms nobody who watches the logs.
         let overrides = [("HA_LOGFACILITY", "none"), ("HA_LOGFILE", ""), ("HA_debug", "0"), ("LC_ALL", "C")];
-        for (name, value) in defaults.into_iter().chain(variables_in(&settings)).chain(overrides) {
+        for (name, value) in defaults.into_iter().chain(settings.iter()).chain(overrides) {
             environment.insert(name.into(), Some(value.into()));
         }
         LocalHost { environment, deadline: Instant::now() + RUN_TIMEOUT, is_interrupted, runtime: Handle::current() }

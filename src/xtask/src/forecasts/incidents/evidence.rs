@@ -71,7 +71,7 @@ const LOSSES: [(Loss, &str, &str); 8] = [
     (Loss::Script(2, "stonith_admin --reboot n1"), "requested", "requested by stonith_admin on n3"),
     (Loss::Script(0, "touch /run/stuck-db /run/sick-db"), "scheduled", "the stop of db on n1 failed: 'device is busy'"),
     (Loss::Script(1, "attrd_updater -N n1 -n terminate -U true"), "scheduled", "was requested'"),
-    (Loss::Freeze { has_service: true }, "paused", "the power switch at *** does not answer"),
+    (Loss::Freeze { has_service: true }, "paused", "the power switch at <ip> does not answer"),
 ];
 
 fn text_of(answer: &Value) -> &str {

@@ -3,14 +3,14 @@
 //! Upstream's fencer tells its clients neither the device nor the agent's standard error. Both are only in the delegate's log.
 
 use super::{Sign, shorten};
-use crate::secrets::has_secret_word;
+use crate::secrets::{mask, parameters_in};
 use core_agents::ExecStatus;
 use core_fencer::Coverage;
 use core_messages::fencer::FenceResult;
 use core_status::{Input, RequiredAction, Status};
 use core_xml::Document;
 use serde::{Deserialize, Serialize};
-use std::{cmp::Reverse, collections::BTreeMap};
+use std::collections::BTreeMap;
 
 /// Maximum number of an agent's runs that are taken from one part of the log, and of characters of an error.
 const RUNS_MAX: usize = 8;
@@ -123,30 +123,7 @@ impl Run<'_> {
 /// Removes from an agent's message what may be secret. Every local user can read the result on the page.
 fn redact(message: &str, cib: &Document) -> String {
     // Templates and references can supply a device's parameters, so those of all resources count.
-    let resources = cib.child(cib.root(), Some("configuration")).and_then(|all| cib.child(all, Some("resources")));
-    let sets = resources.into_iter().flat_map(|all| cib.walk(all).nodes());
-    let pairs = sets.filter(|set| cib.is_named(*set, "instance_attributes")).flat_map(|set| cib.elements(set));
-    let mut parameters: Vec<(&str, &str)> =
-        pairs.filter_map(|pair| cib.attribute(pair, "name").zip(cib.attribute(pair, "value"))).collect();
-    parameters
-        .retain(|(name, value)| !name.starts_with("pcmk_") && value.len() > if has_secret_word(name) { 0 } else { 3 });
-    parameters.sort_by_key(|(_, value)| Reverse(value.len()));
-    let text = parameters.into_iter().fold(message.to_owned(), |text, (_, value)| text.replace(value, "***"));
-
-    // A credential from a script or from cibsecret is not in the CIB. Drop whatever follows a word that may introduce one.
-    let mut kept = String::new();
-    for word in text.split_inclusive([' ', '=', ':']) {
-        if word.starts_with('-') && word.trim_end().len() > 1 {
-            kept += "...";
-            break;
-        }
-        kept += word;
-        let has_login = text[kept.len()..].starts_with("//") && text.contains('@');
-        if (has_secret_word(word) || has_login) && kept.len() < text.len() {
-            kept += "...";
-            break;
-        }
-    }
+    let kept = mask(message, parameters_in(cib));
 
     // Upstream's attribute daemon alters other characters.
     kept.chars().take(ERROR_MAX).map(|letter| if matches!(letter, ' '..='~') { letter } else { '?' }).collect()

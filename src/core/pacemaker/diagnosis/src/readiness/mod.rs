@@ -6,14 +6,14 @@
 pub(crate) mod report;
 pub(crate) mod subjects;
 
-use crate::{Finding, Severity, Surroundings, shell_word};
+use crate::{Finding, Severity, Surroundings, secrets::is_sensitive, shell_word};
 use core_fencer::Coverage;
 use core_scheduler::enumerate;
 use core_status::{NodeIndex, RscId, Status};
 use report::{ALSO_WHERE_ACTIVE, CHECKSUM_MARK, INVALID, NodeReport, Tested};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use subjects::{SBD_KEY, candidates, devices, epoch_of, is_sensitive, key_of, targets_of};
+use subjects::{SBD_KEY, candidates, devices, epoch_of, key_of, targets_of};
 
 /// How well something is known to work, from the best to the worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -1,7 +1,9 @@
 //! Decides what a node must be ready for, and names each test by a key that changes with its configuration.
 
-use crate::ties::{Graph, outermost, read_ties};
-use core_agents::SECRET;
+use crate::{
+    secrets::is_sensitive,
+    ties::{Graph, outermost, read_ties},
+};
 use core_fencer::DeviceQuery;
 use core_placement::{Locations, is_in_effect};
 use core_status::{Discovery, NodeIndex, Role, RscFlags, RscId, Status};
@@ -17,12 +19,6 @@ const KEY_LENGTH: usize = 5;
 /// Returns the first `length` bytes of a SHA-256 checksum in hexadecimal.
 pub(crate) fn checksum(content: &[u8], length: usize) -> String {
     Sha256::digest(content).iter().take(length).map(|byte| format!("{byte:02x}")).collect()
-}
-
-/// Returns whether a parameter looks as if it had a secret, also inside a list of options or a URL.
-pub(crate) fn is_sensitive(name: &str, value: &str) -> bool {
-    let text = format!("{name}={value}").to_lowercase();
-    value == SECRET || crate::secrets::has_secret_word(&text) || text.contains("auth") || text.contains('@')
 }
 
 /// Returns the key for a primitive on a node, or for a fence device and its target. It does not depend on secrets, so that

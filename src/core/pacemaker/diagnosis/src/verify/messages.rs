@@ -1,14 +1,12 @@
 //! Turns the output of agents into reasons that every local user may read.
 
 use super::{NoReply, Query, Reply};
-use crate::readiness::{report::Tested, subjects::is_sensitive};
+use crate::{
+    readiness::report::Tested,
+    secrets::{is_sensitive, mask},
+};
 use core_agents::{AgentDescription, reason_in};
-use std::{cmp::Reverse, collections::BTreeMap};
-
-/// Maximum length of an agent's message in characters.
-const MESSAGE_MAX: usize = 200;
-/// Length from which a value is hidden inside a word, too, and from which a part of a value is hidden.
-const DISTINCT_LENGTH: usize = 4;
+use std::collections::BTreeMap;
 
 /// The reason for a secret that the node lacks.
 pub(super) const NO_SECRET: &str = "a secret of cibsecret is missing or damaged";
@@ -51,32 +49,6 @@ pub(super) fn explain(
     if has_secret || text.is_empty() || is_sensitive("", text) {
         return summary.to_owned();
     }
-    format!("{summary}: {}", hide_values(text.trim_end_matches(['.', '!']), parameters))
-}
-
-fn hide_values(text: &str, parameters: &BTreeMap<String, String>) -> String {
-    let mut values: Vec<(&str, &str)> = Vec::new();
-    for (name, value) in parameters.iter().filter(|(name, value)| !value.is_empty() && !name.starts_with("pcmk_")) {
-        let parts = value.split([' ', '\n', ',', ';', '=']).filter(|part| part.len() >= DISTINCT_LENGTH);
-        values.extend(parts.chain([value.as_str()]).map(|part| (part, name.as_str())));
-    }
-    values.sort_by_key(|(value, _)| Reverse(value.len()));
-
-    // The text is cut after the replacement, so that the beginning of a value cannot remain.
-    let (mut shown, mut rest) = (String::new(), text);
-    while let Some(next) = rest.chars().next().filter(|_| shown.chars().count() < MESSAGE_MAX) {
-        let found = values.iter().find_map(|(value, name)| {
-            let after = rest.strip_prefix(value)?;
-            let is_word = !shown.ends_with(char::is_alphanumeric) && !after.starts_with(char::is_alphanumeric);
-            (is_word || value.len() >= DISTINCT_LENGTH).then_some((*name, after))
-        });
-        if let Some((name, after)) = found {
-            shown.extend(["<", name, ">"]);
-            rest = after;
-        } else {
-            shown.push(if next.is_control() { ' ' } else { next });
-            rest = &rest[next.len_utf8()..];
-        }
-    }
-    shown
+    let parameters = parameters.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+    format!("{summary}: {}", mask(text.trim_end_matches(['.', '!']), parameters))
 }

@@ -10,7 +10,7 @@ mod node;
 mod resources;
 mod storage;
 
-pub use node::{PACEMAKER_SETTINGS, variables_in};
+pub use node::PACEMAKER_SETTINGS;
 
 use crate::{
     NodeReport, Surroundings,

@@ -2,13 +2,14 @@
 
 use super::{Site, warning};
 use crate::{
-    NodeReport,
+    NodeReport, Variables,
     forecast::delegates,
     readiness::{
         report::{CHECKSUM_MARK, Tested},
         subjects::{SBD_KEY, checksum, is_sbd_agent},
     },
 };
+use core_config::{Section, read_sections};
 use core_fencer::Coverage;
 use core_types::paths;
 use core_values::is_true;
@@ -21,17 +22,8 @@ pub(super) fn fingerprint(content: &[u8]) -> String {
     format!("{CHECKSUM_MARK}{}", checksum(content, 2))
 }
 
-/// Returns the names and values in a file such as `/etc/default/pacemaker`.
-pub fn variables_in(text: &str) -> impl Iterator<Item = (&str, &str)> {
-    let pairs = text.lines().filter_map(|line| line.trim().split_once('='));
-    let is_name =
-        |name: &str| !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
-    pairs.filter(move |(name, _)| is_name(name)).map(|(name, value)| (name, value.trim_matches(['"', '\''])))
-}
-
 fn read_variable(site: Site<'_>, files: &[&str], name: &str) -> Option<String> {
-    let text: String = files.iter().map(|path| site.read_text(path) + "\n").collect();
-    variables_in(&text).filter(|(own, _)| *own == name).last().map(|(_, value)| value.to_owned())
+    Variables::parse(files.iter().filter_map(|path| site.host.read(path))).get(name).map(str::to_owned)
 }
 
 /// Adds the facts and warnings about a node, and the result for its sbd if its fencing relies on that.
@@ -69,38 +61,34 @@ fn describe_key(site: Site<'_>, path: &str) -> String {
     site.host.read(path).map_or_else(|| "missing".to_owned(), |key| fingerprint(&key))
 }
 
-/// Returns the settings of a `corosync.conf` such as `totem.token: 3000`, in a line for each section. Comments, layout, order
-/// and what is local by nature make no difference.
-fn corosync_sections(text: &str) -> Vec<Vec<(String, &str)>> {
-    let (mut open, mut closed) = (Vec::<(String, Vec<(String, &str)>)>::new(), Vec::new());
-    for line in text.trim_start_matches('\u{feff}').lines().map(str::trim).filter(|line| !line.starts_with('#')) {
-        if let Some(name) = line.strip_suffix('{') {
-            let outer = open.last().map_or("", |(path, _)| path);
-            open.push((format!("{outer}{}.", name.trim()), Vec::new()));
-        } else if line == "}" {
-            closed.extend(open.pop().map(|(_, settings)| settings).filter(|settings| !settings.is_empty()));
-        } else if let (Some((name, value)), Some((path, settings))) = (line.split_once(':'), open.last_mut()) {
-            let key = format!("{path}{}", name.trim());
-            if !key.starts_with("logging.") && !["totem.nodeid", "totem.interface.bindnetaddr"].contains(&key.as_str())
-            {
-                settings.push((key, value.trim()));
-            }
-        }
+/// Returns a checksum of a `corosync.conf`. Comments, layout, order and what is local by nature make no difference.
+fn fingerprint_settings(mut sections: Vec<Section>) -> String {
+    let is_local =
+        |key: &str| key.starts_with("logging.") || ["totem.nodeid", "totem.interface.bindnetaddr"].contains(&key);
+    for settings in &mut sections {
+        settings.retain(|(key, _)| !is_local(key));
+        settings.sort();
     }
+    sections.sort();
 
-    closed.iter_mut().for_each(|settings| settings.sort());
-    closed.sort();
-    closed
+    let content: String = sections.iter().flatten().flat_map(|(key, value)| [key, ":", value, "\n"]).collect();
+    fingerprint(content.as_bytes())
 }
 
 fn read_corosync(site: Site<'_>, report: &mut NodeReport) {
-    let text = site.read_text(paths::COROSYNC_CONFIG);
-    let sections = corosync_sections(&text);
-    let settings = || sections.iter().flatten();
-    let get = |key: &str| settings().find(|(own, _)| own == key).map(|(_, value)| *value);
+    let content = site.host.read(paths::COROSYNC_CONFIG).unwrap_or_default();
+    let sections = match read_sections(paths::COROSYNC_CONFIG, &content) {
+        Ok(sections) => sections,
+        Err(error) => {
+            let text = format!("Corosync would not start again: {error}");
+            report.warnings.push(warning("corosync.conf", text, "Correct that line"));
+            report.facts.insert("corosync.conf".to_owned(), "invalid".to_owned());
+            return;
+        }
+    };
+    let get = |key: &str| sections.iter().flatten().rfind(|(own, _)| own == key).map(|(_, value)| value.as_str());
 
-    let content: String = settings().flat_map(|(key, value)| [key, ":", value, "\n"]).collect();
-    let fact = if text.is_empty() { "missing".to_owned() } else { fingerprint(content.as_bytes()) };
+    let fact = if content.is_empty() { "missing".to_owned() } else { fingerprint_settings(sections.clone()) };
     report.facts.insert("corosync.conf".to_owned(), fact);
 
     let has_crypto = get("totem.crypto_hash").map_or(get("totem.secauth") == Some("on"), |hash| hash != "none");

@@ -90,7 +90,7 @@ fn the_sentry_tells_a_hung_corosync_from_a_paused_host_and_limits_a_flapping_lin
 fn an_agent_s_error_is_read_from_the_log_without_credentials() {
     let cib = Setup { devices: device("power", &[("ip", "bmc.example"), ("passwd", "x7")]), ..Setup::shop() }.cib();
     for (message, expected) in [
-        ("ERROR: Unable to connect to bmc.example with x7", "ERROR: Unable to connect to *** with ***"),
+        ("ERROR: Unable to connect to bmc.example with x7", "ERROR: Unable to connect to <ip> with <passwd>"),
         ("Failed: ipmitool -Pfrom-script chassis", "Failed: ipmitool ..."),
         ("Failed: wrong password=from-script", "Failed: wrong password=..."),
         ("Failed: pwd=from-script", "Failed: pwd=..."),

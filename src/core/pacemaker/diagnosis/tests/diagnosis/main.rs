@@ -8,6 +8,7 @@ mod journal;
 mod limits;
 mod mistakes;
 mod preview;
+mod variables;
 mod verdict;
 mod verify;
 

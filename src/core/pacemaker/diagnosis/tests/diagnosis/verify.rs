@@ -166,6 +166,7 @@ fn a_report_neither_shows_a_value_nor_depends_on_a_secret() {
         verify_all(&cib, &[(&["action=monitor"], 1, output)]).0.reports["n1"].encode()
     };
     assert!(report("ip", "board", "no route to board:623").contains("no route to <ip>:623"));
+    assert!(!report("ip", "board", "ipmitool -Phunter2 has failed").contains("hunter2"));
     assert!(!report("pin", "lrm://", "hunter2 was refused").contains("hunter2"));
     assert_eq!(report("password", "one", "b25l was refused"), report("password", "two", "dHdv was refused"));
 }
@@ -212,6 +213,14 @@ fn fencing_by_sbd_needs_sbd_on_the_target() {
     assert_eq!(check(&Setup::shop(), &[]).certainty(), Some(Verified));
     assert_eq!(check(&Setup::shop(), &[(&["n1: test -c /dev/watchdog"], 1, "")]).certainty(), Some(Assumed));
     assert_eq!(check(&Setup::shop(), &[(&["n1: no sbd"], 0, "")]).certainty(), Some(Broken));
+}
+
+#[test]
+fn corosync_conf_is_read_as_the_daemon_reads_it() {
+    let report =
+        |text| verify_all(&shop_with(&[]).running(), &[(&["corosync.conf"], 0, text)]).0.reports["n1"].encode();
+    assert!(report("totem { # ours\n}").contains("corosync.conf:1: Extra characters"));
+    assert!(report("quorum {\ntwo_node: 0\ntwo_node: 1\nwait_for_all: 0\n}").contains("without wait_for_all"));
 }
 
 #[test]
