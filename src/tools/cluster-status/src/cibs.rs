@@ -27,10 +27,15 @@ pub(crate) fn input_of(cib: Document, now: DateTime) -> Input {
     Input::new(cib, now, release)
 }
 
-/// Returns the input for the time at which the scheduler has saved a CIB, or else for now.
-pub(crate) fn recorded_input(cib: Document) -> Input {
+/// Returns the time at which the scheduler has saved a CIB, or else now. Rules depend on its being local time.
+pub(crate) fn recorded_time(cib: &Document) -> DateTime {
     let recorded = cib.attribute(cib.root(), "execution-date").and_then(leading_integer);
-    let time = recorded.map_or_else(sys_cib::now, |(seconds, _)| DateTime::from_timestamp(seconds));
+    recorded.map_or_else(sys_cib::now, |(seconds, _)| sys_cib::local(seconds))
+}
+
+/// Returns the input for [`recorded_time`].
+pub(crate) fn recorded_input(cib: Document) -> Input {
+    let time = recorded_time(&cib);
     input_of(cib, time)
 }
 

@@ -104,6 +104,22 @@ fn options_have_the_same_effect() {
 }
 
 #[test]
+fn rules_see_the_date_of_a_saved_input_in_local_time() {
+    let Some(folder) = folder("local-time") else { return };
+    // It was saved at midnight in UTC.
+    let cib = "<cib validate-with='pacemaker-3.9' admin_epoch='0' epoch='1' num_updates='0' execution-date='1700006400'>\
+        <configuration><crm_config><cluster_property_set id='night'><rule id='rule' score='1'>\
+        <date_expression id='date' operation='date_spec'><date_spec id='hour' hours='1'/></date_expression></rule>\
+        <nvpair id='pause' name='maintenance-mode' value='true'/></cluster_property_set></crm_config>\
+        <nodes/><resources/><constraints/></configuration><status/></cib>";
+    fs::write(folder.join("night.xml"), cib).expect("the file can be written");
+
+    let arguments = ["-x", "night.xml"];
+    assert!(run(SYSTOLE, &arguments, &folder).output.concat().contains("DISABLED"));
+    assert_equal(&arguments, &folder);
+}
+
+#[test]
 fn mistakes_have_the_same_consequences() {
     let Some(folder) = folder("mistakes") else { return };
     let file = own_case("small-preferences");

@@ -93,7 +93,7 @@ impl Host {
     /// Returns the scheduler's input for a CIB, and whether its time is from the CIB. A `date` that the user gives comes first.
     pub fn input(&self, cib: Document, date: Option<&str>) -> (Input, bool) {
         let recorded = cib.attribute(cib.root(), "execution-date").and_then(leading_integer);
-        let recorded = recorded.filter(|(time, _)| *time != 0).map(|(time, _)| DateTime::from_timestamp(time));
+        let recorded = recorded.filter(|(time, _)| *time != 0).map(|(time, _)| sys_cib::local(time));
         let (now, is_recorded) = match date.and_then(|date| DateTime::parse(date, &self.clock)) {
             Some(date) => (date, false),
             None => (recorded.unwrap_or(self.clock), recorded.is_some()),
@@ -278,7 +278,8 @@ impl Run<'_> {
         if let Some(date) = date {
             (self.show)(Item::Time(&format!("Setting effective cluster time: {date}")));
         } else if is_recorded {
-            let (date, seconds) = (input.now.date(), input.now.seconds());
+            let utc = DateTime::from_timestamp(input.now.timestamp());
+            let (date, seconds) = (utc.date(), utc.seconds());
             let (hours, minutes) = (seconds / 3600, seconds / 60 % 60);
             (self.show)(Item::Time(&format!(
                 "Using the original execution date of: {date} {hours:02}:{minutes:02}:{:02}Z",
