@@ -2,6 +2,14 @@
 # stub, too. Removes the other programs that Pacemaker could run.
 umask 022
 set -- "$@" /usr/lib/ocf/resource.d/*/* /usr/sbin/fence_*
+
+# The stubs ask these copies for their metadata, and for nothing else.
+mkdir -p /playground/real/usr/lib /playground/real/usr/sbin
+cp -a /usr/lib/ocf /playground/real/usr/lib
+for agent in /usr/sbin/fence_*; do
+  [ "$agent" = /usr/sbin/fence_playground ] || [ ! -f "$agent" ] || cp "$agent" /playground/real/usr/sbin
+done
+
 rm -rf /usr/lib/ocf/resource.d /etc/init.d/* /usr/lib/nagios /usr/lib/stonith /usr/lib/*/stonith /usr/sbin/stonith /usr/sbin/sbd \
   /usr/sbin/pacemaker-remoted /usr/share/pacemaker/alerts
 
