@@ -106,7 +106,7 @@ drill:
 		$(if $(SCRIPT),--script "$(SCRIPT)")
 
 parity:
-	$(XTASK) parity $(BUILD) --only "$(ONLY)" --from "$(FROM)" $(if $(SEEDS),--seeds "$(SEEDS)")
+	$(XTASK) parity $(BUILD) --cib="$$CIB" --only "$(ONLY)" --from "$(FROM)" $(if $(SEEDS),--seeds "$(SEEDS)")
 
 sim:
 	$(XTASK) sim --from "$(FROM)" $(if $(SEEDS),--seeds "$(SEEDS)") $(if $(TRACE),--trace) $(if $(FIGURES),--figures)

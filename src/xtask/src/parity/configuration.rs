@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use testkit::lan;
 
 /// The names of the members. A cluster has the first ones.
-pub(super) const MEMBERS: &[&str] = &["n1", "n2", "n3", "n4"];
+pub(super) const MEMBERS: &[&str] = &["n1", "n2", "n3", "n4", "n5", "n6", "n7", "n8"];
 
 /// The name of the remote node.
 pub(super) const REMOTE: &str = "far";
@@ -62,6 +62,10 @@ pub(super) enum Fencing {
 #[derive(Clone, Debug)]
 pub(super) struct Real {
     pub(super) members: usize,
+    /// The names that they have in the user's cluster.
+    pub(super) names: Vec<String>,
+    /// What the rehearsal has replaced.
+    pub(super) notes: Vec<String>,
     /// The `configuration` element.
     pub(super) xml: String,
     /// The paths of the agents that it names.

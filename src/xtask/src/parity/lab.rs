@@ -55,7 +55,7 @@ pub(super) struct Lab<'a> {
     pub(super) is_verbose: bool,
 }
 
-fn directory_of(scenario: &Scenario) -> Result<PathBuf> {
+pub(super) fn directory_of(scenario: &Scenario) -> Result<PathBuf> {
     Ok(layout::target()?.join("parity").join(scenario.name.replace([',', '='], "_")))
 }
 
@@ -122,7 +122,11 @@ impl Lab<'_> {
     }
 
     /// Returns the timelines of several runs, in their order.
-    fn timelines(&self, scenario: &Scenario, runs: impl Iterator<Item = (Lineup, usize)>) -> Result<Vec<String>> {
+    pub(super) fn timelines(
+        &self,
+        scenario: &Scenario,
+        runs: impl Iterator<Item = (Lineup, usize)>,
+    ) -> Result<Vec<String>> {
         let mut results = Vec::new();
         let run = |(index, (lineup, number))| (index, self.timeline(scenario, lineup, number));
         pool::run(runs.enumerate().collect(), self.width, run, |result| results.push(result));
@@ -131,7 +135,7 @@ impl Lab<'_> {
     }
 
     /// Returns what is wrong with a run. Runs upstream, or the lineup, again if that is needed to tell.
-    fn judge(&self, case: &Case, scenario: &Scenario, lineup: Lineup, timeline: &str) -> Result<Findings> {
+    pub(super) fn judge(&self, case: &Case, scenario: &Scenario, lineup: Lineup, timeline: &str) -> Result<Findings> {
         let constraints = Constraints::of(&scenario.configuration.to_xml())?;
         let outcome = |timeline: &str| Outcome::of(timeline, &constraints);
         let standard = if lineup == Lineup::SafeguardsOff { Standard::Equal } else { Standard::NoWorse };

@@ -8,6 +8,7 @@
 //! | `run`, `status`, `cib` | one run on real daemons |
 //! | `timeline`, `outcome`, `constraints`, `verdict` | what happened, and how it differs |
 //! | `lab` | the runs that a scenario needs, and the cache of upstream's |
+//! | `own` | `CIB=`: the outcomes for a user's file |
 //! | `rings` | scenarios for Corosync alone |
 
 mod cib;
@@ -18,6 +19,7 @@ mod fixed;
 mod generator;
 mod lab;
 mod outcome;
+mod own;
 mod real;
 mod rings;
 mod run;
@@ -35,7 +37,7 @@ use crate::{
 use fixed::Case;
 use lab::{Lab, Lineup};
 use rings::RingLab;
-use std::time::Instant;
+use std::{path::Path, time::Instant};
 use testkit::lan;
 
 /// The scenarios and the programs to compare.
@@ -44,6 +46,9 @@ pub(crate) struct Choice {
     /// Run these scenarios, with spaces between them, or `sample`, `rings`, `clusters` or `real`. The timelines of a single one are printed.
     #[arg(long, default_value = "")]
     only: String,
+    /// Play the standard events, or those in --only, on the configuration in this CIB file, and print both stacks' outcomes.
+    #[arg(long, default_value = "")]
+    cib: String,
     /// Generate this many scenarios instead of running the fixed set.
     #[arg(long)]
     seeds: Option<usize>,
@@ -89,8 +94,30 @@ impl Choice {
     }
 }
 
+/// Compares the stacks with a user's CIB file. `stage` is only called if the file is usable, because a build takes minutes.
+pub(crate) fn compare_file(path: &Path, words: &str, stage: impl FnOnce() -> Result<Stage>) -> Result<()> {
+    packages::for_pacemaker()?;
+    lan::skip_reason().map_or(Ok(()), Err)?;
+    let scenario = own::load(path, words)?;
+
+    let lab = Lab {
+        stage: stage()?,
+        former: None,
+        lineups: &[],
+        is_resuming: false,
+        upstream_runs: 3,
+        width: 2,
+        is_verbose: false,
+    };
+    own::compare(&lab, &scenario)
+}
+
 /// Runs the chosen scenarios. Fails if one of them fails, or if this machine cannot run them.
 pub(crate) fn parity(choice: &Choice) -> Result<()> {
+    if !choice.cib.is_empty() {
+        return compare_file(Path::new(&choice.cib), &choice.only, || choice.build.stage());
+    }
+
     let cases = choice.cases();
     for case in &cases {
         case.check_name()?;

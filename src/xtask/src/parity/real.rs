@@ -12,7 +12,7 @@ use crate::{
     },
 };
 use core_xml::Form;
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, path::Path};
 use testkit::scheduler_cases::DEBIAN;
 
 /// The beginning of a scenario's name that names one of upstream's scheduler cases.
@@ -29,7 +29,12 @@ impl Real {
     /// Reads one of upstream's scheduler cases. Downloads them the first time.
     pub(super) fn of_case(name: &str) -> Result<Real> {
         let path = packages::pacemaker_source_of(DEBIAN[0])?.join(format!("cts/scheduler/xml/{name}.xml"));
-        cib_file::read(&path).and_then(|cib| Real::of(&cib)).map_err(|cause| format!("{}: {cause}", path.display()))
+        Real::of_file(&path)
+    }
+
+    /// Reads a CIB in one of the forms in which people save it.
+    pub(super) fn of_file(path: &Path) -> Result<Real> {
+        cib_file::read(path).and_then(|cib| Real::of(&cib)).map_err(|cause| format!("{}: {cause}", path.display()))
     }
 
     fn of(cib: &str) -> Result<Real> {
@@ -56,6 +61,8 @@ impl Real {
         let first = primitives.find(|primitive| rewriter.agent_part(*primitive, "class") != "stonith");
         Ok(Real {
             members,
+            names: setup.nodes.into_iter().map(|node| node.name).collect(),
+            notes: setup.notes,
             xml: rewriter.cib.text(rewriter.section("configuration"), Form::Formatted),
             stubs: setup.stubs.unwrap_or_default(),
             tickets: rewriter.all("rsc_ticket").into_iter().map(|ticket| rewriter.get(ticket, "ticket")).collect(),

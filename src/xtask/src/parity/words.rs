@@ -266,11 +266,15 @@ fn use_real(scenario: &mut Scenario, real: &Real) {
 
 /// Builds the scenario with this name.
 pub(super) fn parse(name: &str) -> Result<Scenario> {
+    parse_with(name, real_case(name)?.map(Real::of_case).transpose()?.as_ref())
+}
+
+/// Does the same as [`parse`], with the configuration that the name's `real=` stands for.
+pub(super) fn parse_with(name: &str, case: Option<&Real>) -> Result<Scenario> {
     let mut scenario = Scenario { name: name.to_owned(), ..Scenario::default() };
     let mut previous = Size;
-    let case = real_case(name)?;
     if let Some(case) = case {
-        use_real(&mut scenario, &Real::of_case(case)?);
+        use_real(&mut scenario, case);
     }
 
     for (index, text) in texts(name).enumerate() {

@@ -36,7 +36,7 @@ pub(crate) struct Setup {
     /// The paths of the agents that the CIB names, if all agents are to be stubs.
     pub(crate) stubs: Option<BTreeSet<String>>,
     /// How the cluster differs from the user's.
-    pub(super) notes: Vec<String>,
+    pub(crate) notes: Vec<String>,
 }
 
 impl Setup {
