@@ -53,6 +53,12 @@ impl Interface {
     }
 }
 
+/// Returns the names of a library's symbols, without their versions.
+pub(crate) fn exported_names(library: &Path) -> Result<BTreeSet<String>> {
+    let name = |symbol: &String| Some(symbol.rsplit(' ').next()?.split('@').next()?.to_owned());
+    Ok(Interface::read(library)?.symbols.iter().filter_map(name).collect())
+}
+
 /// Checks that a staged library has the SONAME and all symbols of Debian's, internal ones included.
 pub(crate) fn check_symbols(stage: &Stage, library: (&str, &str)) -> Result<()> {
     let [_, soname, _] = layout::library_files(library);

@@ -38,6 +38,7 @@ mod declarations;
 mod demo;
 mod drill;
 mod everything;
+mod exports;
 mod families;
 mod fencing;
 mod forecasts;

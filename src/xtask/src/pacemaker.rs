@@ -37,6 +37,7 @@ const SUITES: &[Suite] = &[
     ("forecasts", forecasts::run),
     ("breakages", forecasts::breakages::run),
     ("incidents", forecasts::run_incidents),
+    ("preflight", forecasts::preflight::run),
 ];
 
 /// Tests crm, pcs and users with access rules, on one node.

@@ -2,7 +2,6 @@
 //! have a thread, so that a target that blocks delays neither the ring nor the other targets.
 
 use crate::blackbox::{self, NotStored};
-use crate::configuration::error_with_errno;
 use core_icmap::Map;
 use core_log::{Logging, Record, Stamp, Target};
 use core_types::{CsError, Level};
@@ -14,6 +13,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
+use sys_corosync_config::error_with_errno;
 use sys_os::{Spool, Syslog};
 
 /// Maximum number of lines that wait for each thread.

@@ -11,7 +11,6 @@ mod buffers;
 mod client_gate;
 mod clients;
 mod clock;
-mod configuration;
 mod daemon;
 mod exit;
 mod ipc;

@@ -1,12 +1,12 @@
 //! Reloads corosync.conf (`corosync-cfgtool -R`) and applies settings that clients change in the map.
 
-use crate::configuration::{Machine, read_files};
 use crate::network::Lines;
 use crate::shell::DaemonShell;
 use crate::totem_config::totem_config;
 use core_config::{TotemConfig, TransportChange, set_reload_error, setting_changes, transport_changes};
 use core_engine::Engine;
 use core_types::{CsError, Level};
+use sys_corosync_config::{Machine, read_files};
 
 /// The totem configuration in effect, and the file that a reload reads.
 pub(crate) struct RunningConfig {

@@ -1,6 +1,5 @@
 //! Implements the engine's [`Shell`].
 
-use crate::configuration::error_with_errno;
 use crate::logger::Logger;
 use crate::ring_id::RingIds;
 use crate::stats::DaemonIo;
@@ -13,6 +12,7 @@ use core_types::{ConnId, CsError, Level, Nanos, NodeId, RingId, ServiceId};
 use std::collections::VecDeque;
 use std::fmt;
 use std::net::IpAddr;
+use sys_corosync_config::error_with_errno;
 use sys_qb::{Server, TransportType};
 
 /// The knet subsystem that logs which links to a node are up.

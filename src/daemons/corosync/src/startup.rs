@@ -1,7 +1,6 @@
 //! Starts the daemon: from the command line to a running engine, in the order of the reference's `main()` in `main.c`.
 
 use crate::buffers::SharedFiles;
-use crate::configuration::{Machine, read_files};
 use crate::logger::{self, Logger};
 use crate::machine::HardwareWatchdog;
 use crate::network::Network;
@@ -12,13 +11,14 @@ use crate::state_file::{self, StateFiles};
 use crate::stats::DaemonIo;
 use crate::totem_config::totem_config;
 use crate::{blackbox, clock, exit};
-use core_config::{CgroupMove, Priority, ProcessOptions, Sources, TotemConfig, Warning};
+use core_config::{CgroupMove, Priority, ProcessOptions, Sources, TotemConfig};
 use core_engine::Engine;
 use core_icmap::Map;
 use core_service::Service;
 use core_totem::Totem;
 use core_types::{COROSYNC_VERSION, Level, paths};
 use std::path::{Path, PathBuf};
+use sys_corosync_config::{Machine, read_totem};
 use sys_os::{LockError, LockFile};
 use sys_qb::TransportType;
 
@@ -74,7 +74,7 @@ pub(crate) fn configure(file: &Path, test: bool) -> Result<Configured, Failed> {
     }
     let state_dir = choose_state_dir(&map, &mut logger);
     if let Err(error) = std::env::set_current_dir(&state_dir) {
-        let (directory, reason) = (state_dir.display(), crate::configuration::error_without_errno(&error));
+        let (directory, reason) = (state_dir.display(), sys_corosync_config::error_without_errno(&error));
         logger.log("MAIN", Level::Error, format_args!("Cannot chdir to state directory {directory}. {reason}"));
         return Err(Failed(exit::STATE_DIR));
     }
@@ -83,7 +83,11 @@ pub(crate) fn configure(file: &Path, test: bool) -> Result<Configured, Failed> {
         let _ignored = blackbox::store(); // the process is about to end
         logger::flush();
     });
-    let (totem, options) = read_totem(&machine, &mut map, &sources, &mut logger)?;
+    let read = read_totem(&machine, &mut map, |line| logger.log("MAIN", Level::Warning, format_args!("{line}")));
+    let (totem, options) = read.map_err(|error| {
+        logger.log("MAIN", Level::Error, format_args!("{}", sources.locate(error)));
+        Failed(exit::CONFIG)
+    })?;
     Ok(Configured { machine, map, totem, options, logger, state_dir, links: Vec::new() })
 }
 
@@ -106,38 +110,11 @@ fn choose_state_dir(map: &Map, logger: &mut Logger) -> PathBuf {
 /// Reads the configuration files into `map`. Returns where each key came from. Writes an error to standard error and
 /// syslog, as the log is not configured yet.
 fn parse(machine: &Machine, map: &mut Map) -> Result<Sources, Failed> {
-    let parsed = read_files(&machine.file)
-        .and_then(|files| core_config::parse(&files, machine, map).map_err(|error| error.to_string()));
-    parsed.map_err(|reason| {
+    sys_corosync_config::parse(machine, map).map_err(|reason| {
         sys_os::print_error(format_args!("{reason}\n"));
         sys_os::Syslog::open(c"corosync", 0).write(Level::Error as u8, &reason);
         Failed(exit::CONFIG)
     })
-}
-
-/// Reads and validates totem's configuration and the process's options. Logs warnings, and an error with its place in
-/// the file.
-fn read_totem(
-    machine: &Machine,
-    map: &mut Map,
-    sources: &Sources,
-    logger: &mut Logger,
-) -> Result<(TotemConfig, ProcessOptions), Failed> {
-    let failed = |error: core_config::Error, logger: &mut Logger| {
-        logger.log("MAIN", Level::Error, format_args!("{}", sources.locate(error)));
-        Failed(exit::CONFIG)
-    };
-    let (mut totem, warnings) = TotemConfig::read(map, machine).map_err(|error| failed(error, logger))?;
-    let lines = warnings.iter().map(|warning| warning.text());
-    for line in lines.chain((!warnings.is_empty()).then_some(Warning::MIGRATE)) {
-        logger.log("MAIN", Level::Warning, format_args!("{line}"));
-    }
-    totem.validate(map, machine).map_err(|error| failed(error, logger))?;
-    for line in totem.advice(map) {
-        logger.log("MAIN", Level::Warning, format_args!("{line}"));
-    }
-    let options = ProcessOptions::read(map).map_err(|error| failed(error, logger))?;
-    Ok((totem, options))
 }
 
 impl Configured {
@@ -221,7 +198,7 @@ impl Configured {
         self.logger.log("TOTEM", Level::Notice, format_args!("Initializing transport ({name})."));
         let nodeid = self.totem.nodeid;
         let ring_ids = RingIds::open(files.clone(), nodeid).map_err(|error| {
-            let (directory, reason) = (self.state_dir.display(), crate::configuration::error_with_errno(&error));
+            let (directory, reason) = (self.state_dir.display(), sys_corosync_config::error_with_errno(&error));
             let line = format_args!("Couldn't create ringid file '{directory}/ringid_{nodeid}': {reason}");
             self.logger.log("MAIN", Level::Error, line);
             Failed(exit::STORE_RING_ID)

@@ -77,6 +77,25 @@ pub(crate) enum Question {
         /// The id of an incident whose facts are shown instead.
         id: Option<i64>,
     },
+    /// What would change with Systole? Examines a node that still runs upstream's Corosync and Pacemaker.
+    ///
+    /// It checks the configuration, replays the scheduler's saved inputs, and reads the programs that use the cluster
+    /// libraries. It changes nothing. Run it as root on each node before you migrate.
+    Preflight(PreflightOptions),
+}
+
+/// The options of `preflight`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct PreflightOptions {
+    /// A directory with the scheduler's inputs to replay instead of this node's.
+    #[arg(long, value_name = "DIRECTORY")]
+    pub(crate) inputs: Option<PathBuf>,
+    /// End the replay after this time. The newest inputs come first.
+    #[arg(long, value_name = "SECONDS", default_value_t = 120, value_parser = clap::value_parser!(u32).range(1..))]
+    pub(crate) time_limit: u32,
+    /// Also check this program, or those below this directory. May be repeated.
+    #[arg(long, value_name = "PATH")]
+    pub(crate) programs: Vec<PathBuf>,
 }
 
 /// Parses a local time into seconds since 1970. A time that lacks its seconds or its time of day stands for its end.

@@ -6,7 +6,7 @@ use crate::{
     corosync, fencer,
     incidents::Listing,
     journal::StoredJournal,
-    json,
+    json, preflight,
     questions::{self, Progress},
     surroundings,
     terminal::Terminal,
@@ -136,6 +136,11 @@ pub(crate) async fn answer(
                 terminal.paragraphs(&explanation.paragraphs)
             };
             Ok((text, (!explanation.is_complete).into()))
+        }
+        Question::Preflight(options) => {
+            let found = preflight::run(options, upgrader, progress).await?;
+            let text = if is_json { json::line(&json::preflight(&found)) } else { terminal.preflight(&found) };
+            Ok((text, found.severity().code()))
         }
         Question::Incidents { id } => {
             let stored = StoredJournal::read(&arguments.journal);

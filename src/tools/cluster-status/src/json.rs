@@ -2,6 +2,7 @@
 
 use crate::{
     incidents::Listing,
+    preflight::{Preflight, SCOPE},
     questions::{Checked, Previewed},
     report::Report,
     text::seconds,
@@ -181,6 +182,17 @@ pub(crate) fn check(checked: &Checked) -> Value {
         "findings": list(&checked.findings, finding),
         "faults": list(&checked.outlooks, outlook),
     })
+}
+
+/// Returns the verdict of a preflight, and an object for each question.
+pub(crate) fn preflight(preflight: &Preflight) -> Value {
+    let mut all = json!({ "verdict": preflight.severity().name(), "summary": preflight.headline(), "scope": SCOPE });
+    for answer in &preflight.answers {
+        all[answer.key] = answer.details.clone();
+        all[answer.key]["summary"] = answer.summary.as_str().into();
+        all[answer.key]["findings"] = list(&answer.findings, finding);
+    }
+    all
 }
 
 /// Returns what happens to a resource, with its nodes before and afterwards.

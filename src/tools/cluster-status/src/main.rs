@@ -19,6 +19,7 @@ mod journal;
 mod json;
 mod metrics;
 mod page;
+mod preflight;
 mod questions;
 mod report;
 mod sentry;

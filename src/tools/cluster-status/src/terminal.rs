@@ -1,6 +1,7 @@
 //! The overview and the answers as text for a terminal.
 
 use crate::{
+    preflight::{Preflight, SCOPE},
     questions::{Checked, Previewed, describe_outlook},
     report::Report,
     text::{count, time},
@@ -167,6 +168,18 @@ impl Terminal {
             lines.add_pieces(&[(PLAIN, &before), (RED, failure.result), (PLAIN, &reason)]);
         }
         lines.text
+    }
+
+    /// Returns each question of a preflight with its answer.
+    pub(crate) fn preflight(self, preflight: &Preflight) -> String {
+        let mut lines = self.lines();
+        lines.add_pieces(&[(BOLD, preflight.headline())]);
+        for answer in &preflight.answers {
+            lines.section(answer.question);
+            lines.add(&answer.summary);
+            lines.add_findings(&answer.findings);
+        }
+        format!("{}\n{SCOPE}\n", lines.text)
     }
 
     /// Returns the findings of a check, what follows the loss of each node, and what restarts after other faults.

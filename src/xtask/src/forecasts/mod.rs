@@ -5,6 +5,7 @@ mod causes;
 mod changes;
 mod incidents;
 mod losses;
+pub(crate) mod preflight;
 
 use crate::{
     Result, hosts,

@@ -3,7 +3,7 @@
 use crate::interface::parse_count;
 use core_messages::departure::Safeguards;
 use core_rules::{FIRST_OPTION_SET, effective_values, sets_in};
-use core_status::resolve_option_names;
+use core_status::{Input, resolve_option_names};
 use core_types::{Change, Level, Release, leading_integer};
 use core_values::{DateTime, Description, INFINITY, is_true, parse_boolean, parse_interval, parse_millis, parse_score};
 use core_xml::Document;
@@ -157,6 +157,19 @@ fn valid_values<'a>(
         }
     }
     valid
+}
+
+/// Returns the timeouts of elections and joins that a controller would use, with the names of their options.
+#[must_use]
+pub fn timeouts(input: &Input) -> Vec<(&'static str, Duration)> {
+    let Some(section) = input.section("crm_config") else { return Vec::new() };
+    let options = Options::new(input.cib.extract(section), &input.now, input.release);
+    vec![
+        ("dc-deadtime", options.leader_timeout),
+        ("election-timeout", options.election_timeout),
+        ("join-integration-timeout", options.integration_timeout),
+        ("join-finalization-timeout", options.finalization_timeout),
+    ]
 }
 
 impl Options {

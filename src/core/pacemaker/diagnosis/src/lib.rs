@@ -4,6 +4,7 @@
 //! - [`Check`]: what would go wrong after a failure, and mistakes in the configuration.
 //! - [`verify`] and [`Readiness`]: whether each node could take over.
 //! - [`Preview`]: what a new configuration would do.
+//! - [`preflight`]: what a migration to Systole would change.
 //! - [`journal`]: what has happened, and why.
 //! - [`Inquiry`]: why a resource has stopped or moved, without a journal.
 //!
@@ -17,6 +18,7 @@ mod finding;
 mod forecast;
 mod inquiry;
 pub mod journal;
+pub mod preflight;
 mod preview;
 mod readiness;
 mod secrets;

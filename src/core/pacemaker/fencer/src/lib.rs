@@ -18,6 +18,7 @@ mod held;
 mod levels;
 mod machine;
 mod metadata;
+mod migration;
 mod nodes;
 mod output;
 mod owner;
@@ -32,6 +33,7 @@ pub use core_types::Now;
 pub use coverage::{Coverage, Means};
 pub use machine::{Fencer, Settings};
 pub use metadata::{ADVANCED, PARAMETERS_PURPOSE, PARAMETERS_TITLE, metadata, with_parameters};
+pub use migration::changed_parameters;
 use output::Output;
 pub use query::{DeviceQuery, READ_ONLY_ACTIONS};
 

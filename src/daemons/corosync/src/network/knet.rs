@@ -1,11 +1,11 @@
 //! Configures knet, at start and after changes of the configuration (`totemknet.c`).
 
 use super::Lines;
-use crate::configuration::error_with_errno;
 use core_config::{KnetProtocol, Link, Member, TotemConfig, TransportChange};
 use core_types::{Level, NodeId};
 use std::io;
 use std::net::SocketAddr;
+use sys_corosync_config::error_with_errno;
 use sys_knet::{Compression, Crypto, Endpoints, Links, Pings, Policy, Protocol};
 
 /// The index of the first crypto configuration in knet. The next one gets the other index of 1 and 2.

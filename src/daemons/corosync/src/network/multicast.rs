@@ -1,12 +1,12 @@
 //! Implements transport udp. Its sockets are bound to the interface that [`InterfaceMonitor`] selects (`totemudp.c`).
 
 use super::{Lines, interfaces};
-use crate::configuration::error_with_errno;
 use core_config::TotemConfig;
 use core_totem::{InterfaceMonitor, Rebind};
 use core_types::Level;
 use std::io;
 use std::time::Duration;
+use sys_corosync_config::error_with_errno;
 use sys_net::{Group, Udp};
 
 /// Maximum number of retries when binding at start (`BIND_MAX_RETRIES`). An IPv6 address may not be usable at once.

@@ -4,13 +4,13 @@
 //! is sent, so that this node forms its own ring.
 
 use super::{Lines, interfaces};
-use crate::configuration::error_with_errno;
 use core_config::{TotemConfig, TransportChange};
 use core_engine::Destination;
 use core_totem::{InterfaceMonitor, Rebind};
 use core_types::Level;
 use std::io;
 use std::net::SocketAddr;
+use sys_corosync_config::error_with_errno;
 use sys_net::Udpu;
 
 /// The socket and the watched interface.

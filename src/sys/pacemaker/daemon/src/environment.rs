@@ -49,7 +49,8 @@ impl Environment {
 
     /// Builds a daemon's settings, with defaults for unset options. `variable` returns an option's value by its name
     /// without a prefix.
-    fn from_options(daemon: &str, variable: &dyn Fn(&str) -> Option<String>) -> Environment {
+    #[must_use]
+    pub fn from_options(daemon: &str, variable: &dyn Fn(&str) -> Option<String>) -> Environment {
         let mut unknown = ignored_settings(variable);
         let is_none = |text: &String| text.eq_ignore_ascii_case("none");
         let enabled = |name| variable(name).is_some_and(|text| applies_to(&text, daemon));

@@ -7,6 +7,7 @@ mod inquiry;
 mod journal;
 mod limits;
 mod mistakes;
+mod preflight;
 mod preview;
 mod variables;
 mod verdict;

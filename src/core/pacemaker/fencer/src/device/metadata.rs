@@ -25,7 +25,12 @@ impl Features {
     /// Reads an agent's metadata. Returns the reason if it is no XML.
     pub(crate) fn of(metadata: &str) -> Result<Features, String> {
         let description = AgentDescription::parse(metadata).map_err(|error| error.to_string())?;
-        let AgentDescription { parameters, actions, .. } = &description;
+        Ok(Features::described_by(&description))
+    }
+
+    /// Reads metadata that is already parsed.
+    pub(crate) fn described_by(description: &AgentDescription) -> Features {
+        let AgentDescription { parameters, actions, .. } = description;
         let has_action = |name: &str| actions.iter().any(|action| action.name == name);
         let mut supports = Supports::empty();
         supports.set(Supports::LIST, has_action("list"));
@@ -34,14 +39,14 @@ impl Features {
         supports.set(Supports::ON, has_action("on"));
         supports.set(Supports::PORT, description.has_parameter("port"));
         supports.set(Supports::PLUG, description.has_parameter("plug"));
-        Ok(Features {
+        Features {
             is_known: true,
             supports,
             unfences: actions.iter().any(|action| action.name == "on" && action.is_automatic),
             on_target: actions.iter().filter(|action| action.is_on_target).map(|action| action.name.clone()).collect(),
             takes_node_id: parameters.iter().any(|parameter| parameter.name == "nodeid"),
             old_names: parameters.iter().filter_map(|new| Some((new.obsoletes.clone()?, new.name.clone()))).collect(),
-        })
+        }
     }
 }
 

@@ -8,6 +8,9 @@ use std::collections::{BTreeMap, btree_map::Entry};
 const ACTION: &str = "action";
 /// Number of attempts to run an action.
 const ATTEMPTS: u32 = 2;
+/// What separates the entries of `pcmk_delay_base`.
+const DELAY_SEPARATORS: [char; 3] = [';', ' ', '\t'];
+
 /// How to find out which nodes a device can fence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum HostCheck {
@@ -125,23 +128,30 @@ impl Parameters {
         let max = self.get("pcmk_delay_max").and_then(seconds).unwrap_or(0);
         (base, max)
     }
+
+    /// Returns the seconds in the first entry of `pcmk_delay_base` that matches `target`, which is the one that upstream uses.
+    pub(crate) fn first_delay(&self, target: &str, release: Release) -> Option<i32> {
+        let (_, delay) = matching_delays(self.get("pcmk_delay_base")?, target, release).next()?;
+        Some(seconds(delay).unwrap_or(0))
+    }
+}
+
+/// Returns the names and delays in a `pcmk_delay_base` such as `n1:5;n2:3` that match `target`.
+fn matching_delays<'a>(text: &'a str, target: &str, release: Release) -> impl Iterator<Item = (&'a str, &'a str)> {
+    let needs_whole_name = release.has(Change::DelaysNeedWholeNames);
+    text.split(DELAY_SEPARATORS).filter_map(|entry| entry.split_once(':')).filter(move |(name, delay)| {
+        let compared = if needs_whole_name { Some(target) } else { target.get(..name.len()) };
+        !name.is_empty() && !delay.is_empty() && compared.is_some_and(|compared| compared.eq_ignore_ascii_case(name))
+    })
 }
 
 /// Returns the seconds for `target` in a `pcmk_delay_base` such as `5` or `n1:5;n2:3`; 0 if it has none.
 fn delay_for(text: &str, target: &str, release: Release) -> i32 {
-    let needs_whole_name = release.has(Change::DelaysNeedWholeNames);
-    let is_match = |(name, delay): &(&str, &str)| {
-        let compared = if needs_whole_name { Some(target) } else { target.get(..name.len()) };
-        !name.is_empty() && !delay.is_empty() && compared.is_some_and(|compared| compared.eq_ignore_ascii_case(name))
-    };
-    let mut entries = text.split([';', ' ', '\t']).filter(|entry| !entry.is_empty());
-
     // `n1` is also the start of `n10`, so the longest name wins, and the first among equal ones.
-    let matches = entries.clone().filter_map(|entry| entry.split_once(':')).filter(is_match);
-    let delay = match matches.min_by_key(|(name, _)| std::cmp::Reverse(name.len())) {
+    let delay = match matching_delays(text, target, release).min_by_key(|(name, _)| std::cmp::Reverse(name.len())) {
         Some((_, delay)) => Some(delay),
-        None if needs_whole_name => Some(text.trim()),
-        None => entries.next().filter(|entry| !entry.contains(':')),
+        None if release.has(Change::DelaysNeedWholeNames) => Some(text.trim()),
+        None => text.split(DELAY_SEPARATORS).find(|entry| !entry.is_empty()).filter(|entry| !entry.contains(':')),
     };
     delay.and_then(seconds).unwrap_or(0)
 }

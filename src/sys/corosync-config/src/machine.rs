@@ -1,6 +1,7 @@
 //! Reads corosync.conf and `uidgid.d`, and answers queries about the local system.
 
-use core_config::{Files, IpVersion, KeyError, SystemInfo};
+use core_config::{Error, Files, IpVersion, KeyError, ProcessOptions, Sources, SystemInfo, TotemConfig, Warning};
+use core_icmap::Map;
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::net::IpAddr;
@@ -10,7 +11,7 @@ use std::path::{Path, PathBuf};
 const FILE_MAX: u64 = 16 << 20;
 
 /// Reads all files of a configuration. The error is the message for the user.
-pub(crate) fn read_files(main: &Path) -> Result<Files, String> {
+pub fn read_files(main: &Path) -> Result<Files, String> {
     let contents =
         read(main).map_err(|error| format!("Can't read file {}: {}", main.display(), error_without_errno(&error)))?;
     let name = main.display().to_string();
@@ -18,13 +19,13 @@ pub(crate) fn read_files(main: &Path) -> Result<Files, String> {
 }
 
 /// Returns the system's message for an error, without the number that Rust adds.
-pub(crate) fn error_without_errno(error: &io::Error) -> String {
+pub fn error_without_errno(error: &io::Error) -> String {
     let text = error.to_string();
     text.split(" (os error").next().unwrap_or_default().to_owned()
 }
 
 /// Returns the system's message and number of an error, in the reference's log format.
-pub(crate) fn error_with_errno(error: &io::Error) -> String {
+pub fn error_with_errno(error: &io::Error) -> String {
     format!("{} ({})", error_without_errno(error), error.raw_os_error().unwrap_or(0))
 }
 
@@ -44,8 +45,9 @@ fn read_uidgid(main: &Path) -> Vec<(String, Vec<u8>)> {
 }
 
 /// The local system and the path of the configuration file.
-pub(crate) struct Machine {
-    pub(crate) file: PathBuf,
+pub struct Machine {
+    /// The main file.
+    pub file: PathBuf,
 }
 
 impl SystemInfo for Machine {
@@ -92,4 +94,24 @@ impl SystemInfo for Machine {
         file.take(max as u64).read_to_end(&mut key).map_err(|error| KeyError::Read(error_without_errno(&error)))?;
         Ok(key)
     }
+}
+
+/// Reads the configuration files into `map`. Returns where each key came from, or else the message for the user.
+pub fn parse(machine: &Machine, map: &mut Map) -> Result<Sources, String> {
+    core_config::parse(&read_files(&machine.file)?, machine, map).map_err(|error| error.to_string())
+}
+
+/// Reads and validates totem's configuration and the process's options. `warn` gets each warning for the log.
+pub fn read_totem(
+    machine: &Machine,
+    map: &mut Map,
+    mut warn: impl FnMut(&str),
+) -> Result<(TotemConfig, ProcessOptions), Error> {
+    let (mut totem, warnings) = TotemConfig::read(map, machine)?;
+    let lines = warnings.iter().map(|warning| warning.text());
+    lines.chain((!warnings.is_empty()).then_some(Warning::MIGRATE)).for_each(&mut warn);
+
+    totem.validate(map, machine)?;
+    totem.advice(map).iter().for_each(|line| warn(line));
+    Ok((totem, ProcessOptions::read(map)?))
 }

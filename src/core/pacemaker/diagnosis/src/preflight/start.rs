@@ -1,0 +1,177 @@
+//! Turns what Systole's daemons would refuse or ignore at their start into findings.
+
+use super::abridge;
+use crate::{
+    Finding,
+    Severity::{self, Critical, Warning},
+    Surroundings, Variables,
+};
+use core_agents::Class;
+use core_cib::Cib;
+use core_fencer::{Coverage, changed_parameters};
+use core_messages::departure::Safeguards;
+use core_rules::limits;
+use core_scheduler::{Settings, schedule};
+use core_status::{RscFlags, Status};
+use core_types::{COROSYNC_VERSION, Release, UnknownRelease};
+use core_values::parse_interval;
+use core_xml::compare_versions;
+use std::collections::BTreeSet;
+
+/// How the daemons' warnings about a setting without effect begin.
+const IGNORING: &str = "Ignoring";
+
+/// Judges the installed release of Pacemaker, and the one that the variable `name` of the daemons chooses instead.
+#[must_use]
+pub fn judge_release(installed: &Result<Release, UnknownRelease>, settings: &Variables, name: &str) -> Option<Finding> {
+    let refusal =
+        |text: String, advice: &str| Some(Finding::new(Critical, "release", "pacemaker", text).advise(advice));
+    let installed = match installed {
+        Ok(release) => release.version(),
+        Err(reason) => return refusal(reason.to_string(), "Change to one of these releases first"),
+    };
+
+    let text = match settings.get(name).filter(|text| !text.is_empty())?.parse().map(Release::version) {
+        Ok(chosen) if chosen == installed => return None,
+        Ok(chosen) => format!("{name} makes Systole behave as Pacemaker {chosen}, but {installed} is installed"),
+        Err(reason) => format!("{name}: {reason}"),
+    };
+    refusal(text, "Remove the variable from Pacemaker's settings")
+}
+
+/// Judges the installed version of Corosync, such as `3.1.9`.
+#[must_use]
+pub fn judge_corosync_version(version: &str) -> Option<Finding> {
+    let (series, _) = COROSYNC_VERSION.rsplit_once('.')?;
+    if version.starts_with(&format!("{series}.")) && compare_versions(version, COROSYNC_VERSION).is_ge() {
+        return None;
+    }
+    let text =
+        format!("Systole does not know Corosync {version}; it can replace {COROSYNC_VERSION} and later {series}");
+    Some(Finding::new(Critical, "release", "corosync", text).advise("Change to one of these releases first"))
+}
+
+/// Judges what Corosync has said about a file: its warnings, or why it does not start.
+#[must_use]
+pub fn judge_corosync(file: &str, outcome: Result<Vec<String>, String>) -> Vec<Finding> {
+    // Its other warnings are advice about settings that work as before.
+    let warn = |line: String| {
+        let severity = if line.starts_with(IGNORING) { Warning } else { Severity::Ok };
+        Finding::new(severity, "corosync-setting", file, format!("{file}: {line}"))
+    };
+    match outcome {
+        Ok(warnings) => warnings.into_iter().map(warn).collect(),
+        Err(reason) => {
+            let text = format!("Corosync would not start: {}", reason.trim_end());
+            vec![Finding::new(Critical, "corosync-refuses", file, text).advise(format!("Correct {file}"))]
+        }
+    }
+}
+
+/// Returns the finding for a warning of Pacemaker's daemons about their environment.
+#[must_use]
+pub fn judge_setting(warning: &str) -> Finding {
+    let name = warning.split([' ', '=']).find(|word| word.starts_with("PCMK_")).unwrap_or_default();
+    Finding::new(Warning, "ignored-setting", name, warning).advise("Remove it from Pacemaker's settings")
+}
+
+/// Remarks on the settings in a file that reach neither stack.
+#[must_use]
+pub fn judge_settings_file(file: &str, content: &[u8]) -> Vec<Finding> {
+    let remark = |what| Finding::new(Severity::Ok, "skipped-setting", file, format!("{file}: systemd skips {what}"));
+    Variables::find_skipped(content).into_iter().map(remark).collect()
+}
+
+/// Judges a CIB as the CIB manager does at its start. `is_valid` is the verdict of its schema.
+#[must_use]
+pub fn judge_stored_cib(cib: &Cib, is_valid: bool, release: Release) -> Option<Finding> {
+    let (text, advice) = if let Some(newer) = cib.feature_set_above(release) {
+        let text = format!("The CIB has feature set {newer}, which is too new for Pacemaker {}", release.version());
+        (text, "Upgrade Pacemaker on this node first")
+    } else if !is_valid || cib.lacks_schema(release) {
+        ("The CIB does not match an installed schema".to_owned(), "crm_verify shows the reasons")
+    } else {
+        return None;
+    };
+    Some(Finding::new(Critical, "cib-refused", "", text).advise(advice))
+}
+
+/// Returns what Systole refuses, ignores or reads differently in a configuration. `surroundings` has its fence agents.
+#[must_use]
+pub fn judge_configuration(status: &Status, surroundings: &Surroundings) -> Vec<Finding> {
+    let cib = &status.input.cib;
+    let violations = limits::violations(cib).into_iter().chain(limits::failing_permissions(cib));
+    let mut excesses: Vec<String> = violations.map(|violation| format!("Systole cannot apply {violation}")).collect();
+    if excesses.is_empty() && schedule(status.clone(), Settings::default()).status().is_too_complex() {
+        excesses.push("The configuration is too complex for Systole's scheduler".to_owned());
+    }
+
+    let refuse = |text| Finding::new(Critical, "limit", "", text).advise("Change the configuration first");
+    let mut findings: Vec<Finding> = excesses.into_iter().map(refuse).collect();
+    judge_options(status, &mut findings);
+    judge_resources(status, surroundings, &mut findings);
+    findings.extend(judge_device_order(status));
+    findings
+}
+
+fn judge_options(status: &Status, findings: &mut Vec<Finding>) {
+    let options = &status.options;
+    for (name, timeout) in core_controller::timeouts(&status.input) {
+        if options.text(name).and_then(parse_interval) == Some(0) && !timeout.is_zero() {
+            let text = format!("{name}=0 never expires with upstream, but means {} s with Systole", timeout.as_secs());
+            findings.push(Finding::new(Warning, "cluster-option", name, text).advise("Set the timeout that you want"));
+        }
+    }
+
+    for name in options.safeguards.unknown_names() {
+        let text = format!("{} names {name}, which is no safeguard", Safeguards::PROPERTY);
+        findings.push(Finding::new(Warning, "cluster-option", Safeguards::PROPERTY, text).advise("Correct the name"));
+    }
+    for (name, _) in &options.invalid {
+        let text = format!("The value of {name} is invalid, so its default applies, as with upstream");
+        findings.push(Finding::new(Severity::Ok, "cluster-option", name, text));
+    }
+}
+
+fn judge_resources(status: &Status, surroundings: &Surroundings, findings: &mut Vec<Finding>) {
+    let mut seen = BTreeSet::new();
+    for rsc in status.resources.all_primitives() {
+        let definition = status.resources.definition(rsc);
+        let id = &definition.id;
+        if status[rsc].is(RscFlags::ORPHAN) || !seen.insert(id) {
+            continue;
+        }
+
+        let class = definition.class.as_deref().unwrap_or_default();
+        match Class::of(class) {
+            Class::Other => {
+                let text = format!("{id} has the class {class}, which Systole cannot run");
+                findings.push(Finding::new(Critical, "agent-class", id, text).advise("Use another agent"));
+            }
+            Class::Stonith => {
+                let agent = Surroundings::agent_of(definition).and_then(|key| surroundings.agents.get(&key)?.as_ref());
+                for (text, advice) in changed_parameters(status, rsc, agent) {
+                    findings.push(Finding::new(Warning, "fence-parameter", id, text).advise(advice));
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Remarks on nodes for which only the order of devices decides which one is used.
+fn judge_device_order(status: &Status) -> Option<Finding> {
+    let input = &status.input;
+    if input.section("fencing-topology").is_some_and(|levels| input.cib.elements(levels).next().is_some()) {
+        return None;
+    }
+
+    let coverage = Coverage::read(input, None);
+    let nodes: Vec<&str> = status.nodes.ids().map(|node| status[node].name.as_str()).collect();
+    let targets = abridge(nodes.iter().filter(|target| coverage.means(target, &nodes).len() > 1));
+    if targets.is_empty() {
+        return None;
+    }
+    let text = format!("Several devices may fence {targets}. Systole tries them in the order of their ids");
+    Some(Finding::new(Severity::Ok, "fence-order", "", text).advise("If the order matters, add fencing levels"))
+}

@@ -1,0 +1,97 @@
+//! The judgements of `preflight`. `make pacemaker ONLY=preflight` runs it on upstream's clusters.
+
+use super::{Setup, device, edited};
+use core_agents::AgentDescription;
+use core_diagnosis::{
+    Severity, Surroundings,
+    preflight::{
+        programs::{Linkage, Program, is_part_of_stack},
+        replay::Replay,
+        safeguards, start,
+    },
+};
+use core_scheduler::{Settings, schedule};
+use core_status::{Input, Status};
+use core_types::Release;
+use core_values::DateTime;
+use core_xml::Document;
+
+fn input(cib: Document) -> Input {
+    Input::new(cib, DateTime::from_timestamp(0), Release::OLDEST)
+}
+
+#[test]
+fn a_difference_is_told_once_and_without_values() {
+    let cib = edited(&Setup::shop().running(), "secret", "hunter2");
+    let replay = |other: Document| {
+        let upstream = schedule(Status::read(input(other)), Settings::default()).write_graph(7);
+        let mut replay = Replay::default();
+        replay.compare("a", &input(cib.clone()), &upstream);
+        replay.compare("b", &input(cib.clone()), &upstream);
+        replay.findings().map(|finding| format!("{}: {}", finding.severity.name(), finding.text)).collect::<String>()
+    };
+
+    assert_eq!(replay(cib.clone()), "");
+    assert_eq!(replay(edited(&cib, "hunter2", "other")), "warning: In a and b, the same actions differ in key");
+    assert_eq!(
+        replay(Setup::shop().running()),
+        "critical: In a and b, only Systole would monitor web on n1 every 10 s, start web on n1 and stop web on n1"
+    );
+}
+
+#[test]
+fn a_missing_symbol_counts_where_its_library_is_replaced() {
+    let severity = |soname: &str, symbol: &str, release: &str| {
+        let library = Linkage { exports: [symbol.to_owned()].into(), ..Linkage::default() };
+        let imports = [symbol, "malloc"].map(str::to_owned).into();
+        let user = Linkage { needed: vec![soname.to_owned()], imports, ..Linkage::default() };
+        let installed = [(soname.to_owned(), library)].into();
+        Program::check(String::new(), &user, &installed, release.parse().unwrap()).finding().severity
+    };
+
+    assert_eq!(severity("libcpg.so.4", "cpg_join", "3.0.0"), Severity::Ok);
+    assert_eq!(severity("libcpg.so.4", "cpg_of_vendor", "3.0.0"), Severity::Critical);
+    assert_eq!(severity("libcrmcommon.so.34", "pcmk__strcmp", "2.1.5"), Severity::Warning);
+    assert_eq!(severity("libcib.so.27", "cib__new", "2.1.5"), Severity::Critical);
+    assert_eq!(severity("libcib.so.27", "cib__new", "2.1.6"), Severity::Warning);
+    assert_eq!(
+        ["/usr/sbin/crm_mon.debian", "/usr/sbin/crm_own", "/opt/crm_mon"].map(is_part_of_stack),
+        [true, false, false]
+    );
+}
+
+#[test]
+fn only_corosync_3_1_from_7_on_can_be_replaced() {
+    let is_refused = |version| start::judge_corosync_version(version).is_some();
+    assert_eq!(["3.1.6", "3.1.7", "3.1.10", "3.2.0"].map(is_refused), [true, false, false, true]);
+}
+
+#[test]
+fn overridden_parameters_and_unknown_classes_are_found() {
+    let setup = Setup { devices: device("power", &[("passwd", "one"), ("password", "two")]), ..Setup::shop() };
+    let metadata =
+        "<resource-agent><parameters><parameter name='password' obsoletes='passwd'/></parameters></resource-agent>";
+    let agents = [((String::new(), "fence_sbd".to_owned()), AgentDescription::parse(metadata).ok())].into();
+
+    let status = Status::read(input(edited(&setup.cib(), "ocf", "upstart")));
+    let findings = start::judge_configuration(&status, &Surroundings { agents, ..Surroundings::default() });
+
+    assert_eq!(
+        findings.iter().map(core_diagnosis::Finding::id).collect::<Vec<_>>(),
+        ["fence-parameter:power", "agent-class:db"]
+    );
+}
+
+#[test]
+fn safeguards_that_are_off_or_cannot_apply_are_left_out() {
+    let has = |options, name| {
+        let status = Status::read(input(Setup { options, ..Setup::shop() }.cib()));
+        safeguards::find_relevant(&status).iter().any(|finding| finding.subject == name)
+    };
+
+    assert!(has(vec![], "HungDelegatesComeLast"));
+    assert!(!has(vec![("stonith-enabled", "false")], "HungDelegatesComeLast"));
+    assert!(!has(vec![("disabled-safeguards", "all")], "HungDelegatesComeLast"));
+    assert!(!has(vec![], "UnguardedNodesStopCleanly"));
+    assert!(has(vec![("stonith-watchdog-timeout", "-1")], "UnguardedNodesStopCleanly"));
+}

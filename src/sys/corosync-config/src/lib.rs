@@ -1,0 +1,8 @@
+//! Reads Corosync's configuration on this host. The daemon and `cluster-status preflight` share it; `core_config` has the rules.
+#![forbid(unsafe_code)]
+
+mod dry_run;
+mod machine;
+
+pub use dry_run::dry_run;
+pub use machine::{Machine, error_with_errno, error_without_errno, parse, read_files, read_totem};
