@@ -54,7 +54,10 @@ impl Daemon {
     pub(crate) fn new(kind: Kind, environment: Environment, spawner: Spawner, logger: Rc<Logger>) -> Daemon {
         let events = Rc::new(Events::default());
         let ended = events.clone();
-        let on_end = move |id, exit| ended.add(Event::Ended(id, exit));
+        let on_end = move |id, result| match result {
+            Ok(exit) => ended.add(Event::Ended(id, exit)),
+            Err(error) => ended.add(Event::NotRun(id, error)),
+        };
         let fencer = Fencer::new(environment.buffer as usize, events.clone(), logger.clone());
         let (release, connections) = (sys_pacemaker_daemon::release(), Connections::new(environment, logger.clone()));
         let (executor, connections) = match kind {
@@ -124,6 +127,7 @@ impl Daemon {
         let mut executor = self.executor.borrow_mut();
         match event {
             Event::Ended(id, exit) => executor.ended(id, exit, now),
+            Event::NotRun(id, error) => executor.not_started(id, error, now),
             Event::Fenced(id, answer) => executor.handle_fencer_result(id, answer, now),
             Event::FencerLost => executor.fencer_lost(now),
             Event::Answered(id, answer) => {

@@ -1,6 +1,6 @@
 //! Events of processes, the fencer and systemd that the executor has not handled yet.
 
-use core_agents::{Class, Outcome, ProcessExit, UnitAnswer};
+use core_agents::{Class, Outcome, ProcessExit, StartError, UnitAnswer};
 use core_executor::OperationId;
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -10,6 +10,8 @@ use tokio::sync::Notify;
 pub(crate) enum Event {
     /// An agent's process has ended.
     Ended(OperationId, ProcessExit),
+    /// A new process could not run its agent.
+    NotRun(OperationId, StartError),
     /// The fencer has replied.
     Fenced(OperationId, Outcome),
     /// The connection to the fencer is lost.

@@ -62,7 +62,7 @@ impl Daemon {
         let ended = exits.clone();
         let processes = Processes::new(spawner, logger.clone(), move |run, exit| {
             let pid = ended.pids.borrow_mut().remove(&run).unwrap_or(0);
-            ended.add(run, AgentExit { pid, exit: Ok(exit) });
+            ended.add(run, AgentExit { pid, exit });
         });
         let settings = Settings {
             node: cluster.as_ref().map_or_else(|| ALONE.to_owned(), Cluster::own_name).into(),

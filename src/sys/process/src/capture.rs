@@ -3,6 +3,7 @@
 use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
+use std::sync::Arc;
 
 /// Maximum length of a stream that the executor keeps, in bytes. It keeps the end, where agents report why they fail.
 pub const OUTPUT_MAX: usize = 1 << 20;
@@ -14,7 +15,7 @@ const CHUNKS_MAX: usize = 16;
 #[derive(Debug)]
 pub(crate) struct Capture {
     /// `None` once the other end is closed.
-    pipe: Option<OwnedFd>,
+    pipe: Option<Arc<OwnedFd>>,
     text: Vec<u8>,
     /// Number of bytes to keep.
     max: usize,
@@ -24,12 +25,17 @@ impl Capture {
     /// Makes a pipe's read end non-blocking and captures it. Only the last `max` bytes are kept.
     pub(crate) fn new(pipe: OwnedFd, max: usize) -> Result<Capture, Errno> {
         fcntl(&pipe, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
-        Ok(Capture { pipe: Some(pipe), text: Vec::new(), max })
+        Ok(Capture { pipe: Some(Arc::new(pipe)), text: Vec::new(), max })
     }
 
     /// Returns the pipe; `None` once it is closed.
     pub(crate) fn fd(&self) -> Option<BorrowedFd<'_>> {
         self.pipe.as_ref().map(AsFd::as_fd)
+    }
+
+    /// Returns the pipe, which stays open as long as the caller keeps it.
+    pub(crate) fn shared_fd(&self) -> Option<Arc<OwnedFd>> {
+        self.pipe.clone()
     }
 
     /// Reads available output without waiting, and closes the pipe at its end or after an error. Returns whether there

@@ -1,16 +1,18 @@
 //! A child process, and how it is started.
 
 use crate::capture::{Capture, OUTPUT_MAX};
-use crate::executable::Executable;
+use crate::executable::{Executable, read_number};
 use crate::program::{Exit, Program};
-use crate::{descriptors, direct, end, guest};
+use crate::{direct, end, guest};
 use core_types::text::from_vec;
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
+use nix::sys::resource::{Resource, getrlimit, rlim_t, setrlimit};
 use nix::sys::signal::{SigHandler, Signal, kill, killpg};
 use nix::sys::wait::waitpid;
 use nix::unistd::Pid;
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 /// The reason why a child was not started.
@@ -36,7 +38,8 @@ pub enum Stream {
 /// Starts children that inherit neither descriptors nor priority.
 #[derive(Debug)]
 pub struct Spawner {
-    nice: i32,
+    /// The limits for open files with which a daemon was started.
+    file_limits: Option<(rlim_t, rlim_t)>,
     environment: Vec<(String, Option<String>)>,
     /// Whether the process belongs to a program that uses Systole's library: see [`crate::guest`].
     guest: bool,
@@ -44,38 +47,26 @@ pub struct Spawner {
 }
 
 impl Spawner {
-    /// Creates a spawner. Call this once, before other code opens descriptors: all inherited ones are marked close-on-exec.
-    /// Descriptors that this process opens itself are close-on-exec anyway. `environment` has the changes for all children
-    /// (`None` removes a variable). SIGCHLD gets its default action: if it is ignored, the kernel discards exit statuses.
+    /// Creates a daemon's spawner. `environment` has the changes for all children (`None` removes a variable). SIGCHLD gets its
+    /// default action: if it is ignored, the kernel discards exit statuses.
     pub fn new(environment: Vec<(String, Option<String>)>) -> Result<Spawner, Errno> {
         // SAFETY: no handler is installed, and the process is this program's own
         unsafe { nix::sys::signal::signal(Signal::SIGCHLD, SigHandler::SigDfl) }?;
-        descriptors::hide_from_children();
-        // SAFETY: sched_getscheduler(2) takes and gives plain integers; 0 is the caller.
-        let policy = Errno::result(unsafe { libc::sched_getscheduler(0) })?;
-        if policy != libc::SCHED_OTHER && policy & libc::SCHED_RESET_ON_FORK == 0 {
-            // SAFETY: a plain structure for which all zeros is a value.
-            let mut parameters: libc::sched_param = unsafe { std::mem::zeroed() };
-            // SAFETY: sched_getparam(2) fills the structure, which outlives the call.
-            Errno::result(unsafe { libc::sched_getparam(0, &mut parameters) })?;
-            let policy = policy | libc::SCHED_RESET_ON_FORK;
-            // SAFETY: sched_setscheduler(2) reads the structure, which outlives the call.
-            Errno::result(unsafe { libc::sched_setscheduler(0, policy, &parameters) })?;
-        }
-        // SAFETY: getpriority(2) takes and gives plain integers; -1 may be a valid value, and is harmless here.
-        let nice = unsafe { libc::getpriority(libc::PRIO_PROCESS, 0) };
-        Ok(Spawner { nice, environment, guest: false, output_max: OUTPUT_MAX })
+
+        // A child takes four descriptors here and two in the reference, so the usual soft limit would allow fewer agents.
+        let (soft, hard) = getrlimit(Resource::RLIMIT_NOFILE)?;
+        let file_limits = setrlimit(Resource::RLIMIT_NOFILE, hard, hard).ok().map(|()| (soft, hard));
+        Ok(Spawner { file_limits, environment, guest: false, output_max: OUTPUT_MAX })
     }
 
-    /// Creates a spawner for a library, which must not change its process. Each child drops inherited state itself, and the
-    /// process may wait for any child or ignore SIGCHLD. `output_max` is the number of bytes that are kept from the end of each
-    /// stream.
+    /// Creates a spawner for a library, which must not change its process. That may wait for any child or ignore SIGCHLD.
+    /// `output_max` is the number of bytes that are kept from the end of each stream.
     #[must_use]
     pub fn for_library(output_max: usize) -> Spawner {
-        Spawner { nice: 0, environment: Vec::new(), guest: true, output_max }
+        Spawner { file_limits: None, environment: Vec::new(), guest: true, output_max }
     }
 
-    /// Starts a child.
+    /// Starts a child. A daemon does not wait for its program to load: see [`Child::start_error`].
     ///
     /// # Errors
     /// The child was not started.
@@ -85,15 +76,12 @@ impl Spawner {
             let started = guest::start(program).map_err(to_spawn_error)?;
             return Child::from_waiter(started, self.output_max).map_err(SpawnError::NoProcess);
         }
-        let (executable, streams) = Executable::new(program, &self.environment).map_err(to_spawn_error)?;
-        let pid = direct::start(&executable).map_err(to_spawn_error)?;
+        let (executable, streams) =
+            Executable::new(program, &self.environment, self.file_limits).map_err(to_spawn_error)?;
+        let (pid, failure) = direct::start(&executable).map_err(to_spawn_error)?;
         drop(executable); // the child alone keeps the other ends of its streams
-        if self.nice != 0 {
-            // SAFETY: setpriority(2) takes plain integers; the child still exists, because nothing has waited for it.
-            let _ignored = unsafe { libc::setpriority(libc::PRIO_PROCESS, pid.as_raw().cast_unsigned(), 0) }; // may be forbidden
-        }
-        let child =
-            end::watch_child(pid).and_then(|end| Child::new(pid, end, Parent::Caller, streams, self.output_max));
+        let child = end::watch_child(pid)
+            .and_then(|end| Child::new(pid, end, Parent::Caller { failure }, streams, self.output_max));
         child.map_err(|error| {
             let _ignored = killpg(pid, Signal::SIGKILL); // it may have ended
             let _ignored = waitpid(pid, None); // the first error is returned
@@ -112,9 +100,10 @@ fn to_spawn_error(errno: Errno) -> SpawnError {
 }
 
 /// The process that reaps a child.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 enum Parent {
-    Caller,
+    /// This process. `failure` gets the errno if the program cannot run.
+    Caller { failure: OwnedFd },
     /// The waiter of a library's spawner. `None` once it was reaped itself.
     Waiter(Option<Pid>),
 }
@@ -124,7 +113,7 @@ enum Parent {
 pub struct Child {
     pid: Pid,
     /// Readable when the child has ended. With a waiter, it is the pipe for its report.
-    end: OwnedFd,
+    end: Arc<OwnedFd>,
     parent: Parent,
     out: Capture,
     err: Capture,
@@ -141,7 +130,7 @@ impl Child {
         output_max: usize,
     ) -> Result<Child, Errno> {
         let (out, err) = (Capture::new(out, output_max)?, Capture::new(err, output_max)?);
-        Ok(Child { pid, end, parent, out, err, exit: None })
+        Ok(Child { pid, end: Arc::new(end), parent, out, err, exit: None })
     }
 
     /// Creates a child for a program that a waiter has started (see [`guest`]). After an error, kills the program's
@@ -164,6 +153,18 @@ impl Child {
     #[must_use]
     pub fn end_fd(&self) -> BorrowedFd<'_> {
         self.end.as_fd()
+    }
+
+    /// Returns the descriptors for the child's end and for its two streams, so that an event loop needs no duplicates.
+    #[must_use]
+    pub fn shared_fds(&self) -> (Arc<OwnedFd>, [Option<Arc<OwnedFd>>; 2]) {
+        (self.end.clone(), [&self.out, &self.err].map(Capture::shared_fd))
+    }
+
+    /// Takes the reason why a daemon's child has ended without running its program.
+    pub fn start_error(&mut self) -> Option<SpawnError> {
+        let Parent::Caller { failure } = &self.parent else { return None };
+        read_number(failure).map(|errno| to_spawn_error(Errno::from_raw(errno)))
     }
 
     /// Returns the pipe and the captured output of a stream.
@@ -254,7 +255,7 @@ impl Child {
 
     /// Returns whether a waiter has reported the end. Another process may then have the child's id.
     fn is_reported(&self) -> bool {
-        self.parent != Parent::Caller
+        matches!(self.parent, Parent::Waiter(_))
             && poll(&mut [PollFd::new(self.end.as_fd(), PollFlags::POLLIN)], PollTimeout::ZERO) != Ok(0)
     }
 

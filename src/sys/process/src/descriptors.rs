@@ -1,33 +1,23 @@
 //! Keeps a process's descriptors from its children.
 //!
-//! close_range(2) does that in one call, but it needs Linux 5.11, and the seccomp filters of containers may refuse it. The fallback
+//! close_range(2) does that in one call, but it needs Linux 5.9, and the seccomp filters of containers may refuse it. The fallback
 //! visits each descriptor. All functions only make system calls, so they can run between fork and exec.
 
-use std::ffi::{CStr, c_int, c_uint};
+use std::ffi::{CStr, c_int};
 use std::mem::offset_of;
 use std::ops::RangeInclusive;
 
 /// Maximum number of descriptors that are tried without `/proc`. It is the kernel's default for `fs.nr_open`.
 const TRIED_MAX: c_int = 1 << 20;
 
-/// Marks all descriptors except the standard streams as close-on-exec.
-pub(crate) fn hide_from_children() {
-    let range = libc::STDERR_FILENO + 1..=c_int::MAX;
-    // SAFETY: with this flag, nothing is closed now
-    if !unsafe { close_range(&range, libc::CLOSE_RANGE_CLOEXEC) } {
-        // SAFETY: fcntl(2) takes plain integers, and fails for a descriptor that is not open
-        visit_open(&range, |fd| _ = unsafe { libc::fcntl(fd, libc::F_SETFD, libc::FD_CLOEXEC) });
-    }
-}
-
-/// Closes all descriptors except one, which is above 0.
+/// Closes the descriptors from `first` on, except one of them.
 ///
 /// # Safety
 /// The process never uses the others again.
-pub(crate) unsafe fn close_all_except(kept: c_int) {
-    for range in [0..=kept - 1, kept + 1..=c_int::MAX] {
+pub(crate) unsafe fn close_from(first: c_int, kept: c_int) {
+    for range in [first..=kept - 1, kept + 1..=c_int::MAX] {
         // SAFETY: the caller's contract
-        if !unsafe { close_range(&range, 0) } {
+        if !range.is_empty() && !unsafe { close_range(&range) } {
             // SAFETY: the same. close(3) is avoided because it is a cancellation point.
             visit_open(&range, |fd| _ = unsafe { libc::syscall(libc::SYS_close, fd) });
         }
@@ -37,10 +27,10 @@ pub(crate) unsafe fn close_all_except(kept: c_int) {
 /// Returns whether close_range(2) has succeeded. glibc only has a wrapper for it since 2.34.
 ///
 /// # Safety
-/// Unless `flags` keeps them open, the descriptors are never used again.
-unsafe fn close_range(range: &RangeInclusive<c_int>, flags: c_uint) -> bool {
+/// The descriptors are never used again.
+unsafe fn close_range(range: &RangeInclusive<c_int>) -> bool {
     // SAFETY: plain integers, and the caller's contract
-    unsafe { libc::syscall(libc::SYS_close_range, *range.start(), *range.end(), flags) == 0 }
+    unsafe { libc::syscall(libc::SYS_close_range, *range.start(), *range.end(), 0) == 0 }
 }
 
 /// Calls `visit` for each open descriptor in a range, and possibly for numbers that are not open.

@@ -1,56 +1,30 @@
 //! Starts programs as direct children.
 //!
-//! A child uses this process's memory until it runs its program, as with vfork(2), so that nothing is copied. posix_spawn(3) does the
-//! same, but Debian 12's makes two system calls for each signal.
+//! execve(2) can wait for a stalled disk, and a daemon must go on meanwhile. That rules out vfork(2) and posix_spawn(3).
 
-use crate::executable::{Executable, with_signals_blocked};
+use crate::executable::{Executable, pipe, with_signals_blocked};
 use nix::errno::Errno;
-use nix::sys::wait::waitpid;
-use nix::unistd::Pid;
-use std::ffi::{c_int, c_void};
-use std::sync::atomic::{AtomicI32, Ordering};
+use nix::fcntl::{FcntlArg, OFlag, fcntl};
+use nix::unistd::{ForkResult, Pid, fork, setpgid};
+use std::os::fd::{AsRawFd, OwnedFd};
 
-/// Size of the child's stack in 16-byte units. execvpe(3) also keeps a list of the arguments there if the file is a script without a
-/// first line.
-const STACK: usize = 4096;
-
-/// What the child uses.
-struct Launch<'a> {
-    executable: &'a Executable,
-    /// The child's error, or 0.
-    error: AtomicI32,
-}
-
-/// Starts a program as a child of this process. Returns its process id once execve(2) has succeeded.
+/// Starts a program as a child of this process. Returns its process id, and a pipe that gets the errno if it cannot run.
 ///
 /// # Errors
-/// The error of a system call, execve(2) included.
-pub(crate) fn start(executable: &Executable) -> Result<Pid, Errno> {
-    let launch = Launch { executable, error: AtomicI32::new(0) };
-    let mut stack = Box::<[u128]>::new_uninit_slice(STACK + executable.argv_len());
-    let flags = libc::CLONE_VM | libc::CLONE_VFORK | libc::SIGCHLD;
-    let pid = with_signals_blocked(|| {
-        let launch = std::ptr::from_ref(&launch).cast_mut().cast::<c_void>();
-        // SAFETY: clone(2) with a stack of the child's own, whose end is aligned. This thread waits until the child has exited or run
-        // its program, so that the stack and `launch` outlive its use of them.
-        Errno::result(unsafe { libc::clone(exec_in_child, stack.as_mut_ptr_range().end.cast(), flags, launch) })
-    })?;
-    let pid = Pid::from_raw(pid);
-    match launch.error.load(Ordering::Relaxed) {
-        0 => Ok(pid),
-        error => {
-            let _ignored = waitpid(pid, None); // it has exited
-            Err(Errno::from_raw(error))
-        }
-    }
-}
+/// No process could be created.
+pub(crate) fn start(executable: &Executable) -> Result<(Pid, OwnedFd), Errno> {
+    let (failure, failure_writer) = pipe()?;
+    fcntl(&failure, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
 
-/// Runs in the child: executes the program. If that fails, stores the errno in the [`Launch`] and exits with 1.
-/// Only makes system calls.
-extern "C" fn exec_in_child(launch: *mut c_void) -> c_int {
-    // SAFETY: `start` passes a launch that outlives the child's use of it
-    let launch = unsafe { &*launch.cast::<Launch<'_>>() };
-    // SAFETY: the child is new and has one thread, and signals are blocked
-    launch.error.store(unsafe { launch.executable.exec() }, Ordering::Relaxed);
-    1
+    // SAFETY: the child only makes system calls. It is new and has one thread, and signals are blocked.
+    let pid = with_signals_blocked(|| unsafe {
+        fork().map(|side| match side {
+            ForkResult::Child => executable.exec_or_report(failure_writer.as_raw_fd()),
+            ForkResult::Parent { child } => child,
+        })
+    })?;
+
+    // The caller may kill the group before the child has run at all. If this fails, the child was first.
+    let _ignored = setpgid(pid, pid);
+    Ok((pid, failure))
 }

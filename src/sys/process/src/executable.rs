@@ -1,12 +1,14 @@
 //! A program with everything that it needs, and how a new process becomes it.
 
+use crate::descriptors;
 use crate::program::{Input, Program, errno, readable_text};
 use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
+use nix::sys::resource::{Resource, rlim_t, setrlimit};
 use nix::unistd::pipe2;
 use std::collections::BTreeMap;
 use std::ffi::{CString, OsStr, OsString, c_char, c_int};
-use std::os::fd::{AsRawFd, FromRawFd, OwnedFd};
+use std::os::fd::{AsRawFd, FromRawFd, OwnedFd, RawFd};
 use std::os::unix::ffi::OsStrExt;
 use std::ptr::null;
 
@@ -36,6 +38,8 @@ pub(crate) struct Executable {
     arguments: Strings,
     environment: Strings,
     user: Option<(u32, u32)>,
+    /// The soft and hard limit for open files. `None` keeps the parent's.
+    file_limits: Option<(rlim_t, rlim_t)>,
     /// Standard input, output and error. `None` keeps the parent's.
     streams: [Option<OwnedFd>; 3],
 }
@@ -68,6 +72,23 @@ pub(crate) fn pipe() -> Result<(OwnedFd, OwnedFd), Errno> {
     Ok((above_streams(reader)?, above_streams(writer)?))
 }
 
+/// Reads one number from a new process. Returns `None` at the end of the pipe, and also after an error or a short read.
+pub(crate) fn read_number(pipe: &OwnedFd) -> Option<i32> {
+    let mut number = [0; 4];
+    loop {
+        match nix::unistd::read(pipe, &mut number) {
+            Err(Errno::EINTR) => {}
+            read => return (read == Ok(number.len())).then(|| i32::from_ne_bytes(number)),
+        }
+    }
+}
+
+/// Writes numbers to a pipe, which has room for them.
+pub(crate) fn write_numbers<const N: usize>(pipe: RawFd, numbers: [c_int; N]) {
+    // SAFETY: write(2) reads the array, which outlives the call
+    let _ignored = unsafe { libc::write(pipe, numbers.as_ptr().cast(), size_of_val(&numbers)) }; // the reader may be gone
+}
+
 impl Executable {
     /// Prepares a program. `environment` has changes that come before its own. Also returns the pipes from which its output and its
     /// errors can be read.
@@ -77,6 +98,7 @@ impl Executable {
     pub(crate) fn new(
         program: Program<'_>,
         environment: &[(String, Option<String>)],
+        file_limits: Option<(rlim_t, rlim_t)>,
     ) -> Result<(Executable, [OwnedFd; 2]), Errno> {
         let ((out, out_writer), (err, err_writer)) = (pipe()?, pipe()?);
         let input = match program.input {
@@ -92,22 +114,38 @@ impl Executable {
             arguments: Strings::new(arguments.map(<[u8]>::to_vec))?,
             environment: self::environment(common.chain(program.environment.iter().copied()))?,
             user: program.user,
+            file_limits,
             streams: [input.map(above_streams).transpose()?, Some(out_writer), Some(err_writer)],
         };
         Ok((executable, [out, err]))
     }
 
-    /// Returns the number of entries in `argv`, including the program's name and the final null.
-    pub(crate) fn argv_len(&self) -> usize {
-        self.arguments.pointers.len()
+    /// Drops the inherited priority and runs the program. After an error, writes the errno to the pipe `failure` and exits.
+    ///
+    /// # Safety
+    /// As for [`Executable::exec`].
+    pub(crate) unsafe fn exec_or_report(&self, failure: RawFd) -> ! {
+        // SAFETY: system calls that take plain integers or structures that outlive them, and the caller's contract
+        unsafe {
+            // Without permission to change these, the program keeps them, as in the reference.
+            if libc::sched_getscheduler(0) != libc::SCHED_OTHER {
+                let none: libc::sched_param = std::mem::zeroed();
+                libc::sched_setscheduler(0, libc::SCHED_OTHER, &none);
+            }
+            libc::setpriority(libc::PRIO_PROCESS, 0, 0);
+
+            write_numbers(failure, [self.exec(failure)]);
+            libc::_exit(1)
+        }
     }
 
     /// Replaces this process with the program, using its streams and user, in a new process group. Unblocks all
-    /// signals; ignored ones stay ignored, except SIGPIPE. Returns an errno if that fails.
+    /// signals; ignored ones stay ignored, except SIGPIPE. Returns an errno if that fails; of the other descriptors, only `kept` is
+    /// still open then.
     ///
     /// # Safety
     /// The process is new, has one thread and a table of signal handlers of its own, and all signals are blocked.
-    pub(crate) unsafe fn exec(&self) -> c_int {
+    unsafe fn exec(&self, kept: RawFd) -> c_int {
         // SAFETY: system calls that take plain integers or structures that outlive them. Users and groups are set without the C
         // library, which would look for other threads. execvpe(3) gets strings that end with NUL and lists that end with null, and
         // uses no memory but the stack.
@@ -120,6 +158,13 @@ impl Executable {
                     return *libc::__errno_location();
                 }
             }
+
+            // Close-on-exec is too late: a child that waits for its disk would keep the socket of a dead daemon from the next one.
+            descriptors::close_from(libc::STDERR_FILENO + 1, kept);
+            if let Some((soft, hard)) = self.file_limits {
+                let _ignored = setrlimit(Resource::RLIMIT_NOFILE, soft, hard); // an administrator may have lowered them since
+            }
+
             if let Some((user, group)) = self.user
                 && (libc::syscall(SYS_setgroups, 0, null::<libc::gid_t>()) < 0
                     || libc::syscall(SYS_setgid, group) < 0

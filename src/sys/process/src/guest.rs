@@ -5,12 +5,12 @@
 //! library's process that sends no SIGCHLD and that waitpid(2) without `__WALL` does not see.
 
 use crate::descriptors;
-use crate::executable::{Executable, pipe, with_signals_blocked};
+use crate::executable::{Executable, pipe, read_number, with_signals_blocked, write_numbers};
 use crate::program::{Exit, Program};
 use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
 use nix::unistd::Pid;
-use std::ffi::{c_int, c_long};
+use std::ffi::c_long;
 use std::os::fd::{AsRawFd, OwnedFd, RawFd};
 
 /// The waiter's name in the process list, with its NUL.
@@ -43,7 +43,7 @@ struct Prepared {
 /// The error of a system call, execve(2) included.
 pub(crate) fn start(program: Program<'_>) -> Result<Started, Errno> {
     let ((report, report_writer), (failure, failure_writer)) = (pipe()?, pipe()?);
-    let (executable, streams) = Executable::new(program, &[])?;
+    let (executable, streams) = Executable::new(program, &[], None)?;
     let prepared = Prepared { executable, report: report_writer.as_raw_fd(), failure: failure_writer.as_raw_fd() };
     let waiter = start_waiter(&prepared)?;
     drop((prepared, report_writer, failure_writer));
@@ -55,18 +55,6 @@ pub(crate) fn start(program: Program<'_>) -> Result<Started, Errno> {
     };
     fcntl(&report, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
     Ok(Started { waiter, pid: Pid::from_raw(pid), report, streams })
-}
-
-/// Waits for one number from the waiter or the program. Returns `None` when both have closed the pipe, and also after a
-/// read error or a short read.
-fn read_number(pipe: &OwnedFd) -> Option<i32> {
-    let mut number = [0; 4];
-    loop {
-        match nix::unistd::read(pipe, &mut number) {
-            Err(Errno::EINTR) => {}
-            read => return (read == Ok(number.len())).then(|| i32::from_ne_bytes(number)),
-        }
-    }
 }
 
 /// Reads how the program ended. Returns `None` while it runs, and `ECHILD` if the waiter was killed.
@@ -114,12 +102,6 @@ fn start_waiter(prepared: &Prepared) -> Result<Pid, Errno> {
     Ok(Pid::from_raw(copied? as i32))
 }
 
-/// Writes numbers to a pipe, which has room for them.
-fn write_numbers<const N: usize>(pipe: RawFd, numbers: [c_int; N]) {
-    // SAFETY: write(2) reads the array, which outlives the call
-    let _ignored = unsafe { libc::write(pipe, numbers.as_ptr().cast(), size_of_val(&numbers)) }; // the reader may be gone
-}
-
 /// Runs in the waiter: forks the program, writes its id and later how it ended to the report pipe, and exits. Only
 /// makes system calls.
 fn wait_for_program(prepared: &Prepared) -> ! {
@@ -130,7 +112,7 @@ fn wait_for_program(prepared: &Prepared) -> ! {
         libc::signal(libc::SIGCHLD, libc::SIG_DFL);
         let program = copy_process();
         if program == 0 {
-            become_program(prepared);
+            prepared.executable.exec_or_report(prepared.failure);
         }
         if program < 0 {
             write_numbers(prepared.failure, [*libc::__errno_location()]);
@@ -138,7 +120,7 @@ fn wait_for_program(prepared: &Prepared) -> ! {
         }
         let program = program as libc::pid_t;
         // Other processes may wait until these descriptors are closed.
-        descriptors::close_all_except(prepared.report);
+        descriptors::close_from(0, prepared.report);
         libc::prctl(libc::PR_SET_NAME, NAME.as_ptr());
         write_numbers(prepared.report, [program]);
         let mut ended: libc::siginfo_t = std::mem::zeroed();
@@ -150,23 +132,5 @@ fn wait_for_program(prepared: &Prepared) -> ! {
         write_numbers(prepared.report, [ended.si_code, ended.si_status()]);
         libc::waitid(libc::P_PID, program as libc::id_t, &mut ended, flags);
         libc::_exit(0)
-    }
-}
-
-/// Drops inherited state and runs the program. Only makes system calls. After an error, writes the errno to the failure
-/// pipe and exits.
-fn become_program(prepared: &Prepared) -> ! {
-    // SAFETY: system calls that take plain integers or structures that outlive them. This process is a copy with one thread and
-    // blocked signals.
-    unsafe {
-        descriptors::hide_from_children();
-        // Without permission to change these, the program keeps them, as in the reference.
-        if libc::sched_getscheduler(0) != libc::SCHED_OTHER {
-            let none: libc::sched_param = std::mem::zeroed();
-            libc::sched_setscheduler(0, libc::SCHED_OTHER, &none);
-        }
-        libc::setpriority(libc::PRIO_PROCESS, 0, 0);
-        write_numbers(prepared.failure, [prepared.executable.exec()]);
-        libc::_exit(1)
     }
 }

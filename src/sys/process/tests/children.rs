@@ -178,7 +178,11 @@ fn the_end_is_reported_while_others_keep_the_pipes_open() {
 fn programs_that_cannot_run_return_a_reason() {
     let folder = Folder::new();
     let spawner = Spawner::new(Vec::new()).expect("a spawner");
-    let spawn = |path: &Path| spawner.spawn(plain(path, &[OsStr::new("x")])).map(|mut child| end(&mut child));
+    let spawn = |path: &Path| {
+        let mut child = spawner.spawn(plain(path, &[OsStr::new("x")]))?;
+        let result = end(&mut child);
+        child.start_error().map_or(Ok(result), Err)
+    };
     assert_eq!(spawn(Path::new("/no/such")), Err(SpawnError::StatFailed(Errno::ENOENT)));
     let text = folder.script("text", "echo $0 $1", 0o644);
     assert_eq!(spawn(&text), Err(SpawnError::NotRun(Errno::EACCES)));
@@ -227,7 +231,7 @@ fn on_all_kernels(test: fn()) {
         (newer.clone(), Errno::ENOSYS),
         (newer, Errno::EPERM),
         (vec![libc::SYS_pidfd_send_signal], Errno::EPERM),
-        // Linux 5.10 lacks a flag, and the descriptors cannot be listed either
+        // the descriptors cannot be listed either
         (vec![libc::SYS_close_range, libc::SYS_getdents64], Errno::EINVAL),
     ] {
         let thread = std::thread::Builder::new().name(format!("{errno} for {calls:?}"));

@@ -3,7 +3,6 @@
 use crate::Logger;
 use core_agents::{ProcessExit, StartError};
 use core_types::Level;
-use nix::errno::Errno;
 use std::cell::RefCell;
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -16,17 +15,20 @@ use sys_process::{Child, Exit, Program, SpawnError, Spawner, Stream};
 use tokio::io::unix::AsyncFdReadyGuard;
 use tokio::task::spawn_local;
 
+/// How a process has ended, or why it could not run its program.
+type ProcessResult = Result<ProcessExit, StartError>;
+
 /// The running processes, by an id of the caller's.
 pub struct Processes<I> {
     spawner: Spawner,
     children: RefCell<HashMap<I, Child>>,
-    on_end: Box<dyn Fn(I, ProcessExit)>,
+    on_end: Box<dyn Fn(I, ProcessResult)>,
     logger: Rc<Logger>,
 }
 
 impl<I: Copy + Eq + Hash + 'static> Processes<I> {
     /// Creates an empty set. `on_end` is called when a process has ended.
-    pub fn new(spawner: Spawner, logger: Rc<Logger>, on_end: impl Fn(I, ProcessExit) + 'static) -> Processes<I> {
+    pub fn new(spawner: Spawner, logger: Rc<Logger>, on_end: impl Fn(I, ProcessResult) + 'static) -> Processes<I> {
         Processes { spawner, children: RefCell::default(), on_end: Box::new(on_end), logger }
     }
 
@@ -35,14 +37,9 @@ impl<I: Copy + Eq + Hash + 'static> Processes<I> {
     /// # Errors
     /// The program was not started.
     pub fn start(self: &Rc<Processes<I>>, id: I, program: Program<'_>) -> Result<u32, StartError> {
-        let describe = |errno: Errno| (errno as i32, errno.desc().to_owned());
-        let mut child = self.spawner.spawn(program).map_err(|error| match error {
-            SpawnError::StatFailed(errno) => StartError::StatFailed(describe(errno).0, describe(errno).1),
-            SpawnError::NoProcess(errno) => StartError::NoProcess(describe(errno).0, describe(errno).1),
-            SpawnError::NotRun(errno) => StartError::NotRun(describe(errno).0, describe(errno).1),
-        })?;
+        let child = self.spawner.spawn(program).map_err(to_start_error)?;
         let pid = child.pid();
-        match Watch::of(&mut child) {
+        match Watch::of(&child) {
             Ok(watch) => {
                 self.children.borrow_mut().insert(id, child);
                 spawn_local(watch_process(self.clone(), id, watch));
@@ -74,6 +71,14 @@ impl<I: Copy + Eq + Hash + 'static> Processes<I> {
     }
 }
 
+fn to_start_error(error: SpawnError) -> StartError {
+    match error {
+        SpawnError::StatFailed(errno) => StartError::StatFailed(errno as i32, errno.desc().to_owned()),
+        SpawnError::NoProcess(errno) => StartError::NoProcess(errno as i32, errno.desc().to_owned()),
+        SpawnError::NotRun(errno) => StartError::NotRun(errno as i32, errno.desc().to_owned()),
+    }
+}
+
 /// The descriptors of a process.
 struct Watch {
     end: Readable,
@@ -83,11 +88,10 @@ struct Watch {
 
 impl Watch {
     /// Registers the descriptors for a child's end and its open streams with the event loop.
-    fn of(child: &mut Child) -> io::Result<Watch> {
-        let end = Readable::of(child.end_fd())?;
-        let out = child.stream(Stream::Out).map(Readable::of).transpose()?;
-        let err = child.stream(Stream::Err).map(Readable::of).transpose()?;
-        Ok(Watch { end, out, err })
+    fn of(child: &Child) -> io::Result<Watch> {
+        let (end, streams) = child.shared_fds();
+        let [out, err] = streams.map(|stream| stream.map(Readable::shared).transpose());
+        Ok(Watch { end: Readable::shared(end)?, out: out?, err: err? })
     }
 }
 
@@ -129,6 +133,10 @@ async fn watch_process<I: Copy + Eq + Hash + 'static>(processes: Rc<Processes<I>
     };
     let Some(mut child) = processes.children.borrow_mut().remove(&id) else { return };
     drop(watch);
+    if let Some(error) = child.start_error() {
+        return (processes.on_end)(id, Err(to_start_error(error)));
+    }
+
     let mut output = |stream| {
         let _ignored = child.read(stream); // the process has ended: the rest is read at once or lost
         child.output(stream)
@@ -140,5 +148,5 @@ async fn watch_process<I: Copy + Eq + Hash + 'static>(processes: Rc<Processes<I>
             ProcessExit { code: None, signal: Some((signal, Exit::describe_signal(signal))), stdout, stderr }
         }
     };
-    (processes.on_end)(id, process_exit);
+    (processes.on_end)(id, Ok(process_exit));
 }

@@ -86,19 +86,25 @@ impl Executor {
 
     /// Removes an alert whose agent could not be started, and logs the reason.
     pub(super) fn alert_not_started(&mut self, id: OperationId, reason: &str) {
-        if let Some(alert) = self.alerts.remove(&id) {
+        if let Some(alert) = self.remove_alert(id) {
             let text =
                 format!("Could not send alert: {} ({reason}) | client={}", ExecStatus::Error.name(), alert.client);
             self.log(Level::Notice, "alert_complete", text);
         }
     }
 
-    /// Removes an alert whose agent has ended, and logs the result. No client is notified.
-    pub(super) fn alert_ended(&mut self, id: OperationId, exit: &ProcessExit) {
-        let Some(alert) = self.alerts.remove(&id) else { return };
+    /// Removes an alert and its timer.
+    fn remove_alert(&mut self, id: OperationId) -> Option<Alert> {
+        let alert = self.alerts.remove(&id)?;
         if let Some(timer) = alert.timer {
             self.timers.remove(&(timer, id));
         }
+        Some(alert)
+    }
+
+    /// Removes an alert whose agent has ended, and logs the result. No client is notified.
+    pub(super) fn alert_ended(&mut self, id: OperationId, exit: &ProcessExit) {
+        let Some(alert) = self.remove_alert(id) else { return };
         let Alert { client, pid, timeout, timed_out, .. } = alert;
         let (level, text) = match (exit.code, &exit.signal) {
             (Some(0), _) => (Level::Debug, format!("Alert [{pid}] completed | client={client}")),
