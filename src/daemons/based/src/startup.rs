@@ -34,7 +34,7 @@ pub(crate) fn start(options: Options, environment: &Environment, logger: Rc<Logg
         logger.log(Level::Notice, "main", &format!("Using custom config location: {}", root.display()));
     }
     let mut files = Files { path: &root, logger: &logger };
-    if !files.log_lines_of(|lines| files::can_write(&root, None, lines)) {
+    if !files.log_lines_of(|lines| sys_pacemaker_daemon::can_write(&root, None, lines)) {
         logger.log(Level::Error, "main", &format!("Terminating due to bad permissions on {}", root.display()));
         let root = root.display();
         sys_os::print_error(format_args!("ERROR: Bad permissions on {root} (see logs for details)\n"));
@@ -42,7 +42,7 @@ pub(crate) fn start(options: Options, environment: &Environment, logger: Rc<Logg
     }
     let release = sys_pacemaker_daemon::release();
     let host = ThisHost::new(release, &logger);
-    let is_writable = |name| files.log_lines_of(|lines| files::can_write(&root, Some(name), lines));
+    let is_writable = |name| files.log_lines_of(|lines| sys_pacemaker_daemon::can_write(&root, Some(name), lines));
     let selected = match [stored::LIVE, stored::DIGEST].map(is_writable).contains(&false) {
         true => None,
         false => select_cib(&mut files, !options.stand_alone, host.latest(), release).ok(),

@@ -1,7 +1,6 @@
 //! The files in which the scheduler's inputs are saved, so that users can see later why the cluster did something.
 
 use core_status::default_option;
-use core_types::paths;
 use core_xml::{Document, cib_digest};
 use std::{fs, io, path::PathBuf};
 
@@ -43,13 +42,6 @@ pub(crate) struct Inputs {
     /// Digest of the last input, unless it was not saved.
     last_digest: Option<String>,
     last_file: Option<PathBuf>,
-}
-
-/// Checks that files can be created in the folder.
-pub(crate) fn check_folder() -> io::Result<()> {
-    let probe = PathBuf::from(paths::SCHEDULER_INPUTS).join(".test");
-    fs::write(&probe, "")?;
-    fs::remove_file(probe)
 }
 
 impl Inputs {

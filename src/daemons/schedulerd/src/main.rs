@@ -33,9 +33,13 @@ fn run(verbose: u8) -> u8 {
 async fn serve(environment: Environment, logger: &Rc<Logger>) -> Result<u8, u8> {
     let log = |level, text: &str| logger.log(level, "main", text);
     log(Level::Notice, "Starting Pacemaker scheduler");
-    inputs::check_folder().map_err(|error| {
-        logger.fatal(&format!("Terminating due to bad permissions on {}: {error}", paths::SCHEDULER_INPUTS))
-    })?;
+
+    let mut reasons = Vec::new();
+    if !sys_pacemaker_daemon::can_write(paths::SCHEDULER_INPUTS.as_ref(), None, &mut reasons) {
+        logger.log_all(&reasons);
+        return Err(logger.fatal(&format!("Terminating due to bad permissions on {}", paths::SCHEDULER_INPUTS)));
+    }
+
     let sockets = sys_pacemaker_daemon::bind(&[scheduler::NAME], &environment).map_err(|error| {
         log(Level::Error, &format!("Could not start {} IPC server: {error}", scheduler::NAME));
         logger.fatal("Failed to create pacemaker-schedulerd server: exiting and inhibiting respawn")

@@ -193,3 +193,13 @@ fn replies_as_3_0_count_from_one_and_name_no_problems() {
     assert!(first.contains(" version=\"3.20.0\"") && first.contains("transition_id=\"1\""), "{first}");
     assert!(first.contains("crm-tgraph-in") && !first.contains("-errors=") && !first.contains("-warnings="), "{first}");
 }
+
+#[test]
+fn a_read_only_disk_does_not_prevent_the_start() {
+    let Some(host) = testkit::pacemaker::host("read-only inputs", &[REFERENCE], &[]) else { return };
+    assert!(testkit::pacemaker::shell(&host, "cd /var/lib/pacemaker && mount -o bind,ro pengine pengine").success());
+
+    let mut daemon = Running::start(&host, "env", &["PCMK_stderr=no", "PCMK_logfile=/run/log", SYSTOLE]);
+    daemon.await_socket(&host, "pengine");
+    assert_eq!(daemon.terminate(&host, "pacemaker-schedulerd").status, "exit 0");
+}
