@@ -185,7 +185,7 @@ impl Daemon {
     pub(crate) async fn adopt_running(self: &Rc<Daemon>) -> Result<(), u8> {
         for child in DAEMONS {
             let (liveness, server) = children::check_liveness(child, None).await;
-            match (liveness, server.or_else(|| sys_pacemaker_daemon::find_process(child.definition().name))) {
+            match (liveness, server.or_else(|| children::find_starting(child))) {
                 (Liveness::Foreign, _) => {
                     let text = format!("The socket of {} belongs to another program", child.definition().name);
                     self.log(Level::Critical, "find_and_track_existing_processes", &text);

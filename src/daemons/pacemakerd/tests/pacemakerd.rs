@@ -111,6 +111,19 @@ fn daemons_that_are_still_starting_are_adopted() {
 }
 
 #[test]
+fn the_daemon_of_a_container_is_left_alone() {
+    let Some((host, _corosync)) = host("a container's daemon") else { return };
+    let arguments = ["--net", "sh", "-c", "printf pacemaker-based >/proc/self/comm; sleep 600; true"];
+    let _namesake = Running::spawn(&host, "unshare", &arguments, Stdio::null()).expect("nsenter runs");
+    let count = || shell(&host, "pgrep -cx pacemaker-based -P 0").stdout;
+    await_state(&host, "the container's daemon", || count().trim() == "1");
+
+    let _pacemakerd = start(&host);
+    await_state(&host, "the state", || all_run(&host));
+    assert_eq!(count().trim(), "1");
+}
+
+#[test]
 fn valgrind_runs_a_daemon_and_the_end_is_delayed() {
     let Some((host, _corosync)) = host("valgrind") else { return };
     if !shell(&host, "test -x /usr/bin/valgrind").success() {
