@@ -14,6 +14,8 @@ use tokio::task::{JoinHandle, spawn_blocking, spawn_local};
 
 /// Pause after a write in multiples of its duration, so that a large CIB is not written all the time.
 const WRITE_PAUSE_FACTOR: u32 = 3;
+/// The longest pause. A write that took longer has waited for its disk, and changes are not safe until the next one.
+const WRITE_PAUSE_MAX: Duration = Duration::from_millis(500);
 
 /// State of the writes to disk.
 pub(crate) struct Disk {
@@ -102,7 +104,7 @@ impl Disk {
                 let text = format!("Disabling CIB disk writes after failure: exited {}", exit_code(failed));
                 self.logger.log(Level::Error, "cib_diskwrite_complete", &text);
             }
-            self.pause(began.elapsed() * WRITE_PAUSE_FACTOR).await;
+            self.pause(WRITE_PAUSE_MAX.min(began.elapsed() * WRITE_PAUSE_FACTOR)).await;
         }
     }
 

@@ -71,9 +71,8 @@ impl Bus {
     /// Sends a call. Returns the number that its reply will have, or `None` if the call can't be sent.
     #[must_use]
     pub fn send(&self, call: &UnitCall) -> Option<u32> {
-        let number = self.channel.send(build_message(call)?).ok()?;
-        self.channel.flush();
-        Some(number)
+        // A flush would block while the bus is paused. What its socket cannot take goes out when earlier replies are received.
+        self.channel.send(build_message(call)?).ok()
     }
 
     /// Subscribes to signals for jobs that have ended; [`Bus::receive_pending`] returns them. No signal is missed for

@@ -13,7 +13,8 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::Notify;
 use tokio::task::{spawn_local, yield_now};
 
-/// Maximum number of connections of one user other than root. Each has its own ring buffers.
+/// Maximum number of connections of one user other than root and the cluster's own, which connects for all remote nodes.
+/// Each has its own ring buffers.
 const CONNECTIONS_MAX: usize = 256;
 /// Maximum length of a message that a client can have buffers for, in bytes, unless `PCMK_ipc_buffer` is larger.
 const MESSAGE_CAP: u32 = 2 << 20;
@@ -189,7 +190,8 @@ fn admit<S: Service>(
         handshake.refuse(errno as i32);
         return None;
     }
-    if hello.uid != 0 && connections.count_of_user(hello.uid) >= CONNECTIONS_MAX {
+    let is_privileged = || hello.uid == 0 || sys_os::user_id(USER).ok().flatten() == Some(hello.uid);
+    if connections.count_of_user(hello.uid) >= CONNECTIONS_MAX && !is_privileged() {
         let text = format!("Refusing IPC client [{}]: user {} has {CONNECTIONS_MAX} connections", hello.pid, hello.uid);
         service.log(Level::Warning, S::ACCEPT_FUNCTION, &text);
         handshake.refuse(Errno::EAGAIN as i32);
@@ -231,9 +233,16 @@ fn preferred_buffer_size<S: Service>(service: &Rc<S>) -> u32 {
     // messages grow over time
     let size = HEADER_SIZE + longest + longest / 4;
     let all = (service.connections().count() + 1).saturating_mul(BUFFERS * size);
+    let has_room = || {
+        let space = nix::sys::statvfs::statvfs("/dev/shm");
+        space.is_ok_and(|space| {
+            (space.blocks_available() as usize).saturating_mul(space.fragment_size() as usize) >= 2 * all
+        })
+    };
     let fits = service.environment().transport == TransportType::Shm
         && all <= EXTRA_BUFFERS_MAX
-        && size <= MESSAGE_CAP as usize;
+        && size <= MESSAGE_CAP as usize
+        && has_room();
     if fits { u32::try_from(size).unwrap_or(0) } else { 0 }
 }
 

@@ -4,7 +4,7 @@ use crate::{Environment, Logger, exit};
 use core_types::{Level, paths::CORES};
 use nix::errno::Errno;
 use nix::sys::{signal::Signal, stat};
-use std::{ffi::CStr, path::PathBuf, rc::Rc};
+use std::{ffi::CStr, path::PathBuf, rc::Rc, time::Duration};
 use sys_process::Spawner;
 use tokio::signal::unix::{self, SignalKind};
 
@@ -36,8 +36,12 @@ pub fn run(
 /// # Errors
 /// The reason why the loop could not start.
 pub fn block_on<T>(work: impl Future<Output = T>) -> Result<T, String> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().thread_keep_alive(Duration::MAX).build();
     let runtime = runtime.map_err(|error| format!("Could not start the event loop: {error}"))?;
+
+    // If the system refuses a new thread, tokio queues a blocking call for an existing one, but panics if there is none.
+    drop(runtime.spawn_blocking(|| ()));
+
     let result = tokio::task::LocalSet::new().block_on(&runtime, work);
     runtime.shutdown_background();
     Ok(result)
