@@ -8,6 +8,8 @@ pub(super) struct Case {
     pub(super) is_in_sample: bool,
     /// Whether it also runs on mixed clusters.
     pub(super) is_mixed: bool,
+    /// Whether upstream's outcome depends on a race, so that it has no usual one.
+    pub(super) is_race: bool,
     /// Harms that a cluster of only Systole must avoid, although upstream has them.
     pub(super) forbidden: Vec<&'static str>,
     /// Harms that it must cause, although upstream does not: a fencing that is needed.
@@ -50,6 +52,7 @@ pub(super) fn all() -> Vec<Case> {
         match (line.split_once(' ').unwrap_or((line, "")), cases.last_mut()) {
             (("sample", ""), Some(case)) => case.is_in_sample = true,
             (("mixed", ""), Some(case)) => case.is_mixed = true,
+            (("race", ""), Some(case)) => case.is_race = true,
             (("bugfix", named), Some(case)) => case.bug_fixes.extend(named.split_once(' ').map(|(_, finding)| finding)),
             (("never", harm), Some(case)) => case.forbidden.push(harm),
             (("always", harm), Some(case)) => {

@@ -18,6 +18,7 @@ use crate::{
 use std::{
     fs,
     hash::{DefaultHasher, Hash, Hasher},
+    ops::Range,
     path::PathBuf,
     process::Command,
 };
@@ -25,6 +26,9 @@ use testkit::{
     cluster::{Build, DEBIAN, DEBIAN_13, SYSTOLE, SYSTOLE_13},
     library,
 };
+
+/// The number of runs in which upstream may show each outcome of a race.
+const RACE_RUNS: usize = 10;
 
 /// Which nodes run which stack at first. In mixed clusters, the last member differs from all other nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -142,8 +146,8 @@ impl Lab<'_> {
         let is_excused = |finding: &str| {
             case.bug_fixes.contains(&finding) || (standard == Standard::NoWorse && case.excused.contains(&finding))
         };
-        let against = |ours: &Outcome, count: usize| -> Result<Verdict> {
-            let timelines = self.timelines(scenario, (0..count).map(|number| (Lineup::Upstream, number)))?;
+        let against = |ours: &Outcome, numbers: Range<usize>| -> Result<Verdict> {
+            let timelines = self.timelines(scenario, numbers.map(|number| (Lineup::Upstream, number)))?;
             let upstream: Vec<Outcome> = timelines.iter().map(|timeline| outcome(timeline)).collect();
             let mut verdict = Verdict::of(ours, &upstream, standard);
             for findings in [&mut verdict.certain, &mut verdict.doubtful] {
@@ -153,13 +157,19 @@ impl Lab<'_> {
         };
 
         let ours = outcome(timeline);
-        let mut verdict = against(&ours, 1)?;
-        if !verdict.certain.is_empty() {
-            verdict = against(&ours, self.upstream_runs)?;
+        let mut verdict = against(&ours, 0..1)?;
+        if case.is_race {
+            for number in 1..RACE_RUNS {
+                if !verdict.certain.is_empty() {
+                    verdict = against(&ours, number..number + 1)?;
+                }
+            }
+        } else if !verdict.certain.is_empty() {
+            verdict = against(&ours, 0..self.upstream_runs)?;
         }
         let Verdict { certain: mut findings, doubtful } = verdict;
         if findings.is_empty() && !doubtful.is_empty() {
-            let second = against(&outcome(&self.timeline(scenario, lineup, 1)?), self.upstream_runs)?;
+            let second = against(&outcome(&self.timeline(scenario, lineup, 1)?), 0..self.upstream_runs)?;
             findings.extend(doubtful.into_iter().filter(|(finding, _)| second.doubtful.contains_key(finding)));
             findings.extend(second.certain);
         }
