@@ -73,6 +73,12 @@ impl DeviceQuery {
         run.parameters.iter().all(is_harmless).then_some(run)
     }
 
+    /// Returns the parameters that the agent gets for a target, in their order.
+    #[must_use]
+    pub fn input_for(&self, target: &str) -> Vec<(String, String)> {
+        agent_for(&self.device, "status", Some(target), None, &mut Vec::new()).parameters
+    }
+
     /// Returns the agent's name for an action, after `pcmk_ACTION_action`.
     #[must_use]
     pub fn action<'a>(&'a self, action: &'a str) -> &'a str {

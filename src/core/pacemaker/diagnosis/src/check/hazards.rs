@@ -10,10 +10,7 @@ use crate::{
 use core_fencer::READ_ONLY_ACTIONS;
 use core_status::{NoQuorumPolicy, RscFlags, RscId, Status, Task};
 use core_values::{is_true, parse_millis};
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    path::Path,
-};
+use std::{collections::BTreeMap, path::Path};
 
 /// File systems that only one node may mount.
 const LOCAL_TYPES: [&str; 10] = ["ext2", "ext3", "ext4", "xfs", "btrfs", "jfs", "reiserfs", "f2fs", "vfat", "ntfs"];
@@ -173,16 +170,8 @@ fn of_locking(status: &Status, rsc: RscId, primitives: &[RscId]) -> Option<Findi
 /// Finds a fence device that cannot finish, or that can report success while its target runs on.
 fn of_device(bench: &Bench, rsc: RscId) -> Option<Finding> {
     let status = &bench.status;
-    let (agent, id) = (agent_name(status, rsc), &status.resources.definition(rsc).id);
+    let agent = agent_name(status, rsc);
     let get = |name: &str| parameter(status, rsc, name);
-
-    let query = bench.coverage.definition(id)?;
-    let names = status.nodes.ids().map(|node| status[node].name.as_str());
-    let targets: Vec<&str> = names.filter(|name| query.serves(name) == Some(true)).collect();
-    let ports: BTreeSet<&str> = targets.iter().map(|name| query.port(name).unwrap_or(name)).collect();
-    let has_fixed_port = get("pcmk_host_argument").is_empty() && !["", "dynamic"].contains(&get("plug").as_str());
-    let is_one_board = ["fence_ipmilan", "fence_idrac", "fence_ilo4", "fence_ilo5"].contains(&agent)
-        && !(get("ip") + &get("ipaddr")).is_empty();
 
     // In a level, a device that only collects a dump can precede the one that fences.
     let has_levels =
@@ -201,12 +190,6 @@ fn of_device(bench: &Bench, rsc: RscId) -> Option<Finding> {
             Critical,
             "replaces fencing by an action that turns nothing off",
             "Remove its action, pcmk_reboot_action or pcmk_off_action",
-        )
-    } else if ports.len() < targets.len() || (targets.len() > 1 && (has_fixed_port || is_one_board)) {
-        (
-            Critical,
-            "switches the same machine for several nodes",
-            "Give each node its own port in pcmk_host_map, or its own device",
         )
     } else if agent == "fence_kdump" && devices(status).values().all(|other| agent_name(status, *other) == agent) {
         (

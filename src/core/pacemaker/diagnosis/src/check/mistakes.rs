@@ -1,6 +1,6 @@
 //! Finds well-known mistakes in the configuration.
 
-use super::{Bench, Surroundings, disks, evidence, fault::monitor_of, hazards, spelling, timeouts};
+use super::{Bench, Surroundings, disks, evidence, fault::monitor_of, hazards, plugs, spelling, timeouts};
 use crate::{Finding, Severity, forecast::service_of, shell_word};
 use core_fencer::Means;
 use core_scheduler::{Plan, enumerate};
@@ -22,6 +22,7 @@ pub(super) fn find(bench: &Bench, surroundings: &Surroundings, plan: &Plan) -> V
     findings.extend(of_leftovers(status));
     findings.extend(disks::find(status));
     findings.extend(hazards::find(bench, &members));
+    findings.extend(plugs::find(bench, surroundings));
     findings.extend(spelling::find(status));
     findings.extend_from_slice(bench.readiness.findings());
     findings.extend(evidence::find_untested(bench));

@@ -8,6 +8,7 @@ mod families;
 mod fault;
 mod hazards;
 mod mistakes;
+mod plugs;
 mod spelling;
 mod surroundings;
 mod timeouts;

@@ -82,3 +82,33 @@ fn each_planted_mistake_is_the_only_problem() {
     }
     assert_eq!(problems(&sound.replace("'fencing'", "'quorum'"))[0], "unsafe-recovery:fs");
 }
+
+#[test]
+fn a_machine_that_is_switched_for_two_nodes_is_found_under_any_name() {
+    let metadata = "<resource-agent><parameters><parameter name='port_as_ip'/></parameters></resource-agent>";
+    let agents = [((String::new(), "fence_board".to_owned()), core_agents::AgentDescription::parse(metadata).ok())];
+    let surroundings = Surroundings { agents: agents.into(), ..Surroundings::default() };
+    let is_found = |agent, devices: String| {
+        let cib = Setup { devices: devices.replace("fence_sbd", agent), ..Setup::shop() }.cib();
+        check_cib(&cib, &surroundings).findings().iter().any(|finding| finding.text.contains("the same machine"))
+    };
+
+    for (agent, parameters, expected) in [
+        ("fence_x", &[("ip", "pdu")][..], false),
+        ("fence_x", &[("port", "7")], true),
+        ("fence_x", &[("port", "dynamic")], false),
+        ("fence_x", &[("pcmk_host_argument", "none")], false),
+        ("fence_x", &[("pcmk_host_argument", "none"), ("plug", "7")], true),
+        ("apcmastersnmp", &[("port", "161")], false),
+        ("fence_board", &[("ipaddr", "board")], true),
+        ("fence_board", &[("port_as_ip", "1")], false),
+        ("fence_board", &[("ip", "chassis"), ("pcmk_host_argument", "systems_uri")], false),
+    ] {
+        let power = device("power", &[&[("pcmk_host_list", "n1 n2 n3")], parameters].concat());
+        assert_eq!(is_found(agent, power), expected, "{agent} {parameters:?}");
+    }
+
+    let board = |node, ip| device(&format!("of-{node}"), &[("pcmk_host_list", node), ("ip", ip)]);
+    assert!(is_found("fence_board", board("n1", "one") + &board("n2", "one")));
+    assert!(!is_found("fence_board", board("n1", "one") + &board("n2", "two")));
+}
