@@ -53,6 +53,9 @@ use watcher::{Viewer, Watcher};
 
 fn main() -> ExitCode {
     sys_os::name_version_on_panic();
+    if let Some(code) = verify::sandbox::run_if_requested() {
+        return code;
+    }
     clap_complete::CompleteEnv::with_factory(Arguments::command).var(core_types::COMPLETION_VARIABLE).complete();
     let arguments = Arguments::parse();
     // a check frees and needs large blocks in quick turns, and then ends

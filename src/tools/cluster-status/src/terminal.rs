@@ -5,7 +5,10 @@ use crate::{
     questions::{Checked, Previewed, describe_outlook},
     report::Report,
     text::{count, time},
-    verify::{Verified, output::describe_nodes},
+    verify::{
+        Verified,
+        output::{describe_nodes, describe_proofs, describe_subject},
+    },
 };
 use core_diagnosis::{Certainty, Disruption, Fault, Finding, Readiness, Severity};
 use core_status::printable;
@@ -206,6 +209,13 @@ impl Terminal {
             lines.add_readiness(&checked.readiness);
         }
 
+        lines.section("What has really worked");
+        for (node, _) in checked.readiness.nodes() {
+            describe_proofs(&checked.readiness, node)
+                .iter()
+                .for_each(|proof| lines.add(&format!("  on {node}: {proof}")));
+        }
+
         lines.section("Failures that affect other resources");
         for outlook in checked.outlooks.iter().filter(|outlook| matches!(outlook.fault, Fault::Failure { .. })) {
             if outlook.changed.len() + outlook.restarted.len() > 1 || !outlook.fenced.is_empty() {
@@ -226,7 +236,7 @@ impl Terminal {
             let separator = if evidence.reason.is_empty() { "" } else { ": " };
             lines.add_pieces(&[
                 (colour_of(evidence.certainty), &format!("  {:<10}", evidence.certainty.name())),
-                (PLAIN, &format!("{subject}{separator}{}", evidence.reason)),
+                (PLAIN, &format!("{}{separator}{}", describe_subject(subject, evidence), evidence.reason)),
             ]);
         }
         lines.add_readiness(&verified.readiness);

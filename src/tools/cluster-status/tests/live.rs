@@ -274,7 +274,7 @@ fn the_journal_of_a_large_cluster_costs_little() {
 }
 
 #[test]
-fn verify_kills_an_agent_that_hangs_and_the_service_gets_the_result() {
+fn verify_confines_agents_and_kills_one_that_hangs_and_the_service_gets_the_result() {
     const ATTRIBUTES: &str = "/usr/lib/pacemaker/pacemaker-attrd";
     let needed = [COROSYNC, MANAGER, ATTRIBUTES, "/usr/sbin/cibadmin", "/usr/bin/curl"];
     let Some(host) = pacemaker::host("cluster-status verify", &needed, &[]) else { return };
@@ -283,7 +283,8 @@ fn verify_kills_an_agent_that_hangs_and_the_service_gets_the_result() {
     pacemaker::await_changes(&host).expect("the CIB can be changed");
     let _attributes = Running::start(&host, "env", &[&pacemaker::IN_CLUSTER[1..], &[ATTRIBUTES]].concat());
 
-    let script = host.command("timeout").args(["90", "sh", "-c", include_str!("verify.sh"), PROGRAM]).output();
+    let script = concat!(include_str!("verify.sh"), include_str!("sandbox.sh"));
+    let script = host.command("timeout").args(["90", "sh", "-c", script, PROGRAM]).output();
     let script = script.expect("a shell");
     assert!(script.status.success(), "{}", String::from_utf8_lossy(&script.stderr));
 

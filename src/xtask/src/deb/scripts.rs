@@ -8,7 +8,7 @@ use crate::{
     layout::{self, Layout, VIEWER},
     pages::ProgramPage,
 };
-use core_types::paths::{JOURNAL, PACEMAKER_FEATURES};
+use core_types::paths::{JOURNAL, PACEMAKER_FEATURES, STATE};
 use std::{collections::BTreeMap, path::Path};
 
 /// Keeps needrestart from restarting the cluster's daemons as soon as a package is installed.
@@ -102,7 +102,10 @@ pub(super) fn items(package: &Package, tree: &Path) -> Result<Vec<Item>> {
             scripts.stop(VIEWER);
             let timer = format!("{}.timer", crate::install::verify_units::NAME);
             scripts.add("prerm", &include_str!("unit-prerm").replace("@UNIT@", &timer));
-            scripts.add("postrm", &format!("[ \"$1\" != purge ] || rm -rf {settings} {JOURNAL}\n"));
+            scripts.add(
+                "postrm",
+                &format!("[ \"$1\" != purge ] || rm -rf {settings} {JOURNAL} {STATE}/cluster-status-verify\n"),
+            );
             let template = include_str!("../../../../conf/cluster-status.default");
             vec![text(&format!("usr/share/{}/default", package.name), template), overrides(UNIT_OVERRIDES)]
         }

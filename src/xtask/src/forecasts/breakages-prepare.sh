@@ -2,6 +2,8 @@
 set -e
 mkdir -p /run/data /run/site/logs
 install -d -o postgres /run/postgresql
+ip link add front up type veth peer name switch
+ip link set switch up
 cp /bin/sleep /run/shopd
 ln -s "$0/disk" /run/disk
 cat > /run/site/nginx.conf <<'END'

@@ -1,5 +1,6 @@
 //! `make pacemaker ONLY=breakages`: breaks the failover of healthy three-node clusters, runs `verify` and `check`, and then cuts
 //! the power of n1. The check must have named the cause, and the failover must really fail.
+//! It also shows what makes a failover verified, and that validations are harmless.
 
 use super::{Lab, TIMEOUT, WIDTH, items};
 use crate::{Result, pool, stage::Stage, tally::Tally};
@@ -150,13 +151,14 @@ const BREAKAGES: [Breakage; 22] = [
 fn verify_and_check(lab: &Lab) -> Result<Value> {
     let traces = || (0..3).map(|host| lab.shell(host, TRACES)).collect::<Result<Vec<_>>>();
     let before = traces()?;
+    let cuts = lab.cluster.power.power_cuts().len();
     let mut shown = String::new();
     for host in [2, 1, 0] {
         shown += &lab.ask(host, "verify")?.to_string();
     }
     let check = lab.ask(0, "check")?;
 
-    if traces()? != before || !lab.cluster.power.power_cuts().is_empty() {
+    if traces()? != before || lab.cluster.power.power_cuts().len() != cuts {
         return Err("verify has changed the cluster".to_owned());
     }
     shown += &lab.shell(0, "attrd_updater --query --all --name cluster-status-verify")?;
@@ -175,14 +177,15 @@ fn works_on(lab: &Lab, host: usize, services: &[Service]) -> bool {
     services.iter().all(|service| lab.shell(host, service.probe).is_ok())
 }
 
+fn prepare(lab: &Lab, host: usize) -> Result<()> {
+    let shared = lab.calls.with_file_name("").display().to_string();
+    lab.cluster.run_checked(host, TIMEOUT, &["sh", "-c", include_str!("breakages-prepare.sh"), &shared]).map(drop)
+}
+
 /// Starts a cluster with a group of services on n1. It must raise no alarm.
 fn start_healthy(name: &str, member: Member, services: &[Service], stage: &Stage) -> Result<Lab> {
     let lab = Lab::start(name, (&[member; 3], ""), COMMON, stage)?;
-    let shared = lab.calls.with_file_name("").display().to_string();
-    for host in 0..3 {
-        lab.cluster.run_checked(host, TIMEOUT, &["sh", "-c", include_str!("breakages-prepare.sh"), &shared])?;
-        lab.shell(host, "ip tuntap add front mode tap; ip link set front up")?;
-    }
+    (0..3).try_for_each(|host| prepare(&lab, host))?;
     if services.contains(&DATABASE) {
         lab.shell(0, CREATE_DATABASE)?;
     }
@@ -200,13 +203,60 @@ fn start_healthy(name: &str, member: Member, services: &[Service], stage: &Stage
         return Err(format!("the services do not start: {}", lab.shell(0, "crm_mon -1")?));
     }
 
-    // The data of the database is only on n1.
-    let expected = if services.contains(&DATABASE) { "assumed" } else { "verified" };
-    let check = verify_and_check(&lab)?;
-    if check["verdict"] != "ok" || check["certainty"] != expected {
-        return Err(format!("the healthy cluster is not {expected}: {} {}", loss_of_n1(&check), check["findings"]));
-    }
+    // Nothing has been fenced or moved yet.
+    expect_loss(&lab, "a new cluster", "assumed")?;
     Ok(lab)
+}
+
+/// Requires a certainty for the loss of n1, and that the check raises no alarm.
+fn expect_loss(lab: &Lab, situation: &str, expected: &str) -> Result<()> {
+    let check = verify_and_check(lab)?;
+    if check["verdict"] != "ok" || loss_of_n1(&check)["certainty"] != expected {
+        return Err(format!("{situation} is not {expected}: {} {}", loss_of_n1(&check), check["findings"]));
+    }
+    Ok(())
+}
+
+/// Shows that the test which the check advises verifies a failover, until something changes that no validation notices.
+fn drill(member: Member, stage: &Stage) -> Result<()> {
+    let mut lab = start_healthy(&format!("drill {member}"), member, &[FILES, ADDRESS, SITE, SHOP], stage)?;
+    let check = lab.ask(1, "check")?;
+    let advice = items(&loss_of_n1(&check)["assumptions"]).iter().find_map(|text| text.as_str()?.split_once("run: "));
+    lab.shell(1, advice.ok_or("the check advises no test")?.1)?;
+    lab.settle(1)?;
+
+    lab.cluster.restore_power(0)?;
+    prepare(&lab, 0)?;
+    lab.cluster.start_corosync(0)?;
+    lab.cluster.start_pacemaker(0)?;
+    lab.cluster.await_online(&[0, 1, 2])?;
+    lab.settle(1)?;
+    expect_loss(&lab, "a tested failover", "verified")?;
+
+    lab.shell(1, "stonith_admin --cleanup --history '*'; crm_resource --refresh --node n2")?;
+    lab.settle(1)?;
+    expect_loss(&lab, "a failover that Pacemaker has forgotten", "verified")?;
+
+    lab.shell(1, "cp /bin/false /run/shopd")?;
+    expect_loss(&lab, "a replaced program", "assumed")?;
+    lab.shell(1, "cp /bin/sleep /run/shopd")?;
+    expect_loss(&lab, "a restored program", "verified")?;
+    lab.shell(1, "crm_resource --resource power --set-parameter pcmk_host_map --parameter-value 'n1:n3;n3:n1'")?;
+    lab.settle(1)?;
+    expect_loss(&lab, "a device with swapped plugs", "assumed")
+}
+
+/// Shows that the validations of Debian's agents change nothing on a node.
+fn validate_agents(member: Member, stage: &Stage) -> Result<()> {
+    let lab = Lab::start(&format!("agents {member}"), (&[member], ""), "property stonith-enabled=false", stage)?;
+    // Without resources, the node has no test to fail. But the check objects.
+    let said = lab.shell(0, &format!("'{}' verify", lab.viewer))?;
+    if said.contains("is ready") {
+        return Err(format!("verify contradicts the check: {said}"));
+    }
+
+    let command = ["unshare", "--mount", "sh", "-c", include_str!("validations.sh"), &lab.viewer];
+    lab.cluster.run_checked(0, 4 * TIMEOUT, &command).map(drop)
 }
 
 /// Shows that the same services do fail over if nothing is broken.
@@ -249,19 +299,25 @@ impl Breakage {
 
 /// Tries all breakages, in turn on Debian's daemons and on Systole's. With `BREAKAGES=NAME,NAME` in the environment, only those.
 pub(crate) fn run(stage: &Stage) -> Result<()> {
-    let cases = [None, None].into_iter().chain(BREAKAGES.iter().map(Some));
-    let name_of = |case: Option<&Breakage>| case.map_or("healthy", |case| case.name);
-    let mut jobs: Vec<_> = cases.zip([DEBIAN, SYSTOLE].into_iter().cycle()).collect();
+    type Trial = Box<dyn Fn(Member, &Stage) -> Result<()> + Send>;
+    let mut cases: Vec<(&str, Trial)> = Vec::new();
+    for (name, trial) in [("healthy", fail_over as fn(_, &_) -> _), ("drill", drill), ("agents", validate_agents)] {
+        cases.extend([(name, Box::new(trial) as Trial), (name, Box::new(trial))]);
+    }
+    for case in BREAKAGES {
+        cases.push((case.name, Box::new(move |member, stage| case.compare(member, stage))));
+    }
+
+    let mut jobs: Vec<_> = cases.into_iter().zip([DEBIAN, SYSTOLE].into_iter().cycle()).collect();
     if let Ok(wanted) = std::env::var("BREAKAGES") {
-        jobs.retain(|(case, _)| wanted.split(',').any(|name| name == name_of(*case)));
+        jobs.retain(|((own, _), _)| wanted.split(',').any(|name| name == *own));
         if jobs.is_empty() {
             return Err(format!("no breakage has the name `{wanted}`"));
         }
     }
 
-    let job = |(case, member): (Option<&Breakage>, Member)| {
-        let outcome = case.map_or_else(|| fail_over(member, stage), |case| case.compare(member, stage));
-        (format!("verify on {member}: {}", name_of(case)), outcome)
+    let job = |((name, trial), member): ((&str, Trial), Member)| {
+        (format!("verify on {member}: {name}"), trial(member, stage))
     };
     let mut tally = Tally::default();
     pool::run(jobs, WIDTH, job, |(name, outcome)| tally.record(&name, outcome));

@@ -108,7 +108,7 @@ impl Coverage {
     /// Returns the ids of the devices that are configured for a target, but that none of the nodes `delegates` can use.
     #[must_use]
     pub fn unusable(&self, target: &str, delegates: &[&str]) -> Vec<&str> {
-        let (levels, usable) = (self.levels.of(target, &mut Output::default()), self.means(target, delegates));
+        let (levels, usable) = (self.levels(target), self.means(target, delegates));
         let task = Task { action: "off", target, local_node: &NodeName::default(), allows_self: false };
         let fitting =
             self.configured.iter().filter(|device| !matches!(device.can_fence(task, Duration::ZERO), Answer::No(_)));
@@ -116,6 +116,12 @@ impl Coverage {
         ids.filter(|id| levels.is_empty() || levels.iter().flatten().any(|used| used == id))
             .filter(|id| usable.iter().all(|means| means.device != *id))
             .collect()
+    }
+
+    /// Returns the ids of the devices in each fencing level of a target.
+    #[must_use]
+    pub fn levels(&self, target: &str) -> Vec<Vec<String>> {
+        self.levels.of(target, &mut Output::default())
     }
 
     /// Returns whether a node fences itself by its watchdog.
@@ -132,7 +138,7 @@ impl Coverage {
     }
 
     fn find_means(&self, target: &str, delegates: &[&str], allows_self: bool) -> Vec<Means> {
-        let levels = self.levels.of(target, &mut Output::default());
+        let levels = self.levels(target);
         let is_used =
             |device: &&Device| levels.is_empty() || levels.iter().flatten().any(|id| *id == device.definition.id);
         let mut found = Vec::new();
@@ -175,7 +181,7 @@ impl Coverage {
     #[must_use]
     pub fn are_enough(&self, target: &str, mut usable: Vec<String>, has_watchdog: bool) -> bool {
         usable.extend(has_watchdog.then(|| WATCHDOG_DEVICE.to_owned()));
-        let levels = self.levels.of(target, &mut Output::default());
+        let levels = self.levels(target);
         let is_complete = |level: &Vec<String>| level.iter().all(|device| usable.contains(device));
         if levels.is_empty() { !usable.is_empty() } else { levels.iter().any(is_complete) }
     }

@@ -10,7 +10,7 @@ use super::{
 use crate::{
     questions::{Checked, Previewed, describe_outlook},
     text::time,
-    verify::output::tally_node,
+    verify::output::{describe_proofs, tally_node},
 };
 use core_diagnosis::{Certainty, Disruption, Readiness};
 use core_status::printable;
@@ -50,6 +50,7 @@ fn render_readiness(readiness: &Readiness) -> Markup {
                 @if number > 0 { (render_badge(&format!("{number} {}", certainty.name()), Tone::of_certainty(certainty))) " " }
             }
             (render_reasons(&reasons))
+            (render_reasons(&describe_proofs(readiness, node)))
         }
     };
 

@@ -1,19 +1,27 @@
 //! Runs the queries of `verify` on this host, each with a deadline.
 
-use crate::{cibs::ANSWER_TIMEOUT, fencer};
+use super::{files, sandbox};
+use crate::{
+    cibs::{self, ANSWER_TIMEOUT, Upgrader, input_of},
+    fence_log::FenceLog,
+    fencer,
+};
 use core_diagnosis::{
     Variables,
-    verify::{Host, NoReply, PACEMAKER_SETTINGS, Query, Reply},
+    verify::{FileState, Host, NoReply, PACEMAKER_SETTINGS, Query, Reply},
 };
 use core_messages::fencer::State;
+use core_status::Status;
 use std::{
+    cell::RefCell,
     collections::BTreeMap,
     env,
     ffi::{OsStr, OsString},
     fs::{self, File},
     io::Read,
     os::unix::ffi::OsStrExt,
-    path::Path,
+    path::{Path, PathBuf},
+    rc::Rc,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -43,22 +51,41 @@ pub(super) struct LocalHost {
     deadline: Instant,
     is_interrupted: Arc<AtomicBool>,
     runtime: Handle,
+    upgrader: Upgrader,
+    /// The earlier configuration that was read last, with its file.
+    past: RefCell<Option<(PathBuf, Rc<Status>)>>,
 }
 
 impl LocalHost {
     /// Begins a run. Setting `is_interrupted` kills the current program, and starts no other.
-    pub(super) fn new(is_interrupted: Arc<AtomicBool>) -> LocalHost {
+    pub(super) fn new(is_interrupted: Arc<AtomicBool>, upgrader: Upgrader) -> LocalHost {
         // What works only with the administrator's search path or proxy would fail in the cluster.
         let mut environment: BTreeMap<_, _> = env::vars_os().map(|(name, _)| (name, None)).collect();
         let settings = Variables::parse(PACEMAKER_SETTINGS.iter().filter_map(|path| fs::read(path).ok()));
         let defaults = [("PATH", PATH), ("HA_cluster_type", "corosync"), ("HA_quorum_type", "corosync")];
         // Agents then log to standard error, and an expected failure alarms nobody who watches the logs.
         let overrides = [("HA_LOGFACILITY", "none"), ("HA_LOGFILE", ""), ("HA_debug", "0"), ("LC_ALL", "C")];
+        // Fence agents and findfs run outside the sandbox, and would write caches.
+        let overrides = overrides.into_iter().chain([("PYTHONDONTWRITEBYTECODE", "1"), ("BLKID_FILE", "/dev/null")]);
         for (name, value) in defaults.into_iter().chain(settings.iter()).chain(overrides) {
             environment.insert(name.into(), Some(value.into()));
         }
-        LocalHost { environment, deadline: Instant::now() + RUN_TIMEOUT, is_interrupted, runtime: Handle::current() }
+        LocalHost {
+            environment,
+            deadline: Instant::now() + RUN_TIMEOUT,
+            is_interrupted,
+            runtime: Handle::current(),
+            upgrader,
+            past: RefCell::default(),
+        }
     }
+}
+
+/// Calls a function that can hang on broken storage. `None` after a timeout.
+fn access_storage<T: Send + 'static>(access: impl FnOnce() -> Option<T> + Send + 'static) -> Option<T> {
+    let (sender, receiver) = mpsc::channel();
+    thread::Builder::new().spawn(move || sender.send(access())).ok()?;
+    receiver.recv_timeout(STORAGE_TIMEOUT).ok()?
 }
 
 impl Host for LocalHost {
@@ -76,9 +103,12 @@ impl Host for LocalHost {
         environment.extend(
             query.variables.iter().map(|(name, value)| (OsStr::from_bytes(name), Some(OsStr::from_bytes(value)))),
         );
+        let mut arguments =
+            query.sandbox.as_ref().map(|visible| sandbox::arguments(visible, &path)).unwrap_or_default();
+        arguments.extend(query.arguments.iter().map(OsString::from));
         let program = Program {
-            path: &path,
-            arguments: &query.arguments.iter().map(OsStr::new).collect::<Vec<_>>(),
+            path: if query.sandbox.is_some() { Path::new(sandbox::PROGRAM) } else { &path },
+            arguments: &arguments.iter().map(OsString::as_os_str).collect::<Vec<_>>(),
             environment: &environment.into_iter().collect::<Vec<_>>(),
             user: None,
             input: Input::Text(&query.input),
@@ -91,32 +121,51 @@ impl Host for LocalHost {
         let deadline = Instant::now() + query.timeout;
         let code = loop {
             match child.wait(Some(INTERRUPT_INTERVAL)) {
-                Ok(Some(Exit::Code(code))) => break code,
-                Ok(Some(Exit::Signal(signal))) => break 128 + signal,
+                Ok(Some(Exit::Code(code))) => break Some(code),
+                Ok(Some(Exit::Signal(signal))) => break Some(128 + signal),
                 Ok(None) if may_go_on(deadline) => {}
                 _ => {
                     child.kill(true);
                     let _ignored = child.wait(Some(STORAGE_TIMEOUT)); // nothing more can be done about it
-                    return Err(NoReply::Timeout);
+                    break None;
                 }
             }
         };
-        Ok(Reply { code, stdout: child.output(Stream::Out), stderr: child.output(Stream::Err) })
+        sandbox::read_reply(code, child.output(Stream::Out), &child.output(Stream::Err))
     }
 
     fn read(&self, path: &str) -> Option<Vec<u8>> {
         let path = path.to_owned();
-        let read = move || {
+        access_storage(move || {
             // Opening a device, such as a watchdog, can have effects.
             fs::metadata(&path).ok().filter(fs::Metadata::is_file)?;
             let mut content = Vec::new();
             File::open(&path).ok()?.take(READ_MAX).read_to_end(&mut content).ok()?;
             Some(content)
-        };
+        })
+    }
 
-        let (sender, receiver) = mpsc::channel();
-        thread::Builder::new().spawn(move || sender.send(read())).ok()?;
-        receiver.recv_timeout(STORAGE_TIMEOUT).ok()?
+    fn inspect(&self, path: &str) -> Option<FileState> {
+        let path = path.to_owned();
+        access_storage(move || files::inspect(&path).ok())
+    }
+
+    fn boot_time(&self) -> Option<i64> {
+        files::boot_time()
+    }
+
+    fn configuration_at(&self, time: Duration) -> Option<Rc<Status>> {
+        let path = files::cib_at(time)?;
+        let mut past = self.past.borrow_mut();
+        if past.as_ref().is_none_or(|(known, _)| *known != path) {
+            let cib = self.upgrader.upgrade(cibs::read(&path).ok()?);
+            *past = Some((path, Rc::new(Status::read(input_of(cib, sys_cib::now())))));
+        }
+        past.as_ref().map(|(_, status)| status.clone())
+    }
+
+    fn read_log(&self) -> String {
+        FenceLog::at_start().read().unwrap_or_default()
     }
 
     fn secret(&self, resource: &str, parameter: &str) -> Option<Vec<u8>> {

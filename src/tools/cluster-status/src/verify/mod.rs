@@ -1,12 +1,17 @@
 //! The command `verify`: tests this node, and sends the results to all nodes. `core_diagnosis::verify` decides what is tested.
 
 pub(crate) mod exchange;
+mod files;
 mod host;
 pub(crate) mod output;
+pub(crate) mod sandbox;
 
-use crate::{cibs::ANSWER_TIMEOUT, corosync};
+use crate::{
+    cibs::{ANSWER_TIMEOUT, Upgrader},
+    corosync,
+};
 use core_diagnosis::{
-    Certainty, Finding, Readiness, Severity, Surroundings,
+    Certainty, Check, Finding, Readiness, Severity, Surroundings,
     verify::{Host, Query, verify},
 };
 use core_status::{Input, Status};
@@ -34,12 +39,15 @@ pub(crate) struct Verified {
     pub(crate) readiness: Readiness,
     /// The findings about all nodes.
     pub(crate) findings: Vec<Finding>,
+    /// Why the node is not ready although all its own tests are verified, as a clause.
+    objection: Option<&'static str>,
 }
 
 impl Verified {
-    /// Returns the worst certainty of this node's tests.
+    /// Returns the worst certainty of this node's tests. It is only verified if `check` agrees.
     pub(crate) fn certainty(&self) -> Certainty {
-        self.readiness.tests(&self.node).map(|(_, evidence)| evidence.certainty).max().unwrap_or(Certainty::Verified)
+        let best = if self.objection.is_some() { Certainty::Assumed } else { Certainty::Verified };
+        self.readiness.tests(&self.node).map(|(_, evidence)| evidence.certainty).fold(best, Certainty::max)
     }
 
     /// Returns critical if this node is not ready, and a warning for other findings.
@@ -94,22 +102,36 @@ fn ask_name(host: &LocalHost) -> Option<String> {
     host.run(&query).ok().filter(|reply| reply.code == 0).map(|reply| reply.stdout.trim().to_owned())
 }
 
+/// Returns what `check` has against a takeover, as a clause. Constraints, quorum and the other nodes matter, too.
+fn ask_check(input: Input, surroundings: &Surroundings) -> Option<&'static str> {
+    let mut check = Check::new(input, surroundings);
+    while check.certainty().is_none() && check.step() {}
+    match check.certainty() {
+        Some(Certainty::Verified) => None,
+        Some(Certainty::Broken) => Some("`cluster-status check` finds that a failover is broken"),
+        _ => Some("`cluster-status check` cannot verify every failover"),
+    }
+}
+
 /// Tests this node and publishes the results. The error is a text for users.
 pub(crate) async fn run(input: Input, mut surroundings: Surroundings) -> Result<Verified, String> {
     let listed = corosync::Reader::default().read().await.map(|state| corosync::local_name(Some(&state)));
     let is_interrupted = watch_signals()?;
-    let host = LocalHost::new(is_interrupted.clone());
+    let stored = files::read_memory();
 
     let known = surroundings.clone();
+    let flag = is_interrupted.clone();
+    let mut memory = stored.clone().unwrap_or_default();
+    let status = Status::read(input.clone());
     let test = move || {
-        let status = Status::read(input);
+        let host = LocalHost::new(flag, Upgrader::open()?);
         let name = listed.or_else(|| ask_name(&host)).unwrap_or_else(|| corosync::local_name(None));
         let node =
             status.nodes.find(&name).ok_or(format!("The CIB has no node {name}. Wait until this node has joined"))?;
-        let report = verify(&status, node, &known, &host);
-        Ok::<_, String>((status, node, report))
+        let report = verify(&status, node, &known, &host, &mut memory);
+        Ok::<_, String>((status, node, report, memory))
     };
-    let (status, node, report) = spawn_blocking(test).await.map_err(|error| error.to_string())??;
+    let (status, node, report, memory) = spawn_blocking(test).await.map_err(|error| error.to_string())??;
     if is_interrupted.load(Ordering::Relaxed) {
         return Err("verify was interrupted. The earlier results still apply".to_owned());
     }
@@ -120,6 +142,26 @@ pub(crate) async fn run(input: Input, mut surroundings: Surroundings) -> Result<
         published.ok_or("Pacemaker's attribute daemon did not take the results. Check that it runs, and try again")?;
 
     let readiness = Readiness::read(&status, &surroundings);
-    let findings = readiness.findings().iter().map(|finding| surroundings.accepted.apply(finding.clone())).collect();
-    Ok(Verified { node: name, readiness, findings })
+    let mut findings = readiness.findings().to_vec();
+    if let Err(text) = stored.and_then(|_| files::store_memory(&memory)) {
+        findings.push(Finding {
+            severity: Severity::Warning,
+            kind: "verify-memory",
+            subject: name.clone(),
+            resources: Vec::new(),
+            text,
+            advice: "Make room for the file, or remove it. Until then, verify forgets real runs and fencings"
+                .to_owned(),
+        });
+    }
+
+    let findings = findings.into_iter().map(|finding| surroundings.accepted.apply(finding)).collect();
+    let mut verified = Verified { node: name, readiness, findings, objection: None };
+    if verified.certainty() == Certainty::Verified {
+        verified.objection = match status[node].is_standby() {
+            true => Some("it is in standby"),
+            false => ask_check(input, &surroundings),
+        };
+    }
+    Ok(verified)
 }

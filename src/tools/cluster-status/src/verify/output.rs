@@ -1,7 +1,7 @@
 //! Describes the readiness of nodes in words and as JSON.
 
 use super::Verified;
-use crate::text::count;
+use crate::text::{count, time};
 use core_diagnosis::{Certainty, Evidence, Readiness, Subject};
 use serde_json::{Value, json};
 
@@ -26,6 +26,22 @@ pub(crate) fn age(at: i64) -> i64 {
     sys_cib::now().timestamp().saturating_sub(at).max(0)
 }
 
+/// Names a test, with the time at which its subject has last really worked.
+pub(crate) fn describe_subject(subject: &Subject, evidence: &Evidence) -> String {
+    let verb = match subject {
+        Subject::Resource(_) => "ran",
+        Subject::Promotion(_) => "promoted",
+        Subject::Fencing { .. } | Subject::Sbd => "fenced",
+    };
+    evidence.worked_at.map_or_else(|| subject.to_string(), |at| format!("{subject} (last {verb} {})", time(at)))
+}
+
+/// Names all that has really worked on a node, with the times.
+pub(crate) fn describe_proofs(readiness: &Readiness, node: &str) -> Vec<String> {
+    let proven = readiness.tests(node).filter(|(_, evidence)| evidence.worked_at.is_some());
+    proven.map(|(subject, evidence)| describe_subject(subject, evidence)).collect()
+}
+
 /// Returns a line for each node, with the age of its results.
 pub(crate) fn describe_nodes(readiness: &Readiness) -> impl Iterator<Item = String> {
     readiness.nodes().map(|(node, at)| {
@@ -45,10 +61,18 @@ pub(crate) fn readiness_json(readiness: &Readiness) -> Value {
         let (kind, resource, target) = match subject {
             Subject::Resource(id) => ("resource", Some(id), None),
             Subject::Fencing { device, target } => ("fencing", Some(device), Some(target)),
+            Subject::Promotion(id) => ("promotion", Some(id), None),
             Subject::Sbd => ("sbd", None, None),
         };
         let reason = Some(&evidence.reason).filter(|reason| !reason.is_empty());
-        json!({ "kind": kind, "resource": resource, "target": target, "certainty": evidence.certainty.name(), "reason": reason })
+        json!({
+            "kind": kind,
+            "resource": resource,
+            "target": target,
+            "certainty": evidence.certainty.name(),
+            "reason": reason,
+            "last_worked": evidence.worked_at,
+        })
     };
     let node = |(node, at): (&str, Option<i64>)| {
         let tests: Vec<Value> = if at.is_some() { readiness.tests(node).map(test).collect() } else { Vec::new() };
@@ -60,11 +84,16 @@ pub(crate) fn readiness_json(readiness: &Readiness) -> Value {
 impl Verified {
     /// Returns the result in a sentence.
     pub(crate) fn headline(&self) -> String {
+        let tally = describe_tally(tally_node(&self.readiness, &self.node));
+        if let Some(objection) = self.objection {
+            return format!("{} has passed its own tests, but {objection}: {tally}.", self.node);
+        }
+
         let state = match self.certainty() {
             Certainty::Verified => "is ready to take over",
             Certainty::Assumed => "has failed no test, but not everything could be verified",
             Certainty::Broken => "is not ready to take over",
         };
-        format!("{} {state}: {}.", self.node, describe_tally(tally_node(&self.readiness, &self.node)))
+        format!("{} {state}: {tally}.", self.node)
     }
 }

@@ -3,7 +3,10 @@
 use super::{Bench, Down, Outlook};
 use crate::{
     Call, Certainty, Finding, Readiness, Severity, Subject,
-    readiness::{repair_advice, subjects::is_sbd_agent},
+    readiness::{
+        repair_advice,
+        subjects::{is_sbd_agent, last_fencing},
+    },
 };
 use core_fencer::Coverage;
 use core_messages::fencer::{HistoryEntry, State};
@@ -14,22 +17,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Age in seconds up to which a failed fencing predicts the next one. An older one only keeps it from being verified.
 const RECENT: i64 = 7 * 86_400;
-/// The delegate of a fencing that `stonith_admin --confirm` has ended. It says nothing about a device.
-const MANUAL: &str = "a human";
 
 /// The starts that would fail: the resource, and the node.
 pub(super) type FailedStarts = BTreeSet<(String, String)>;
 
 /// Returns the nodes whose last fencing has failed, and whether that was recent.
 pub(super) fn failed_fencings(status: &Status, history: &[HistoryEntry]) -> BTreeMap<String, bool> {
-    let is_attempt = |entry: &&HistoryEntry| {
-        matches!(entry.state, State::Done | State::Failed)
-            && entry.action != "on"
-            && entry.delegate.as_deref() != Some(MANUAL)
-    };
     let judge = |name: &String| {
-        let attempts = history.iter().filter(is_attempt).filter(|entry| entry.target == *name.as_str());
-        let last = attempts.max_by_key(|entry| entry.ended).filter(|entry| entry.state == State::Failed)?;
+        let last = last_fencing(history, name).filter(|entry| entry.state == State::Failed)?;
         Some((name.clone(), status.input.now.timestamp().saturating_sub(last.ended.0) <= RECENT))
     };
     status.nodes.ids().filter_map(|node| judge(&status[node].name)).collect()
@@ -155,7 +150,8 @@ fn fencing_doubts(bench: &Bench, target: &str, delegates: &[&str], broken: Optio
     }
 
     let has_watchdog = bench.coverage.has_watchdog(target);
-    if bench.coverage.are_enough(target, verified, has_watchdog && sbd.is_none()) {
+    let has_reset = bench.readiness.get(&Subject::Sbd, target).is_some_and(|own| own.worked_at.is_some());
+    if bench.coverage.are_enough(target, verified, has_watchdog && has_reset && sbd.is_none()) {
         return Vec::new();
     }
     if has_watchdog {
@@ -203,7 +199,8 @@ pub(super) fn assumptions(
         doubts.extend(fencing_doubts(bench, target, delegates, outlook.fault.broken_device()));
     }
     for call in calls.iter().filter(|call| is_takeover(bench, call)) {
-        let subject = Subject::Resource(tested_id(call).to_owned());
+        let id = tested_id(call).to_owned();
+        let subject = if call.task == "promote" { Subject::Promotion(id) } else { Subject::Resource(id) };
         doubts.extend(bench.readiness.doubt(&subject, &call.node).or_else(|| warning_about(bench, tested_id(call))));
     }
 

@@ -1,15 +1,17 @@
 //! Matches the reports of `verify` with today's configuration: what is verified, assumed or broken on each node.
 //!
-//! Nothing is verified without a recent test of the same agent with the same parameters. What is broken stays so until it is
-//! tested again or its parameters change.
+//! Nothing is verified without a recent test of the same agent with the same parameters, and a proof that it has really worked.
+//! What is broken stays so until it is tested again or its parameters change.
 
+pub(crate) mod proofs;
 pub(crate) mod report;
 pub(crate) mod subjects;
 
 use crate::{Finding, Severity, Surroundings, secrets::is_sensitive, shell_word};
 use core_fencer::Coverage;
 use core_scheduler::enumerate;
-use core_status::{NodeIndex, RscId, Status};
+use core_status::{NodeIndex, Role, RscFlags, RscId, Status};
+use proofs::{FencingSetup, LastRun, expected_boot, has_only_watchdog, run_key};
 use report::{ALSO_WHERE_ACTIVE, CHECKSUM_MARK, INVALID, NodeReport, Tested};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -19,9 +21,9 @@ use subjects::{SBD_KEY, candidates, devices, epoch_of, key_of, targets_of};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Certainty {
-    /// Its tests have passed.
+    /// It has really worked, and its tests have passed.
     Verified,
-    /// It was not tested, or cannot be.
+    /// Nothing speaks against it, but a test or the proof is missing.
     Assumed,
     /// It is known to fail.
     Broken,
@@ -47,8 +49,20 @@ pub struct Evidence {
     pub reason: String,
     /// When it was tested, in seconds since 1970. `None` if it was not.
     pub at: Option<i64>,
+    /// When the resource last really ran, or the device last really fenced, in seconds since 1970.
+    pub worked_at: Option<i64>,
     /// Whether a start that fails like this stops the resource on all nodes.
     pub(crate) is_fatal: bool,
+}
+
+impl Evidence {
+    /// Makes it assumed if it is verified.
+    fn weaken(&mut self, reason: String) {
+        if self.certainty == Certainty::Verified {
+            self.certainty = Certainty::Assumed;
+            self.reason = reason;
+        }
+    }
 }
 
 /// Something that a node must be ready for.
@@ -56,6 +70,8 @@ pub struct Evidence {
 pub enum Subject {
     /// Starting a primitive, or reaching a fence device.
     Resource(String),
+    /// Promoting a primitive.
+    Promotion(String),
     /// Fencing another node.
     Fencing {
         /// The fence device.
@@ -72,6 +88,7 @@ impl std::fmt::Display for Subject {
         match self {
             Subject::Resource(id) => to.write_str(id),
             Subject::Fencing { device, target } => write!(to, "fencing of {target} with {device}"),
+            Subject::Promotion(id) => write!(to, "promotion of {id}"),
             Subject::Sbd => to.write_str("sbd"),
         }
     }
@@ -106,7 +123,79 @@ fn look_up(status: &Status, report: &NodeReport, key: &str, has_secret: bool) ->
         }
         Some(_) => Tested::PASSED,
     };
-    Evidence { certainty, reason, at: found.map(|_| report.at), is_fatal }
+    Evidence { certainty, reason, at: found.map(|_| report.at), worked_at: None, is_fatal }
+}
+
+/// The reports of a cluster's nodes.
+struct Reports<'a> {
+    status: &'a Status,
+    by_node: BTreeMap<NodeIndex, &'a NodeReport>,
+}
+
+impl Reports<'_> {
+    /// Returns the result of the tests of a primitive, or of a fence device for a target.
+    fn tested(&self, rsc: RscId, node: NodeIndex, target: Option<&str>) -> Evidence {
+        let status = self.status;
+        let Some(report) = self.by_node.get(&node) else {
+            let reason = not_run_on(&status[node].name);
+            return Evidence { certainty: Certainty::Assumed, reason, at: None, worked_at: None, is_fatal: false };
+        };
+        let has_secret = status.parameters(rsc, Some(node)).iter().any(|(name, value)| is_sensitive(name, value));
+        look_up(status, report, &key_of(status, rsc, node, target), has_secret)
+    }
+
+    /// Returns what is known about a primitive in a role.
+    fn of_role(&self, rsc: RscId, node: NodeIndex, role: Role) -> Evidence {
+        let status = self.status;
+        let mut evidence = self.tested(rsc, node, None);
+        let Some(report) = self.by_node.get(&node) else { return evidence };
+        let proof = report.proofs.get(&run_key(status, rsc, node, role)).copied();
+
+        let last = LastRun::read(status, rsc, node);
+        if matches!(last, LastRun::Failed) {
+            evidence.weaken("its last run on that node failed".to_owned());
+        } else if proof.is_none() {
+            let verb = if role == Role::Promoted { "promoted" } else { "started" };
+            evidence.weaken(format!("verify has not seen it {verb} on that node with today's settings"));
+        }
+
+        evidence.worked_at = if role == Role::Promoted { proof } else { proof.max(last.until(status)) };
+        evidence
+    }
+
+    /// Adds the time of a real fencing to the evidence that a device, or else the watchdog, can fence a target.
+    fn add_fencing(&self, evidence: &mut Evidence, proof: Option<i64>, device: Option<RscId>, target: NodeIndex) {
+        let name = &self.status[target].name;
+        evidence.worked_at = proof;
+
+        // With a wrong plug, a device reports success, too.
+        let boot = proof.map(|at| expected_boot(self.status, device, at));
+        let doubt = match (boot, self.by_node.get(&target)) {
+            (None, _) => format!("verify has not seen it fence {name} with today's settings"),
+            (Some(_), None) => {
+                evidence.weaken(not_run_on(name));
+                return;
+            }
+            (Some(boot), Some(report)) if report.boots.iter().any(|at| boot.contains(at)) => return,
+            (Some(_), Some(_)) => format!("{name} is not known to have restarted when it was fenced"),
+        };
+        evidence.weaken(format!("{doubt}. To test that, run: stonith_admin --reboot {}", shell_word(name)));
+    }
+
+    /// Returns what is known about a node's sbd. `None` if its fencing does not rely on that.
+    fn of_sbd(&self, coverage: &Coverage, setup: &FencingSetup, node: NodeIndex) -> Option<Evidence> {
+        let status = self.status;
+        let report = self.by_node.get(&node).filter(|report| report.results.contains_key(SBD_KEY))?;
+        let mut evidence = look_up(status, report, SBD_KEY, false);
+
+        // A device has its own proof.
+        if has_only_watchdog(status, coverage, &status[node].name) {
+            let key = setup.watchdog_key();
+            let proof = self.by_node.values().filter_map(|peer| peer.proofs.get(&key).copied()).max();
+            self.add_fencing(&mut evidence, proof, None, node);
+        }
+        Some(evidence)
+    }
 }
 
 /// Returns the clause for a node without a report.
@@ -128,38 +217,40 @@ impl Readiness {
 
     pub(crate) fn new(status: &Status, coverage: &Coverage, reports: &BTreeMap<String, NodeReport>) -> Readiness {
         // The attribute daemons ignore the case of names, and can remember a node that the CIB no longer has.
-        let reports: BTreeMap<NodeIndex, &NodeReport> =
-            reports.iter().filter_map(|(name, report)| Some((status.nodes.find(name)?, report))).collect();
-        let evidence = |rsc: RscId, node: NodeIndex, target: Option<&str>| {
-            let Some(report) = reports.get(&node) else {
-                let reason = not_run_on(&status[node].name);
-                return Evidence { certainty: Certainty::Assumed, reason, at: None, is_fatal: false };
-            };
-            let has_secret = status.parameters(rsc, Some(node)).iter().any(|(name, value)| is_sensitive(name, value));
-            look_up(status, report, &key_of(status, rsc, node, target), has_secret)
-        };
+        let by_node = reports.iter().filter_map(|(name, report)| Some((status.nodes.find(name)?, report))).collect();
+        let reports = Reports { status, by_node };
+        let setups: BTreeMap<NodeIndex, FencingSetup> =
+            status.nodes.ids().map(|node| (node, FencingSetup::read(status, coverage, node))).collect();
 
         let (candidates, devices) = (candidates(status), devices(status));
         let mut readiness = Readiness::default();
         for node in status.nodes.ids().filter(|node| !status.is_bundle_node(*node)) {
             let name = &status[node].name;
+            let report = reports.by_node.get(&node);
             let mut tests = BTreeMap::new();
             for (rsc, _) in candidates.iter().filter(|(_, nodes)| nodes.contains(&node)) {
-                tests.insert(
-                    Subject::Resource(status.resources.definition(*rsc).id.clone()),
-                    evidence(*rsc, node, None),
-                );
+                let id = &status.resources.definition(*rsc).id;
+                tests.insert(Subject::Resource(id.clone()), reports.of_role(*rsc, node, Role::Started));
+                if status[status.resources.top_level(*rsc)].is(RscFlags::PROMOTABLE) {
+                    // What is broken is reported once, for the start.
+                    let mut promotion = reports.of_role(*rsc, node, Role::Promoted);
+                    promotion.certainty = promotion.certainty.min(Certainty::Assumed);
+                    tests.insert(Subject::Promotion(id.clone()), promotion);
+                }
             }
 
             for query in coverage.queries(name) {
                 let Some(&rsc) = devices.get(query.id()) else { continue };
-                for target in targets_of(status, &query) {
-                    let target = &status[target].name;
+                for index in targets_of(status, &query) {
+                    let target = &status[index].name;
                     let whole = tests
                         .entry(Subject::Resource(query.id().to_owned()))
-                        .or_insert_with(|| evidence(rsc, node, None));
+                        .or_insert_with(|| reports.tested(rsc, node, None));
                     let subject = Subject::Fencing { device: query.id().to_owned(), target: target.clone() };
-                    let own = evidence(rsc, node, Some(target));
+                    let mut own = reports.tested(rsc, node, Some(target));
+                    let proof = report.and_then(|own| own.proofs.get(&setups[&index].device_key(status, rsc, node)));
+                    reports.add_fencing(&mut own, proof.copied(), Some(rsc), index);
+
                     if own.certainty == Certainty::Broken
                         && whole.certainty != Certainty::Broken
                         && query.serves(target).is_none()
@@ -171,16 +262,13 @@ impl Readiness {
                 }
             }
 
-            let report = reports.get(&node);
-            if let Some(report) = report.filter(|report| report.results.contains_key(SBD_KEY)) {
-                tests.insert(Subject::Sbd, look_up(status, report, SBD_KEY, false));
-            }
+            tests.extend(reports.of_sbd(coverage, &setups[&node], node).map(|own| (Subject::Sbd, own)));
             readiness.nodes.insert(name.clone(), NodeReadiness { at: report.map(|report| report.at), tests });
         }
 
         readiness.excuse_strict_validations();
         readiness.findings = readiness.find_defects();
-        readiness.findings.extend(compare_hosts(status, &reports));
+        readiness.findings.extend(compare_hosts(status, &reports.by_node));
         readiness
     }
 
@@ -268,7 +356,9 @@ impl Readiness {
             let (severity, id) = match subject {
                 // The others would take the node for fenced while it runs on.
                 Subject::Sbd => (Severity::Critical, "sbd"),
-                Subject::Resource(id) | Subject::Fencing { device: id, .. } => (Severity::Warning, id.as_str()),
+                Subject::Resource(id) | Subject::Promotion(id) | Subject::Fencing { device: id, .. } => {
+                    (Severity::Warning, id.as_str())
+                }
             };
             let verb = if nodes.len() == 1 { "is" } else { "are" };
             let nodes = enumerate(&nodes);

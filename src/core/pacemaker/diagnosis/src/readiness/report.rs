@@ -14,6 +14,10 @@ const REASON_MAX: usize = 500;
 const GROUP_OVERHEAD: usize = 80;
 /// Maximum number of warnings, and of facts.
 const ENTRIES_MAX: usize = 100;
+/// Maximum number of proofs. What has none counts as assumed.
+const PROOFS_MAX: usize = 1000;
+/// Maximum number of boot times.
+pub(crate) const BOOTS_MAX: usize = 100;
 /// Age in seconds after which a passed test no longer counts.
 const AGE_MAX: u64 = 24 * 3600;
 
@@ -67,6 +71,12 @@ pub struct NodeReport {
     /// What should be equal on all nodes, by its description: a version or a short checksum.
     pub(crate) facts: BTreeMap<String, String>,
     pub(crate) warnings: Vec<Warning>,
+    /// When something has last really worked, in seconds since 1970, by the keys of the module `proofs`.
+    #[serde(default)]
+    pub(crate) proofs: BTreeMap<String, i64>,
+    /// When the node has booted, in seconds since 1970. That shows whether a fencing has hit it.
+    #[serde(default)]
+    pub(crate) boots: Vec<i64>,
     /// The results by the keys of their tests.
     #[serde(skip)]
     pub(crate) results: BTreeMap<String, Tested>,
@@ -111,6 +121,7 @@ impl NodeReport {
         let mut report = self.clone();
         report.warnings.truncate(ENTRIES_MAX);
         report.facts = report.facts.into_iter().take(ENTRIES_MAX).collect();
+        report.proofs = report.proofs.into_iter().take(PROOFS_MAX).collect();
         let json = serde_json::to_string(&Encoded { report, groups: groups.into_iter().collect() }).unwrap_or_default();
 
         // Only printable ASCII passes through the XML of all releases unchanged.
@@ -128,6 +139,9 @@ impl NodeReport {
         let size: usize = groups.iter().map(|(tested, keys)| tested.reason.len() + keys.len()).sum();
         let has_long_reason = groups.iter().any(|(tested, _)| tested.reason.chars().count() > REASON_MAX);
         if has_long_reason || size > RESULTS_MAX || report.warnings.len().max(report.facts.len()) > ENTRIES_MAX {
+            return None;
+        }
+        if report.proofs.len() > PROOFS_MAX || report.boots.len() > BOOTS_MAX {
             return None;
         }
 

@@ -5,6 +5,7 @@ use crate::{
     ties::{Graph, outermost, read_ties},
 };
 use core_fencer::DeviceQuery;
+use core_messages::fencer::{HistoryEntry, State};
 use core_placement::{Locations, is_in_effect};
 use core_status::{Discovery, NodeIndex, Role, RscFlags, RscId, Status};
 use core_values::INFINITY;
@@ -14,7 +15,9 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 /// The key of the test of a node's sbd.
 pub(crate) const SBD_KEY: &str = "sbd";
 /// Length of other keys in bytes.
-const KEY_LENGTH: usize = 5;
+pub(super) const KEY_LENGTH: usize = 5;
+/// The delegate of a fencing that `stonith_admin --confirm` has ended. It says nothing about a device.
+const MANUAL: &str = "a human";
 
 /// Returns the first `length` bytes of a SHA-256 checksum in hexadecimal.
 pub(crate) fn checksum(content: &[u8], length: usize) -> String {
@@ -62,6 +65,16 @@ pub(crate) fn targets_of(status: &Status, query: &DeviceQuery) -> Vec<NodeIndex>
     status.nodes.ids().filter(is_target).collect()
 }
 
+/// Returns the last attempt to fence a node that has ended.
+pub(crate) fn last_fencing<'a>(history: &'a [HistoryEntry], target: &str) -> Option<&'a HistoryEntry> {
+    let is_attempt = |entry: &&HistoryEntry| {
+        matches!(entry.state, State::Done | State::Failed)
+            && entry.action != "on"
+            && entry.delegate.as_deref() != Some(MANUAL)
+    };
+    history.iter().filter(is_attempt).filter(|entry| entry.target == *target).max_by_key(|entry| entry.ended)
+}
+
 /// Returns the name of a primitive's agent, without its class and provider.
 pub(crate) fn agent_name(status: &Status, rsc: RscId) -> &str {
     status.resources.definition(rsc).agent.as_deref().unwrap_or_default()
@@ -72,9 +85,8 @@ pub(crate) fn is_sbd_agent(agent: &str) -> bool {
     matches!(agent, "fence_sbd" | "external/sbd")
 }
 
-/// Returns each primitive that is no fence device, with the nodes that it could move to. Failures and standby exclude no node,
-/// because they end. A ban does, also that of a group's member or of a resource that it must run with.
-pub(crate) fn candidates(status: &Status) -> Vec<(RscId, Vec<NodeIndex>)> {
+/// Returns the location constraints that are in effect.
+pub(crate) fn read_locations(status: &Status) -> Locations {
     let (mut scratch, mut locations) = (status.clone(), Locations::default());
     let cib = &status.input.cib;
     for element in status.input.section("constraints").into_iter().flat_map(|section| cib.elements(section)) {
@@ -82,7 +94,13 @@ pub(crate) fn candidates(status: &Status) -> Vec<(RscId, Vec<NodeIndex>)> {
             locations.unpack(&mut scratch, element);
         }
     }
+    locations
+}
 
+/// Returns each primitive that is no fence device, with the nodes that it could move to. Failures and standby exclude no node,
+/// because they end. A ban does, also that of a group's member or of a resource that it must run with.
+pub(crate) fn candidates(status: &Status) -> Vec<(RscId, Vec<NodeIndex>)> {
+    let locations = read_locations(status);
     let (mut banned, mut invited, mut exclusive) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
     for location in locations.all().filter(|location| location.role != Role::Promoted) {
         let top = outermost(status, location.rsc);

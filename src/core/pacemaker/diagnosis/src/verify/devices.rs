@@ -1,13 +1,15 @@
 //! Queries the fence devices that a node would use, about each node that it would fence with them.
 
 use super::{
-    Query, Reply, Site, agent_timeout,
+    Memory, Query, Reply, Site, agent_timeout,
+    footprint::Footprint,
     messages::{NO_SECRET, explain, without_reply},
     node::fingerprint,
 };
 use crate::{
     Certainty, NodeReport,
     readiness::{
+        proofs::FencingSetup,
         report::Tested,
         subjects::{agent_name, devices, key_of, targets_of},
     },
@@ -28,7 +30,7 @@ const KNOWN_ERRORS: [(&str, &str); 3] = [
 ];
 
 /// Adds the results for all devices of a node.
-pub(super) fn test(site: Site<'_>, coverage: &Coverage, report: &mut NodeReport) {
+pub(super) fn test(site: Site<'_>, coverage: &Coverage, memory: &mut Memory, report: &mut NodeReport) {
     let Site { status, node, .. } = site;
     let configured = devices(status);
     for query in coverage.queries(&status[node].name) {
@@ -38,12 +40,18 @@ pub(super) fn test(site: Site<'_>, coverage: &Coverage, report: &mut NodeReport)
             report.facts.insert(format!("fence agent {}", agent_name(status, rsc)), fingerprint(&content));
         }
 
+        let footprint = Footprint::read(site, rsc, &query.metadata().path, &[]);
         let mut device = Device { site, rsc, query, description: AgentDescription::default(), list: OnceCell::new() };
         let whole = device.test_access().err().unwrap_or(Tested::PASSED);
         for target in targets {
+            let key = FencingSetup::read(status, coverage, target).device_key(status, rsc, node);
             let tested = match whole.certainty {
                 Certainty::Broken => whole.clone(),
-                _ => device.test_target(target).err().unwrap_or(Tested::PASSED),
+                _ => device
+                    .test_target(target)
+                    .and_then(|()| memory.test_files(&key, &footprint))
+                    .err()
+                    .unwrap_or(Tested::PASSED),
             };
             report.results.insert(key_of(status, rsc, node, Some(&status[target].name)), tested);
         }

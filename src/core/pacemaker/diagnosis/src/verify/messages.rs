@@ -10,6 +10,8 @@ use std::collections::BTreeMap;
 
 /// The reason for a secret that the node lacks.
 pub(super) const NO_SECRET: &str = "a secret of cibsecret is missing or damaged";
+/// The reason for a failure that the sandbox can have caused.
+pub(super) const CONFINED: &str = "its validation needs a daemon, a device or a privilege that the sandbox withholds";
 
 /// Returns the result for an agent that has not answered.
 pub(super) fn without_reply(cause: NoReply, query: &Query) -> Tested {
@@ -18,6 +20,8 @@ pub(super) fn without_reply(cause: NoReply, query: &Query) -> Tested {
         NoReply::Missing => Tested::broken(format!("the agent {agent} is not installed")),
         NoReply::NotExecutable => Tested::broken(format!("the agent {agent} cannot be executed")),
         NoReply::Timeout => Tested::broken(format!("the agent {agent} timed out after {} s", query.timeout.as_secs())),
+        NoReply::NoSandbox => Tested::assumed("it was not validated, because this host cannot provide a sandbox"),
+        NoReply::Refused => Tested::assumed(CONFINED),
         NoReply::NotStarted => Tested::assumed("verify ran out of time or processes"),
     }
 }

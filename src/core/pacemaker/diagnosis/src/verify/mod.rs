@@ -2,14 +2,19 @@
 //!
 //! Only queries run, one at a time: `meta-data` and `validate-all` of resource agents, the read-only actions of fence agents, and
 //! tools that print a state. Resources that are disabled or unmanaged are left alone, because somebody may be working on them.
+//! Many validations write files or set attributes, so they only run in a sandbox.
 
 mod devices;
+mod footprint;
+mod memory;
 mod messages;
+mod mounts;
 mod needs;
 mod node;
 mod resources;
 mod storage;
 
+pub use memory::Memory;
 pub use node::PACEMAKER_SETTINGS;
 
 use crate::{
@@ -18,7 +23,8 @@ use crate::{
 };
 use core_fencer::Coverage;
 use core_status::{NodeIndex, Status};
-use std::time::Duration;
+use mounts::Mounts;
+use std::{rc::Rc, time::Duration};
 
 /// Timeout for a tool that prints a state, and for metadata.
 const TOOL_TIMEOUT: Duration = Duration::from_secs(20);
@@ -38,6 +44,8 @@ pub struct Query {
     pub input: Vec<u8>,
     /// The time after which it is killed.
     pub timeout: Duration,
+    /// If it must run in a sandbox, the mount points that it sees there, parents first.
+    pub sandbox: Option<Vec<String>>,
 }
 
 /// What a program has returned.
@@ -49,6 +57,8 @@ pub struct Reply {
     pub stdout: String,
     /// Its standard error.
     pub stderr: String,
+    /// Whether the sandbox has kept it from reaching a daemon or another host.
+    pub was_refused: bool,
 }
 
 /// Why a program has no [`Reply`].
@@ -62,6 +72,33 @@ pub enum NoReply {
     Timeout,
     /// It was not started, because the whole run is out of time or the host is out of processes.
     NotStarted,
+    /// It was not started, because the host cannot provide a sandbox.
+    NoSandbox,
+    /// It has exceeded its timeout after the sandbox had refused a connection.
+    Refused,
+}
+
+/// What is known about a file or a directory, after following links.
+#[derive(Clone, Debug, Default)]
+pub struct FileState {
+    /// Its path without links.
+    pub real_path: String,
+    /// Its type and permissions. Those to execute it are missing if its file system forbids that.
+    pub mode: u32,
+    /// The ID of its owner.
+    pub user: u32,
+    /// The ID of its group.
+    pub group: u32,
+    /// Its size in bytes.
+    pub size: u64,
+    /// When anything about it has last changed, in seconds since 1970.
+    pub changed: i64,
+    /// When it was created, moved, or last got another owner or mode, as far as its times show.
+    pub replaced: i64,
+    /// Whether its file system takes new files.
+    pub has_room: bool,
+    /// For a directory, the paths in it. A long list is cut.
+    pub entries: Option<Vec<String>>,
 }
 
 /// The system of the node that is tested. Each call returns within a deadline.
@@ -73,6 +110,14 @@ pub trait Host {
     fn run(&self, query: &Query) -> Result<Reply, NoReply>;
     /// Returns the content of a file. `None` if it cannot be read.
     fn read(&self, path: &str) -> Option<Vec<u8>>;
+    /// Returns the state of a path. `None` if it does not exist or does not answer.
+    fn inspect(&self, path: &str) -> Option<FileState>;
+    /// Returns when the host has booted, in seconds since 1970.
+    fn boot_time(&self) -> Option<i64>;
+    /// Returns the cluster's configuration at a time since 1970. `None` if the host no longer has it.
+    fn configuration_at(&self, time: Duration) -> Option<Rc<Status>>;
+    /// Returns the end of Pacemaker's log.
+    fn read_log(&self) -> String;
     /// Returns the value of a parameter that `cibsecret` keeps.
     fn secret(&self, resource: &str, parameter: &str) -> Option<Vec<u8>>;
     /// Returns whether sbd runs.
@@ -88,12 +133,17 @@ struct Site<'a> {
     node: NodeIndex,
     surroundings: &'a Surroundings,
     host: &'a dyn Host,
+    mounts: &'a Mounts,
 }
 
 impl Site<'_> {
     fn run_tool(&self, program: &str, arguments: &[&str]) -> Option<Reply> {
-        let arguments = arguments.iter().map(|argument| (*argument).to_owned()).collect();
-        self.host.run(&Query { program: program.to_owned(), arguments, timeout: TOOL_TIMEOUT, ..Query::default() }).ok()
+        self.host.run(&tool(program, arguments)).ok()
+    }
+
+    /// Returns the query for a tool that can have side effects.
+    fn confine(&self, program: &str, arguments: &[&str]) -> Query {
+        Query { sandbox: Some(self.mounts.visible.clone()), ..tool(program, arguments) }
     }
 
     /// Returns whether a tool exits with an error. A tool that is missing or hangs proves nothing.
@@ -106,6 +156,11 @@ impl Site<'_> {
     }
 }
 
+fn tool(program: &str, arguments: &[&str]) -> Query {
+    let arguments = arguments.iter().map(|argument| (*argument).to_owned()).collect();
+    Query { program: program.to_owned(), arguments, timeout: TOOL_TIMEOUT, ..Query::default() }
+}
+
 /// Returns the timeout of an agent for a configured one in milliseconds.
 fn agent_timeout(millis: Option<i64>) -> Duration {
     let positive = millis.filter(|millis| *millis > 0);
@@ -116,16 +171,27 @@ fn warning(subject: &str, text: impl Into<String>, advice: impl Into<String>) ->
     Warning { subject: subject.to_owned(), text: text.into(), advice: advice.into() }
 }
 
-/// Tests the node on which `host` is.
+/// Tests the node on which `host` is, and updates its memory.
 #[must_use]
-pub fn verify(status: &Status, node: NodeIndex, surroundings: &Surroundings, host: &dyn Host) -> NodeReport {
-    let site = Site { status, node, surroundings, host };
+pub fn verify(
+    status: &Status,
+    node: NodeIndex,
+    surroundings: &Surroundings,
+    host: &dyn Host,
+    memory: &mut Memory,
+) -> NodeReport {
+    let site = Site { status, node, surroundings, host, mounts: &Mounts::default() };
+    let managed = storage::managed_directories(site);
+    let mounts = Mounts::sort(&site.read_text("/proc/self/mountinfo"), &site.read_text("/etc/fstab"), &managed);
+    let site = Site { mounts: &mounts, ..site };
+
     let coverage = Coverage::read(&status.input, surroundings.sbd_timeout());
     let mut report = NodeReport { at: status.input.now.timestamp(), epoch: epoch_of(status), ..NodeReport::default() };
+    memory.update(site, &coverage, &mut report);
 
     // If the time runs out, what all resources depend on has been tested.
     node::test(site, &coverage, &mut report);
-    devices::test(site, &coverage, &mut report);
-    resources::test(site, &mut report);
+    devices::test(site, &coverage, memory, &mut report);
+    resources::test(site, memory, &mut report);
     report
 }

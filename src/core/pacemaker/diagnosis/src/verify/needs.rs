@@ -1,10 +1,12 @@
-//! Tests what a start needs, but the validation of common agents leaves out: devices, drivers, users and free ports.
+//! Tests what a start needs, but the validation of common agents leaves out: devices, drivers, users, links and free ports.
 //!
 //! Each error is the result of a test that has not passed.
 
 use super::{
-    Site,
-    storage::{Absent, local_instance},
+    Query, Site,
+    messages::{CONFINED, explain},
+    mounts::is_mounted_at_boot,
+    storage::{Absent, is_due_to_sandbox, local_instance},
     warning,
 };
 use crate::{
@@ -26,8 +28,19 @@ pub(super) fn test(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut
     let parameters = site.status.parameters(rsc, Some(site.node));
     let get = |name: &str, default: &'static str| parameters.get(name).map_or(default, String::as_str);
     let is_active = local_instance(site, rsc).is_some();
+    let agent = agent_name(site.status, rsc);
+    let configuration = get("configfile", default_configuration(agent).unwrap_or_default());
 
-    match agent_name(site.status, rsc) {
+    match agent {
+        "IPaddr" | "IPaddr2" => test_carrier(site, get("ip", ""), get("nic", "")),
+        "IPv6addr" => test_carrier(site, get("ipv6addr", ""), get("nic", "")),
+        "symlink" if !is_active && get("backup_suffix", "").is_empty() => match site.host.inspect(get("link", "")) {
+            Some(_) if site.fails("test", &["-L", get("link", "")]) => {
+                Err(Tested::broken("a file is in the place of its link"))
+            }
+            Some(_) => Err(Tested::assumed("its link exists already")),
+            None => Ok(()),
+        },
         "Filesystem" => {
             if is_mounted_at_boot(&site.read_text("/etc/fstab"), get("directory", "")) {
                 let text =
@@ -58,23 +71,68 @@ pub(super) fn test(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut
         "mysql" | "mariadb" => test_owner(site, rsc, get("user", "mysql"), report),
         "nginx" if !is_active => {
             // This prints the configuration with all included files.
-            let dump = site.run_tool("nginx", &["-T", "-c", get("configfile", "/etc/nginx/nginx.conf")]);
+            let dump = site.host.run(&site.confine("nginx", &["-T", "-c", configuration]));
             test_web_server(site, &dump.unwrap_or_default().stdout)
         }
         "apache" if !is_active => {
-            test_web_server(site, &read_apache(site, get("configfile", "/etc/apache2/apache2.conf")))
+            let ports = test_web_server(site, &read_apache(site, configuration));
+            [ports, test_apache(site, rsc, absent, configuration)].into_iter().max().unwrap_or(Ok(()))
         }
         _ => Ok(()),
     }
 }
 
-fn is_mounted_at_boot(fstab: &str, directory: &str) -> bool {
-    fstab.lines().any(|line| match line.split_whitespace().collect::<Vec<_>>()[..] {
-        [device, place, _, options, ..] => {
-            !device.starts_with('#') && Path::new(place) == Path::new(directory) && !options.contains("noauto")
+/// Returns the default of a web server's `configfile`, which its agent computes.
+pub(super) fn default_configuration(agent: &str) -> Option<&'static str> {
+    match agent {
+        "nginx" => Some("/etc/nginx/nginx.conf"),
+        "apache" => Some("/etc/apache2/apache2.conf"),
+        _ => None,
+    }
+}
+
+/// Tests that the interface of an IP address is connected. The agent starts without a carrier, and its monitor passes.
+fn test_carrier(site: Site<'_>, address: &str, interface: &str) -> Result<(), Tested> {
+    let family = if address.contains(':') { "-6" } else { "-4" };
+    let routes = site.run_tool("ip", &["-o", family, "route", "list", "match", address]).unwrap_or_default().stdout;
+    let direct = routes.lines().filter(|route| !route.contains(" via "));
+    let routed = direct.filter_map(|route| route.split_once(" dev ")?.1.split(' ').next());
+
+    // A label can follow the name.
+    let names: Vec<&str> = if interface.is_empty() { routed.collect() } else { interface.split(':').take(1).collect() };
+    let show = |name: &&str| site.run_tool("ip", &["-o", "link", "show", "dev", name]).unwrap_or_default().stdout;
+    let links: Vec<String> = names.iter().map(show).collect();
+
+    if !links.is_empty() && links.iter().all(|link| link.contains("NO-CARRIER")) {
+        // Nothing fails, so the cluster tries no other node.
+        Err(Tested { is_fatal: true, ..Tested::broken("its network interface has no carrier") })
+    } else if links.is_empty() || !links.iter().all(|link| link.contains("LOWER_UP")) {
+        Err(Tested::assumed("its network interface is not known to be connected"))
+    } else {
+        Ok(())
+    }
+}
+
+/// Has Apache test its configuration, which the agent's validation does not.
+fn test_apache(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, configuration: &str) -> Result<(), Tested> {
+    // The values are in the environment, because all users can read arguments.
+    const SCRIPT: &str = r#"for file in ${RESKEY_envfiles-/etc/apache2/envvars}; do [ ! -f "$file" ] || . "$file"; done
+        [ -z "$APACHE_RUN_DIR" ] || mkdir -p "$APACHE_RUN_DIR" $APACHE_LOCK_DIR
+        [ -x "$RESKEY_httpd" ] || RESKEY_httpd=$(command -v apache2 || command -v httpd) || exit 127
+        exec "$RESKEY_httpd" -DSTATUS $RESKEY_options -t -f "$0""#;
+    let parameters = site.status.parameters(rsc, Some(site.node));
+    let variables = parameters.iter().map(|(name, value)| (format!("RESKEY_{name}").into(), value.clone().into()));
+    let query = Query { variables: variables.collect(), ..site.confine("sh", &["-c", SCRIPT, configuration]) };
+
+    match site.host.run(&query) {
+        Ok(reply) if reply.code == 0 => Ok(()),
+        Ok(reply) if is_due_to_sandbox("apache", &reply) => Err(Tested::assumed(CONFINED)),
+        Ok(reply) if reply.code == 1 && !reply.stderr.contains("Could not open configuration file") => {
+            let failure = Tested::broken(explain("Apache rejects its configuration", &reply, &parameters, None));
+            Err(absent.judge(rsc, failure, &reply.stderr, &reply.stderr))
         }
-        _ => false,
-    })
+        _ => Err(Tested::assumed("Apache could not test its configuration")),
+    }
 }
 
 /// Tests that the node can mount a type of file system. No module is loaded.
@@ -179,7 +237,7 @@ fn test_web_server(site: Site<'_>, text: &str) -> Result<(), Tested> {
 }
 
 /// Tests that no process listens on some TCP ports. It binds none, which could disturb a real start.
-fn test_ports(site: Site<'_>, ports: &[&str]) -> Result<(), Tested> {
+pub(super) fn test_ports(site: Site<'_>, ports: &[&str]) -> Result<(), Tested> {
     let sockets = site.read_text("/proc/net/tcp") + &site.read_text("/proc/net/tcp6");
     let mut result = Ok(());
     for line in sockets.lines() {

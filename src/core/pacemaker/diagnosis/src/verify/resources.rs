@@ -1,31 +1,34 @@
 //! Tests the resources that could move to a node.
 
 use super::{
-    NoReply, Query, Site, agent_timeout,
-    messages::{NO_SECRET, complaint, explain, without_reply},
+    Memory, NoReply, Query, Site, agent_timeout,
+    footprint::Footprint,
+    messages::{CONFINED, NO_SECRET, complaint, explain, without_reply},
     needs,
     node::fingerprint,
-    storage::{Absent, local_instance},
+    storage::{Absent, is_due_to_sandbox, local_instance},
     warning,
 };
 use crate::{
-    NodeReport, Surroundings,
+    Certainty, NodeReport, Surroundings,
     check::timeout_of,
     readiness::{
+        proofs::{LastRun, run_key},
+        repair_advice,
         report::{ALSO_WHERE_ACTIVE, INVALID, Tested},
         subjects::{agent_name, candidates, key_of},
     },
     shell_word,
 };
 use core_agents::{Agent, AgentDescription, Backend, Class, ocf, unit_file};
-use core_status::{RscFlags, RscId, Task};
+use core_status::{Role, RscFlags, RscId, Task};
 use core_values::meta_parameter;
 use std::{collections::BTreeMap, time::Duration};
 
 const VALIDATE: &str = "validate-all";
 
 /// Adds the results for all resources that could move to a node.
-pub(super) fn test(site: Site<'_>, report: &mut NodeReport) {
+pub(super) fn test(site: Site<'_>, memory: &mut Memory, report: &mut NodeReport) {
     let Site { status, node, .. } = site;
     let absent = Absent::find(site);
     for (rsc, _) in candidates(status).into_iter().filter(|(_, nodes)| nodes.contains(&node)) {
@@ -38,13 +41,38 @@ pub(super) fn test(site: Site<'_>, report: &mut NodeReport) {
         } else if status[rsc].is_connection {
             Tested::assumed("a test would disturb the connection to the remote node")
         } else {
-            test_primitive(site, rsc, &absent, report)
+            let tested = test_primitive(site, rsc, &absent, memory, report);
+            excuse_if_active(site, rsc, tested, memory, report)
         };
         report.results.insert(key_of(status, rsc, node, None), tested);
     }
 }
 
-fn test_primitive(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut NodeReport) -> Tested {
+/// Takes back a failure if the resource works on this node. It is a warning if the tests have passed before.
+fn excuse_if_active(site: Site<'_>, rsc: RscId, tested: Tested, memory: &Memory, report: &mut NodeReport) -> Tested {
+    let Site { status, node, .. } = site;
+    if tested.certainty != Certainty::Broken || !matches!(LastRun::read(status, rsc, node), LastRun::Active(_)) {
+        return tested;
+    }
+
+    // Some validations are stricter than the start, or need what the sandbox withholds.
+    let id = &status.resources.definition(rsc).id;
+    if tested.reason.starts_with(INVALID) && !memory.has_ever_passed(id) {
+        return Tested::assumed(tested.reason + ALSO_WHERE_ACTIVE);
+    }
+
+    let text = format!("{id} runs, but fails a test: {}", tested.reason);
+    report.warnings.push(warning(id, text, repair_advice(id, &status[node].name)));
+    Tested::assumed(format!("it runs, but {}", tested.reason))
+}
+
+fn test_primitive(
+    site: Site<'_>,
+    rsc: RscId,
+    absent: &Absent<'_>,
+    memory: &mut Memory,
+    report: &mut NodeReport,
+) -> Tested {
     let definition = site.status.resources.definition(rsc);
     let agent = agent_name(site.status, rsc);
     let class = Class::of(definition.class.as_deref().unwrap_or_default());
@@ -69,10 +97,26 @@ fn test_primitive(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut 
         };
     }
     let validated = validate(site, rsc, absent);
+    if validated == Tested::PASSED {
+        memory.note_passed(&definition.id);
+    }
     match needs::test(site, rsc, absent, report) {
         Err(unmet) if unmet.certainty > validated.certainty => unmet,
+        _ if validated == Tested::PASSED => test_files(site, rsc, &path, absent, memory).err().unwrap_or(validated),
         _ => validated,
     }
+}
+
+/// Tests that a resource which has run on this node would find it as it has left it. Validations look at very little.
+fn test_files(site: Site<'_>, rsc: RscId, agent: &str, absent: &Absent<'_>, memory: &mut Memory) -> Result<(), Tested> {
+    let key = run_key(site.status, rsc, site.node, Role::Started);
+    if local_instance(site, rsc).is_some() || !memory.has_proof(&key) {
+        return Ok(());
+    }
+
+    let footprint = Footprint::read(site, rsc, agent, &absent.directories(rsc));
+    memory.test_files(&key, &footprint)?;
+    footprint.test(site)
 }
 
 /// Returns the parameters and meta-attributes that a start would have. Agents of clones validate the latter, too.
@@ -115,7 +159,7 @@ fn start_parameters(site: Site<'_>, rsc: RscId, timeout: Duration) -> BTreeMap<S
 
 /// Runs the validation of an OCF agent.
 fn validate(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Tested {
-    let Site { status, node, host, surroundings } = site;
+    let Site { status, node, host, surroundings, mounts } = site;
     let definition = status.resources.definition(rsc);
     let timeout = agent_timeout(timeout_of(status, rsc, &Task::Start, 0));
     let resource = if status[rsc].is(RscFlags::UNIQUE) { &status[rsc].id } else { &definition.id };
@@ -135,8 +179,15 @@ fn validate(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Tested {
     };
 
     let variables = environment.variables.iter().map(|(name, value)| (name.to_vec(), value.to_vec())).collect();
-    let query =
-        Query { program: invocation.path, arguments: invocation.arguments, variables, input: Vec::new(), timeout };
+    let sandbox = Some(mounts.visible.clone());
+    let query = Query {
+        program: invocation.path,
+        arguments: invocation.arguments,
+        variables,
+        input: Vec::new(),
+        timeout,
+        sandbox,
+    };
     let reply = match host.run(&query) {
         Ok(reply) => reply,
         Err(NoReply::Timeout) => return absent.judge(rsc, without_reply(NoReply::Timeout, &query), "", ""),
@@ -155,13 +206,12 @@ fn validate(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Tested {
     if reply.code == ocf::OK {
         return Tested::PASSED;
     }
+    if is_due_to_sandbox(agent_name(status, rsc), &reply) {
+        return Tested::assumed(CONFINED);
+    }
 
     let summary = format!("{INVALID} ({})", ocf::describe(reply.code));
     let reason = explain(&summary, &reply, &status.parameters(rsc, Some(node)), description);
-    // A start has accepted these parameters, so this agent's validation is stricter than its start.
-    if reply.code == ocf::INVALID_PARAMETER && local_instance(site, rsc).is_some() {
-        return Tested::assumed(reason + ALSO_WHERE_ACTIVE);
-    }
 
     // Most agents validate before they start. That of nginx returns a milder code there for a wrong configuration.
     let is_milder = agent_name(status, rsc) == "nginx" && complaint(&reply).contains("reported a configuration error");

@@ -1,6 +1,6 @@
 //! Tells a defect of a node from a test that fails only because storage or an address is on another node.
 
-use super::Site;
+use super::{Reply, Site, messages::complaint, mounts::is_below};
 use crate::{
     readiness::{
         report::Tested,
@@ -32,9 +32,13 @@ const DEVICE_AGENTS: [&str; 17] = [
     "iface-macvlan",
 ];
 /// Parameters that name the place at which a resource makes files appear.
-const MOUNT_PARAMETERS: [&str; 4] = ["directory", "mountpoint", "mount_point", "link"];
+pub(super) const MOUNT_PARAMETERS: [&str; 4] = ["directory", "mountpoint", "mount_point", "link"];
 /// How agents say that a program is not installed.
 const MISSING_PROGRAM: [&str; 3] = ["couldn't find command", "program not found", "binary not found"];
+/// Further agents whose validation opens a device.
+const DEVICE_USERS: [&str; 5] = ["ZFS", "sfex", "storage-mon", "HealthSMART", "iSCSILogicalUnit"];
+/// The errors that the sandbox causes.
+const DENIALS: [&str; 3] = ["Operation not permitted", "Read-only file system", "must be root"];
 /// Maximum number of paths in an agent's output whose links are resolved.
 const PATHS_MAX: usize = 50;
 
@@ -48,7 +52,13 @@ enum Supply {
     Address(String),
 }
 
-/// The resources that provide something to others, but not on the tested node.
+impl Supply {
+    fn directory(&self) -> Option<&str> {
+        if let Supply::Directory(directory) = self { Some(directory) } else { None }
+    }
+}
+
+/// The resources that provide something to others, but not on the tested node or not in its sandbox.
 pub(super) struct Absent<'a> {
     site: Site<'a>,
     needs: Graph,
@@ -62,33 +72,67 @@ pub(super) fn local_instance(site: Site<'_>, rsc: RscId) -> Option<RscId> {
     site.status[site.node].running.iter().copied().find(is_same)
 }
 
-fn paths_in(text: &str) -> impl Iterator<Item = &str> {
+pub(super) fn paths_in(text: &str) -> impl Iterator<Item = &str> {
     let words = text.split(|next: char| next.is_whitespace() || "\"'`‘’[]()<>=,;:".contains(next));
     words.filter(|word| word.starts_with('/')).map(|word| word.trim_end_matches(['.', '!']))
+}
+
+fn supply_of(site: Site<'_>, rsc: RscId) -> Option<Supply> {
+    let (agent, parameters) = (agent_name(site.status, rsc), site.status.parameters(rsc, Some(site.node)));
+    match agent {
+        "IPaddr" | "IPaddr2" => parameters.get("ip").cloned().map(Supply::Address),
+        "IPv6addr" => parameters.get("ipv6addr").cloned().map(Supply::Address),
+        "exportfs" => None,
+        _ if agent == "ZFS" || agent.ends_with(".mount") => Some(Supply::Files),
+        _ if DEVICE_AGENTS.contains(&agent) => Some(Supply::Device),
+        _ => MOUNT_PARAMETERS.iter().find_map(|name| parameters.get(*name)).cloned().map(Supply::Directory),
+    }
+}
+
+/// Returns the directories that resources provide.
+pub(super) fn managed_directories(site: Site<'_>) -> Vec<String> {
+    let supplies = configured(site.status).into_iter().filter_map(|rsc| supply_of(site, rsc));
+    supplies.filter_map(|supply| supply.directory().map(str::to_owned)).collect()
+}
+
+/// Returns whether an agent's complaint is that a program is not installed.
+fn lacks_program(complaint: &str) -> bool {
+    MISSING_PROGRAM.iter().any(|mark| complaint.contains(mark))
+}
+
+/// Returns whether the sandbox can explain why a test of an agent has failed.
+pub(super) fn is_due_to_sandbox(agent: &str, reply: &Reply) -> bool {
+    let is_denial = |line: &str| {
+        DENIALS.iter().any(|text| line.contains(text)) || (line.contains("/dev/") && line.contains("Permission denied"))
+    };
+    let opens_devices =
+        DEVICE_USERS.contains(&agent) || (DEVICE_AGENTS.contains(&agent) && !agent.starts_with("iface-"));
+    !lacks_program(complaint(reply)) && (reply.was_refused || opens_devices || reply.stderr.lines().any(is_denial))
 }
 
 impl<'a> Absent<'a> {
     pub(super) fn find(site: Site<'a>) -> Absent<'a> {
         let status = site.status;
-        let supply = |rsc: RscId| {
-            let (agent, parameters) = (agent_name(status, rsc), status.parameters(rsc, Some(site.node)));
-            match agent {
-                "IPaddr" | "IPaddr2" => parameters.get("ip").cloned().map(Supply::Address),
-                "IPv6addr" => parameters.get("ipv6addr").cloned().map(Supply::Address),
-                "exportfs" => None,
-                _ if agent == "ZFS" || agent.ends_with(".mount") => Some(Supply::Files),
-                _ if DEVICE_AGENTS.contains(&agent) => Some(Supply::Device),
-                _ => MOUNT_PARAMETERS.iter().find_map(|name| parameters.get(*name)).cloned().map(Supply::Directory),
-            }
+        let is_hidden = |supply: &Supply| {
+            matches!(supply, Supply::Files) || supply.directory().is_some_and(|own| is_below(own, &site.mounts.hidden))
         };
         let is_present = |rsc: RscId| {
             let is_promotable = status[status.resources.top_level(rsc)].is(RscFlags::PROMOTABLE);
             local_instance(site, rsc).is_some_and(|own| !is_promotable || status[own].role == Role::Promoted)
         };
 
-        let providers = configured(status).into_iter().filter_map(|rsc| Some((rsc, supply(rsc)?)));
-        let providers = providers.filter(|(rsc, _)| !is_present(*rsc)).collect();
+        let providers = configured(status).into_iter().filter_map(|rsc| Some((rsc, supply_of(site, rsc)?)));
+        let providers = providers.filter(|(rsc, supply)| !is_present(*rsc) || is_hidden(supply)).collect();
         Absent { site, needs: Graph::of_needs(all_ties(status)), providers }
+    }
+
+    /// Returns the directories whose files a test of `rsc` cannot see.
+    pub(super) fn directories(&self, rsc: RscId) -> Vec<&str> {
+        let others = self.providers.iter().filter(|(provider, _)| *provider != rsc);
+        others
+            .filter_map(|(_, supply)| supply.directory())
+            .chain(self.site.mounts.hidden.iter().map(String::as_str))
+            .collect()
     }
 
     /// Returns a text with the targets of the links in its paths, since a configuration often links to shared storage.
@@ -101,12 +145,9 @@ impl<'a> Absent<'a> {
     /// cause that was given, and `output` all that was printed.
     pub(super) fn judge(&self, rsc: RscId, failure: Tested, complaint: &str, output: &str) -> Tested {
         let status = self.site.status;
-        if self.providers.is_empty() || local_instance(self.site, rsc).is_some() {
-            return failure;
-        }
 
         // An agent that misses its program may have missed its data before, but that is not the only defect.
-        let lacks_program = MISSING_PROGRAM.iter().any(|mark| complaint.contains(mark));
+        let lacks_program = lacks_program(complaint);
         let text = self.with_link_targets(if lacks_program { complaint } else { output });
         let is_vague = !lacks_program && paths_in(complaint).next().is_none();
 
@@ -133,9 +174,13 @@ impl<'a> Absent<'a> {
             }
         };
 
-        self.providers.iter().find(explains).map_or(failure, |(provider, _)| {
-            let provider = &status.resources.definition(*provider).id;
-            Tested::assumed(format!("it cannot be verified while {provider} is not active on that node"))
-        })
+        match self.providers.iter().find(explains) {
+            Some((provider, _)) if local_instance(self.site, rsc).is_none() => {
+                let provider = &status.resources.definition(*provider).id;
+                Tested::assumed(format!("it depends on {provider}, so only a real start tests it"))
+            }
+            None if !paths_in(&text).any(|path| is_below(path, &self.site.mounts.hidden)) => failure,
+            _ => Tested::assumed("its validation needs shared storage, which the sandbox hides"),
+        }
     }
 }

@@ -9,6 +9,7 @@ mod limits;
 mod mistakes;
 mod preflight;
 mod preview;
+mod proofs;
 mod variables;
 mod verdict;
 mod verify;

@@ -1,32 +1,35 @@
 //! `verify` on scripted hosts, and what the check makes of it. `make pacemaker ONLY=breakages` uses real ones.
 
 use crate::{
-    Setup,
+    Setup, after,
     check::{check_cib, found},
-    device, edited, input, input_at, location, primitive, with_agent,
+    device, edited, input, input_at, location, primitive, transit, with_agent,
 };
 use core_agents::{AgentDescription, ExecStatus, Outcome};
 use core_diagnosis::{
     Certainty::{Assumed, Broken, Verified},
     Check, NodeReport, Readiness, Sbd, Severity, Surroundings,
-    verify::{Host, NoReply, Query, Reply, verify},
+    verify::{FileState, Host, Memory, NoReply, Query, Reply, verify},
 };
 use core_messages::fencer::{HistoryEntry, State};
+use core_scheduler::Events;
 use core_status::Status;
 use core_xml::Document;
-use std::cell::RefCell;
+use std::{cell::RefCell, collections::BTreeMap, rc::Rc, time::Duration};
 
 const METADATA: &str =
     "<resource-agent><actions><action name='validate-all'/><action name='status'/></actions></resource-agent>";
 
 /// Parts of a call such as `n2 /usr/sbin/fence_x action=status`, and the exit status and output for a call that has them all.
-type Rule<'a> = (&'a [&'a str], i32, &'a str);
+pub(crate) type Rule<'a> = (&'a [&'a str], i32, &'a str);
 
 /// A host on which everything works, unless a rule says otherwise.
 struct Scripted<'a> {
     node: &'a str,
     rules: &'a [Rule<'a>],
     calls: &'a RefCell<Vec<String>>,
+    /// The configuration at all earlier times.
+    past: Rc<Status>,
 }
 
 impl Scripted<'_> {
@@ -43,9 +46,32 @@ impl Host for Scripted<'_> {
         let variables = query.variables.iter().flat_map(|(name, value)| [name, &b"="[..], value, b"\n"].concat());
         let given = String::from_utf8(variables.chain(query.input.clone()).collect()).expect("text");
         let usual = if given == "action=metadata\n" { METADATA } else { "" };
-        let (code, text) =
-            self.answer(&format!("{} {} {given}", query.program, query.arguments.join(" "))).unwrap_or((0, usual));
-        Ok(Reply { code, stdout: text.to_owned(), stderr: text.to_owned() })
+        let place = query.sandbox.as_ref().map_or("on the host".to_owned(), |visible| format!("in {visible:?}"));
+        let call = format!("{} {} {given} {place}", query.program, query.arguments.join(" "));
+        let (code, text) = self.answer(&call).unwrap_or((0, usual));
+        Ok(Reply { code, stdout: text.to_owned(), stderr: text.to_owned(), was_refused: false })
+    }
+
+    /// A rule's number is the time of the last change.
+    fn inspect(&self, path: &str) -> Option<FileState> {
+        let (changed, text) = self.answer(&format!("inspect {path}.")).unwrap_or_default();
+        (text != "missing").then(|| FileState {
+            changed: changed.into(),
+            has_room: text != "full",
+            ..FileState::default()
+        })
+    }
+
+    fn boot_time(&self) -> Option<i64> {
+        Some(self.answer("boot time").map_or(960, |(at, _)| at.into()))
+    }
+
+    fn configuration_at(&self, _: Duration) -> Option<Rc<Status>> {
+        Some(self.past.clone())
+    }
+
+    fn read_log(&self) -> String {
+        self.answer("fencer's log").unwrap_or_default().1.to_owned()
     }
 
     fn read(&self, path: &str) -> Option<Vec<u8>> {
@@ -65,29 +91,83 @@ impl Host for Scripted<'_> {
     }
 }
 
-fn shop_with(parameters: &[(&str, &str)]) -> Setup {
+pub(crate) fn shop_with(parameters: &[(&str, &str)]) -> Setup {
     let devices = device("power", &[&[("pcmk_host_list", "n1 n2 n3")], parameters].concat());
     Setup { devices: devices.replace("fence_sbd", "fence_x"), ..Setup::shop() }
 }
 
-/// Runs `verify` on all nodes. Returns the reports as other nodes get them, and all calls.
-fn verify_all(cib: &Document, rules: &[Rule<'_>]) -> (Surroundings, Vec<String>) {
-    let (status, calls) = (Status::read(input(cib)), RefCell::default());
-    let agents = [(("test".to_owned(), "Agent".to_owned()), AgentDescription::parse(METADATA).ok())].into();
-    let sbd = Some(Sbd { watchdog_timeout: None, devices: vec![("/dev/a".to_owned(), Some([5, 10]))] });
-    let mut surroundings = Surroundings { agents, sbd, ..Surroundings::default() };
-    for node in status.nodes.ids() {
-        let name = &status[node].name;
-        let value = verify(&status, node, &surroundings, &Scripted { node: name, rules, calls: &calls }).encode();
-        assert!(value.is_ascii());
-        surroundings.reports.insert(name.clone(), NodeReport::decode(&value).expect("a report"));
+pub(crate) fn fencing(target: &str, state: State, time: i64, delegate: &str) -> HistoryEntry {
+    HistoryEntry {
+        id: None,
+        target: target.into(),
+        action: "reboot".to_owned(),
+        origin: None,
+        delegate: Some(delegate.to_owned()),
+        client_name: None,
+        ended: (time, 0),
+        state,
+        result: Outcome::new(0, ExecStatus::Unknown).into(),
     }
-    (surroundings, calls.into_inner())
+}
+
+/// The hosts of a cluster, with what they remember.
+#[derive(Clone, Default)]
+pub(crate) struct Hosts {
+    memories: BTreeMap<String, Vec<u8>>,
+    pub(crate) fencing: Vec<HistoryEntry>,
+    /// The earlier configuration, if it differs from the current one.
+    pub(crate) past: Option<Document>,
+}
+
+impl Hosts {
+    /// Returns three hosts that have each been fenced and run all resources. Pacemaker has forgotten that.
+    pub(crate) fn drilled(cib: &Document) -> Hosts {
+        let history =
+            [("n1", "n2"), ("n2", "n3"), ("n3", "n1")].map(|(target, by)| fencing(target, State::Done, 950, by));
+        let mut hosts = Hosts { fencing: history.into(), ..Hosts::default() };
+        for others in [["n2", "n3"], ["n1", "n3"], ["n1", "n2"]] {
+            let alone = after(cib, &Events { failed: others.map(str::to_owned).into(), ..Events::default() });
+            // A validation that does not exist has never passed.
+            hosts.verify(&transit(&transit(&alone)), &[(&["validate-all"], 3, "")]);
+        }
+        Hosts { fencing: Vec::new(), ..hosts }
+    }
+
+    /// Runs `verify` on all nodes. Returns the reports as other nodes get them, and all calls.
+    pub(crate) fn verify(&mut self, cib: &Document, rules: &[Rule<'_>]) -> (Surroundings, Vec<String>) {
+        let (status, calls) = (Status::read(input(cib)), RefCell::default());
+        let past = Rc::new(Status::read(input(self.past.as_ref().unwrap_or(cib))));
+        let describe = |agent: &str| (("test".to_owned(), agent.to_owned()), AgentDescription::parse(METADATA).ok());
+        let agents = ["Agent", "IPaddr2", "apache"].map(describe).into();
+        let sbd = Some(Sbd { watchdog_timeout: None, devices: vec![("/dev/a".to_owned(), Some([5, 10]))] });
+        let mut surroundings = Surroundings { agents, sbd, fencing: self.fencing.clone(), ..Surroundings::default() };
+
+        for node in status.nodes.ids() {
+            let name = &status[node].name;
+            let stored = self.memories.entry(name.clone()).or_default();
+            let mut memory = Memory::decode(stored).expect("today's format");
+            let host = Scripted { node: name, rules, calls: &calls, past: past.clone() };
+            let value = verify(&status, node, &surroundings, &host, &mut memory).encode();
+            *stored = memory.encode();
+
+            assert!(value.is_ascii());
+            surroundings.reports.insert(name.clone(), NodeReport::decode(&value).expect("a report"));
+        }
+        (surroundings, calls.into_inner())
+    }
+
+    pub(crate) fn check(&mut self, cib: &Document, rules: &[Rule<'_>]) -> Check {
+        check_cib(cib, &self.verify(cib, rules).0)
+    }
+}
+
+fn verify_all(cib: &Document, rules: &[Rule<'_>]) -> (Surroundings, Vec<String>) {
+    Hosts::drilled(cib).verify(cib, rules)
 }
 
 fn check(setup: &Setup, rules: &[Rule<'_>]) -> Check {
     let cib = setup.running();
-    check_cib(&cib, &verify_all(&cib, rules).0)
+    Hosts::drilled(&cib).check(&cib, rules)
 }
 
 #[test]
@@ -184,17 +264,19 @@ fn only_a_failure_that_absent_storage_explains_is_excused() {
         ("ocf-exit-reason:/srv2/conf does not exist", Broken),
         ("cat: /srv/version\nocf-exit-reason:Setup problem: couldn't find command: psql", Broken),
     ] {
-        let readiness =
-            check(&setup, &[(&["INSTANCE=db"], 5, output), (&["realpath", "/etc/link"], 0, "/srv/conf")]).readiness();
-        let on = |node| readiness.of("db", node).expect("a candidate").certainty;
-        assert_eq!([on("n1"), on("n2")], [Broken, expected], "{output}");
+        let rules: [Rule<'_>; 2] = [(&["n2:", "INSTANCE=db"], 5, output), (&["realpath", "/etc/link"], 0, "/srv/conf")];
+        assert_eq!(
+            check(&setup, &rules).readiness().of("db", "n2").expect("a candidate").certainty,
+            expected,
+            "{output}"
+        );
     }
 }
 
 #[test]
 fn a_unit_must_be_installed_and_not_enabled() {
     let resources = primitive("app", "").replace("class='ocf' provider='test'", "class='systemd'");
-    let setup = Setup { resources, constraints: String::new(), ..shop_with(&[]) };
+    let setup = Setup { resources, constraints: location("home", "app", "n1", "9"), ..shop_with(&[]) };
     let check = check(
         &setup,
         &[
@@ -256,17 +338,7 @@ fn settings_keys_agents_and_versions_are_compared() {
 #[test]
 fn a_failed_fencing_counts_until_a_device_succeeds() {
     let cib = shop_with(&[]).running();
-    let entry = |state, time, delegate: &str| HistoryEntry {
-        id: None,
-        target: "n1".into(),
-        action: "reboot".to_owned(),
-        origin: None,
-        delegate: Some(delegate.to_owned()),
-        client_name: None,
-        ended: (time, 0),
-        state,
-        result: Outcome::new(0, ExecStatus::Unknown).into(),
-    };
+    let entry = |state, time, delegate| fencing("n1", state, time, delegate);
     let certainty = |fencing| check_cib(&cib, &Surroundings { fencing, ..verify_all(&cib, &[]).0 }).certainty();
     assert_eq!(certainty(vec![entry(State::Failed, 900, "n2"), entry(State::Done, 950, "a human")]), Some(Broken));
     assert_eq!(certainty(vec![entry(State::Failed, 900, "n2"), entry(State::Done, 950, "n2")]), Some(Verified));
@@ -278,11 +350,60 @@ fn a_report_beyond_its_limit_keeps_what_is_broken() {
     let resources =
         (0..3100).map(|index| primitive(&format!("r{index}"), "")).collect::<String>() + &primitive("db", "");
     let cib = Setup { nodes: 1, resources, constraints: String::new(), ..shop_with(&[]) }.cib();
-    let (surroundings, _) = verify_all(&cib, &[(&["INSTANCE=db"], 5, &"long ".repeat(100))]);
+    let (surroundings, _) = Hosts::default().verify(&cib, &[(&["INSTANCE=db"], 5, &"long ".repeat(100))]);
     let readiness = Readiness::read(&Status::read(input(&cib)), &surroundings);
 
     let db = readiness.of("db", "n1").expect("a candidate");
     assert_eq!((db.certainty, db.reason.matches("long").count()), (Broken, 40));
-    assert!((100..200).contains(&readiness.tests("n1").filter(|(_, own)| own.certainty == Assumed).count()));
+    assert!((100..200).contains(&readiness.tests("n1").filter(|(_, own)| own.at.is_none()).count()));
     assert_eq!(NodeReport::decode("{}"), None);
+}
+
+#[test]
+fn a_running_resource_is_not_broken_but_a_new_failure_is_a_warning() {
+    let cib = shop_with(&[]).running();
+    let mut hosts = Hosts::drilled(&cib);
+    let failing: [Rule<'_>; 1] = [(&["INSTANCE=db"], 6, "")];
+    assert_eq!(hosts.check(&cib, &failing).severity(), Severity::Ok);
+
+    hosts.verify(&cib, &[]);
+    let check = hosts.check(&cib, &failing);
+    assert_eq!(["n1", "n2"].map(|node| check.readiness().of("db", node).unwrap().certainty), [Assumed, Broken]);
+    assert_eq!(found(&check, "host-setting"), ["On n1, db runs, but fails a test: validation fails (not configured)"]);
+}
+
+#[test]
+fn what_a_validation_leaves_out_is_tested() {
+    let on_n2 = |agent, rule: Rule<'_>| {
+        let resources = with_agent("app", agent, &[("nic", "eth1")]);
+        let setup = Setup { resources, constraints: location("home", "app", "n1", "9"), ..shop_with(&[]) };
+        check(&setup, &[rule]).readiness().of("app", "n2").expect("a candidate").certainty
+    };
+    assert_eq!(on_n2("IPaddr2", (&["link show dev eth1"], 0, "<UP,LOWER_UP>")), Verified);
+    assert_eq!(on_n2("IPaddr2", (&["link show dev eth1"], 0, "<NO-CARRIER,UP>")), Broken);
+    assert_eq!(on_n2("IPaddr2", (&["link show dev eth1"], 0, "<BROADCAST>")), Assumed);
+    assert_eq!(on_n2("apache", (&["-t -f"], 0, "Syntax OK")), Verified);
+    assert_eq!(on_n2("apache", (&["-t -f"], 1, "Invalid command 'RewriteEngine'")), Broken);
+}
+
+#[test]
+fn a_sandbox_holds_no_file_system_that_could_move() {
+    const MOUNTS: &str = "1 0 8:1 / / rw - ext4 /dev/a1 rw
+2 1 8:2 / /my\\040apps rw shared:1 - ext4 /dev/a2 rw
+3 1 8:3 / /srv rw - ext4 /dev/b rw
+4 1 8:3 /www /var/www rw - ext4 /dev/b rw
+5 3 0:5 / /srv/cache rw - tmpfs tmpfs rw
+6 1 0:6 / /container rw - overlay overlay rw,lowerdir=/srv/image
+7 1 0:7 / /pool rw - zfs pool rw
+8 1 0:8 / /home rw - nfs4 server:/home rw
+9 1 0:9 / /run/lock rw - tmpfs tmpfs rw";
+    const FSTAB: &str =
+        "/dev/a2 /my\\040apps ext4 defaults\n/dev/b /srv ext4 defaults\nserver:/home /home nfs defaults";
+    let resources = with_agent("fs", "Filesystem", &[("directory", "/srv")]) + &with_agent("web", "nginx", &[]);
+    let cib = Setup { resources, constraints: String::new(), ..shop_with(&[]) }.running();
+
+    let (_, mut calls) = verify_all(&cib, &[(&["mountinfo"], 0, MOUNTS), (&["fstab"], 0, FSTAB)]);
+    calls.retain(|call| call.contains("validate-all") || call.contains("nginx -T"));
+    assert_eq!(calls.len(), 8);
+    assert!(calls.iter().all(|call| call.ends_with(r#"in ["/", "/my apps", "/run/lock"]"#)), "{calls:?}");
 }

@@ -10,11 +10,13 @@ use crate::{
 use core_agents::AgentDescription;
 use core_diagnosis::{
     Check, NetworkFault, Surroundings,
-    verify::{Host, NoReply, Query, Reply, verify},
+    verify::{FileState, Host, Memory, NoReply, Query, Reply, verify},
 };
+use core_messages::fencer::{FenceResult, HistoryEntry, State};
 use core_scheduler::{Events, Settings, inject, schedule};
 use core_status::Status;
 use core_xml::{Document, Limits};
+use std::{rc::Rc, time::Duration};
 
 /// The resources and constraints of a shop, in a CIB with placeholders.
 const SHOP: &str = include_str!("shop.xml");
@@ -25,16 +27,39 @@ const METADATA: &str =
 /// A host on which all programs succeed.
 struct Stub {
     lacks_nginx: bool,
+    status: Rc<Status>,
 }
 
 impl Host for Stub {
     fn run(&self, query: &Query) -> Result<Reply, NoReply> {
-        let stdout = if query.input.starts_with(b"action=metadata") { METADATA } else { "" };
+        let stdout = if query.input.starts_with(b"action=metadata") {
+            METADATA
+        } else if query.program == "ip" {
+            "route dev eth0 LOWER_UP"
+        } else {
+            ""
+        };
         Ok(Reply { stdout: stdout.to_owned(), ..Reply::default() })
     }
 
     fn read(&self, path: &str) -> Option<Vec<u8>> {
         if self.lacks_nginx && path.ends_with("nginx") { None } else { Some(Vec::new()) }
+    }
+
+    fn inspect(&self, _: &str) -> Option<FileState> {
+        None
+    }
+
+    fn boot_time(&self) -> Option<i64> {
+        Some(self.status.input.now.timestamp())
+    }
+
+    fn configuration_at(&self, _: Duration) -> Option<Rc<Status>> {
+        Some(self.status.clone())
+    }
+
+    fn read_log(&self) -> String {
+        String::new()
     }
 
     fn secret(&self, _: &str, _: &str) -> Option<Vec<u8>> {
@@ -50,14 +75,32 @@ impl Host for Stub {
     }
 }
 
-/// Runs `verify` on the first 12 nodes. The second one lacks an agent.
+/// Runs `verify` on the first 12 nodes, each of which has run the virtual IP and fenced the second one. That one lacks an agent.
 fn verify_nodes(status: &Status) -> Surroundings {
     let describe = |agent: &str| (("heartbeat".to_owned(), agent.to_owned()), AgentDescription::parse(METADATA).ok());
     let agents = ["pgsql", "IPaddr2", "nginx", "VirtualDomain"].map(describe).into();
     let mut surroundings = Surroundings { agents, ..Surroundings::default() };
 
     for (index, node) in status.nodes.ids().take(12).enumerate() {
-        let report = verify(status, node, &surroundings, &Stub { lacks_nginx: index == 1 });
+        let name = &status[node].name;
+        surroundings.fencing = vec![HistoryEntry {
+            id: None,
+            target: status[status.nodes.ids().nth(1).unwrap()].name.as_str().into(),
+            action: "reboot".to_owned(),
+            origin: None,
+            delegate: Some(name.clone()),
+            client_name: None,
+            ended: (status.input.now.timestamp(), 0),
+            state: State::Done,
+            result: FenceResult::success(),
+        }];
+        let earlier =
+            apply(&status.input.cib, &Events { results: vec![format!("vip_start_0@{name}=0")], ..Events::default() });
+
+        let host = Stub { lacks_nginx: index == 1, status: Rc::new(status.clone()) };
+        let mut memory = Memory::default();
+        let [_, report] =
+            [&read_status(&earlier), status].map(|state| verify(state, node, &surroundings, &host, &mut memory));
         surroundings.reports.insert(status[node].name.clone(), report);
     }
     surroundings

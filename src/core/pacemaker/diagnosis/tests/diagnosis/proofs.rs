@@ -1,0 +1,136 @@
+//! Only what has really worked is verified, and only while nothing has changed.
+
+use crate::{
+    Setup, device, edited, location, transit,
+    verify::{Hosts, Rule, fencing, shop_with},
+    with_agent, with_result,
+};
+use core_diagnosis::{
+    Certainty::{self, Assumed, Verified},
+    Check,
+    verify::Memory,
+};
+use core_messages::fencer::State;
+
+/// Returns the result of a test on n2, and when its subject has last worked.
+fn on_n2(check: &Check, subject: &str) -> (Certainty, Option<i64>) {
+    let readiness = check.readiness();
+    let (_, evidence) = readiness.tests("n2").find(|(own, _)| own.to_string() == subject).expect("a test");
+    (evidence.certainty, evidence.worked_at)
+}
+
+fn after_fencing(target: &str, delegate: &str) -> Hosts {
+    let mut hosts = Hosts::default();
+    hosts.fencing.push(fencing(target, State::Done, 950, delegate));
+    hosts
+}
+
+#[test]
+fn a_device_must_have_restarted_the_node_with_today_s_parameters() {
+    const POWER: &str = "fencing of n1 with power";
+    let cib = shop_with(&[("ip", "board"), ("password", "first")]).running();
+    let untried = after_fencing("n1", "a human").check(&cib, &[]);
+    assert_eq!(on_n2(&untried, POWER), (Assumed, None));
+    assert!(untried.outlooks()[0].assumptions[0].ends_with("run: stonith_admin --reboot n1"));
+
+    let wrong_plug = after_fencing("n1", "n2").check(&cib, &[(&["n1: boot time"], 900, "")]);
+    assert_eq!(on_n2(&wrong_plug, POWER), (Assumed, Some(950)));
+
+    let mut hosts = after_fencing("n1", "n2");
+    hosts.past = Some(cib.clone());
+    let liar = format!("<resources>{}", device("liar", &[]));
+    for (old, new) in [("board", "other"), ("\"first", "\"second"), ("<resources>", &liar)] {
+        assert_eq!(on_n2(&hosts.check(&edited(&cib, old, new), &[]), POWER), (Assumed, None), "{new}");
+    }
+
+    // The proof outlasts the history and a later boot, but no failure.
+    hosts.fencing.clear();
+    let check = hosts.check(&cib, &[(&["boot time"], 90_000, "")]);
+    assert_eq!(on_n2(&check, POWER), (Verified, Some(950)));
+    assert_eq!(on_n2(&check, "fencing of n3 with power"), (Assumed, None));
+    hosts.fencing.push(fencing("n1", State::Failed, 990, "n2"));
+    hosts.verify(&cib, &[]);
+    hosts.fencing.clear();
+    assert_eq!(on_n2(&hosts.check(&cib, &[]), POWER), (Assumed, None));
+}
+
+#[test]
+fn of_two_devices_only_the_one_in_the_log_is_proven() {
+    let devices = ["a", "b"].map(|id| device(id, &[("pcmk_host_list", "n1 n2 n3")])).concat();
+    let cib = Setup { devices, ..Setup::shop() }.running();
+    let line = |id| format!("pacemaker-fenced Operation 'reboot' [4] targeting n1 using {id} returned 0\n");
+    for (log, expected) in [(String::new(), [Assumed, Assumed]), (line("a") + &line("b"), [Assumed, Verified])] {
+        let check = after_fencing("n1", "n2").check(&cib, &[(&["fencer's log"], 0, &log)]);
+        assert_eq!(["a", "b"].map(|id| on_n2(&check, &format!("fencing of n1 with {id}")).0), expected);
+    }
+}
+
+#[test]
+fn a_watchdog_must_have_reset_its_node() {
+    let options = vec![("stonith-watchdog-timeout", "10"), ("have-watchdog", "true")];
+    let cib = Setup { devices: String::new(), options, ..Setup::shop() }.running();
+    assert_eq!(on_n2(&Hosts::default().check(&cib, &[]), "sbd"), (Assumed, None));
+    assert_eq!(on_n2(&after_fencing("n2", "n1").check(&cib, &[]), "sbd"), (Verified, Some(950)));
+}
+
+fn application() -> Setup {
+    let resources = with_agent("app", "Agent", &[("config", "/etc/app/main")]);
+    Setup { resources, constraints: location("home", "app", "n1", "9"), ..shop_with(&[]) }
+}
+
+#[test]
+fn a_resource_must_have_run_on_the_node_with_today_s_settings() {
+    let cib = application().running();
+    assert_eq!(on_n2(&Hosts::default().check(&cib, &[]), "app"), (Assumed, None));
+
+    let moved = |cib, from, to| transit(&edited(cib, &format!(" node=\"{from}"), &format!(" node=\"{to}")));
+    let there = moved(&cib, "n1", "n2");
+    let back = moved(&there, "n2", "n1");
+    let mut hosts = Hosts::default();
+    hosts.past = Some(cib.clone());
+    for (old, new) in [("app/main", "app/other"), ("interval=\"10s\"", "interval='10s' timeout='1s'")] {
+        assert_eq!(on_n2(&hosts.check(&edited(&back, old, new), &[]), "app"), (Assumed, Some(1000)), "{new}");
+    }
+    assert_eq!(on_n2(&hosts.check(&back, &[]), "app"), (Verified, Some(1000)));
+    assert_eq!(on_n2(&hosts.check(&cib, &[]), "app"), (Verified, Some(1000)));
+
+    // Neither the stop after a failed start nor a cleanup restores the proof.
+    hosts.verify(&transit(&with_result(&back, "app_start_0@n2=1")), &[]);
+    assert_eq!(on_n2(&hosts.check(&cib, &[]), "app"), (Assumed, None));
+}
+
+#[test]
+fn a_replica_that_was_never_promoted_proves_no_promotion() {
+    let cib = transit(&Setup::replicated().running());
+    let check = after_fencing("n1", "n2").check(&cib, &[]);
+    assert_eq!(on_n2(&check, "db").0, Verified);
+    assert!(check.outlooks()[0].assumptions[0].starts_with("promotion of db on"));
+    assert_eq!(Hosts::drilled(&cib).check(&cib, &[]).certainty(), Some(Verified));
+}
+
+#[test]
+fn a_change_on_the_node_after_the_last_run_ends_the_proof() {
+    const MAIN: Rule<'_> = (&["read /etc/app/main"], 0, "include more\nlisten 80\nlog /var/app/app.log");
+    const TOUCHED: Rule<'_> = (&["inspect /etc/app/more."], 1001, "");
+    let cib = application().running();
+    let mut hosts = Hosts::drilled(&cib);
+    for rule in [TOUCHED, (&["inspect /var/app."], 0, "full"), (&["/proc/net/tcp"], 0, "0: 00000000:0050 0:0 0A\n")] {
+        assert_eq!(on_n2(&hosts.clone().check(&cib, &[MAIN, rule]), "app").0, Assumed, "{rule:?}");
+    }
+
+    // Once the content is known, times no longer matter.
+    for (rule, expected) in [
+        ((&["inspect /var/app/app.log."][..], 1001, ""), Verified),
+        ((&["read /etc/app/more"], 0, "edited"), Assumed),
+        ((&["inspect /etc/app/more."], 0, "missing"), Assumed),
+        (TOUCHED, Verified),
+    ] {
+        assert_eq!(on_n2(&hosts.check(&cib, &[MAIN, rule]), "app").0, expected, "{rule:?}");
+    }
+}
+
+#[test]
+fn a_damaged_memory_is_empty_and_a_later_one_is_left_alone() {
+    assert_eq!(Memory::decode(b"{\"format\":1,"), Some(Memory::default()));
+    assert_eq!(Memory::decode(b"{\"format\":2}"), None);
+}
