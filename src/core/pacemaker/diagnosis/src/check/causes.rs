@@ -1,7 +1,7 @@
 //! Finds out why services stay down after a fault, and why a node is not fenced.
 
 use super::{Bench, Down, Fault, Outlook, evidence, timeouts::timeout_of};
-use crate::{Instance, advice, forecast::service_of, shell_word};
+use crate::{Instance, advice, forecast::service_of, readiness::subjects::read_locations, shell_word};
 use core_scheduler::{Bond, Ground, Motive, Plan, Tense, enumerate};
 use core_status::{Role, RscId, Status, Task};
 use core_values::INFINITY;
@@ -129,6 +129,33 @@ impl Bench {
         }
     }
 
+    /// Returns why none of the nodes `delegates` may use a device to fence a target, and what to do.
+    fn why_excluded(&self, device: RscId, target: &str, delegates: &[&str]) -> (String, String) {
+        let status = &self.status;
+        let id = &status.resources.definition(device).id;
+        let top = status.resources.top_level(device);
+        let (mut causes, mut remedies) = (Vec::new(), Vec::new());
+        // Any negative score keeps a fencer from using a device.
+        for ban in read_locations(status).all().filter(|ban| [device, top].contains(&ban.rsc)) {
+            let nodes = ban.nodes.iter().filter(|(_, score)| *score < 0).map(|(node, _)| status[*node].name.as_str());
+            let nodes: Vec<&str> = nodes.filter(|node| *node != target && delegates.contains(node)).collect();
+            if !nodes.is_empty() {
+                causes.push(format!("from {} by location {}", enumerate(&nodes), ban.id));
+                remedies.push(advice::for_ban(&ban.id, &status[ban.rsc].id, &enumerate(&nodes)));
+            }
+        }
+        causes.sort();
+        if !causes.is_empty() {
+            return (format!("{id} is banned {}", enumerate(&causes)), remedies.join(". Or: "));
+        }
+
+        let reason = match status.options.is_symmetric {
+            true => format!("{id} may not run on the other nodes"),
+            false => format!("with symmetric-cluster=false, no location constraint allows {id} on the other nodes"),
+        };
+        (reason, format!("Allow {id} on another node than {target}"))
+    }
+
     /// Returns what keeps the nodes `delegates` from using the devices of a node, as an addition to a sentence, and what to do.
     pub(super) fn why_unfenceable(&self, node: &str, delegates: &[&str]) -> (String, String) {
         let status = &self.status;
@@ -148,7 +175,7 @@ impl Bench {
             Some(if status.resources.is_disabled(device) {
                 (format!("{id} is disabled"), format!("Set the target-role of {id} to Started"))
             } else if failed.is_empty() {
-                (format!("{id} is banned from the other nodes"), format!("Allow {id} on another node than {node}"))
+                self.why_excluded(device, node, delegates)
             } else {
                 let failed = enumerate(&failed);
                 (format!("{id} has failed on {failed}"), advice::for_failure(id, &failed))
@@ -164,29 +191,36 @@ impl Bench {
     }
 }
 
-/// Returns why no instance of a clone is promoted: the constraints against that, or else what lowers the promotion scores below 0.
+/// Returns why no instance of a clone is promoted: for each node a constraint, or else what lowers its promotion score below 0.
 /// The node `faulty` is left out.
 fn why_unpromoted(plan: &Plan, rsc: RscId, name: &str, faulty: &str) -> Down {
     let status = plan.status();
     let top = status.resources.top_level(rsc);
     let (mut causes, mut remedies) = (Vec::new(), Vec::new());
+    let mut banned = BTreeSet::new();
     for ban in plan.bans() {
         let nodes = ban.nodes.iter().map(|node| &status[*node]).filter(|node| node.online && node.name != faulty);
         let nodes: BTreeSet<&String> = nodes.map(|node| &node.name).collect();
         let nodes = enumerate(&Vec::from_iter(nodes));
         if ban.role == Role::Promoted && status.resources.top_level(ban.rsc) == top && !nodes.is_empty() {
+            banned.extend(ban.nodes.iter().copied());
             causes.push(format!("on {nodes}: location {}", ban.constraint));
             remedies.push(advice::for_ban(&ban.constraint, status.resources.printable_id(top), &nodes));
         }
     }
-    if causes.is_empty() {
-        let scores = plan.explain(rsc).into_iter().filter_map(|explained| explained.promotion);
-        causes.extend(scores.filter_map(|score| {
+
+    let scores = plan.explain(rsc).into_iter().filter_map(|explained| explained.promotion);
+    let others: Vec<String> = scores
+        .filter(|score| !banned.contains(&score.node))
+        .filter_map(|score| {
             let worst = score.contributions.into_iter().min_by_key(|part| part.score)?;
             Some(format!("on {}: {}", score.name, worst.cause?))
-        }));
+        })
+        .collect();
+    if !others.is_empty() || remedies.is_empty() {
         remedies
             .push(format!("Bring another instance of {name} up to date, so that its agent gives it a promotion score"));
     }
+    causes.extend(others);
     cause(format!("no instance of {name} can be promoted ({})", causes.join("; ")), remedies.join(". Or: "))
 }

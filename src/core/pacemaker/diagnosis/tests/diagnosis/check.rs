@@ -103,12 +103,30 @@ fn a_device_that_only_its_target_may_use_fences_nothing() {
     let setup =
         Setup { devices, ..Setup::shop() }.and(&(location("a", "own", "n2", "-1") + &location("b", "own", "n3", "-1")));
     let check = check(&setup);
-    assert_eq!(found(&check, "unfenceable"), ["No device can fence n1 (own is banned from the other nodes)"]);
+    assert_eq!(
+        found(&check, "unfenceable"),
+        ["No device can fence n1 (own is banned from n2 by location a and from n3 by location b)"]
+    );
     assert_eq!(
         found(&check, "node-loss"),
         [
-            "If n1 is lost, db and web stay down: no remaining node has a device that can fence n1 (own is banned from the other nodes)"
+            "If n1 is lost, db and web stay down: no remaining node has a device that can fence n1 (own is banned from n2 by location a and from n3 by location b)"
         ]
+    );
+}
+
+#[test]
+fn a_stale_replica_is_named_beside_a_banned_one() {
+    let cib = Setup::replicated()
+        .and("<rsc_location id='no' rsc='dbs' role='Promoted' node='n3' score='-INFINITY'/>")
+        .running();
+    let score = r#"id="n2-instance_attributes-master-db" name="master-db" value="#;
+    let stale = crate::edited(&cib, &format!("{score}\"5"), &format!("{score}\"-INFINITY"));
+
+    let texts = found(&check_cib(&stale, &Surroundings::default()), "node-loss");
+    assert!(
+        texts[0].ends_with("(on n3: location no; on n2: its agent has set the promotion score -INFINITY)"),
+        "{texts:?}"
     );
 }
 

@@ -104,7 +104,7 @@ impl<'a> Promotions<'a> {
             instance,
             node,
             rank,
-            if base == -INFINITY { Cause::Stopped } else { Cause::Promotion },
+            if matches!(next_role, Role::Unpromoted | Role::Stopped) { Cause::Stopped } else { Cause::Promotion },
         );
         for location in locations {
             let Some((_, score)) = location.nodes.iter().rfind(|(place, _)| *place == node) else { continue };

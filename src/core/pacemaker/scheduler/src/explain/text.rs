@@ -155,6 +155,9 @@ impl Explainer<'_> {
         let node = parts.first()?.node;
         let describe = |part: &Part| match part.cause {
             Cause::Promotion if part.score == -1 => Some("its agent has set no promotion score".to_owned()),
+            Cause::Promotion if part.score == -INFINITY => {
+                Some("its agent has set the promotion score -INFINITY".to_owned())
+            }
             Cause::Promotion => Some("promotion score from its agent".to_owned()),
             Cause::Stopped => Some("target-role or a failure forbids the promotion".to_owned()),
             _ => self.describe_cause(rsc, part),
