@@ -57,8 +57,9 @@ impl InterfaceMonitor {
 
     /// Runs the periodic [`check`](Self::check), which the caller requests every `downcheck` milliseconds. Skips it
     /// while the node is bound to the network and has other members, because a failure then shows as a lost token.
-    pub fn tick(&mut self, interfaces: &[Interface], alone: bool) -> Option<Rebind> {
-        if self.bound == Bound::Regular && !alone { None } else { self.check(interfaces, alone) }
+    /// `list` is not called then: it blocks while a driver holds the kernel's network lock.
+    pub fn tick(&mut self, list: impl FnOnce() -> Vec<Interface>, alone: bool) -> Option<Rebind> {
+        if self.bound == Bound::Regular && !alone { None } else { self.check(&list(), alone) }
     }
 
     /// Returns the interface to bind to again: the configured one if it is up, else loopback. Returns `None` if the
@@ -141,21 +142,21 @@ mod tests {
         let bound = |rebind: Option<Rebind>| rebind.map(|rebind| (rebind.to.index, rebind.notice));
         let up = || Some("The network interface [10.2.0.7] is now up.".to_owned());
         assert_eq!(bound(watch.check(&host(true), true)), Some((3, up())));
-        assert_eq!(watch.tick(&host(true), true), None);
+        assert_eq!(watch.tick(|| host(true).to_vec(), true), None);
         let down = Some("The network interface is down.".to_owned());
-        assert_eq!(bound(watch.tick(&host(false), true)), Some((1, down)));
+        assert_eq!(bound(watch.tick(|| host(false).to_vec(), true)), Some((1, down)));
         assert!(!watch.is_bound_to_network());
-        assert_eq!(watch.tick(&host(false), true), None);
-        assert_eq!(bound(watch.tick(&host(true), true)), Some((3, up())));
+        assert_eq!(watch.tick(|| host(false).to_vec(), true), None);
+        assert_eq!(bound(watch.tick(|| host(true).to_vec(), true)), Some((3, up())));
     }
 
     #[test]
     fn token_loss_rebinds_unless_the_node_is_alone() {
         let mut watch = InterfaceMonitor::new("10.2.0.0".parse().unwrap());
         watch.check(&host(true), true);
-        assert_eq!(watch.tick(&host(false), false), None);
+        assert_eq!(watch.tick(|| panic!("a member lists its interfaces"), false), None);
         assert_eq!(watch.check(&host(true), false), Some(Rebind { to: host(true)[2], notice: None }));
         watch.failed();
-        assert!(watch.tick(&host(true), false).is_some());
+        assert!(watch.tick(|| host(true).to_vec(), false).is_some());
     }
 }

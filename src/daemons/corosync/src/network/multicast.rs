@@ -46,9 +46,8 @@ impl Multicast {
 
     /// Checks the interface and binds the sockets again if necessary. Returns whether it went down or came up.
     pub(crate) fn check(&mut self, alone: bool, token_lost: bool, lines: &mut Lines) -> bool {
-        let interfaces = interfaces();
         let rebind =
-            if token_lost { self.watch.check(&interfaces, alone) } else { self.watch.tick(&interfaces, alone) };
+            if token_lost { self.watch.check(&interfaces(), alone) } else { self.watch.tick(interfaces, alone) };
         let Some(Rebind { to, notice }) = rebind else { return false };
         if let Err(error) = self.socket.bind(to.address, to.index) {
             lines.push((

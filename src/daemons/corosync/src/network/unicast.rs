@@ -63,9 +63,8 @@ impl Unicast {
 
     /// Checks the interface. Returns whether it went down or came up.
     pub(crate) fn check(&mut self, alone: bool, token_lost: bool, lines: &mut Lines) -> bool {
-        let interfaces = interfaces();
         let rebind =
-            if token_lost { self.watch.check(&interfaces, alone) } else { self.watch.tick(&interfaces, alone) };
+            if token_lost { self.watch.check(&interfaces(), alone) } else { self.watch.tick(interfaces, alone) };
         let Some(Rebind { notice: Some(notice), .. }) = rebind else { return false };
         lines.push((Level::Notice, notice));
         true
