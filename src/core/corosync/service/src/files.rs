@@ -22,6 +22,6 @@ pub trait BufferFiles {
 pub trait StateDirectory {
     /// Returns a file's content, or `None` if it cannot be read.
     fn load(&self, name: &str) -> Option<Vec<u8>>;
-    /// Replaces a file atomically and durably. Its mode is 0700, as in the reference. The error is the reason for the log.
+    /// Replaces a file of a few bytes atomically. Its mode is 0700, as in the reference. The error is the reason for the log.
     fn save(&mut self, name: &str, content: &[u8]) -> Result<(), String>;
 }
