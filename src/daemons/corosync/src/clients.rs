@@ -26,6 +26,15 @@ enum State {
     Closing,
 }
 
+/// The limits on unread events.
+#[derive(Clone, Copy)]
+enum Overflow {
+    /// [`QUEUED_MAX`].
+    Own,
+    /// [`QUEUED_TOTAL_MAX`].
+    Total,
+}
+
 /// A process that is connected to a service.
 pub(crate) struct Client {
     pub(crate) service: ServiceId,
@@ -37,6 +46,10 @@ pub(crate) struct Client {
     pub(crate) counts: Counts,
     backlog: Backlog,
     pace: Pace,
+    /// Bytes of events that were written to the ring buffer since [`Clients::flush`] last counted them.
+    written: usize,
+    /// The limit that has ended the connection, if any.
+    overflow: Option<Overflow>,
     /// Whether events were written without notifying the client.
     unnotified: bool,
     state: State,
@@ -63,6 +76,8 @@ impl Client {
             counts: Counts::default(),
             backlog: Backlog::default(),
             pace: Pace::default(),
+            written: 0,
+            overflow: None,
             unnotified: false,
             state: State::Open,
             end: Rc::new(Notify::new()),
@@ -76,6 +91,18 @@ impl Client {
 
     pub(crate) fn is_closing(&self) -> bool {
         self.state == State::Closing
+    }
+
+    /// Returns the log line for a client that was disconnected because of its unread events.
+    pub(crate) fn describe_overflow(&self) -> Option<String> {
+        let reason = match self.overflow? {
+            Overflow::Own => format!("its unread events exceed {} MiB", QUEUED_MAX >> 20),
+            Overflow::Total => {
+                format!("all clients' unread events exceed {} MiB, and it has the most", QUEUED_TOTAL_MAX >> 20)
+            }
+        };
+        let client = describe_client(self.service, &self.process, self.peer);
+        Some(format!("Disconnected {client}: {reason}. Check whether that process hangs."))
     }
 
     /// Returns whether the client's backlog has needed memory that is worth returning to the system.
@@ -96,7 +123,7 @@ impl Client {
         }
         if self.queued() == 0 {
             match self.connection.event(parts) {
-                Ok(()) => return self.record_event_sent(),
+                Ok(()) => return self.record_event_sent(parts.iter().map(|part| part.len()).sum()),
                 Err(SendError::Full) => {}
                 Err(_) => return self.stop_events(State::Closing),
             }
@@ -105,12 +132,14 @@ impl Client {
         self.backlog.push(parts);
         self.connection.set_more_events(true);
         if self.backlog.bytes() > QUEUED_MAX {
+            self.overflow = Some(Overflow::Own);
             self.stop_events(State::Closing);
         }
     }
 
     /// Counts an event that was written to the ring buffer, and notes that the client must be notified.
-    fn record_event_sent(&mut self) {
+    fn record_event_sent(&mut self, bytes: usize) {
+        self.written = self.written.saturating_add(bytes);
         self.counts.sent = self.counts.sent.wrapping_add(1);
         self.unnotified = true;
     }
@@ -127,7 +156,7 @@ impl Client {
                     return false;
                 }
             }
-            self.record_event_sent();
+            self.record_event_sent(event.len());
             self.backlog.pop();
         }
         if before > 0 {
@@ -165,6 +194,11 @@ impl Client {
             self.end.notify_one();
         }
     }
+}
+
+/// Returns a client's name for the log. A process chooses its own name, so that is escaped.
+pub(crate) fn describe_client(service: ServiceId, process: &str, peer: Peer) -> String {
+    format!("{} client {}[{}]", service.name(), process.escape_debug(), peer.pid)
 }
 
 /// All connected clients, by connection id.
@@ -247,6 +281,7 @@ impl Clients {
         if self.waiting.get() > QUEUED_TOTAL_MAX
             && let Some(most) = self.clients.values_mut().max_by_key(|client| client.backlog.bytes())
         {
+            most.overflow = Some(Overflow::Total);
             most.stop_events(State::Closing);
         }
     }
@@ -281,16 +316,19 @@ impl Clients {
         }
     }
 
-    /// Sends waiting events while there is room. Returns whether any were sent.
-    pub(crate) fn flush(&mut self) -> bool {
+    /// Sends waiting events while there is room. Returns the bytes that clients with a backlog got since the last call.
+    pub(crate) fn flush(&mut self) -> usize {
         self.behind = false;
-        let mut moved = false;
+        let mut bytes: usize = 0;
         for client in self.clients.values_mut() {
-            let before = client.queued();
-            self.behind |= client.flush();
-            moved |= client.queued() < before;
+            let is_behind = client.flush();
+            let written = std::mem::take(&mut client.written);
+            if is_behind {
+                self.behind = true;
+                bytes = bytes.saturating_add(written);
+            }
         }
-        moved
+        bytes
     }
 }
 

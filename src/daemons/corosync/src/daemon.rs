@@ -120,6 +120,10 @@ impl Daemon {
     pub(crate) fn remove_client(&self, conn: ConnId) -> Option<Client> {
         self.with(|engine, shell| {
             let client = shell.io.clients.remove(conn);
+            if let Some(line) = client.as_ref().and_then(Client::describe_overflow) {
+                shell.log("MAIN", Level::Error, format_args!("{line}"));
+            }
+
             engine.client_disconnected(shell, conn);
             engine.run(shell);
             client
@@ -133,11 +137,17 @@ impl Daemon {
         let served = self.with(|engine, shell| {
             let served = run_batch(engine, shell, conn, &mut buffer);
             engine.run(shell);
-            match served {
+            let served = match served {
                 // the engine's run made room
                 Served::Deferred if engine.has_room() && !shell.io.clients.is_behind(conn) => Served::MorePending,
                 served => served,
+            };
+
+            // A client that must wait wakes no other: two of them would wake each other without a pause.
+            if matches!(served, Served::Deferred) {
+                self.deferred.set(false);
             }
+            served
         });
         self.inner.borrow_mut().buffer = buffer;
         if matches!(served, Served::Deferred) {

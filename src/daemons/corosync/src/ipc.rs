@@ -1,10 +1,12 @@
 //! Accepts clients on the services' sockets and runs one task for each connection.
 
 use crate::client_gate::User;
-use crate::clients::Client;
+use crate::clients::{Client, describe_client};
+use crate::configuration::error_with_errno;
 use crate::daemon::{Daemon, Served};
 use core_service::Peer;
-use core_types::{ConnId, ServiceId};
+use core_types::{ConnId, Level, ServiceId};
+use std::io::{self, ErrorKind};
 use std::rc::Rc;
 use std::time::Duration;
 use sys_poll::{HANDSHAKE_TIMEOUT, HandshakeSlot, Readable};
@@ -13,7 +15,7 @@ use tokio::sync::Notify;
 use tokio::task::spawn_local;
 
 /// Accepts a service's clients until its socket fails.
-pub(crate) async fn listen(daemon: Rc<Daemon>, service: ServiceId, server: Server) -> std::io::Result<()> {
+pub(crate) async fn listen(daemon: Rc<Daemon>, service: ServiceId, server: Server) -> io::Result<()> {
     let listener = Readable::of(server.fd())?;
     loop {
         let mut ready = listener.ready().await?;
@@ -90,12 +92,25 @@ fn accept_client(
     peer: Peer,
     handshake: Handshake,
 ) -> Option<(ConnId, Readable, Rc<Notify>)> {
-    let connection = handshake.accept(Accept::default()).ok()?;
-    let socket = Readable::shared(connection.shared_fd()).ok()?;
     let process = sys_os::process_name(peer.pid).unwrap_or_default();
+    let log = |error: &io::Error| log_setup_error(daemon, &describe_client(service, &process, peer), error);
+    let connection = handshake.accept(Accept::default()).inspect_err(log).ok()?;
+    let socket = Readable::shared(connection.shared_fd()).inspect_err(log).ok()?;
+
     let client = Client::new(service, peer, process, connection);
     let end = client.end.clone();
     Some((daemon.add_client(client), socket, end))
+}
+
+/// Logs why a client got no connection, unless it has left by itself.
+fn log_setup_error(daemon: &Daemon, client: &str, error: &io::Error) {
+    let advice = match error.kind() {
+        ErrorKind::NotConnected | ErrorKind::BrokenPipe => return,
+        ErrorKind::StorageFull => ". Make room in /dev/shm.",
+        _ => "",
+    };
+    let line = format!("Error in connection setup ({client}): {}{advice}", error_with_errno(error));
+    daemon.with(|_, shell| shell.log("QB", Level::Error, format_args!("{line}")));
 }
 
 /// Handles a client's requests in batches, until its connection is closed or `end` is notified.

@@ -6,9 +6,10 @@ use crate::reload::RunningConfig;
 use crate::shell::DaemonShell;
 use crate::{clock, exit, ipc, pauses, reload, state_file};
 use core_config::TransportKind;
+use core_engine::pace::Polling;
 use core_engine::{Engine, Shell};
 use core_service::Request;
-use core_types::{Level, MILLIS, Nanos, ServiceId};
+use core_types::{Level, ServiceId};
 use std::io;
 use std::rc::Rc;
 use std::time::Duration;
@@ -18,10 +19,7 @@ use sys_qb::Server;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::task::spawn_local;
 
-/// How long after a client's last read it is polled in every turn of the event loop.
-const FLUSH_EAGERLY: Nanos = 2 * MILLIS;
-
-/// The interval at which slow clients are polled after that.
+/// The interval at which slow clients are polled.
 const FLUSH_INTERVAL: Duration = Duration::from_millis(1);
 
 /// The interval at which the daemon checks whether the ring sent its last messages.
@@ -136,17 +134,17 @@ async fn wait_for_deadline(daemon: &Daemon) {
 }
 
 /// Sends waiting events to slow clients when there is room. Clients do not report that they read, so they are polled:
-/// in every turn of the event loop for a while, then at an interval.
+/// in every turn of the event loop while they read quickly, else at an interval.
 async fn flush_clients(daemon: Rc<Daemon>) {
     loop {
         daemon.behind.notified().await;
-        let mut eager_until = clock::monotonic() + FLUSH_EAGERLY;
+        let mut polling = Polling::default();
         while daemon.clients_need_flush() {
+            let bytes = daemon.with(|_, shell| shell.io.clients.flush());
             let now = clock::monotonic();
-            if daemon.with(|_, shell| shell.io.clients.flush()) {
-                eager_until = now + FLUSH_EAGERLY;
-            }
-            if now < eager_until {
+            polling.record_sent(bytes, now);
+
+            if polling.is_eager(now) {
                 tokio::task::yield_now().await;
             } else {
                 tokio::time::sleep(FLUSH_INTERVAL).await;

@@ -24,6 +24,30 @@ const READER_MAX: usize = 4 << 20;
 /// Time without reading after which a client does not count as reading.
 const READ_TIMEOUT: Nanos = 20 * MILLIS;
 
+/// Time of polling without a pause that each byte of events earns, and the most that can be saved up.
+const EAGER_PER_BYTE: Nanos = 1;
+const EAGER_MAX: Nanos = 2 * MILLIS;
+
+/// The budget for polling clients with a backlog without a pause. That takes a CPU at real-time priority, and pays only for
+/// a client that would empty its ring buffer during a pause.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Polling {
+    eager_until: Nanos,
+}
+
+impl Polling {
+    /// Records that such clients had room for `bytes` of events.
+    pub fn record_sent(&mut self, bytes: usize, now: Nanos) {
+        let earned = (bytes as Nanos).saturating_mul(EAGER_PER_BYTE);
+        self.eager_until = self.eager_until.max(now).saturating_add(earned).min(now + EAGER_MAX);
+    }
+
+    /// Returns whether to poll again at once.
+    pub fn is_eager(&self, now: Nanos) -> bool {
+        now < self.eager_until
+    }
+}
+
 /// When a client last read events.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Pace {
@@ -80,6 +104,18 @@ mod tests {
             }
             pace.record_message();
             assert!(pace.is_held((round + 1) * 10 * MILLIS, 5 * MIB), "round {round}");
+        }
+    }
+
+    #[test]
+    fn only_fast_readers_are_polled_without_a_pause() {
+        for (bytes, is_eager) in [(2000, false), (2 * MIB, true)] {
+            let mut polling = Polling::default();
+            for now in (0..100).map(|round| round * MILLIS) {
+                polling.record_sent(bytes, now);
+                assert_eq!(polling.is_eager(now + MILLIS / 100), is_eager, "{bytes} bytes");
+                assert!(!polling.is_eager(now + EAGER_MAX));
+            }
         }
     }
 }

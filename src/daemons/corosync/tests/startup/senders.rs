@@ -1,7 +1,7 @@
 //! Tests programs that read their events only after a message of theirs was accepted, as corosync's `cpgbound` does, or after all
 //! of them. They repeat a refused message forever, so the daemon must accept it although events wait for them.
 
-use crate::daemon::{Conf, Daemon};
+use crate::daemon::{Conf, Daemon, wait_until};
 use crate::hostile::deaf::{join_group, send_message};
 use crate::machine::in_namespaces;
 use core_cpg::wire::GroupName;
@@ -115,5 +115,27 @@ fn a_message_of_too_many_buffers_is_refused() {
         assert_ne!(client.mcast(2, &[b"x".as_slice(); 63]), Err(CsError::InvalidParam));
         assert_eq!(client.mcast(2, &[b"x".as_slice(); 64]), Err(CsError::InvalidParam));
         daemon.stop(Signal::SIGTERM).assert("a sender", 0, "exiting normally");
+    });
+}
+
+#[test]
+fn the_daemon_sleeps_while_two_senders_are_held() {
+    in_namespaces("senders::the_daemon_sleeps_while_two_senders_are_held", || {
+        Conf::default().write();
+        let daemon = Daemon::start_serving();
+        let clients = [join_group(b"held", 1), join_group(b"held", 2)];
+        let payload = vec![7; LENGTH];
+        let sleeps = || {
+            let status = std::fs::read_to_string(format!("/proc/{}/status", daemon.pid())).expect("its status");
+            status.lines().find(|line| line.starts_with("voluntary_ctxt_switches")).expect("a count").to_owned()
+        };
+
+        let mut refusals = 0;
+        while refusals < 30 {
+            let before = sleeps();
+            let accepted = clients.iter().filter(|client| send_message(client, &payload).is_ok()).count();
+            refusals = if accepted == 0 { refusals + 1 } else { 0 };
+            wait_until("a sleep of the daemon", || accepted > 0 || sleeps() != before);
+        }
     });
 }

@@ -66,7 +66,7 @@ fn send_until_disconnected(siege: &Siege, payload: &[u8]) -> u64 {
 fn deaf(test: &str, transport: &str, conf: Conf) {
     in_namespaces(test, || {
         conf.write();
-        let siege = Siege::of(Daemon::start_serving());
+        let mut siege = Siege::of(Daemon::start_serving());
         for length in [2000, 900_000] {
             let (before, mut highest) = (private_memory(siege.daemon.pid()), 0);
             let name = format!("{DEAF} members that never read, {length} bytes, {transport}");
@@ -75,6 +75,9 @@ fn deaf(test: &str, transport: &str, conf: Conf) {
             println!("memory of the daemon: {name}: {before} KiB before, {highest} at most, {after} after");
             assert!(highest > ONE_BACKLOG * 9 / 10, "disconnected below the limit of one backlog: {highest} KiB");
             assert!(highest < ALL_BACKLOGS + MARGIN, "above the limit of all backlogs: {highest} KiB");
+        }
+        for reason in ["its unread events exceed 256 MiB", "all clients' unread events exceed 512 MiB"] {
+            siege.daemon.wait_for(&format!("[{}]: {reason}", std::process::id()));
         }
         siege.end();
     });

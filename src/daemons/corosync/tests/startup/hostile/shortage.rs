@@ -78,7 +78,7 @@ fn connections_are_refused_without_shared_memory() {
     in_namespaces("hostile::shortage::connections_are_refused_without_shared_memory", || {
         Conf::default().write();
         mount(&["-t", "tmpfs", "-o", "size=16m", "small", "/dev/shm"]);
-        let siege = Siege::of(Daemon::start_serving());
+        let mut siege = Siege::of(Daemon::start_serving());
         siege.run_attack("shared memory full of connections", || {
             let (clients, errno) = connect_until_refused();
             println!("{} connections in 16 MiB, then: {errno}", clients.len());
@@ -87,6 +87,7 @@ fn connections_are_refused_without_shared_memory() {
                 assert!(client.send(&[RequestHeader::new(0, 16).as_bytes()]).is_ok(), "an old connection");
             }
         });
+        siege.daemon.wait_for("No space left on device (28). Make room in /dev/shm.");
         siege.run_attack("shared memory full, and rings with holes", || {
             for ring in [Ring::Request, Ring::Response, Ring::Event] {
                 let rogue = Rogue::connect("cpg", MESSAGE as u32).expect("a connection");
