@@ -180,7 +180,13 @@ fn handle_frames(engine: &mut Engine, shell: &mut DaemonShell, buffer: &mut [u8]
             engine.nodes_appeared(shell);
         }
         match received {
-            Ok(Received::Frame(length)) => engine.handle_frame(shell, &buffer[..length]),
+            Ok(Received::Frame(length)) => {
+                let before = engine.retransmissions();
+                engine.handle_frame(shell, &buffer[..length]);
+                if engine.retransmissions() > before {
+                    shell.io.network.handle_loss();
+                }
+            }
             Ok(Received::Busy) => {}
             Err(error) if shell.io.network.is_connection() => {
                 shell.log("TOTEM", Level::Error, format_args!("Lost the connection to Heartbeat: {error}"));

@@ -23,3 +23,5 @@ mod newer;
 mod refused;
 #[path = "startup/senders.rs"]
 mod senders;
+#[path = "startup/sick.rs"]
+mod sick;

@@ -73,6 +73,8 @@ pub trait Links {
     fn fd(&self) -> BorrowedFd<'_>;
     /// Sends a frame to one node, or to all if `to` is `None`. Lost frames are not reported.
     fn send(&mut self, to: Option<NodeId>, frame: &[u8]) -> io::Result<()>;
+    /// Reports that a frame had to be sent again. libknet has no use for that.
+    fn handle_loss(&mut self) {}
     /// Receives a frame into `buffer` (at least [`FRAME_MAX`] bytes). Also runs the links' timers.
     fn receive(&mut self, buffer: &mut [u8]) -> io::Result<Received>;
     /// Returns the next log line, or `None` if there is none.

@@ -4,7 +4,7 @@ use crate::{Compression, Crypto, Links, LogLine, Protocol, Received, node_id};
 use core_knet::compression::{Compressor, Model};
 use core_knet::crypto::Keys;
 use core_knet::{Endpoints, Knet, LinkStatus, Pings, Policy, Refused, Shell};
-use core_knet::{HandleStatistics, HiddenFault, LinkStatistics};
+use core_knet::{HandleStatistics, HiddenFault, LinkStatistics, Outbox, Sockets, Traffic};
 use core_types::{Level, MILLIS, Nanos, NodeId};
 use nix::errno::Errno;
 use nix::sys::epoll::{Epoll, EpollCreateFlags, EpollEvent, EpollFlags, EpollTimeout};
@@ -27,6 +27,9 @@ const EVENTS_PER_CALL: usize = 16;
 const TIMER_DELAY_MAX: Nanos = 50 * MILLIS;
 /// Number of random bytes requested at a time.
 const RANDOM_CHUNK: usize = 4096;
+/// Maximum time for which closing waits for queued frames, and the interval at which it offers them.
+const LINGER: Nanos = 1000 * MILLIS;
+const LINGER_INTERVAL: Duration = Duration::from_millis(1);
 
 /// A socket and its local address.
 #[derive(Debug)]
@@ -35,12 +38,23 @@ struct BoundSocket {
     socket: SegmentedSocket,
 }
 
+/// The outbox's access to the sockets.
+struct Senders<'a>(&'a [BoundSocket]);
+
 /// The state machine's access to sockets, random numbers and the log.
 #[derive(Debug, Default)]
 struct Network {
     sockets: Vec<BoundSocket>,
+    outbox: Outbox,
     random: Vec<u8>,
     lines: VecDeque<LogLine>,
+}
+
+impl Network {
+    /// Offers queued packets again, if that is due.
+    fn send_queued(&mut self, now: Nanos) {
+        self.outbox.tick(now, &mut Senders(&self.sockets));
+    }
 }
 
 /// Packets that were received together and are not processed yet.
@@ -95,9 +109,9 @@ impl UdpLinks {
         })
     }
 
-    /// Sets the timer to the state machine's next timeout, unless it already fires early enough.
+    /// Sets the timer to the next timeout or retry, unless it already fires early enough.
     fn arm_timer(&mut self) -> io::Result<()> {
-        let due = self.machine.next_timeout();
+        let due = self.machine.next_timeout().min(self.network.outbox.deadline());
         if due < self.armed {
             // libfaketime would shift an absolute time
             let delay = TimeSpec::from(Duration::from_nanos(due.saturating_sub(now()).max(1)));
@@ -184,6 +198,17 @@ impl UdpLinks {
     }
 }
 
+impl Drop for UdpLinks {
+    /// Sends the queued frames. Without the last one, the other nodes would not know that this one has left on purpose.
+    fn drop(&mut self) {
+        let deadline = now() + LINGER;
+        while self.network.outbox.has_frames() && now() < deadline {
+            std::thread::sleep(LINGER_INTERVAL);
+            self.network.send_queued(now());
+        }
+    }
+}
+
 impl Links for UdpLinks {
     fn fd(&self) -> BorrowedFd<'_> {
         self.poll.0.as_fd()
@@ -194,8 +219,13 @@ impl Links for UdpLinks {
         self.arm_timer()
     }
 
+    fn handle_loss(&mut self) {
+        self.network.outbox.handle_loss(now());
+    }
+
     fn receive(&mut self, buffer: &mut [u8]) -> io::Result<Received> {
         let now = now();
+        self.network.send_queued(now);
         if now > self.armed.saturating_add(TIMER_DELAY_MAX) {
             self.run_timers(now)?;
         }
@@ -338,14 +368,24 @@ impl Links for UdpLinks {
     }
 }
 
-impl Shell for Network {
-    fn send(&mut self, ends: &Endpoints, packets: &[u8], size: usize) -> Result<(), core_knet::SendError> {
-        let bound = self.sockets.iter().find(|bound| bound.local == ends.local);
+impl Sockets for Senders<'_> {
+    fn offer(&mut self, ends: &Endpoints, packets: &[u8], size: usize) -> Result<usize, core_knet::SendError> {
+        let bound = self.0.iter().find(|bound| bound.local == ends.local);
         let Some(BoundSocket { socket, .. }) = bound else { return Err(core_knet::SendError::Failed) };
         socket.send(ends.remote, packets, size).map_err(|error| match error {
             sys_net::SendError::TooLong { mtu } => core_knet::SendError::TooLong(mtu),
             sys_net::SendError::Other(_) => core_knet::SendError::Failed,
         })
+    }
+}
+
+impl Shell for Network {
+    fn send(&mut self, ends: &Endpoints, packets: &[u8], size: usize) -> Result<(), core_knet::SendError> {
+        self.outbox.send(ends, Traffic::Data, packets, size, now(), &mut Senders(&self.sockets))
+    }
+
+    fn send_control(&mut self, ends: &Endpoints, packet: &[u8]) -> Result<(), core_knet::SendError> {
+        self.outbox.send(ends, Traffic::Control, packet, packet.len(), now(), &mut Senders(&self.sockets))
     }
 
     fn randomise(&mut self, salt: &mut [u8]) {

@@ -15,8 +15,6 @@ use std::collections::VecDeque;
 use std::io::{self, IoSlice, IoSliceMut};
 use std::net::SocketAddr;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd};
-use std::thread::sleep;
-use std::time::Duration;
 
 /// Maximum length of a received batch, in bytes.
 pub const BATCH_MAX: usize = 65535;
@@ -31,9 +29,6 @@ const TRIES: u32 = 4;
 /// Attempts to receive. There are more, because callers end on an error, and a flood of ICMP messages must not cause
 /// one.
 const RECEIVE_TRIES: u32 = 1000;
-/// Delay before a full socket is tried again, and number of delays in a row: a little more than 5 ms in all.
-const SEND_RETRY_DELAY: Duration = Duration::from_micros(250);
-const SEND_DELAYS_MAX: u32 = 20;
 /// Entries of the error queue that are read at once. The number is limited because other hosts fill the queue.
 const ERRORS_MAX: usize = 16;
 
@@ -85,7 +80,7 @@ pub enum SendError {
         /// The MTU in bytes, with the IP header. `None` if the kernel does not report it.
         mtu: Option<u32>,
     },
-    /// A system error. `WouldBlock` if the socket stays full.
+    /// A system error.
     #[error(transparent)]
     Other(#[from] io::Error),
 }
@@ -99,8 +94,6 @@ pub struct SegmentedSocket {
     socket: Socket,
     /// Whether batches can be sent, as far as is known.
     segments: Cell<bool>,
-    /// Delays left. 0 after the socket stayed full, until it accepts datagrams again: sends do not wait in this time.
-    delays_left: Cell<u32>,
     /// Errors that were read from the error queue and not returned yet.
     errors: RefCell<VecDeque<NetworkError>>,
 }
@@ -128,12 +121,7 @@ impl SegmentedSocket {
         let _ignored = setsockopt(&socket, sockopt::UdpGroSegment, &true);
         let segments = setsockopt(&socket, sockopt::UdpGsoSegment, &0).is_ok();
         socket.bind(&local.into())?;
-        Ok(SegmentedSocket {
-            socket,
-            segments: Cell::new(segments),
-            delays_left: Cell::new(SEND_DELAYS_MAX),
-            errors: RefCell::default(),
-        })
+        Ok(SegmentedSocket { socket, segments: Cell::new(segments), errors: RefCell::default() })
     }
 
     /// Marks all packets with a code point, 1 to 63, instead of the request for low delay. 0 changes nothing.
@@ -141,9 +129,9 @@ impl SegmentedSocket {
         crate::dscp::set_dscp(&self.socket, dscp)
     }
 
-    /// Sends `datagrams`, each `size` bytes long; the last one may be shorter. Waits some milliseconds at most if the
-    /// socket is full. After an error, some datagrams may have been sent.
-    pub fn send(&self, to: SocketAddr, datagrams: &[u8], size: usize) -> Result<(), SendError> {
+    /// Sends `datagrams`, each `size` bytes long; the last one may be shorter. Stops when the socket or the interface
+    /// is full, and returns the number of bytes before that. After an error, some datagrams may have been sent.
+    pub fn send(&self, to: SocketAddr, datagrams: &[u8], size: usize) -> Result<usize, SendError> {
         let most = DATAGRAM_MAX.checked_div(size).ok_or_else(|| io::Error::from(io::ErrorKind::InvalidInput))?;
         let (to, mut rest, mut segments) = (SockAddr::from(to), datagrams, self.segments.get());
         while !rest.is_empty() {
@@ -156,16 +144,15 @@ impl SegmentedSocket {
                     segments = false;
                 }
                 Err(Errno::EMSGSIZE) => return Err(SendError::TooLong { mtu: self.read_reported_mtu() }),
-                Err(Errno::EAGAIN | Errno::ENOBUFS) => return Err(io::Error::from(io::ErrorKind::WouldBlock).into()),
+                Err(Errno::EAGAIN | Errno::ENOBUFS) => return Ok(datagrams.len() - rest.len()),
                 Err(errno) => return Err(io::Error::from(errno).into()),
             }
         }
         self.segments.set(segments);
-        self.delays_left.set(SEND_DELAYS_MAX);
-        Ok(())
+        Ok(datagrams.len())
     }
 
-    /// Sends one batch. Retries if the socket is full or reports an error, which may be that of an earlier datagram.
+    /// Sends one batch. Retries if the socket reports an error, which may be that of an earlier datagram.
     fn send_batch(&self, to: &SockAddr, batch: &[u8], size: usize) -> Result<(), Errno> {
         let (buffers, control) = ([IoSlice::new(batch)], segment_control(size));
         let control = if batch.len() > size { &control[..] } else { &[] };
@@ -174,20 +161,10 @@ impl SegmentedSocket {
         loop {
             let Err(error) = self.socket.sendmsg(&message, 0) else { return Ok(()) };
             let errno = error.raw_os_error().map_or(Errno::EIO, Errno::from_raw);
-            let again = match errno {
-                Errno::EAGAIN | Errno::ENOBUFS => self.wait_for_space(),
-                _ => tries.next().map(drop),
-            };
-            again.ok_or(errno)?;
+            if matches!(errno, Errno::EAGAIN | Errno::ENOBUFS) || tries.next().is_none() {
+                return Err(errno);
+            }
         }
-    }
-
-    /// Waits for room in a full socket. Returns `None` if no delays are left. poll(2) is no use here: it returns at
-    /// once while there are errors, or when the device is full.
-    fn wait_for_space(&self) -> Option<()> {
-        self.delays_left.set(self.delays_left.get().checked_sub(1)?);
-        sleep(SEND_RETRY_DELAY);
-        Some(())
     }
 
     /// Returns the interface's MTU from the error queue after a datagram was too long; `None` if it is not there. Keeps
@@ -329,7 +306,8 @@ pub(crate) mod tests {
     use nix::sched::{CloneFlags, unshare};
     use std::net::UdpSocket;
     use std::process::Command;
-    use std::time::Instant;
+    use std::thread::sleep;
+    use std::time::Duration;
 
     const LOOPBACK: [&str; 2] = ["127.0.0.1:0", "[::1]:0"];
 
@@ -492,15 +470,10 @@ pub(crate) mod tests {
         in_namespace(|local, to| {
             let (socket, _) = bind(local);
             setsockopt(&socket, sockopt::SndBuf, &0).unwrap();
-            let start = Instant::now();
-            let error = socket.send(to, &bytes(100_000), 1000).unwrap_err();
-            assert!(
-                matches!(&error, SendError::Other(error) if error.kind() == io::ErrorKind::WouldBlock),
-                "{error:?}"
-            );
-            assert!(start.elapsed() >= SEND_RETRY_DELAY * SEND_DELAYS_MAX);
+            let sent = socket.send(to, &bytes(100_000), 1000).unwrap();
+            assert!((1..100_000).contains(&sent), "{sent}");
             let before = sleeps();
-            (0..400).for_each(|_| assert!(socket.send(to, &bytes(1000), 1000).is_err()));
+            (0..400).for_each(|_| assert_eq!(socket.send(to, &bytes(1000), 1000).unwrap(), 0));
             assert!(sleeps() - before < 200);
         });
     }

@@ -213,6 +213,11 @@ impl Engine {
         self.state.totem.reconfigure(config, self.state.now);
     }
 
+    /// Returns the number of frames that this node has retransmitted.
+    pub fn retransmissions(&mut self) -> u64 {
+        self.state.totem.srp_stats().mcast_retx
+    }
+
     /// Resets totem's counters.
     pub fn clear_totem_statistics(&mut self) {
         self.state.totem.clear_stats();

@@ -14,6 +14,7 @@ pub mod crypto;
 mod knet;
 mod link;
 mod node;
+mod outbox;
 mod packet_crypto;
 mod path;
 mod pinger;
@@ -28,6 +29,7 @@ pub mod wire;
 
 pub use knet::{HiddenFault, Knet, LinkStatus, Refused};
 pub use node::Policy;
+pub use outbox::{Outbox, Sockets, Traffic};
 pub use pinger::Pings;
 pub use shell::{Endpoints, SendError, Shell};
 pub use statistics::{HandleStatistics, LinkStatistics};

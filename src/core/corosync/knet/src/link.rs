@@ -42,7 +42,7 @@ impl SendContext<'_> {
         self.packet.clear();
         self.crypto.seal(head, &PADDING[..padding.min(PADDING.len())], self.shell, self.packet);
         let length = self.packet.len();
-        (length, self.shell.send(endpoints, self.packet, length))
+        (length, self.shell.send_control(endpoints, self.packet))
     }
 }
 

@@ -27,6 +27,11 @@ pub trait Shell {
     /// Sends packets of `size` bytes each. The last one may be shorter.
     fn send(&mut self, endpoints: &Endpoints, packets: &[u8], size: usize) -> Result<(), SendError>;
 
+    /// Sends a ping, an MTU probe or a reply. A shell that queues frames must let it overtake them.
+    fn send_control(&mut self, endpoints: &Endpoints, packet: &[u8]) -> Result<(), SendError> {
+        self.send(endpoints, packet, packet.len())
+    }
+
     /// Fills a salt with unpredictable bytes.
     fn randomise(&mut self, salt: &mut [u8]);
 

@@ -229,6 +229,13 @@ impl Network {
         self.members = members.to_vec();
     }
 
+    /// Tells the transport that a frame had to be sent again.
+    pub(crate) fn handle_loss(&mut self) {
+        if let Transport::Knet(knet) = &mut self.transport {
+            knet.links.handle_loss();
+        }
+    }
+
     /// Sends a frame. Returns false on an error.
     pub(crate) fn send(&mut self, destination: Destination, frame: &[u8]) -> bool {
         let sent = match (&mut self.transport, destination) {
