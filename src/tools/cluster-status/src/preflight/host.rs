@@ -11,7 +11,7 @@ use tokio::{process::Command, time::timeout};
 /// Timeout for something that normally answers at once.
 pub(super) const QUERY_TIMEOUT: Duration = Duration::from_secs(60);
 /// The nice value. It also lowers the priority of reads, but still makes progress on a busy node.
-const NICE: &str = "10";
+const NICE: i32 = 10;
 
 /// Returns the path of the distribution's program, also after Systole's packages have diverted it.
 pub(super) fn find_program(name: &str) -> Option<PathBuf> {
@@ -43,8 +43,8 @@ pub(super) async fn run(program: &Path, arguments: &[&str], limit: Duration) -> 
 pub(super) async fn lower_priority() -> Result<(), String> {
     let find = |name| find_program(name).ok_or(format!("{name} is missing, so preflight cannot lower its priority"));
     let current = run(&find("nice")?, &[], QUERY_TIMEOUT).await?;
-    if current.trim().parse::<i32>().ok() < NICE.parse().ok() {
-        run(&find("renice")?, &[NICE, "-p", &process::id().to_string()], QUERY_TIMEOUT).await?;
+    if current.trim().parse().unwrap_or(0) < NICE {
+        run(&find("renice")?, &[&NICE.to_string(), "-p", &process::id().to_string()], QUERY_TIMEOUT).await?;
     }
     Ok(())
 }

@@ -92,6 +92,8 @@ pub(super) async fn run(
     upgrader: &Upgrader,
     progress: Progress<'_>,
 ) -> Replayed {
+    // A healthy node may have no inputs, but a directory that the user names should.
+    let if_empty = if directory.is_some() { Severity::Unknown } else { Severity::Ok };
     let directory = directory.unwrap_or(Path::new(paths::SCHEDULER_INPUTS));
     let mut replayed = Replayed::default();
     let mut note = |severity, subject: &str, text: String, advice| {
@@ -102,8 +104,8 @@ pub(super) async fn run(
     replayed.saved = files.as_ref().map_or(0, Vec::len);
     let (files, simulator) = match (files, find_simulator()) {
         (Ok(files), _) if files.is_empty() => {
-            let text = format!("{} has no inputs, because only the DC saves them", directory.display());
-            note(Severity::Ok, "inputs", text, "Run preflight on the DC, too");
+            let text = format!("{} has no files such as pe-input-1.bz2", directory.display());
+            note(if_empty, "inputs", text, "Only the DC saves inputs. Run preflight there, too");
             return replayed;
         }
         (Ok(files), Ok(simulator)) => (files, simulator),

@@ -181,7 +181,7 @@ impl Node {
 
         let text = self.run("", 2)?;
         std::fs::write(self.lab.calls.with_file_name("preflight.txt"), &text).map_err(|error| error.to_string())?;
-        require(text.contains("A replay tests only the scheduler"), "the limits of a replay", &text.clone().into())
+        require(text.contains("A replay tests only the scheduler"), "the limits of a replay", &text.as_str().into())
     }
 }
 

@@ -13,11 +13,11 @@ crm_attribute --name disabled-safeguards --update Everything
 crm_resource --resource power --set-parameter pcmk_delay_base --parameter-value 'n:3;n2:1'
 crm_resource --resource power --set-parameter pcmk_off_timeout --parameter-value 2min
 
-# Had the scheduler seen the failure of db only after its expiry, a safeguard would have applied.
+# Had no DC counted the failure of db before its expiry, a safeguard would have applied.
 cd /var/lib/pacemaker/pengine || exit
 for input in pe-*.bz2; do
   if crm_simulate --run --xml-file "$input" | grep -q 'Recover  *db'; then
-    bzcat "$input" | sed 's/execution-date="[0-9]*"/execution-date="2100000000"/' | bzip2 >pe-input-9000.bz2
+    bzcat "$input" | sed 's/execution-date="[0-9]*"/execution-date="2100000000"/; s/fail-count-/other-/g' | bzip2 >pe-input-9000.bz2
   fi
 done
 head -c 500 pe-input-9000.bz2 >pe-input-9001.bz2

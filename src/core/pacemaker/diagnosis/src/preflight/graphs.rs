@@ -24,13 +24,13 @@ impl Key {
         let key = get("operation_key");
 
         let parts = if get("operation") == "stonith" { None } else { split_operation_key(key) };
-        let resource = parts.as_ref().map(|(resource, ..)| resource.to_string());
+        let resource = parts.map(|(resource, ..)| resource.to_owned());
         let text = match (get("operation"), parts) {
             ("stonith", _) if key.ends_with("-on") => format!("unfence {node}"),
             ("stonith", _) => format!("fence {node}"),
             ("do_shutdown", _) => format!("shut down {node}"),
             (task, Some((resource, named, interval))) if task == named && !node.is_empty() => {
-                Call { resource: resource.to_string(), task: task.to_owned(), interval, node: node.to_owned() }
+                Call { resource: resource.to_owned(), task: task.to_owned(), interval, node: node.to_owned() }
                     .to_string()
             }
             _ if node.is_empty() => key.to_owned(),
