@@ -74,11 +74,13 @@ async fn serve(environment: Environment, logger: &Rc<Logger>, options: &Options)
         return exit::FATAL;
     };
     let daemon = Rc::new(Daemon::new(environment, logger.clone(), options.is_standby, debug));
-    sys_pacemaker_daemon::serve(&daemon, sockets);
     if let Err(code) = daemon.adopt_running().await {
         return code;
     }
     daemon.start();
+
+    // sbd sends its startup trigger only once, so clients wait until the launcher expects it.
+    sys_pacemaker_daemon::serve(&daemon, sockets);
     log(Level::Notice, "Pacemaker daemon successfully started and accepting connections");
     let returned = {
         let daemon = daemon.clone();

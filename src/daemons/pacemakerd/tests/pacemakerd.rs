@@ -124,6 +124,23 @@ fn the_daemon_of_a_container_is_left_alone() {
 }
 
 #[test]
+fn a_ping_from_sbd_during_the_search_for_running_daemons_starts_the_others() {
+    let Some((host, _corosync)) = host("an early ping") else { return };
+    assert!(shell(&host, "cp /bin/sleep /run/sbd; /run/sbd 600 >&- 2>&- & echo $! > /run/sbd.pid").success());
+
+    // A frozen daemon makes the search last.
+    let program = "/usr/lib/pacemaker/pacemaker-schedulerd";
+    assert!(shell(&host, &format!("PCMK_logfile=none {program} > /dev/null 2>&1 &")).success());
+    await_state(&host, "the scheduler serves", || shell(&host, "grep -q @pengine /proc/net/unix").success());
+    assert!(shell(&host, &format!("pkill -STOP -f ^{program}")).success());
+
+    let _pacemakerd = start_with(&host, &["SBD_SYNC_RESOURCE_STARTUP=yes"]);
+    let answer = shell(&host, "crmadmin --pacemakerd --quiet --ipc-name sbd 2>&1").stdout;
+    assert_eq!(answer.trim(), "wait_for_ping");
+    await_state(&host, "the controller starts", || pid(&host, "controld").is_some());
+}
+
+#[test]
 fn valgrind_runs_a_daemon_and_the_end_is_delayed() {
     let Some((host, _corosync)) = host("valgrind") else { return };
     if !shell(&host, "test -x /usr/bin/valgrind").success() {
