@@ -4,7 +4,7 @@ use crate::{
     journal::{self, StoredJournal},
     text::{clock, count, seconds, time},
 };
-use core_diagnosis::journal::{Fact, Incident, Millis, format_duration};
+use core_diagnosis::journal::{Fact, Incident, Millis, format_duration, format_upper_bound};
 use std::cmp::Reverse;
 
 /// Maximum number of resources whose downtime a line names.
@@ -68,8 +68,11 @@ impl<'a> Listing<'a> {
         let named = all.iter().take(NAMED_MAX).map(|(resource, time)| format!("{resource} {}", format_duration(*time)));
         let others = (all.len() > NAMED_MAX).then(|| count(all.len() - NAMED_MAX, "other resource"));
         let open = incident.is_open().then(|| "not ended".to_owned());
-        let unnoticed = Some(incident.unnoticed()).filter(|time| *time >= 100);
-        let unnoticed = unnoticed.map(|time| format!("plus up to {} unnoticed", format_duration(time)));
+        let unnoticed = match incident.unnoticed() {
+            _ if incident.is_unbounded() => Some("plus an unknown time unnoticed".to_owned()),
+            ..100 => None,
+            time => Some(format!("plus up to {} unnoticed", format_upper_bound(time))),
+        };
         let parts: Vec<String> = named.chain(others).chain(unnoticed).chain(open).collect();
         if parts.is_empty() { "none".to_owned() } else { parts.join(", ") }
     }

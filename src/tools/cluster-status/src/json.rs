@@ -274,6 +274,7 @@ fn incident(incident: &Incident<'_>, now: Millis) -> Value {
         "cause": incident.cause,
         "downtime": downtime.collect::<Map<_, _>>(),
         "unnoticed": seconds(incident.unnoticed()),
+        "unbounded": incident.is_unbounded(),
         "open": incident.is_open(),
     })
 }

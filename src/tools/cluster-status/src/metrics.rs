@@ -179,7 +179,16 @@ fn add_causes(collector: &Collector, journal: &Journal, now: Millis) {
         attempts.collect(),
     );
 
-    let outages = journal.interruptions().into_iter().filter(|own| own.fall.is_outage()).filter_map(|own| {
+    let interruptions = journal.interruptions();
+    let unbounded = interruptions.iter().filter(|own| own.unnoticed().is_none());
+    add(
+        "pacemaker_resource_unbounded_outages",
+        "Outages within the last period that can have begun at any time before they were noticed",
+        ["resource", "node"],
+        unbounded.map(|own| (own.at, own.fall.place.resource.as_str(), own.fall.place.node.clone())).collect(),
+    );
+
+    let outages = interruptions.iter().filter(|own| own.fall.is_outage()).filter_map(|own| {
         let cause = &own.fall.cause;
         let kind = cause.trigger.as_ref().map_or(json!(cause.origin), |trigger| json!(trigger.kind));
         Some((own.at, own.fall.place.resource.as_str(), kind.as_str()?.to_owned()))

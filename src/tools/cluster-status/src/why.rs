@@ -8,7 +8,7 @@ use crate::{
 };
 use core_diagnosis::{
     Answer, Awaited, Inquiry, Trigger,
-    journal::{Account, Millis, Origin, Present, Sign, describe_fence_failure},
+    journal::{Account, Fact, Millis, Origin, Present, Sign, describe_fence_failure},
     shell_word,
 };
 use core_messages::fencer::{HistoryEntry, State};
@@ -194,6 +194,14 @@ impl Why {
                 clock(first.at),
                 self.resource
             ));
+            remarks.extend(stored.journal.entries().iter().rev().find_map(|entry| match entry.fact {
+                Fact::Gap(Some(since)) if since <= until => Some(format!(
+                    "But this node saw nothing from {} to {}: ask another one about that time.",
+                    clock(since),
+                    clock(entry.at)
+                )),
+                _ => None,
+            }));
         }
 
         // With `multiple-active=block`, or in maintenance, no interruption follows a double run.

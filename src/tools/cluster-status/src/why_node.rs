@@ -26,6 +26,7 @@ fn to_json(absence: &Absence<'_>) -> Value {
             "client": attempt.client.as_deref().unwrap_or("pacemaker-controld"),
             "origin": attempt.execution.origin,
             "delegate": attempt.execution.delegate,
+            "reason": attempt.execution.reason,
         })
     });
     let evidence = absence.evidence.iter().map(|own| json!({ "time": seconds(own.at), "text": own.to_string() }));

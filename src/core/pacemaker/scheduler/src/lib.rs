@@ -40,6 +40,7 @@ pub use explain::{
 };
 pub use plan::{Plan, Settings, first_transition, schedule};
 pub use simulate::{Events, NodeEvent, Simulation, Step, TicketEvent, UnknownNode, inject};
+pub use summary::PlannedFencing;
 
 use action::{Action, ActionFlags, ActionId, ActionIds, Actions, Key, Reason};
 use assign::Assignments;

@@ -11,7 +11,7 @@ use crate::{
 };
 use core_messages::departure::Departure;
 use core_placement::Locations;
-use core_status::{Markup, Outline, RscFlags, RscId, Status, Task};
+use core_status::{Markup, NodeIndex, Outline, RscFlags, RscId, Status, Task};
 use core_types::{Change, Level, LogLine, Release};
 use core_xml::Document;
 
@@ -151,6 +151,12 @@ impl Plan {
     #[must_use]
     pub fn write_dot(&self, all: bool, with_ids: bool) -> String {
         graph::write_dot(&self.draft, all, with_ids)
+    }
+
+    /// Returns the fencing and the unfencing of a node, as far as the plan has a reason for them.
+    #[must_use]
+    pub fn fencings(&self, node: NodeIndex) -> Vec<summary::PlannedFencing> {
+        summary::fencings(&self.draft, node)
     }
 
     /// Returns the summary of the transition as lines of text.

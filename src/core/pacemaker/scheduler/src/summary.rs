@@ -84,6 +84,29 @@ pub(crate) fn reason_of(draft: &Draft, action: &Action) -> Option<String> {
     })
 }
 
+/// A decision to fence or unfence a node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PlannedFencing {
+    /// Whether the node gets its access back.
+    pub is_unfencing: bool,
+    /// The reason, as the summary has it.
+    pub reason: String,
+    /// Whether it is part of the transition. Without quorum, for example, it is not.
+    pub is_required: bool,
+}
+
+pub(crate) fn fencings(draft: &Draft, node: NodeIndex) -> Vec<PlannedFencing> {
+    let actions = draft.actions.newest_first().map(|id| &draft[id]);
+    let describe = |action: &Action| {
+        Some(PlannedFencing {
+            is_unfencing: action.meta("stonith_action") == Some("on"),
+            reason: reason_of(draft, action)?,
+            is_required: action.is_required(),
+        })
+    };
+    actions.filter(|action| action.task == Task::Fence && action.node == Some(node)).filter_map(describe).collect()
+}
+
 /// Returns the nodes that are fenced or shut down, the last ones first.
 pub(crate) fn node_changes(draft: &Draft) -> Vec<NodeChange> {
     let mut changes = Vec::new();

@@ -58,8 +58,27 @@ enum Loss {
     },
 }
 
+/// Revokes a ticket that a resource on n1 must not run without.
+const LOSE_TICKET: &str = "crm_ticket --ticket site --grant --force
+crm configure primitive geo NOTED meta target-role=Stopped
+crm configure location geo-n1 geo inf: n1
+crm configure rsc_ticket deadman site: geo loss-policy=fence
+crm --wait resource start geo
+crm_ticket --ticket site --revoke --force";
+
+/// Commands that stop the monitor of `web`, and that start it again.
+const BLINDFOLDS: [[&str; 2]; 2] = [
+    ["crm_attribute -n maintenance-mode -v true", "crm_attribute -n maintenance-mode -D"],
+    [
+        r#"cibadmin -M -X '<op id="web-monitor-5" enabled="false"/>'"#,
+        r#"cibadmin -M -X '<op id="web-monitor-5" enabled="true"/>'"#,
+    ],
+];
+/// Seconds for which `web` is then dead. That is more than its monitor's interval and timeout.
+const UNWATCHED: f64 = 27.0;
+
 /// Each loss with the name of its cause, and what the answer must contain.
-const LOSSES: [(Loss, &str, &str); 8] = [
+const LOSSES: [(Loss, &str, &str); 9] = [
     (
         Loss::Script(0, "kill -KILL $(cat /run/corosync.pid)"),
         "corosync_exited",
@@ -71,6 +90,7 @@ const LOSSES: [(Loss, &str, &str); 8] = [
     (Loss::Script(2, "stonith_admin --reboot n1"), "requested", "requested by stonith_admin on n3"),
     (Loss::Script(0, "touch /run/stuck-db /run/sick-db"), "scheduled", "the stop of db on n1 failed: 'device is busy'"),
     (Loss::Script(1, "attrd_updater -N n1 -n terminate -U true"), "scheduled", "was requested'"),
+    (Loss::Script(1, LOSE_TICKET), "scheduled", "deadman ticket was lost"),
     (Loss::Freeze { has_service: true }, "paused", "the power switch at <ip> does not answer"),
 ];
 
@@ -112,6 +132,20 @@ impl Lab {
         let recorded = self.why(dc, "web")?;
         let cause = |answer: &Value| (answer["story"][0]["resource"].clone(), answer["trigger"]["change"].clone());
         if cause(&saved) == cause(&recorded) { Ok(()) } else { Err(format!("the saved inputs say {saved}")) }
+    }
+
+    /// Ends `web` while no monitor runs. That time must be part of its downtime.
+    fn check_unwatched_death(&self, [stop, start]: [&str; 2]) -> Result<()> {
+        self.shell(0, stop)?;
+        self.settle(0)?;
+        self.shell(0, &format!("rm /run/resource-agents/noted-web; sleep {UNWATCHED}"))?;
+
+        let end = now().floor();
+        self.shell(0, start)?;
+        self.await_answer(1, "web", |answer| {
+            answer["time"].as_f64() >= Some(end) && answer["unnoticed"].as_f64() >= Some(UNWATCHED)
+        })?;
+        self.settle(0)
     }
 
     /// Makes n1 leave, and waits until it is fenced.
@@ -187,6 +221,7 @@ pub(in crate::forecasts) fn compare(members: &[Member], stage: &Stage) -> Result
     let mut errors: Vec<String> = TRIGGERS.into_iter().filter_map(|own| lab.check_trigger(own).err()).collect();
     lab.shell(0, "crm_resource --clear -r shop")?;
     lab.settle(1)?;
+    errors.extend(BLINDFOLDS.into_iter().filter_map(|own| lab.check_unwatched_death(own).err()));
     for own in &LOSSES {
         errors.extend(lab.check_loss(own).err().map(|error| format!("{:?}: {error}", own.0)));
     }

@@ -109,6 +109,17 @@ pub fn format_duration(duration: Millis) -> String {
     }
 }
 
+/// Does the same as [`format_duration`], but rounds up.
+#[must_use]
+pub fn format_upper_bound(duration: Millis) -> String {
+    let unit = match duration {
+        ..10_000 => 100,
+        10_000..3_600_000 => 1000,
+        _ => 60_000,
+    };
+    format_duration(duration.saturating_add(unit - 1))
+}
+
 pub(super) fn times(count: usize) -> String {
     if count == 1 { "once".to_owned() } else { format!("{count} times") }
 }
@@ -187,14 +198,16 @@ impl<'a> Account<'a> {
             None => format!("{name} has been down since {begin}"),
             Some(end) => {
                 let state = if is_demotion { "had no promoted instance" } else { "was down" };
-                let unnoticed = self.interruption.unnoticed().unwrap_or(0);
-                let [least, most] = [0, unnoticed].map(|more| format_duration(end.at - at + more));
+                let unnoticed = self.interruption.unnoticed();
+                let least = format_duration(end.at - at);
+                let most = format_upper_bound(end.at - at + unnoticed.unwrap_or(0));
                 match (end.is_found, unnoticed) {
+                    (true, None) => format!("{name} {state} for an unknown time, as noticed at {begin}"),
                     (true, _) => format!("{name} {state} for at most {most}, as noticed at {begin}"),
-                    (false, _) if fall.unnoticed.is_none() => {
+                    (false, None) => {
                         format!("{name} {state} for at least {least}, as noticed at {begin}")
                     }
-                    (false, ..NOTICEABLE) => format!("{name} {state} for {least} from {begin}"),
+                    (false, Some(..NOTICEABLE)) => format!("{name} {state} for {least} from {begin}"),
                     (false, _) => format!("{name} {state} for {least} to {most}, as noticed at {begin}"),
                 }
             }
@@ -232,7 +245,7 @@ impl<'a> Account<'a> {
             _ if fall.cause.origin == Origin::Unseen => None,
             Some(..NOTICEABLE) => None,
             Some(_) if self.interruption.end.is_some() => None,
-            Some(limit) => Some(format!("The fault may have gone unnoticed for up to {}.", format_duration(limit))),
+            Some(limit) => Some(format!("The fault may have gone unnoticed for up to {}.", format_upper_bound(limit))),
             None => Some("The fault may have gone unnoticed for some time.".to_owned()),
         }
     }

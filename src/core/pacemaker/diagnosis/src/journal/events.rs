@@ -88,11 +88,16 @@ fn identity(document: &Document, element: Element) -> u64 {
     hash((names.map(field), field("last-rc-change").filter(|_| is_repeated)))
 }
 
+/// Returns the id of the element with this name in the path of a change.
+pub(super) fn id_in<'a>(path: &'a str, name: &str) -> Option<&'a str> {
+    path.split('/').find_map(|step| step.strip_prefix(name)?.strip_prefix("[@id='")?.split('\'').next())
+}
+
 /// Returns each `lrm_rsc_op` in a patchset or a CIB, with the path of its change and the id of its node.
 fn entries_in(document: &Document) -> impl Iterator<Item = (Element, &str, &str)> {
     document.elements(document.root()).flat_map(move |change| {
         let path = document.attribute(change, "path").unwrap_or_default();
-        let in_path = path.split("node_state[@id='").nth(1).and_then(|rest| rest.split('\'').next());
+        let in_path = id_in(path, "node_state");
         let entries = document.walk(change).nodes().filter(|element| document.is_named(*element, "lrm_rsc_op"));
         entries.filter_map(move |entry| {
             let mut owners = successors(Some(entry), |element| document.parent(*element));
@@ -223,12 +228,18 @@ impl Finder {
     }
 
     /// Adds the events for a new operation: its transition if that is new, too, the operation, and what it means for a remote node.
-    fn add_operation(&mut self, operation: Operation, cib: &Document, events: &mut Vec<Event>) {
+    fn add_operation(&mut self, mut operation: Operation, cib: &Document, events: &mut Vec<Event>) {
         if let Some(TransitionKey { transition, controller, .. }) = operation.key.clone()
             && self.seen.insert(hash((transition, &controller)))
         {
             events.push(Event::Transition { number: transition, controller });
         }
+        if operation.interval > 0 && operation.code.is_some() {
+            let order = operation.key.as_ref().map(|key| (key.transition, &key.controller));
+            let series = (&operation.resource, &operation.node, operation.call, order);
+            operation.has_run_before = !self.seen.insert(hash(series));
+        }
+
         let membership = self.follow_connection(&operation, cib);
         events.push(Event::Operation(operation));
         events.extend(membership);

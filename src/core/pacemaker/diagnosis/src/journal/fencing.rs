@@ -7,7 +7,8 @@ use crate::secrets::{mask, parameters_in};
 use core_agents::ExecStatus;
 use core_fencer::Coverage;
 use core_messages::fencer::FenceResult;
-use core_status::{Input, RequiredAction, Status};
+use core_scheduler::Plan;
+use core_status::{Input, Status};
 use core_xml::Document;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -27,6 +28,9 @@ pub struct Execution {
     pub delegate: Option<String>,
     /// The devices that the configuration allowed for it.
     pub devices: Vec<String>,
+    /// The scheduler's reason, if the cluster has asked for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
 }
 
 /// Returns why a fencing has failed, or `None` if it has not.
@@ -65,12 +69,19 @@ pub(super) fn configured_devices(input: &Input, target: &str, delegate: &str) ->
 
 /// Returns the scheduler's reason to fence a node, in upstream's words. Returns `None` if it has none.
 #[must_use]
-pub fn scheduler_reason(mut status: Status, target: &str) -> Option<String> {
-    let target = status.nodes.find(target)?;
-    status.demands.take_actions().into_iter().find_map(|action| match action {
-        RequiredAction::Fence { node, reason, .. } if node == target => Some(shorten(&reason)),
-        _ => None,
-    })
+pub fn scheduler_reason(status: Status, target: &str) -> Option<String> {
+    status.nodes.find(target)?;
+    reason_in(&crate::plan(status).0, target)
+}
+
+/// Returns a plan's reason to fence a node. The state alone lacks those that arise in planning, such as a lost ticket.
+pub(super) fn reason_in(plan: &Plan, target: &str) -> Option<String> {
+    let node = plan.status().nodes.find(target)?;
+    let fencing = plan.fencings(node).into_iter().find(|fencing| !fencing.is_unfencing)?;
+
+    // Upstream's words for this case are only "node is unclean".
+    let remark = if plan.status()[node].is_unseen() { ", as it was never seen (startup-fencing)" } else { "" };
+    Some(shorten(&format!("{}{remark}", fencing.reason)))
 }
 
 /// Returns the last runs of fence agents in a part of Pacemaker's log, the oldest first. Errors lack the parameter values in `cib`.

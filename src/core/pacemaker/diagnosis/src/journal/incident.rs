@@ -100,6 +100,12 @@ impl<'a> Incident<'a> {
         self.interruptions.iter().filter_map(Interruption::unnoticed).max().unwrap_or(0)
     }
 
+    /// Returns whether one of these downtimes can have begun at any time before it was noticed.
+    #[must_use]
+    pub fn is_unbounded(&self) -> bool {
+        self.interruptions.iter().any(|own| own.unnoticed().is_none())
+    }
+
     /// Returns whether a resource is still down because of it.
     #[must_use]
     pub fn is_open(&self) -> bool {
@@ -238,6 +244,9 @@ impl Journal {
         );
         spans.sort_by_key(|span| span.time.end);
         let waits = spans.iter().filter(|span| span.phase != Phase::Detection).map(|span| span.time.clone());
+        // The fencing is still awaited if a node has rejoined in the meantime.
+        let absences = self.absences();
+        let waits = waits.chain(absences.iter().filter_map(|own| Some(own.at..own.fencing()?.at)));
         let events = self.entries.iter().filter(|entry| !entry.fact.is_background());
         let mut times: Vec<Range<Millis>> = events.map(|entry| entry.at..entry.at).chain(waits).collect();
         times.sort_by_key(|time| time.start);
@@ -247,7 +256,6 @@ impl Journal {
             is_near
         });
         let interruptions = self.interruptions();
-        let absences = self.absences();
         let incident = |time: Range<Millis>| {
             let entries = within(&self.entries, &time, |entry| entry.at);
             let interruptions = within(&interruptions, &time, |own| own.at).to_vec();

@@ -1,6 +1,6 @@
 //! Pairs each fall of an instance with the rise that has ended it.
 
-use super::{Entry, Fact, Fall, Journal, Level, Millis, Place, Presence};
+use super::{Absence, Entry, Fact, Fall, Journal, Level, Millis, Place, Presence, Reason};
 use core_scheduler::Happening;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -33,6 +33,8 @@ pub struct Interruption<'a> {
     pub is_migration: bool,
     /// When a failure turned a planned interruption into an unplanned one.
     pub derailed_at: Option<Millis>,
+    /// Since when its host has not run, if that became known later.
+    silent_since: Option<Millis>,
 }
 
 impl Interruption<'_> {
@@ -52,7 +54,11 @@ impl Interruption<'_> {
     /// Returns the longest time for which the resource can have been down before that was noticed, if there is a limit.
     #[must_use]
     pub fn unnoticed(&self) -> Option<Millis> {
-        if self.fall.is_outage() { self.fall.unnoticed.map(|time| time.clamp(0, self.at)) } else { Some(0) }
+        if !self.fall.is_outage() {
+            return Some(0);
+        }
+        let silence = self.silent_since.map(|since| self.at.saturating_sub(since));
+        self.fall.unnoticed.max(silence).map(|time| time.clamp(0, self.at))
     }
 
     /// Returns what has become of the instance.
@@ -110,9 +116,47 @@ struct Pairing<'a> {
     all: Vec<Option<Interruption<'a>>>,
     /// The positions of those without an end, by resource.
     open: BTreeMap<&'a str, Vec<usize>>,
+    /// The last presumed fall that each instance has survived, with its position.
+    survived: BTreeMap<&'a Place, (usize, Interruption<'a>)>,
+}
+
+/// Returns the absence of the node whose loss has caused a fall.
+fn absence_behind<'a, 'b>(absences: &'a [Absence<'b>], fall: &Fall, at: Millis) -> Option<&'a Absence<'b>> {
+    if !fall.is_presumed {
+        return None;
+    }
+    absences.iter().rfind(|own| own.node == fall.place.node && own.covers(at))
 }
 
 impl<'a> Pairing<'a> {
+    /// Revokes the presumed fall of an instance that has run on. On a frozen host it has served nobody, so that the fall only ends.
+    fn survive(&mut self, place: &'a Place, end: Return<'a>, absences: &[Absence<'_>]) {
+        // another instance may have ended it already
+        let mut known = self.all.iter().enumerate().filter_map(|(index, own)| Some((index, (*own)?)));
+        let Some((index, own)) = known.rfind(|(_, own)| own.fall.is_presumed && own.fall.place == *place) else {
+            return;
+        };
+
+        if absence_behind(absences, own.fall, own.at).is_none_or(|absence| absence.reason() != Reason::Paused) {
+            self.all[index] = None;
+        }
+        self.survived.insert(place, (index, own));
+        self.raise(place, own.fall.from, end);
+    }
+
+    /// Continues a survived interruption if the node has only returned to be fenced for the same loss. Returns whether it has.
+    fn relapse(&mut self, fall: &'a Fall, at: Millis, absences: &[Absence<'_>]) -> bool {
+        let Some((index, first)) = self.survived.remove(&fall.place) else { return false };
+        let is_same_loss = absence_behind(absences, fall, at).is_some_and(|absence| absence.covers(first.at));
+        if !is_same_loss || first.end.is_some() || first.fall.left != fall.left {
+            return false;
+        }
+
+        self.all[index] = Some(first);
+        self.open.entry(&fall.place.resource).or_default().push(index);
+        true
+    }
+
     /// Passes each open interruption of a resource to `change`.
     fn update(&mut self, resource: &str, change: impl Fn(Interruption<'a>) -> Option<Interruption<'a>>) {
         let Some(open) = self.open.get_mut(resource) else { return };
@@ -150,11 +194,15 @@ impl Journal {
     #[must_use]
     pub fn interruptions(&self) -> Vec<Interruption<'_>> {
         let mut pairing = Pairing::default();
+        let absences = self.absences();
         let mut acting: BTreeSet<&Place> = BTreeSet::new();
         for (index, Entry { at, fact }) in self.entries.iter().enumerate() {
             let found = |node| Return { at: *at, node, is_found: true, reason: None };
             match fact {
                 Fact::Fall(fall) => {
+                    if pairing.relapse(fall, *at, &absences) {
+                        continue;
+                    }
                     let target = self.migration_target(index, fall);
                     let end = target.map(|node| Return { is_found: false, ..found(Some(node)) });
                     if end.is_none() {
@@ -166,23 +214,14 @@ impl Journal {
                         end,
                         is_migration: end.is_some(),
                         derailed_at: None,
+                        silent_since: absence_behind(&absences, fall, *at).and_then(Absence::silent_since),
                     }));
                 }
                 Fact::Rise { place, to, is_found, reason } => {
                     let end = Return { is_found: *is_found, reason: reason.as_deref(), ..found(Some(&place.node)) };
                     pairing.raise(place, *to, end);
                 }
-                Fact::Survival(place) => {
-                    let is_own = |own: &Interruption<'_>| own.fall.is_presumed && own.fall.place == *place;
-                    // another instance may have ended it already
-                    let revoked =
-                        pairing.all.iter_mut().rfind(|own| own.as_ref().is_some_and(is_own)).and_then(Option::take);
-                    pairing.raise(
-                        place,
-                        revoked.map(|own| own.fall.from).unwrap_or_default(),
-                        found(Some(&place.node)),
-                    );
-                }
+                Fact::Survival(place) => pairing.survive(place, found(Some(&place.node)), &absences),
                 Fact::Begin { place, .. } => drop(acting.insert(place)),
                 Fact::End { place, task, failure, .. } => {
                     acting.remove(place);

@@ -22,9 +22,10 @@ mod reasons;
 mod recorder;
 mod requests;
 mod sentry;
+mod vigil;
 
 pub use absence::{Absence, Attempt, Reason};
-pub use account::{Account, Present, format_duration};
+pub use account::{Account, Present, format_duration, format_upper_bound};
 pub use events::{Event, Finder};
 pub use fact::{Cause, Entry, Fact, Fall, Level, Link, Millis, Origin, Place, Presence};
 pub use fencing::{Execution, describe_fence_failure, read_agent_runs, scheduler_reason};

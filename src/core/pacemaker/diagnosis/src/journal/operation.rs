@@ -33,6 +33,8 @@ pub struct Operation {
     pub(super) took: i64,
     /// The limit of its duration, if the history lacks the real one.
     pub(super) took_max: Option<Millis>,
+    /// Whether the same recurring operation has had an earlier result.
+    pub(super) has_run_before: bool,
     /// The node to which the resource migrates.
     pub(super) target: Option<String>,
     pub(super) key: Option<TransitionKey>,
@@ -56,6 +58,7 @@ impl Operation {
             began: field("last-rc-change").and_then(|time| time.parse().ok()),
             took: document.integer(element, "exec-time").unwrap_or(0).max(0).into(),
             took_max: None,
+            has_run_before: false,
             target: field("migrate_target").map(str::to_owned),
             key: field("transition-key").and_then(TransitionKey::parse).filter(|key| key.transition >= 0),
         })

@@ -3,7 +3,7 @@
 //! The DC's input is not known, but the CIB before the first action of a transition is nearly always the same. If a loss, a fencing or
 //! a user has changed it since the DC planned, an earlier one has the reason.
 
-use super::{Cause, Fall, Link, Millis, Moment, Origin, Place, fact::shorten};
+use super::{Cause, Fall, Link, Millis, Moment, Origin, Place, fact::shorten, fencing::reason_in};
 use crate::{
     Trigger,
     trigger::{History, Search},
@@ -121,6 +121,12 @@ impl Reasons {
             Some(story) => self.stories.insert(place.clone(), story),
             None => self.stories.remove(place),
         };
+    }
+
+    /// Returns the scheduler's reason to fence a node in the CIBs of the last seconds.
+    pub(super) fn recent_reason_to_fence(&self, node: &str, moment: Moment<'_>) -> Option<String> {
+        let mut recent = self.earlier.iter().flatten().filter(|own| moment.now - own.at <= SERIES_MAX);
+        recent.find_map(|own| reason_in(own.plan.get_or_init(|| plan_for(&own.cib, moment)), node))
     }
 
     /// Records the last failure of a resource, or that it has been started since.

@@ -14,6 +14,7 @@ use super::{
     },
     reasons::Reasons,
     requests::Requests,
+    vigil::Vigil,
 };
 use core_agents::{ExecStatus, ocf};
 use core_cib::{Follower, Update};
@@ -59,6 +60,9 @@ pub struct Recorder {
     instances: Instances,
     reasons: Reasons,
     requests: Requests,
+    vigil: Vigil,
+    /// The scheduler's reason for each fencing that is under way.
+    fence_reasons: BTreeMap<String, String>,
     /// The nodes that the cluster will fence, each with the failure that is the reason.
     doomed: BTreeMap<String, Cause>,
     /// The remote nodes that the CIB has shown as disconnected or fenced when it was last read.
@@ -81,6 +85,8 @@ impl Recorder {
             instances,
             reasons: Reasons::default(),
             requests: Requests::default(),
+            vigil: Vigil::default(),
+            fence_reasons: BTreeMap::new(),
             doomed: BTreeMap::new(),
             remotes_down: BTreeSet::new(),
             joins_end: None,
@@ -143,6 +149,7 @@ impl Recorder {
             self.regain_sight(moment);
             return (update, events);
         }
+        self.vigil.handle_change(&patchset, cib, moment.now);
         if update == Update::Configuration || changes_more_than_results(&patchset) {
             self.reasons.history().observe(cib, update == Update::Configuration, moment.now);
         }
@@ -166,6 +173,13 @@ impl Recorder {
     /// Records the end of a fencing.
     pub fn handle_fencing(&mut self, details: &Details, moment: Moment<'_>) {
         let Some(node) = details.target.clone().filter(|_| details.action.as_deref() != Some("on")) else { return };
+        let client = manual_client(details.client_name.as_deref());
+        let reason = match client {
+            // A quick fencing ends before the history has shown its request.
+            None => self.fence_reasons.remove(&*node).or_else(|| self.explain_fencing(&node, moment)),
+            Some(_) => None,
+        };
+
         let devices = self.cib().zip(details.delegate.as_ref()).filter(|_| details.result.is_success());
         let devices = devices.map(|(cib, delegate)| configured_devices(&(moment.read)(cib), &node, delegate));
         let execution = Some(Execution {
@@ -173,6 +187,7 @@ impl Recorder {
             origin: details.origin.clone().map(String::from),
             delegate: details.delegate.clone(),
             devices: devices.unwrap_or_default(),
+            reason,
         });
 
         // the DC may be lost before it has recorded that. A node that is online may have started its resources since
@@ -180,7 +195,6 @@ impl Recorder {
             self.record_losses(Some(&node), moment);
         }
         let failure = describe_fence_failure(&details.result);
-        let client = manual_client(details.client_name.as_deref());
         self.record(Fact::Fencing { node: node.into(), failure, client, execution }, moment);
     }
 
@@ -188,15 +202,25 @@ impl Recorder {
     pub fn handle_fence_history(&mut self, history: &[HistoryEntry], moment: Moment<'_>) {
         for request in self.requests.update(history) {
             if let Sign::FenceRequest { target, is_manual: false, .. } = &request
-                && self.finder.presence(target) != Some(Presence::Lost)
-                && !self.doomed.contains_key(target)
-                && let Some(reason) = self.read_status(moment).and_then(|status| scheduler_reason(status, target))
+                && let Some(reason) = self.explain_fencing(target, moment)
             {
-                let reason = format!("the scheduler found '{reason}'");
-                self.note(Sign::Condemned { target: target.clone(), reason }, moment);
+                self.fence_reasons.insert(target.clone(), reason);
             }
             self.note(request, moment);
         }
+    }
+
+    /// Returns the scheduler's reason to fence a node, and records it as the cause unless a loss or a failure is.
+    fn explain_fencing(&mut self, target: &str, moment: Moment<'_>) -> Option<String> {
+        // The DC may have recorded the result already.
+        let found = scheduler_reason(self.read_status(moment)?, target)
+            .or_else(|| self.reasons.recent_reason_to_fence(target, moment))?;
+
+        if self.finder.presence(target) != Some(Presence::Lost) && !self.doomed.contains_key(target) {
+            let reason = format!("the scheduler found '{found}'");
+            self.note(Sign::Condemned { target: target.to_owned(), reason }, moment);
+        }
+        Some(found)
     }
 
     fn note(&mut self, sign: Sign, moment: Moment<'_>) {
@@ -220,6 +244,7 @@ impl Recorder {
 
     fn record(&mut self, fact: Fact, moment: Moment<'_>) {
         self.instances.apply(&fact);
+        self.vigil.handle_fact(&fact, moment.now);
         self.entries.push(Entry { at: moment.now, fact });
     }
 
@@ -240,6 +265,7 @@ impl Recorder {
             self.reasons.history().observe(cib, true, moment.now);
         }
         self.doomed.clear();
+        self.fence_reasons.clear();
         self.instances.settle(|_| true);
         self.record_removals(moment);
         let Some(status) = self.read_status(moment) else { return };
@@ -442,9 +468,7 @@ impl Recorder {
     /// Lowers an instance after a failure, and notes whether its node will be fenced for it.
     fn handle_failure(&mut self, operation: &Operation, to: Level, moment: Moment<'_>) {
         let (cause, node) = (operation.as_cause(), &operation.node);
-        let is_bounded = operation.task_name() != "probe" && operation.is_fresh(moment.now);
-        let unnoticed =
-            is_bounded.then_some(Millis::from(operation.interval) + operation.took_max.unwrap_or(operation.took));
+        let unnoticed = self.vigil.unnoticed(operation, moment.now);
         self.lower(&operation.place(), to, cause.clone(), unnoticed, moment);
         let may_doom = operation.task == Task::Stop || self.cib().is_some_and(fences_after_failures);
         let is_doomed = |status: Status| {

@@ -1,10 +1,13 @@
 //! Weighs the evidence about lost nodes. `make pacemaker ONLY=incidents` does that with real faults.
 
-use crate::{Setup, device};
+use crate::{Setup, after, device, edited, input, transit};
 use core_diagnosis::journal::{
-    Entry, Fact, Journal, Millis, Presence, Reason, Sample, Sentry, Sign, downtime_of_kind, read_agent_runs,
+    Cause, Entry, Fact, Fall, Journal, Level, Millis, Observation, Origin, Place, Presence, Reason, Sample, Sentry,
+    Sign, downtime_of_kind, read_agent_runs, scheduler_reason,
 };
 use core_messages::fencer::{FenceResult, HistoryEntry, State};
+use core_scheduler::Events;
+use core_status::Status;
 
 fn journal_of(entries: impl IntoIterator<Item = Entry>) -> Journal {
     let mut journal = Journal::default();
@@ -201,4 +204,95 @@ fn a_fencing_that_the_history_dates_earlier_than_the_journal_counts_once() {
         assert_eq!(absence.attempts.len(), 1);
         assert_eq!(absence.lost_at, lost_at);
     }
+}
+
+/// Returns the journal of a peer. It loses n1 with `db` at 100 s, and sees both again at 110 s. `later` follows.
+fn rejoined(pause: Option<Millis>, later: &[Entry]) -> Journal {
+    let survival = Entry { at: 115_000, fact: Fact::Survival(db_on("n1")) };
+    let first = [state(Presence::Lost, 100_000), vanished(100_000, Some(6600)), request("the controller", 100_100)];
+    let pause = pause.map(|length| seen_by("n1", 110_000, Sign::HostPaused(length)));
+    journal_of(first.into_iter().chain(pause).chain([state(Presence::Online, 110_000), survival]).chain(later.to_vec()))
+}
+
+fn db_on(node: &str) -> Place {
+    Place { resource: "db".to_owned(), node: node.to_owned() }
+}
+
+fn seen_by(node: &str, at: Millis, sign: Sign) -> Entry {
+    Entry { at, fact: Fact::Observation(Observation { node: Some(node.to_owned()), at, sign }) }
+}
+
+fn vanished(at: Millis, unnoticed: Option<Millis>) -> Entry {
+    let cause = Cause { origin: Origin::Loss, node: Some("n1".to_owned()), chain: Vec::new(), trigger: None };
+    let fall = Fall {
+        place: db_on("n1"),
+        from: Level::Started,
+        to: Level::Down,
+        left: Level::Down,
+        unnoticed,
+        is_presumed: true,
+        cause,
+    };
+    Entry { at, fact: Fact::Fall(fall) }
+}
+
+fn recovered(at: Millis, is_found: bool) -> Entry {
+    Entry { at, fact: Fact::Rise { place: db_on("n2"), to: Level::Started, is_found, reason: None } }
+}
+
+fn headline(journal: &Journal) -> Option<String> {
+    Some(journal.account("db", Millis::MAX, None)?.tell(&|time| (time / 1000).to_string()).remove(0))
+}
+
+#[test]
+fn a_freeze_is_downtime_although_the_resource_survives_it() {
+    assert_eq!(headline(&rejoined(None, &[])), None);
+    assert_eq!(
+        headline(&rejoined(Some(30_000), &[])).as_deref(),
+        Some("db was down for at most 35 s, as noticed at 100")
+    );
+}
+
+#[test]
+fn an_outage_lasts_from_the_first_loss_if_the_node_only_returns_to_be_fenced() {
+    for (pause, most) in [(None, 97), (Some(30_000), 110)] {
+        let journal =
+            rejoined(pause, &[fenced(None, 189_000), vanished(189_000, Some(6600)), recovered(190_000, false)]);
+        assert_eq!(headline(&journal), Some(format!("db was down for 90 s to {most} s, as noticed at 100")));
+        assert_eq!(journal.interruptions().len(), 1);
+        assert_eq!(journal.incidents(200_000).len(), 1);
+    }
+}
+
+#[test]
+fn an_outage_without_a_known_beginning_gets_no_upper_bound() {
+    let journal = journal_of([vanished(100_000, None), recovered(101_000, true)]);
+    assert_eq!(headline(&journal).as_deref(), Some("db was down for an unknown time, as noticed at 100"));
+}
+
+#[test]
+fn a_node_that_was_lost_twice_for_one_freeze_names_the_freeze_itself() {
+    let journal = journal_of([
+        Sign::Watching("n1".to_owned()).noticed_at(0),
+        seen_by("n2", 100_000, Sign::Lost("n1".to_owned())),
+        Sign::HostPaused(20_000).noticed_at(110_000),
+        request("the controller", 110_100),
+        seen_by("n2", 200_000, Sign::Lost("n1".to_owned())),
+        fenced(None, 200_000),
+    ]);
+    assert_eq!(journal.absences()[0].reason(), Reason::Paused);
+}
+
+#[test]
+fn reasons_to_fence_that_arise_in_planning_are_known() {
+    let reason = |cib: &_, node| scheduler_reason(Status::read(input(cib)), node);
+    let cib = Setup::shop().and("<rsc_ticket id='t' rsc='db' ticket='site' loss-policy='fence'/>").running();
+    let cib = transit(&after(&cib, &Events { granted: vec!["site".to_owned()], ..Events::default() }));
+    assert_eq!(reason(&cib, "n1"), None);
+
+    let revoked = after(&cib, &Events { revoked: vec!["site".to_owned()], ..Events::default() });
+    assert_eq!(reason(&revoked, "n1").as_deref(), Some("deadman ticket was lost"));
+
+    let unseen = edited(&cib, "</nodes>", "<node id='4' uname='n4'/></nodes>");
+    assert_eq!(reason(&unseen, "n4").as_deref(), Some("node is unclean, as it was never seen (startup-fencing)"));
 }

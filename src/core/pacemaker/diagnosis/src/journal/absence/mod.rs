@@ -17,6 +17,8 @@ const SLACK: Millis = 5000;
 const DETECTION_DEFAULT: Millis = 70_000;
 /// Time for which a fencing request is expected to be under way at most: the default `stonith-timeout`.
 const FENCING_MAX: Millis = 60_000;
+/// The same for a request that was seen, and has had no result. Slow devices have longer timeouts.
+const PENDING_MAX: Millis = 300_000;
 /// Time after a loss in which a paused node may resume and report the pause.
 const PAUSE_MAX: Millis = 3_600_000;
 
@@ -140,6 +142,16 @@ impl<'a> Absence<'a> {
         self.weigh().0
     }
 
+    /// Returns since when the whole host has not run, if its own journal tells.
+    pub(super) fn silent_since(&self) -> Option<Millis> {
+        let proof = self.weigh().1?;
+        match proof.sign {
+            Sign::HostPaused(length) => Some(proof.at.saturating_sub(length)),
+            Sign::Halted => Some(proof.at),
+            _ => None,
+        }
+    }
+
     /// Returns whether the node was absent at a time, or about to be recorded as such.
     pub(super) fn covers(&self, at: Millis) -> bool {
         self.at - SLACK <= at && self.returned_at.is_none_or(|end| at <= end)
@@ -218,7 +230,15 @@ impl<'a> Absence<'a> {
         if self.lost_at.is_none() {
             let is_loss = |own: &&&Observation| matches!(&own.sign, Sign::Lost(node) if is_victim(node));
             let losses = since_join.iter().filter(is_loss).map(|own| own.at);
-            self.lost_at = losses.filter(|at| *at <= self.at.saturating_add(SLACK)).max();
+            let last_loss = |until: Millis| losses.clone().filter(|at| *at <= until).max();
+
+            // If it has rejoined while its fencing was under way, the later loss is only the effect of that fencing.
+            let mut recent = within(since_join, &(self.at - PENDING_MAX..self.at), |own| own.at).iter();
+            let request = recent.rfind(
+                |own| matches!(&own.sign, Sign::FenceRequest { target, is_manual: false, .. } if is_victim(target)),
+            );
+            let rejoined = request.and_then(|own| last_loss(own.at).filter(|at| *at >= self.at - PENDING_MAX));
+            self.lost_at = rejoined.or_else(|| last_loss(self.at.saturating_add(SLACK)));
         }
         let first = self.lost_at.map_or(self.at, |lost_at| lost_at.min(self.at));
         let last = self.attempts.last().map_or(first, |attempt| attempt.at);
@@ -277,9 +297,12 @@ impl<'a> Roll<'a> {
     /// Returns the time of that return.
     fn reopen(&mut self, node: &str, at: Millis) -> Option<Millis> {
         let (index, last) = self.all.iter_mut().enumerate().rfind(|(_, own)| own.node == node)?;
-        let returned_at = last.returned_at.filter(|time| at - time <= FENCING_MAX)?;
+        let limit = if last.attempts.is_empty() { PENDING_MAX } else { FENCING_MAX };
+        let returned_at = last.returned_at.filter(|time| at - time <= limit)?;
 
-        let was_requested = self.requested_at.get(node).is_some_and(|time| *time >= last.at);
+        // A node that resumes learns of the request and of its own loss in either order.
+        let since = last.joined_at.max(last.at - SLACK);
+        let was_requested = self.requested_at.get(node).is_some_and(|time| *time >= since);
         if last.fencing().is_some() || (!was_requested && last.attempts.is_empty()) {
             return None;
         }
@@ -394,7 +417,7 @@ impl Journal {
             action: Some(entry.action.clone()),
             origin: entry.origin.clone().map(String::from),
             delegate: entry.delegate.clone(),
-            devices: Vec::new(),
+            ..Execution::default()
         };
         let fact = Fact::Fencing {
             node: entry.target.clone().into(),

@@ -61,6 +61,9 @@ impl Absence<'_> {
             };
 
         let mut paragraphs = vec![format!("{event}. {}", self.tell_cause())];
+        if !is_deliberate && let Some(reason) = self.attempts.iter().find_map(|own| own.execution.reason.as_ref()) {
+            paragraphs.push(format!("The scheduler's reason to fence it: '{reason}'."));
+        }
         paragraphs.extend(self.tell_failures(clock));
         paragraphs.extend(self.tell_agent_errors());
         paragraphs.extend(self.fencing().map(|done| self.tell_fencing(done)));
