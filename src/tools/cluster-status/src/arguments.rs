@@ -72,6 +72,13 @@ pub(crate) enum Question {
         #[arg(long, value_name = "FOLDER")]
         inputs: Option<PathBuf>,
     },
+    /// Why is it there? Shows what the scores of a resource consist of.
+    Explain {
+        /// The id of a primitive, group, clone or bundle.
+        resource: String,
+        /// A CIB or a saved input of the scheduler to read instead of the running cluster.
+        file: Option<PathBuf>,
+    },
     /// What has happened? Lists the incidents in the journal, with their causes and downtimes.
     Incidents {
         /// The id of an incident whose facts are shown instead.

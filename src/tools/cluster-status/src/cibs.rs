@@ -66,6 +66,10 @@ impl Upgrader {
         failure.map_or(Ok(Upgrader(schemas)), Err)
     }
 
+    pub(crate) fn schemas(&self) -> &Schemas<Folder> {
+        &self.0
+    }
+
     /// Returns a CIB, upgraded to the newest schema if that is necessary and possible.
     pub(crate) fn upgrade(&self, cib: Document) -> Document {
         let accepted = self.0.accept(&cib);

@@ -8,7 +8,7 @@ use crate::{
     journal::StoredJournal,
     json, preflight,
     questions::{self, Progress},
-    surroundings,
+    report, surroundings,
     terminal::Terminal,
     verify,
     why::{Explanation, Why},
@@ -116,7 +116,7 @@ pub(crate) async fn answer(
         Question::Preview { file, max_disruptions, current } => {
             let (input, mut surroundings) = read_cluster(upgrader, current.as_deref()).await?;
             let new = questions::read_change(upgrader, &input.cib, file)?;
-            surroundings::add_agents(&mut surroundings, &new).await;
+            surroundings::add_agents(&mut surroundings, &new.cib).await;
             let previewed = questions::preview(input, new, &surroundings, progress);
             let exceeded = max_disruptions.filter(|limit| previewed.preview.disruptions.len() > *limit);
             let text =
@@ -141,6 +141,20 @@ pub(crate) async fn answer(
             let found = preflight::run(options, upgrader, progress).await?;
             let text = if is_json { json::line(&json::preflight(&found)) } else { terminal.preflight(&found) };
             Ok((text, found.severity().code()))
+        }
+        Question::Explain { resource, file } => {
+            let cib = match file {
+                Some(path) => upgrader.accept(cibs::read(path)?, path)?,
+                None => upgrader.upgrade(cibs::query().await?),
+            };
+            let (summary, scores) = report::explain(recorded_input(cib), resource)
+                .ok_or_else(|| format!("The configuration has no resource {resource}"))?;
+            let text = if is_json {
+                json::line(&serde_json::json!({ "resource": resource, "summary": summary, "text": scores }))
+            } else {
+                terminal.paragraphs(&summary.lines().chain(scores.lines()).map(str::to_owned).collect::<Vec<_>>())
+            };
+            Ok((text, 0))
         }
         Question::Incidents { id } => {
             let stored = StoredJournal::read(&arguments.journal);

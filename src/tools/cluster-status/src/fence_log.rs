@@ -1,6 +1,9 @@
 //! Reads what is added to Pacemaker's log, where the fencer names devices and quotes the errors of their agents.
 
+use core_diagnosis::journal::{Journal, Observation, Sign, read_agent_runs};
+use core_messages::fencer::{HistoryEntry, State};
 use core_types::paths;
+use core_xml::Document;
 use std::{
     fs::{self, File},
     io::{self, Read, Seek, SeekFrom},
@@ -42,4 +45,21 @@ impl FenceLog {
         self.position = length;
         Ok(String::from_utf8_lossy(&bytes).into_owned())
     }
+}
+
+/// Returns the runs of fence agents in a journal, which include those on other nodes.
+pub(crate) fn recorded_runs(journal: &Journal) -> Vec<Observation> {
+    journal.observations().filter(|own| matches!(own.sign, Sign::FenceAgent { .. })).cloned().collect()
+}
+
+/// Returns the last runs in the log for the targets whose last failed fencing the node `local` has executed.
+pub(crate) fn logged_runs(history: &[HistoryEntry], cib: &Document, local: &str) -> Vec<Observation> {
+    let with_time = |sign: Sign| {
+        let Sign::FenceAgent { target, .. } = &sign else { return None };
+        let entry =
+            history.iter().find(|entry| entry.state == State::Failed && entry.target.eq_ignore_ascii_case(target))?;
+        let is_local = entry.delegate.as_ref()?.eq_ignore_ascii_case(local);
+        is_local.then(|| Observation { node: None, at: entry.ended.0.saturating_mul(1000), sign })
+    };
+    read_agent_runs(&FenceLog::at_start().read().unwrap_or_default(), cib).into_iter().filter_map(with_time).collect()
 }

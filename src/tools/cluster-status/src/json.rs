@@ -224,7 +224,7 @@ fn disruption(own: &Disruption) -> Value {
     )
 }
 
-pub(crate) fn preview(Previewed { preview, worse, better }: &Previewed) -> Value {
+pub(crate) fn preview(Previewed { preview, worse, better, caveat }: &Previewed) -> Value {
     json!({
         "changes": list(&preview.edits, edit),
         "disruptions": list(&preview.disruptions, disruption),
@@ -234,6 +234,7 @@ pub(crate) fn preview(Previewed { preview, worse, better }: &Previewed) -> Value
         }),
         "worse": list(worse, finding),
         "better": list(better, finding),
+        "caveat": caveat,
     })
 }
 
@@ -354,7 +355,8 @@ mod tests {
         for path in files.iter().step_by(step) {
             let Some(expected) = marks_of_crm_mon(path) else { continue };
             let cib = upgrader.upgrade(crate::cibs::read(path).expect("a CIB"));
-            let found = state(&Report::of(cib, DateTime::from_timestamp(sys_cib::now().timestamp()), Vec::new(), None));
+            let found =
+                state(&Report::of(cib, DateTime::from_timestamp(sys_cib::now().timestamp()), Vec::new(), &[], None));
             for (list, name, field, value) in expected {
                 let is_marked = |own: &Value| (own["id"] == name || own["name"] == name) && own[field] == value;
                 marks += 1;

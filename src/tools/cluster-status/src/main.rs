@@ -85,7 +85,7 @@ async fn run(arguments: &Arguments) -> Result<u8, String> {
         return Ok(code);
     }
     if !arguments.serve && !arguments.follow {
-        let report = watcher::report_once(&upgrader).await;
+        let report = watcher::report_once(&upgrader, &arguments.journal).await;
         if arguments.plugin && !arguments.json {
             sys_os::print(Terminal::plugin_line(&report));
         }

@@ -6,7 +6,8 @@ use crate::{
     verify::output::{describe_tally, tally},
 };
 use core_diagnosis::{
-    Certainty, Check, Fault, Finding, Outlook, Preview, Readiness, Severity, Surroundings, Trial, with_configuration,
+    Certainty, Check, Fault, Finding, Outlook, Preview, Readiness, Severity, Surroundings, Trial, admission_refusal,
+    version_refusal, with_configuration,
 };
 use core_scheduler::enumerate;
 use core_status::Input;
@@ -145,36 +146,64 @@ pub(crate) struct Previewed {
     pub(crate) worse: Vec<Finding>,
     /// The findings that it removes.
     pub(crate) better: Vec<Finding>,
+    /// See [`Change::caveat`].
+    pub(crate) caveat: Option<String>,
 }
 
 impl Previewed {
     /// Returns the result in a sentence.
     pub(crate) fn headline(&self) -> String {
         let Preview { edits, disruptions, .. } = &self.preview;
-        match edits.len() {
+        let result = match edits.len() {
             0 => "The configuration has no changed element.".to_owned(),
             edits => format!("{}, {}.", count(edits, "changed element"), count(disruptions.len(), "disruption")),
+        };
+        match &self.caveat {
+            Some(caveat) => format!("{result} {caveat}"),
+            None => result,
         }
     }
 }
 
-/// Returns a cluster's CIB with the configuration in a file, if that is valid.
-pub(crate) fn read_change(upgrader: &Upgrader, current: &Document, path: &Path) -> Result<Document, String> {
-    let changed = with_configuration(current, &cibs::read(path)?);
+/// A new configuration that the cluster would accept.
+pub(crate) struct Change {
+    /// The cluster's CIB with it.
+    pub(crate) cib: Document,
+    /// Why the cluster would not accept the rest of its file, as a sentence.
+    caveat: Option<String>,
+}
+
+/// Reads the configuration in a file. Fails if the cluster would refuse it.
+pub(crate) fn read_change(upgrader: &Upgrader, current: &Document, path: &Path) -> Result<Change, String> {
+    let file = cibs::read(path)?;
     let missing = || format!("{} has no configuration. Save one with: cibadmin --query > FILE", path.display());
-    upgrader.accept(changed.ok_or_else(missing)?, path)
+    let cib = upgrader.accept(with_configuration(current, &file).ok_or_else(missing)?, path)?;
+    if let Some(reason) = admission_refusal(current, &cib) {
+        return Err(format!("Systole's CIB manager would refuse {}: {reason}", path.display()));
+    }
+
+    let caveat = version_refusal(current, &file, upgrader.schemas()).map(|reason| {
+        format!("Load only its configuration: the cluster would refuse the whole file, because {reason}.")
+    });
+    Ok(Change { cib, caveat })
 }
 
 /// Shows the effects of the result of [`read_change`].
-pub(crate) fn preview(current: Input, new: Document, surroundings: &Surroundings, progress: Progress<'_>) -> Previewed {
+pub(crate) fn preview(
+    current: Input,
+    change: Change,
+    surroundings: &Surroundings,
+    progress: Progress<'_>,
+) -> Previewed {
+    let Change { cib: new, caveat } = change;
     let preview = Preview::of(current.clone(), &new, &mut |done, all| progress("Trying changes", done, all));
     if preview.edits.is_empty() {
-        return Previewed { preview, worse: Vec::new(), better: Vec::new() };
+        return Previewed { preview, worse: Vec::new(), better: Vec::new(), caveat };
     }
     let new = Input::new(new, current.now, current.release);
     let before = check(current, surroundings, "Checking the current configuration", progress).findings;
     let after = check(new, surroundings, "Checking the new configuration", progress).findings;
     let only =
         |these: &[Finding], those: &[Finding]| these.iter().filter(|own| own.is_worse_than(those)).cloned().collect();
-    Previewed { preview, worse: only(&after, &before), better: only(&before, &after) }
+    Previewed { preview, worse: only(&after, &before), better: only(&before, &after), caveat }
 }

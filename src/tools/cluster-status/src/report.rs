@@ -2,10 +2,10 @@
 
 use crate::{cibs::input_of, corosync::Corosync};
 use core_agents::ocf;
-use core_diagnosis::{Reach, Verdict};
+use core_diagnosis::{Reach, Verdict, journal::Observation};
 use core_messages::fencer::HistoryEntry;
 use core_scheduler::{Settings, Tense, schedule, with_ticket_losses};
-use core_status::{Markup, Outline, Show, Status, Task, is_probe, without_instance};
+use core_status::{Input, Markup, Outline, Show, Status, Task, is_probe, without_instance};
 use core_types::leading_integer;
 use core_values::{DateTime, parse_score};
 use core_xml::{Document, Element, Form, Limits, Version};
@@ -153,7 +153,13 @@ impl Report {
     }
 
     /// Creates a report from a CIB in the newest schema.
-    pub(crate) fn of(cib: Document, now: DateTime, fencing: Vec<HistoryEntry>, corosync: Option<Corosync>) -> Report {
+    pub(crate) fn of(
+        cib: Document,
+        now: DateTime,
+        fencing: Vec<HistoryEntry>,
+        agent_runs: &[Observation],
+        corosync: Option<Corosync>,
+    ) -> Report {
         let cib_size = cib.text(cib.root(), Form::Compact).len();
         let status = Status::read(input_of(cib, now));
         let input = status.input.clone();
@@ -175,7 +181,13 @@ impl Report {
         let faulty_links: Vec<(usize, &str)> = links.map(|link| (link.number, link.address.as_str())).collect();
         let network_faults = corosync.as_ref().map_or(&[][..], |corosync| &corosync.faults);
         let is_quorum_device_silent = corosync.as_ref().is_some_and(|corosync| corosync.facts.votes.is_device_silent);
-        let reach = Reach { fencing: &fencing, faulty_links: &faulty_links, network_faults, is_quorum_device_silent };
+        let reach = Reach {
+            fencing: &fencing,
+            agent_runs,
+            faulty_links: &faulty_links,
+            network_faults,
+            is_quorum_device_silent,
+        };
         Report {
             verdict: Verdict::of(&status, reach),
             problem: None,
@@ -398,9 +410,9 @@ fn read_locations(cib: &Document) -> Vec<Location> {
 
 /// Runs the scheduler. Returns what happens to a resource in a sentence, and the explanation of its scores and actions.
 /// Returns `None` if there is no such resource.
-pub(crate) fn explain(cib: Document, now: DateTime, name: &str) -> Option<(String, String)> {
+pub(crate) fn explain(input: Input, name: &str) -> Option<(String, String)> {
     let settings = Settings { show_scores: true, explain: true, sort_names: true, ..Settings::default() };
-    let mut plan = schedule(Status::read(input_of(cib, now)), settings);
+    let mut plan = schedule(Status::read(input), settings);
     let _ignored = plan.write_graph(0); // it decides which actions are necessary
     let resource = plan.status().resources.find_for_user(name)?;
     let mut outline = Outline::new();
@@ -418,7 +430,7 @@ pub(crate) mod tests {
 
     pub(crate) fn report() -> Report {
         let cib = Document::parse(CIB, Limits::default()).expect("valid XML");
-        Report::of(cib, DateTime::from_timestamp(1_700_000_100), Vec::new(), None)
+        Report::of(cib, DateTime::from_timestamp(1_700_000_100), Vec::new(), &[], None)
     }
 
     #[test]
@@ -430,7 +442,7 @@ pub(crate) mod tests {
             // without a fence device, nothing would be stopped
             .replace(r#"stonith-enabled" value="true"#, r#"stonith-enabled" value="false"#);
         let cib = Document::parse(&text, Limits::default()).expect("valid XML");
-        let report = Report::of(cib, DateTime::from_timestamp(1_700_000_100), Vec::new(), None);
+        let report = Report::of(cib, DateTime::from_timestamp(1_700_000_100), Vec::new(), &[], None);
         assert_eq!(report.running, [("start".to_owned(), "dlm".to_owned(), "n1".to_owned())]);
         assert_eq!(report.verdict.planned, ["Stop web ( n1 ) due to node availability"]);
     }
@@ -441,8 +453,8 @@ pub(crate) mod tests {
             .replace(r#"score="INFINITY"#, r#"score="-INFINITY"#)
             .replace(r#"stonith-enabled" value="true"#, r#"stonith-enabled" value="false"#);
         let cib = Document::parse(&text, Limits::default());
-        let (_, text) =
-            explain(cib.expect("valid XML"), DateTime::from_timestamp(1_700_000_100), "web").expect("a resource");
+        let (_, text) = explain(input_of(cib.expect("valid XML"), DateTime::from_timestamp(1_700_000_100)), "web")
+            .expect("a resource");
         assert!(text.contains("web_stop_0 on n1"), "{text}");
     }
 

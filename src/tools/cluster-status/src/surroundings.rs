@@ -8,7 +8,7 @@ use crate::{
     verify::exchange,
 };
 use core_agents::{AgentDescription, Class, ocf_variables};
-use core_diagnosis::{Accepted, Sbd, Surroundings};
+use core_diagnosis::{Accepted, DlmProtocol, Sbd, Surroundings};
 use core_types::paths::FENCE_AGENTS;
 use core_xml::Document;
 use std::{
@@ -24,6 +24,9 @@ use tokio::{process::Command, task::JoinSet, time::timeout};
 const METADATA_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum number of agents that run at the same time.
 const AGENTS_MAX: usize = 8;
+
+/// The kernel's setting, which exists while `dlm_controld` runs: 0 for TCP, and 1 for SCTP.
+const DLM_PROTOCOL: &str = "/sys/kernel/config/dlm/cluster/protocol";
 
 /// The file with the accepted findings.
 const ACCEPTED: &str = "/etc/cluster-status.accepted";
@@ -48,7 +51,10 @@ pub(crate) async fn of_host(corosync: Option<&Corosync>, disks: &Disks) -> Surro
             devices: devices.into_iter().map(|device| (device.path, device.timeouts)).collect(),
         });
     }
-    Surroundings { corosync: corosync.map(|corosync| corosync.facts.clone()), sbd, ..Surroundings::default() }
+    let dlm = fs::read(DLM_PROTOCOL)
+        .ok()
+        .map(|text| if text.starts_with(b"1") { DlmProtocol::Sctp } else { DlmProtocol::Tcp });
+    Surroundings { corosync: corosync.map(|corosync| corosync.facts.clone()), sbd, dlm, ..Surroundings::default() }
 }
 
 /// Adds the results of `verify` and the fencing history.

@@ -9,7 +9,7 @@ use crate::{
     corosync::{self, Corosync},
     disks::Disks,
     events::{self, Event, Incidents},
-    fence_log::FenceLog,
+    fence_log::{FenceLog, logged_runs, recorded_runs},
     fencer, journal,
     questions::Checked,
     report::Report,
@@ -19,17 +19,18 @@ use crate::{
 use core_cib::Update;
 use core_diagnosis::{
     Accepted, Check, Surroundings,
-    journal::{Moment, Recorder, Sign, read_agent_runs},
+    journal::{Moment, Observation, Recorder, Sign, read_agent_runs},
 };
 use core_messages::{
     cib::{CallOptions, Command, Notification, Operation},
-    fencer::HistoryEntry,
+    fencer::{HistoryEntry, State},
 };
 use core_xml::Document;
 use serde_json::Value;
 use std::{
     cell::RefCell,
     collections::VecDeque,
+    path::Path,
     sync::{Arc, OnceLock},
     time::{Duration, Instant},
 };
@@ -107,6 +108,7 @@ struct Known {
     /// The version of the last CIB.
     version: String,
     fencing: Vec<HistoryEntry>,
+    agent_runs: Vec<Observation>,
     corosync: Option<Corosync>,
     reports: exchange::Reports,
     incidents: Incidents,
@@ -132,11 +134,18 @@ pub(crate) struct Watcher {
     fenced: Notify,
 }
 
-/// Returns a report of the cluster as it is now.
-pub(crate) async fn report_once(upgrader: &Upgrader) -> Report {
+/// Returns a report of the cluster as it is now. `journal` is the directory of the service's journal.
+pub(crate) async fn report_once(upgrader: &Upgrader, journal: &Path) -> Report {
     let mut reader = corosync::Reader::default();
     match tokio::join!(cibs::query(), fencer::read_history(), reader.read()) {
-        (Ok(cib), fencing, corosync) => Report::of(upgrader.upgrade(cib), sys_cib::now(), fencing, corosync),
+        (Ok(cib), fencing, corosync) => {
+            let mut runs = Vec::new();
+            if fencing.iter().any(|entry| entry.state == State::Failed) {
+                runs = recorded_runs(&journal::StoredJournal::read(journal).journal);
+                runs.extend(logged_runs(&fencing, &cib, &corosync::local_name(corosync.as_ref())));
+            }
+            Report::of(upgrader.upgrade(cib), sys_cib::now(), fencing, &runs, corosync)
+        }
         (Err(problem), _, corosync) => Report::of_problem(&problem, corosync),
     }
 }
@@ -365,7 +374,16 @@ impl Watcher {
             }
         };
         let local_name = || self.known.borrow().corosync.as_ref().map(|state| corosync::local_name(Some(state)));
-        tokio::join!(read_log, bulletins::exchange(&self.journal, local_name));
+        let show_runs = async {
+            loop {
+                let runs = recorded_runs(&self.journal.lock().journal);
+                if runs != self.known.borrow().agent_runs {
+                    self.update(|known| known.agent_runs = runs);
+                }
+                sleep(POLL_INTERVAL).await;
+            }
+        };
+        tokio::join!(read_log, show_runs, bulletins::exchange(&self.journal, local_name));
     }
 
     /// Reads corosync's state again and again, and reports each change.
@@ -411,9 +429,9 @@ impl Watcher {
         while changes.changed().await.is_ok() {
             let (begin, used) = (Instant::now(), thread_time());
             let report = {
-                let Known { problem, fencing, corosync, .. } = &*self.known.borrow();
+                let Known { problem, fencing, agent_runs, corosync, .. } = &*self.known.borrow();
                 match (self.upgraded_cib(), problem) {
-                    (Some(cib), _) => Report::of(cib, sys_cib::now(), fencing.clone(), corosync.clone()),
+                    (Some(cib), _) => Report::of(cib, sys_cib::now(), fencing.clone(), agent_runs, corosync.clone()),
                     (None, problem) => Report::of_problem(problem.unwrap_or("The CIB is being read"), corosync.clone()),
                 }
             };

@@ -308,9 +308,9 @@ impl Why {
                         .to_owned(),
                 );
                 paragraphs.push(format!(
-                    "For the scores, run: crm_simulate -Q -x {} --explain {}",
-                    shell_word(&tale.source),
-                    shell_word(resource)
+                    "For the scores, run: cluster-status explain {} {}",
+                    shell_word(resource),
+                    shell_word(&tale.source)
                 ));
             }
             None if answer.elsewhere.is_some() => {}

@@ -29,11 +29,11 @@ mod verdict;
 pub mod verify;
 
 pub use advice::shell_word;
-pub use check::{Accepted, Check, Corosync, Down, Fault, Outlook, Sbd, Surroundings, Trial, Votes};
+pub use check::{Accepted, Check, Corosync, DlmProtocol, Down, Fault, Outlook, Sbd, Surroundings, Trial, Votes};
 pub use finding::{Finding, Severity};
 pub use forecast::{Call, Instance, Services};
 pub use inquiry::{Answer, Awaited, Elsewhere, Inquiry, Tale};
-pub use preview::{Disruption, Edit, EditKind, Preview, with_configuration};
+pub use preview::{Disruption, Edit, EditKind, Preview, admission_refusal, version_refusal, with_configuration};
 pub use readiness::{Certainty, Evidence, Readiness, Subject, report::NodeReport};
 pub use trigger::{Author, Trigger, TriggerKind};
 pub use variables::Variables;

@@ -194,6 +194,19 @@ fn collect_cells(report: &Report) -> HashMap<(&str, &str), Cell> {
         let reason = if failure.reason.is_empty() { failure.result } else { &failure.reason };
         cell.add(Mark::FailedBefore, format!("{} failed: {reason}", failure.operation));
     }
+
+    // A device can pass its monitor and every query, and still fail to switch.
+    for finding in report.verdict.findings.iter().filter(|finding| finding.kind == "fencing") {
+        for node in report.nodes.iter().filter(|node| node.kind == "member" && node.flags.get("online") == Some(&true))
+        {
+            for device in &finding.resources {
+                cells
+                    .entry((without_instance(device), &node.name))
+                    .or_default()
+                    .add(Mark::Broken, finding.text.clone());
+            }
+        }
+    }
     cells
 }
 

@@ -109,7 +109,7 @@ async fn serve_resource(State(shared): State<Shared>, Path(id): Path<String>) ->
     let (turn, cib) = shared.take_turn().await?;
     let name = id.clone();
     let explain = move || {
-        cib.and_then(|cib| report::explain(cib, sys_cib::now(), &name))
+        cib.and_then(|cib| report::explain(input_of(cib, sys_cib::now()), &name))
             .ok_or_else(|| "There is no such resource.".to_owned())
     };
     Ok(page_response(None, &id, &answers::resource(&id, &work(turn, explain).await?)))
@@ -165,7 +165,7 @@ async fn serve_preview(State(shared): State<Shared>, Path(name): Path<String>, q
     let mut found = surroundings::of_host(shared.viewer.view().report.corosync.as_ref(), &shared.viewer.disks).await;
     found = surroundings::with_evidence(found).await;
     found.accepted = surroundings::read_accepted().map_err(|reason| unavailable(&reason))?;
-    for document in [&cib, &new] {
+    for document in [&cib, &new.cib] {
         surroundings::add_agents(&mut found, document).await;
     }
     let previewed =

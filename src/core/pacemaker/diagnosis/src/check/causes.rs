@@ -1,7 +1,7 @@
 //! Finds out why services stay down after a fault, and why a node is not fenced.
 
 use super::{Bench, Down, Fault, Outlook, evidence, timeouts::timeout_of};
-use crate::{Instance, advice, forecast::service_of, readiness::subjects::read_locations, shell_word};
+use crate::{Instance, advice, forecast::service_of, readiness::subjects::read_locations};
 use core_scheduler::{Bond, Ground, Motive, Plan, Tense, enumerate};
 use core_status::{Role, RscId, Status, Task};
 use core_values::INFINITY;
@@ -108,7 +108,7 @@ impl Bench {
             first.motives.retain(|motive| !is_given(motive));
         }
         let reason = format!("{} cannot start, because {}", first.resource, first.reasons(Tense::Present));
-        Some(cause(reason, advice::for_stopped(&first, is_given)))
+        Some(cause(reason, advice::for_stopped(status, &first, is_given)))
     }
 
     /// Returns why a node is never fenced.
@@ -141,7 +141,7 @@ impl Bench {
             let nodes: Vec<&str> = nodes.filter(|node| *node != target && delegates.contains(node)).collect();
             if !nodes.is_empty() {
                 causes.push(format!("from {} by location {}", enumerate(&nodes), ban.id));
-                remedies.push(advice::for_ban(&ban.id, &status[ban.rsc].id, &enumerate(&nodes)));
+                remedies.push(advice::for_ban(status, &ban.id, &status[ban.rsc].id, &enumerate(&nodes)));
             }
         }
         causes.sort();
@@ -160,9 +160,7 @@ impl Bench {
     pub(super) fn why_unfenceable(&self, node: &str, delegates: &[&str]) -> (String, String) {
         let status = &self.status;
         if self.failed_fencings.get(node) == Some(&true) {
-            let advice =
-                format!("Repair the fence device, then run: stonith_admin --cleanup --history {}", shell_word(node));
-            return (" (its last fencing failed)".to_owned(), advice);
+            return (" (its last fencing failed)".to_owned(), advice::for_failed_fencing(status, node));
         }
 
         let explain = |id: &str| {
@@ -205,7 +203,7 @@ fn why_unpromoted(plan: &Plan, rsc: RscId, name: &str, faulty: &str) -> Down {
         if ban.role == Role::Promoted && status.resources.top_level(ban.rsc) == top && !nodes.is_empty() {
             banned.extend(ban.nodes.iter().copied());
             causes.push(format!("on {nodes}: location {}", ban.constraint));
-            remedies.push(advice::for_ban(&ban.constraint, status.resources.printable_id(top), &nodes));
+            remedies.push(advice::for_ban(status, &ban.constraint, status.resources.printable_id(top), &nodes));
         }
     }
 

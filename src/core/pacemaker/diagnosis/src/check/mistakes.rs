@@ -1,7 +1,7 @@
 //! Finds well-known mistakes in the configuration.
 
-use super::{Bench, Surroundings, disks, evidence, fault::monitor_of, hazards, plugs, spelling, timeouts};
-use crate::{Finding, Severity, forecast::service_of, shell_word};
+use super::{Bench, Surroundings, disks, evidence, fault::monitor_of, hazards, links, plugs, spelling, timeouts};
+use crate::{Finding, Severity, advice, forecast::service_of, shell_word};
 use core_fencer::Means;
 use core_scheduler::{Plan, enumerate};
 use core_status::{NoQuorumPolicy, Role, RscFlags, RscId, Status};
@@ -43,16 +43,8 @@ pub(super) fn find(bench: &Bench, surroundings: &Surroundings, plan: &Plan) -> V
                 "Corosync was not asked. The check assumes one vote for each node, and two_node if there are two";
             Some(Finding::new(Severity::Ok, "assumption", "corosync", text))
         }
-        Some(corosync) => (corosync.links == 1 && members.len() > 1).then(|| {
-            Finding::new(
-                // the link may be a bond
-                Severity::Ok,
-                "single-link",
-                "",
-                "Corosync has a single link: one broken network gets nodes fenced",
-            )
-            .advise("Give each node a ring1_addr on another network in corosync.conf, unless the link is a bond")
-        }),
+        Some(corosync) if members.len() > 1 => links::find(status, corosync.links, surroundings.dlm),
+        Some(_) => None,
     });
     findings.extend(surroundings.corosync.as_ref().and_then(timeouts::of_detection));
     findings
@@ -121,7 +113,7 @@ fn of_options(status: &Status, members: usize) -> impl Iterator<Item = Finding> 
     let invalid = status.options.invalid.iter().map(|(name, value)| {
         let text = format!("The option {name} has the invalid value '{value}', so its default counts");
         Finding::new(Severity::Warning, "invalid-option", name, text)
-            .advise(format!("Run: crm_attribute --name {} --update VALUE", shell_word(name)))
+            .advise(advice::for_invalid_option(status, name, value))
     });
     is_ignored.then_some(ignored).into_iter().chain(invalid)
 }
@@ -168,7 +160,7 @@ fn of_leftovers(status: &Status) -> impl Iterator<Item = Finding> {
         let text = format!("The constraint {id} is left over from moving {rsc}");
         Some(
             Finding::new(Severity::Warning, "leftover", id, text)
-                .advise(format!("Run: crm_resource --clear --resource {}", shell_word(rsc))),
+                .advise(format!("Run: {}", advice::clear_command(status, id))),
         )
     })
 }

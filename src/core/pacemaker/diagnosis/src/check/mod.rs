@@ -7,6 +7,7 @@ mod evidence;
 mod families;
 mod fault;
 mod hazards;
+mod links;
 mod mistakes;
 mod plugs;
 mod spelling;
@@ -15,7 +16,7 @@ mod timeouts;
 
 pub use accepted::Accepted;
 pub use fault::{Down, Fault, Outlook};
-pub use surroundings::{Corosync, Sbd, Surroundings, Votes};
+pub use surroundings::{Corosync, DlmProtocol, Sbd, Surroundings, Votes};
 pub(crate) use timeouts::timeout_of;
 
 use crate::{

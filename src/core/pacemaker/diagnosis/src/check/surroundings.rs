@@ -71,6 +71,15 @@ pub struct Sbd {
     pub devices: Vec<(String, Option<[u32; 2]>)>,
 }
 
+/// The protocol between the kernels' lock managers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DlmProtocol {
+    /// The default. It only uses the addresses of Corosync's first link.
+    Tcp,
+    /// It uses those of all links.
+    Sctp,
+}
+
 /// What is known about the hosts of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Surroundings {
@@ -78,6 +87,8 @@ pub struct Surroundings {
     pub corosync: Option<Corosync>,
     /// `None` if sbd is not configured on this host.
     pub sbd: Option<Sbd>,
+    /// `None` if DLM does not run on this host.
+    pub dlm: Option<DlmProtocol>,
     /// The metadata of agents, by the result of [`Surroundings::agent_of`]. `None` for an agent that is not installed.
     pub agents: BTreeMap<(String, String), Option<AgentDescription>>,
     /// See [`Accepted`].

@@ -4,8 +4,10 @@
 //! necessary, those count that suffice alone.
 
 pub(crate) mod edits;
+mod refusal;
 
 pub use edits::{Edit, EditKind};
+pub use refusal::{admission_refusal, version_refusal};
 
 use crate::{
     Call,

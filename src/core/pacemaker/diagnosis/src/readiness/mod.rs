@@ -179,7 +179,7 @@ impl Reports<'_> {
             (Some(boot), Some(report)) if report.boots.iter().any(|at| boot.contains(at)) => return,
             (Some(_), Some(_)) => format!("{name} is not known to have restarted when it was fenced"),
         };
-        evidence.weaken(format!("{doubt}. To test that, run: stonith_admin --reboot {}", shell_word(name)));
+        evidence.weaken(format!("{doubt}. To test that, run: {}", crate::advice::fence_command(self.status, name)));
     }
 
     /// Returns what is known about a node's sbd. `None` if its fencing does not rely on that.

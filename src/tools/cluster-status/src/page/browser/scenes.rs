@@ -166,7 +166,7 @@ fn publish(cib: Document, corosync: Corosync, faults: usize) -> View {
     let mut check = Check::new(input_of(cib.clone(), sys_cib::now()), &verify_nodes(&read_status(&cib)));
     while check.progress().0 < faults && check.step() {}
 
-    let report = Report::of(cib, sys_cib::now(), Vec::new(), Some(corosync));
+    let report = Report::of(cib, sys_cib::now(), Vec::new(), &[], Some(corosync));
     View { report: report.into(), checked: Some(Checked::of(&check).into()), ..View::default() }
 }
 

@@ -1,8 +1,10 @@
 //! Decides what is wrong with a cluster now. The terminal, the page, the metrics and the exit status all show this verdict.
 
-use crate::{Finding, Severity, advice, plan, shell_word};
+mod fencing;
+
+use crate::{Finding, Severity, advice, journal::Observation, plan, shell_word};
 use core_agents::ocf;
-use core_messages::fencer::{HistoryEntry, State};
+use core_messages::fencer::HistoryEntry;
 use core_scheduler::{Ground, Happening, Plan, Tense, enumerate, with_ticket_losses};
 use core_status::{NodeIndex, Role, RscFlags, RscId, Status};
 use core_values::format_score;
@@ -16,6 +18,8 @@ const NAMES_MAX: usize = 10;
 pub struct Reach<'a> {
     /// The fencer's history, newest first.
     pub fencing: &'a [HistoryEntry],
+    /// The known runs of fence agents, oldest first.
+    pub agent_runs: &'a [Observation],
     /// The numbers and addresses of corosync's links on which a member does not answer.
     pub faulty_links: &'a [(usize, &'a str)],
     /// The faults of the network that corosync works round.
@@ -80,14 +84,10 @@ impl Verdict {
         let (plan, _) = plan(status.clone());
         let status = &*with_ticket_losses(status);
         let mut findings = of_cluster(status);
-        findings.extend(status.nodes.ids().filter_map(|node| of_node(status, node)));
-        findings.extend(
-            reach
-                .fencing
-                .iter()
-                .enumerate()
-                .filter_map(|(index, entry)| of_fencing(status, entry, &reach.fencing[..index])),
-        );
+        findings.extend(status.nodes.ids().filter_map(|node| {
+            Some(of_node(status, node)?.advise(fencing::advice_for_node(&plan, node, reach.fencing)))
+        }));
+        findings.extend(fencing::find(&plan, reach.fencing, reach.agent_runs));
         findings.extend(merge(status.resources.outermost().iter().flat_map(|top| of_resource(status, &plan, *top))));
         findings.extend(reach.is_quorum_device_silent.then(|| {
             Finding::new(Severity::Warning, "quorum-device", "", "The quorum device does not vote")
@@ -205,30 +205,6 @@ fn of_node(status: &Status, id: NodeIndex) -> Option<Finding> {
     Some(Finding::new(severity, "node", &node.name, format!("{} is {state}", node.name)))
 }
 
-/// Judges fencing that has failed or not ended. `later` are the newer entries of the history.
-fn of_fencing(status: &Status, entry: &HistoryEntry, later: &[HistoryEntry]) -> Option<Finding> {
-    let HistoryEntry { target, action, .. } = entry;
-    let is_repeated =
-        |state| later.iter().any(|other| other.target == *target && other.action == *action && other.state == state);
-    let is_unclean = status.nodes.find(target).is_some_and(|node| status[node].is_unclean());
-    let reason = entry.result.outcome.reason.as_ref().map(|reason| format!(": {reason}")).unwrap_or_default();
-    let (severity, end) = match entry.state {
-        State::Done | State::Duplicate => return None,
-        State::Failed if is_repeated(State::Failed) => return None,
-        State::Failed if is_repeated(State::Done) => (Severity::Ok, "failed, but a later attempt succeeded".to_owned()),
-        State::Failed => (if is_unclean { Severity::Critical } else { Severity::Warning }, format!("failed{reason}")),
-        State::Query | State::Running => (Severity::Warning, "is under way".to_owned()),
-    };
-    let finding = Finding::new(severity, "fencing", target, format!("Fencing of {target} ({action}) {end}"));
-    Some(match (entry.state, severity) {
-        (State::Failed, Severity::Warning | Severity::Critical) => finding.advise(format!(
-            "Repair the fence device, then run: stonith_admin --cleanup --history {}",
-            shell_word(target)
-        )),
-        _ => finding,
-    })
-}
-
 /// Judges an outermost resource and everything inside it.
 fn of_resource(status: &Status, plan: &Plan, top: RscId) -> Vec<Symptom> {
     let resources = &status.resources;
@@ -259,7 +235,7 @@ fn of_resource(status: &Status, plan: &Plan, top: RscId) -> Vec<Symptom> {
             let is_coming = kin(rsc).any(|other| plan.status()[other].next_role == Role::Promoted);
             let severity = if is_coming { Severity::Warning } else { Severity::Critical };
             let text = format!("No instance of {name} is promoted{}", if is_coming { " yet" } else { "" });
-            let advice = format!("For the promotion scores, run: crm_simulate -LQ --explain {}", shell_word(name));
+            let advice = format!("For the promotion scores, run: cluster-status explain {}", shell_word(name));
             let finding = Finding::new(severity, "not-promoted", name, text).advise(advice);
             findings.push(Symptom { finding, cause: name.to_owned(), is_secondary: false });
         }
@@ -321,7 +297,8 @@ fn of_stopped(plan: &Plan, rsc: RscId) -> Symptom {
         [only] => format!("{name} does not run, because {}", only.reasons(Tense::Present)),
         _ => format!("{name} does not run: {}, because {}", first.event(Tense::Present), first.reasons(Tense::Present)),
     };
-    let advice = if severity == Severity::Ok { String::new() } else { advice::for_stopped(first, |_| false) };
+    let advice =
+        if severity == Severity::Ok { String::new() } else { advice::for_stopped(plan.status(), first, |_| false) };
     Symptom {
         cause: format!("{}. {advice}", first.reasons(Tense::Present)),
         finding: Finding::new(severity, "down", name, text).advise(advice),
