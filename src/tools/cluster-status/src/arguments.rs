@@ -23,6 +23,9 @@ pub(crate) struct Arguments {
     /// Serve a web page on this host and metrics for Prometheus, and keep the journal.
     #[arg(long, conflicts_with = "json")]
     pub(crate) serve: bool,
+    /// Send the timeouts of sbd's devices to the clients of the socket on standard input. For cluster-status-sbd.service.
+    #[arg(long, exclusive = true)]
+    pub(crate) serve_sbd: bool,
     /// Address of the web page. It must be a loopback address.
     #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:9665", value_parser = parse_loopback)]
     pub(crate) page: SocketAddr,

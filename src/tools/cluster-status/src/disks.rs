@@ -1,4 +1,6 @@
 //! Reads the state of sbd's devices and of DRBD. Other processes do the reading, because a broken disk may never answer.
+//!
+//! The web service may open no disk. It gets sbd's timeouts from [`serve_sbd`], which reads nothing from its clients.
 
 use crate::drbd::resources_in;
 use core_diagnosis::Variables;
@@ -7,17 +9,29 @@ use serde_json::Value;
 use std::{
     collections::HashMap,
     fs::File,
-    io::ErrorKind,
+    io::{self, ErrorKind, Write},
+    os::{
+        fd::AsFd,
+        unix::net::{UnixListener, UnixStream},
+    },
     path::Path,
     process::Stdio,
     time::{Duration, Instant},
 };
-use tokio::{process::Command, sync::Mutex, task::JoinHandle, time::timeout};
+use tokio::{
+    process::Command,
+    sync::Mutex,
+    task::{JoinHandle, spawn_blocking},
+    time::timeout,
+};
 
 /// How a device of sbd begins: a mark and the version of the format.
 const SBD_MARK: &[u8] = b"SBD_SBD_\x02";
 /// Where its header has the timeouts `watchdog` and `msgwait`, as big-endian numbers of 32 bits.
 const SBD_TIMEOUT_OFFSETS: [usize; 2] = [16, 28];
+/// The socket of the unit `cluster-status-sbd`, and the timeout for its answer, which allows for three broken devices.
+const SBD_SOCKET: &str = "/run/cluster-status-sbd.socket";
+const SBD_TIMEOUT: Duration = TOOL_TIMEOUT.saturating_mul(4);
 const DRBDSETUP: &str = "/sbin/drbdsetup";
 /// Folder in which DRBD's handler for split-brain leaves a file for each volume, and how their names begin.
 const SPLIT_BRAINS: (&str, &str) = ("/var/run/drbd/splitbrain", "drbd-split-brain-detected-");
@@ -78,10 +92,44 @@ impl Disks {
         {
             return state.clone();
         }
-        let state = State { sbd: reader.read_sbd().await, drbd: reader.read_drbd().await };
+
+        let mut sbd = reader.read_sbd().await;
+        if let Some(denied) = sbd.as_mut().filter(|answer| answer.found.is_none()) {
+            let begin = Instant::now();
+            denied.found = timeout(SBD_TIMEOUT, spawn_blocking(ask_for_sbd)).await.ok().and_then(Result::ok).flatten();
+            denied.took += begin.elapsed();
+        }
+
+        let state = State { sbd, drbd: reader.read_drbd().await };
         reader.last = Some((Instant::now(), state.clone()));
         state
     }
+}
+
+/// Sends each client the timeouts of sbd's devices as JSON, for ever. Standard input is the listening socket.
+pub(crate) async fn serve_sbd() -> io::Result<()> {
+    let listener = UnixListener::from(io::stdin().as_fd().try_clone_to_owned()?);
+    // This fails for a terminal, which must not be left non-blocking.
+    listener.local_addr()?;
+    listener.set_nonblocking(true)?;
+    let listener = tokio::net::UnixListener::from_std(listener)?;
+
+    let mut reader = Reader::default();
+    loop {
+        let mut client = listener.accept().await?.0.into_std()?;
+        let Some(devices) = reader.read_sbd().await.and_then(|answer| answer.found) else { continue };
+        let pairs: Vec<_> = devices.into_iter().map(|device| (device.path, device.timeouts)).collect();
+        // The answer fits into the socket's buffer.
+        let _ignored = client.write_all(&serde_json::to_vec(&pairs)?); // it may be gone
+    }
+}
+
+/// Returns the answer of [`serve_sbd`], if there is one.
+fn ask_for_sbd() -> Option<Vec<Device>> {
+    let server = UnixStream::connect(SBD_SOCKET).ok()?;
+    server.set_read_timeout(Some(SBD_TIMEOUT)).ok()?;
+    let pairs: Vec<_> = serde_json::from_reader(io::BufReader::new(server)).ok()?;
+    Some(pairs.into_iter().map(|(path, timeouts)| Device { path, timeouts }).collect())
 }
 
 impl Reader {

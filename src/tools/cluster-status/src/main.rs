@@ -77,6 +77,11 @@ fn main() -> ExitCode {
 
 /// Does what the arguments select. Returns the exit status, or an error as a text for users.
 async fn run(arguments: &Arguments) -> Result<u8, String> {
+    if arguments.serve_sbd {
+        let explain = |error| format!("standard input: {error}. It must be the socket of cluster-status-sbd.socket");
+        return disks::serve_sbd().await.map(|()| 0).map_err(explain);
+    }
+
     let terminal = Terminal { has_colours: io::stdout().is_terminal() && std::env::var_os("NO_COLOR").is_none() };
     let upgrader = Upgrader::open()?;
     if let Some(question) = &arguments.question {

@@ -108,6 +108,7 @@ impl Package {
                 let mut items = program_items(&layout, VIEWER, stage.program(VIEWER));
                 items.push(Item::new(layout.with_destdir(&layout.unit_of(VIEWER)), Content::Text(unit), 0o644));
                 items.extend(crate::install::verify_units::items(&layout));
+                items.extend(crate::install::sbd_units::items(&layout));
                 items
             }
         }

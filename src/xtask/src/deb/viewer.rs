@@ -8,8 +8,8 @@ use super::{
 use crate::{Result, layout, stage::Stage};
 use testkit::{lan::Lan, machine::Machine};
 
-/// Gives sbd a device with the usual rights, and starts the service with a socket. The service must read the
-/// device, and must not be able to open it for writing.
+/// Gives sbd a device with the usual rights, and starts the service with a socket. The service must show the
+/// device's timeouts without being able to open it, and their reader must not be able to write.
 const TRIAL: &str = include_str!("scripts/viewer-trial.sh");
 
 pub(crate) fn run(stage: &Stage) -> Result<()> {

@@ -1,6 +1,7 @@
 //! Installs the built files where Debian's packages have them, and removes exactly these files.
 
 pub(crate) mod families;
+pub(crate) mod sbd_units;
 pub(crate) mod stack;
 pub(crate) mod verify_units;
 
@@ -141,6 +142,7 @@ fn cluster_items(layout: &Layout, built: &Path) -> Result<Vec<Item>> {
     let viewer = filled(layout, "conf/cluster-status.service.in")?;
     items.push(Item::new(layout.with_destdir(&layout.unit_of(VIEWER)), Content::Text(viewer), 0o644));
     items.extend(verify_units::items(layout));
+    items.extend(sbd_units::items(layout));
     let settings = layout.with_destdir(&format!("{}/default/{VIEWER}", layout.sysconfdir()));
     items.push(Item::configuration(settings, filled(layout, "conf/cluster-status.default")?));
     items.extend(pkgconfig_items(layout, generation, &layout.standalone_libdir())?);
