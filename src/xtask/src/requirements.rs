@@ -121,7 +121,8 @@ pub(crate) const PLAYGROUND: [Requirement; 9] = [
 pub(crate) const LINT: [Requirement; 1] = [require("shellcheck", "shellcheck")];
 
 /// Other software that runs on clusters.
-pub(crate) const CLUSTER_SOFTWARE: [Requirement; 18] = [
+pub(crate) const CLUSTER_SOFTWARE: [Requirement; 19] = [
+    require("sos", "sosreport"),
     require("gdb", "gdb"),
     require("/usr/lib/ocf/resource.d/pacemaker/Stateful", "pacemaker-resource-agents"),
     require("pgrep", "procps"),

@@ -133,3 +133,11 @@ fn a_report_takes_upstreams_options_and_finds_configured_logs() {
                     corosync-90 pacemaker-90\ncorosync-30 pacemaker-30\ncorosync-30 corosync-90 pacemaker-30 pacemaker-90\n= 1\n1\n";
     assert_eq!(found.stdout, expected, "{}", found.stderr);
 }
+
+#[test]
+fn a_report_has_compressed_logs_and_names_a_damaged_one() {
+    let Some(host) = host() else { return };
+    let found =
+        shell(&host, &format!("{CIB}report={SCRIPTS}/crm_report\n{}", include_str!("scripts/scripts-rotated.sh")));
+    assert_eq!(found.stdout, "1\ncat gzip bzip2 xz lzma today\n", "{}", found.stderr);
+}

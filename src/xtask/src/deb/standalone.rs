@@ -26,6 +26,9 @@ pub(super) const NAMES: [&str; 5] = [COROSYNC, CLIENTS, MEMBER, REMOTE, DEVELOPM
 /// The name under which programs load libstonithd with dlopen(3), such as `dlm_stonith`. The header of 3.0 still has that of 2.1.
 const LOADED_FENCING_LIBRARY: &str = "libstonithd.so.26";
 
+/// The only directory in which `sos report` looks for plugins.
+const SOS_PLUGINS: &str = "usr/lib/python3/dist-packages/sos/report/plugins";
+
 /// What lintian reports about these packages, with the reasons.
 const OVERRIDES: &str = "\
 # One package has the libraries that Debian has in several.
@@ -36,6 +39,8 @@ distant-prerequisite-in-shlibs *
 maintainer-script-calls-systemctl *
 # dpkg and apt know the field Protected.
 unknown-field Protected
+# Only sos loads the plugin, and sos depends on Python.
+python-package-missing-depends-on-python
 ";
 
 /// How a package relates to others.
@@ -149,6 +154,8 @@ pub(super) fn recipe(name: &str, generation: &Generation, stage: &Stage, tree: &
         }
         CLIENTS => {
             let mut items = stack::client_items(&layout)?;
+            let plugin = install::filled(&layout, "src/scripts/sos-plugin.py")?;
+            items.push(text(&format!("{SOS_PLUGINS}/systole.py"), plugin, 0o644));
             let folder = layout.with_destdir(&layout.libdir());
             for library in generation.standalone() {
                 let [file, loaded, _] =
@@ -173,6 +180,9 @@ pub(super) fn recipe(name: &str, generation: &Generation, stage: &Stage, tree: &
         let mut scripts = Scripts::default();
         scripts.add("postinst", RELOAD);
         scripts.add("postrm", RELOAD);
+        if name == CLIENTS {
+            scripts.add("prerm", &format!("rm -f /{SOS_PLUGINS}/__pycache__/systole.*\n"));
+        }
         items.extend(scripts.into_items(name, tree));
     }
     let in_etc = items

@@ -76,13 +76,14 @@ optional_services_report() {
   grep '"quorate"' /run/signals
 }
 
-# The options are those that `sos report` passes.
 report_has_incident() {
   crm_resource --resource service --restart
   until cluster-status incidents | grep service; do sleep 1; done
-  crm_report --sos-mode -p 'passw.*' -S -d --dest /root/sos/crm_report --from "$(date -d '-1 hour' '+%F %T')"
-  grep service sos/crm_report/n1/incidents.txt
-  grep -r service sos/crm_report/n1/incidents
+  sos report --list-plugins | grep '^ systole  *Pacemaker'
+  mkdir sos
+  sos report --batch --build --only-plugins systole --tmp-dir "$PWD/sos"
+  grep service sos/*/sos_commands/systole/crm_report/n1/incidents.txt
+  grep -r service sos/*/sos_commands/systole/crm_report/n1/incidents
 }
 
 swap_remote_package() {
