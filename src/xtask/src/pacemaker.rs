@@ -38,6 +38,7 @@ const SUITES: &[Suite] = &[
     ("breakages", forecasts::breakages::run),
     ("incidents", forecasts::run_incidents),
     ("preflight", forecasts::preflight::run),
+    ("advice", forecasts::advice::run),
 ];
 
 /// Tests crm, pcs and users with access rules, on one node.

@@ -207,3 +207,28 @@ pub(crate) fn preview(
         |these: &[Finding], those: &[Finding]| these.iter().filter(|own| own.is_worse_than(those)).cloned().collect();
     Previewed { preview, worse: only(&after, &before), better: only(&before, &after), caveat }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use core_xml::Limits;
+
+    #[test]
+    fn what_the_cib_manager_would_refuse_gets_no_clean_preview() {
+        let cib = "<cib validate-with='pacemaker-3.9' admin_epoch='0' epoch='5' num_updates='0'><configuration>\
+                   <crm_config/><nodes/><resources/><constraints/><acls/></configuration><status/></cib>";
+        let current = Document::parse(cib, Limits::default()).expect("valid XML");
+        let upgrader = Upgrader::open().expect("the schemas");
+        let objection = |old, new| {
+            let file = tempfile::NamedTempFile::new().expect("a file");
+            std::fs::write(&file, cib.replace(old, new)).expect("space");
+            read_change(&upgrader, &current, file.path()).map(|change| change.caveat.unwrap_or_default())
+        };
+
+        let typo = "<acls><acl_role id='r'><acl_permission id='hide' kind='deny' xpath='//nvpair['/></acl_role></acls>";
+        assert!(objection("<acls/>", typo).is_err_and(|error| error.contains("would refuse")));
+        assert!(objection("'5'", "'4'").is_ok_and(|caveat| caveat.contains("older")));
+        assert!(objection("'5'", "'6' crm_feature_set='9.0'").is_ok_and(|caveat| caveat.contains("crm_feature_set")));
+        assert_eq!(objection("'5'", "'6'"), Ok(String::new()));
+    }
+}

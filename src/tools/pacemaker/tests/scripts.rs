@@ -141,3 +141,11 @@ fn a_report_has_compressed_logs_and_names_a_damaged_one() {
         shell(&host, &format!("{CIB}report={SCRIPTS}/crm_report\n{}", include_str!("scripts/scripts-rotated.sh")));
     assert_eq!(found.stdout, "1\ncat gzip bzip2 xz lzma today\n", "{}", found.stderr);
 }
+
+#[test]
+fn the_advised_command_brings_a_node_its_missing_secrets() {
+    let Some(host) = host() else { return };
+    let follow = include_str!("../../../xtask/src/forecasts/advice/follow.sh");
+    let found = shell(&host, &format!("{CIB}{follow}scripts={SCRIPTS}\n{}", include_str!("scripts/scripts-advice.sh")));
+    assert_eq!(found.stdout, "= 0\n= 0\n", "{}", found.stderr);
+}

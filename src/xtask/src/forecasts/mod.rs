@@ -1,5 +1,6 @@
 //! `make pacemaker ONLY=forecasts` and `ONLY=incidents`: compares the answers of `cluster-status` with what real clusters do.
 
+pub(crate) mod advice;
 pub(crate) mod breakages;
 mod causes;
 mod changes;

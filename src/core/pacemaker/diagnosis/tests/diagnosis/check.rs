@@ -1,6 +1,6 @@
 use crate::{Setup, after, device, input, location, meta, pairs, primitive, transit};
 use core_agents::AgentDescription;
-use core_diagnosis::{Accepted, Check, Corosync, Sbd, Severity, Surroundings, Votes};
+use core_diagnosis::{Accepted, Check, Corosync, DlmProtocol, Sbd, Severity, Surroundings, Votes};
 use core_scheduler::Events;
 use core_xml::Document;
 
@@ -373,7 +373,7 @@ fn a_backup_is_judged_as_if_its_clones_were_promoted() {
 
 #[test]
 fn names_in_suggested_commands_are_quoted() {
-    let check = check(&Setup::shop().and(&location("cli-prefer-x", "a $(b)", "n1", "1")));
+    let check = check(&Setup::shop().and(&location("cli-prefer-a $(b)", "a $(b)", "n1", "1")));
     assert_eq!(check.findings()[0].advice, "Run: crm_resource --clear --resource 'a $(b)'");
 }
 
@@ -405,4 +405,22 @@ fn shared_simulations_of_a_large_cluster_agree_with_separate_ones() {
         let own = outlook(&shared, &id);
         assert_eq!((own.restarted, own.fenced, own.down), (vec![id], Vec::new(), Vec::new()));
     }
+}
+
+#[test]
+fn a_second_link_is_not_advised_while_dlm_may_use_tcp() {
+    let locking =
+        Setup { resources: Setup::shop().resources + &crate::with_agent("locks", "controld", &[]), ..Setup::shop() };
+    let judge = |setup: &Setup, links, dlm| {
+        let check =
+            Check::new(input(&setup.cib()), &Surroundings { dlm, ..with(Corosync { links, ..corosync(3, 2) }) });
+        let finding = check.findings().into_iter().find(|finding| finding.kind.ends_with("-link"));
+        finding.map(|finding| (finding.severity, finding.advice.contains("ring1_addr")))
+    };
+
+    assert_eq!(judge(&Setup::shop(), 1, None), Some((Severity::Ok, true)));
+    assert_eq!(judge(&Setup::shop(), 1, Some(DlmProtocol::Tcp)), Some((Severity::Ok, false)));
+    assert_eq!(judge(&locking, 1, None), Some((Severity::Ok, false)));
+    assert_eq!(judge(&locking, 2, Some(DlmProtocol::Tcp)), Some((Severity::Warning, false)));
+    assert_eq!(judge(&locking, 2, Some(DlmProtocol::Sctp)), None);
 }

@@ -57,9 +57,8 @@ fn a_clone_needs_one_instance_and_one_promoted() {
     assert_eq!(judge(&cib, &[]), (Severity::Critical, vec!["No instance of db is promoted".to_owned()]));
 }
 
-#[test]
-fn failed_fencing_counts_until_a_later_attempt_succeeds() {
-    let entry = |state| HistoryEntry {
+fn entry(state: State) -> HistoryEntry {
+    HistoryEntry {
         id: None,
         target: "n3".into(),
         action: "reboot".to_owned(),
@@ -69,7 +68,27 @@ fn failed_fencing_counts_until_a_later_attempt_succeeds() {
         ended: (0, 0),
         state,
         result: FenceResult::success(),
+    }
+}
+
+#[test]
+fn only_a_partition_that_may_fence_is_told_to() {
+    let advises_fencing = |quorum: &str, fencing| {
+        let events = Events { failed: vec!["n3".to_owned()], quorum: Some(quorum.to_owned()), ..Events::default() };
+        let status = Status::read(input(&after(&Setup::shop().running(), &events)));
+        let findings = Verdict::of(&status, Reach { fencing, ..Reach::default() }).findings;
+        findings.iter().any(|finding| finding.advice.ends_with("stonith_admin --reboot n3"))
     };
+
+    let failed = [entry(State::Failed)];
+    for history in [&failed[..], &[]] {
+        assert!(advises_fencing("1", history));
+        assert!(!advises_fencing("0", history));
+    }
+}
+
+#[test]
+fn failed_fencing_counts_until_a_later_attempt_succeeds() {
     let cib = Setup::shop().running();
     assert_eq!(judge(&cib, &[entry(State::Running)]).1, ["Fencing of n3 (reboot) is under way"]);
     assert_eq!(
