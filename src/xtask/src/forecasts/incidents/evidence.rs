@@ -59,12 +59,15 @@ enum Loss {
 }
 
 /// Revokes a ticket that a resource on n1 must not run without.
-const LOSE_TICKET: &str = "crm_ticket --ticket site --grant --force
-crm configure primitive geo NOTED meta target-role=Stopped
-crm configure location geo-n1 geo inf: n1
-crm configure rsc_ticket deadman site: geo loss-policy=fence
-crm --wait resource start geo
-crm_ticket --ticket site --revoke --force";
+const LOSE_TICKET: &str = r#"crm_ticket --ticket site --grant --force
+cibadmin -M -o configuration -X '<configuration>
+  <resources><primitive id="geo" class="ocf" provider="pacemaker" type="Stateful"/></resources>
+  <constraints>
+    <rsc_location id="geo-n1" rsc="geo" node="n1" score="INFINITY"/>
+    <rsc_ticket id="deadman" rsc="geo" ticket="site" loss-policy="fence"/>
+  </constraints></configuration>'
+crm_resource --wait
+crm_ticket --ticket site --revoke --force"#;
 
 /// Commands that stop the monitor of `web`, and that start it again.
 const BLINDFOLDS: [[&str; 2]; 2] = [
