@@ -156,11 +156,16 @@ fn read_address(call: &seccomp_notif) -> io::Result<Vec<u8>> {
 }
 
 fn judge(address: &[u8]) -> Access {
+    let is_zero = |range: std::ops::Range<usize>| {
+        address.get(range).is_some_and(|bytes: &[u8]| bytes.iter().all(|byte| *byte == 0))
+    };
     let Some((family, rest)) = address.split_first_chunk() else { return Access::Allowed };
     match i32::from(u16::from_ne_bytes(*family)) {
         // Without CAP_NET_ADMIN, netlink only answers queries.
         libc::AF_UNSPEC | libc::AF_NETLINK => Access::Allowed,
-        // The resolver connects to port 0 to sort its results.
+        // To sort its results, the resolver connects to wildcard addresses, and to port 0.
+        libc::AF_INET if is_zero(4..8) => Access::Ignored,
+        libc::AF_INET6 if is_zero(8..24) => Access::Ignored,
         libc::AF_INET | libc::AF_INET6 => match rest.first_chunk().map(|port| u16::from_be_bytes(*port)) {
             Some(0 | DNS_PORT) => Access::Allowed,
             _ => Access::Refused,

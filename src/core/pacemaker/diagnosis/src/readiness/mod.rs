@@ -11,7 +11,7 @@ use crate::{Finding, Severity, Surroundings, secrets::is_sensitive, shell_word};
 use core_fencer::Coverage;
 use core_scheduler::enumerate;
 use core_status::{NodeIndex, Role, RscFlags, RscId, Status};
-use proofs::{FencingSetup, LastRun, expected_boot, has_only_watchdog, run_key};
+use proofs::{FencingSetup, LastRun, has_only_watchdog, run_key, was_restarted};
 use report::{ALSO_WHERE_ACTIVE, CHECKSUM_MARK, INVALID, NodeReport, Tested};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -159,8 +159,21 @@ impl Reports<'_> {
             evidence.weaken(format!("verify has not seen it {verb} on that node with today's settings"));
         }
 
+        // An upgrade or a new setting on the active node can make the data need what this node lacks.
+        for (other, report) in self.by_node.iter().filter(|(_, report)| proof.is_some() && !report.changes.is_empty()) {
+            if report.changes.get(&key_of(status, rsc, *other, None)).copied() > proof {
+                evidence.weaken(format!("its files on {} have changed since it last worked", status[*other].name));
+            }
+        }
+
         evidence.worked_at = if role == Role::Promoted { proof } else { proof.max(last.until(status)) };
         evidence
+    }
+
+    /// Returns whether a node reaches a fence device through its target, which works only until the target fails.
+    fn is_behind_target(&self, device: RscId, node: NodeIndex, target: NodeIndex) -> bool {
+        let hop = self.by_node.get(&node).and_then(|own| own.first_hops.get(&key_of(self.status, device, node, None)));
+        hop.zip(self.by_node.get(&target)).is_some_and(|(hop, report)| report.addresses.contains(hop))
     }
 
     /// Adds the time of a real fencing to the evidence that a device, or else the watchdog, can fence a target.
@@ -169,14 +182,13 @@ impl Reports<'_> {
         evidence.worked_at = proof;
 
         // With a wrong plug, a device reports success, too.
-        let boot = proof.map(|at| expected_boot(self.status, device, at));
-        let doubt = match (boot, self.by_node.get(&target)) {
+        let doubt = match (proof, self.by_node.get(&target)) {
             (None, _) => format!("verify has not seen it fence {name} with today's settings"),
             (Some(_), None) => {
                 evidence.weaken(not_run_on(name));
                 return;
             }
-            (Some(boot), Some(report)) if report.boots.iter().any(|at| boot.contains(at)) => return,
+            (Some(at), Some(report)) if was_restarted(self.status, device, at, &report.boots) => return,
             (Some(_), Some(_)) => format!("{name} is not known to have restarted when it was fenced"),
         };
         evidence.weaken(format!("{doubt}. To test that, run: {}", crate::advice::fence_command(self.status, name)));
@@ -250,6 +262,10 @@ impl Readiness {
                     let mut own = reports.tested(rsc, node, Some(target));
                     let proof = report.and_then(|own| own.proofs.get(&setups[&index].device_key(status, rsc, node)));
                     reports.add_fencing(&mut own, proof.copied(), Some(rsc), index);
+                    if reports.is_behind_target(rsc, node, index) {
+                        own.certainty = Certainty::Broken;
+                        own.reason = format!("the route to the device leads through {target}");
+                    }
 
                     if own.certainty == Certainty::Broken
                         && whole.certainty != Certainty::Broken

@@ -8,12 +8,16 @@ use core_agents::ocf;
 use core_fencer::Coverage;
 use core_status::{HistoryEntry, NodeIndex, Role, RscFlags, RscId, Status, Task};
 use core_values::parse_millis;
-use std::ops::RangeInclusive;
+use serde::{Deserialize, Serialize};
 
 /// Seconds by which the clocks of two nodes may differ.
 const CLOCK_TOLERANCE: i64 = 5;
+/// Seconds for which common agents wait after they have turned the power on.
+const POWER_WAIT: i64 = 2;
 /// Seconds for which fencing by sbd may still wait after the target has booted again.
 const SBD_WAIT: i64 = 300;
+/// Seconds before its end at which a fencing may have reset the target.
+const FENCING_TIME: i64 = 60;
 /// Seconds after a fencing within which the target must have booted.
 const BOOT_TIME: i64 = 30 * 60;
 
@@ -66,12 +70,26 @@ pub(crate) fn has_only_watchdog(status: &Status, coverage: &Coverage, target: &s
     coverage.has_watchdog(target) && coverage.means(target, &everybody).is_empty()
 }
 
-/// Returns when a node must have booted if a fencing that ended `at` has hit it. Without a device, its watchdog has fenced it.
-pub(crate) fn expected_boot(status: &Status, device: Option<RscId>, at: i64) -> RangeInclusive<i64> {
+/// A boot of a node, in seconds since 1970.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Boot {
+    pub(crate) at: i64,
+    /// When Corosync was started. That tells a boot during a fencing from one shortly before it.
+    pub(crate) joined: i64,
+}
+
+/// Returns whether a node's boots show that a fencing which ended `at` has hit it. Without a device, its watchdog has fenced it.
+pub(crate) fn was_restarted(status: &Status, device: Option<RscId>, at: i64, boots: &[Boot]) -> bool {
     let wait = device.filter(|rsc| !is_sbd_agent(agent_name(status, *rsc))).map_or(SBD_WAIT, |rsc| {
-        status.parameters(rsc, None).get("power_wait").and_then(|time| parse_millis(time)).unwrap_or(0) / 1000
+        status
+            .parameters(rsc, None)
+            .get("power_wait")
+            .and_then(|time| parse_millis(time))
+            .map_or(POWER_WAIT, |millis| millis / 1000)
     });
-    at.saturating_sub(wait + CLOCK_TOLERANCE)..=at.saturating_add(BOOT_TIME)
+    let powered_on = at.saturating_sub(wait + CLOCK_TOLERANCE);
+    let expected = powered_on.saturating_sub(FENCING_TIME)..=at.saturating_add(BOOT_TIME);
+    boots.iter().any(|boot| expected.contains(&boot.at) && boot.joined >= powered_on)
 }
 
 /// What the CIB says about the last run of a primitive on a node.

@@ -4,6 +4,7 @@ use super::{
     Memory, Query, Reply, Site, agent_timeout,
     footprint::Footprint,
     messages::{NO_SECRET, explain, without_reply},
+    network,
     node::fingerprint,
 };
 use crate::{
@@ -40,6 +41,7 @@ pub(super) fn test(site: Site<'_>, coverage: &Coverage, memory: &mut Memory, rep
             report.facts.insert(format!("fence agent {}", agent_name(status, rsc)), fingerprint(&content));
         }
 
+        report.first_hops.extend(network::first_hop(site, rsc).map(|hop| (key_of(status, rsc, node, None), hop)));
         let footprint = Footprint::read(site, rsc, &query.metadata().path, &[]);
         let mut device = Device { site, rsc, query, description: AgentDescription::default(), list: OnceCell::new() };
         let whole = device.test_access().err().unwrap_or(Tested::PASSED);

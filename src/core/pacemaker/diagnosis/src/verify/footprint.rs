@@ -28,11 +28,32 @@ const PATHS_MAX: usize = 1000;
 const TEXT_MAX: u64 = 256 << 10;
 /// Number of references that are followed, from one file to the next.
 const DEPTH: u8 = 3;
-/// Endings of the names of files that come and go with a service.
+/// Last words of the names of files that come and go with a service.
 const RUNTIME_FILES: [&str; 7] = ["pid", "sock", "socket", "lock", "state", "status", "log"];
 /// What any program depends on.
-const SYSTEM_FILES: [&str; 5] =
-    ["/etc/passwd", "/etc/group", "/etc/hosts", "/etc/security/limits.conf", "/etc/security/limits.d/*"];
+const SYSTEM_FILES: [&str; 9] = [
+    "/etc/passwd",
+    "/etc/group",
+    "/etc/hosts",
+    "/etc/resolv.conf",
+    "/etc/security/limits.conf",
+    "/etc/security/limits.d/*",
+    "/usr/lib/locale/locale-archive",
+    "/var/lib/dpkg/status",
+    "/var/lib/rpm/rpmdb.sqlite",
+];
+/// What any service depends on. The kernel does not say when its own copy has changed.
+const NETWORK_FILES: [&str; 6] = [
+    "/etc/nftables.conf",
+    "/etc/iptables/*",
+    "/etc/ufw/*",
+    "/etc/firewalld/zones/*",
+    "/etc/sysctl.conf",
+    "/etc/sysctl.d/*",
+];
+/// Endings of the names of settings and code, which can be among the data of a directory.
+const SETTINGS_FILES: [&str; 12] =
+    [".conf", ".cnf", ".cfg", ".ini", ".env", ".toml", ".yaml", ".yml", ".properties", ".py", ".jar", ".so"];
 /// The providers whose agents name the files of many systems, most of which are missing.
 const PACKAGED: [&str; 2] = ["heartbeat", "pacemaker"];
 
@@ -59,6 +80,8 @@ struct Used {
 #[derive(Default)]
 pub(super) struct Footprint {
     files: BTreeMap<String, Used>,
+    /// When one of its own programs or settings has last changed, in seconds since 1970.
+    last_edit: Option<i64>,
     /// The numbers that may be its ports.
     ports: BTreeSet<String>,
     /// Why the files may not be usable, even if they have not changed.
@@ -66,7 +89,12 @@ pub(super) struct Footprint {
 }
 
 fn is_runtime_file(path: &str) -> bool {
-    RUNTIME_FILES.iter().any(|ending| path.ends_with(ending))
+    let last_word = path.rsplit(['/', '.', '_', '-']).next().unwrap_or_default();
+    RUNTIME_FILES.contains(&last_word) && !SYSTEM_FILES.contains(&path)
+}
+
+fn is_setting(path: &str) -> bool {
+    is_below(path, &["/etc"]) || SETTINGS_FILES.iter().any(|ending| path.ends_with(ending))
 }
 
 fn parent_of(path: &str) -> Option<&str> {
@@ -82,6 +110,7 @@ fn numbers_in(text: &str) -> impl Iterator<Item = String> {
 fn first_leads(site: Site<'_>, rsc: RscId, agent: &str) -> VecDeque<Lead> {
     let definition = site.status.resources.definition(rsc);
     let is_device = definition.is_of_class("stonith");
+    let is_custom = definition.provider.as_deref().is_some_and(|provider| !PACKAGED.contains(&provider));
     let depth = if is_device { 0 } else { DEPTH };
     let lead =
         |path: &str, label: &str, depth| Lead { path: path.to_owned(), label: label.to_owned(), depth, is_data: false };
@@ -108,11 +137,13 @@ fn first_leads(site: Site<'_>, rsc: RscId, agent: &str) -> VecDeque<Lead> {
         let label = format!("a file that its parameter {name} leads to");
         leads.extend(paths_in(value).map(|path| Lead { is_data, ..lead(path, &label, depth) }));
     }
-    if !is_device && leads.iter().any(|lead| !lead.is_data) {
-        leads.extend(SYSTEM_FILES.map(|path| lead(path, path, 0)));
-    }
 
-    let is_custom = definition.provider.as_deref().is_some_and(|provider| !PACKAGED.contains(&provider));
+    if !is_device {
+        let has_programs = leads.iter().any(|lead| !lead.is_data) || is_custom;
+        let common = NETWORK_FILES.iter().chain(if has_programs { &SYSTEM_FILES[..] } else { &[] });
+        let present = common.filter(|path| site.host.inspect(path.trim_end_matches('*')).is_some());
+        leads.extend(present.map(|path| lead(path, path, 0)));
+    }
     leads.push_back(lead(agent, "a file of its agent", is_custom.into()));
     leads
 }
@@ -172,12 +203,15 @@ impl Footprint {
                 let is_listed = (*depth > 0 || pattern.is_some()) && Path::new(path).components().count() > 2;
                 let has_settings = is_listed && (pattern.is_some() || is_below(path, &["/etc"]));
                 used.touched = Some(if has_settings { *changed } else { *replaced });
-                if has_settings {
-                    leads.extend(entries.iter().map(|entry| next(entry, depth.saturating_sub(1), false)));
-                }
+                let settings = entries.iter().filter(|entry| has_settings || (is_listed && is_setting(entry)));
+                leads.extend(settings.map(|entry| next(entry, depth.saturating_sub(1), false)));
             }
             Some(file) => {
                 used.touched = Some(file.changed);
+                if *depth > 0 && (is_setting(path) || file.mode & 0o111 != 0) {
+                    self.last_edit = self.last_edit.max(Some(file.changed));
+                }
+
                 let content = if file.size <= TEXT_MAX { site.host.read(path) } else { None };
                 used.state = content.as_ref().map_or(file.changed.to_string(), |own| checksum(own, DIGEST_LENGTH));
                 if let Some(depth) = depth.checked_sub(1) {
@@ -237,6 +271,10 @@ impl Footprint {
         }
         needs::test_ports(site, &self.ports.iter().map(String::as_str).collect::<Vec<_>>())
             .map_err(|_| Tested::assumed("another process listens on a port that its configuration names"))
+    }
+
+    pub(super) fn last_edit(&self) -> Option<i64> {
+        self.last_edit
     }
 
     /// Names a file that may have changed at or after a time.

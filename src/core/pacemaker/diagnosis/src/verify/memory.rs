@@ -5,7 +5,7 @@ use crate::{
     NodeReport,
     journal::{Sign, read_agent_runs},
     readiness::{
-        proofs::{FencingSetup, LastRun, has_only_watchdog, run_key},
+        proofs::{Boot, FencingSetup, LastRun, has_only_watchdog, run_key},
         report::{BOOTS_MAX, Tested},
         subjects::{checksum, configured, devices, last_fencing},
     },
@@ -13,6 +13,7 @@ use crate::{
 use core_fencer::Coverage;
 use core_messages::fencer::State;
 use core_status::{Difference, Digests, NodeIndex, Role, RscId, Status, Task};
+use core_types::paths;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -34,6 +35,8 @@ struct Proof {
     parameters: String,
     /// A checksum of the files that were used, once `verify` has found them untouched.
     files: Option<String>,
+    /// A checksum of the firewall and the routes, from the first test after it.
+    network: Option<String>,
 }
 
 /// What `verify` keeps between its runs. It is a stored format, and depends on secrets.
@@ -41,8 +44,7 @@ struct Proof {
 #[serde(default)]
 pub struct Memory {
     format: u32,
-    /// When the node has booted, in seconds since 1970.
-    boots: Vec<i64>,
+    boots: Vec<Boot>,
     proofs: BTreeMap<String, Proof>,
     /// The ids of the resources whose tests have ever passed here.
     passed: BTreeSet<String>,
@@ -76,7 +78,10 @@ impl Memory {
     pub(super) fn update(&mut self, site: Site<'_>, coverage: &Coverage, report: &mut NodeReport) {
         let Site { status, node, host, .. } = site;
         // The kernel rounds this time.
-        self.boots.extend(host.boot_time().filter(|at| self.boots.last().is_none_or(|last| last.abs_diff(*at) > 1)));
+        if let Some(at) = host.boot_time().filter(|at| self.boots.last().is_none_or(|last| last.at.abs_diff(*at) > 1)) {
+            self.boots
+                .push(Boot { at, joined: host.inspect(paths::COROSYNC_LOCK).map_or(at, |file| file.changed.max(at)) });
+        }
         self.boots.drain(..self.boots.len().saturating_sub(BOOTS_MAX));
         report.boots.clone_from(&self.boots);
 
@@ -121,7 +126,7 @@ impl Memory {
 
     fn add(&mut self, key: String, at: i64, parameters: String) {
         if self.proofs.get(&key).is_none_or(|known| known.at != at) {
-            self.proofs.insert(key, Proof { at, parameters, files: None });
+            self.proofs.insert(key, Proof { at, parameters, ..Proof::default() });
         }
     }
 
@@ -190,6 +195,16 @@ impl Memory {
 
     pub(super) fn has_proof(&self, key: &str) -> bool {
         self.proofs.contains_key(key)
+    }
+
+    /// Tests that the network is configured as it was after the proof with this key.
+    pub(super) fn test_network(&mut self, key: &str, network: &str) -> Result<(), Tested> {
+        let Some(proof) = self.proofs.get_mut(key) else { return Ok(()) };
+        let digest = checksum(network.as_bytes(), DIGEST_LENGTH);
+        if *proof.network.get_or_insert_with(|| digest.clone()) == digest {
+            return Ok(());
+        }
+        Err(Tested::assumed("the node's firewall, routes or network settings have changed since it last worked"))
     }
 
     /// Tests that the files are as they were at the proof with this key, if there is one.

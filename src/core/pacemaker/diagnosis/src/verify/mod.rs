@@ -10,6 +10,7 @@ mod memory;
 mod messages;
 mod mounts;
 mod needs;
+mod network;
 mod node;
 mod resources;
 mod storage;
@@ -134,6 +135,8 @@ struct Site<'a> {
     surroundings: &'a Surroundings,
     host: &'a dyn Host,
     mounts: &'a Mounts,
+    /// See [`network::describe`].
+    network: &'a str,
 }
 
 impl Site<'_> {
@@ -180,13 +183,14 @@ pub fn verify(
     host: &dyn Host,
     memory: &mut Memory,
 ) -> NodeReport {
-    let site = Site { status, node, surroundings, host, mounts: &Mounts::default() };
+    let site = Site { status, node, surroundings, host, mounts: &Mounts::default(), network: "" };
     let managed = storage::managed_directories(site);
     let mounts = Mounts::sort(&site.read_text("/proc/self/mountinfo"), &site.read_text("/etc/fstab"), &managed);
-    let site = Site { mounts: &mounts, ..site };
+    let site = Site { mounts: &mounts, network: &network::describe(site), ..site };
 
     let coverage = Coverage::read(&status.input, surroundings.sbd_timeout());
     let mut report = NodeReport { at: status.input.now.timestamp(), epoch: epoch_of(status), ..NodeReport::default() };
+    report.addresses = network::addresses(site);
     memory.update(site, &coverage, &mut report);
 
     // If the time runs out, what all resources depend on has been tested.

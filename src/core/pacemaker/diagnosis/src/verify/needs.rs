@@ -50,6 +50,10 @@ pub(super) fn test(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut
             if is_active {
                 return Ok(());
             }
+            let directory = get("directory", "");
+            if site.fails("test", &["-d", directory]) && !site.fails("stat", &["--", directory]) {
+                return Err(Tested::assumed("its mount point is not a directory"));
+            }
             test_driver(site, get("fstype", ""))?;
             let device = get("device", "");
             test_device(site, device, get("fstype", "")).map_err(|failure| absent.judge(rsc, failure, device, device))
@@ -186,6 +190,10 @@ fn test_device(site: Site<'_>, device: &str, kind: &str) -> Result<(), Tested> {
     }
     if kind == "none" || ask("test", &["-d", device])?.code == 0 {
         return Ok(());
+    }
+
+    if ask("blockdev", &["--getro", device])?.stdout.trim() == "1" {
+        return Err(Tested::assumed("its device is read-only"));
     }
 
     let signature = ask("blkid", &["--probe", "--output", "value", "--match-tag", "TYPE", device])?;

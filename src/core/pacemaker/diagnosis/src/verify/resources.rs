@@ -102,20 +102,36 @@ fn test_primitive(
     }
     match needs::test(site, rsc, absent, report) {
         Err(unmet) if unmet.certainty > validated.certainty => unmet,
-        _ if validated == Tested::PASSED => test_files(site, rsc, &path, absent, memory).err().unwrap_or(validated),
+        _ if validated == Tested::PASSED => {
+            test_files(site, rsc, &path, absent, memory, report).err().unwrap_or(validated)
+        }
         _ => validated,
     }
 }
 
 /// Tests that a resource which has run on this node would find it as it has left it. Validations look at very little.
-fn test_files(site: Site<'_>, rsc: RscId, agent: &str, absent: &Absent<'_>, memory: &mut Memory) -> Result<(), Tested> {
+/// For an active one, reports when its files have changed.
+fn test_files(
+    site: Site<'_>,
+    rsc: RscId,
+    agent: &str,
+    absent: &Absent<'_>,
+    memory: &mut Memory,
+    report: &mut NodeReport,
+) -> Result<(), Tested> {
     let key = run_key(site.status, rsc, site.node, Role::Started);
-    if local_instance(site, rsc).is_some() || !memory.has_proof(&key) {
+    let is_active = local_instance(site, rsc).is_some();
+    if !is_active && !memory.has_proof(&key) {
         return Ok(());
     }
 
     let footprint = Footprint::read(site, rsc, agent, &absent.directories(rsc));
+    if is_active {
+        report.changes.extend(footprint.last_edit().map(|at| (key_of(site.status, rsc, site.node, None), at)));
+        return Ok(());
+    }
     memory.test_files(&key, &footprint)?;
+    memory.test_network(&key, site.network)?;
     footprint.test(site)
 }
 
@@ -159,7 +175,7 @@ fn start_parameters(site: Site<'_>, rsc: RscId, timeout: Duration) -> BTreeMap<S
 
 /// Runs the validation of an OCF agent.
 fn validate(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Tested {
-    let Site { status, node, host, surroundings, mounts } = site;
+    let Site { status, node, host, surroundings, mounts, .. } = site;
     let definition = status.resources.definition(rsc);
     let timeout = agent_timeout(timeout_of(status, rsc, &Task::Start, 0));
     let resource = if status[rsc].is(RscFlags::UNIQUE) { &status[rsc].id } else { &definition.id };

@@ -6,7 +6,7 @@ use crate::{
     with_agent, with_result,
 };
 use core_diagnosis::{
-    Certainty::{self, Assumed, Verified},
+    Certainty::{self, Assumed, Broken, Verified},
     Check,
     verify::Memory,
 };
@@ -33,8 +33,11 @@ fn a_device_must_have_restarted_the_node_with_today_s_parameters() {
     assert_eq!(on_n2(&untried, POWER), (Assumed, None));
     assert!(untried.outlooks()[0].assumptions[0].ends_with("run: stonith_admin --reboot n1"));
 
-    let wrong_plug = after_fencing("n1", "n2").check(&cib, &[(&["n1: boot time"], 900, "")]);
-    assert_eq!(on_n2(&wrong_plug, POWER), (Assumed, Some(950)));
+    // With a wrong plug, the node has booted or joined before the fencing.
+    for (booted, joined, expected) in [(500, 960, Assumed), (920, 925, Assumed), (920, 960, Verified)] {
+        let rules: [Rule<'_>; 2] = [(&["n1: boot time"], booted, ""), (&["corosync.pid"], joined, "")];
+        assert_eq!(on_n2(&after_fencing("n1", "n2").check(&cib, &rules), POWER), (expected, Some(950)));
+    }
 
     let mut hosts = after_fencing("n1", "n2");
     hosts.past = Some(cib.clone());
@@ -111,7 +114,7 @@ fn a_replica_that_was_never_promoted_proves_no_promotion() {
 #[test]
 fn a_change_on_the_node_after_the_last_run_ends_the_proof() {
     const MAIN: Rule<'_> = (&["read /etc/app/main"], 0, "include more\nlisten 80\nlog /var/app/app.log");
-    const TOUCHED: Rule<'_> = (&["inspect /etc/app/more."], 1001, "");
+    const TOUCHED: Rule<'_> = (&["n2: inspect /etc/app/more."], 1001, "");
     let cib = application().running();
     let mut hosts = Hosts::drilled(&cib);
     for rule in [TOUCHED, (&["inspect /var/app."], 0, "full"), (&["/proc/net/tcp"], 0, "0: 00000000:0050 0:0 0A\n")] {
@@ -123,10 +126,34 @@ fn a_change_on_the_node_after_the_last_run_ends_the_proof() {
         ((&["inspect /var/app/app.log."][..], 1001, ""), Verified),
         ((&["read /etc/app/more"], 0, "edited"), Assumed),
         ((&["inspect /etc/app/more."], 0, "missing"), Assumed),
+        ((&["n2: nft"], 0, "tcp dport 80 drop"), Assumed),
+        ((&["n2: read /var/lib/dpkg/status"], 0, "upgraded"), Assumed),
+        ((&["n1: inspect /etc/app/more."], 1001, ""), Assumed),
         (TOUCHED, Verified),
     ] {
         assert_eq!(on_n2(&hosts.check(&cib, &[MAIN, rule]), "app").0, expected, "{rule:?}");
     }
+}
+
+#[test]
+fn a_setting_among_the_data_counts_but_the_data_does_not() {
+    let cib = Setup { resources: with_agent("app", "Agent", &[("data", "/srv/db")]), ..application() }.running();
+    for (entry, expected) in [("contains /srv/db/auto.conf", Assumed), ("contains /srv/db/table", Verified)] {
+        let check = Hosts::drilled(&cib)
+            .check(&cib, &[(&["inspect /srv/db."], 1001, entry), (&["inspect /srv/db/"], 1001, "")]);
+        assert_eq!(on_n2(&check, "app").0, expected, "{entry}");
+    }
+}
+
+#[test]
+fn a_device_behind_its_target_is_broken() {
+    let cib = shop_with(&[("ip", "board")]).running();
+    let rules: [Rule<'_>; 2] = [
+        (&["n2: ip -o route get"], 0, "198.51.100.1 via 192.0.2.1 dev e0"),
+        (&["n1: ip -o address"], 0, "2: e0    inet 192.0.2.1/24 scope global e0"),
+    ];
+    let check = Hosts::drilled(&cib).check(&cib, &rules);
+    assert_eq!(["n1", "n3"].map(|node| on_n2(&check, &format!("fencing of {node} with power")).0), [Broken, Verified]);
 }
 
 #[test]

@@ -58,6 +58,7 @@ impl Host for Scripted<'_> {
         (text != "missing").then(|| FileState {
             changed: changed.into(),
             has_room: text != "full",
+            entries: text.strip_prefix("contains ").map(|path| vec![path.to_owned()]),
             ..FileState::default()
         })
     }

@@ -1,0 +1,48 @@
+//! Reads the parts of a node's network configuration that can break a failover without failing any test.
+
+use super::Site;
+use crate::readiness::subjects::checksum;
+use core_status::RscId;
+
+/// Length of the checksum of an address in bytes. An address can be the value of a parameter.
+const ADDRESS_LENGTH: usize = 3;
+/// The kernel's settings that services commonly rely on, below `/proc/sys/net`.
+const SETTINGS: [&str; 4] =
+    ["ipv4/ip_forward", "ipv4/ip_nonlocal_bind", "ipv6/ip_nonlocal_bind", "ipv6/conf/all/disable_ipv6"];
+
+fn output(site: Site<'_>, program: &str, arguments: &[&str]) -> String {
+    site.run_tool(program, arguments).unwrap_or_default().stdout
+}
+
+/// Returns what decides whether clients reach a service: the firewall, the routes and some settings, without counters and dates.
+pub(super) fn describe(site: Site<'_>) -> String {
+    let mut text = output(site, "nft", &["--stateless", "--terse", "list", "ruleset"]);
+    for program in ["iptables-save", "ip6tables-save"] {
+        text.extend(output(site, program, &[]).lines().filter_map(|line| line.split(['#', '[']).next()));
+    }
+
+    text += &output(site, "ip", &["-4", "route", "list"]);
+    text += &output(site, "ip", &["-4", "rule", "list"]);
+    text.extend(SETTINGS.map(|name| site.read_text(&format!("/proc/sys/net/{name}"))));
+    text
+}
+
+/// Returns the checksums of the node's addresses.
+pub(super) fn addresses(site: Site<'_>) -> Vec<String> {
+    let listed = output(site, "ip", &["-o", "address", "show", "scope", "global"]);
+    let addresses = listed.lines().filter_map(|line| line.split_whitespace().nth(3)?.split('/').next());
+    addresses.map(|address| checksum(address.as_bytes(), ADDRESS_LENGTH)).collect()
+}
+
+/// Returns the checksum of the first address on the way to a fence device: that of a gateway, or its own.
+pub(super) fn first_hop(site: Site<'_>, device: RscId) -> Option<String> {
+    let parameters = site.status.parameters(device, Some(site.node));
+    // Arguments are public, so a value that could be a URL with a password is left alone.
+    let name = parameters.get("ip").or(parameters.get("ipaddr")).filter(|name| !name.contains(['/', '@']))?;
+    let resolved = output(site, "getent", &["ahosts", "--", name]);
+    let address = resolved.split_whitespace().next().unwrap_or(name);
+
+    let route = output(site, "ip", &["-o", "route", "get", address]);
+    let hop = route.split_whitespace().skip_while(|word| *word != "via").nth(1).unwrap_or(address);
+    (!route.starts_with("local ")).then(|| checksum(hop.as_bytes(), ADDRESS_LENGTH))
+}
