@@ -25,6 +25,11 @@ const FAILED_MOMENTS: &str = include_str!("failed-moments.txt");
 /// Number of seeds within which each bug must be noticed, without users and with them.
 const BUG_SEEDS: u64 = 40;
 
+/// Stories with two disturbances that violated a guarantee in the past, with the cause.
+const FIXED_STORIES: [u64; 1] = [
+    601_021, // a node was fenced because the stop of its fence device had queued behind a hanging fencing
+];
+
 /// Seeds that violated a guarantee in the past on the real corosync, with the cause.
 const FIXED_ON_REAL: [u64; 26] = [
     326_363, // a late request to stop was applied to the successor of a controller that had crashed
@@ -186,7 +191,8 @@ fn the_check_predicts_what_the_loss_of_a_node_leaves_down() {
 
 #[test]
 fn every_guarantee_holds_in_stories_with_two_disturbances() {
-    let results = run_in_parallel(STORY_SEEDS, |seed| run(seed as u64, Kind::Moments, None, false));
+    let seeds: Vec<u64> = (0..).take(STORY_SEEDS).chain(FIXED_STORIES).collect();
+    let results = run_in_parallel(seeds.len(), |number| run(seeds[number], Kind::Moments, None, false));
     assert_no_violation(&results);
 }
 

@@ -110,9 +110,12 @@ impl Executor {
     }
 
     /// Records a timeout for a pending operation. Its agent may run on, as one that cannot be killed does.
+    ///
+    /// A fence device is left to the DC. Its stop can queue behind a fencing, and a lasting failure would get this node fenced.
     pub(crate) fn give_up(&mut self, number: u32, reason: &str, context: &mut Context) {
         if !self
             .operation(number)
+            .filter(|operation| operation.agent.class != "stonith")
             .is_some_and(|operation| context.depart(Departure::OperationsAreAwaited, operation.key()))
         {
             return;
