@@ -10,6 +10,7 @@ mod fenced;
 mod growth;
 mod heartbeat;
 mod manual;
+mod memory;
 mod rings;
 mod scheduler;
 mod table;
@@ -63,6 +64,8 @@ enum Part {
     Fenced,
     /// The costs of ten times as many resources.
     Growth,
+    /// The memory of a node.
+    Memory,
     /// Schedulers.
     Scheduler,
     /// The tools that agents call.
@@ -98,6 +101,7 @@ impl Choice {
             Part::Execd => execd::measure(self.seconds, stage),
             Part::Fenced => fenced::measure(self.seconds, stage),
             Part::Growth => growth::measure(stage),
+            Part::Memory => memory::measure(stage),
             Part::Scheduler => scheduler::measure(figure, stage),
             Part::Tools => tools::measure(stage),
             Part::Heartbeat => heartbeat::measure(&stage.built),
