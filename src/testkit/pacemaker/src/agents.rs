@@ -74,6 +74,14 @@ impl Cluster {
         how
     }
 
+    /// Narrows a range of milliseconds to one value for each `subject`, if there is a `duration_seed`.
+    pub(crate) fn narrow(&self, (least, most): (u64, u64), subject: u64) -> (u64, u64) {
+        self.duration_seed.map_or((least, most), |seed| {
+            let fixed = least + Random::new(seed << 16 | subject).below(most - least);
+            (fixed, fixed)
+        })
+    }
+
     /// Returns the duration of an action, which is within `usual` milliseconds unless it misbehaves.
     fn choose_duration(&mut self, action: Action, misbehaviour: Option<Misbehaviour>, usual: (u64, u64)) -> Duration {
         let pace = self.judge.scenario.as_ref().map_or(Pace::QUICK, |judge| judge.configuration().pace(action));
@@ -115,11 +123,8 @@ impl Cluster {
             self.judge.check_begin(node, resource, action);
         }
 
-        let (least, most) = if action == Action::Monitor { (5, 50) } else { (20, 1500) };
-        let usual = self.duration_seed.map_or((least, most), |seed| {
-            let fixed = least + Random::new(seed << 16 | (resource as u64) << 8 | action as u64).below(most - least);
-            (fixed, fixed)
-        });
+        let range = if action == Action::Monitor { (5, 50) } else { (20, 1500) };
+        let usual = self.narrow(range, (resource as u64) << 8 | action as u64);
         (misbehaviour, self.choose_duration(action, misbehaviour, usual))
     }
 
@@ -176,7 +181,7 @@ impl Cluster {
         if fences {
             self.record_moment(&format!("{}: fencing begins, {misbehaviour:?}", self.nodes[node].name));
         }
-        let usual = if action == "metadata" { (1, 50) } else { (20, 3000) };
+        let usual = if action == "metadata" { (1, 50) } else { self.narrow((20, 3000), 0) };
         let duration = self.choose_duration(Action::Stop, misbehaviour, usual);
         self.start_process(node, Part::Fencer, AgentAction::Fence(run, agent.parameters.clone()), None, duration);
     }

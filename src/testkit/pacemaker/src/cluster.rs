@@ -26,7 +26,7 @@ const EPOCH: u64 = 1_800_000_000;
 pub(crate) struct Cluster {
     pub(crate) queue: Events,
     pub(crate) random: Random,
-    /// If set, the duration of a healthy action depends only on this number, its resource and its kind.
+    /// If set, the durations of healthy actions, fencings and reboots do not depend on earlier events.
     pub(crate) duration_seed: Option<u64>,
     pub(crate) corosync: Corosync,
     pub(crate) network: Box<dyn Network>,

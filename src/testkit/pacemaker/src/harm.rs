@@ -4,7 +4,7 @@ use crate::node::Node;
 use scenario::{Resource, Role};
 use std::{collections::BTreeMap, time::Duration};
 
-/// Downtime by which two runs may differ. They draw other delays once they diverge, and a reboot alone varies by 12 s.
+/// Downtime by which two runs may differ. Once they diverge, a monitor can find the same failure an interval later.
 const DOWNTIME_MARGIN: Duration = Duration::from_secs(15);
 
 /// The harm since a point in time.

@@ -118,7 +118,7 @@ impl Cluster {
     /// Cuts a node's power, and schedules its boot.
     pub(crate) fn reboot(&mut self, node: usize) {
         self.cut_power(node);
-        let delay = self.random_delay(REBOOT);
+        let delay = self.random_delay(self.narrow(REBOOT, node as u64));
         self.queue.add(delay, Event::Boot(node));
     }
 

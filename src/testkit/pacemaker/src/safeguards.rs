@@ -1,7 +1,7 @@
 //! Plays a scenario with all safeguards and with none, and checks that they add no harm.
 //!
-//! Both runs continue from one calm cluster and their agents take equally long. Only the delays of messages, fencing and
-//! boots differ, once the runs have diverged.
+//! Both runs continue from one calm cluster, and their agents and reboots take equally long. Only the delays of messages
+//! differ, once the runs have diverged.
 
 use crate::{
     Cluster, Corosync, Outcome, Rule, Violation,
