@@ -46,7 +46,7 @@ impl Harm {
         *self.stops.entry(resource).or_default() += 1;
     }
 
-    /// Counts a power loss, whatever has caused it.
+    /// Counts a power loss, whatever has caused it. A fencing counts even if it hits a node that is off, which is a matter of luck.
     pub(crate) fn record_power_loss(&mut self, node: usize) {
         *self.power_losses.entry(node).or_default() += 1;
     }

@@ -64,14 +64,14 @@ impl Cluster {
         }
     }
 
-    /// Ends a node's daemons, agents, resources and corosync at once. Does nothing if the node has no power.
+    /// Ends a node's daemons, agents, resources and corosync at once, if it has power.
     pub(crate) fn cut_power(&mut self, node: usize) {
+        self.harm.record_power_loss(node);
         if !self.nodes[node].has_power {
             return;
         }
         self.trace(&format!("{} loses its power", self.nodes[node].name));
         self.harm.advance(&self.nodes, self.queue.now);
-        self.harm.record_power_loss(node);
 
         let own = &mut self.nodes[node];
         Part::CHILDREN.into_iter().chain([Part::Launcher, Part::Tools]).for_each(|part| own.end(part));
