@@ -79,9 +79,9 @@ impl Jobs {
         Jobs { cores: settings.cores.max(1), own_max, load: None, reported: None, nodes: BTreeMap::new() }
     }
 
-    /// Forgets the load of a node that has left.
+    /// Forgets the load of a node that has left, unless it had none: it then gets all its jobs as soon as it returns.
     pub(crate) fn forget_node(&mut self, name: &str) {
-        self.nodes.remove(&name.to_ascii_lowercase());
+        self.nodes.retain(|known, throttle| throttle.level == level::NONE || !known.eq_ignore_ascii_case(name));
     }
 
     /// Makes the next report go out even if nothing has changed. A new DC may have missed the last one.
@@ -172,6 +172,16 @@ mod tests {
         assert_eq!([0.5, 0.7, 0.75, 0.9, 1.3].map(|cib| level(0.0, cib)), [0, 0x1, 0x10, 0x100, 0x1000]);
         assert_eq!(jobs.own_max(0), 8);
         assert_eq!(jobs.own_max(3), 3);
+    }
+
+    #[test]
+    fn only_a_busy_node_is_forgotten_when_it_leaves() {
+        for (level, is_kept) in [(level::NONE, true), (level::HIGH, false)] {
+            let mut jobs = Jobs::new(&Settings::default());
+            jobs.handle_throttle("N2", Throttle { level, max: 4 });
+            jobs.forget_node("N2");
+            assert_eq!(jobs.nodes.contains_key("n2"), is_kept);
+        }
     }
 
     #[test]
