@@ -6,7 +6,7 @@
 #   make check           runs the tests; as root, installs the Debian packages that it needs, but enables no service.
 #                        On other systems than Debian 12, it works in a Debian 12 root below target
 #   make test            runs the tests that need neither root nor upstream; ONLY=controller selects test programs
-#   make lint            runs rustfmt, shellcheck, clippy and rustdoc
+#   make lint            runs rustfmt, clippy, rustdoc and the linters for scripts
 #   make everything      runs all suites, which takes hours; after an interruption or a failure, it goes on where it was
 #   make release-check   runs each kind of suite on the release build of one commit; see CONTRIBUTING.md
 #   make help            prints this text, the table of suites, and their settings

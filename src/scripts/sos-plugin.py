@@ -11,6 +11,6 @@ class Systole(DebianPacemaker):
     short_desc = "Pacemaker cluster resource manager by Systole"
     plugin_name = "systole"
 
-    def check_enabled(self):
+    def check_enabled(self) -> bool:
         # The same data is not collected twice.
         return not super().check_enabled()

@@ -188,16 +188,20 @@ fn excuse_without_root(installation: Result<()>) -> Result<()> {
     }
 }
 
-/// Checks the format of all Rust files, and runs shellcheck on all shell scripts.
+/// Checks the format of all Rust files, and lints all shell scripts and the Python scripts that are installed.
 fn check_format(tally: &mut Tally) {
     tally.record("cargo fmt", run::run(run::cargo().args(["fmt", "--all", "--check"])));
 
     if !requirements::missing_packages(&requirements::LINT).is_empty() {
-        return tally.skip("shellcheck is missing: apt-get install shellcheck");
+        return tally.skip("a linter is missing: apt-get install shellcheck pyflakes3 mypy");
     }
-    let mut shell = Command::new("sh");
-    shell.args(["-c", include_str!("scripts/check-shellcheck.sh")]).current_dir(layout::root());
-    tally.record("shellcheck", run::output(&mut shell).map(drop));
+    for (name, script) in [
+        ("shellcheck", include_str!("scripts/check-shellcheck.sh")),
+        ("pyflakes", "pyflakes3 src/scripts/*.py"),
+        ("mypy", "mypy --cache-dir /dev/null --ignore-missing-imports --disallow-untyped-defs src/scripts/*.py"),
+    ] {
+        tally.record(name, run::output(Command::new("sh").args(["-c", script]).current_dir(layout::root())).map(drop));
+    }
 }
 
 /// Runs clippy and builds the crates' documentation, with the lowest priority and with warnings denied.

@@ -118,7 +118,8 @@ pub(crate) const PLAYGROUND: [Requirement; 9] = [
 ];
 
 /// What the linters need, beside [`BUILD`].
-pub(crate) const LINT: [Requirement; 1] = [require("shellcheck", "shellcheck")];
+pub(crate) const LINT: [Requirement; 3] =
+    [require("shellcheck", "shellcheck"), require("pyflakes3", "pyflakes3"), require("mypy", "mypy")];
 
 /// Other software that runs on clusters.
 pub(crate) const CLUSTER_SOFTWARE: [Requirement; 19] = [
