@@ -5,7 +5,6 @@
 
 use super::{
     FileState, Site,
-    memory::DIGEST_LENGTH,
     mounts::is_below,
     needs,
     storage::{MOUNT_PARAMETERS, paths_in},
@@ -22,6 +21,8 @@ use std::{
     path::Path,
 };
 
+/// Length of a checksum in bytes.
+pub(super) const DIGEST_LENGTH: usize = 8;
 /// Maximum number of paths for one resource.
 const PATHS_MAX: usize = 1000;
 /// Size in bytes up to which a file is compared by its content and searched for paths.

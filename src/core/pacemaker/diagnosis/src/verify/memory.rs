@@ -1,6 +1,10 @@
 //! Remembers what has really worked on a node. Pacemaker forgets that at a restart or a cleanup.
 
-use super::{Site, footprint::Footprint, storage::local_instance};
+use super::{
+    Site,
+    footprint::{DIGEST_LENGTH, Footprint},
+    storage::local_instance,
+};
 use crate::{
     NodeReport,
     journal::{Sign, read_agent_runs},
@@ -23,8 +27,6 @@ use std::{
 const FORMAT: u32 = 1;
 /// Maximum number of proofs. The oldest are forgotten first.
 const PROOFS_MAX: usize = 10_000;
-/// Length of a checksum in bytes.
-pub(super) const DIGEST_LENGTH: usize = 8;
 
 /// A run, promotion or fencing that has worked.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
