@@ -92,7 +92,7 @@ pub(crate) fn for_machines() -> Result<()> {
 
 /// Installs the missing packages for tests and benchmarks; see [`ensure_installed`]. Also unpacks `pacemaker-remoted`.
 pub(crate) fn for_check() -> Result<()> {
-    ensure_installed(&[&BUILD[..], &DEB, &CHECK, &STACK, &DRILL].concat())?;
+    ensure_installed(&[&BUILD[..], &DEB, &LINT, &CHECK, &STACK, &DRILL].concat())?;
     unpack(&UNPACKED)
 }
 

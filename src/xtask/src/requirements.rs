@@ -44,7 +44,7 @@ pub(crate) const RPM: [Requirement; 3] =
     [require("rpmbuild", "rpm"), require("debugedit", "debugedit"), require("eu-strip", "elfutils")];
 
 /// What tests and benchmarks need.
-pub(crate) const CHECK: [Requirement; 42] = [
+pub(crate) const CHECK: [Requirement; 41] = [
     require("gpg", "gpg"),
     require("gpg-agent", "gpg-agent"),
     require("curl", "curl"),
@@ -74,7 +74,6 @@ pub(crate) const CHECK: [Requirement; 42] = [
     require("/usr/bin/dbus-daemon", "dbus-daemon"),
     require("/usr/include/stdio.h", "libc6-dev"),
     require("lintian", "lintian"),
-    require("shellcheck", "shellcheck"),
     require("promtool", "prometheus"),
     require("zsh", "zsh"),
     require("fish", "fish"),
