@@ -84,7 +84,7 @@ compare:
 	$(XTASK) compare $(if $(ONLY),--only "$(ONLY)")
 
 machines:
-	$(XTASK) $@ $(if $(STAGED),--staged) --only "$(ONLY)"
+	$(XTASK) $@ $(BUILD) --only "$(ONLY)"
 
 everything fencing moments traps:
 	$(XTASK) $@ --only "$(ONLY)"

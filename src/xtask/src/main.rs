@@ -181,14 +181,17 @@ enum Task {
     Drill(drill::Choice),
     /// Runs scenarios on upstream, on Systole and on mixed clusters, and fails where Systole is worse.
     Parity(parity::Choice),
-    /// Runs the Debian packages on emulated machines with systemd, a watchdog and DRBD.
+    /// Runs the Debian packages on nodes with their own kernels: systemd, watchdogs, GFS2, DRBD and sick hosts.
     Machines {
         /// Run only the trials whose names contain this text: systemd, watchdog, disks.
         #[arg(long, default_value = "")]
         only: String,
-        /// Use the packages of an earlier `make deb`.
+        /// Use the packages of an earlier `make deb`, or of an earlier run with `--test-build`.
         #[arg(long)]
         staged: bool,
+        /// Pack the build of `make check` instead of that for release.
+        #[arg(long)]
+        test_build: bool,
     },
     /// Runs pacemaker's own tests of its fencer on Systole's.
     Fencing {
@@ -255,7 +258,7 @@ fn main() -> ExitCode {
         Task::Pacemaker { only, build } => pacemaker::pacemaker(&only, &build),
         Task::Drill(choice) => drill::drill(&choice),
         Task::Parity(choice) => parity::parity(&choice),
-        Task::Machines { only, staged } => machines::machines(&only, staged),
+        Task::Machines { only, staged, test_build } => machines::machines(&only, staged, test_build),
         Task::Fencing { only } => fencing::fencing(&only),
         Task::Lab(choice) => lab::lab(&choice),
         Task::Bench(choice) => bench::bench(&choice),

@@ -84,10 +84,10 @@ pub(crate) fn for_arm64() -> Result<()> {
     ensure_installed(&ARM64)
 }
 
-/// Installs the missing packages for emulated machines; see [`ensure_installed`].
+/// Installs the missing packages for members with their own kernels; see [`ensure_installed`].
 pub(crate) fn for_machines() -> Result<()> {
     for_deb()?;
-    ensure_installed(&MACHINES)
+    ensure_installed(&[&STACK[..], &MACHINES].concat())
 }
 
 /// Installs the missing packages for tests and benchmarks; see [`ensure_installed`]. Also unpacks `pacemaker-remoted`.

@@ -182,12 +182,8 @@ pub(crate) const DEBOOTSTRAP: [Requirement; 2] = [
 /// What a build for arm64 needs, beside [`BUILD`].
 pub(crate) const ARM64: [Requirement; 1] = [require("ld.lld", "lld")];
 
-/// What emulates machines.
-pub(crate) const MACHINES: [Requirement; 3] = [
-    require("qemu-system-x86_64", "qemu-system-x86"),
-    require("qemu-img", "qemu-utils"),
-    require("mke2fs", "e2fsprogs"),
-];
+/// What makes the images of members with their own kernels.
+pub(crate) const MACHINES: [Requirement; 1] = [require("mke2fs", "e2fsprogs")];
 
 /// A program whose package can't be installed beside the others. It is only unpacked.
 pub(crate) const UNPACKED: Requirement = require("usr/sbin/pacemaker-remoted", "pacemaker-remote");

@@ -1,9 +1,9 @@
 //! Selects and runs the trials of whole clusters.
 
-use crate::{hosts, layout, pool, stage::Stage, tally::Tally};
+use crate::{Result, hosts, layout, pool, stage::Stage, tally::Tally};
 use std::time::Instant;
 use testkit::cluster::{
-    Members, describe,
+    Cluster, Members, describe,
     trials::{Trial, all_trials},
 };
 
@@ -34,15 +34,13 @@ pub(crate) fn select_trials(word: &str) -> Vec<(Trial, Members)> {
     trials.into_iter().map(|(trial, _)| (trial, members.clone())).collect()
 }
 
+/// Starts the hosts of a trial. The text is a name for its log directory.
+type Start<'a> = dyn Fn(&str, &Trial, &Members) -> Result<Cluster> + Sync + 'a;
+
 /// Starts a trial's hosts, and runs and counts its steps. A failed step skips the rest.
-fn run_trial(trial: &Trial, members: &Members, stage: &Stage) -> Tally {
+fn run_trial(trial: &Trial, members: &Members, start: &Start) -> Tally {
     let (name, mut tally) = (format!("{}-{}", trial.name, describe(members)), Tally::default());
-    if let Some(reason) = hosts::skip_reason(members) {
-        tally.fail(&format!("{name}: {reason}"));
-        return tally;
-    }
-    let start = |folder: std::path::PathBuf| hosts::start(&folder, members, trial.settings, trial.quorum, stage);
-    let started = layout::target().and_then(|target| start(target.join("pacemaker").join(name.replace(',', "_"))));
+    let started = start(&name.replace(',', "_"), trial, members);
     let Ok(mut cluster) = started.inspect_err(|reason| tally.fail(&format!("{name}: {reason}"))) else { return tally };
     for step in &trial.steps {
         let begin = Instant::now();
@@ -56,9 +54,17 @@ fn run_trial(trial: &Trial, members: &Members, stage: &Stage) -> Tally {
     tally
 }
 
-/// Runs trials, several at a time, and counts their steps.
+/// Runs trials on virtual hosts with the staged files; see [`run_on`].
 pub(crate) fn run_trials(trials: Vec<(Trial, Members)>, stage: &Stage, tally: &mut Tally) {
-    pool::run(trials, WIDTH, |(trial, members)| run_trial(&trial, &members, stage), |own| tally.add(&own));
+    let start = |name: &str, trial: &Trial, members: &Members| {
+        hosts::start(&layout::target()?.join("pacemaker").join(name), members, trial.settings, trial.quorum, stage)
+    };
+    run_on(trials, &start, tally);
+}
+
+/// Runs trials, several at a time, and counts their steps.
+pub(crate) fn run_on(trials: Vec<(Trial, Members)>, start: &Start, tally: &mut Tally) {
+    pool::run(trials, WIDTH, |(trial, members)| run_trial(&trial, &members, start), |own| tally.add(&own));
 }
 
 #[cfg(test)]

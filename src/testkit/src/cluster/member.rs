@@ -1,6 +1,7 @@
 //! What a member of a cluster runs: a release of Debian, and none, one or all of Systole's parts.
 //!
 //! In words, that is `debian`, `systole` or, say, `debian+fencer`. `debian13` and `systole13` are the same on Debian 13.
+//! The names of members with their own kernels end in `@uml`. Only their own trials have them, so a user can't choose them.
 
 use super::trials::{
     ATTRIBUTE_DAEMON_PATH, CIB_MANAGER_PATH, CONTROLLER_PATH, EXECUTOR_PATH, FENCER_PATH, LAUNCHER_PATH, SCHEDULER_PATH,
@@ -50,11 +51,12 @@ enum Parts {
 pub struct Member {
     /// Whether its system is Debian 13 instead of this machine's.
     pub is_debian_13: bool,
+    has_kernel: bool,
     parts: Parts,
 }
 
 /// The reference.
-pub const DEBIAN: Member = Member { is_debian_13: false, parts: Parts::None };
+pub const DEBIAN: Member = Member { is_debian_13: false, has_kernel: false, parts: Parts::None };
 /// All of Systole's daemons and tools.
 pub const SYSTOLE: Member = Member { parts: Parts::All, ..DEBIAN };
 /// The reference on Debian 13.
@@ -69,6 +71,12 @@ impl Member {
     #[must_use]
     pub const fn with(self, part: Part) -> Member {
         Member { parts: Parts::One(part), ..self }
+    }
+
+    /// Returns the same member with its own [kernel](super::kernel).
+    #[must_use]
+    pub const fn with_kernel(self) -> Member {
+        Member { has_kernel: true, ..self }
     }
 
     /// Returns whether this part is Systole's.
@@ -99,7 +107,8 @@ impl fmt::Display for Member {
             Parts::None => write!(f, "debian{release}"),
             Parts::One(part) => write!(f, "debian{release}+{}", part.word),
             Parts::All => write!(f, "systole{release}"),
-        }
+        }?;
+        f.write_str(if self.has_kernel { "@uml" } else { "" })
     }
 }
 

@@ -2,6 +2,7 @@
 //! and a remote node. A power switch serves for fencing.
 
 pub mod conf;
+pub mod kernel;
 mod member;
 pub mod power;
 mod program;
@@ -58,6 +59,8 @@ pub struct Build {
     pub system: Option<System>,
     /// Programs that replace the system's, each with the path of that one.
     pub programs: Vec<(PathBuf, String)>,
+    /// The directory with its own [`kernel`] and disk images, which replace all files above.
+    pub images: Option<PathBuf>,
 }
 
 impl Build {
@@ -70,6 +73,7 @@ impl Build {
             libraries: None,
             system: None,
             programs: Vec::new(),
+            images: None,
         }
     }
 }
@@ -193,9 +197,14 @@ impl Cluster {
         locked(&self.lan)
     }
 
-    /// Prepares a host after its boot: installs corosync's configuration, and runs [`PREPARE`].
+    /// Prepares a host after its boot: installs corosync's configuration, and runs [`PREPARE`] or starts its own kernel.
     fn prepare(&self, host: usize) -> io::Result<()> {
         self.settings.install(&self.host(host)?, &self.configuration)?;
+        if let Some(images) = self.images(host) {
+            let disks = self.lan().disk(host, "/");
+            return kernel::boot(&self.host(host)?, images, &disks, &self.folder);
+        }
+
         let mut command = self.host(host)?.command("sh");
         command.args(["-c", PREPARE]).arg(&self.folder);
         for (new, old) in &self.mounts[host] {
@@ -203,6 +212,11 @@ impl Cluster {
         }
         let outcome = Outcome::of(&command.output()?);
         if outcome.success() { Ok(()) } else { Err(io::Error::other(outcome.stderr)) }
+    }
+
+    /// Returns the images of a member with its own kernel, or `None` for other hosts.
+    fn images(&self, host: usize) -> Option<&Path> {
+        self.builds.get(host)?.images.as_deref()
     }
 
     /// Returns where a host's system has the file that Debian has at `path`.
@@ -240,6 +254,10 @@ impl Cluster {
 
     /// Returns a command that runs on a host, with the libraries of the host's build.
     pub fn command(&self, host: usize, program: &str) -> io::Result<Command> {
+        if self.images(host).is_some() {
+            return Err(io::Error::other("a member with its own kernel runs programs only through `Cluster::run`"));
+        }
+
         let mut command = self.lan().host(host)?.command(program);
         // Tests compare times and search for English text. A virtual host has its own home folder.
         command.env("TZ", "UTC").env("LC_ALL", "C").env("HOME", "/run/home").current_dir("/");
@@ -251,6 +269,10 @@ impl Cluster {
 
     /// Runs a program on a host until it ends, for `seconds` at most.
     pub fn run(&self, host: usize, seconds: u32, arguments: &[&str]) -> io::Result<Outcome> {
+        if self.images(host).is_some() {
+            return kernel::run(&self.host(host)?, seconds, arguments);
+        }
+
         let mut command = self.command(host, "timeout")?;
         command.args(["-k", "2", &seconds.to_string()]).args(arguments);
         Ok(Outcome::of(&command.output()?))
@@ -428,12 +450,16 @@ impl Cluster {
         held.ok_or_else(|| format!("not within {seconds} s: {condition}\n{}", self.log_tails()))
     }
 
-    /// Returns the last lines of each member's corosync and pacemaker logs.
+    /// Returns the last lines of each member's corosync and pacemaker logs, or of its console.
     #[must_use]
     pub fn log_tails(&self) -> String {
         let mut ends = String::new();
         for host in 0..self.size() {
-            for (name, text) in [("corosync", self.output(host, "corosync")), ("pacemaker", self.pacemaker_log(host))] {
+            let logs = match self.images(host) {
+                Some(_) => vec![("console", self.output(host, "console"))],
+                None => vec![("corosync", self.output(host, "corosync")), ("pacemaker", self.pacemaker_log(host))],
+            };
+            for (name, text) in logs {
                 ends += &format!("  {} {name}:\n{}", lan::host_name(host), tail(&text, TAIL_LINES));
             }
         }
@@ -444,7 +470,7 @@ impl Cluster {
 impl Drop for Cluster {
     /// Copies the logs from the hosts' disks, which are deleted with the hosts.
     fn drop(&mut self) {
-        for host in 0..self.size() {
+        for host in (0..self.size()).filter(|host| self.images(*host).is_none()) {
             let path = self.folder.join(format!("{}.pacemaker.log", lan::host_name(host)));
             // Only people read the copies.
             let _ignored = fs::write(path, self.pacemaker_log(host));

@@ -7,6 +7,7 @@ mod cib_manager;
 mod fencing;
 mod flight;
 mod handover;
+mod kernels;
 mod kills;
 mod quorum_device;
 mod releases;
@@ -18,6 +19,7 @@ mod waits;
 mod watchdog;
 
 pub use catalogue::{Trial, all_trials};
+pub use kernels::kernel_trials;
 
 use super::{Cluster, power::AGENT};
 use crate::lan::host_name;
@@ -442,11 +444,7 @@ clone states state meta promotable=true
     await_resources(cluster)?;
     // Without its state file the agent reports a failure.
     let owner = locate_resource(cluster, "dummy")?;
-    cluster.run_checked(
-        owner,
-        SHORT_TIMEOUT,
-        &["sh", "-c", "rm /run/Dummy-dummy.state /run/resource-agents/Dummy-dummy.state 2>/dev/null || true"],
-    )?;
+    run_script(cluster, owner, "rm -f /run/Dummy-dummy.state /run/resource-agents/Dummy-dummy.state")?;
     cluster.wait_until(TIMEOUT, "a failure of dummy counted", |cluster| {
         cluster.run(0, SHORT_TIMEOUT, &["crm_mon", "-1f"]).is_ok_and(|output| output.stdout.contains("fail-count=1"))
     })?;

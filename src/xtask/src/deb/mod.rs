@@ -87,6 +87,15 @@ pub(crate) fn deb(key: &str) -> Result<()> {
     Ok(())
 }
 
+/// Builds everything for the tests, and packs it in `folder` as [`deb`] does, without repositories.
+pub(crate) fn pack_test_build(folder: &Path) -> Result<()> {
+    packages::for_deb()?;
+    crate::test_programs::build()?;
+    let stage = stage::stage_for_tests()?;
+    pack_overlays(&stage, folder, Audience::Tests)?;
+    pack_standalone(&stage, folder, Audience::Tests).map(drop)
+}
+
 /// Prints the copyright file of all programs and libraries, for packages of other systems.
 pub(crate) fn print_copyright() -> Result<()> {
     let standalone = crate::generation::standalone_products();
