@@ -2,13 +2,13 @@
 
 use crate::client_gate::User;
 use crate::clients::{Client, describe_client};
-use crate::configuration::error_with_errno;
 use crate::daemon::{Daemon, Served};
 use core_service::Peer;
 use core_types::{ConnId, Level, ServiceId};
 use std::io::{self, ErrorKind};
 use std::rc::Rc;
 use std::time::Duration;
+use sys_corosync_config::error_with_errno;
 use sys_poll::{HANDSHAKE_TIMEOUT, HandshakeSlot, Readable};
 use sys_qb::{Accept, Handshake, Server};
 use tokio::sync::Notify;

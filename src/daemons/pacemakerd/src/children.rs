@@ -94,6 +94,13 @@ pub(crate) async fn check_liveness(daemon: Daemon, pid: Option<u32>) -> (Livenes
     (liveness, server)
 }
 
+/// Returns the process of a daemon that has no socket yet. The host also sees the daemons of its containers, which do not count.
+pub(crate) fn find_starting(daemon: Daemon) -> Option<u32> {
+    let namespaces = |pid: u32| ["net", "pid"].map(|kind| std::fs::read_link(format!("/proc/{pid}/ns/{kind}")).ok());
+    let found = sys_pacemaker_daemon::find_process(daemon.definition().name);
+    found.filter(|pid| namespaces(*pid) == namespaces(std::process::id()))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -109,11 +116,4 @@ mod tests {
         assert!(run("pacemaker-fenced").is_empty());
         assert_eq!(valgrind_command("pacemaker-fenced", |_| Some("yes".to_owned())).len(), 3);
     }
-}
-
-/// Returns the process of a daemon that has no socket yet. The host also sees the daemons of its containers, which do not count.
-pub(crate) fn find_starting(daemon: Daemon) -> Option<u32> {
-    let namespaces = |pid: u32| ["net", "pid"].map(|kind| std::fs::read_link(format!("/proc/{pid}/ns/{kind}")).ok());
-    let found = sys_pacemaker_daemon::find_process(daemon.definition().name);
-    found.filter(|pid| namespaces(*pid) == namespaces(std::process::id()))
 }
