@@ -30,6 +30,11 @@ const SEED: u64 = 1;
 
 const FORMAT: &str = "format, and shell scripts";
 
+/// The Python scripts with type annotations.
+const TYPED_PYTHON: &str = "src/scripts/*.py src/testkit/src/cluster/kernel/serve-commands src/testkit/src/cluster/trials/kernels/scripts/records";
+const MYPY_OPTIONS: &str =
+    "--cache-dir /dev/null --ignore-missing-imports --disallow-untyped-defs --scripts-are-modules";
+
 /// The parts that run beside others.
 const LINTERS: &str = "clippy, and the documentation of crates";
 const DRILL: &str = "random administration and faults (drill)";
@@ -188,7 +193,7 @@ fn excuse_without_root(installation: Result<()>) -> Result<()> {
     }
 }
 
-/// Checks the format of all Rust files, and lints all shell scripts and the Python scripts that are installed.
+/// Checks the format of all Rust files, and lints all shell scripts and [`TYPED_PYTHON`].
 fn check_format(tally: &mut Tally) {
     tally.record("cargo fmt", run::run(run::cargo().args(["fmt", "--all", "--check"])));
 
@@ -197,8 +202,8 @@ fn check_format(tally: &mut Tally) {
     }
     for (name, script) in [
         ("shellcheck", include_str!("scripts/check-shellcheck.sh")),
-        ("pyflakes", "pyflakes3 src/scripts/*.py"),
-        ("mypy", "mypy --cache-dir /dev/null --ignore-missing-imports --disallow-untyped-defs src/scripts/*.py"),
+        ("pyflakes", &format!("pyflakes3 {TYPED_PYTHON}")),
+        ("mypy", &format!("mypy {MYPY_OPTIONS} {TYPED_PYTHON}")),
     ] {
         tally.record(name, run::output(Command::new("sh").args(["-c", script]).current_dir(layout::root())).map(drop));
     }
