@@ -146,7 +146,8 @@ fn the_journal_outlasts_a_full_disk_and_its_service() {
     ];
     assert!(shell(&host, &restart.join(" && ")).success());
     let _server = Running::start(&host, PROGRAM, &["--serve", JOURNAL]);
-    let text = until(&host, &format!("{PROGRAM} why r0 {JOURNAL}"), "r0 was down for at most");
+    // That monitor was never seen to pass, so nothing limits the time before its failure.
+    let text = until(&host, &format!("{PROGRAM} why r0 {JOURNAL}"), "r0 was down for an unknown time");
     assert!(text.contains("This node saw nothing from") && text.contains("has 1 damaged line"), "{text}");
 }
 
