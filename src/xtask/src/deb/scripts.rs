@@ -36,6 +36,12 @@ const REPLACING_OVERRIDES: &str = "\
 @PACKAGE@: conflicts-with-version *
 ";
 
+/// What lintian reports about `cluster-status`.
+const VIEWER_OVERRIDES: &str = "\
+# verify only notices that the list of packages has changed, and does not interpret it.
+uses-dpkg-database-directly *
+";
+
 /// What lintian reports about packages with a unit.
 pub(super) const UNIT_OVERRIDES: &str = "\
 # Debian's helpers for units are for packages that are built with debhelper.
@@ -107,7 +113,10 @@ pub(super) fn items(package: &Package, tree: &Path) -> Result<Vec<Item>> {
                 &format!("[ \"$1\" != purge ] || rm -rf {settings} {JOURNAL} {STATE}/cluster-status-verify\n"),
             );
             let template = include_str!("../../../../conf/cluster-status.default");
-            vec![text(&format!("usr/share/{}/default", package.name), template), overrides(UNIT_OVERRIDES)]
+            vec![
+                text(&format!("usr/share/{}/default", package.name), template),
+                overrides(&format!("{UNIT_OVERRIDES}{VIEWER_OVERRIDES}")),
+            ]
         }
         Part::Libraries(list) => vec![
             no_restart,
