@@ -1,4 +1,4 @@
-# The suites of .ci/run and the quick parts of a release check, as separate jobs.
+# The suites that src/xtask/suites.txt marks for CI, and the quick parts of a release check.
 name: check
 
 on:
@@ -17,7 +17,7 @@ jobs:
   suite:
     name: ${{ matrix.command }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120
     container:
       # The tests compare Systole with Debian 12's packages, and their virtual hosts need namespaces.
       image: rust:1.95-bookworm
@@ -25,18 +25,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        command:
-          - make lint
-          - make test
-          - make check
-          - make pacemaker TEST_BUILD=1 ONLY="long tools"
-          - make pacemaker TEST_BUILD=1 ONLY=regression-exec
-          - make pacemaker TEST_BUILD=1 ONLY="guide migration stacks-remotes-systole,systole stacks-remotes-systole13,systole13"
-          - make parity TEST_BUILD=1 ONLY=sample
-          - make sanitize
-          - make audit
-          - make msrv
-          - make deb
+        command: [make ci, make sanitize, make audit, make msrv, make deb]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -51,6 +40,6 @@ jobs:
         with:
           name: logs-${{ strategy.job-index }}
           path: |
-            target/test-logs
+            target/results
             target/daemon-logs
             target/sanitize/reports

@@ -7,7 +7,7 @@ use crate::{
     differential::{difference, is_same_outcome, needs_fresh_daemon},
     generation::Generation,
     host::{Outcome, System},
-    library::{build, daemon, profile_folder},
+    library::{self, profile_folder},
     needs,
     service::{Daemons, Service, has_daemon},
 };
@@ -79,7 +79,7 @@ impl ClientPrograms {
         for name in libraries {
             let (soname, major) = generation.soname(name);
             let product = if generation.is_3() { format!("{name}{major}") } else { (*name).to_owned() };
-            let built = build(&format!("capi-{product}")).join(format!("lib{product}.so"));
+            let built = library::program(&format!("lib{product}.so"));
             symlink(built, folder.join(soname)).expect("a link");
         }
         let all = ClientPrograms { generation, group, folder, programs };
@@ -109,7 +109,7 @@ impl ClientPrograms {
     /// Returns the reference's daemons, or those with Systole's in place of the one that the programs use.
     fn daemons(&self, is_systole: bool) -> Daemons {
         let select = |group, path: &str| match path.rsplit_once('/') {
-            Some((_, name)) if is_systole && group == self.group => daemon(name),
+            Some((_, name)) if is_systole && group == self.group => library::program(name),
             _ => path.into(),
         };
         Daemons {

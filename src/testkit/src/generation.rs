@@ -2,7 +2,7 @@
 
 use crate::{
     host::Outcome,
-    library::{Folder, assert_same_lines, build, profile_folder, skipped},
+    library::{self, Folder, assert_same_lines, profile_folder, skipped},
     memory,
     pacemaker::RELEASE_VARIABLE,
 };
@@ -69,7 +69,7 @@ impl Generation {
         for name in libraries {
             let (soname, major) = self.soname(name);
             let product = if self.is_3() { format!("{name}{major}") } else { (*name).to_owned() };
-            let built = build(&format!("capi-{product}")).join(format!("lib{product}.so"));
+            let built = library::program(&format!("lib{product}.so"));
             symlink(built, folder.0.join(soname)).expect("a link");
         }
         folder

@@ -71,6 +71,11 @@ pub fn missing_rights() -> Option<String> {
     needs::missing_rights().or_else(missing_tap_device)
 }
 
+/// Fails with [`missing_rights`]. A suite that could not run must not pass.
+pub fn require_rights() -> Result<(), String> {
+    missing_rights().map_or(Ok(()), |reason| Err(format!("can't start virtual hosts: {reason}")))
+}
+
 fn missing_tap_device() -> Option<String> {
     let error = File::options().read(true).write(true).open(sys_tap::DEVICE).err()?;
     Some(format!("{}: {error} (modprobe tun; in a container, pass the device in)", sys_tap::DEVICE))

@@ -2,21 +2,23 @@
 
 use std::{
     env, fs,
-    io::{Write, stderr},
-    os::unix::fs::{PermissionsExt, symlink},
+    os::unix::fs::{MetadataExt, PermissionsExt, symlink},
     path::{Path, PathBuf},
     process::Command,
+    sync::Once,
 };
 
-/// Prints why a test is skipped. `make check` finds the line in the test's captured output, and counts the test as skipped. Without
-/// it, the line bypasses the capture, because `cargo test` hides the output of tests that pass.
+/// Set by the runner of the suites, which finds the lines of [`skipped`] in a test's output.
+pub const COUNTS_SKIPS: &str = "SYSTOLE_COUNTS_SKIPS";
+
+/// Reports that a test can't run on this machine.
+///
+/// # Panics
+/// Under plain `cargo test`, which would count the test as passed.
+#[track_caller]
 pub fn skipped(reason: &str) {
-    if env::var_os(BUILT).is_some() {
-        eprintln!("skipped: {reason}");
-    } else {
-        let test = std::thread::current();
-        let _ignored = writeln!(stderr(), "skipped: {reason} ({})", test.name().unwrap_or("a thread")); // closed pipe
-    }
+    assert!(env::var_os(COUNTS_SKIPS).is_some(), "this test can't run here: {reason}");
+    eprintln!("skipped: {reason}");
 }
 
 /// Returns the arguments with which a test program runs one of its functions as a child program. The function has the attributes
@@ -47,31 +49,48 @@ impl Drop for Folder {
     }
 }
 
-/// Builds the library `lib{name}.so.{major}` of the package `capi-{name}`. Returns a folder that contains only this library.
-///
-/// # Panics
-/// The build fails.
+/// Returns a folder that contains only Systole's `lib{name}.so.{major}`.
 #[must_use]
 pub fn build_library(name: &str, major: u32) -> Folder {
-    let package = format!("capi-{name}");
-    let from = build(&package);
-    let library = Folder::new(&package);
-    let link = library.0.join(format!("lib{name}.so.{major}"));
-    symlink(from.join(format!("lib{name}.so")), link).expect("a link");
+    let library = Folder::new(name);
+    symlink(program(&format!("lib{name}.so")), library.0.join(format!("lib{name}.so.{major}"))).expect("a link");
     library
 }
 
-/// Builds one of Systole's daemons, for tests of other packages. Returns its path.
+/// Returns the path of one of Systole's programs or libraries.
 ///
 /// # Panics
-/// The build fails.
+/// It was not built. For one package's tests, cargo builds no other package's programs.
 #[must_use]
-pub fn daemon(package: &str) -> PathBuf {
-    build(package).join(package)
+pub fn program(name: &str) -> PathBuf {
+    let path = built_folder().join(name);
+    assert!(path.exists(), "{} is missing: run `cargo build` first", path.display());
+    path
+}
+
+/// Returns the folder with Systole's programs and C libraries. `cargo test` leaves the libraries in `deps`, so they are linked from
+/// there, as `cargo build` does.
+#[must_use]
+pub fn built_folder() -> PathBuf {
+    static LINKED: Once = Once::new();
+    let folder = profile_folder();
+    LINKED.call_once(|| {
+        for file in fs::read_dir(folder.join("deps")).into_iter().flatten().flatten() {
+            // Procedural macros have a hash after a dash.
+            let is_library = file.file_name().to_str().is_some_and(|name| name.ends_with(".so") && !name.contains('-'));
+            let link = folder.join(file.file_name());
+            if is_library && !link.metadata().is_ok_and(|old| file.metadata().is_ok_and(|new| new.ino() == old.ino())) {
+                let _ignored = fs::remove_file(&link); // there may be none
+                fs::hard_link(file.path(), link).expect("a link in the target folder");
+            }
+        }
+    });
+    folder
 }
 
 /// Returns the folder of the program's own profile in cargo's target folder. Tests are in a folder `deps` in it.
-pub(crate) fn profile_folder() -> PathBuf {
+#[must_use]
+pub fn profile_folder() -> PathBuf {
     let program = env::current_exe().expect("a program has a path");
     let mut folders = program.ancestors().skip(1);
     folders.find(|folder| !folder.ends_with("deps")).expect("cargo puts programs in folders").to_owned()
@@ -84,25 +103,6 @@ pub(crate) fn profile_folder() -> PathBuf {
 pub fn unpacked(program: &str) -> Result<PathBuf, String> {
     let path = profile_folder().with_file_name("debian").join("usr/sbin").join(program);
     if path.exists() { Ok(path) } else { Err(format!("{} is missing: make check unpacks it", path.display())) }
-}
-
-/// Set by `make check`, which has built all libraries and daemons before it runs tests.
-pub const BUILT: &str = "SYSTOLE_BUILT";
-
-/// Builds a package's library or program in the test's own profile and target folder, unless [`BUILT`] is set: for a test,
-/// cargo builds no shared library and no other package's program. Returns the folder.
-pub(crate) fn build(package: &str) -> PathBuf {
-    let folder = profile_folder();
-    if env::var_os(BUILT).is_some() {
-        return folder;
-    }
-    let target = folder.parent().expect("the profile's folder is in the target folder");
-    let profile = folder.file_name().and_then(|name| name.to_str()).filter(|name| *name != "debug").unwrap_or("dev");
-    let mut cargo = Command::new(env!("CARGO"));
-    cargo.args(["build", "--quiet", "--package", package, "--profile", profile, "--target-dir"]).arg(target);
-    let built = cargo.current_dir(env!("CARGO_MANIFEST_DIR")).status().expect("cargo runs");
-    assert!(built.success(), "`cargo build -p {package}` failed: {built}");
-    folder
 }
 
 /// Compiles C source text in `folder` against Debian's headers of pacemaker. `libraries` are the file names to link

@@ -43,7 +43,7 @@ fn a_panic_ends_each_daemon_by_sigabrt() {
     assert!(made.success(), "{made:?}");
     host.write("/etc/corosync/corosync.conf", &Transport::Knet.configuration()).expect("a file of the host");
     for (package, arguments, socket) in DAEMONS {
-        let program = library::daemon(package).display().to_string();
+        let program = library::program(package).display().to_string();
         let command = [&["LD_PRELOAD=/run/clock.so", "PCMK_logfile=none", &program], arguments].concat();
         let mut daemon = Running::start(&host, "env", &command);
         daemon.await_socket(&host, socket);
@@ -80,7 +80,7 @@ fn programs_end_quietly_if_their_output_is_closed() {
         ("pacemaker-execd", "--help", 0),
         ("pacemaker-execd", "--wrong", 64),
     ] {
-        let mut command = Command::new(library::daemon(package));
+        let mut command = Command::new(library::program(package));
         let run = command.arg(argument).stdin(Stdio::null()).stdout(closed_pipe()).output();
         let outcome = Outcome::of(&run.expect("it runs"));
         assert_eq!(outcome.status, format!("exit {code}"), "{package} {argument}: {outcome:?}");
@@ -94,7 +94,7 @@ fn programs_end_quietly_if_their_output_is_closed() {
 #[test]
 fn help_does_not_name_the_reference_project() {
     for (package, ..) in DAEMONS.into_iter().filter(|(package, ..)| package.starts_with("pacemaker")) {
-        let run = Command::new(library::daemon(package)).arg("--help").stdin(Stdio::null()).output();
+        let run = Command::new(library::program(package)).arg("--help").stdin(Stdio::null()).output();
         let outcome = Outcome::of(&run.expect("it runs"));
         assert!(outcome.success() && outcome.stdout.contains("--help"), "{package}: {outcome:?}");
         assert!(!outcome.stdout.contains("clusterlabs"), "{package}: {outcome:?}");

@@ -18,7 +18,8 @@ const CARGO_DENY: &str = "cargo-deny@0.19.0";
 
 const MINIMUM_RUST: &str = env!("CARGO_PKG_RUST_VERSION");
 
-pub(crate) fn audit() -> Result<()> {
+/// Runs cargo-deny and actionlint.
+pub fn audit() -> Result<()> {
     let (deny, root, mut tally) = (Deny::find()?, layout::root(), Tally::default());
     let settings = root.join(SETTINGS);
     for check in ["licenses", "sources"] {
@@ -81,7 +82,7 @@ impl Deny {
 }
 
 /// Builds all programs and libraries with the Rust in the directory `toolchain`, or with rustup's if that is empty.
-pub(crate) fn msrv(toolchain: &str) -> Result<()> {
+pub fn msrv(toolchain: &str) -> Result<()> {
     packages::for_build()?;
     let programs = find_minimum_rust(toolchain)?;
 

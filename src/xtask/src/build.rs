@@ -9,8 +9,11 @@ use crate::{
 };
 use std::{env, path::PathBuf, process::Command};
 
+/// The profile in which the suites are built.
+pub(crate) const SUITES: &str = "suites";
+
 /// Builds for release. Cargo shows the progress.
-pub(crate) fn build() -> Result<()> {
+pub fn build() -> Result<()> {
     packages::for_build()?;
     println!("building libraries and daemons for release");
     let mut cargo = cargo_build("release", all_packages()?)?;
@@ -27,7 +30,7 @@ pub(crate) fn all_libraries() -> Vec<String> {
 }
 
 /// Returns cargo's options for the crates of all programs and C libraries.
-pub(crate) fn all_packages() -> Result<Vec<String>> {
+pub fn all_packages() -> Result<Vec<String>> {
     let programs = layout::programs().chain(families::executables()).map(str::to_owned);
     packages_making(&programs.chain(all_libraries()).collect::<Vec<_>>())
 }
@@ -55,7 +58,8 @@ pub(crate) fn build_for_playground() -> Result<()> {
 
 fn build_unoptimised(products: &[impl AsRef<str>]) -> Result<()> {
     // The only default feature is corosync's transport over Heartbeat. Without CFLAGS, lz4-sys always optimises its C code.
-    run::run(cargo_build("demo", packages_making(products)?)?.arg("--no-default-features").env("CFLAGS", "-O0"))
+    let mut cargo = cargo_build("demo", packages_making(products)?)?;
+    run::logged("building", cargo.arg("--no-default-features").env("CFLAGS", "-O0"))
 }
 
 /// Returns the command that builds these crates, and nothing else.

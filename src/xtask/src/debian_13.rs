@@ -16,14 +16,14 @@ const FOR_HOSTS: &str = "cluster-glue corosync-notifyd crmsh faketime iproute2 i
 const LAST_FILE: &str = "usr/include/pacemaker/crm/crm.h";
 
 /// Returns the folder of a system with pacemaker and its tools. Makes it the first time, which takes two minutes and needs root.
-pub(crate) fn root() -> Result<PathBuf> {
+pub fn root() -> Result<PathBuf> {
     let root = layout::target()?.join("debian-13");
     debootstrap::make(&root, "trixie", &["--include=corosync,pacemaker,pacemaker-cli-utils"], "")?;
     Ok(root)
 }
 
-/// Returns the system of [`root`], with all that a cluster's host needs.
-pub(crate) fn system() -> Result<System> {
+/// Returns the system, with all that a cluster's host needs.
+pub fn system() -> Result<System> {
     static SYSTEM: OnceLock<Result<System>> = OnceLock::new();
     SYSTEM.get_or_init(complete).clone()
 }
@@ -31,6 +31,7 @@ pub(crate) fn system() -> Result<System> {
 /// Adds the packages for hosts, unless the system has them.
 fn complete() -> Result<System> {
     let root = root()?;
+    let _lock = run::lock("debootstrap")?;
     if !root.join(LAST_FILE).exists() {
         println!("installing in {}: {FOR_HOSTS}", root.display());
         let mut command = Command::new("unshare");

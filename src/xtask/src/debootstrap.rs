@@ -8,7 +8,8 @@ use std::{path::Path, process::Command};
 const MAKE: &str = include_str!("scripts/debootstrap-make.sh");
 
 /// Makes a system, unless it exists. This takes some minutes and needs root. `script` runs in its folder at the end.
-pub(crate) fn make(root: &Path, suite: &str, options: &[&str], script: &str) -> Result<()> {
+pub fn make(root: &Path, suite: &str, options: &[&str], script: &str) -> Result<()> {
+    let _lock = run::lock("debootstrap")?;
     if root.exists() {
         return Ok(());
     }

@@ -6,16 +6,16 @@ use std::fs;
 
 /// A declaration, or several functions in a row that share a comment.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Declaration {
+pub struct Declaration {
     /// The comment's lines without comment marks.
     pub(crate) comment: Vec<String>,
     /// The source text.
-    pub(crate) source: String,
+    pub source: String,
 }
 
 impl Declaration {
     /// Returns the functions' names. Empty for types and macros.
-    pub(crate) fn functions(&self) -> Vec<String> {
+    pub fn functions(&self) -> Vec<String> {
         if self.source.starts_with(['#', 't']) || self.source.starts_with("struct") || self.source.starts_with("static")
         {
             return Vec::new();
@@ -24,7 +24,7 @@ impl Declaration {
     }
 
     /// Returns the names of the types or macros that this declares.
-    pub(crate) fn names(&self) -> Vec<String> {
+    pub fn names(&self) -> Vec<String> {
         let source = self.source.trim_end();
         if source.starts_with("#define") {
             let words = source.lines().filter_map(|line| line.split_whitespace().nth(1));
@@ -59,7 +59,7 @@ fn last_identifier(text: &str) -> String {
 }
 
 /// Returns the declarations of `include/corosync/NAME`.
-pub(crate) fn of_header(name: &str) -> Result<Vec<Declaration>> {
+pub fn of_header(name: &str) -> Result<Vec<Declaration>> {
     of_header_in("corosync", name)
 }
 

@@ -3,15 +3,16 @@
 //! Building, installing, packaging and the checks all read [`FAMILIES`]. The demo does not.
 
 /// A C library: its name, and the version in its file's name.
-pub(crate) type Library = (&'static str, &'static str);
+pub type Library = (&'static str, &'static str);
 
 /// The parts that reimplement one project.
-pub(crate) struct Family {
+pub struct Family {
     /// The folder of its Debian packages.
     pub(crate) name: &'static str,
     /// The project and its version.
     pub(crate) project: (&'static str, &'static str),
-    pub(crate) libraries: &'static [Library],
+    /// Its parts, each with a package.
+    pub libraries: &'static [Library],
     /// Debian's package with libraries of the same names, and its version. Systole's libraries and headers lie beside those.
     pub(crate) over: Option<(&'static str, &'static str)>,
     /// What precedes a library's name in that of its pkg-config file.
@@ -26,7 +27,7 @@ pub(crate) struct Component {
     pub(crate) description: &'static [&'static str],
     /// The packages that it needs, beside those of linked libraries.
     pub(crate) depends: &'static str,
-    pub(crate) files: &'static [Files],
+    pub files: &'static [Files],
 }
 
 /// Files that are installed in the same way.
@@ -55,7 +56,8 @@ pub(crate) const PROVIDER: &str = "systole";
 
 pub(crate) const FAMILIES: [Family; 2] = [HEARTBEAT, AIS];
 
-pub(crate) const HEARTBEAT: Family = Family {
+/// Heartbeat with CCM.
+pub const HEARTBEAT: Family = Family {
     name: "heartbeat",
     project: ("Heartbeat", "3.0.6"),
     libraries: &[("hbclient", "1.0.0"), ("ccmclient", "1.0.0"), ("clm", "1.0.0")],
@@ -201,7 +203,7 @@ pub(crate) fn files() -> impl Iterator<Item = Files> {
 }
 
 /// Returns the programs of both families.
-pub(crate) fn programs() -> impl Iterator<Item = &'static str> {
+pub fn programs() -> impl Iterator<Item = &'static str> {
     files().filter_map(Files::program)
 }
 
@@ -211,7 +213,7 @@ pub(crate) fn executables() -> impl Iterator<Item = &'static str> {
 }
 
 /// Returns the libraries of both families.
-pub(crate) fn libraries() -> impl Iterator<Item = Library> {
+pub fn libraries() -> impl Iterator<Item = Library> {
     FAMILIES.iter().flat_map(|family| family.libraries).copied()
 }
 

@@ -1,6 +1,6 @@
 //! `make fuzz`: builds the targets of `fuzz/` with coverage for libFuzzer and runs them one after another.
 
-use crate::{Result, layout, run};
+use crate::{Result, layout, run, settings};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{fs, io};
@@ -21,11 +21,12 @@ struct Paths {
     corpus: PathBuf,
 }
 
-/// Fuzzes one target, or all of them, each for `seconds`. `keep` replaces the committed corpus by the inputs that were found.
-pub(crate) fn fuzz(target: Option<&str>, seconds: u32, keep: bool) -> Result<()> {
+/// Fuzzes `TARGET`, or all targets, each for `SECONDS`. `keep` replaces the committed corpus by the inputs that were found.
+pub fn fuzz(keep: bool) -> Result<()> {
+    let (target, seconds) = (settings::text("TARGET"), settings::parse("SECONDS", 20)?);
     let paths = build()?;
     let known = target_names(&paths.corpus)?;
-    let wanted: Vec<&String> = known.iter().filter(|name| target.is_none_or(|target| target == *name)).collect();
+    let wanted: Vec<&String> = known.iter().filter(|name| target.is_empty() || target == **name).collect();
     if wanted.is_empty() {
         return Err(format!("no such target; the targets are: {}", known.join(" ")));
     }

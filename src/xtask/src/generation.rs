@@ -5,20 +5,21 @@ use std::{process::Command, sync::LazyLock};
 
 /// Pacemaker's libraries with one set of SONAMEs, and the Debian release that has them.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Generation {
+pub struct Generation {
     /// The number and the name of Debian's release.
-    pub(crate) debian: (u8, &'static str),
+    pub debian: (u8, &'static str),
     /// Its versions of pacemaker and corosync.
-    pub(crate) pacemaker: &'static str,
+    pub pacemaker: &'static str,
     pub(crate) corosync: &'static str,
     /// Each library's name and the version in its file's name. [`OVER_DEBIANS`] come first.
-    pub(crate) libraries: [(&'static str, &'static str); 9],
+    pub libraries: [(&'static str, &'static str); 9],
 }
 
 /// The number of libraries that, for 2.1.5, also have the internal symbols that Debian's daemons and tools need.
 const OVER_DEBIANS: usize = 4;
 
-pub(crate) const OLDER: Generation = Generation {
+/// That of Debian 12.
+pub const OLDER: Generation = Generation {
     debian: (12, "bookworm"),
     pacemaker: "2.1.5",
     corosync: "3.1.7",
@@ -35,7 +36,8 @@ pub(crate) const OLDER: Generation = Generation {
     ],
 };
 
-pub(crate) const NEWER: Generation = Generation {
+/// That of Debian 13.
+pub const NEWER: Generation = Generation {
     debian: (13, "trixie"),
     pacemaker: "3.0.0",
     corosync: "3.1.9",
@@ -66,33 +68,34 @@ static VERSION: LazyLock<String> = LazyLock::new(|| {
 });
 
 impl Generation {
-    pub(crate) fn of_system() -> &'static Generation {
+    /// Returns the generation of this machine's Pacemaker.
+    pub fn of_system() -> &'static Generation {
         if VERSION.starts_with("2.") { &OLDER } else { &NEWER }
     }
 
     /// Returns the generations that this system builds. What is built on Debian 12 also runs on 13.
-    pub(crate) fn built() -> &'static [Generation] {
+    pub fn built() -> &'static [Generation] {
         if *Generation::of_system() == OLDER { &[OLDER, NEWER] } else { &[NEWER] }
     }
 
     /// Returns the libraries that also work below the system's own daemons and tools of pacemaker.
-    pub(crate) fn over_systems(&self) -> &[(&'static str, &'static str)] {
+    pub fn over_systems(&self) -> &[(&'static str, &'static str)] {
         let fits = *self == OLDER && *VERSION == Release::OLDEST.version().to_string();
         &self.libraries[..if fits { OVER_DEBIANS } else { 0 }]
     }
 
     /// Returns the name of the folders with packages for its Debian release.
-    pub(crate) fn folder(&self) -> String {
+    pub fn folder(&self) -> String {
         format!("debian-{}", self.debian.0)
     }
 
     /// Returns the other libraries, which only have the public API.
-    pub(crate) fn standalone(&self) -> &[(&'static str, &'static str)] {
+    pub fn standalone(&self) -> &[(&'static str, &'static str)] {
         &self.libraries[self.over_systems().len()..]
     }
 
     /// Returns the name under which cargo builds a library.
-    pub(crate) fn product(&self, (name, version): (&str, &str)) -> String {
+    pub fn product(&self, (name, version): (&str, &str)) -> String {
         if *self == OLDER { name.to_owned() } else { format!("{name}{}", major(version)) }
     }
 }
@@ -105,6 +108,6 @@ pub(crate) fn standalone_products() -> Vec<String> {
 }
 
 /// Returns the first number of a library's version, which is that of its SONAME.
-pub(crate) fn major(version: &str) -> &str {
+pub fn major(version: &str) -> &str {
     version.split('.').next().unwrap_or(version)
 }

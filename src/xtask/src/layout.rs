@@ -1,6 +1,6 @@
 //! The project's folders, and the folders to install into.
 
-pub(crate) use crate::generation::major;
+pub use crate::generation::major;
 use crate::{
     Result, families,
     generation::{Generation, NEWER, OLDER},
@@ -10,13 +10,13 @@ use core_types::COROSYNC_VERSION;
 use std::path::{Path, PathBuf};
 
 /// The folder of Systole's libraries within one that also has Debian's.
-pub(crate) const LIBRARY_FOLDER: &str = "systole";
+pub const LIBRARY_FOLDER: &str = "systole";
 
 /// A prefix whose libraries and units the system uses before Debian's.
 const SEARCHED_FIRST: &str = "/usr/local";
 
 /// corosync's C libraries: the name, and the version in the file's name, whose first number is that of the SONAME.
-pub(crate) const LIBRARIES: [(&str, &str); 7] = [
+pub const LIBRARIES: [(&str, &str); 7] = [
     ("cpg", "4.1.0"),
     ("cfg", "7.3.0"),
     ("cmap", "4.1.0"),
@@ -45,19 +45,19 @@ pub(crate) fn pacemaker_module(library: &str) -> String {
 }
 
 /// Returns all C libraries that work below the system's daemons and tools.
-pub(crate) fn libraries() -> impl Iterator<Item = (&'static str, &'static str)> {
+pub fn libraries() -> impl Iterator<Item = (&'static str, &'static str)> {
     LIBRARIES.into_iter().chain(pacemaker_libraries().iter().copied())
 }
 
 /// Returns the names of a library's file and of the links for the loader and the linker: `libcpg.so.4.1.0`, `libcpg.so.4` and
 /// `libcpg.so`.
-pub(crate) fn library_files((name, version): (&str, &str)) -> [String; 3] {
+pub fn library_files((name, version): (&str, &str)) -> [String; 3] {
     let short = format!("lib{name}.so");
     [format!("{short}.{version}"), format!("{short}.{}", major(version)), short]
 }
 
 /// The daemons, by the name of their executable.
-pub(crate) const DAEMONS: [&str; 8] = [
+pub const DAEMONS: [&str; 8] = [
     "corosync",
     "pacemakerd",
     "pacemaker-based",
@@ -69,16 +69,16 @@ pub(crate) const DAEMONS: [&str; 8] = [
 ];
 
 /// The daemon of remote nodes.
-pub(crate) const REMOTE_DAEMON: &str = "pacemaker-remoted";
+pub const REMOTE_DAEMON: &str = "pacemaker-remoted";
 
 /// The optional daemon that reports corosync's events.
 pub(crate) const NOTIFIER: &str = "corosync-notifyd";
 
 /// The command-line programs that replace Debian's.
-pub(crate) const TOOLS: [&str; 3] = ["corosync-tools", "crm_simulate", "pacemaker-tools"];
+pub const TOOLS: [&str; 3] = ["corosync-tools", "crm_simulate", "pacemaker-tools"];
 
 /// Returns the tools that are symbolic links to a program, in its folder.
-pub(crate) fn links(program: &str) -> &'static [&'static str] {
+pub fn links(program: &str) -> &'static [&'static str] {
     match program {
         "corosync-tools" => {
             &["corosync-cfgtool", "corosync-cmapctl", "corosync-cpgtool", "corosync-keygen", "corosync-quorumtool"]
@@ -117,24 +117,24 @@ pub(crate) fn completed(program: &str) -> &'static [&'static str] {
 }
 
 /// Returns the name of a program, and those of the links to it. Each has a manual page.
-pub(crate) fn names(program: &'static str) -> impl Iterator<Item = &'static str> {
+pub fn names(program: &'static str) -> impl Iterator<Item = &'static str> {
     std::iter::once(program).chain(links(program).iter().copied())
 }
 
 /// A program that replaces nothing. It has a unit and a manual page with its name.
-pub(crate) const VIEWER: &str = "cluster-status";
+pub const VIEWER: &str = "cluster-status";
 
 /// Returns all programs for corosync and pacemaker, daemons first.
-pub(crate) fn programs() -> impl Iterator<Item = &'static str> {
+pub fn programs() -> impl Iterator<Item = &'static str> {
     DAEMONS.into_iter().chain([REMOTE_DAEMON, NOTIFIER]).chain(TOOLS).chain([VIEWER])
 }
 
 /// Folders to install into, with GNU's names. Unset ones follow from the prefix, as on Debian.
 #[derive(Args, Clone, Debug, Default)]
-pub(crate) struct Layout {
+pub struct Layout {
     /// Folder to put before every path, for packaging.
     #[arg(long, default_value = "")]
-    pub(crate) destdir: String,
+    pub destdir: String,
     #[arg(long, default_value = "")]
     prefix: String,
     #[arg(long, default_value = "")]
@@ -166,11 +166,12 @@ fn given_or(given: &str, otherwise: impl FnOnce() -> String) -> String {
 
 impl Layout {
     /// Returns the default layout below `destdir`.
-    pub(crate) fn below(destdir: &Path) -> Layout {
+    pub fn below(destdir: &Path) -> Layout {
         Layout { destdir: destdir.display().to_string(), ..Layout::default() }
     }
     /// Returns the layout with another prefix.
-    pub(crate) fn with_prefix(self, prefix: &str) -> Layout {
+    #[must_use]
+    pub fn with_prefix(self, prefix: &str) -> Layout {
         Layout { prefix: prefix.to_owned(), ..self }
     }
     /// Returns the layout with the libraries beside Debian's, in a folder of their own.
@@ -178,7 +179,7 @@ impl Layout {
         Layout { has_own_libdir: true, ..self }
     }
     /// Returns `--prefix`, by default `/usr`.
-    pub(crate) fn prefix(&self) -> String {
+    pub fn prefix(&self) -> String {
         given_or(&self.prefix, || "/usr".to_owned())
     }
     /// Returns `given`, or `PREFIX/folder` if `given` is empty.
@@ -199,13 +200,13 @@ impl Layout {
         self.below_prefix(&self.libdir, &format!("lib/{}-linux-gnu", std::env::consts::ARCH))
     }
     /// Returns the libraries' folder. By default it is not one that the loader searches before Debian's.
-    pub(crate) fn libdir(&self) -> String {
+    pub fn libdir(&self) -> String {
         let folder = self.multiarch();
         let is_own = self.has_own_libdir || self.libdir.is_empty() && self.is_searched_first();
         if is_own { format!("{folder}/{LIBRARY_FOLDER}") } else { folder }
     }
     /// Returns the folder of the libraries that only have the public API.
-    pub(crate) fn standalone_libdir(&self) -> String {
+    pub fn standalone_libdir(&self) -> String {
         format!("{}/{STANDALONE_FOLDER}", self.libdir())
     }
     /// Returns whether the installation takes the place of the system's packages.
@@ -225,7 +226,7 @@ impl Layout {
         self.below_prefix(&self.sbindir, "sbin")
     }
     /// Returns the folder of pacemaker's daemons, which only `pacemakerd` starts.
-    pub(crate) fn pacemaker_daemons(&self) -> String {
+    pub fn pacemaker_daemons(&self) -> String {
         self.below_prefix(&self.daemondir, "lib/pacemaker")
     }
     /// Returns the folder of Heartbeat's daemons.
@@ -233,7 +234,7 @@ impl Layout {
         format!("{}/libexec/heartbeat", self.prefix())
     }
     /// Returns the path of a daemon or command-line program.
-    pub(crate) fn program(&self, name: &str) -> String {
+    pub fn program(&self, name: &str) -> String {
         let is_daemon = name.starts_with("pacemaker-") && DAEMONS.contains(&name);
         let folder = if is_daemon {
             self.pacemaker_daemons()
@@ -245,7 +246,7 @@ impl Layout {
         format!("{folder}/{name}")
     }
     /// Returns `--includedir`, by default `PREFIX/include`.
-    pub(crate) fn includedir(&self) -> String {
+    pub fn includedir(&self) -> String {
         self.below_prefix(&self.includedir, "include")
     }
     /// Returns `--mandir`, by default `PREFIX/share/man`.
@@ -261,7 +262,7 @@ impl Layout {
         given_or(&self.localstatedir, || self.system_folder("var"))
     }
     /// Returns the path of corosync's unit. By default it does not have the name of Debian's if systemd would prefer it.
-    pub(crate) fn unit(&self) -> String {
+    pub fn unit(&self) -> String {
         let folder = given_or(&self.unitdir, || self.system_folder("lib/systemd/system"));
         let is_own = self.unitdir.is_empty() && self.is_searched_first();
         format!("{folder}/{}corosync.service", if is_own { "systole-" } else { "" })
@@ -276,11 +277,11 @@ impl Layout {
         if self.prefix() == "/usr" { format!("/{folder}") } else { format!("{}/{folder}", self.prefix()) }
     }
     /// Returns where a path is installed: below DESTDIR, if it is set.
-    pub(crate) fn with_destdir(&self, path: &str) -> PathBuf {
+    pub fn with_destdir(&self, path: &str) -> PathBuf {
         PathBuf::from(format!("{}{path}", self.destdir))
     }
     /// Fills in a template's variables, such as `@prefix@`.
-    pub(crate) fn fill(&self, template: &str) -> String {
+    pub fn fill(&self, template: &str) -> String {
         let variables = [
             ("@prefix@", self.prefix()),
             ("@libdir@", self.libdir()),
@@ -295,18 +296,29 @@ impl Layout {
 }
 
 /// Returns the project's folder.
-pub(crate) fn root() -> PathBuf {
+pub fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).map(Path::to_owned).unwrap_or_default()
 }
 
+/// Returns all files in and below a folder, sorted.
+pub fn list_files(folder: &Path) -> Result<Vec<PathBuf>> {
+    let entries = std::fs::read_dir(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
+    let mut found = Vec::new();
+    for path in entries.flatten().map(|entry| entry.path()) {
+        if path.is_dir() { found.extend(list_files(&path)?) } else { found.push(path) }
+    }
+    found.sort();
+    Ok(found)
+}
+
 /// Returns the path of this program.
-pub(crate) fn program() -> Result<PathBuf> {
+pub fn program() -> Result<PathBuf> {
     std::env::current_exe().map_err(|error| format!("can't find this program's path: {error}"))
 }
 
 /// Returns cargo's target folder, in which this program was built.
-pub(crate) fn target() -> Result<PathBuf> {
-    program()?.ancestors().nth(2).map(Path::to_owned).ok_or_else(|| "no target folder".to_owned())
+pub fn target() -> Result<PathBuf> {
+    testkit::library::profile_folder().parent().map(Path::to_owned).ok_or_else(|| "no target folder".to_owned())
 }
 
 impl Generation {
@@ -317,7 +329,7 @@ impl Generation {
     }
 
     /// Returns the folder with Systole's headers.
-    pub(crate) fn headers(&self) -> PathBuf {
+    pub fn headers(&self) -> PathBuf {
         root().join(if *self == OLDER { "include/pacemaker" } else { "include/pacemaker-3" })
     }
 }

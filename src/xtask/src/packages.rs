@@ -9,101 +9,103 @@ use std::{path::PathBuf, process::Command};
 use testkit::scheduler_cases::DEBIAN;
 
 /// Checks that all packages for a build are installed. Installs missing ones as root; otherwise the error names them.
-pub(crate) fn for_build() -> Result<()> {
+pub fn for_build() -> Result<()> {
     ensure_installed(&BUILD)
 }
 
-/// Installs the missing packages for building Debian packages; see [`ensure_installed`].
+/// Installs the missing packages for building Debian packages.
 pub(crate) fn for_deb() -> Result<()> {
     ensure_installed(&BUILD)?;
     ensure_installed(&DEB)
 }
 
-/// Installs the missing packages for building RPM packages; see [`ensure_installed`].
-pub(crate) fn for_rpm() -> Result<()> {
+/// Installs the missing packages for building RPM packages.
+pub fn for_rpm() -> Result<()> {
     ensure_installed(&crate::requirements::RPM)
 }
 
-/// Installs the missing packages for the demo; see [`ensure_installed`].
-pub(crate) fn for_demo() -> Result<()> {
+/// Installs the missing packages for the demo.
+pub fn for_demo() -> Result<()> {
     ensure_installed(&[&BUILD[..], &STACK].concat())
 }
 
-/// Installs the missing packages for the playground; see [`ensure_installed`].
-pub(crate) fn for_playground() -> Result<()> {
+/// Installs the missing packages for the playground.
+pub fn for_playground() -> Result<()> {
     ensure_installed(&[&BUILD[..], &STACK, &PLAYGROUND].concat())
 }
 
-/// Installs the missing packages for the linters; see [`ensure_installed`].
+/// Installs the missing packages for the linters.
 pub(crate) fn for_lint() -> Result<()> {
     ensure_installed(&[&BUILD[..], &LINT].concat())
 }
 
-/// Installs the missing packages for clusters with pacemaker and other software; see [`ensure_installed`]. Also unpacks
+/// Installs the missing packages for clusters with pacemaker and other software. Also unpacks
 /// `pacemaker-remoted`.
-pub(crate) fn for_pacemaker() -> Result<()> {
+pub fn for_pacemaker() -> Result<()> {
     for_playground()?;
     ensure_installed(&CLUSTER_SOFTWARE)?;
     unpack(&UNPACKED)
 }
 
-/// Installs the missing packages for the tests of the web page; see [`ensure_installed`].
-pub(crate) fn for_browser() -> Result<()> {
+/// Installs the missing packages for the tests of the web page.
+pub fn for_browser() -> Result<()> {
     for_pacemaker()?;
     ensure_installed(&crate::requirements::BROWSER)
 }
 
-/// Installs the missing packages for the drill; see [`ensure_installed`]. Also unpacks `pacemaker-remoted`.
-pub(crate) fn for_drill() -> Result<()> {
+/// Installs the missing packages for the drill. Also unpacks `pacemaker-remoted`.
+pub fn for_drill() -> Result<()> {
     for_demo()?;
     ensure_installed(&DRILL)?;
     unpack(&UNPACKED)
 }
 
-/// Installs the missing packages for pacemaker's tests of its fencer; see [`ensure_installed`].
-pub(crate) fn for_fencing() -> Result<()> {
+/// Installs the missing packages for pacemaker's tests of its fencer.
+pub fn for_fencing() -> Result<()> {
     for_build()?;
     ensure_installed(&FENCING)
 }
 
-/// Installs the missing packages for pacemaker's lab; see [`ensure_installed`]. Also unpacks `pacemaker-remoted`.
-pub(crate) fn for_lab() -> Result<()> {
+/// Installs the missing packages for pacemaker's lab. Also unpacks `pacemaker-remoted`.
+pub fn for_lab() -> Result<()> {
     for_demo()?;
     ensure_installed(&LAB)?;
     unpack(&UNPACKED)
 }
 
-/// Installs the missing packages for making a Debian system; see [`ensure_installed`].
+/// Installs the missing packages for making a Debian system.
 pub(crate) fn for_debootstrap() -> Result<()> {
     ensure_installed(&DEBOOTSTRAP)
 }
 
-/// Installs the missing packages for a build for arm64; see [`ensure_installed`].
-pub(crate) fn for_arm64() -> Result<()> {
+/// Installs the missing packages for a build for arm64.
+pub fn for_arm64() -> Result<()> {
     ensure_installed(&BUILD)?;
     ensure_installed(&ARM64)
 }
 
-/// Installs the missing packages for members with their own kernels; see [`ensure_installed`].
-pub(crate) fn for_machines() -> Result<()> {
+/// Installs the missing packages for members with their own kernels.
+pub fn for_machines() -> Result<()> {
     for_deb()?;
     ensure_installed(&[&STACK[..], &MACHINES].concat())
 }
 
-/// Installs the missing packages for tests and benchmarks; see [`ensure_installed`]. Also unpacks `pacemaker-remoted`.
-pub(crate) fn for_check() -> Result<()> {
+/// Installs the missing packages for tests and benchmarks. Also unpacks `pacemaker-remoted`, and downloads pacemaker's sources.
+pub fn for_check() -> Result<()> {
     ensure_installed(&[&BUILD[..], &DEB, &LINT, &CHECK, &STACK, &DRILL].concat())?;
-    unpack(&UNPACKED)
+    unpack(&UNPACKED)?;
+    DEBIAN.into_iter().try_for_each(|release| pacemaker_source_of(release).map(drop))
 }
 
-/// Installs the missing packages for building the C examples in every way; see [`ensure_installed`].
-pub(crate) fn for_examples() -> Result<()> {
+/// Installs the missing packages for building the C examples in every way.
+pub fn for_examples() -> Result<()> {
     for_check()?;
     ensure_installed(&crate::requirements::EXAMPLES)
 }
 
 /// Downloads a package and unpacks it as the target folder's `debian`, unless the required file is there.
 fn unpack(requirement: &Requirement) -> Result<()> {
+    let _lock = run::lock("unpacking")?;
     let folder = layout::target()?.join("debian");
     if folder.join(requirement.file).exists() {
         return Ok(());
@@ -114,11 +116,11 @@ fn unpack(requirement: &Requirement) -> Result<()> {
                   && rm -rf \"$3\" && mv \"$1\" \"$3\"";
     let mut command = Command::new("sh");
     command.args(["-ec", script, "sh"]).arg(fresh).arg(requirement.package).arg(folder);
-    run::run(&mut command)
+    run::output(&mut command).map(drop)
 }
 
 /// Returns the folder with the sources of the pacemaker that this machine has installed. See [`pacemaker_source_of`].
-pub(crate) fn pacemaker_source() -> Result<PathBuf> {
+pub fn pacemaker_source() -> Result<PathBuf> {
     let installed =
         run::output(Command::new("dpkg-query").args(["--show", "--showformat=${Version}", "pacemaker-common"]))?;
     let found = DEBIAN.into_iter().find(|(version, _)| installed.starts_with(version));
@@ -126,8 +128,9 @@ pub(crate) fn pacemaker_source() -> Result<PathBuf> {
 }
 
 /// Returns the folder with the sources and schemas of a version that is in one of Debian's suites. Downloads them the first time.
-pub(crate) fn pacemaker_source_of((version, suite): (&str, &str)) -> Result<PathBuf> {
+pub fn pacemaker_source_of((version, suite): (&str, &str)) -> Result<PathBuf> {
     let folder = layout::target()?.join(format!("pacemaker-{version}"));
+    let _lock = run::lock("downloading")?;
     if !folder.exists() {
         println!("downloading: the sources of pacemaker {version}");
         run::output(
@@ -143,9 +146,9 @@ const SERVICE_TOOLS: [&str; 6] =
 
 /// Returns the command that installs packages without enabling or starting a service, and without removing a package.
 ///
-/// Their scripts find replacements for [`SERVICE_TOOLS`] first in `PATH`. Unlike a mount, that needs no privilege, and unlike a
+/// Their scripts find replacements for the service tools first in `PATH`. Unlike a mount, that needs no privilege, and unlike a
 /// `policy-rc.d`, it leaves nothing on the system if it is interrupted.
-fn apt_install(packages: &[&str]) -> Result<Command> {
+pub fn apt_install(packages: &[&str]) -> Result<Command> {
     let tools = layout::target()?.join("service-tools");
     for name in SERVICE_TOOLS {
         let script = include_str!("scripts/packages-service-tool.sh");
@@ -178,36 +181,16 @@ fn ensure_installed(requirements: &[Requirement]) -> Result<()> {
         return Err(format!("packages are missing; as root: {install}"));
     }
 
-    run::run(Command::new("apt-get").args(["update", "-q"]))?;
+    let _lock = run::lock("installing")?;
+    run::output(Command::new("apt-get").args(["update", "-q"]))?;
     let plan = run::output(apt_install(&packages)?.arg("--simulate"))
         .map_err(|error| format!("{error}; by hand: {install}"))?;
     let all: Vec<&str> = plan.lines().filter_map(|line| line.strip_prefix("Inst ")?.split(' ').next()).collect();
     println!("Installing {} packages, without enabling or starting any service: {}", all.len(), all.join(" "));
 
-    run::run(&mut apt_install(&packages)?).map_err(|error| format!("{error}; by hand: {install}"))?;
+    run::logged("installing", &mut apt_install(&packages)?).map_err(|error| format!("{error}; by hand: {install}"))?;
     match missing_packages(requirements) {
         still if still.is_empty() => Ok(()),
         still => Err(format!("still missing after installing: {}", still.join(" "))),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_package_script_enables_services_only_with_the_real_tools() {
-        if !testkit::needs::has_files(&["/usr/bin/deb-systemd-helper"], "init-system-helpers") {
-            return;
-        }
-        let links_with = |path: &str| {
-            let script = include_str!("scripts/packages-test-postinst.sh");
-            run::output(Command::new("/bin/sh").args(["-ec", script]).env("PATH", path)).unwrap()
-        };
-        assert_eq!(links_with("/usr/sbin:/usr/bin:/bin"), "S01new\nnew.service\n");
-
-        let apt = apt_install(&[]).unwrap();
-        let path = apt.get_args().find_map(|option| option.to_str()?.strip_prefix("DPkg::Path=")).unwrap();
-        assert_eq!(links_with(path), "K01new\nK01old\n");
     }
 }

@@ -7,13 +7,13 @@ use std::{
 };
 
 /// Returns how many processors there are.
-pub(crate) fn processors() -> usize {
+pub fn processors() -> usize {
     thread::available_parallelism().map_or(1, usize::from)
 }
 
 /// Calls `work` with each item, `width` items at a time, in the items' order. `report` gets each result as soon as it is
 /// available, on the caller's thread.
-pub(crate) fn run<T: Send, R: Send>(items: Vec<T>, width: usize, work: impl Fn(T) -> R + Sync, report: impl FnMut(R)) {
+pub fn run<T: Send, R: Send>(items: Vec<T>, width: usize, work: impl Fn(T) -> R + Sync, report: impl FnMut(R)) {
     let waiting = Mutex::new(VecDeque::from(items));
     let next = || waiting.lock().unwrap_or_else(PoisonError::into_inner).pop_front();
     let (sender, results) = mpsc::channel();

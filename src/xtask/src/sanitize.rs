@@ -2,24 +2,18 @@
 //!
 //! The tests are the usual ones. They put the script in [`SANITIZER`] before each program, and that swaps the libraries.
 
-use crate::{Result, build, check, hosts, install, layout, packages, run, tally::Tally};
+use crate::{Result, build, install, layout, packages, run, tally::Tally};
 use std::{fs, path::Path, process::Command};
-use testkit::{
-    cluster::power::install_script,
-    memory::{self, SANITIZER},
-};
+use testkit::{cluster::power::install_script, memory::SANITIZER};
 
-pub(crate) fn sanitize() -> Result<()> {
+/// Builds the libraries, and starts the suites that load them.
+pub fn sanitize() -> Result<()> {
     let folder = layout::target()?.join("sanitize");
-    if memory::sanitizer().is_some() {
-        return run_tests(&folder);
-    }
-
-    hosts::require_rights()?;
+    testkit::lan::require_rights()?;
     packages::for_check()?;
+    crate::debian_13::system()?;
     build_libraries(&folder)?;
-    // Safe code can only set a variable for a new process.
-    run::run(Command::new(layout::program()?).arg("sanitize").env(SANITIZER, folder.join("run")))
+    run_tests(&folder)
 }
 
 fn build_libraries(folder: &Path) -> Result<()> {
@@ -42,7 +36,11 @@ fn build_libraries(folder: &Path) -> Result<()> {
 /// Runs the tests. Each library must have been loaded, and there must be no report, not even from a child that no test watches.
 fn run_tests(folder: &Path) -> Result<()> {
     let mut tally = Tally::default();
-    check::run_c_programs(&mut tally)?;
+    for (suite, only) in [("components", "libraries/"), ("components-slow", "libraries/"), ("c-programs", "")] {
+        let mut runner = Command::new(layout::program()?);
+        runner.args(["run", suite]).env(SANITIZER, folder.join("run"));
+        tally.record(suite, run::run(runner.envs([("ONLY", only), ("TEST_BUILD", "1"), ("DEBIAN_13", "yes")])));
+    }
 
     let loaded = fs::read_to_string(folder.join("loaded")).unwrap_or_default();
     for library in build::all_libraries().iter().map(|name| format!("lib{name}.so")) {

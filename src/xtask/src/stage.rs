@@ -3,7 +3,7 @@
 use crate::{
     Result, build, install,
     layout::{self, LIBRARIES, Layout},
-    test_programs,
+    settings,
 };
 use std::{
     fs,
@@ -11,50 +11,34 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The build that a suite runs.
-#[derive(clap::Args)]
-#[group(skip)]
-pub(crate) struct Choice {
-    /// Use the staged files without building them again.
-    #[arg(long)]
-    staged: bool,
-    /// Use the build of `make check` instead of that for release.
-    #[arg(long)]
-    test_build: bool,
-    /// Use the installation in this subdirectory of the target directory, such as an earlier version's.
-    #[arg(long)]
-    tree: Option<String>,
-}
-
-impl Choice {
-    /// Returns the stage, after building and filling it unless that was declined.
-    pub(crate) fn stage(&self) -> Result<Stage> {
-        if let Some(name) = &self.tree {
-            return Stage::in_target(name, "release");
-        }
-        match (self.staged, self.test_build) {
-            (true, true) => Stage::for_tests(),
-            (true, false) => Stage::for_release(),
-            (false, true) => test_programs::build().and_then(|_| stage_for_tests()),
-            (false, false) => build_and_stage(),
-        }
-    }
-}
+/// The variable in which the runner names the build that it has staged: `release`, or else that of the suites.
+pub(crate) const STAGED_BUILD: &str = "SYSTOLE_STAGED_BUILD";
 
 /// A staged installation with prefix `/usr`.
 #[derive(Debug, Clone)]
-pub(crate) struct Stage {
+pub struct Stage {
     /// The folder that stands for `/`.
-    pub(crate) root: PathBuf,
+    pub root: PathBuf,
     /// The shared libraries' folder.
-    pub(crate) libdir: PathBuf,
+    pub libdir: PathBuf,
     /// The folder above `corosync/`.
-    pub(crate) includedir: PathBuf,
+    pub includedir: PathBuf,
     /// The folder that cargo has built the files in.
-    pub(crate) built: PathBuf,
+    pub built: PathBuf,
 }
 
 impl Stage {
+    /// Returns what a system test runs: the installation that `TREE` names, or the one that the runner has staged. Under plain
+    /// cargo, stages the files that were built with the test.
+    pub fn under_test() -> Result<Stage> {
+        match settings::text(STAGED_BUILD).as_str() {
+            _ if settings::is_set("TREE") => Stage::in_target(&settings::text("TREE"), "release"),
+            "release" => Stage::for_release(),
+            "" => fill(Stage { built: testkit::library::built_folder(), ..Stage::in_target("stage-for-cargo", "")? }),
+            _ => Stage::for_tests(),
+        }
+    }
+
     /// Returns the stage of the release build, even if it is empty.
     pub(crate) fn for_release() -> Result<Stage> {
         Stage::in_target("stage", "release")
@@ -62,11 +46,11 @@ impl Stage {
 
     /// Returns the stage of what was built for the tests, even if it is empty.
     pub(crate) fn for_tests() -> Result<Stage> {
-        Stage::in_target("stage-for-tests", "debug")
+        Stage::in_target("stage-for-tests", build::SUITES)
     }
 
     /// Returns the paths of the stage in the target folder's subfolder `name`. Creates nothing.
-    pub(crate) fn in_target(name: &str, built: &str) -> Result<Stage> {
+    pub fn in_target(name: &str, built: &str) -> Result<Stage> {
         let root = layout::target()?.join(name);
         let layout = Layout::below(&root);
         Ok(Stage {
@@ -78,13 +62,13 @@ impl Stage {
     }
 
     /// Returns the path of a staged daemon or command-line program.
-    pub(crate) fn program(&self, name: &str) -> PathBuf {
+    pub fn program(&self, name: &str) -> PathBuf {
         let layout = Layout::below(&self.root);
         layout.with_destdir(&layout.program(name))
     }
 
     /// Returns a folder with corosync's libraries only, for programs that need pacemaker's from Debian.
-    pub(crate) fn corosync_libraries(&self) -> Result<PathBuf> {
+    pub fn corosync_libraries(&self) -> Result<PathBuf> {
         let folder = self.root.join("corosync-libraries");
         if folder.exists() { Ok(folder) } else { Err(format!("{} is missing: make", folder.display())) }
     }
@@ -103,7 +87,7 @@ impl Stage {
 }
 
 /// Builds everything for release and fills the stage again.
-pub(crate) fn build_and_stage() -> Result<Stage> {
+pub fn build_and_stage() -> Result<Stage> {
     build::build()?;
     fill(Stage::for_release()?)
 }
@@ -114,18 +98,18 @@ pub(crate) fn stage_for_tests() -> Result<Stage> {
 }
 
 /// Fills a stage with all that was built for it.
-pub(crate) fn fill(stage: Stage) -> Result<Stage> {
+pub fn fill(stage: Stage) -> Result<Stage> {
     reinstall(stage, install::install_from)
 }
 
 /// Builds what the demo runs and fills a stage of its own.
-pub(crate) fn build_and_stage_for_demo() -> Result<Stage> {
+pub fn build_and_stage_for_demo() -> Result<Stage> {
     build::build_for_demo()?;
     reinstall(Stage::in_target("stage-for-demo", "demo")?, install::install_built)
 }
 
 /// Builds what the playground runs and fills a stage of its own.
-pub(crate) fn build_and_stage_for_playground() -> Result<Stage> {
+pub fn build_and_stage_for_playground() -> Result<Stage> {
     build::build_for_playground()?;
     reinstall(Stage::in_target("stage-for-playground", "demo")?, install::install_built)
 }

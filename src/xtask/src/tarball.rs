@@ -1,19 +1,18 @@
 //! `make tarball`: an archive with the sources of the commit and of all crates, which builds without network access.
 
 use crate::{
-    Result, layout, packages, run,
+    Result, layout, run,
     version::{self, Version},
 };
 use core_types::COROSYNC_VERSION;
 use std::{fs, process::Command};
-use testkit::library::Folder;
 
 /// Writes the commit's files to the folder `$0`, with the crates in `vendor`, and packs them. `$1` is the time of all files. A
 /// commit always gives the same bytes.
 const PACK: &str = include_str!("scripts/tarball-pack.sh");
 
 /// Packs the sources in the target folder.
-pub(crate) fn tarball() -> Result<()> {
+pub fn tarball() -> Result<()> {
     let version = Version::read()?;
     if version.name.ends_with(version::CHANGED) {
         return Err("files differ from the commit's: commit them first".to_owned());
@@ -36,7 +35,8 @@ pub(crate) fn tarball() -> Result<()> {
     Ok(())
 }
 
-fn rpm_spec(version: &Version) -> Result<String> {
+/// Returns the spec file of the RPM packages.
+pub fn rpm_spec(version: &Version) -> Result<String> {
     let spec = fs::read_to_string(layout::root().join("packaging/systole.spec.in"))
         .map_err(|error| format!("packaging/systole.spec.in: {error}"))?;
     let date = run::output(Command::new("date").env("LC_ALL", "C").args([
@@ -48,15 +48,4 @@ fn rpm_spec(version: &Version) -> Result<String> {
         .replace("@VERSION@", &version.name)
         .replace("@COROSYNC@", COROSYNC_VERSION)
         .replace("@DATE_AND_AUTHOR@", &format!("{} {}", date.trim(), version.maintainer)))
-}
-
-/// Builds the RPM packages from the release build. A daemon must be stripped, and `systole-debuginfo` must have its line tables.
-pub(crate) fn check_rpm() -> Result<()> {
-    packages::for_rpm()?;
-    let (version, folder) = (Version::read()?, Folder::new("rpm"));
-    fs::write(folder.0.join("systole.spec"), rpm_spec(&version)?).map_err(|error| format!("systole.spec: {error}"))?;
-
-    let mut shell = Command::new("sh");
-    shell.args(["-ec", include_str!("scripts/tarball-check-rpm.sh")]).arg(&folder.0).arg(&version.name);
-    run::run(shell.env("SYSTOLE_XTASK", layout::program()?).current_dir(layout::root()))
 }

@@ -4,25 +4,25 @@ use crate::{Result, layout, run};
 use std::{fs, process::Command};
 
 /// The file in source archives that says what git says in a clone: version, time and maintainer, one on each line.
-pub(crate) const FILE: &str = "VERSION";
+pub const FILE: &str = "VERSION";
 
 /// The end of a version's name if files differ from the commit's.
-pub(crate) const CHANGED: &str = ".changed";
+pub const CHANGED: &str = ".changed";
 
 /// A version of the sources.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Version {
+pub struct Version {
     /// For example `0.1.0+292.g7e09dda`. Later commits have higher versions.
-    pub(crate) name: String,
+    pub name: String,
     /// The commit's time in seconds since 1970. Files in packages have no later times, so that each build gives the same bytes.
-    pub(crate) time: u64,
+    pub time: u64,
     /// The committer's name and address.
     pub(crate) maintainer: String,
 }
 
 impl Version {
     /// Reads the version from the source archive's file, or else from git.
-    pub(crate) fn read() -> Result<Version> {
+    pub fn read() -> Result<Version> {
         match fs::read_to_string(layout::root().join(FILE)) {
             Ok(text) => Version::parse(&text).ok_or_else(|| format!("{FILE}: not a version, a time and a maintainer")),
             Err(_) => Version::of_commit(),
@@ -53,7 +53,7 @@ impl Version {
     }
 
     /// Returns the text of [`FILE`].
-    pub(crate) fn to_text(&self) -> String {
+    pub fn to_text(&self) -> String {
         format!("{}\n{}\n{}\n", self.name, self.time, self.maintainer)
     }
 }

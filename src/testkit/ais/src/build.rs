@@ -35,7 +35,7 @@ impl Build {
         for (name, major) in LIBRARIES {
             drop(library::build_library(name, major));
         }
-        Build::in_folder(&library::daemon("aisd").with_file_name(""))
+        Build::in_folder(&library::program("aisd").with_file_name(""))
     }
 
     /// Uses what cargo has built in a folder such as `target/release`. Libraries that no program uses may be missing.

@@ -40,7 +40,7 @@ impl Corosync {
     pub fn program(self) -> PathBuf {
         match self {
             Corosync::Debian => DEBIAN_COROSYNC.into(),
-            Corosync::Systole => library::daemon("corosync"),
+            Corosync::Systole => library::program("corosync"),
         }
     }
 }

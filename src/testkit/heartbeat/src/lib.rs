@@ -147,7 +147,7 @@ impl HeartbeatHosts {
     pub fn select_program(&self, host: usize, path: &str, origin: Origin) {
         let source = match origin {
             Origin::Debian => PathBuf::from(path),
-            Origin::Systole => library::daemon(path.rsplit('/').next().unwrap_or(path)),
+            Origin::Systole => library::program(path.rsplit('/').next().unwrap_or(path)),
         };
         self.install(host, &source, path, 0o755);
         if path == HEARTBEAT {

@@ -73,6 +73,12 @@ impl Member {
         Member { parts: Parts::One(part), ..self }
     }
 
+    /// Returns the same system without Systole.
+    #[must_use]
+    pub const fn with_upstream(self) -> Member {
+        Member { parts: Parts::None, ..self }
+    }
+
     /// Returns the same member with its own [kernel](super::kernel).
     #[must_use]
     pub const fn with_kernel(self) -> Member {

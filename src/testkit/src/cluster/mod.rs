@@ -92,7 +92,8 @@ pub struct Cluster {
     others: Vec<Program>,
     /// For each host, the files that replace its system's, each with the path of that one.
     mounts: Vec<Vec<(PathBuf, String)>>,
-    folder: PathBuf,
+    /// The folder with the logs.
+    pub folder: PathBuf,
     /// Dropped last: a host ends only after all its processes were waited for.
     lan: Arc<Mutex<Lan>>,
 }

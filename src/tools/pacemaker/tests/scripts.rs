@@ -145,7 +145,7 @@ fn a_report_has_compressed_logs_and_names_a_damaged_one() {
 #[test]
 fn the_advised_command_brings_a_node_its_missing_secrets() {
     let Some(host) = host() else { return };
-    let follow = include_str!("../../../xtask/src/forecasts/advice/follow.sh");
+    let follow = include_str!("../../../system-tests/cluster-status/src/advice/follow.sh");
     let found = shell(&host, &format!("{CIB}{follow}scripts={SCRIPTS}\n{}", include_str!("scripts/scripts-advice.sh")));
     assert_eq!(found.stdout, "= 0\n= 0\n", "{}", found.stderr);
 }

@@ -5,19 +5,12 @@
 //! package restores Debian's files. [`standalone`] has the packages that take the place of Debian's, and [`families`]
 //! those of Heartbeat and AIS.
 
-pub(crate) mod check;
 mod contents;
 mod copyright;
 mod families;
-pub(crate) mod guide;
-pub(crate) mod layouts;
-pub(crate) mod migration;
-pub(crate) mod regression;
-pub(crate) mod release;
-mod repository;
+pub mod repository;
 mod scripts;
-mod standalone;
-pub(crate) mod viewer;
+pub mod standalone;
 
 use crate::{
     Result,
@@ -52,14 +45,15 @@ const SYMBOLS: &str = "dbgsym";
 
 /// Who gets the packages.
 #[derive(Clone, Copy)]
-enum Audience {
+pub enum Audience {
+    /// Those who install a release.
     Users,
     /// Tests need no debug symbols, and should not wait for the best compression.
     Tests,
 }
 
 /// Builds everything for release and packs it in the target folder. Signs the repositories with a GnuPG `key`, unless it is empty.
-pub(crate) fn deb(key: &str) -> Result<()> {
+pub fn deb(key: &str) -> Result<()> {
     packages::for_deb()?;
     let key = (!key.is_empty()).then(|| SigningKey::find(key, None)).transpose()?;
     let folder = layout::target()?.join("deb");
@@ -87,17 +81,8 @@ pub(crate) fn deb(key: &str) -> Result<()> {
     Ok(())
 }
 
-/// Builds everything for the tests, and packs it in `folder` as [`deb`] does, without repositories.
-pub(crate) fn pack_test_build(folder: &Path) -> Result<()> {
-    packages::for_deb()?;
-    crate::test_programs::build()?;
-    let stage = stage::stage_for_tests()?;
-    pack_overlays(&stage, folder, Audience::Tests)?;
-    pack_standalone(&stage, folder, Audience::Tests).map(drop)
-}
-
 /// Prints the copyright file of all programs and libraries, for packages of other systems.
-pub(crate) fn print_copyright() -> Result<()> {
+pub fn print_copyright() -> Result<()> {
     let standalone = crate::generation::standalone_products();
     let mut products: Vec<&str> = contents::packages().iter().flat_map(Package::products).collect();
     products.extend(crate::families::products().collect::<Vec<_>>());
@@ -107,7 +92,7 @@ pub(crate) fn print_copyright() -> Result<()> {
 }
 
 /// Packs the staged files in a new folder. Returns the packages' paths.
-fn pack(stage: &Stage, folder: &Path, audience: Audience) -> Result<Vec<PathBuf>> {
+pub fn pack(stage: &Stage, folder: &Path, audience: Audience) -> Result<Vec<PathBuf>> {
     if folder.exists() {
         // apt would get several versions of each package.
         fs::remove_dir_all(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
@@ -120,7 +105,7 @@ fn pack(stage: &Stage, folder: &Path, audience: Audience) -> Result<Vec<PathBuf>
 }
 
 /// Does the same as [`pack`], and also packs Heartbeat and AIS, in folders below `folder`.
-fn pack_overlays(stage: &Stage, folder: &Path, audience: Audience) -> Result<Vec<PathBuf>> {
+pub fn pack_overlays(stage: &Stage, folder: &Path, audience: Audience) -> Result<Vec<PathBuf>> {
     let mut paths = pack(stage, folder, audience)?;
     for family in &FAMILIES {
         let build = Build::new(&folder.join(family.name), audience)?;
@@ -132,7 +117,7 @@ fn pack_overlays(stage: &Stage, folder: &Path, audience: Audience) -> Result<Vec
 }
 
 /// Packs the standalone packages for each Debian release in a folder such as `debian-12` below `folder`. Returns their paths.
-fn pack_standalone(stage: &Stage, folder: &Path, audience: Audience) -> Result<Vec<PathBuf>> {
+pub fn pack_standalone(stage: &Stage, folder: &Path, audience: Audience) -> Result<Vec<PathBuf>> {
     let mut paths = Vec::new();
     for generation in Generation::built() {
         let build = Build::new(&folder.join(generation.folder()), audience)?;
@@ -144,7 +129,7 @@ fn pack_standalone(stage: &Stage, folder: &Path, audience: Audience) -> Result<V
 
 /// Runs a script with the shell of a host and returns its output. The script stops at the first failed command. The
 /// first argument is `$0`.
-fn run_script(mut shell: Command, script: &str, arguments: &[PathBuf]) -> Result<String> {
+pub fn run_script(mut shell: Command, script: &str, arguments: &[PathBuf]) -> Result<String> {
     shell.args(["-ec", script]).args(arguments).env("LC_ALL", "C").env("DEBIAN_FRONTEND", "noninteractive");
     run::output(&mut shell).map_err(|reason| format!("{reason}\nin this script: {script}"))
 }

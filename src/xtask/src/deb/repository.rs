@@ -19,7 +19,7 @@ use std::{
 const INDEX: &str = include_str!("scripts/index.sh");
 
 /// Returns the folder below `folder` that has the repository for a release.
-pub(super) fn path(folder: &Path, generation: &Generation) -> PathBuf {
+pub fn path(folder: &Path, generation: &Generation) -> PathBuf {
     folder.join("apt").join(generation.folder())
 }
 
@@ -41,7 +41,7 @@ fn recipe(parts: &[Package]) -> Recipe {
 }
 
 /// Writes a release's repository below `folder`, with those of the `packed` files that are for it.
-pub(super) fn write(folder: &Path, generation: &Generation, packed: &[PathBuf], audience: Audience) -> Result<PathBuf> {
+pub fn write(folder: &Path, generation: &Generation, packed: &[PathBuf], audience: Audience) -> Result<PathBuf> {
     let repository = path(folder, generation);
     let (parts, others): (Vec<_>, Vec<_>) =
         contents::packages().into_iter().partition(|package| fits(package, generation));
@@ -60,7 +60,7 @@ pub(super) fn write(folder: &Path, generation: &Generation, packed: &[PathBuf], 
 }
 
 /// A GnuPG secret key.
-pub(super) struct SigningKey {
+pub struct SigningKey {
     name: String,
     /// GnuPG's directory, if it is not the user's.
     home: Option<PathBuf>,
@@ -68,7 +68,7 @@ pub(super) struct SigningKey {
 
 impl SigningKey {
     /// Finds a key by its id or its owner's address.
-    pub(super) fn find(name: &str, home: Option<&Path>) -> Result<SigningKey> {
+    pub fn find(name: &str, home: Option<&Path>) -> Result<SigningKey> {
         let key = SigningKey { name: name.to_owned(), home: home.map(Path::to_owned) };
         run::output(key.gpg().args(["--list-secret-keys", "--", name])).map_err(|reason| {
             format!("can't sign with the key `{name}`: {reason}; `gpg --list-secret-keys` shows this user's keys")
@@ -77,7 +77,7 @@ impl SigningKey {
     }
 
     /// Signs a repository, and adds the public key to it. Returns the public key's path.
-    pub(super) fn sign(&self, repository: &Path) -> Result<PathBuf> {
+    pub fn sign(&self, repository: &Path) -> Result<PathBuf> {
         let [index, signed, public] = ["Release", "InRelease", "systole.asc"].map(|name| repository.join(name));
         run::run(self.gpg().args(["--local-user", &self.name, "--clearsign", "--output"]).args([signed, index]))?;
         run::run(self.gpg().arg("--output").arg(&public).args(["--armor", "--export", "--", &self.name]))?;

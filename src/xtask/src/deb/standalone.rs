@@ -21,7 +21,7 @@ const REMOTE: &str = "systole-standalone-remote";
 const DEVELOPMENT: &str = "systole-dev";
 
 /// The names of the packages.
-pub(super) const NAMES: [&str; 5] = [COROSYNC, CLIENTS, MEMBER, REMOTE, DEVELOPMENT];
+pub const NAMES: [&str; 5] = [COROSYNC, CLIENTS, MEMBER, REMOTE, DEVELOPMENT];
 
 /// The name under which programs load libstonithd with dlopen(3), such as `dlm_stonith`. The header of 3.0 still has that of 2.1.
 const LOADED_FENCING_LIBRARY: &str = "libstonithd.so.26";

@@ -8,7 +8,6 @@ pub(crate) mod verify_units;
 use crate::{
     Result, build, former,
     generation::Generation,
-    headers,
     layout::{self, LIBRARIES, Layout, VIEWER},
     manual, run,
 };
@@ -24,7 +23,7 @@ use std::{
 const PACEMAKERD: &str = "/usr/sbin/pacemakerd";
 
 /// The content of a path.
-pub(crate) enum Content {
+pub enum Content {
     /// A copy of a file.
     Copy(PathBuf),
     /// Text made from a template.
@@ -36,7 +35,7 @@ pub(crate) enum Content {
 }
 
 /// A file, link or folder to install.
-pub(crate) struct Item {
+pub struct Item {
     pub(crate) path: PathBuf,
     pub(crate) content: Content,
     mode: u32,
@@ -45,17 +44,18 @@ pub(crate) struct Item {
 }
 
 impl Item {
-    pub(crate) fn new(path: PathBuf, content: Content, mode: u32) -> Item {
+    /// Returns a file with this content and mode.
+    pub fn new(path: PathBuf, content: Content, mode: u32) -> Item {
         Item { path, content, mode, configuration: false }
     }
     /// Returns a configuration file with mode 644, which does not overwrite an existing one.
-    pub(crate) fn configuration(path: PathBuf, text: String) -> Item {
+    pub fn configuration(path: PathBuf, text: String) -> Item {
         Item { path, content: Content::Text(text), mode: 0o644, configuration: true }
     }
 }
 
 /// Installs the release build, removes files that earlier versions left, and prints the number of items.
-pub(crate) fn install(layout: &Layout) -> Result<()> {
+pub fn install(layout: &Layout) -> Result<()> {
     let mut built = build::release_folder()?;
     let stripped = testkit::library::Folder::new("install");
     if layout.destdir.is_empty() {
@@ -103,7 +103,7 @@ fn record_features(pacemakerd: &Path, file: &Path) {
 
 /// Removes the installed files and links, then empty folders, then files of earlier versions. Keeps changed
 /// configuration files, and the record of pacemaker's release, which another installation may use.
-pub(crate) fn uninstall(layout: &Layout) -> Result<()> {
+pub fn uninstall(layout: &Layout) -> Result<()> {
     // files are removed whatever they contain
     for item in all_items(layout, Path::new(""))?.iter().rev() {
         remove_item(item)?;
@@ -112,7 +112,7 @@ pub(crate) fn uninstall(layout: &Layout) -> Result<()> {
 }
 
 /// Installs everything, with the libraries and daemons from the folder `built`. Returns the number of items.
-pub(crate) fn install_from(layout: &Layout, built: &Path) -> Result<usize> {
+pub fn install_from(layout: &Layout, built: &Path) -> Result<usize> {
     let items = all_items(layout, built)?;
     items.iter().try_for_each(install_item)?;
     Ok(items.len())
@@ -308,7 +308,7 @@ pub(crate) fn corosync_settings(layout: &Layout) -> Result<Vec<Item>> {
 }
 
 /// Installs only the manual pages.
-pub(crate) fn install_manuals(layout: &Layout) -> Result<()> {
+pub fn install_manuals(layout: &Layout) -> Result<()> {
     all_pages(layout)?.iter().try_for_each(install_item)
 }
 
@@ -325,7 +325,7 @@ fn header_copies(from: &Path, to: &Path) -> Result<Vec<Item>> {
     let copy = |header: PathBuf| {
         Item::new(to.join(header.strip_prefix(from).unwrap_or(&header)), Content::Copy(header), 0o644)
     };
-    Ok(headers::list_files(from)?.into_iter().map(copy).collect())
+    Ok(layout::list_files(from)?.into_iter().map(copy).collect())
 }
 
 /// Returns the manual pages in the folder `man` with these names, such as `corosync.8`.
@@ -361,7 +361,7 @@ fn file_name(path: &Path) -> String {
 }
 
 /// Returns the files in a folder, sorted.
-pub(crate) fn files(folder: &Path) -> Result<Vec<PathBuf>> {
+pub fn files(folder: &Path) -> Result<Vec<PathBuf>> {
     let entries = fs::read_dir(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
     let mut found: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).filter(|path| path.is_file()).collect();
     found.sort();
@@ -369,7 +369,7 @@ pub(crate) fn files(folder: &Path) -> Result<Vec<PathBuf>> {
 }
 
 /// Writes a file, link or folder, with the folders above it. The error names the path.
-pub(crate) fn install_item(item: &Item) -> Result<()> {
+pub fn install_item(item: &Item) -> Result<()> {
     write_item(item).map_err(|error| format!("{}: {error}", item.path.display()))
 }
 

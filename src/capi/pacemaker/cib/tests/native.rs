@@ -12,7 +12,7 @@ use common::{
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use testkit::library::{assert_same_lines, daemon};
+use testkit::library::{self, assert_same_lines};
 use testkit::pacemaker::{AS_CLUSTER_USER, IN_CLUSTER};
 
 /// A session with the command line tools.
@@ -51,7 +51,7 @@ fn reference_manager_on_systole(folder: &Folder, library: &Folder) -> PathBuf {
 /// Runs a script with each combination of libraries and managers. Fails if the output differs from that of Debian's alone, or if
 /// that has no more than `lines` lines.
 fn compare(name: &str, script: &str, lines: usize) {
-    let (library, manager) = (systole_library(), daemon("pacemaker-based"));
+    let (library, manager) = (systole_library(), library::program("pacemaker-based"));
     let folder = Folder::new(&format!("{name}-mixed-manager"));
     let mixed_manager = reference_manager_on_systole(&folder, &library);
     let (library, manager) = (Some(library.0.as_path()), Some(manager.as_path()));

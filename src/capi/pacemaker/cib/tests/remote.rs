@@ -14,7 +14,7 @@ use std::path::Path;
 use testkit::library::skipped;
 use testkit::{
     host::Host,
-    library::{assert_same_lines, daemon},
+    library::{self, assert_same_lines},
     pacemaker,
 };
 
@@ -51,7 +51,8 @@ fn tools_and_a_program_print_the_same_on_a_remote_manager() {
     if !nix::unistd::geteuid().is_root() {
         return skipped("needs root");
     }
-    let (folder, library, manager) = (Folder::new("remote-program"), systole_library(), daemon("pacemaker-based"));
+    let (folder, library, manager) =
+        (Folder::new("remote-program"), systole_library(), library::program("pacemaker-based"));
     let (library, manager) = (Some(library.0.as_path()), Some(manager.as_path()));
     let program = compile(&folder.0, CALLS);
     let combinations = if sys_tls::has_anonymous_dh("NORMAL") {
@@ -82,7 +83,7 @@ fn passwords_that_are_not_utf8_are_accepted() {
     if !nix::unistd::geteuid().is_root() || needed.iter().any(|path| !Path::new(path).exists()) {
         return skipped("needs root, and Debian's pacemaker and pacemaker-cli-utils");
     }
-    let (library, manager) = (systole_library(), daemon("pacemaker-based"));
+    let (library, manager) = (systole_library(), library::program("pacemaker-based"));
     let prepare = |host: &Host| {
         pacemaker::enable_remote_cib_login(host)?;
         pacemaker::prepare(host, LATIN_1_PASSWORD)

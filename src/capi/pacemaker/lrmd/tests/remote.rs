@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::Stdio;
 use testkit::{
     host::Host,
-    library::{Folder, assert_same_lines, build_library, daemon, skipped, unpacked},
+    library::{self, Folder, assert_same_lines, build_library, skipped, unpacked},
     pacemaker::{self, Running, shell},
 };
 
@@ -93,7 +93,7 @@ fn proxied_clients_get_the_same_replies_with_both_libraries() {
 #[test]
 fn systoles_executor_serves_sessions_and_proxied_clients_as_the_references_does() {
     let Ok(reference) = unpacked(REMOTED).inspect_err(|why| skipped(why)) else { return };
-    let (folder, systole) = (Folder::new("lrmd-remoted"), daemon("pacemaker-execd").with_file_name(REMOTED));
+    let (folder, systole) = (Folder::new("lrmd-remoted"), library::program("pacemaker-execd").with_file_name(REMOTED));
     let program = compile(&folder, "session", include_str!("session.c"));
     let Some(expected) = session(&program, &reference, None) else { return };
     assert!(expected.lines().count() > 200, "{expected}");

@@ -6,7 +6,7 @@ mod common;
 use common::{REFERENCE, compile, host, run};
 use std::path::{Path, PathBuf};
 use testkit::{
-    library::{Folder, assert_same_lines, build_library, daemon},
+    library::{self, Folder, assert_same_lines, build_library},
     pacemaker,
 };
 
@@ -27,7 +27,7 @@ fn a_session_is_the_same_with_both_libraries_and_both_executors() {
     }
     let program = compile(&folder, "session", include_str!("session.c"));
     let (library, systole, reference) =
-        (build_library("lrmd", 28), daemon("pacemaker-execd"), PathBuf::from(REFERENCE));
+        (build_library("lrmd", 28), library::program("pacemaker-execd"), PathBuf::from(REFERENCE));
     let output = |executor, library| session(&program, executor, library).expect("a host, as before");
     let expected = output(&reference, None);
     assert!(expected.lines().count() > 200, "{expected}");

@@ -141,7 +141,7 @@ fn debian_s_tools_have_the_same_results_in_a_cluster() {
 
 #[test]
 fn corosync_is_identified_over_sockets() {
-    let systole = testkit::library::daemon("corosync").display().to_string();
+    let systole = testkit::library::program("corosync").display().to_string();
     for corosync in [COROSYNC, &systole] {
         let Some(host) = host("sockets", &[]) else { return };
         let _corosync = pacemaker::corosync_with(&host, corosync, "qb_ipc_type: socket").expect("corosync");

@@ -18,11 +18,11 @@ pub(crate) fn boot() -> Option<HeartbeatHosts> {
 /// Replaces Debian's daemons of corosync and pacemaker with Systole's.
 pub(crate) fn install_systole(cluster: &HeartbeatHosts, host: usize) {
     for name in ["corosync", "pacemakerd"] {
-        cluster.install(host, &library::daemon(name), &format!("/usr/sbin/{name}"), 0o755);
+        cluster.install(host, &library::program(name), &format!("/usr/sbin/{name}"), 0o755);
     }
     for name in ["attrd", "based", "controld", "execd", "fenced", "schedulerd"].map(|name| format!("pacemaker-{name}"))
     {
-        cluster.install(host, &library::daemon(&name), &format!("/usr/lib/pacemaker/{name}"), 0o755);
+        cluster.install(host, &library::program(&name), &format!("/usr/lib/pacemaker/{name}"), 0o755);
     }
 }
 

@@ -1,0 +1,43 @@
+//! Reads the one list of tests that are known to fail.
+
+use std::fs;
+use xtask::{Result, layout};
+
+pub(crate) const FILE: &str = "src/system-tests/known-failures.txt";
+
+/// The judges' words for a double run and for a wrong fencing. No entry explains a failure that has one of them.
+const INEXCUSABLE: [&str; 5] = ["twice", "Once", "Fencing", "Daemons", "fence "];
+
+/// An entry of the list.
+#[derive(Clone, Debug)]
+pub struct KnownFailure {
+    /// The test's name.
+    pub test: String,
+    /// A part of the failure's message.
+    pub message: String,
+    /// What a user would see.
+    pub symptom: String,
+}
+
+impl KnownFailure {
+    /// Returns whether a test has failed in this way.
+    #[must_use]
+    pub fn explains(&self, failure: &str) -> bool {
+        failure.contains(&self.message) && !INEXCUSABLE.iter().any(|word| failure.contains(word))
+    }
+}
+
+/// Returns the entries of a test program.
+pub fn of_program(name: &str) -> Result<Vec<KnownFailure>> {
+    let text = fs::read_to_string(layout::root().join(FILE)).map_err(|error| format!("{FILE}: {error}"))?;
+
+    let mut entries = Vec::new();
+    for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !line.is_empty() && !line.starts_with('#')) {
+        let cells: Vec<String> =
+            line.split('|').map(|cell| cell.trim().to_owned()).filter(|cell| !cell.is_empty()).collect();
+        let [program, test, message, symptom] =
+            cells.try_into().map_err(|_| format!("{FILE}:{number}: write PROGRAM | TEST | MESSAGE | SYMPTOM"))?;
+        entries.extend((program == name).then_some(KnownFailure { test, message, symptom }));
+    }
+    Ok(entries)
+}

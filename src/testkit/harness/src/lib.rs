@@ -1,0 +1,11 @@
+//! What the generated system tests share: their `main`, known failures, and clusters that run the staged files.
+#![forbid(unsafe_code)]
+
+pub mod abi;
+pub mod hosts;
+pub mod known_failures;
+mod program;
+pub mod trials;
+
+pub use libtest_mimic::Completion;
+pub use program::{Program, Test, select, stage};
