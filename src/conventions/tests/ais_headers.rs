@@ -1,6 +1,6 @@
 //! Generates `include/openais` from the Rust definitions in `src/capi/ais`, and checks that the committed files are equal.
 //!
-//! `SYSTOLE_REWRITE=1 cargo test -p xtask --test ais_headers` writes them.
+//! `SYSTOLE_REWRITE=1 cargo test -p conventions --test ais_headers` writes them.
 
 use cbindgen::{Config, DocumentationStyle, Language, Style};
 use std::{

@@ -8,8 +8,8 @@ use std::{
     process::Command,
 };
 
-/// Crates that only generated code names.
-const GENERATED: [&str; 1] = ["libloading"];
+/// Crates that only generated code names, or that only have a build script.
+const GENERATED: [&str; 2] = ["libloading", "sys-prerequisites"];
 
 /// A crate of this workspace.
 struct Package {
@@ -79,7 +79,8 @@ fn every_dependency_is_used() {
             &mut text,
         );
         for (dependency, _) in package.dependencies {
-            if GENERATED.contains(&dependency.as_str()) {
+            let is_only_loaded = name == "system-libraries" && dependency.starts_with("capi-");
+            if is_only_loaded || GENERATED.contains(&dependency.as_str()) {
                 continue;
             }
             let word = dependency.replace("md-5", "md5").replace('-', "_");

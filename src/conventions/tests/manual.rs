@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 /// Returns the project's folder.
 fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("xtask is two folders below the project's")
+    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("this crate is two folders below the project's")
 }
 
 /// Returns the Markdown files directly in some folders of the project.

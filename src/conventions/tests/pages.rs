@@ -17,7 +17,7 @@ const PAGE_ONLY: [&str; 10] =
 
 /// Returns the project's folder.
 fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("xtask is two folders below the project's")
+    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("this crate is two folders below the project's")
 }
 
 /// Returns the text of a file, by its path in the project. Panics if it can't be read.

@@ -22,19 +22,19 @@ use std::{
 
 const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 /// What the hosts need of the repository, which they cannot see.
-const HOST_FILES: [&str; 2] = ["capi-tests", "src/daemons/execd/tests/agent.sh"];
+const HOST_FILES: [&str; 2] = ["capi-tests", "src/system-tests/components/daemons/tests/execd/agent.sh"];
 /// A source with this word needs what pacemaker 3.0 has removed or keeps internal.
 const ONLY_2_1: &str = "T_ONLY_2_1";
 
-/// Returns a program outside `capi-tests` that runs on the hosts of the folder `group`. `crate_folder` has it in `tests/programs`.
+/// Returns a program outside `capi-tests` that runs on the hosts of the folder `group`. `test_folder` has it in `tests/programs`.
 #[must_use]
-pub fn own_program(crate_folder: &str, group: &str, name: &str, argument: &str) -> Program {
+pub fn own_program(test_folder: &str, group: &str, name: &str, argument: &str) -> Program {
     Program {
         name: format!("{group}/{name} {argument}"),
         binary: format!("{group}/{name}"),
         argument: Some(argument.to_owned()),
         group: group.to_owned(),
-        source: Path::new(crate_folder).join(format!("tests/programs/{name}.c")),
+        source: Path::new(test_folder).join(format!("programs/{name}.c")),
     }
 }
 

@@ -23,18 +23,20 @@ pub struct Generation {
 }
 
 impl Generation {
-    /// Returns the generations whose headers are on this machine. Reports the others as skipped.
+    /// Returns the generations whose headers are on this machine. Reports the others as skipped. `DEBIAN_13=no` leaves out
+    /// the newer one, whose system takes minutes to make.
     #[must_use]
     pub fn all() -> Vec<Generation> {
         let all = [("2.1.5", "/".into()), ("3.0.0", profile_folder().with_file_name("debian-13"))];
+        let count = if std::env::var("DEBIAN_13").is_ok_and(|wanted| wanted == "no") { 1 } else { all.len() };
         let is_there = |generation: &Generation| {
             let is_there = generation.headers().exists();
             if !is_there {
-                skipped(&format!("{} is missing: make pacemaker ONLY=long", generation.headers().display()));
+                skipped(&format!("{} is missing: make setup", generation.headers().display()));
             }
             is_there
         };
-        all.map(|(version, root)| Generation { version, root }).into_iter().filter(is_there).collect()
+        all.map(|(version, root)| Generation { version, root }).into_iter().take(count).filter(is_there).collect()
     }
 
     /// Returns whether this is pacemaker 3.0. C programs then have the macro `PACEMAKER_3`.

@@ -2,6 +2,7 @@
 
 use std::{
     env, fs,
+    io::{Write, stderr},
     os::unix::fs::{MetadataExt, PermissionsExt, symlink},
     path::{Path, PathBuf},
     process::Command,
@@ -21,11 +22,20 @@ pub fn skipped(reason: &str) {
     eprintln!("skipped: {reason}");
 }
 
+/// Reports that this machine's policy forbids a comparison. No set-up can change that, so plain `cargo test` only prints it.
+pub fn forbidden_here(reason: &str) {
+    match env::var_os(COUNTS_SKIPS) {
+        Some(_) => skipped(reason),
+        // `eprintln!` would be captured, and hidden.
+        None => writeln!(stderr(), "skipped: {reason}").expect("standard error is open"),
+    }
+}
+
 /// Returns the arguments with which a test program runs one of its functions as a child program. The function has the attributes
 /// `#[test]` and `#[ignore = "child program"]`, so that `make check` neither runs nor counts it.
 #[must_use]
-pub fn child_arguments(function: &str) -> [&str; 4] {
-    ["--exact", function, "--ignored", "--nocapture"]
+pub fn child_arguments(function: &str) -> [&str; 3] {
+    [function, "--ignored", "--nocapture"]
 }
 
 /// A temporary folder, removed when this is dropped.
@@ -68,6 +78,21 @@ pub fn program(name: &str) -> PathBuf {
     path
 }
 
+/// Returns the path of [`program`] as a word for command lines.
+#[must_use]
+pub fn path_of(name: &str) -> &'static str {
+    program(name).display().to_string().leak()
+}
+
+/// Fails unless a program answers `--help` with its usage. Each package with programs has such a test, because `cargo test`
+/// only builds the programs of packages with integration tests, and the system tests need all of them.
+#[track_caller]
+pub fn assert_help(program: &str) {
+    let output = Command::new(program).arg("--help").output().expect("the program starts");
+    let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    assert!(output.status.success() && text.to_lowercase().contains("usage"), "{}: {text}", output.status);
+}
+
 /// Returns the folder with Systole's programs and C libraries. `cargo test` leaves the libraries in `deps`, so they are linked from
 /// there, as `cargo build` does.
 #[must_use]
@@ -102,7 +127,7 @@ pub fn profile_folder() -> PathBuf {
 /// `make check` has not unpacked the program.
 pub fn unpacked(program: &str) -> Result<PathBuf, String> {
     let path = profile_folder().with_file_name("debian").join("usr/sbin").join(program);
-    if path.exists() { Ok(path) } else { Err(format!("{} is missing: make check unpacks it", path.display())) }
+    if path.exists() { Ok(path) } else { Err(format!("{} is missing: make setup unpacks it", path.display())) }
 }
 
 /// Compiles C source text in `folder` against Debian's headers of pacemaker. `libraries` are the file names to link

@@ -60,7 +60,7 @@ pub fn has_version(program: &str, option: &str, version: &str) -> bool {
     let output = Command::new(program).arg(option).output();
     let is_installed = output.is_ok_and(|output| String::from_utf8_lossy(&output.stdout).contains(version));
     if !is_installed {
-        skipped(&format!("{program} {version} is missing: make check installs it"));
+        skipped(&format!("{program} {version} is missing: make setup installs it"));
     }
     is_installed
 }

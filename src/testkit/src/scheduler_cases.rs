@@ -7,7 +7,7 @@ use std::{
 };
 
 /// Why the cases are missing.
-pub const MISSING: &str = "pacemaker's sources are not in the target folder; `make check` downloads them";
+pub const MISSING: &str = "pacemaker's sources are not in the target folder; `make setup` downloads them";
 
 /// The releases of pacemaker that Debian has, with its suites.
 pub const DEBIAN: [(&str, &str); 2] = [("2.1.5", "bookworm"), ("3.0.0", "trixie")];

@@ -11,7 +11,7 @@ pub struct Family {
     pub(crate) name: &'static str,
     /// The project and its version.
     pub(crate) project: (&'static str, &'static str),
-    /// Its parts, each with a package.
+    /// Its C libraries.
     pub libraries: &'static [Library],
     /// Debian's package with libraries of the same names, and its version. Systole's libraries and headers lie beside those.
     pub(crate) over: Option<(&'static str, &'static str)>,

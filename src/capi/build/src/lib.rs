@@ -36,7 +36,8 @@ pub fn shared_library(soname: &str, nodes: &[&str]) {
 /// Makes the loader load another library with the one that is being built. It need not exist yet: the linker gets an empty one
 /// with this SONAME.
 pub fn needs_soname(soname: &str) {
-    let empty = PathBuf::from(std::env::var_os("OUT_DIR").expect("cargo sets OUT_DIR")).join(soname);
+    // Cargo may put OUT_DIR on the library path of tests, where a file with the real name would hide the real library.
+    let empty = PathBuf::from(std::env::var_os("OUT_DIR").expect("cargo sets OUT_DIR")).join(format!("empty-{soname}"));
     let mut linker = Command::new(std::env::var_os("RUSTC_LINKER").unwrap_or_else(|| "cc".into()));
     // the flags for linking may select the target, as in a build for arm64
     let flags = std::env::var("CARGO_ENCODED_RUSTFLAGS").unwrap_or_default();

@@ -431,10 +431,7 @@ pub(crate) mod tests {
     /// Runs a test in its own network namespace, without other hosts and with an MTU of 1500 bytes.
     pub(crate) fn in_namespace(test: fn(local: &str, to: SocketAddr)) {
         let run = move || {
-            if let Err(errno) = unshare(CloneFlags::CLONE_NEWNET) {
-                assert_eq!(errno, nix::errno::Errno::EPERM);
-                return eprintln!("skipped: no right to create a network namespace");
-            }
+            unshare(CloneFlags::CLONE_NEWNET).expect("a network namespace");
             let set_up = "ip link add one type veth peer two && ip link set one up && ip link set two up &&
                 ip address add 10.0.0.1/24 dev one && ip address add fd00::1/64 dev one nodad";
             assert!(Command::new("sh").args(["-c", set_up]).status().unwrap().success());
@@ -445,6 +442,7 @@ pub(crate) mod tests {
     }
 
     #[test]
+    #[ignore = "needs root or upstream"]
     fn datagrams_above_the_mtu_are_refused() {
         in_namespace(|local, to| {
             let (socket, _) = bind(local);
@@ -466,6 +464,7 @@ pub(crate) mod tests {
     }
 
     #[test]
+    #[ignore = "needs root or upstream"]
     fn full_sockets_do_not_delay_further_sends() {
         in_namespace(|local, to| {
             let (socket, _) = bind(local);

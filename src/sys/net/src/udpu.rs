@@ -150,6 +150,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs root or upstream"]
     fn peers_that_are_switched_off_do_not_block_the_others() {
         in_namespace(|local, _| {
             assert!(std::process::Command::new("ip").args(["link", "set", "lo", "up"]).status().unwrap().success());
@@ -173,6 +174,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs root or upstream"]
     fn an_address_that_is_not_usable_yet_can_be_bound() {
         in_namespace(|_, missing| drop(Udpu::bind(missing, true).unwrap()));
     }

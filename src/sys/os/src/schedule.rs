@@ -80,6 +80,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs root or upstream"]
     fn new_memory_is_resident_before_its_first_use() {
         const CAP_IPC_LOCK: u64 = 1 << 14;
         const SIZE_KIB: u64 = 64 << 10;

@@ -131,17 +131,9 @@ unsafe fn text_of(text: *const c_char) -> Option<String> {
 mod tests {
     use super::*;
 
-    fn pam() -> Option<Pam> {
-        let loaded = Pam::load();
-        if let Err(missing) = &loaded {
-            eprintln!("skipped: {missing}");
-        }
-        loaded.ok()
-    }
-
     #[test]
     fn unknown_users_are_refused() {
-        let Some(pam) = pam() else { return };
+        let pam = Pam::load().expect("each Linux system has PAM");
         // for a service without a file, PAM applies the rules for other services, which may refuse every login
         let refused = pam.authenticate("systole-no-such-service", "systole-no-such-user", "secret").unwrap_err();
         assert!(matches!(refused, Refused::Password(..) | Refused::Start(_)), "{refused}");
@@ -150,7 +142,7 @@ mod tests {
 
     #[test]
     fn arguments_with_a_nul_are_refused() {
-        let Some(pam) = pam() else { return };
+        let pam = Pam::load().expect("each Linux system has PAM");
         for (service, user, password) in [("a\0", "b", "c"), ("a", "b\0", "c"), ("a", "b", "c\0")] {
             assert_eq!(pam.authenticate(service, user, password), Err(Refused::ContainsNul));
         }

@@ -198,10 +198,8 @@ fn programs_that_cannot_run_return_a_reason() {
 }
 
 #[test]
+#[ignore = "needs root or upstream"]
 fn children_run_as_another_user_without_supplementary_groups() {
-    if !nix::unistd::geteuid().is_root() {
-        return eprintln!("skipped: needs root");
-    }
     let program = Program { user: Some((12345, 23456)), ..plain(Path::new("/usr/bin/id"), &[]) };
     let mut child = Spawner::new(Vec::new()).expect("a spawner").spawn(program).expect("a child");
     assert_eq!(end(&mut child).1, "uid=12345 gid=23456 groups=23456\n");

@@ -346,10 +346,10 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs a GnuTLS that allows ANON-DH"]
     fn handshakes_fail_if_the_prime_is_too_short() {
         if !has_anonymous_dh("NORMAL") {
-            let reason = "skipped: this system's settings for GnuTLS forbid ANON-DH";
-            return writeln!(io::stderr(), "{reason}").expect("stderr is open");
+            return eprintln!("skipped: this system's settings for GnuTLS forbid ANON-DH");
         }
         // otherwise the client proposes groups itself
         const NO_GROUPS: &str = "NORMAL:-GROUP-ALL:-VERS-TLS1.3:+GROUP-SECP256R1";

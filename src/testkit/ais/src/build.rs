@@ -29,12 +29,9 @@ pub struct Build {
 }
 
 impl Build {
-    /// Builds aisd and the libraries in the test's own profile, unless `make check` has done so.
+    /// Uses what was built in the test's own profile.
     #[must_use]
     pub fn for_tests() -> Build {
-        for (name, major) in LIBRARIES {
-            drop(library::build_library(name, major));
-        }
         Build::in_folder(&library::program("aisd").with_file_name(""))
     }
 

@@ -16,7 +16,7 @@ use testkit::{
 };
 
 const DEBIAN_COROSYNC: &str = "/usr/sbin/corosync";
-/// aisd's socket. Importing it would add the protocol to the build of xtask, and so to that of `make demo`.
+/// aisd's socket.
 const SOCKET: &str = "/run/aisd.sock";
 /// Time limit of a program, in seconds.
 const TIMEOUT: u32 = 120;
@@ -35,7 +35,7 @@ pub enum Corosync {
 }
 
 impl Corosync {
-    /// Returns the daemon's path. Builds Systole's, unless `make check` has done so.
+    /// Returns the daemon's path.
     #[must_use]
     pub fn program(self) -> PathBuf {
         match self {

@@ -339,12 +339,13 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs root or upstream"]
     fn what_crm_mon_marks_in_the_scheduler_s_cases_is_marked() {
         let program = std::env::current_exe().expect("the test's path");
         let Some(sources) =
             Sources::of_installed(&program.ancestors().nth(2).expect("the profile's folder").to_string_lossy())
         else {
-            return println!("skipped: {MISSING}");
+            panic!("{MISSING}");
         };
         let files = std::fs::read_dir(sources.cases().join("xml")).expect("the cases");
         let mut files: Vec<_> = files.map(|file| file.expect("a case").path()).collect();

@@ -6,6 +6,9 @@
 /// The reason of `#[ignore]` for functions that tests start as child programs. They are not tests.
 const CHILD_PROGRAM: &str = "child program";
 
+/// The reason for unit tests that the suite `unit-as-root` runs and counts.
+const AS_ROOT: &str = "needs root or upstream";
+
 /// The results of a test program.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Counts {
@@ -62,7 +65,7 @@ fn skip_reasons(output: &str) -> impl Iterator<Item = &str> {
 fn ignored_test(line: &str) -> Option<String> {
     let (test, reason) = line.strip_prefix("test ")?.split_once(" ... ignored")?;
     let (test, reason) = (test.trim_end(), reason.strip_prefix([',', ' ']).map_or("ignored", str::trim));
-    (reason != CHILD_PROGRAM).then(|| format!("{test}: {reason}"))
+    (![CHILD_PROGRAM, AS_ROOT].contains(&reason)).then(|| format!("{test}: {reason}"))
 }
 
 /// Returns the number before a word, as in `ok. 12 passed; 0 failed; ...`. Returns 0 if there is none.

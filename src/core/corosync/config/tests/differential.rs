@@ -6,7 +6,6 @@ use core_log::Logging;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::Path;
-use std::process::Command;
 
 /// The path of the configuration file, as the reference's messages contain it.
 const FILE: &str = "/etc/corosync/corosync.conf";
@@ -127,21 +126,6 @@ fn each_configuration_is_judged_like_by_the_reference() {
     }
     assert!(expected.len() > 300, "only {} cases", expected.len());
     assert!(wrong.is_empty(), "{} cases differ:\n{}", wrong.len(), wrong.join("\n"));
-}
-
-#[test]
-fn expected_txt_matches_the_installed_reference() {
-    if !testkit::needs::has_version("/usr/sbin/corosync", "-v", "3.1.7") || !testkit::needs::has_namespaces_and(&[], "")
-    {
-        return;
-    }
-    let output = Command::new(test_folder().join("reference")).output().unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let kept = std::fs::read(test_folder().join("expected.txt")).unwrap();
-    assert!(
-        kept == output.stdout,
-        "expected.txt is outdated: run tests/reference > tests/expected.txt and check the changes"
-    );
 }
 
 /// Formats a key like corosync-cmapctl.

@@ -379,14 +379,11 @@ mod tests {
         </cluster_property_set></crm_config></configuration></cib>"#;
 
     #[test]
+    #[ignore = "needs root or upstream"]
     fn all_pacemaker_schemas_have_parts() {
         let folder = std::path::Path::new("/usr/share/pacemaker");
         let source = |file: &str| std::fs::read_to_string(folder.join(file)).ok();
         for schema in ["pacemaker-1.2", "pacemaker-2.10", "pacemaker-3.0", "pacemaker-3.9"] {
-            if source(&file(schema)).is_none() {
-                println!("skipped: {schema} is not in {}: apt-get install pacemaker-common", folder.display());
-                continue;
-            }
             let parts = Parts::of(schema, &source).unwrap_or_else(|| panic!("{schema} has no parts"));
             for list in ["crm_config", "nodes", "resources", "constraints"] {
                 assert_eq!(

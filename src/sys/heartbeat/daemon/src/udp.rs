@@ -112,12 +112,10 @@ mod tests {
     use nix::sched::{CloneFlags, unshare};
 
     #[test]
+    #[ignore = "needs root or upstream"]
     fn peers_that_are_switched_off_do_not_block_the_others() {
         let in_namespace = || {
-            if let Err(errno) = unshare(CloneFlags::CLONE_NEWNET) {
-                assert_eq!(errno, nix::errno::Errno::EPERM);
-                return eprintln!("skipped: no right to create a network namespace");
-            }
+            unshare(CloneFlags::CLONE_NEWNET).expect("a network namespace");
             let set_up = "ip link add one type veth peer two; ip address add 10.0.0.9/24 dev one
                 for device in lo one two; do ip link set $device up; done";
             assert!(std::process::Command::new("sh").args(["-ec", set_up]).status().unwrap().success());

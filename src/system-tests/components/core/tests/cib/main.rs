@@ -1,0 +1,4 @@
+//! Compares `src/core/pacemaker/cib` with `cibadmin`.
+
+mod access;
+mod file;

@@ -1,0 +1,3 @@
+//! System tests of `src/core/pacemaker/rules`.
+
+mod slow;

@@ -1,0 +1,3 @@
+//! The tests of `src/core/pacemaker/scheduler` that take minutes.
+
+mod slow;

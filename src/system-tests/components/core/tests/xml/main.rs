@@ -1,0 +1,4 @@
+//! Compares `src/core/pacemaker/xml` with upstream's tools.
+
+mod reference;
+mod xpath;

@@ -1,0 +1,6 @@
+//! System tests of `src/daemons/based`.
+
+mod slow {
+    mod based;
+    mod remote;
+}

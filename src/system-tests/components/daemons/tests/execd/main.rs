@@ -1,0 +1,5 @@
+//! System tests of `src/daemons/execd`.
+
+mod peer;
+mod remoted;
+mod slow;

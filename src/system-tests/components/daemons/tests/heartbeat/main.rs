@@ -1,0 +1,3 @@
+//! System tests of `src/daemons/heartbeat`.
+
+mod slow;

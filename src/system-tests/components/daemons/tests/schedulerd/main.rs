@@ -1,0 +1,3 @@
+//! System tests of `src/daemons/schedulerd`.
+
+mod slow;

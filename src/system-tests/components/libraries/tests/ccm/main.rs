@@ -1,0 +1,4 @@
+//! System tests of `src/daemons/ccm`.
+
+mod libraries;
+mod slow;

@@ -1,0 +1,5 @@
+//! System tests of `src/capi/pacemaker/crmcluster`.
+
+mod common;
+mod sbd;
+mod slow;

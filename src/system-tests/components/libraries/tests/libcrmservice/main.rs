@@ -1,0 +1,6 @@
+//! System tests of `src/capi/pacemaker/crmservice`.
+
+mod common;
+mod slow;
+mod systemd;
+mod tools;

@@ -1,0 +1,3 @@
+//! System tests of `src/capi/heartbeat/hbclient`.
+
+mod slow;

@@ -1,0 +1,4 @@
+//! System tests of `src/capi/pacemaker/stonithd`.
+
+mod slow;
+mod tools;

@@ -1,0 +1,3 @@
+//! System tests of `src/testkit/heartbeat`.
+
+mod slow;

@@ -1,0 +1,5 @@
+//! System tests of `src/sys/xml`.
+
+mod changes;
+mod folders;
+mod slow;

@@ -1,0 +1,3 @@
+//! System tests of `src/tools/corosync`.
+
+mod slow;

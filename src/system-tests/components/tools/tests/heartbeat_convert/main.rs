@@ -1,0 +1,4 @@
+//! System tests of `src/tools/heartbeat-convert`.
+
+mod conversion;
+mod slow;

@@ -1,0 +1,13 @@
+//! System tests of `src/tools/pacemaker`.
+
+mod advice;
+mod callers;
+mod live_simulations;
+mod scripts;
+
+mod slow {
+    mod cases;
+    mod random;
+    mod simulations;
+    mod tools;
+}
