@@ -98,10 +98,10 @@ impl Synapse {
     }
 }
 
-/// A place in the order of synapses. The graph is gone through several times.
-type Place = (u32, usize);
-
 /// A running transition.
+///
+/// Actions start in upstream's order: a pass goes through the graph from top to bottom, and passes repeat until nothing can start.
+/// So a synapse that becomes ready above the current one leaves the free job slots to those below it.
 ///
 /// The calls, in order:
 /// 1. [`Transition::read`] or [`Transition::read_queued`].
@@ -134,10 +134,10 @@ pub struct Transition {
     /// Synapses that wait for each action.
     waiting: HashMap<i64, Vec<usize>>,
     /// Synapses that can start, by their queues. No queue is empty.
-    ready: BTreeMap<usize, BTreeSet<Place>>,
-    /// The synapse that started last. `None` if each search begins with the graph's first synapse.
-    place: Option<Place>,
-    /// The rest of that synapse's actions.
+    ready: BTreeMap<usize, BTreeSet<usize>>,
+    /// The synapse at which the current pass continues.
+    position: usize,
+    /// The remaining actions of the synapse that started last.
     starting: VecDeque<Action>,
     started: usize,
     skipped: usize,
@@ -146,23 +146,21 @@ pub struct Transition {
 }
 
 impl Transition {
-    /// Reads a transition graph whose actions end at once, and ignores elements that it does not know. The actions start in the
-    /// order of the reference's simulation, which goes through the graph again and again.
+    /// Reads a transition graph for [`Transition::start_next`], and ignores elements that it does not know.
     #[must_use]
     pub fn read(graph: &Document) -> Transition {
-        Transition { place: Some((0, 0)), ..Transition::read_queued(graph, |_| ()) }
+        Transition::read_queued(graph, |_| ())
     }
 
-    /// Reads a transition graph for [`Transition::start_allowed`]. Ready actions start in the graph's order, which is that of their
-    /// resources' priorities. Those with equal `needs` wait in one queue, and only the first of each is considered. So the cost of a
-    /// start does not depend on the number of ready actions.
+    /// Reads a transition graph for [`Transition::start_allowed`]. Ready actions with equal `needs` wait in one queue, and only the
+    /// next of each is considered. So the cost of a start does not depend on the number of ready actions.
     pub fn read_queued<N: Ord>(graph: &Document, mut needs: impl FnMut(&Action) -> N) -> Transition {
         let mut queues = BTreeMap::new();
         let mut transition = Transition {
             synapses: Vec::new(),
             waiting: HashMap::new(),
             ready: BTreeMap::new(),
-            place: None,
+            position: 0,
             starting: VecDeque::new(),
             started: 0,
             skipped: 0,
@@ -187,7 +185,7 @@ impl Transition {
             let unused = queues.len();
             let queue = *queues.entry((priority, key)).or_insert(unused);
             if missing == 0 {
-                transition.ready.entry(queue).or_default().insert((0, index));
+                transition.ready.entry(queue).or_default().insert(index);
             }
             transition.synapses.push(Synapse { priority, actions, missing, queue });
         }
@@ -205,18 +203,24 @@ impl Transition {
     pub fn start_allowed(&mut self, mut is_allowed: impl FnMut(&Action) -> bool) -> Option<Action> {
         while self.starting.is_empty() {
             let is_aborted = |synapse: &Synapse| !synapse.is_pseudo() && synapse.priority < self.abort_priority;
-            let can_leave = |(_, index): &Place| {
+            let can_leave = |index: &usize| {
                 let synapse = &self.synapses[*index];
                 is_aborted(synapse) || synapse.actions.iter().all(&mut is_allowed)
             };
-            let place = self.first_places().filter(can_leave).min()?;
-            let synapse = &self.synapses[place.1];
-            self.ready.entry(synapse.queue).or_default().remove(&place);
+            let next = self.next_synapses().filter(can_leave).min_by_key(|index| (*index < self.position, *index));
+            let Some(index) = next else {
+                // The next event begins a new pass, so the most important resources get the slots that it frees.
+                self.position = 0;
+                return None;
+            };
+
+            let synapse = &self.synapses[index];
+            self.ready.entry(synapse.queue).or_default().remove(&index);
             self.ready.retain(|_, queue| !queue.is_empty());
             if is_aborted(synapse) {
                 self.skipped += 1;
             } else {
-                self.place = self.place.and(Some(place));
+                self.position = index + 1;
                 self.started += 1;
                 self.starting.extend(&synapse.actions);
             }
@@ -230,14 +234,14 @@ impl Transition {
         self.abort_priority = self.abort_priority.max(priority);
     }
 
-    /// Returns the first place in each queue.
-    fn first_places(&self) -> impl Iterator<Item = Place> {
-        self.ready.values().filter_map(|queue| queue.first().copied())
+    /// Returns the synapse of each queue that this pass, or else the next one, reaches first.
+    fn next_synapses(&self) -> impl Iterator<Item = usize> {
+        self.ready.values().filter_map(|queue| queue.range(self.position..).next().or(queue.first()).copied())
     }
 
     /// Returns the first actions in each queue. They wait for no other action, and have not started yet.
     pub fn first_ready(&self) -> impl Iterator<Item = &Action> {
-        self.first_places().flat_map(|(_, index)| &self.synapses[index].actions)
+        self.next_synapses().flat_map(|index| &self.synapses[index].actions)
     }
 
     /// Returns all actions.
@@ -258,8 +262,7 @@ impl Transition {
             }
             synapse.missing -= 1;
             if synapse.missing == 0 {
-                let pass = self.place.map_or(0, |(pass, current)| pass + u32::from(index <= current));
-                self.ready.entry(synapse.queue).or_default().insert((pass, index));
+                self.ready.entry(synapse.queue).or_default().insert(index);
             }
         }
     }
@@ -340,8 +343,18 @@ mod tests {
         let graph = graph(&[(0, &[1]), (0, &[]), (0, &[1])]);
         let mut transition = Transition::read_queued(&graph, |_| ());
         let first = transition.start_next().expect("an action");
+        assert_eq!(transition.start_next(), None);
         transition.finish(&first, Outcome::Done);
         assert!(std::iter::from_fn(|| transition.start_next()).map(|action| action.id).eq([0, 2]));
+    }
+
+    #[test]
+    fn an_action_that_ends_at_once_does_not_begin_a_new_pass() {
+        let graph = graph(&[(0, &[1]), (0, &[]), (0, &[]), (0, &[])]);
+        let mut transition = Transition::read_queued(&graph, |action| action.id % 2);
+        let first = transition.start_next().expect("an action");
+        transition.finish(&first, Outcome::Done);
+        assert!(std::iter::from_fn(|| transition.start_next()).map(|action| action.id).eq([2, 3, 0]));
     }
 
     #[test]

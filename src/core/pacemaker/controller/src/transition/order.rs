@@ -1,4 +1,4 @@
-//! Which of a transition's ready actions starts next: the first one in the graph that has a job slot, as with upstream.
+//! Which of a transition's ready actions starts next: the next one in the pass over the graph that has a job slot, as with upstream.
 
 use crate::{
     context::Context,
@@ -94,7 +94,7 @@ impl Order {
         (Order { needs, probes, held: BTreeMap::new() }, transition)
     }
 
-    /// Starts the first ready action whose needs are met. `active` are those of the `started` actions that have not ended.
+    /// Starts the next ready action whose needs are met. `active` are those of the `started` actions that have not ended.
     pub(super) fn start_next(
         &mut self,
         graph: &Graph,
