@@ -1,6 +1,6 @@
 //! Runs operations on fence devices by requests to the fencer (`execute_stonith_action()`).
 
-use super::operation::{State, unsigned_millis};
+use super::operation::{Operation, State, unsigned_millis};
 use super::{Action, Executor, Now, OperationId};
 use core_agents::{Class, ExecStatus, Outcome, ocf};
 use core_messages::fencer::{self, Call, Options, Request, code, provider_namespace};
@@ -111,7 +111,25 @@ impl Executor {
         operation.state = State::Fencing { registering: matches!(request.request, Request::AddDevice(_)) };
         let deadline = now.monotonic + unsigned_millis(operation.timeout) + REPLY_GRACE;
         self.set_timer(id, Some(deadline));
+        self.limit_wait_of_device_stop(id);
         self.actions.push(Action::Fence(id, request));
+    }
+
+    /// Makes a fence device's active start or monitor end, at the latest, when a stop has waited behind it for the stop's timeout.
+    ///
+    /// The fencer runs a monitor only after the device's fencings, however long they take. A stop needs no agent, and if the DC
+    /// gave up on it, this node would be fenced.
+    pub(super) fn limit_wait_of_device_stop(&mut self, id: OperationId) {
+        let is_stop = |operation: &&Operation| operation.action.eq_ignore_ascii_case("stop");
+        let Some(active) = self.operations.get(&id) else { return };
+        let Some(resource) = self.resources.get(&active.resource) else { return };
+        if !matches!(active.state, State::Fencing { .. }) || is_stop(&active) {
+            return;
+        }
+
+        let stops = resource.pending.iter().filter_map(|id| self.operations.get(id)).filter(is_stop);
+        let deadlines = stops.filter_map(|stop| Some(stop.queued? + unsigned_millis(stop.timeout)));
+        self.set_timer(id, deadlines.chain(active.timer).min());
     }
 
     /// Fails an operation that the fencer has not answered in time.

@@ -288,6 +288,9 @@ impl Executor {
         self.operations.insert(id, operation);
         if let Some(resource) = self.resources.get_mut(name) {
             resource.pending.push_back(id);
+            if let Some(active) = resource.active {
+                self.limit_wait_of_device_stop(active);
+            }
         }
         if delay != 0 {
             self.set_timer(id, Some(now.monotonic + unsigned_millis(delay)));

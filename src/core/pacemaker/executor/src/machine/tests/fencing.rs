@@ -154,3 +154,30 @@ fn a_fencer_that_does_not_answer_is_a_timeout() {
     sim.advance(1_000);
     assert_eq!(sim.notices(ONE), [format!("start {call} 1 2")]);
 }
+
+#[test]
+fn a_stop_waits_for_a_busy_device_no_longer_than_its_own_timeout() {
+    for earlier in [&[("monitor", 1000)][..], &[("start", 0)], &[("monitor", 1000), ("start", 0)]] {
+        let mut sim = device();
+        start(&mut sim);
+        for (action, interval) in earlier {
+            sim.exec("f", action, *interval, "lrmd_timeout=\"60000\"");
+        }
+        let call = sim.exec("f", "stop", 0, "lrmd_timeout=\"20000\"");
+        let is_removing = |sim: &Simulation| {
+            sim.fence_requests.iter().any(|(_, call)| call.request == Request::RemoveDevice("f".into()))
+        };
+
+        sim.advance(19_000);
+        assert!(!is_removing(&sim), "{earlier:?}");
+        sim.advance(1_001);
+        assert!(is_removing(&sim), "{earlier:?}");
+
+        // The late answers for the earlier operations are ignored.
+        sim.notices(ONE);
+        while !sim.fence_requests.is_empty() {
+            answer(&mut sim, 0, 0);
+        }
+        assert_eq!(sim.notices(ONE), [format!("stop {call} 0 0")]);
+    }
+}
