@@ -46,6 +46,17 @@ impl Harm {
         *self.stops.entry(resource).or_default() += 1;
     }
 
+    /// Counts the demotions and stops that a node has skipped at its shutdown. A resource that runs on without a cluster is no
+    /// better off than one that was stopped.
+    pub(crate) fn record_shutdown(&mut self, node: &Node) {
+        for (resource, role) in &node.resources {
+            if *role == Role::Promoted {
+                self.record_stop(*resource);
+            }
+            self.record_stop(*resource);
+        }
+    }
+
     /// Counts a power loss, whatever has caused it. A fencing counts even if it hits a node that is off, which is a matter of luck.
     pub(crate) fn record_power_loss(&mut self, node: usize) {
         *self.power_losses.entry(node).or_default() += 1;

@@ -26,9 +26,13 @@ const FAILED_MOMENTS: &str = include_str!("failed-moments.txt");
 const BUG_SEEDS: u64 = 40;
 
 /// Stories with two disturbances that violated a guarantee in the past, with the cause.
-const FIXED_STORIES: [u64; 1] = [
+const FIXED_STORIES: [u64; 2] = [
     601_021, // a node was fenced because the stop of its fence device had queued behind a hanging fencing
+    603_398, // the same, when the DC gave up on that stop
 ];
+
+/// Scenarios in which a node without the safeguards saves a stop, because it shuts down and leaves a VM running.
+const SKIPPED_STOPS: [u64; 2] = [2238, 2325];
 
 /// Seeds that violated a guarantee in the past on the real corosync, with the cause.
 const FIXED_ON_REAL: [u64; 26] = [
@@ -198,7 +202,8 @@ fn every_guarantee_holds_in_stories_with_two_disturbances() {
 
 #[test]
 fn the_safeguards_add_no_harm_with_at_most_one_fault() {
-    let results = run_in_parallel(STORY_SEEDS, |seed| run(seed as u64, Kind::Safeguards, None, false));
+    let seeds: Vec<u64> = (0..).take(STORY_SEEDS).chain(SKIPPED_STOPS).collect();
+    let results = run_in_parallel(seeds.len(), |number| run(seeds[number], Kind::Safeguards, None, false));
     assert_no_violation(&results);
 }
 

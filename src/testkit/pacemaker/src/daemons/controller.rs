@@ -422,6 +422,7 @@ impl Cluster {
         }
         if code == 0 && was_reachable && self.network.is_in_full_ring(node) {
             self.judge.record_clean_stop(node, self.queue.now);
+            self.harm.record_shutdown(&self.nodes[node]);
         }
         self.exit_daemon(node, Part::Controller, code);
     }
