@@ -63,7 +63,11 @@ fn read_sources(folder: &Path, text: &mut String) {
         if path.is_dir() && !path.join("Cargo.toml").exists() {
             read_sources(&path, text);
         } else if path.extension().is_some_and(|extension| extension == "rs") {
-            text.push_str(&fs::read_to_string(&path).expect("a source file"));
+            let source = fs::read_to_string(&path).expect("a source file");
+            for other in source.lines().filter_map(|line| line.strip_prefix("#[path = \"")?.strip_suffix("\"]")) {
+                text.push_str(&fs::read_to_string(folder.join(other)).expect("an included file"));
+            }
+            text.push_str(&source);
         }
     }
 }

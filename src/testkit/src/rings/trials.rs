@@ -89,9 +89,14 @@ fn with_faults(hosts: &'static [Member], settings: NetworkSettings, names: &[&st
 /// Returns a selection that takes a few minutes.
 #[must_use]
 pub fn short_trials() -> Vec<Trial> {
+    // With reordered frames, upstream's libknet can drop a link by chance, so here only Systole's nodes meet them.
+    const REORDERING: &str = "delay, jitter, reorder";
+    let mut mixed = with_all_faults(TRIOS[2], NetworkSettings { links: 2, ..CRYPTO });
+    mixed.faults.retain(|fault| !fault.name.starts_with(REORDERING));
+
     vec![
-        with_all_faults(TRIOS[2], NetworkSettings { links: 2, ..CRYPTO }),
-        with_faults(TRIOS[3], CRYPTO, &["one-way", "a broken path", "a lossy link"]),
+        mixed,
+        with_faults(TRIOS[3], CRYPTO, &[REORDERING, "one-way", "a broken path", "a lossy link"]),
         with_faults(PAIRS[2], UDPU, &["traffic", "kill", "SIGSTOP", "cut"]),
         with_faults(
             PAIRS[1],

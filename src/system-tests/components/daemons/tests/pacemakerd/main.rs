@@ -208,6 +208,6 @@ fn features_name_the_release_and_an_unknown_one_prevents_the_start() {
     assert!(run("2.1.7", &["--version"]).stdout.starts_with("Pacemaker 2.1.7 "));
 
     let Some(host) = pacemaker::host("an unknown release", &[], &[]) else { return };
-    let refused = shell(&host, &format!("{}=1.1.24 timeout 10 {SYSTOLE}", pacemaker::RELEASE_VARIABLE));
+    let refused = shell(&host, &format!("{}=1.1.24 timeout 10 {}", pacemaker::RELEASE_VARIABLE, our_program()));
     assert!(refused.status == "exit 100" && refused.stderr.contains("pacemaker 1.1.24"), "{refused:?}");
 }

@@ -13,7 +13,7 @@ use core_xml::{Document, Limits};
 use std::{fs, path::Path};
 use testkit::library::skipped;
 use testkit::{
-    library::daemon,
+    library,
     random::Random,
     texts::{sent_by_both, sent_by_reference, text},
 };
@@ -46,7 +46,7 @@ fn texts_of_all_kinds_are_stored_in_each_combination() {
     if !nix::unistd::geteuid().is_root() || !Path::new(MANAGER).exists() || !Path::new("/usr/sbin/cibadmin").exists() {
         return skipped("needs root, and Debian's pacemaker and pacemaker-cli-utils");
     }
-    let (library, manager, folder) = (systole_library(), daemon("pacemaker-based"), Folder::new("cib-texts"));
+    let (library, manager, folder) = (systole_library(), library::program("pacemaker-based"), Folder::new("cib-texts"));
     let mut random = Random::new(1);
     // XML does not allow the escape character
     let mut draw = || text(&mut random).into_iter().filter(|byte| *byte != 0x1b).collect();

@@ -19,7 +19,7 @@ struct Comparison(Cluster);
 impl Comparison {
     fn boot(test: &str) -> Option<Comparison> {
         if let Some(reason) = lan::skip_reason() {
-            testkit::library::skipped(&format!("{reason}"));
+            testkit::library::skipped(&reason);
             return None;
         }
         needs::has_files(&[COROSYNC, "/usr/include/corosync/votequorum.h"], "corosync libvotequorum-dev")

@@ -4,7 +4,7 @@
 use std::process::Stdio;
 use testkit::{
     host::Host,
-    library::daemon,
+    library,
     pacemaker::{self, Running, shell},
 };
 
@@ -57,7 +57,7 @@ fn the_cib_of_another_host_is_read() {
     let Some(host) = pacemaker::host("remote CIB", &[MANAGER, COROSYNC, "/usr/sbin/cibadmin"], &[]) else { return };
     pacemaker::enable_remote_cib_login(&host).expect("ports and a password");
     let _corosync = pacemaker::corosync(&host, COROSYNC).expect("corosync starts");
-    let manager = daemon("pacemaker-based");
+    let manager = library::program("pacemaker-based");
     let _manager = pacemaker::cib_manager(&host, &manager.to_string_lossy(), Stdio::null()).expect("a CIB manager");
     pacemaker::await_changes(&host).expect("the CIB can be changed");
     assert!(shell(&host, "cibadmin -C -o nodes -X '<node id=\"1\" uname=\"node3\"/>'").success());

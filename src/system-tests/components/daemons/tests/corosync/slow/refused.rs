@@ -86,7 +86,7 @@ fn unreadable_configurations_are_refused() {
         std::fs::set_permissions(CONF, PermissionsExt::from_mode(0o600)).expect("a mode");
         // Other users may have no access to the build directory.
         let binary = "/run/corosync-for-all";
-        std::fs::copy(binary(), binary).expect("a copy of the daemon");
+        std::fs::copy(self::binary(), binary).expect("a copy of the daemon");
         let outcome = Daemon::start(Command::new(binary).arg("-f").uid(NOBODY).gid(NOBODY)).end();
         outcome.assert("by nobody", 8, "Can't read file /etc/corosync/corosync.conf: Permission denied");
     });

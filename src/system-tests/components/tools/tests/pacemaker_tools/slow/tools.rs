@@ -8,8 +8,7 @@ use std::{
 };
 use testkit::{
     host::{Host, System},
-    library::daemon,
-    needs,
+    library, needs,
     node::Node,
     pacemaker::{self, prepare},
     tools::session,
@@ -82,7 +81,8 @@ fn patterns_options_and_modes_of_files_are_those_of_both_releases() {
 fn printed_in_cluster(debian: u8, daemons: &[&str], folder: &str, script: &str) -> Option<String> {
     let host = boot(debian)?;
     for name in daemons {
-        pacemaker::replace(&host, &format!("/usr/lib/pacemaker/{name}"), &daemon(name)).expect("a bind mount");
+        pacemaker::replace(&host, &format!("/usr/lib/pacemaker/{name}"), &library::program(name))
+            .expect("a bind mount");
     }
     Some(printed(&Node::start_on(host, "pacemaker").host, folder, script))
 }
@@ -128,7 +128,7 @@ fn a_remote_cib_changes_as_with_the_reference_and_needs_no_attribute_daemon() {
     let Some(host) = boot(12) else { return };
     pacemaker::enable_remote_cib_login(&host).expect("ports and a password");
     let _corosync = pacemaker::corosync(&host, "/usr/sbin/corosync").expect("corosync");
-    let manager = daemon("pacemaker-based");
+    let manager = library::program("pacemaker-based");
     let _manager = pacemaker::cib_manager(&host, &manager.to_string_lossy(), Stdio::null()).expect("a CIB manager");
     pacemaker::await_changes(&host).expect("the CIB can be changed");
     let node =
@@ -214,10 +214,9 @@ fn large_replies_reach_both_sets_of_tools() {
 #[test]
 fn options_follow_the_release_and_names_stay_text() {
     let Some(host) = boot(12) else { return };
-    let script = concat!(
-        "{ retired_options; odd_names ",
-        testkit::library::path_of("crm_simulate"),
-        "; later_releases; } 2>&1; echo end"
+    let script = &format!(
+        "{{ retired_options; odd_names {}; later_releases; }} 2>&1; echo end",
+        library::path_of("crm_simulate")
     );
     assert_same("releases", "end\n", &printed(&host, LINKS, script), "");
 }

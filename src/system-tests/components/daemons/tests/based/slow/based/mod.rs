@@ -307,7 +307,11 @@ fn a_cib_that_is_too_new_prevents_the_start_and_stays_as_it_is() {
     let start = |release| {
         shell(
             &host,
-            &format!("{}={release} timeout 3 {SYSTOLE} --stand-alone --disk-writes", pacemaker::RELEASE_VARIABLE),
+            &format!(
+                "{}={release} timeout 3 {} --stand-alone --disk-writes",
+                pacemaker::RELEASE_VARIABLE,
+                our_program()
+            ),
         )
     };
     let refused = start("2.1.5");
