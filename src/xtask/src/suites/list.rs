@@ -70,7 +70,7 @@ pub(super) struct Suite {
     pub(super) defaults: Vec<(&'static str, &'static str)>,
     pub(super) start: Start,
     pub(super) arguments: Vec<&'static str>,
-    /// The suites of a paragraph run side by side.
+    /// The suites of a paragraph may run side by side.
     pub(super) paragraph: usize,
 }
 

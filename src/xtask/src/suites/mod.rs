@@ -20,6 +20,9 @@ use testkit::{lan, memory::SANITIZER, needs};
 const VARIATIONS: &str =
     "CIB DEBIAN_13 FAULT FIGURES FROM MEMBERS MINUTES ROUNDS SCRIPT SECONDS SEEDS STACK_ROOT STAGED TARGET TRACE TREE";
 
+/// The number of suites that run at the same time.
+const LANES: usize = 2;
+
 /// Fresh seeds begin here, above all that tests name.
 const FIRST_FRESH_SEED: u64 = 100_000_000;
 
@@ -134,10 +137,6 @@ impl Runner {
     }
 
     fn run_side_by_side(&mut self, paragraph: &[Chosen], programs: &[TestProgram], is_shown: bool) {
-        for Chosen { suite, .. } in paragraph {
-            println!("== {}: {}", suite.name, suite.purpose);
-        }
-
         let variables = [
             (stage::STAGED_BUILD, if self.is_test_build { crate::build::SUITES } else { "release" }.to_owned()),
             ("FROM", (FIRST_FRESH_SEED + u64::from(self.results.sources)).to_string()),
@@ -151,15 +150,17 @@ impl Runner {
         let jobs: Vec<Job<'_>> = paragraph.iter().map(job).collect();
 
         let mut rows = Vec::new();
-        let minutes = paragraph.iter().map(|chosen| chosen.suite.minutes).max().unwrap_or_default();
         run::with_progress(
-            || format!("of about {minutes}:00; {} tests are done", jobs.iter().map(Job::count_done).sum::<usize>()),
-            || pool::run(jobs.iter().collect(), jobs.len(), |job| self.run_job(job), |row| rows.push(row)),
+            || format!("{} tests are done", jobs.iter().map(Job::count_done).sum::<usize>()),
+            || pool::run(jobs.iter().collect(), LANES, |job| self.run_job(job), |row| rows.push(row)),
         );
         self.rows.extend(rows);
     }
 
     fn run_job(&self, job: &Job<'_>) -> (Verdict, String) {
+        let Suite { name, minutes, purpose, .. } = job.chosen.suite;
+        println!("== {name} (about {minutes} min): {purpose}");
+
         let begin = Instant::now();
         let (verdict, summary) = match job.run() {
             Ok(counts) if counts.failed > 0 => (Verdict::Failed, counts.to_string()),
@@ -167,7 +168,7 @@ impl Runner {
             Ok(counts) => (Verdict::Passed, counts.to_string()),
             Err(reason) => (Verdict::Failed, reason),
         };
-        let row = self.results.row(job.chosen.suite.name, verdict, begin.elapsed().as_secs_f64() / 60.0, &summary);
+        let row = self.results.row(name, verdict, begin.elapsed().as_secs_f64() / 60.0, &summary);
         println!("{row}");
 
         // Tests read scripts and data at run time, so a run says nothing about sources that have changed meanwhile.
