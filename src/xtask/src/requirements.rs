@@ -154,7 +154,7 @@ pub(crate) const DEBOOTSTRAP: [Requirement; 2] = [
 pub(crate) const ARM64: [Requirement; 1] = [require("ld.lld", "lld")];
 
 /// What makes the images of members with their own kernels.
-pub(crate) const MACHINES: [Requirement; 1] = [require("mke2fs", "e2fsprogs")];
+pub(crate) const MACHINES: [Requirement; 2] = [require("mke2fs", "e2fsprogs"), require("patchelf", "patchelf")];
 
 /// A program whose package can't be installed beside the others. It is only unpacked.
 pub(crate) const UNPACKED: Requirement = require("usr/sbin/pacemaker-remoted", "pacemaker-remote");

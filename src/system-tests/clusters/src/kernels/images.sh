@@ -4,7 +4,12 @@ images=$1 system=$2 with_kernel=$3 programs=$4 packages=$5 is_systole=$6
 rm -rf "$images"
 mkdir -p "$images/tree"
 cd "$images"
+
+# The kernel is a program of this machine, whose C library may be too old for it. A host has this directory as /run/images.
 cp "$with_kernel/usr/bin/linux.uml" linux
+cp "$with_kernel"/usr/lib/x86_64-linux-gnu/ld-linux-x86-64.so.2 "$with_kernel"/usr/lib/x86_64-linux-gnu/libc.so.6 .
+patchelf --set-interpreter /run/images/ld-linux-x86-64.so.2 --set-rpath /run/images linux
+
 mount -t tmpfs tmpfs tree
 cd tree
 mkdir lower changes work root
@@ -25,19 +30,22 @@ cp "$programs"/* usr/local/sbin
 for number in 1 2 3; do echo "10.77.0.$number n$number"; done >> etc/hosts
 echo '127.0.0.1 localhost' >> etc/hosts
 
-# Each process is slow to start, so only what the tests need runs at boot.
-rm -f etc/systemd/system/*.wants/* etc/systemd/system/*.requires/* usr/lib/systemd/system-generators/*
-for unit in getty.target timers.target systemd-udev-trigger.service systemd-logind.service ldconfig.service modprobe@.service \
-  systemd-binfmt.service systemd-modules-load.service systemd-random-seed.service systemd-sysusers.service systemd-hwdb-update.service \
-  systemd-update-utmp.service systemd-update-utmp-runlevel.service systemd-firstboot.service; do
-  ln -sf /dev/null etc/systemd/system/$unit
-done
-cat > etc/systemd/system/commands.service <<END
+# Each process is slow to start, and each unit and link slows systemd's reloads. So only what the tests need is left.
+rm -rf etc/systemd/system/*.wants etc/systemd/system/*.requires usr/lib/systemd/system-generators/*
+(
+  cd usr/lib/systemd/system
+  find . -type l | grep -vE '/(dbus\.|kmod-static|sys-kernel-config|systemd-(journald|journal-flush|sysctl|tmpfiles-setup|udevd))' | xargs rm
+  find . -type d -empty -delete
+  rm -rf initrd* rescue* emergency* getty* remote-* modprobe@* ldconfig* ./*setup*.target ./*binfmt* systemd-ask-* systemd-pcr* systemd-fsck* \
+    systemd-logind* systemd-modules-* systemd-sysusers* systemd-hwdb-* systemd-udev-*
+  ln -s multi-user.target default.target
+)
+cat > usr/lib/systemd/system/commands.service <<END
 [Service]
 ExecStart=/usr/local/sbin/serve-commands
 OOMPolicy=continue
 END
-ln -s ../commands.service etc/systemd/system/multi-user.target.wants
+ln -s ../commands.service usr/lib/systemd/system/multi-user.target.wants
 
 # The console's log outlives a power loss.
 echo ForwardToConsole=yes >> etc/systemd/journald.conf

@@ -89,8 +89,8 @@ fn make_images(folder: &Path, member: Member, packages: &Path) -> Result<()> {
         install_script(&programs, name, text).map_err(|error| format!("{}: {error}", programs.display()))?;
     }
 
-    // The kernel is a program of this machine, so it is always Debian 12's.
-    let with_kernel = make_system(folder, &OLDER)?;
+    // Debian 12's kernel takes almost twice as long to start a program.
+    let with_kernel = make_system(folder, &NEWER)?;
     let system = make_system(folder, if member.is_debian_13 { &NEWER } else { &OLDER })?;
 
     let mut command = Command::new("unshare");
