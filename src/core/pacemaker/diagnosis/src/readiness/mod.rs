@@ -11,11 +11,11 @@ use crate::{Finding, Severity, Surroundings, secrets::is_sensitive, shell_word};
 use core_fencer::Coverage;
 use core_scheduler::enumerate;
 use core_status::{NodeIndex, Role, RscFlags, RscId, Status};
-use proofs::{FencingSetup, LastRun, has_only_watchdog, run_key, was_restarted};
+use proofs::{Fencing, FencingSetup, LastRun, has_only_watchdog, run_key};
 use report::{ALSO_WHERE_ACTIVE, CHECKSUM_MARK, INVALID, NodeReport, Tested};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use subjects::{SBD_KEY, candidates, devices, epoch_of, key_of, targets_of};
+use subjects::{SBD_KEY, agent_name, candidates, devices, epoch_of, is_sbd_agent, key_of, targets_of};
 
 /// How well something is known to work, from the best to the worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -188,10 +188,12 @@ impl Reports<'_> {
                 evidence.weaken(not_run_on(name));
                 return;
             }
-            (Some(at), Some(report)) if was_restarted(self.status, device, at, &report.boots) => return,
+            (Some(at), Some(report)) if Fencing::new(self.status, device, at, &report.boots).restart().is_some() => {
+                return;
+            }
             (Some(_), Some(_)) => format!("{name} is not known to have restarted when it was fenced"),
         };
-        evidence.weaken(format!("{doubt}. To test that, run: {}", crate::advice::fence_command(self.status, name)));
+        evidence.weaken(with_test(self.status, &doubt, name));
     }
 
     /// Returns what is known about a node's sbd. `None` if its fencing does not rely on that.
@@ -208,6 +210,11 @@ impl Reports<'_> {
         }
         Some(evidence)
     }
+}
+
+/// Returns a doubt about the fencing of a node, with the command that settles it.
+fn with_test(status: &Status, doubt: &str, target: &str) -> String {
+    format!("{doubt}. To test that, run: {}", crate::advice::fence_command(status, target))
 }
 
 /// Returns the clause for a node without a report.
@@ -282,6 +289,7 @@ impl Readiness {
             readiness.nodes.insert(name.clone(), NodeReadiness { at: report.map(|report| report.at), tests });
         }
 
+        readiness.doubt_plugs(&reports, &devices);
         readiness.excuse_strict_validations();
         readiness.findings = readiness.find_defects();
         readiness.findings.extend(compare_hosts(status, &reports.by_node));
@@ -338,6 +346,35 @@ impl Readiness {
             Some(Evidence { certainty: Certainty::Verified, .. }) => None,
             Some(evidence) => Some(format!("{subject} on {node}: {}", evidence.reason)),
             None => Some(format!("{subject} was not tested on {node}")),
+        }
+    }
+
+    /// Takes back the proofs of nodes that were down together. If their plugs are swapped, the fencing of one hits the other.
+    /// The cluster then fences that one, too, so that both have restarted.
+    fn doubt_plugs(&mut self, reports: &Reports<'_>, devices: &BTreeMap<&str, RscId>) {
+        let status = reports.status;
+        let read = |subject: &Subject, evidence: &Evidence| {
+            let Subject::Fencing { device, target } = subject else { return None };
+            // sbd has no plugs.
+            let device = *devices.get(device.as_str()).filter(|rsc| !is_sbd_agent(agent_name(status, **rsc)))?;
+            let (target, at) = status.nodes.find(target).zip(evidence.worked_at)?;
+            let boots = reports.by_node.get(&target).map_or(&[][..], |report| &report.boots);
+            Some(((target, at), Fencing::new(status, Some(device), at, boots)))
+        };
+        let tests = self.nodes.values().flat_map(|node| &node.tests);
+        let all: BTreeMap<_, _> = tests.filter_map(|(subject, evidence)| read(subject, evidence)).collect();
+
+        for (subject, evidence) in self.nodes.values_mut().flat_map(|node| &mut node.tests) {
+            let Some(((target, _), own)) = read(subject, evidence) else { continue };
+            let rival = all.iter().find(|((node, _), other)| *node != target && own.may_be_swapped_with(other));
+            if let Some(((node, _), _)) = rival {
+                let name = &status[target].name;
+                let doubt = format!(
+                    "the fencing of {} may have restarted {name}, if their plugs are swapped",
+                    status[*node].name
+                );
+                evidence.weaken(with_test(status, &doubt, name));
+            }
         }
     }
 

@@ -78,18 +78,43 @@ pub(crate) struct Boot {
     pub(crate) joined: i64,
 }
 
-/// Returns whether a node's boots show that a fencing which ended `at` has hit it. Without a device, its watchdog has fenced it.
-pub(crate) fn was_restarted(status: &Status, device: Option<RscId>, at: i64, boots: &[Boot]) -> bool {
-    let wait = device.filter(|rsc| !is_sbd_agent(agent_name(status, *rsc))).map_or(SBD_WAIT, |rsc| {
-        status
-            .parameters(rsc, None)
-            .get("power_wait")
-            .and_then(|time| parse_millis(time))
-            .map_or(POWER_WAIT, |millis| millis / 1000)
-    });
-    let powered_on = at.saturating_sub(wait + CLOCK_TOLERANCE);
-    let expected = powered_on.saturating_sub(FENCING_TIME)..=at.saturating_add(BOOT_TIME);
-    boots.iter().any(|boot| expected.contains(&boot.at) && boot.joined >= powered_on)
+/// A fencing that has reported success, with the boots of its target.
+pub(crate) struct Fencing<'a> {
+    ended: i64,
+    /// From when the target may have had power again.
+    powered_on: i64,
+    boots: &'a [Boot],
+}
+
+impl<'a> Fencing<'a> {
+    /// Without a device, the target's watchdog has fenced it.
+    pub(crate) fn new(status: &Status, device: Option<RscId>, ended: i64, boots: &'a [Boot]) -> Fencing<'a> {
+        let wait = device.filter(|rsc| !is_sbd_agent(agent_name(status, *rsc))).map_or(SBD_WAIT, |rsc| {
+            status
+                .parameters(rsc, None)
+                .get("power_wait")
+                .and_then(|time| parse_millis(time))
+                .map_or(POWER_WAIT, |millis| millis / 1000)
+        });
+        Fencing { ended, powered_on: ended.saturating_sub(wait), boots }
+    }
+
+    fn may_have_caused(&self, boot: &Boot, tolerance: i64) -> bool {
+        let powered_on = self.powered_on.saturating_sub(tolerance);
+        let expected = powered_on.saturating_sub(FENCING_TIME)..=self.ended.saturating_add(BOOT_TIME);
+        expected.contains(&boot.at) && boot.joined >= powered_on
+    }
+
+    /// Returns the boot which shows that it has hit its target.
+    pub(crate) fn restart(&self) -> Option<&Boot> {
+        self.boots.iter().find(|boot| self.may_have_caused(boot, CLOCK_TOLERANCE))
+    }
+
+    /// Returns whether this fencing and that of another node may each have hit the other's target.
+    pub(crate) fn may_be_swapped_with(&self, other: &Fencing<'_>) -> bool {
+        self.restart().is_some_and(|boot| other.may_have_caused(boot, 0))
+            && other.restart().is_none_or(|boot| boot.joined >= self.powered_on)
+    }
 }
 
 /// What the CIB says about the last run of a primitive on a node.

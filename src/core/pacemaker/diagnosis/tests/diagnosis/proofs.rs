@@ -58,6 +58,18 @@ fn a_device_must_have_restarted_the_node_with_today_s_parameters() {
 }
 
 #[test]
+fn two_nodes_that_were_down_together_prove_no_plug() {
+    // With swapped plugs, fencing n1 hits n3. The cluster then fences n3, and hits n1.
+    let cib = shop_with(&[]).running();
+    for (second, expected) in [(955, Assumed), (965, Verified)] {
+        let mut hosts = after_fencing("n1", "n2");
+        hosts.fencing.push(fencing("n3", State::Done, second, "n2"));
+        let check = hosts.check(&cib, &[]);
+        assert_eq!(["n1", "n3"].map(|node| on_n2(&check, &format!("fencing of {node} with power")).0), [expected; 2]);
+    }
+}
+
+#[test]
 fn of_two_devices_only_the_one_in_the_log_is_proven() {
     let devices = ["a", "b"].map(|id| device(id, &[("pcmk_host_list", "n1 n2 n3")])).concat();
     let cib = Setup { devices, ..Setup::shop() }.running();

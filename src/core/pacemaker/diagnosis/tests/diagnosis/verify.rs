@@ -64,7 +64,12 @@ impl Host for Scripted<'_> {
     }
 
     fn boot_time(&self) -> Option<i64> {
-        Some(self.answer("boot time").map_or(960, |(at, _)| at.into()))
+        let usual = match self.node {
+            "n1" => 960,
+            "n2" => 970,
+            _ => 980,
+        };
+        Some(self.answer("boot time").map_or(usual, |(at, _)| at.into()))
     }
 
     fn configuration_at(&self, _: Duration) -> Option<Rc<Status>> {
@@ -123,8 +128,8 @@ pub(crate) struct Hosts {
 impl Hosts {
     /// Returns three hosts that have each been fenced and run all resources. Pacemaker has forgotten that.
     pub(crate) fn drilled(cib: &Document) -> Hosts {
-        let history =
-            [("n1", "n2"), ("n2", "n3"), ("n3", "n1")].map(|(target, by)| fencing(target, State::Done, 950, by));
+        let history = [("n1", 950, "n2"), ("n2", 965, "n3"), ("n3", 975, "n1")]
+            .map(|(target, at, by)| fencing(target, State::Done, at, by));
         let mut hosts = Hosts { fencing: history.into(), ..Hosts::default() };
         for others in [["n2", "n3"], ["n1", "n3"], ["n1", "n2"]] {
             let alone = after(cib, &Events { failed: others.map(str::to_owned).into(), ..Events::default() });
