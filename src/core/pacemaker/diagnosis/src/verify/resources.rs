@@ -26,6 +26,8 @@ use core_values::meta_parameter;
 use std::{collections::BTreeMap, time::Duration};
 
 const VALIDATE: &str = "validate-all";
+/// What the agent of nginx says if `nginx -t` fails.
+const NGINX_ERROR: &str = "reported a configuration error";
 
 /// Adds the results for all resources that could move to a node.
 pub(super) fn test(site: Site<'_>, memory: &mut Memory, report: &mut NodeReport) {
@@ -227,11 +229,14 @@ fn validate(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Tested {
     }
 
     let summary = format!("{INVALID} ({})", ocf::describe(reply.code));
-    let reason = explain(&summary, &reply, &status.parameters(rsc, Some(node)), description);
-
-    // Most agents validate before they start. That of nginx returns a milder code there for a wrong configuration.
-    let is_milder = agent_name(status, rsc) == "nginx" && complaint(&reply).contains("reported a configuration error");
-    let failure = Tested { is_fatal: reply.code == ocf::NOT_CONFIGURED && !is_milder, ..Tested::broken(reason) };
+    let failure = if agent_name(status, rsc) == "nginx" && complaint(&reply).contains(NGINX_ERROR) {
+        // These words follow a command's options, where a quote ends. A start returns a milder code for this error.
+        Tested::broken(format!("{summary}: nginx {NGINX_ERROR}"))
+    } else {
+        // Most agents validate before they start.
+        let reason = explain(&summary, &reply, &status.parameters(rsc, Some(node)), description);
+        Tested { is_fatal: reply.code == ocf::NOT_CONFIGURED, ..Tested::broken(reason) }
+    };
     absent.judge(rsc, failure, complaint(&reply), &format!("{}\n{}", reply.stderr, reply.stdout))
 }
 
