@@ -2,7 +2,7 @@
 //!
 //! Those libraries are not installed yet, so `exports.txt` lists their symbols. `make pacemaker ONLY=preflight` keeps it true.
 
-use super::abridge;
+use super::{abridge, unexamined};
 use crate::{Finding, Severity};
 use core_types::{Release, paths::DAEMON_PROGRAMS};
 use std::{
@@ -64,6 +64,8 @@ pub struct Program {
     pub missing_alongside: BTreeSet<String>,
     /// The symbols that it would miss with the standalone packages.
     pub missing_standalone: BTreeSet<String>,
+    /// The libraries that it needs, but that were not found. Its imports from those are not checked.
+    pub unread_libraries: Vec<String>,
 }
 
 impl Program {
@@ -95,6 +97,12 @@ impl Program {
             is_running: false,
             missing_alongside: missing_if(&|soname| is_listed("alongside", soname) || is_listed(&of_release, soname)),
             missing_standalone: missing_if(&|_| true),
+            unread_libraries: linkage
+                .needed
+                .iter()
+                .filter(|soname| !installed.contains_key(*soname))
+                .cloned()
+                .collect(),
         }
     }
 
@@ -108,6 +116,10 @@ impl Program {
         } else if !self.missing_standalone.is_empty() {
             let advice = "It runs if you install Systole alongside the distribution's packages";
             (Severity::Warning, "the standalone packages", &self.missing_standalone, advice)
+        } else if !self.unread_libraries.is_empty() {
+            let text =
+                format!("{name} was not checked, because the search did not find {}", abridge(&self.unread_libraries));
+            return unexamined(Severity::Warning, &self.path, text, "Name the libraries' directory with --programs");
         } else {
             let text = format!("{name} finds its symbols in both kinds of installation");
             return Finding::new(Severity::Ok, "program", &self.path, text);

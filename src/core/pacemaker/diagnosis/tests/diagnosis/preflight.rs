@@ -40,6 +40,12 @@ fn a_difference_is_told_once_and_without_values() {
 }
 
 #[test]
+fn a_program_does_not_pass_if_its_library_was_not_found() {
+    let user = Linkage { needed: vec!["libcib.so.27".to_owned()], ..Linkage::default() };
+    assert_eq!(Program::check(String::new(), &user, &[].into(), Release::OLDEST).finding().kind, "unexamined");
+}
+
+#[test]
 fn a_missing_symbol_counts_where_its_library_is_replaced() {
     let severity = |soname: &str, symbol: &str, release: &str| {
         let library = Linkage { exports: [symbol.to_owned()].into(), ..Linkage::default() };
