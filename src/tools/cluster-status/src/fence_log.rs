@@ -1,5 +1,6 @@
 //! Reads what is added to Pacemaker's log, where the fencer names devices and quotes the errors of their agents.
 
+use crate::settings::pacemaker_settings;
 use core_diagnosis::journal::{Journal, Observation, Sign, read_agent_runs};
 use core_messages::fencer::{HistoryEntry, State};
 use core_types::paths;
@@ -23,7 +24,9 @@ pub(crate) struct FenceLog {
 impl FenceLog {
     /// Returns the log's beginning.
     pub(crate) fn at_start() -> FenceLog {
-        FenceLog { path: sys_pacemaker_daemon::option("logfile").unwrap_or(paths::LOG.to_owned()).into(), position: 0 }
+        let path = sys_pacemaker_daemon::option("logfile")
+            .or_else(|| pacemaker_settings().option("logfile").map(str::to_owned));
+        FenceLog { path: path.unwrap_or(paths::LOG.to_owned()).into(), position: 0 }
     }
 
     /// Returns the log's current end.

@@ -24,6 +24,7 @@ mod questions;
 mod report;
 mod sentry;
 mod server;
+mod settings;
 mod surroundings;
 mod terminal;
 mod text;

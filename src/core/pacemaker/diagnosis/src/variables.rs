@@ -25,6 +25,12 @@ impl Variables {
         self.0.get(name).map(String::as_str)
     }
 
+    /// Returns the value of one of Pacemaker's options, whose variable begins with `PCMK_` or, in old files, `HA_`.
+    #[must_use]
+    pub fn option(&self, name: &str) -> Option<&str> {
+        ["PCMK_", "HA_"].iter().find_map(|prefix| self.get(&format!("{prefix}{name}")))
+    }
+
     /// Returns all names with their values.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
         self.0.iter().map(|(name, value)| (name.as_str(), value.as_str()))

@@ -35,8 +35,7 @@ pub(super) async fn examine(upgrader: &Upgrader) -> Start {
 
     // Pacemaker's unit reads sbd's files, too.
     let settings = start.read_settings(&[PACEMAKER_SETTINGS, paths::SBD_CONFIGS].concat());
-    let option = |name: &str| ["PCMK_", "HA_"].iter().find_map(|prefix| settings.get(&format!("{prefix}{name}")));
-    let environment = Environment::from_options("pacemakerd", &|name| option(name).map(str::to_owned));
+    let environment = Environment::from_options("pacemakerd", &|name| settings.option(name).map(str::to_owned));
     start.findings.extend(environment.unknown.iter().map(|warning| start::judge_setting(warning)));
 
     // A remote node may lack pacemakerd. Its daemon then goes by the schemas, too.

@@ -5,11 +5,9 @@ use crate::{
     cibs::{self, ANSWER_TIMEOUT, Upgrader, input_of},
     fence_log::FenceLog,
     fencer,
+    settings::pacemaker_settings,
 };
-use core_diagnosis::{
-    Variables,
-    verify::{FileState, Host, NoReply, PACEMAKER_SETTINGS, Query, Reply},
-};
+use core_diagnosis::verify::{FileState, Host, NoReply, Query, Reply};
 use core_messages::fencer::State;
 use core_status::Status;
 use std::{
@@ -61,7 +59,7 @@ impl LocalHost {
     pub(super) fn new(is_interrupted: Arc<AtomicBool>, upgrader: Upgrader) -> LocalHost {
         // What works only with the administrator's search path or proxy would fail in the cluster.
         let mut environment: BTreeMap<_, _> = env::vars_os().map(|(name, _)| (name, None)).collect();
-        let settings = Variables::parse(PACEMAKER_SETTINGS.iter().filter_map(|path| fs::read(path).ok()));
+        let settings = pacemaker_settings();
         let defaults = [("PATH", PATH), ("HA_cluster_type", "corosync"), ("HA_quorum_type", "corosync")];
         // Agents then log to standard error, and an expected failure alarms nobody who watches the logs.
         let overrides = [("HA_LOGFACILITY", "none"), ("HA_LOGFILE", ""), ("HA_debug", "0"), ("LC_ALL", "C")];

@@ -29,11 +29,20 @@ give_up() {
   not runs_here db
 }
 
+# Runs a program for which only Pacemaker's settings tell where the log is.
+with_moved_log() {
+  mkdir -p default
+  cp /var/log/pacemaker/pacemaker.log moved.log
+  echo "PCMK_logfile=$PWD/moved.log" > default/pacemaker
+  unshare --mount sh -ec 'mount --bind default /etc/default; mount -t tmpfs tmpfs /var/log; exec "$@"' sh "$@"
+}
+
 on_n2_the_cluster_has_given_up() {
   configure 'primitive db NOTED' 'location db-n1 db 100: n1' 'location db-n2 db 50: n2' "$(only_on_n2 power)"
   serve
   give_up
   says 'Device power reported .ERROR: the account is read-only' cluster-status
+  says 'Device power reported' with_moved_log cluster-status
   eventually says 'title="[^"]*the account is read-only[^"]*">.\{0,250\}Not ready' page /
 
   follow 'Repair the fence device, then run: ' 'stonith_admin --reboot *' cluster-status
