@@ -15,6 +15,7 @@ mod crm_error;
 mod crm_failcount;
 mod crm_mon;
 mod crm_node;
+mod crm_report;
 mod crm_resource;
 mod crm_rule;
 mod crm_shadow;
@@ -66,5 +67,8 @@ pub fn run_simulator() -> u8 {
 /// Runs the tool that this process is named after, and returns its exit code.
 #[must_use]
 pub fn run_named() -> u8 {
+    if let Some(code) = crm_report::run_if_requested(&command_line()) {
+        return code;
+    }
     sys_os::run_linked(&TOOLS, |tool| completion::serve(tool.options)).unwrap_or(exit::USAGE)
 }

@@ -35,6 +35,7 @@ pub use forecast::{Call, Instance, Services};
 pub use inquiry::{Answer, Awaited, Elsewhere, Inquiry, Tale};
 pub use preview::{Disruption, Edit, EditKind, Preview, admission_refusal, version_refusal, with_configuration};
 pub use readiness::{Certainty, Evidence, Readiness, Subject, report::NodeReport};
+pub use secrets::Redactor;
 pub use trigger::{Author, Trigger, TriggerKind};
 pub use variables::Variables;
 pub use verdict::{NetworkFault, Reach, Verdict};

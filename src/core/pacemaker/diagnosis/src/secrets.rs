@@ -1,8 +1,10 @@
-//! Recognises and masks credentials. Every message of another program passes [`mask`] before it is stored or shown.
+//! Recognises and masks credentials. Every message of another program passes [`mask`] before it is stored or shown,
+//! and every file of a report passes a [`Redactor`].
 
 use core_agents::SECRET;
+use core_values::{Pattern, PatternError};
 use core_xml::Document;
-use std::cmp::Reverse;
+use std::{cmp::Reverse, ops::Range};
 
 /// Parts of the names of parameters and options that hold credentials.
 const SECRET_WORDS: [&str; 8] = ["pass", "pwd", "secret", "token", "key", "community", "credential", "authorization"];
@@ -10,6 +12,10 @@ const SECRET_WORDS: [&str; 8] = ["pass", "pwd", "secret", "token", "key", "commu
 const MESSAGE_MAX: usize = 200;
 /// Length from which any value is hidden inside a word, too, and from which a part of a value is hidden.
 const DISTINCT_LENGTH: usize = 4;
+/// What replaces a value in a report.
+const HIDDEN: &str = "****";
+/// Beginnings of the node attributes that are named after a resource, such as `master-keydb`.
+const RESOURCE_ATTRIBUTES: [&str; 3] = ["master-", "fail-count-", "last-failure-"];
 
 /// Returns whether a text contains a word that may introduce a credential.
 fn has_secret_word(text: &str) -> bool {
@@ -88,4 +94,86 @@ fn harmless_length(message: &str) -> usize {
         }
     }
     length
+}
+
+/// Hides credentials in CIBs, logs and Corosync's settings. Unlike [`mask`], it keeps all else, so that inputs can be replayed.
+#[derive(Debug)]
+pub struct Redactor {
+    /// The names of further secret parameters.
+    patterns: Vec<Pattern>,
+}
+
+impl Redactor {
+    /// Takes extended regular expressions for the names of further secret parameters.
+    ///
+    /// # Errors
+    /// [`PatternError`]
+    pub fn new(patterns: &[String]) -> Result<Redactor, PatternError> {
+        let spellings = patterns.iter().flat_map(|text| [text.clone(), text.to_lowercase()]);
+        Ok(Redactor { patterns: spellings.map(|text| format!("^({text})$").parse()).collect::<Result<_, _>>()? })
+    }
+
+    /// Returns a line without its credentials. The line has no terminator.
+    #[must_use]
+    pub fn redact(&self, line: &str) -> String {
+        match find_corosync_key(line).or_else(|| self.find_changed_secret(line)) {
+            Some(start) => format!("{}{HIDDEN}", &line[..start]),
+            None => line.split_inclusive('<').map(|tag| self.redact_tag(tag)).collect(),
+        }
+    }
+
+    fn matches(&self, name: &str) -> bool {
+        let is_match = |pattern: &Pattern, name: &str| pattern.matcher().is_match(name).unwrap_or(true);
+        self.patterns.iter().any(|pattern| is_match(pattern, name) || is_match(pattern, &name.to_lowercase()))
+    }
+
+    fn is_secret(&self, name: &str, value: &str) -> bool {
+        let is_parameter = !RESOURCE_ATTRIBUTES.iter().any(|prefix| name.starts_with(prefix));
+        (is_parameter && has_secret_word(name)) || contains_credential(value) || self.matches(name)
+    }
+
+    fn redact_tag(&self, tag: &str) -> String {
+        match find_quoted(tag, "name=").zip(find_quoted(tag, "value=")) {
+            Some((name, value)) if self.is_secret(&tag[name.clone()], &tag[value.clone()]) => {
+                [&tag[..value.start], HIDDEN, &tag[value.end..]].concat()
+            }
+            _ => tag.to_owned(),
+        }
+    }
+
+    /// Returns where a secret begins in a logged change, such as `/nvpair[@id='db-passwd']:  @value=x`. Only the id hints at
+    /// the parameter's name.
+    fn find_changed_secret(&self, line: &str) -> Option<usize> {
+        let (path, value) = line.split_once("@value=")?;
+        let step = &path[path.rfind("@id=")?..];
+        let id = &step[find_quoted(step, "@id=")?];
+
+        let endings = id.char_indices().map(|(at, _)| &id[at..]);
+        let is_secret = self.is_secret(step, value) || endings.chain(id.split('-')).any(|name| self.matches(name));
+        is_secret.then_some(line.len() - value.len())
+    }
+}
+
+/// Returns the place of the quoted text after a label such as `name=`. A log may have cut off the closing quote.
+fn find_quoted(text: &str, label: &str) -> Option<Range<usize>> {
+    text.match_indices(label).find_map(|(at, _)| {
+        let quote = text[at + label.len()..].chars().next().filter(|first| ['"', '\''].contains(first))?;
+        let start = at + label.len() + 1;
+        Some(start..text[start..].find(quote).map_or(text.len(), |length| start + length))
+    })
+}
+
+/// Returns whether a value has a part such as `password=x`, `--token x` or `//user:x@host`.
+fn contains_credential(value: &str) -> bool {
+    let mut words = value.split_inclusive([' ', ',', ';', '=']);
+    let login = value.split_once("://").and_then(|(_, rest)| rest.split_once('@'));
+    words.any(|word| (word.ends_with('=') || word.starts_with('-')) && has_secret_word(word))
+        || login.is_some_and(|(login, _)| login.contains(':'))
+}
+
+/// Returns where the key begins in a line of corosync.conf or `corosync-cmapctl`, even in a comment or an invalid file.
+fn find_corosync_key(line: &str) -> Option<usize> {
+    let (label, key) = line.split_once([':', '='])?;
+    let name = label.split('(').next()?.trim_matches(|next: char| !next.is_ascii_alphabetic());
+    ["key", "totem.key"].contains(&name).then_some(line.len() - key.trim_start().len())
 }

@@ -10,6 +10,7 @@ mod mistakes;
 mod preflight;
 mod preview;
 mod proofs;
+mod secrets;
 mod variables;
 mod verdict;
 mod verify;

@@ -28,6 +28,14 @@ fn host() -> Option<Host> {
     Some(host)
 }
 
+/// Returns a host with Systole's `cibadmin`, whose executable has the filters of `crm_report`.
+fn report_host() -> Option<Host> {
+    let host = host()?;
+    pacemaker::prepare(&host, concat!("ln -s '", env!("CARGO_BIN_EXE_pacemaker-tools"), "' /run/bin/cibadmin"))
+        .expect("a link");
+    Some(host)
+}
+
 /// Returns what programs read in an agent's description: its elements without their texts.
 fn structure(text: &str) -> Vec<String> {
     let document = Document::parse(text, Limits::default()).expect("a description");
@@ -108,7 +116,7 @@ fn secrets_reach_all_members_before_the_cib_changes() {
 
 #[test]
 fn a_report_has_the_period_of_each_node_and_no_password() {
-    let Some(host) = host() else { return };
+    let Some(host) = report_host() else { return };
     let script = r#"cd /run
         for age in 90 30; do date -d "$age minutes ago" "+%b %d %T.000 n1 $age minutes <nvpair name=\"password\" value=\"very secret\"/>"; done \
           > /var/log/pacemaker/pacemaker.log
@@ -126,7 +134,7 @@ fn a_report_has_the_period_of_each_node_and_no_password() {
 
 #[test]
 fn a_report_takes_upstreams_options_and_finds_configured_logs() {
-    let Some(host) = host() else { return };
+    let Some(host) = report_host() else { return };
     let found =
         shell(&host, &format!("{CIB}report={SCRIPTS}/crm_report\n{}", include_str!("scripts/scripts-report.sh")));
     let expected = "n1\ncorosync-30 pacemaker-30\npacemaker-30\n1\n\
@@ -136,7 +144,7 @@ fn a_report_takes_upstreams_options_and_finds_configured_logs() {
 
 #[test]
 fn a_report_has_compressed_logs_and_names_a_damaged_one() {
-    let Some(host) = host() else { return };
+    let Some(host) = report_host() else { return };
     let found =
         shell(&host, &format!("{CIB}report={SCRIPTS}/crm_report\n{}", include_str!("scripts/scripts-rotated.sh")));
     assert_eq!(found.stdout, "1\ncat gzip bzip2 xz lzma today\n", "{}", found.stderr);

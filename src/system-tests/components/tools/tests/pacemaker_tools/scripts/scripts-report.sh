@@ -3,7 +3,7 @@
 cd /run || exit
 mkdir logs other default
 mount --bind default /etc/default
-echo 'PCMK_logfile="/run/logs/cluster.log" # moved' > /etc/default/pacemaker
+printf 'PCMK_logfile = "/run/logs/\\\ncluster.log"\n' > /etc/default/pacemaker
 printf 'totem {\n  key: very secret\n}\nlogging {\n  logfile: /run/other/cluster.log\n}\n' > /etc/corosync/corosync.conf
 for age in 90 30; do
   date -d "$age minutes ago" "+%b %d %T pacemaker-$age" >> logs/cluster.log
@@ -11,13 +11,14 @@ for age in 90 30; do
 done
 logged() { cat $1/n1/cluster.log* | grep -oE '[a-z]+-[39]0$' | sort | xargs; }
 
+crm_resource -r db -p snmp_priv_passwd -v 'very secret' > said
 ${report:?} --sos-mode -p 'passw.*' -d --dest /run/sos/new/report --from "$(date -d '-1 hour' '+%F %T')" > said
 ls sos/new/report
 logged sos/new/report
 grep -r 'very secret' sos
 
-crm_resource -r db -p token -v 'also secret' > said
-$report -f '1 hour ago' -d --node n1 -M -l logs/cluster.log -L 'maker-3' -p 'key token' -s -V -C -c corosync -D 2 --max-depth 2 chosen > said
+crm_resource -r db -p pin -v 'also secret' > said
+$report -f '1 hour ago' -d --node n1 -M -l logs/cluster.log -L 'maker-3' -p 'code pin' -s -V -C -c corosync -D 2 --max-depth 2 chosen > said
 logged chosen
 grep -c pacemaker-30 chosen/n1/analysis.txt
 grep -r 'also secret' chosen
