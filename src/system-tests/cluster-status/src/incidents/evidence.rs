@@ -185,7 +185,8 @@ impl Lab {
         Ok(())
     }
 
-    fn check_loss(&mut self, (loss, cause, expected): &(Loss, &str, &str)) -> Result<()> {
+    /// `count` is the number of losses with this cause, including this one.
+    fn check_loss(&mut self, (loss, cause, expected): &(Loss, &str, &str), count: usize) -> Result<()> {
         let lost = self.lose(loss);
         self.settle(1)?;
         self.cluster.lan().heal_all();
@@ -207,7 +208,7 @@ impl Lab {
         self.shell(
             1,
             &format!(
-                "curl -s localhost:9664/metrics | grep 'node_losses{{cause=\"{cause}\",node=\"n1\",period=\"1d\"}} [12]'
+                "curl -s localhost:9664/metrics | grep 'node_losses{{cause=\"{cause}\",node=\"n1\",period=\"1d\"}} {count}$'
              curl -s 'localhost:9665/why/n1?json' | grep '\"cause\":\"{cause}\"'
              ! cibadmin -Q | grep cluster-status-observations"
             ),
@@ -225,8 +226,9 @@ pub(crate) fn compare(members: &[Member], stage: &Stage) -> Result<()> {
     lab.shell(0, "crm_resource --clear -r shop")?;
     lab.settle(1)?;
     errors.extend(BLINDFOLDS.into_iter().filter_map(|own| lab.check_unwatched_death(own).err()));
-    for own in &LOSSES {
-        errors.extend(lab.check_loss(own).err().map(|error| format!("{:?}: {error}", own.0)));
+    for (index, own) in LOSSES.iter().enumerate() {
+        let count = LOSSES[..=index].iter().filter(|(_, cause, _)| *cause == own.1).count();
+        errors.extend(lab.check_loss(own, count).err().map(|error| format!("{:?}: {error}", own.0)));
     }
     if errors.is_empty() { Ok(()) } else { Err(errors.join("\n")) }
 }
