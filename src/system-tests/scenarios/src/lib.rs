@@ -2,13 +2,13 @@
 #![forbid(unsafe_code)]
 
 pub mod drill;
+mod driver;
 pub mod parity;
 pub mod repeats;
 
-/// Reads a driver's options from the settings with these names.
-#[must_use]
-pub fn options<T: clap::Parser>(names: &[&str]) -> T {
-    let given = names.iter().filter(|name| xtask::settings::is_set(name));
-    let options = given.map(|name| format!("--{}={}", name.to_lowercase(), xtask::settings::text(name)));
-    T::parse_from([String::new()].into_iter().chain(options))
+/// Installs what any scenario may need. Fails if this machine can't have virtual hosts.
+pub fn set_up() -> xtask::Result<()> {
+    xtask::packages::for_pacemaker()?;
+    xtask::packages::for_drill()?;
+    testkit::lan::skip_reason().map_or(Ok(()), Err)
 }

@@ -1,6 +1,6 @@
 //! `make repeats`: repeats a fault many times on real clusters, and counts or times what happens.
 
-use clap::{Args, ValueEnum};
+use clap::ValueEnum;
 use harness::hosts;
 use playground::demo::failover::{ADDRESS, await_ping_reply};
 use std::{
@@ -10,10 +10,10 @@ use std::{
     time::{Duration, Instant, SystemTime},
 };
 use testkit::{
-    cluster::{Cluster, Members, Program, conf::NetworkSettings, describe, power::AGENT},
+    cluster::{Cluster, Members, Program, SYSTOLE, conf::NetworkSettings, describe, power::AGENT},
     lan::host_name,
 };
-use xtask::{Result, layout, packages, pool, stage::Stage};
+use xtask::{Result, layout, pool, settings, stage::Stage};
 
 /// Time limit for everything that must happen after a fault, in seconds.
 const TIMEOUT: u64 = 60;
@@ -37,39 +37,21 @@ const BUSY: &str = "60";
 /// The folder in which each running dummy resource has a file.
 const STATES: &str = "/run";
 
-/// What is repeated, and on how many clusters.
-#[derive(clap::Parser)]
-pub struct Choice {
-    #[command(flatten)]
-    plan: Plan,
-    /// Number of clusters that run at the same time.
-    #[arg(long, default_value_t = 2)]
-    clusters: u32,
-}
-
 /// A cluster and its fault.
-#[derive(Args)]
 pub struct Plan {
     /// The fault.
-    #[arg(long, value_enum, default_value_t = Fault::Split)]
     pub only: Fault,
     /// The members, such as `debian,debian` for the reference.
-    #[arg(long, default_value = "systole,systole")]
     pub members: Members,
     /// Number of faults.
-    #[arg(long, default_value_t = 50)]
     pub rounds: u32,
     /// Time without a token after which a ring of two breaks, in milliseconds.
-    #[arg(long, default_value_t = NetworkSettings::KNET.token)]
     pub token: u32,
     /// What each further node adds to that time; corosync's default is 650.
-    #[arg(long)]
     pub token_coefficient: Option<u32>,
     /// Number of dummy resources beside the address. All must run again after each fault.
-    #[arg(long, default_value_t = 0)]
     pub resources: usize,
     /// Keep resources where they run, so that only those of a lost node move.
-    #[arg(long)]
     pub sticky: bool,
 }
 
@@ -100,16 +82,26 @@ pub enum Fault {
 
 /// Repeats a fault on clusters that run in parallel, and prints the shortest, median and longest time. Returns an error
 /// if a round fails. Only [`Fault::RandomSplit`] may end with both nodes fenced.
-pub fn repeats(choice: &Choice) -> Result<()> {
-    let plan = &choice.plan;
+pub fn repeats(stage: &Stage) -> Result<()> {
+    let fault = settings::parse("ONLY", "split".to_owned())?;
+    let plan = Plan {
+        only: Fault::from_str(&fault, false)
+            .map_err(|_| format!("ONLY={fault}: use split, random-split, failover or busy"))?,
+        members: settings::parse("MEMBERS", Members(vec![SYSTOLE; 2]))?,
+        rounds: settings::parse("ROUNDS", 50)?,
+        token: settings::parse("TOKEN", NetworkSettings::KNET.token)?,
+        token_coefficient: settings::is_set("TOKEN_COEFFICIENT")
+            .then(|| settings::parse("TOKEN_COEFFICIENT", 0))
+            .transpose()?,
+        resources: settings::parse("RESOURCES", 0)?,
+        sticky: settings::is_set("STICKY"),
+    };
     if matches!(plan.only, Fault::Split | Fault::RandomSplit) && plan.members.len() != 2 {
         return Err("a split needs exactly two members, such as `systole,systole`".to_owned());
     }
-    let stage = harness::stage().cloned()?;
-    testkit::lan::require_rights()?;
-    packages::for_pacemaker()?;
-    let (count, mut results) = (choice.clusters.clamp(1, plan.rounds.max(1)), Vec::new());
-    let run = |number: u32| plan.repeat(number, plan.rounds / count + u32::from(number < plan.rounds % count), &stage);
+
+    let (count, mut results) = (settings::parse("AT_ONCE", 2_u32)?.clamp(1, plan.rounds.max(1)), Vec::new());
+    let run = |number: u32| plan.repeat(number, plan.rounds / count + u32::from(number < plan.rounds % count), stage);
     pool::run((0..count).collect(), count as usize, run, |result| results.push(result));
     let rounds = results.into_iter().collect::<Result<Vec<_>>>()?;
     let mut times: Vec<Duration> = rounds.iter().flatten().map(|round| round.time).collect();

@@ -1,9 +1,10 @@
 //! `make parity`.
 
-use harness::Test;
-use system_scenarios::{options, parity};
+use system_scenarios::{parity, set_up};
 
 fn main() -> std::process::ExitCode {
-    harness::Program { name: "parity", set_up: xtask::packages::for_drill, width: 2 }
-        .run(Ok(vec![Test::new("all", |_| parity::parity(&options(&["ONLY", "CIB", "FROM", "SEEDS"])))]))
+    match parity::at_once() {
+        Ok(width) => harness::Program { name: "parity", set_up, width }.run(parity::tests()),
+        Err(reason) => xtask::exit_code(Err(reason)),
+    }
 }

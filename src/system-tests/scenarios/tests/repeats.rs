@@ -1,9 +1,8 @@
 //! `make repeats`.
 
 use harness::Test;
-use system_scenarios::{options, repeats};
+use system_scenarios::{repeats::repeats, set_up};
 
 fn main() -> std::process::ExitCode {
-    harness::Program { name: "repeats", set_up: xtask::packages::for_drill, width: 2 }
-        .run(Ok(vec![Test::new("all", |_| repeats::repeats(&options(&["ONLY", "ROUNDS"])))]))
+    harness::Program { name: "repeats", set_up, width: 1 }.run(Ok(vec![Test::new("all", repeats)]))
 }

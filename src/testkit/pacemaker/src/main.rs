@@ -1,7 +1,11 @@
 //! `make sim` and `make moments`: run seeds and cases of the simulated pacemaker clusters on all processors.
 
-use pacemaker_sim::{Kind, Outcome, Violation, fencing, moments, run, run_twice, trace_failover};
+use pacemaker_sim::{Kind, Outcome, Violation, fencing, moments, run, run_file, run_twice, trace_failover};
 use std::{
+    env,
+    fmt::{Debug, Display},
+    fs, io,
+    path::{Path, PathBuf},
     process::ExitCode,
     sync::{Mutex, mpsc},
     time::{Duration, Instant},
@@ -15,70 +19,44 @@ const TWICE_INTERVAL: u64 = 20;
 /// What a seed did: the number of two kinds of events, and the time until everything was well.
 type Counts = ([usize; 2], Duration);
 
-/// A kind of simulation.
-struct Simulation {
-    name: &'static str,
-    /// What is counted.
-    counted: [&'static str; 2],
-    run: fn(u64) -> Result<Counts, String>,
-    trace: fn(u64) -> Result<String, String>,
-}
-
-const CLUSTERS: Simulation = Simulation {
-    name: "whole clusters",
-    counted: ["starts of resources", "fencings"],
-    run: |seed| run_cluster(seed, Kind::Faults),
-    trace: |seed| trace_cluster(seed, Kind::Faults),
-};
-
-const MODELS: Simulation = Simulation {
-    name: "pacemaker on a model of corosync",
-    run: |seed| run_cluster(seed, Kind::Model),
-    trace: |seed| trace_cluster(seed, Kind::Model),
-    ..CLUSTERS
-};
-
-const ADMINISTERED: Simulation = Simulation {
-    name: "administered clusters",
-    run: |seed| run_cluster(seed, Kind::Administration),
-    trace: |seed| trace_cluster(seed, Kind::Administration),
-    ..CLUSTERS
-};
-
-const FORECASTS: Simulation = Simulation {
-    name: "predicted losses of nodes",
-    run: |seed| run_cluster(seed, Kind::Forecast),
-    trace: |seed| trace_cluster(seed, Kind::Forecast),
-    ..CLUSTERS
-};
-
-const UPGRADED: Simulation = Simulation {
-    name: "clusters whose nodes have different releases",
-    run: |seed| run_cluster(seed, Kind::Upgrade),
-    trace: |seed| trace_cluster(seed, Kind::Upgrade),
-    ..CLUSTERS
-};
-
-const SAFEGUARDS: Simulation = Simulation {
-    name: "clusters with and without safeguards",
-    run: |seed| run_cluster(seed, Kind::Safeguards),
-    trace: |seed| trace_cluster(seed, Kind::Safeguards),
-    ..CLUSTERS
-};
-
-const MOMENTS: Simulation = Simulation {
-    name: "stories with two disturbances",
-    run: |seed| run_cluster(seed, Kind::Moments),
-    trace: |seed| trace_cluster(seed, Kind::Moments),
-    ..CLUSTERS
-};
+/// The simulations of whole clusters, each with its argument and its description. The first one is the default.
+const KINDS: [(Kind, &str, &str); 7] = [
+    (Kind::Faults, "faults", "whole clusters"),
+    (Kind::Model, "model", "pacemaker on a model of corosync"),
+    (Kind::Administration, "administration", "administered clusters"),
+    (Kind::Forecast, "forecasts", "predicted losses of nodes"),
+    (Kind::Upgrade, "upgrade", "clusters whose nodes have different releases"),
+    (Kind::Safeguards, "safeguards", "clusters with and without safeguards"),
+    (Kind::Moments, "moments", "stories with two disturbances"),
+];
+/// What they count.
+const COUNTED: [&str; 2] = ["starts of resources", "fencings"];
 
 /// Runs a seed of a whole cluster, twice for every [`TWICE_INTERVAL`]th seed. Returns the numbers of starts and
-/// fencings and the recovery time, or the violation as text.
-fn run_cluster(seed: u64, kind: Kind) -> Result<Counts, String> {
+/// fencings and the recovery time, or the violation as text. A seed that fails leaves its scenario, if it has one.
+fn run_cluster(seed: u64, kind: Kind, argument: &str) -> Result<Counts, String> {
     let is_repeated = seed.is_multiple_of(TWICE_INTERVAL);
     let result = if is_repeated { run_twice(seed, kind) } else { run(seed, kind, None, false) };
-    result.map(count).map_err(|violation| violation.to_string())
+
+    result.map(count).map_err(|violation| {
+        let Some(scenario) = kind.scenario(seed) else { return violation.to_string() };
+        match save(&format!("{argument}-{seed}.scenario"), &format!("# {violation}\n{scenario}")) {
+            Ok(path) => {
+                format!("{violation}\n    to repeat it: pacemaker-sim {argument} file {} trace", path.display())
+            }
+            Err(error) => format!("{violation}\n    its scenario could not be saved: {error}"),
+        }
+    })
+}
+
+/// Writes a file to `sim` in cargo's target directory, and returns its path.
+fn save(name: &str, text: &str) -> io::Result<PathBuf> {
+    let program = env::current_exe()?;
+    let directory = program.parent().unwrap_or(&program).with_file_name("sim");
+    fs::create_dir_all(&directory)?;
+
+    let path = directory.join(name);
+    fs::write(&path, text).map(|()| path)
 }
 
 /// Returns what a whole cluster did.
@@ -86,75 +64,71 @@ fn count(outcome: Outcome) -> Counts {
     ([outcome.starts, outcome.fencings], outcome.recovery)
 }
 
-/// Runs a seed of a whole cluster and prints all events. Returns the outcome or the violation as text.
-fn trace_cluster(seed: u64, kind: Kind) -> Result<String, String> {
-    run(seed, kind, None, true).map(|outcome| format!("{outcome:?}")).map_err(|violation| violation.to_string())
+fn run_fencers(seed: u64) -> Result<Counts, String> {
+    let is_repeated = seed.is_multiple_of(TWICE_INTERVAL);
+    let result = if is_repeated { fencing::run_twice(seed) } else { fencing::run(seed, None, false) };
+    let outcome = result.map_err(|violation| violation.to_string())?;
+    Ok(([outcome.requests, outcome.fencings], Duration::ZERO))
 }
 
-const FENCERS: Simulation = Simulation {
-    name: "fencers",
-    counted: ["requests", "fencings"],
-    run: |seed| {
-        let is_repeated = seed.is_multiple_of(TWICE_INTERVAL);
-        let result = if is_repeated { fencing::run_twice(seed) } else { fencing::run(seed, None, false) };
-        let outcome = result.map_err(|violation| violation.to_string())?;
-        Ok(([outcome.requests, outcome.fencings], Duration::ZERO))
-    },
-    trace: |seed| match fencing::run(seed, None, true) {
-        Ok(outcome) => Ok(format!("{outcome:?}")),
-        Err(violation) => Err(violation.to_string()),
-    },
-};
-
 fn main() -> ExitCode {
-    let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
-    let (kind, words) = match words[..] {
+    let arguments: Vec<String> = env::args().skip(1).collect();
+    dispatch(&arguments.iter().map(String::as_str).collect::<Vec<_>>()).unwrap_or_else(usage)
+}
+
+/// Does what the arguments say. Returns `None` if they are invalid.
+fn dispatch(words: &[&str]) -> Option<ExitCode> {
+    let named = KINDS.into_iter().find(|(_, argument, _)| words.first() == Some(argument));
+    let (kind, argument, name) = named.unwrap_or(KINDS[0]);
+
+    Some(match words[usize::from(named.is_some())..] {
         ["failover"] => {
             let outcome = trace_failover().inspect_err(|violation| eprintln!("{violation}"));
-            return outcome.map_or(ExitCode::FAILURE, |_| ExitCode::SUCCESS);
+            outcome.map_or(ExitCode::FAILURE, |_| ExitCode::SUCCESS)
         }
-        ["fencing", ref rest @ ..] => (&FENCERS, rest),
-        ["administration", ref rest @ ..] => (&ADMINISTERED, rest),
-        ["upgrade", ref rest @ ..] => (&UPGRADED, rest),
-        ["safeguards", ref rest @ ..] => (&SAFEGUARDS, rest),
-        ["model", ref rest @ ..] => (&MODELS, rest),
-        ["moments", "cases", only] => return run_cases(only, 1),
-        ["moments", "cases", only, every] => return every.parse().map_or_else(|_| usage(), |n| run_cases(only, n)),
-        ["forecasts", ref rest @ ..] => (&FORECASTS, rest),
-        ["moments", ref rest @ ..] => (&MOMENTS, rest),
-        ref all => (&CLUSTERS, all),
-    };
-    let numbers: Option<Vec<u64>> = words.iter().skip(1).map(|word| word.parse().ok()).collect();
-    match (words.first().copied(), numbers.as_deref()) {
-        (Some("trace"), Some(&[seed])) => match (kind.trace)(seed) {
-            Ok(outcome) => {
-                println!("seed {seed} passed: {outcome}");
-                ExitCode::SUCCESS
-            }
-            Err(violation) => {
-                println!("{violation}");
-                ExitCode::FAILURE
-            }
-        },
-        (Some("seeds"), Some(&[from, count])) => run_seeds(kind, from, count),
-        _ => usage(),
+        ["cases", only] => run_cases(only, 1),
+        ["cases", only, every] => run_cases(only, every.parse().ok()?),
+        ["file", path] => conclude(path, run_file(Path::new(path), kind, false)),
+        ["file", path, "trace"] => conclude(path, run_file(Path::new(path), kind, true)),
+        ["trace", seed] => conclude(&format!("seed {seed}"), run(seed.parse().ok()?, kind, None, true)),
+        ["seeds", from, count] => run_seeds(name, COUNTED, from, count, |seed| run_cluster(seed, kind, argument))?,
+        ["fencing", "trace", seed] => conclude(&format!("seed {seed}"), fencing::run(seed.parse().ok()?, None, true)),
+        ["fencing", "seeds", from, count] => run_seeds("fencers", ["requests", "fencings"], from, count, run_fencers)?,
+        _ => return None,
+    })
+}
+
+/// Prints how a single run has ended.
+fn conclude(name: &str, result: Result<impl Debug, impl Display>) -> ExitCode {
+    match &result {
+        Ok(outcome) => println!("{name} passed: {outcome:?}"),
+        Err(violation) => println!("{violation}"),
     }
+    ExitCode::from(u8::from(result.is_err()))
 }
 
 fn usage() -> ExitCode {
     eprintln!(
         "usage: pacemaker-sim [administration | forecasts | upgrade | model | moments | safeguards | fencing] {{seeds FROM COUNT | trace SEED}}\n\
+         \x20      pacemaker-sim [administration | forecasts | safeguards] file SCENARIO [trace]\n\
          \x20      pacemaker-sim moments cases NAME [EVERY]\n\
          \x20      pacemaker-sim failover"
     );
     ExitCode::FAILURE
 }
 
-/// Runs `count` seeds, beginning with `from`.
-fn run_seeds(kind: &Simulation, from: u64, count: u64) -> ExitCode {
-    let name = format!("{}, seeds {from} to {}", kind.name, (from + count).saturating_sub(1));
-    run_all(&name, kind.counted, (from..from + count).collect(), |seed| vec![(kind.run)(seed)])
+/// Runs `count` seeds, beginning with `from`. Returns `None` unless both are numbers.
+fn run_seeds(
+    name: &str,
+    counted: [&str; 2],
+    from: &str,
+    count: &str,
+    run: impl Fn(u64) -> Result<Counts, String> + Sync,
+) -> Option<ExitCode> {
+    let from: u64 = from.parse().ok()?;
+    let end = from.checked_add(count.parse().ok()?)?;
+    let name = format!("{name}, seeds {from} to {}", end.saturating_sub(1));
+    Some(run_all(&name, counted, (from..end).collect(), |seed| vec![run(seed)]))
 }
 
 /// Runs one in `every` of the cases whose names begin with `only`. If that names a moment, prints all events.
@@ -164,7 +138,7 @@ fn run_cases(only: &str, every: usize) -> ExitCode {
     // traces must not mix
     let printing = Mutex::new(());
     let describe = |Violation { text, rule, at, .. }| format!("case {text} ({rule:?} after {:.3} s)", at.as_secs_f64());
-    run_all(&format!("moments `{only}`"), CLUSTERS.counted, selection.plots(), |plot| {
+    run_all(&format!("moments `{only}`"), COUNTED, selection.plots(), |plot| {
         let _turn = is_traced.then(|| printing.lock());
         let results = selection.run(plot, is_traced).into_iter();
         results.map(|result| result.map(count).map_err(describe)).collect()

@@ -13,7 +13,7 @@ use crate::{
 };
 use core_xml::{Document, Limits};
 use scenario::Scenario;
-use std::time::Duration;
+use std::{path::Path, time::Duration};
 
 /// The first seed with users who change attributes, on the model of corosync. On the real one, all seeds have them.
 pub const FIRST_WITH_CLIENTS: u64 = 100_000;
@@ -55,6 +55,18 @@ pub enum Kind {
     Safeguards,
 }
 
+impl Kind {
+    /// Returns the scenario of a seed. `None` if this kind chooses its faults while the cluster runs.
+    #[must_use]
+    pub fn scenario(self, seed: u64) -> Option<Scenario> {
+        match self {
+            Kind::Administration | Kind::Forecast => Some(Scenario::new(seed)),
+            Kind::Safeguards => Some(Scenario::with_one_fault(seed)),
+            Kind::Faults | Kind::Model | Kind::Upgrade | Kind::Moments => None,
+        }
+    }
+}
+
 /// Simulates a cluster for a seed. `mutation` injects a bug. `is_traced` prints all events.
 ///
 /// # Errors
@@ -63,27 +75,47 @@ pub fn run(seed: u64, kind: Kind, mutation: Option<Mutation>, is_traced: bool) -
     if kind == Kind::Moments {
         return moments::run_seed(seed, is_traced);
     }
-    if kind == Kind::Safeguards {
-        return safeguards::run_seed(seed, is_traced);
+    if let Some(scenario) = kind.scenario(seed) {
+        return run_scenario(&scenario, kind, mutation, is_traced);
     }
-    let scenario = matches!(kind, Kind::Administration | Kind::Forecast).then(|| Scenario::new(seed));
+
     let corosync = if kind == Kind::Model { Corosync::Model } else { Corosync::Real };
-    let mut cluster = match &scenario {
-        Some(scenario) => {
-            Cluster { mutation, ..administration::new_cluster(seed, &scenario.configuration, corosync, is_traced) }
-        }
-        None => Cluster::new(seed, new_nodes(seed), corosync, mutation, is_traced),
-    };
-    observe(&mut cluster, seed, |cluster| match &scenario {
-        Some(scenario) if kind == Kind::Forecast => administration::forecast::run(cluster, scenario),
-        Some(scenario) => Administrator::run(cluster, &scenario.steps),
-        None if kind == Kind::Upgrade => upgrade::run(cluster).and_then(|()| {
-            if seed.is_multiple_of(UPGRADE_WITH_FAULTS) { run_phases(cluster, seed) } else { Ok(Duration::ZERO) }
-        }),
-        None => {
+    observe(&mut Cluster::new(seed, new_nodes(seed), corosync, mutation, is_traced), seed, |cluster| {
+        if kind != Kind::Upgrade {
             cluster.schedule_first_boots();
-            run_phases(cluster, seed)
+            return run_phases(cluster, seed);
         }
+        upgrade::run(cluster)?;
+        if seed.is_multiple_of(UPGRADE_WITH_FAULTS) { run_phases(cluster, seed) } else { Ok(Duration::ZERO) }
+    })
+}
+
+/// Simulates a scenario file. [`Kind::Forecast`] and [`Kind::Safeguards`] add their checks.
+///
+/// # Errors
+/// The first line that is invalid or that the simulator lacks, or else the first violation of a [`Rule`].
+pub fn run_file(path: &Path, kind: Kind, is_traced: bool) -> Result<Outcome, String> {
+    let scenario = Scenario::read(path)?;
+    if let Some(reason) = scenario.unsimulated {
+        return Err(reason);
+    }
+    run_scenario(&scenario, kind, None, is_traced).map_err(|violation| format!("{violation} ({})", path.display()))
+}
+
+fn run_scenario(
+    scenario: &Scenario,
+    kind: Kind,
+    mutation: Option<Mutation>,
+    is_traced: bool,
+) -> Result<Outcome, Violation> {
+    if kind == Kind::Safeguards {
+        return safeguards::run(scenario, is_traced);
+    }
+
+    let cluster = administration::new_cluster(scenario.seed, &scenario.configuration, Corosync::Real, is_traced);
+    observe(&mut Cluster { mutation, ..cluster }, scenario.seed, |cluster| match kind {
+        Kind::Forecast => administration::forecast::run(cluster, scenario),
+        _ => Administrator::run(cluster, &scenario.steps),
     })
 }
 

@@ -17,9 +17,10 @@ use testkit::random::Random;
 /// The number of timings with which a difference must show. Where steps race, either side can be the lucky one.
 const TIMINGS: u64 = 8;
 
-/// Runs a seed. All rules must hold with the safeguards. If they also hold without, that run must have at least as much harm.
-pub(crate) fn run_seed(seed: u64, is_traced: bool) -> Result<Outcome, Violation> {
-    let scenario = Scenario::with_one_fault(seed);
+/// Runs a scenario whose first step waits for the calm.
+/// All rules must hold with the safeguards. If they also hold without, that run must have at least as much harm.
+pub(crate) fn run(scenario: &Scenario, is_traced: bool) -> Result<Outcome, Violation> {
+    let seed = scenario.seed;
     let (start, steps) = scenario.steps.split_at(1);
     let mut calm = new_cluster(seed, &scenario.configuration, Corosync::Model, is_traced);
     observe(&mut calm, seed, |cluster| Administrator::run(cluster, start))?;
@@ -56,7 +57,7 @@ fn play(
     cluster.set_option(Safeguards::PROPERTY, disabled);
 
     let result = observe(&mut cluster, seed, |cluster| {
-        Administrator::new(cluster).take_step(Step::Check(true))?;
+        Administrator::new(cluster).take_step(Step::CheckAll)?;
         Administrator::take_steps(cluster, steps)
     });
     (cluster, result)

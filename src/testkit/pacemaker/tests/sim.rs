@@ -2,10 +2,11 @@
 
 use pacemaker_sim::{
     FIRST_WITH_CLIENTS, Kind, Mutation, Outcome, Rule, UPGRADE_WITH_FAULTS, Violation, moments::Selection, run,
-    run_twice,
+    run_file, run_twice,
 };
-use scenario::{FIRST_WIDE_SEED, Story};
+use scenario::{Story, files_in};
 use std::{
+    path::Path,
     sync::atomic::{AtomicUsize, Ordering},
     thread,
 };
@@ -13,7 +14,7 @@ use std::{
 /// Number of seeds.
 const SEEDS: u64 = 20;
 /// Number of seeds with an administrator, which take longer.
-const SCENARIOS: u64 = 6;
+const SCENARIOS: usize = 6;
 /// Number of seeds with different releases.
 const UPGRADES: u64 = 8;
 /// Number of seeds with a story and two disturbances.
@@ -84,66 +85,6 @@ const FIXED_ON_MODEL: [u64; 16] = [
     217_589, // a node's messages overtook those that had waited for the network
 ];
 
-/// The same with an administrator.
-const FIXED_ADMINISTERED: [u64; 50] = [
-    101_345,    // a join removed the entry of an interrupted migration before the stop on its target
-    200_268,    // a machine restarted for ever after a migration between two DCs, with a wrong clock
-    210_065,    // a failure during a long join did not count
-    220_053,    // a failure without a fail count expired before its recovery
-    220_330,    // a machine ran twice because a user had fenced the source of its migration
-    241_182,    // a machine ran twice because the source of its migration was fenced with the connection to the target
-    241_537,    // a stop waited for a probe, which waited for the unfencing after that stop
-    245_002,    // a failed stop expired before its node was fenced
-    245_253,    // a remote node was fenced because a join had removed the arrival of its connection
-    245_273,    // a node that had been there under a new id for seconds was fenced again and again
-    245_541,    // a failed reload was cleared before its recovery, and its resource lost its monitor
-    245_663,    // the same with a lost connection, whose remote node was then fenced again and again
-    245_732,    // a failed start expired before its stop, and the resource started elsewhere
-    248_116,    // without quorum, a remote node was not probed, and its group stopped in the wrong order
-    248_948,    // the list of nodes raised the epoch of a joining node's old CIB, which then refused the DC's
-    250_678,    // the simulation delivered the requests of a host that had lost its power
-    251_079,    // a resource ran twice: a restored CIB had an old history of a remote node, whose connection was lost
-    251_268,    // an expired failure without a fail count stayed, and its monitor was started again and again
-    252_631,    // the scenario ended maintenance on a node that had just been fenced
-    254_010,    // a backup of the attributes said that a remote node was unfenced, although it had rebooted since
-    256_115,    // a machine ran twice because the source of its migration rebooted with the connection to the target
-    257_021,    // a failure on a remote node expired after its connection had moved, and the resource stayed down
-    257_094, // an attribute daemon that died before its first membership got the values from before its node's reboot
-    257_267, // a machine restarted for ever after a failed migration, with a new DC and a wrong clock
-    259_021, // a machine that had half migrated had no stickiness, and restarted on a third node
-    259_059, // a node joined before the result of its fencing, which its fencer missed, and stayed down
-    259_065, // as 259,021, with a remote node
-    265_949, // a new connection deleted what ran on a remote node from the history, and was lost before the probes
-    268_273, // the judge did not expect a locked resource to start on its node before it moves
-    268_354, // a machine restarted after a refresh, because the source of its last migration was offline
-    268_891, // the scenario ended maintenance without the node that had begun it
-    275_157, // a restored CIB said that a remote node was unfenced, although it had rebooted since
-    280_710, // a join during a migration dropped the recovery from an old failure, and the machine restarted
-    291_189, // a change overtook the CIB that a join sent to all nodes, and only its sender kept the change
-    292_917, // a replaced list of nodes discarded the history of a remote node, whose loss then restarted an unrelated resource
-    295_239, // a restored CIB said that a node had stopped, just as it was lost, so that it was not fenced
-    298_574, // without quorum, a machine that had half migrated only stopped on its source, and a join then hid the migration
-    301_884, // a connection restarted for ever after a failed migration to a node whose clock was ahead
-    307_316, // probes of a dead remote node took a node's only job, one after another, before the connection's monitor
-    310_533, // a machine restarted for ever after a probe had replaced the stop behind a failed migration
-    311_174, // the source of a connection's migration announced a remote node as down that had rebooted
-    311_915, // a connection that was lost just after a refresh counted as stopped
-    313_670, // an address ran twice because the host of a connection lost the entries of its start on the remote node
-    315_406, // an old failed start made a cancelled monitor seem to run
-    317_971, // only a node that had just joined took a pushed CIB, and kept it for ever
-    322_439, // a restarted controller's late removal of `shutdown` undid its request to stop
-    323_594, // no transition followed the expiry of a failure that no DC had counted
-    325_820, // a start on the target of a failed migration seemed older than that, with a wrong clock
-    10_011_924, // a start was forgotten because its controller had crashed before the CIB had the result
-    10_031_914, // stops went through the target of an abandoned connection move
-];
-
-/// The same with a prediction of `cluster-status check`.
-const FIXED_FORECASTS: [u64; 2] = [
-    998,  // the check overlooked that a node without quorum fences itself
-    1148, // without quorum, an instance stayed promoted: a notification for an unreachable node aborted each transition
-];
-
 /// Calls `job` for each number below `count`, on all processors. Returns the results in no particular order.
 fn run_in_parallel<T: Send>(count: usize, job: impl Fn(usize) -> T + Sync) -> Vec<T> {
     let next = AtomicUsize::new(0);
@@ -182,15 +123,12 @@ fn every_guarantee_holds_during_and_after_a_rolling_upgrade() {
 
 #[test]
 fn every_guarantee_holds_with_an_administrator() {
-    assert_guarantees(
-        &FIXED_ADMINISTERED.into_iter().chain(FIRST_WIDE_SEED..FIRST_WIDE_SEED + SCENARIOS).collect::<Vec<u64>>(),
-        Kind::Administration,
-    );
+    assert_scenarios("administration", Kind::Administration);
 }
 
 #[test]
 fn the_check_predicts_what_the_loss_of_a_node_leaves_down() {
-    assert_guarantees(&FIXED_FORECASTS.into_iter().chain(0..SCENARIOS).collect::<Vec<u64>>(), Kind::Forecast);
+    assert_scenarios("forecasts", Kind::Forecast);
 }
 
 #[test]
@@ -221,19 +159,34 @@ fn every_guarantee_holds_in_a_sample_of_each_story_and_at_moments_that_have_fail
     assert_no_violation(&results.concat());
 }
 
-fn assert_no_violation(results: &[Result<Outcome, Violation>]) {
+fn assert_no_violation(results: &[Result<Outcome, impl ToString>]) {
     let violations: Vec<String> =
-        results.iter().filter_map(|result| result.as_ref().err().map(Violation::to_string)).collect();
+        results.iter().filter_map(|result| result.as_ref().err().map(ToString::to_string)).collect();
     assert!(violations.is_empty(), "{}", violations.join("\n"));
 }
 
 /// Runs seeds. They must violate nothing, and must start resources and fence nodes often enough to prove something.
 fn assert_guarantees(seeds: &[u64], kind: Kind) {
-    let results = run_in_parallel(seeds.len(), |number| match seeds[number] {
-        seed if seed.is_multiple_of(20) => run_twice(seed, kind),
-        seed => run(seed, kind, None, false),
-    });
-    assert_no_violation(&results);
+    let results = run_in_parallel(seeds.len(), |number| run_seed(seeds[number], kind));
+    assert_eventful(&results);
+}
+
+/// Does the same with some seeds, and with the scenarios in a directory, which have violated a guarantee in the past.
+fn assert_scenarios(directory: &str, kind: Kind) {
+    let files = files_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests").join(directory)).unwrap();
+    let mut results = run_in_parallel(files.len(), |number| run_file(&files[number], kind, false));
+    results.extend(run_in_parallel(SCENARIOS, |seed| {
+        run_seed(seed as u64, kind).map_err(|violation| violation.to_string())
+    }));
+    assert_eventful(&results);
+}
+
+fn run_seed(seed: u64, kind: Kind) -> Result<Outcome, Violation> {
+    if seed.is_multiple_of(20) { run_twice(seed, kind) } else { run(seed, kind, None, false) }
+}
+
+fn assert_eventful(results: &[Result<Outcome, impl ToString>]) {
+    assert_no_violation(results);
     let starts: usize = results.iter().flatten().map(|outcome| outcome.starts).sum();
     let fencings: usize = results.iter().flatten().map(|outcome| outcome.fencings).sum();
     assert!(starts > 6 * results.len() && fencings > results.len(), "{starts} starts, {fencings} fencings");

@@ -4,6 +4,7 @@
 //! demotion and a failed migration have none. Then the agent of [`crate::Resource::Store`] sets its promotion score. The parameter `generation` needs a
 //! restart; `note` is reloadable.
 
+use crate::syntax::{self, Syntax, Words, fields, keywords};
 use std::time::Duration;
 
 /// How long actions may take, and how long slow ones do.
@@ -14,6 +15,8 @@ pub struct Pace {
     /// The duration of a slow action.
     pub slow: Duration,
 }
+
+fields!(Pace { timeout, slow });
 
 impl Pace {
     /// The pace of all monitors, and of the other actions in most clusters.
@@ -35,6 +38,8 @@ pub enum Role {
     /// It is promoted.
     Promoted,
 }
+
+keywords!(Role { "stopped" => Stopped, "started" => Started, "promoted" => Promoted });
 
 impl Role {
     /// Returns the exit code of a monitor.
@@ -108,11 +113,17 @@ impl Action {
         Action::ALL.into_iter().find(|action| action.name() == name)
     }
 
+    /// Returns whether it has no effect when it fails.
+    #[must_use]
+    pub fn is_void_on_failure(self) -> bool {
+        matches!(self, Action::Stop | Action::Demote | Action::MigrateTo)
+    }
+
     /// Returns the role after this action, and the exit code. `fails` makes it fail.
     #[must_use]
     pub fn apply(self, role: Role, fails: bool) -> (Role, i32) {
         let (role, code) = match (self, role) {
-            (Action::Stop | Action::Demote | Action::MigrateTo, _) if fails => (role, 0),
+            _ if fails && self.is_void_on_failure() => (role, 0),
             (Action::MigrateTo | Action::MigrateFrom, Role::Stopped) => (role, 1),
             (Action::MigrateFrom | Action::Reload, _) => (role, 0),
             (Action::Monitor, _) | (Action::Promote | Action::Demote, Role::Stopped) => (role, role.monitor_code()),
@@ -122,6 +133,16 @@ impl Action {
             (Action::Demote, _) => (Role::Started, 0),
         };
         (role, if fails { 1 } else { code })
+    }
+}
+
+impl Syntax for Action {
+    fn read(words: &mut Words) -> syntax::Result<Self> {
+        Ok(Action::ALL[words.choose(&Action::ALL.map(Action::name))?])
+    }
+
+    fn write(&self) -> String {
+        self.name().to_owned()
     }
 }
 
@@ -137,3 +158,5 @@ pub enum Misbehaviour {
     /// A monitor reports that its resource runs, but not well.
     IsDegraded,
 }
+
+keywords!(Misbehaviour { "fails" => Fails, "hangs" => Hangs, "slow" => IsSlow, "degraded" => IsDegraded });

@@ -90,6 +90,7 @@ impl Causes {
             Step::Freeze(host, _) | Step::PowerOff(host) | Step::Split(host) | Step::Remove(host) => {
                 self.record_loss(host);
             }
+            Step::ShutDown(hosts) => hosts.iter().for_each(|host| self.record_step(Step::Stop(*host), configuration)),
             Step::Stop(host) => {
                 self.stopped.insert(host);
                 self.is_general = true;

@@ -1,8 +1,9 @@
-//! The configuration of a cluster, chosen by a seed.
+//! The configuration of the model cluster, from a file or chosen by a seed.
 
 use crate::{
     agent::{Action, Pace, Role},
     names::{Host, Resource},
+    syntax::{self, fields, keywords, settings},
 };
 use core_values::parse_interval;
 use std::time::Duration;
@@ -47,8 +48,6 @@ type Pairs = Vec<(&'static str, &'static str)>;
 pub struct Site<'a> {
     /// The address of the remote node.
     pub remote_address: &'a str,
-    /// Parameters of each fence device, such as the address of the power switch.
-    pub device_parameters: &'a [(&'a str, &'a str)],
     /// Whether Debian's tools read the status. With `shutdown-lock`, they can take a remote node for offline.
     pub has_reference_tools: bool,
 }
@@ -68,6 +67,14 @@ pub(crate) enum Devices {
     Storage,
 }
 
+keywords!(Devices {
+    "shared" => Shared,
+    "per-host" => PerHost,
+    "fallback" => Fallback,
+    "unfencing" => Unfencing,
+    "storage" => Storage,
+});
+
 /// What the fourth host is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Remote {
@@ -79,8 +86,10 @@ pub(crate) enum Remote {
     Guest,
 }
 
+keywords!(Remote { "none" => None, "node" => Node, "guest" => Guest });
+
 /// A preference of a resource, or of the remote node's connection, for a host.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Location {
     pub(crate) id: &'static str,
     pub(crate) role: Role,
@@ -88,9 +97,11 @@ pub(crate) struct Location {
     pub(crate) score: &'static str,
 }
 
+fields!(Location { id, role, host, score });
+
 /// A host that lacks a resource's software, and from which the resource is banned.
-#[derive(Clone, Copy, Debug)]
-struct Gap {
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) struct Gap {
     resource: Resource,
     host: Host,
     /// The exit code of probes there.
@@ -99,23 +110,13 @@ struct Gap {
     discovery: &'static str,
 }
 
-/// What only the seeds from [`crate::FIRST_WIDE_SEED`] on have.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Extras {
-    gap: Option<Gap>,
-    /// The resource with a priority.
-    important: Option<Resource>,
-    /// An optional ordering between [`Resource::Spare`] and another resource.
-    optional_order: Option<[Resource; 2]>,
-    /// Whether actions have their effect although they fail or time out.
-    has_late_failures: bool,
-}
+fields!(Gap { resource, host, code, discovery });
 
 /// Resources, fence devices and options.
 ///
 /// Resources have the agent `ocf:drill:Mark`. Devices have the agent `fence_drill`. Its parameter `plug`, also called `port`, is an
 /// outlet. Its parameter `kind` is `power`, `weak` (cannot turn anything off) or `storage` (cuts a host off from its disks, until `on` unfences it).
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Configuration {
     pub(crate) resources: Vec<Resource>,
     /// Pairs of a resource and one that it needs on its host.
@@ -134,7 +135,55 @@ pub struct Configuration {
     pub(crate) on_fail: Option<&'static str>,
     /// The pace of all actions but monitors.
     pub(crate) pace: Pace,
-    pub(crate) extras: Extras,
+    pub(crate) gap: Option<Gap>,
+    /// The resource with a priority.
+    pub(crate) important: Option<Resource>,
+    /// An optional ordering between [`Resource::Spare`] and another resource.
+    pub(crate) optional_order: Option<(Resource, Resource)>,
+    /// Whether actions have their effect although they fail or time out.
+    pub(crate) has_late_failures: bool,
+}
+
+settings!(Configuration {
+    "resources" => resources,
+    "needs" => dependencies,
+    "locations" => locations,
+    "remote" => remote,
+    "devices" => devices,
+    "options" => options,
+    "resource-defaults" => resource_defaults,
+    "operation-defaults" => operation_defaults,
+    "notify" => notify,
+    "start-delay" => start_delay,
+    "monitor-on-fail" => on_fail,
+    "pace" => pace,
+    "missing-software" => gap,
+    "priority" => important,
+    "optional-order" => optional_order,
+    "late-failures" => has_late_failures,
+});
+
+impl Default for Configuration {
+    fn default() -> Configuration {
+        Configuration {
+            resources: Vec::new(),
+            dependencies: Vec::new(),
+            locations: Vec::new(),
+            remote: Remote::None,
+            devices: Devices::Shared,
+            options: Vec::new(),
+            resource_defaults: Vec::new(),
+            operation_defaults: Vec::new(),
+            notify: "false",
+            start_delay: "0",
+            on_fail: Some("restart"),
+            pace: Pace::QUICK,
+            gap: None,
+            important: None,
+            optional_order: None,
+            has_late_failures: false,
+        }
+    }
 }
 
 /// Returns some of the options, each with one of its values.
@@ -178,7 +227,7 @@ impl Configuration {
             start_delay: random.choose(&["0", "0", "2s"]),
             on_fail: Some(random.choose(&["restart", "restart", "demote"])),
             pace: if random.permille(300) { PATIENT } else { Pace::QUICK },
-            extras: Extras::default(),
+            ..Configuration::default()
         };
         // a remote node's resources outlive the loss of all members, and then only probes can find them
         if configuration.remote == Remote::Node {
@@ -188,11 +237,12 @@ impl Configuration {
             let has_store = configuration.resources.contains(&Resource::Store);
             configuration.locations.extend(has_store.then(|| on_remote("stores", "-INFINITY")));
         }
+        configuration.widen(random);
         configuration
     }
 
-    /// Adds a virtual machine and random [`Extras`].
-    pub(crate) fn widen(&mut self, random: &mut Random) {
+    /// Adds a virtual machine and, by chance, missing software, a priority, an optional ordering and late failures.
+    fn widen(&mut self, random: &mut Random) {
         if !self.resources.contains(&Resource::Machine) {
             self.resources.push(Resource::Machine);
         }
@@ -204,30 +254,34 @@ impl Configuration {
             discovery: random.choose(&["always", "always", "never"]),
         };
         let other = random.choose(&[Resource::Address, Resource::Alone, Resource::Machine]);
-        self.extras = Extras {
-            // Such a probe expires like a failure, and is repeated without end. Upstream does that, too.
-            gap: (random.permille(500) && !self.has_option("failure-timeout", "20s")).then_some(gap),
-            important: random.permille(300).then(|| random.choose(&self.resources)),
-            optional_order: random.choose(&[
-                None,
-                None,
-                Some([Resource::Spare, other]),
-                Some([other, Resource::Spare]),
-            ]),
-            has_late_failures: random.permille(500),
-        };
+        // Such a probe expires like a failure, and is repeated without end. Upstream does that, too.
+        self.gap = (random.permille(500) && !self.has_option("failure-timeout", "20s")).then_some(gap);
+        self.important = random.permille(300).then(|| random.choose(&self.resources));
+        self.optional_order =
+            random.choose(&[None, None, Some((Resource::Spare, other)), Some((other, Resource::Spare))]);
+        self.has_late_failures = random.permille(500);
+    }
+
+    /// Fails if the resources of a file would make an invalid CIB.
+    pub(crate) fn check(&self) -> syntax::Result<()> {
+        let place = |resource| self.resources.iter().position(|own| *own == resource);
+        if place(Resource::Address).map(|index| index + 1) != place(Resource::Database) {
+            return Err("`address, database` are a group: list both, in this order".to_owned());
+        }
+        let repeated = self.resources.iter().enumerate().find(|(index, resource)| place(**resource) != Some(*index));
+        repeated.map_or(Ok(()), |(_, resource)| Err(format!("list `{}` only once", resource.id())))
     }
 
     /// Returns the exit code of a resource's probes on a host that lacks its software.
     #[must_use]
     pub fn missing_software_code(&self, resource: Resource, host: Host) -> Option<i32> {
-        self.extras.gap.filter(|gap| (gap.resource, gap.host) == (resource, host)).map(|gap| gap.code)
+        self.gap.filter(|gap| (gap.resource, gap.host) == (resource, host)).map(|gap| gap.code)
     }
 
     /// Returns whether actions have their effect although they fail or time out.
     #[must_use]
     pub fn has_late_failures(&self) -> bool {
-        self.extras.has_late_failures
+        self.has_late_failures
     }
 
     /// Returns the resources.
@@ -278,7 +332,7 @@ impl Configuration {
     /// Returns whether a constraint of the first CIB keeps a resource off a host.
     pub(crate) fn bans(&self, resource: Resource, host: Host) -> bool {
         self.locations.iter().any(|at| (at.id, at.host, at.score) == (resource.top_id(), host, "-INFINITY"))
-            || self.extras.gap.is_some_and(|gap| (gap.resource.top_id(), gap.host) == (resource.top_id(), host))
+            || self.gap.is_some_and(|gap| (gap.resource.top_id(), gap.host) == (resource.top_id(), host))
     }
 
     /// Returns whether a constraint of the first CIB draws a resource to a host.
@@ -327,7 +381,7 @@ impl Configuration {
              <configuration><crm_config>{}</crm_config><nodes/><resources>{}{}</resources><constraints>{}</constraints>{}\
              <rsc_defaults>{}</rsc_defaults><op_defaults>{}</op_defaults></configuration><status/></cib>",
             write_set("cluster_property_set", "cib-bootstrap-options", &options),
-            self.write_devices(site),
+            self.write_devices(),
             self.write_resources(site),
             self.write_constraints(),
             self.write_levels(),
@@ -337,9 +391,9 @@ impl Configuration {
     }
 
     /// Returns the primitives of the fence devices.
-    fn write_devices(&self, site: Site<'_>) -> String {
+    fn write_devices(&self) -> String {
         let device = |id: &str, kind: &str, hosts: &[(&str, &str)]| {
-            let parameters = [&[("kind", kind)], hosts, site.device_parameters].concat();
+            let parameters = [&[("kind", kind)], hosts].concat();
             let provides: &[_] = if kind == "storage" { &[("provides", "unfencing")] } else { &[] };
             format!(
                 "<primitive id='{id}' class='stonith' type='fence_drill'>{}{}\
@@ -422,7 +476,7 @@ impl Configuration {
             ),
             _ => String::new(),
         };
-        let is_important = self.extras.important == Some(resource);
+        let is_important = self.important == Some(resource);
         let priority = is_important.then(|| write_set("meta_attributes", &format!("{id}-rank"), &[("priority", "10")]));
         let options = options + &priority.unwrap_or_default();
         let (agent, operations) = (resource.agent(), self.write_operations(resource));
@@ -469,10 +523,10 @@ impl Configuration {
                  then='{dependent}' then-action='start'/>"
             ));
         }
-        if let Some([first, then]) = self.extras.optional_order.map(|pair| pair.map(Resource::top_id)) {
+        if let Some([first, then]) = self.optional_order.map(|(first, then)| [first.top_id(), then.top_id()]) {
             parts.push(format!("<rsc_order id='rather' first='{first}' then='{then}' kind='Optional'/>"));
         }
-        if let Some(Gap { resource, host, discovery, .. }) = self.extras.gap {
+        if let Some(Gap { resource, host, discovery, .. }) = self.gap {
             let id = resource.top_id();
             parts.push(format!(
                 "<rsc_location id='gap' rsc='{id}' node='{host:?}' score='-INFINITY' resource-discovery='{discovery}'/>"

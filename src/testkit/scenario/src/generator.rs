@@ -6,14 +6,12 @@
 use crate::{
     agent::{Action, Misbehaviour},
     configuration::Configuration,
+    file::Scenario,
     names::{Daemon, Host, Resource},
     step::{Command, Section, Step},
 };
 use std::{collections::BTreeSet, time::Duration};
 use testkit::random::Random;
-
-/// The first seed with more kinds of configurations and steps. Lower seeds keep their meaning, because tests name them.
-pub const FIRST_WIDE_SEED: u64 = 10_000_000;
 
 /// Number of chosen steps in each round. Steps that prepare, undo and check them are added.
 const ROUNDS: [usize; 4] = [7, 8, 7, 8];
@@ -62,20 +60,11 @@ impl Kind {
     }
 }
 
-/// What a seed does to a cluster.
-#[derive(Clone, Debug)]
-pub struct Scenario {
-    /// The configuration at the start.
-    pub configuration: Configuration,
-    /// The steps, each with the pause before it. They begin when all hosts have been booted.
-    pub steps: Vec<(Duration, Step)>,
-}
-
 impl Scenario {
     /// Returns the scenario of a seed.
     #[must_use]
     pub fn new(seed: u64) -> Scenario {
-        Scenario::generate(seed, seed >= FIRST_WIDE_SEED, |generator| {
+        Scenario::generate(seed, |generator| {
             for count in ROUNDS {
                 generator.add_round(count);
             }
@@ -86,7 +75,7 @@ impl Scenario {
     /// Returns a scenario with a few commands and at most one fault.
     #[must_use]
     pub fn with_one_fault(seed: u64) -> Scenario {
-        Scenario::generate(seed, true, |generator| {
+        Scenario::generate(seed, |generator| {
             let kinds = generator.choose_kinds();
             let (faults, mut chosen): (Vec<Kind>, Vec<Kind>) = kinds.iter().partition(|kind| kind.is_fault());
             if let Some(fault) = faults.first() {
@@ -102,18 +91,14 @@ impl Scenario {
     }
 
     /// Chooses a configuration, and lets `add_steps` continue after the first calm.
-    fn generate(seed: u64, is_wide: bool, add_steps: impl FnOnce(&mut Generator<'_>)) -> Scenario {
+    fn generate(seed: u64, add_steps: impl FnOnce(&mut Generator<'_>)) -> Scenario {
         let mut random = Random::new(seed);
-        let mut configuration = Configuration::choose(&mut random);
-        if is_wide {
-            configuration.widen(&mut random);
-        }
+        let configuration = Configuration::choose(&mut random);
 
         let mut generator = Generator {
             random,
-            is_wide,
             configuration: &configuration,
-            steps: vec![(Duration::ZERO, Step::Check(true))],
+            steps: vec![(Duration::ZERO, Step::CheckAll)],
             undo: Vec::new(),
             off: BTreeSet::new(),
             removed: None,
@@ -121,14 +106,13 @@ impl Scenario {
         };
         add_steps(&mut generator);
         let steps = generator.steps;
-        Scenario { configuration, steps }
+        Scenario { seed, configuration, steps, ..Scenario::default() }
     }
 }
 
 /// The steps so far, and what they have left.
 struct Generator<'a> {
     random: Random,
-    is_wide: bool,
     configuration: &'a Configuration,
     steps: Vec<(Duration, Step)>,
     /// Steps that end a fault of this round.
@@ -251,7 +235,7 @@ impl Generator<'_> {
                 self.add_at_once(Step::Run(other, command));
             }
         }
-        self.add_at_once(Step::Check(false));
+        self.add_at_once(Step::Check);
         self.undo.extend(self.off.iter().filter(|host| Some(**host) != self.removed).map(|host| Step::Boot(*host)));
     }
 
@@ -296,8 +280,8 @@ impl Generator<'_> {
         let one_or_all = self.random.permille(800).then_some(resource);
         let is_on = self.random.permille(500);
         match kind {
-            Kind::Refresh if self.is_wide && is_on => self.add_command(Command::RefreshOn(resource, host)),
-            Kind::Move if self.is_wide && is_on => self.add_slow_migration(member),
+            Kind::Refresh if is_on => self.add_command(Command::RefreshOn(resource, host)),
+            Kind::Move if is_on => self.add_slow_migration(member),
             Kind::Refresh => self.add_command(Command::Refresh(one_or_all)),
             Kind::Cleanup => self.add_command(Command::Cleanup(one_or_all)),
             Kind::Note => self.add_command(Command::SetNote(resource, self.new_number())),
@@ -406,6 +390,6 @@ impl Generator<'_> {
             let step = self.run(command);
             self.add_at_once(step);
         }
-        self.add_at_once(Step::Check(self.configuration.has_probes()));
+        self.add_at_once(if self.configuration.has_probes() { Step::CheckAll } else { Step::Check });
     }
 }

@@ -117,7 +117,13 @@ impl Judge {
             | Step::Freeze(host, _)
             | Step::PowerOff(host)
             | Step::Split(host) => self.allow_runs_after_loss(host),
-            Step::Stop(_) | Step::Start(_) | Step::Heal | Step::Remove(_) | Step::Repair => self.allow_all_runs(),
+            Step::Stop(_)
+            | Step::Start(_)
+            | Step::ShutDown(_)
+            | Step::BringUp(_)
+            | Step::Heal
+            | Step::Remove(_)
+            | Step::Repair => self.allow_all_runs(),
             _ => {}
         }
         if let Step::Run(_, Command::Fence(host)) = step {
@@ -266,6 +272,12 @@ impl Judge {
             return Err((Rule::Stops, format!("{id} went from {before:?} to {role:?} on {host:?} without a cause")));
         }
         self.activity.check_once()
+    }
+
+    /// Returns the role of a resource on a host.
+    #[must_use]
+    pub fn role(&self, resource: Resource, host: Host) -> Role {
+        self.activity.role((resource, host))
     }
 
     /// Returns the hosts on which a resource has at least this role.

@@ -1,6 +1,6 @@
-//! Random administration and faults for a pacemaker cluster, and the rules that the cluster must keep.
+//! The scenario language, random scenarios, and the rules that a pacemaker cluster must keep.
 //!
-//! A seed chooses a [`Scenario`]: a [`Configuration`] and [`Step`]s. `make drill` carries it out on real daemons, and `make sim`
+//! A [`Scenario`] comes from a file or a seed, and has a configuration and [`Step`]s. `make drill` carries it out on real daemons, and `make sim`
 //! on their state machines. `make moments` disturbs each [`Story`] at each of its moments. All report to a [`Judge`] what agents and the power switch see.
 //!
 //! Left to them: hosts, agents, tools and the clock.
@@ -10,19 +10,24 @@ mod activity;
 mod agent;
 mod causes;
 mod configuration;
+mod file;
 mod generator;
 mod judge;
 mod names;
+mod pattern;
 mod rule;
 mod runs;
 mod step;
 mod story;
+mod syntax;
 
 pub use agent::{Action, Misbehaviour, Pace, Role};
 pub use configuration::{Configuration, Site};
-pub use generator::{FIRST_WIDE_SEED, Scenario};
+pub use file::{Feature, Scenario, files_in};
 pub use judge::{Judge, STEP_TIMEOUT, Snapshot, WATCH};
 pub use names::{Daemon, Host, Resource};
+pub use pattern::Pattern;
 pub use rule::Rule;
 pub use step::{Command, Section, Step, banned_by};
 pub use story::{Cast, History, Main, Story};
+pub use syntax::Text;

@@ -1,9 +1,15 @@
 //! The hosts, resources and daemons that steps name.
 
-use crate::agent::Action;
+use crate::{
+    agent::Action,
+    syntax::{self, Syntax, Words, keywords},
+};
 use std::fmt;
 
-/// A host. The first three are members of the cluster.
+/// The names of nodes. The model cluster has the first four.
+const NODES: [&str; 10] = ["n1", "n2", "n3", "remote", "n4", "n5", "n6", "n7", "n8", "far"];
+
+/// A host. The constants describe the model cluster.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Host(pub usize);
 
@@ -18,13 +24,19 @@ impl Host {
     /// Returns the node's name.
     #[must_use]
     pub fn name(self) -> &'static str {
-        ["n1", "n2", "n3", "remote"][self.0]
+        NODES[self.0]
+    }
+
+    /// Returns whether it is a remote node.
+    #[must_use]
+    pub fn is_remote(self) -> bool {
+        matches!(self.name(), "remote" | "far")
     }
 
     /// Returns the host with a node's name.
     #[must_use]
     pub fn named(name: &str) -> Option<Host> {
-        Host::ALL.into_iter().find(|host| host.name() == name)
+        NODES.iter().position(|node| *node == name).map(Host)
     }
 
     /// Returns the host's outlet at the power switch. Fence devices know no names of nodes.
@@ -37,6 +49,17 @@ impl Host {
     #[must_use]
     pub fn at_outlet(outlet: &str) -> Option<Host> {
         Host::ALL.into_iter().find(|host| host.outlet() == outlet)
+    }
+}
+
+impl Syntax for Host {
+    fn read(words: &mut Words) -> syntax::Result<Self> {
+        words.names.push(words.peek());
+        words.choose(&NODES).map(Host)
+    }
+
+    fn write(&self) -> String {
+        self.name().to_owned()
     }
 }
 
@@ -122,6 +145,17 @@ impl Resource {
     }
 }
 
+impl Syntax for Resource {
+    fn read(words: &mut Words) -> syntax::Result<Self> {
+        words.names.push(words.peek());
+        Ok(Resource::ALL[words.choose(&Resource::ALL.map(Resource::id))?])
+    }
+
+    fn write(&self) -> String {
+        self.id().to_owned()
+    }
+}
+
 /// A daemon. The remote node has only an executor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Daemon {
@@ -143,8 +177,25 @@ pub enum Daemon {
     Controller,
 }
 
+keywords!(Daemon {
+    "corosync" => Corosync,
+    "pacemakerd" => Launcher,
+    "pacemaker-based" => Cib,
+    "pacemaker-fenced" => Fencer,
+    "pacemaker-execd" => Executor,
+    "pacemaker-attrd" => Attributes,
+    "pacemaker-schedulerd" => Scheduler,
+    "pacemaker-controld" => Controller,
+});
+
 impl Daemon {
     /// The daemons that `pacemakerd` starts.
     pub const CHILDREN: [Daemon; 6] =
         [Daemon::Cib, Daemon::Fencer, Daemon::Executor, Daemon::Attributes, Daemon::Scheduler, Daemon::Controller];
+
+    /// Returns the name of its program on a host.
+    #[must_use]
+    pub fn program(self, host: Host) -> String {
+        if host.is_remote() { "pacemaker-remoted".to_owned() } else { self.write() }
+    }
 }

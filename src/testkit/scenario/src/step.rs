@@ -3,7 +3,10 @@
 use crate::{
     agent::{Action, Misbehaviour},
     names::{Daemon, Host, Resource},
+    pattern::Pattern,
+    syntax::{self, Syntax, Text, keywords},
 };
+use std::fmt;
 
 /// A call of a tool. It may fail, for example because its host has been fenced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,6 +57,31 @@ pub enum Command {
     Confirm(Host),
 }
 
+keywords!(Command {
+    "move" => Move(resource, host),
+    "promote" => Promote(host),
+    "ban" => Ban(resource, host),
+    "clear" => Clear(resource),
+    "cleanup" => Cleanup(resource),
+    "refresh" => Refresh(resource),
+    "refresh-on" => RefreshOn(resource, host),
+    "restart" => Restart(resource),
+    "disable" => Disable(resource),
+    "enable" => Enable(resource),
+    "connect" => Connect(is_on),
+    "move-connection" => MoveConnection(host),
+    "standby" => Standby(host, is_on),
+    "maintenance" => Maintenance(is_on),
+    "set-generation" => SetGeneration(resource, value),
+    "set-note" => SetNote(resource, value),
+    "save-cib" => SaveCib,
+    "restore-cib" => RestoreCib(epoch),
+    "clear-status" => ClearStatus,
+    "push" => Push(section, rack),
+    "fence" => Fence(host),
+    "confirm" => Confirm(host),
+});
+
 /// A part of the CIB that has the nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Section {
@@ -64,6 +92,8 @@ pub enum Section {
     /// The whole CIB, with its status.
     Cib,
 }
+
+keywords!(Section { "nodes" => Nodes, "configuration" => Configuration, "cib" => Cib });
 
 impl Section {
     /// All parts.
@@ -78,7 +108,7 @@ impl Section {
 
 /// A step. The next one does not wait for its end, unless that is stated.
 ///
-/// Independently of the steps, a host that was fenced or has reset itself boots after some seconds and starts its daemons.
+/// In the model cluster, a host that was fenced or has reset itself boots after some seconds and starts its daemons.
 /// `pacemakerd` and `pacemaker-remoted` start again a second after they were killed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
@@ -120,9 +150,108 @@ pub enum Step {
     /// Meanwhile, starts pacemaker where it has stopped as requested, and reboots hosts on which it or corosync has ended
     /// otherwise.
     Repair,
-    /// Waits until all commands have ended and [`crate::Judge::check_calm`] finds nothing. The flag says that all resources
-    /// must run, on all hosts.
-    Check(bool),
+    /// Waits until all commands have ended and [`crate::Judge::check_calm`] finds nothing.
+    Check,
+    /// Does the same, and all resources must run, on all hosts.
+    CheckAll,
+    /// Begins a part of the timeline that is compared with upstream's by itself. Expectations apply to the current one.
+    Phase(&'static str),
+
+    /// Runs a shell command on the first running member, and waits for its success.
+    Shell(Text),
+    /// Does the same on this host.
+    ShellOn(Host, Text),
+    /// Starts a shell command, which may fail.
+    Spawn(Host, Text),
+    /// Stops all daemons of these hosts at the same time, and waits for that.
+    ShutDown(&'static [Host]),
+    /// Boots these hosts and starts their daemons, unless they run. Waits for the ring before it starts pacemaker.
+    BringUp(&'static [Host]),
+    /// Installs the other stack on a host that is shut down, and cuts its power.
+    SwapStack(Host),
+    /// Does the same, but the host stays on and its resources keep their roles.
+    SwapStackInPlace(Host),
+    /// Waits until no agent works, and the DC is idle and knows which nodes are up.
+    Settle,
+    /// Waits for an event that follows both the last awaited event and the start of the last `run` or `run-on`.
+    Await(Pattern),
+    /// Demands that these events have happened, and for the first time in this order.
+    ExpectOrder(&'static [Pattern]),
+    /// Demands that no such event has happened.
+    ExpectNone(Pattern),
+    /// Demands that the events which match the first pattern, apart from probes, are exactly the others.
+    ExpectExactly(&'static [Pattern]),
+    /// Skips the remaining steps unless this host runs Systole.
+    EndUnlessSystole(Host),
+}
+
+keywords!(Step {
+    "on" => Run(host, command),
+    "next" => Misbehave(resource, action, how),
+    "crash" => Crash(resource),
+    "kill" => Kill(host, daemon),
+    "freeze" => Freeze(host, daemon),
+    "thaw" => Thaw(host),
+    "clock" => StepClock(host, seconds),
+    "stop" => Stop(host),
+    "start" => Start(host),
+    "power-off" => PowerOff(host),
+    "boot" => Boot(host),
+    "split" => Split(host),
+    "heal" => Heal,
+    "break-switch" => BreakSwitch(is_broken),
+    "remove" => Remove(host),
+    "add" => Add(host, id),
+    "await-commands" => AwaitCommands,
+    "repair" => Repair,
+    "check" => Check,
+    "check-all" => CheckAll,
+    "phase" => Phase(name),
+    "run" => Shell(text),
+    "run-on" => ShellOn(host, text),
+    "spawn" => Spawn(host, text),
+    "shut-down" => ShutDown(hosts),
+    "bring-up" => BringUp(hosts),
+    "swap-stack" => SwapStack(host),
+    "swap-stack-in-place" => SwapStackInPlace(host),
+    "settle" => Settle,
+    "await" => Await(event),
+    "expect-order" => ExpectOrder(events),
+    "expect-none" => ExpectNone(event),
+    "expect-exactly" => ExpectExactly(events),
+    "end-unless-systole" => EndUnlessSystole(host),
+});
+
+impl Step {
+    /// Returns whether the simulator has this step.
+    pub(crate) fn is_simulated(self) -> bool {
+        use Step::*;
+        let needs_hosts = matches!(self, Shell(_) | ShellOn(..) | Spawn(..) | ShutDown(_) | BringUp(_));
+        let needs_upstream = matches!(self, SwapStack(_) | SwapStackInPlace(_) | EndUnlessSystole(_));
+        let needs_timeline = matches!(self, Settle | Await(_) | ExpectOrder(_) | ExpectNone(_) | ExpectExactly(_));
+        !(needs_hosts || needs_upstream || needs_timeline)
+    }
+
+    /// Fails if the step means nothing for its host, or in this kind of cluster.
+    pub(crate) fn check(self, is_model: bool) -> syntax::Result<()> {
+        use Step::*;
+        match self {
+            Check | CheckAll | Repair | Remove(_) | Add(..) if !is_model => {
+                Err("this step needs the model cluster; with `nodes`, use `settle` and `run`".to_owned())
+            }
+            Kill(_, Daemon::Executor) | Freeze(_, Daemon::Executor) => Ok(()),
+            Kill(host, _) | Freeze(host, _) | Run(host, _) | Remove(host) | Add(host, _) if host.is_remote() => {
+                Err("a remote node only has pacemaker-execd: name a member".to_owned())
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+impl fmt::Display for Step {
+    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
+        to.write_str(&self.write())
+    }
 }
 
 /// Returns what the constraint with this id keeps off a host, if it is that of a [`Command::Ban`].

@@ -2,7 +2,7 @@
 
 use crate::{
     agent::{Action, Misbehaviour, Pace, Role},
-    configuration::{Configuration, Devices, Extras, Location, Remote},
+    configuration::{Configuration, Devices, Location, Remote},
     names::{Host, Resource},
     step::{Command, Step},
 };
@@ -237,11 +237,9 @@ fn configure(name: &str, cast: Cast) -> Configuration {
         },
         options: OPTIONS.into_iter().chain(escalation).collect(),
         resource_defaults: vec![("resource-stickiness", "100")],
-        operation_defaults: Vec::new(),
         notify: if name == "clone" { "true" } else { "false" },
-        start_delay: "0",
         on_fail: Some(if name == "demote" { "demote" } else { "restart" }),
         pace: PACE,
-        extras: Extras::default(),
+        ..Configuration::default()
     }
 }

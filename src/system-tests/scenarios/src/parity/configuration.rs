@@ -68,8 +68,6 @@ pub(super) struct Real {
     pub(super) notes: Vec<String>,
     /// The `configuration` element.
     pub(super) xml: String,
-    /// The paths of the agents that it names.
-    pub(super) stubs: BTreeSet<String>,
     pub(super) tickets: BTreeSet<String>,
     /// The id of the first primitive that is no fence device.
     pub(super) first_primitive: String,
@@ -118,7 +116,7 @@ fn primitive(id: &str, agent: &str, content: &str, operations: &[&str]) -> Strin
     format!("<primitive id='{id}' {agent}>{content}<operations>{}</operations></primitive>", operations.concat())
 }
 
-const AGENT: &str = "class='ocf' provider='parity' type='Service'";
+const AGENT: &str = "class='ocf' provider='drill' type='Mark'";
 const MONITOR: &str = "name='monitor' interval='4s' timeout='30s'";
 const START: &str = "name='start' interval='0' timeout='180s'";
 
@@ -166,11 +164,6 @@ impl Configuration {
     /// Returns the member that the subject fails over to.
     pub(super) fn spare(&self) -> &'static str {
         if self.home == "n1" { "n2" } else { "n1" }
-    }
-
-    /// Returns the index of a node's virtual host. A client's host lies between the members and the remote node.
-    pub(super) fn host_of(&self, node: &str) -> usize {
-        self.member_names().iter().position(|name| *name == node).unwrap_or(self.members + 1)
     }
 
     /// Returns constraints that rank all members for a resource, so that no placement depends on timing.
@@ -237,14 +230,14 @@ impl Configuration {
 
     /// Returns the fence devices, and the topology that combines them.
     fn fencing_xml(&self) -> (String, String) {
-        const DEVICE: &str = "class='stonith' type='fence_parity'";
+        const DEVICE: &str = "class='stonith' type='fence_drill'";
         let nodes = self.member_names().iter().chain(&[REMOTE]);
-        let outlets: Vec<String> = nodes.map(|node| format!("{node}:{}", lan::host_name(self.host_of(node)))).collect();
+        let outlets: Vec<String> = nodes.zip(1..).map(|(node, number)| format!("{node}:outlet{number}")).collect();
         let outlets = ("pcmk_host_map", &*outlets.join(";"));
 
         let power = |id| primitive(id, DEVICE, &parameters(id, &[outlets]), &[]);
         let disk = |id| {
-            let content = parameters(id, &[outlets, ("storage", "true")]) + &meta(id, &[("provides", "unfencing")]);
+            let content = parameters(id, &[outlets, ("kind", "storage")]) + &meta(id, &[("provides", "unfencing")]);
             primitive(id, DEVICE, &content, &[])
         };
         let level = "<fencing-level id='all' target-pattern='n.|far' index='1' devices='disk,power'/>";
@@ -269,7 +262,8 @@ impl Configuration {
         let mut constraints = self.preferences("power", self.bystander());
 
         if self.has_remote {
-            let server = lan::address(self.host_of(REMOTE), 0).to_string();
+            // A client's host lies between the members and the remote node.
+            let server = lan::address(self.members + 1, 0).to_string();
             let operations = ["name='monitor' interval='4s' timeout='10s'", "name='start' interval='0' timeout='12s'"];
             let agent = "class='ocf' provider='pacemaker' type='remote'";
             resources += &primitive(REMOTE, agent, &parameters(REMOTE, &[("server", &server)]), &operations);

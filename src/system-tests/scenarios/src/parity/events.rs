@@ -2,26 +2,26 @@
 
 use super::{
     configuration::REMOTE,
-    scenario::{Node, Scenario, Step, Value},
+    script::{Node, Script, Value},
 };
 
 /// Seconds that a fencing takes if the partition is to heal meanwhile.
 const HEALING: u32 = 12;
 
-pub(super) fn fence_slowly(scenario: &mut Scenario, node: Node, seconds: u32) -> &mut Scenario {
+pub(super) fn fence_slowly(scenario: &mut Script, node: Node, seconds: u32) -> &mut Script {
     scenario.run(&format!("for member in n1 n2 n3; do order always power {node} $member {seconds}; done"))
 }
 
 /// Cuts a node off, and repairs the network before the node is fenced.
-pub(super) fn heal_partition(scenario: &mut Scenario, node: Node) -> &mut Scenario {
+pub(super) fn heal_partition(scenario: &mut Script, node: Node) -> &mut Script {
     if scenario.configuration.options.contains(&("stonith-enabled", "false")) {
-        return scenario.then(Step::Isolate(node)).settle().then(Step::Heal { returning: Some(node) });
+        return scenario.then("split", node).settle().then("heal", "");
     }
 
     fence_slowly(scenario, node, HEALING)
-        .then(Step::Isolate(node))
+        .then("split", node)
         .await_event("attempt")
-        .then(Step::Heal { returning: None })
+        .then("heal", "")
         .await_event("fenced")
         .settle()
         .power_cycle(node)
@@ -29,54 +29,56 @@ pub(super) fn heal_partition(scenario: &mut Scenario, node: Node) -> &mut Scenar
 
 /// Stops members at the same time. The delay puts all requests into one transition; otherwise chance decides whether resources
 /// first move to a node that is about to stop.
-fn stop_together<'a>(scenario: &'a mut Scenario, nodes: &'static [Node]) -> &'a mut Scenario {
-    scenario.set_option("transition-delay", "2s").settle().then(Step::StopTogether(nodes)).settle()
+fn stop_together<'a>(scenario: &'a mut Script, nodes: &'static [Node]) -> &'a mut Script {
+    scenario.set_option("transition-delay", "2s").settle().then("shut-down", &nodes.join(", ")).settle()
 }
 
 /// Stops the DC and another member, and starts them again.
-pub(super) fn restart_two(scenario: &mut Scenario, _: Value) -> &mut Scenario {
-    stop_together(scenario, &["n1", "n2"]).then(Step::Start("n1")).settle().then(Step::Start("n2"))
+pub(super) fn restart_two(scenario: &mut Script, _: Value) -> &mut Script {
+    stop_together(scenario, &["n1", "n2"]).then("bring-up", "n1").settle().then("bring-up", "n2")
 }
 
 /// Starts the whole cluster after a clean stop or a power failure.
-pub(super) fn start_cold(scenario: &mut Scenario, cause: Value) -> &mut Scenario {
+pub(super) fn start_cold(scenario: &mut Script, cause: Value) -> &mut Script {
     let members = scenario.configuration.member_names();
     if cause == "stop" {
         stop_together(scenario, members);
     }
-    scenario.steps.extend(members.iter().copied().map(Step::PowerOff));
-    scenario.then(Step::StartMembers)
+    for member in members {
+        scenario.then("power-off", member);
+    }
+    scenario.then("bring-up", &members.join(", "))
 }
 
 /// Kills a daemon on the subject's node, and boots the node again if it is fenced for that.
-pub(super) fn kill_with_fencing(scenario: &mut Scenario, daemon: Value) -> &mut Scenario {
+pub(super) fn kill_with_fencing(scenario: &mut Script, daemon: Value) -> &mut Script {
     let node = scenario.configuration.home;
     let prefix = if daemon == "corosync" { "" } else { "pacemaker-" };
-    scenario.run_on(node, &format!("kill -9 $(pidof {prefix}{daemon})")).then(Step::Sleep(5)).settle().bring_back(node)
+    scenario.run_on(node, &format!("kill -9 $(pidof {prefix}{daemon})")).pause(5).settle().bring_back(node)
 }
 
-pub(super) fn restart_in_node_maintenance(scenario: &mut Scenario, node: Node) -> &mut Scenario {
+pub(super) fn restart_in_node_maintenance(scenario: &mut Script, node: Node) -> &mut Script {
     let set = |value| format!("crm_attribute --node {node} --name maintenance --update {value}");
     scenario.run(&set("true")).settle().restart(node).settle().run(&set("false"))
 }
 
 /// Gives one member after another the other stack while its resources keep running.
-pub(super) fn upgrade_in_maintenance(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+pub(super) fn upgrade_in_maintenance(scenario: &mut Script, _: Value) -> &mut Script {
     scenario.set_option("maintenance-mode", "true").settle();
     for node in scenario.configuration.member_names() {
-        scenario.while_stopped(node, Some(Step::SwapStackInPlace(node))).settle();
+        scenario.while_stopped(node, Some("swap-stack-in-place")).settle();
     }
     scenario.set_option("maintenance-mode", "false")
 }
 
 /// Removes a node from the cluster, and adds it again.
-pub(super) fn readd_node(scenario: &mut Scenario, node: Node) -> &mut Scenario {
+pub(super) fn readd_node(scenario: &mut Script, node: Node) -> &mut Script {
     if node == REMOTE {
         scenario.set_meta(REMOTE, "target-role", "Stopped").settle().delete(REMOTE).settle();
     }
-    scenario.then(Step::Stop(node)).settle().run(&format!("crm_node --force --remove {node}")).settle();
+    scenario.then("shut-down", node).settle().run(&format!("crm_node --force --remove {node}")).settle();
 
-    scenario.then(Step::Start(node));
+    scenario.then("bring-up", node);
     if node == REMOTE {
         scenario.run("load_configuration");
     }

@@ -1,5 +1,8 @@
 //! Reads the fixed set of scenarios from `files/scenarios.txt`, which describes its format.
 
+use scenario::Scenario;
+use xtask::layout;
+
 /// A scenario, and what applies to it beyond the comparison with upstream.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Case {
@@ -26,6 +29,25 @@ impl Case {
         self.name.starts_with(super::rings::PREFIX)
     }
 
+    /// Returns whether the name is the path of a scenario file.
+    fn is_file(&self) -> bool {
+        self.name.contains('/') || self.name.ends_with(".scenario")
+    }
+
+    /// Returns the scenario that the name stands for.
+    pub(super) fn scenario(&self) -> xtask::Result<Scenario> {
+        if self.is_file() {
+            Scenario::read(&layout::root().join(&self.name))
+        } else {
+            super::words::parse(&self.name)?.finish()
+        }
+    }
+
+    /// Returns whether all steps must work on upstream. A generated combination may have one that can't.
+    pub(super) fn is_handwritten(&self) -> bool {
+        self.is_fixed || self.is_file()
+    }
+
     /// Fails unless the name describes a scenario.
     pub(super) fn check_name(&self) -> xtask::Result<()> {
         if self.is_ring() {
@@ -34,7 +56,7 @@ impl Case {
             // The configuration may not have been downloaded yet.
             Ok(())
         } else {
-            super::words::parse(&self.name).map(drop)
+            self.scenario().map(drop)
         }
     }
 

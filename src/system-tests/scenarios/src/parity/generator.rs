@@ -110,6 +110,9 @@ mod tests {
     #[test]
     fn generated_scenarios_use_every_ordinary_word() {
         let names: Vec<String> = (0..2000).map(generate).collect();
+        for name in &names[..300] {
+            assert_eq!(words::parse(name).unwrap().finish().err(), None);
+        }
         for word in WORDS.iter().filter(|word| !word.is_special) {
             let mut used = names.iter().flat_map(|name| name.split([',', '=']));
             assert!(used.any(|name| name == word.name), "{}", word.name);

@@ -4,12 +4,13 @@ use super::{
     constraints::Constraints,
     fixed::Case,
     outcome::Outcome,
-    run::{self, FUNCTIONS, REMOTE_DAEMON_PATH, SCRIPTS, Stacks},
-    scenario::{Node, Scenario},
-    timeline::{FORMAT, side_by_side},
     verdict::{Findings, Standard, Verdict},
 };
-use harness::hosts;
+use crate::driver::{
+    self, Purpose, SCRIPTS, Stacks, configuration_of,
+    timeline::{FORMAT, side_by_side},
+};
+use scenario::{Feature, Host, Scenario};
 use std::{
     fs,
     hash::{DefaultHasher, Hash, Hasher},
@@ -17,16 +18,8 @@ use std::{
     path::PathBuf,
     process::Command,
 };
-use testkit::{
-    cluster::{Build, DEBIAN, DEBIAN_13, SYSTOLE, SYSTOLE_13},
-    library,
-};
-use xtask::{
-    Result, debian_13,
-    layout::{self, REMOTE_DAEMON},
-    pool,
-    stage::Stage,
-};
+use testkit::cluster::{Build, DEBIAN, DEBIAN_13, SYSTOLE, SYSTOLE_13};
+use xtask::{Result, debian_13, layout, pool, stage::Stage};
 
 /// The number of runs in which upstream may show each outcome of a race.
 const RACE_RUNS: usize = 10;
@@ -45,11 +38,11 @@ pub(super) enum Lineup {
 }
 
 /// The programs under test, and how to run them.
-pub(super) struct Lab<'a> {
+pub(super) struct Lab {
     pub(super) stage: Stage,
     pub(super) former: Option<Stage>,
     /// The lineups to run. If there are none, each case has its own.
-    pub(super) lineups: &'a [Lineup],
+    pub(super) lineups: Vec<Lineup>,
     /// Whether Systole's timelines may come from the cache, too.
     pub(super) is_resuming: bool,
     /// The number of runs that show upstream's usual outcome.
@@ -61,41 +54,33 @@ pub(super) struct Lab<'a> {
 }
 
 pub(super) fn directory_of(scenario: &Scenario) -> Result<PathBuf> {
-    Ok(layout::target()?.join("parity").join(scenario.name.replace([',', '='], "_")))
+    Ok(layout::target()?.join("parity").join(scenario.name.replace([',', '=', '/'], "_")))
 }
 
 /// Returns the directory for a scenario's timelines. Its name depends on the packages, the steps and the agents, but not on the judge.
 fn cache_of(scenario: &Scenario) -> Result<PathBuf> {
-    let root = if scenario.is_debian_13 { debian_13::system()?.root } else { "/".into() };
+    let root = if scenario.features.contains(&Feature::Debian13) { debian_13::system()?.root } else { "/".into() };
     let mut query = Command::new("dpkg-query");
     query.arg("--admindir").arg(root.join("var/lib/dpkg")).args(["--show", "corosync", "pacemaker", "sbd"]);
 
     let mut hasher = DefaultHasher::new();
     xtask::run::output(&mut query)?.hash(&mut hasher);
-    format!("{:?}", (&scenario.preparation, &scenario.steps)).hash(&mut hasher);
-    (FORMAT, scenario.configuration.to_xml(), SCRIPTS, FUNCTIONS).hash(&mut hasher);
-    Ok(layout::target()?.join(format!("parity-cache/{}/{:016x}", scenario.name, hasher.finish())))
+    (FORMAT, scenario.to_string(), configuration_of(scenario), SCRIPTS).hash(&mut hasher);
+    Ok(layout::target()?.join(format!("parity-cache/{}/{:016x}", scenario.name.replace('/', "_"), hasher.finish())))
 }
 
-impl Lab<'_> {
+impl Lab {
     /// Returns the programs of an installation of Systole, or upstream's.
     fn build(&self, scenario: &Scenario, stage: Option<&Stage>) -> Result<Build> {
-        let [upstream, systole] = if scenario.is_debian_13 { [DEBIAN_13, SYSTOLE_13] } else { [DEBIAN, SYSTOLE] };
+        let [upstream, systole] =
+            if scenario.features.contains(&Feature::Debian13) { [DEBIAN_13, SYSTOLE_13] } else { [DEBIAN, SYSTOLE] };
         let member = if stage.is_some() { systole } else { upstream };
-        let mut build = hosts::builds(&[member], stage.unwrap_or(&self.stage))?.remove(0);
-
-        let remote_daemon = match stage {
-            Some(stage) => stage.program(REMOTE_DAEMON),
-            None if scenario.is_debian_13 => return Ok(build),
-            None => library::unpacked(REMOTE_DAEMON)?,
-        };
-        build.programs.push((remote_daemon, REMOTE_DAEMON_PATH.to_owned()));
-        Ok(build)
+        driver::build(member, stage.unwrap_or(&self.stage))
     }
 
-    fn stacks(&self, scenario: &Scenario, lineup: Lineup, node: Node) -> Result<Stacks> {
+    fn stacks(&self, scenario: &Scenario, lineup: Lineup, node: Host) -> Result<Stacks> {
         let ours = Some(&self.stage);
-        let (installed, other) = match (lineup, node == scenario.configuration.last_member()) {
+        let (installed, other) = match (lineup, scenario.members().last() == Some(&node)) {
             (Lineup::Upstream, _) => (None, None),
             (Lineup::Former, _) => (Some(self.former.as_ref().ok_or("the lineup `former` needs --former")?), ours),
             (Lineup::Systole | Lineup::SafeguardsOff, _) | (Lineup::SystoleDc, false) | (Lineup::UpstreamDc, true) => {
@@ -116,10 +101,14 @@ impl Lab<'_> {
             return Ok(timeline);
         }
 
-        let stacks = scenario.nodes().into_iter().map(|node| Ok((node, self.stacks(scenario, lineup, node)?)));
+        let stacks = scenario.hosts().iter().map(|&node| Ok((node, self.stacks(scenario, lineup, node)?)));
         let disabled = if lineup == Lineup::SafeguardsOff { "all" } else { "none" };
-        let timeline =
-            run::run(scenario, stacks.collect::<Result<_>>()?, disabled, &directory_of(scenario)?.join(&name))?;
+        let timeline = driver::run(
+            scenario,
+            stacks.collect::<Result<_>>()?,
+            Purpose::Comparison(disabled),
+            &directory_of(scenario)?.join(&name),
+        )?;
 
         let saved = fs::create_dir_all(&cache).and_then(|()| fs::write(cache.join(name), &timeline));
         saved.map_err(|error| format!("{}: {error}", cache.display()))?;
@@ -141,7 +130,7 @@ impl Lab<'_> {
 
     /// Returns what is wrong with a run. Runs upstream, or the lineup, again if that is needed to tell.
     pub(super) fn judge(&self, case: &Case, scenario: &Scenario, lineup: Lineup, timeline: &str) -> Result<Findings> {
-        let constraints = Constraints::of(&scenario.configuration.to_xml())?;
+        let constraints = Constraints::of(&configuration_of(scenario))?;
         let outcome = |timeline: &str| Outcome::of(timeline, &constraints);
         let standard = if lineup == Lineup::SafeguardsOff { Standard::Equal } else { Standard::NoWorse };
         let is_excused = |finding: &str| {
@@ -187,7 +176,7 @@ impl Lab<'_> {
 
     /// Returns the lineups that are compared with upstream.
     fn lineups_of(&self, case: &Case) -> Vec<Lineup> {
-        match self.lineups {
+        match &self.lineups[..] {
             [] if case.is_mixed => vec![Lineup::SafeguardsOff, Lineup::Systole, Lineup::SystoleDc, Lineup::UpstreamDc],
             [] => vec![Lineup::SafeguardsOff, Lineup::Systole],
             chosen => chosen.iter().copied().filter(|lineup| *lineup != Lineup::Upstream).collect(),
@@ -201,9 +190,9 @@ impl Lab<'_> {
         let mut timelines = self.timelines(scenario, runs)?;
         let upstream = timelines.remove(0);
 
-        // A generated combination may have a step that cannot work. A fixed scenario would no longer test what it is for.
+        // With a step that fails, the scenario would no longer test what it is for.
         let mut report = Vec::new();
-        if case.is_fixed {
+        if case.is_handwritten() {
             let harms = Outcome::of(&upstream, &Constraints::default()).failures.into_keys();
             let troubles = harms.filter(|harm| harm.contains(": trouble") && !case.forbidden.contains(&harm.as_str()));
             report.extend(troubles.map(|trouble| format!("Upstream: {trouble}")));

@@ -3,15 +3,13 @@
 //!
 //! | file | part |
 //! |---|---|
-//! | `words`, `events`, `scenario`, `configuration`, `real` | what a scenario's name means |
+//! | `words`, `events`, `script`, `configuration`, `real` | the scenario file that a name stands for |
 //! | `fixed`, `generator` | where names come from |
-//! | `run`, `status`, `cib` | one run on real daemons |
-//! | `timeline`, `outcome`, `constraints`, `verdict` | what happened, and how it differs |
+//! | `outcome`, `constraints`, `verdict` | what happened, and how it differs |
 //! | `lab` | the runs that a scenario needs, and the cache of upstream's |
 //! | `own` | `CIB=`: the outcomes for a user's file |
 //! | `rings` | scenarios for Corosync alone |
 
-mod cib;
 mod configuration;
 mod constraints;
 mod events;
@@ -22,137 +20,100 @@ mod outcome;
 mod own;
 mod real;
 mod rings;
-mod run;
-mod scenario;
-mod status;
-mod timeline;
+mod script;
 mod verdict;
 mod words;
 
+use crate::driver;
+use clap::ValueEnum;
+use constraints::Constraints;
 use fixed::Case;
+use harness::{Completion, Test};
 use lab::{Lab, Lineup};
+use outcome::Outcome;
 use rings::RingLab;
-use std::{path::Path, time::Instant};
-use testkit::lan;
-use xtask::{Result, packages, pool, stage::Stage, tally::Tally};
+use scenario::Scenario;
+use std::{num::NonZero, path::Path, sync::LazyLock};
+use xtask::{Result, layout, settings, stage::Stage};
 
-/// The scenarios and the programs to compare.
-#[derive(clap::Parser)]
-pub struct Choice {
-    /// Run these scenarios, with spaces between them, or `sample`, `rings`, `clusters` or `real`. The timelines of a single one are printed.
-    #[arg(long, default_value = "")]
-    only: String,
-    /// Play the standard events, or those in --only, on the configuration in this CIB file, and print both stacks' outcomes.
-    #[arg(long, default_value = "")]
-    cib: String,
-    /// Generate this many scenarios instead of running the fixed set.
-    #[arg(long)]
-    seeds: Option<usize>,
-    /// The first seed.
-    #[arg(long, default_value_t = 0)]
-    from: u64,
-    /// Only print the names of the scenarios.
-    #[arg(long)]
-    list: bool,
-    /// The clusters to compare with upstream, instead of each scenario's own. `upstream` alone only fills the cache.
-    #[arg(long, value_delimiter = ',')]
-    lineups: Vec<Lineup>,
-    /// Judge Systole's last recordings again, and run only what has none. Use this only while its programs are the same.
-    #[arg(long)]
-    resume: bool,
-    /// How often upstream runs before a difference counts.
-    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..))]
-    upstream_runs: u8,
-    /// Start from an earlier Systole's installation in this subdirectory, in the lineup `former`.
-    #[arg(long)]
-    former: Option<String>,
-    /// The number of clusters that run at the same time.
-    #[arg(long, default_value_t = 12, value_parser = clap::value_parser!(u8).range(1..))]
-    at_once: u8,
+/// Returns the number of clusters that run at the same time.
+pub fn at_once() -> Result<usize> {
+    count_of("AT_ONCE", 12)
 }
 
-impl Choice {
-    fn cases(&self) -> Vec<Case> {
-        match (self.only.trim(), self.seeds) {
-            ("", None) => fixed::all(),
-            ("", Some(count)) => {
-                (self.from..).take(count).map(|seed| Case::named(&generator::generate(seed))).collect()
-            }
-            ("sample", _) => fixed::all().into_iter().filter(|case| case.is_in_sample).collect(),
-            ("real", _) => fixed::all().into_iter().filter(|case| case.name.starts_with(real::PREFIX)).collect(),
-            (kind @ ("rings" | "clusters"), _) => {
-                fixed::all().into_iter().filter(|case| case.is_ring() == (kind == "rings")).collect()
-            }
-            (names, _) => names.split_whitespace().map(Case::named).collect(),
+fn count_of(setting: &str, default: usize) -> Result<usize> {
+    settings::parse(setting, NonZero::new(default).unwrap_or(NonZero::<usize>::MIN)).map(NonZero::get)
+}
+
+/// Returns the first resource that has run twice in a scenario's timeline.
+pub(crate) fn find_double_run(scenario: &Scenario, timeline: &str) -> Result<Option<String>> {
+    Ok(Outcome::of(timeline, &Constraints::of(&driver::configuration_of(scenario))?).duplicates.pop_first())
+}
+
+/// Returns the cases that the settings choose.
+fn cases() -> Result<Vec<Case>> {
+    let fixed = fixed::all().into_iter();
+    Ok(match settings::text("ONLY").trim() {
+        "" if settings::is_set("SEEDS") => {
+            let seeds = (settings::parse("FROM", 0)?..=u64::MAX).take(settings::parse("SEEDS", 0)?);
+            seeds.map(|seed| Case::named(&generator::generate(seed))).collect()
         }
-    }
+        "" => fixed.collect(),
+        "sample" => fixed.filter(|case| case.is_in_sample).collect(),
+        "real" => fixed.filter(|case| case.name.starts_with(real::PREFIX)).collect(),
+        kind @ ("rings" | "clusters") => fixed.filter(|case| case.is_ring() == (kind == "rings")).collect(),
+        names => names.split_whitespace().map(Case::named).collect(),
+    })
+}
+
+/// Returns the lab for one of `count` cases.
+fn lab(stage: Stage, count: usize) -> Result<Lab> {
+    let lineup = |word| {
+        Lineup::from_str(word, false).map_err(|_| {
+            format!("LINEUPS={word}: use upstream, safeguards-off, systole, systole-dc, upstream-dc or former")
+        })
+    };
+    let lineups = settings::text("LINEUPS");
+    let former = settings::is_set("FORMER").then(|| Stage::in_target(&settings::text("FORMER"), "release"));
+    Ok(Lab {
+        stage,
+        former: former.transpose()?,
+        lineups: lineups.split_terminator(',').map(lineup).collect::<Result<_>>()?,
+        is_resuming: settings::is_set("REJUDGE"),
+        upstream_runs: count_of("UPSTREAM_RUNS", 3)?,
+        width: (at_once()? / count).max(1),
+        is_verbose: count == 1,
+    })
 }
 
 /// Compares the stacks with a user's CIB file. `stage` is only called if the file is usable, because a build takes minutes.
 pub fn compare_file(path: &Path, words: &str, stage: impl FnOnce() -> Result<Stage>) -> Result<()> {
-    packages::for_pacemaker()?;
-    lan::skip_reason().map_or(Ok(()), Err)?;
-    let scenario = own::load(path, words)?;
-
-    let lab = Lab {
-        stage: stage()?,
-        former: None,
-        lineups: &[],
-        is_resuming: false,
-        upstream_runs: 3,
-        width: 2,
-        is_verbose: false,
-    };
-    own::compare(&lab, &scenario)
+    let script = own::load(path, words)?;
+    own::compare(&lab(stage()?, 1)?, &script)
 }
 
-/// Runs the chosen scenarios. Fails if one of them fails, or if this machine cannot run them.
-pub fn parity(choice: &Choice) -> Result<()> {
-    if !choice.cib.is_empty() {
-        return compare_file(Path::new(&choice.cib), &choice.only, || harness::stage().cloned());
+/// Returns a test for each scenario that the settings choose. Fails if a name is invalid.
+pub fn tests() -> Result<Vec<Test>> {
+    static RINGS: LazyLock<Result<RingLab>> = LazyLock::new(|| RingLab::new(harness::stage()?));
+
+    if settings::is_set("CIB") {
+        let path = layout::root().join(settings::text("CIB"));
+        let compare = move || compare_file(&path, &settings::text("ONLY"), || harness::stage().cloned());
+        return Ok(vec![Test::skippable("own", move || compare().map(|()| Completion::Completed))]);
     }
 
-    let cases = choice.cases();
-    for case in &cases {
-        case.check_name()?;
-    }
-    if choice.list {
-        for case in &cases {
-            println!("{}", case.name);
-        }
-        return Ok(());
-    }
-
-    packages::for_pacemaker()?;
-    lan::skip_reason().map_or(Ok(()), Err)?;
-    let tree = |name: &String| Stage::in_target(name, "release");
-    let width = usize::from(choice.at_once);
-    let lab = Lab {
-        stage: harness::stage().cloned()?,
-        former: choice.former.as_ref().map(tree).transpose()?,
-        lineups: &choice.lineups,
-        is_resuming: choice.resume,
-        upstream_runs: choice.upstream_runs.into(),
-        width: (width / cases.len().max(1)).max(1),
-        is_verbose: cases.len() == 1,
+    let cases = cases()?;
+    cases.iter().try_for_each(Case::check_name)?;
+    let count = cases.len();
+    let test = |case: Case| {
+        Test::new(case.name.clone(), move |stage| {
+            let lab = lab(stage.clone(), count)?;
+            if case.is_ring() {
+                RINGS.as_ref()?.examine(&case.name, lab.width)
+            } else {
+                lab.examine(&case, &case.scenario()?)
+            }
+        })
     };
-
-    println!("comparing {} scenarios with upstream; the first results take some minutes", cases.len());
-    let mut tally = Tally::default();
-    let (rings, cases): (Vec<Case>, _) = cases.into_iter().partition(Case::is_ring);
-    if !rings.is_empty() {
-        let names: Vec<&str> = rings.iter().map(|case| case.name.as_str()).collect();
-        let results = RingLab::new(&lab.stage)?.examine(&names, width)?;
-        names.iter().zip(results).for_each(|(name, result)| tally.record(name, result));
-    }
-
-    // The first real configuration may start a download, so this is not left to the threads.
-    let scenarios = cases.iter().map(|case| Ok((case, words::parse(&case.name)?))).collect::<Result<_>>()?;
-    let examine = |(case, scenario): (&Case, _)| {
-        let begin = Instant::now();
-        let result = lab.examine(case, &scenario);
-        (format!("{} ({} s)", case.name, begin.elapsed().as_secs()), result)
-    };
-    pool::run(scenarios, width, examine, |(name, result)| tally.record(&name, result));
-    tally.print_summary()
+    Ok(cases.into_iter().map(test).collect())
 }

@@ -1,9 +1,7 @@
 //! Reduces a timeline to what users would notice, without the interleaving of unrelated actions.
 
-use super::{
-    constraints::{Condition, Constraints, primitive_of},
-    timeline::{Event, FIRST_PHASE, LAST_PHASE, events},
-};
+use super::constraints::{Condition, Constraints, primitive_of};
+use crate::driver::timeline::{Event, FIRST_PHASE, LAST_PHASE, events};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The beginnings of the attributes whose values are times, unless they are 0.
@@ -297,7 +295,7 @@ impl<'a> Replay<'a> {
             ["call", resource, action] => self.call(resource, node, action),
             ["down"] => self.turn_off(node),
             ["fenced" | "reset", ..] => self.fence(node, text),
-            ["unfence", target] => self.unfence(target),
+            ["unfence", target, ..] => self.unfence(target),
             ["failure" | "trouble", ..] => *self.outcome.failures.entry(self.in_phase(text)).or_default() += 1,
 
             ["attribute", name, value] if value != "0" && TIMESTAMPS.iter().any(|start| name.starts_with(start)) => {

@@ -7,10 +7,11 @@ use super::{
     lab::{Lab, Lineup, directory_of},
     outcome::Outcome,
     real::PREFIX,
-    scenario::{Scenario, Step},
-    timeline::{FIRST_PHASE, LAST_PHASE},
+    script::Script,
     words::{self, Kind},
 };
+use crate::driver::timeline::{FIRST_PHASE, LAST_PHASE};
+use scenario::{Feature, Step};
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,
@@ -21,7 +22,7 @@ use xtask::Result;
 type Column = BTreeMap<String, Vec<String>>;
 
 /// Returns the scenario for a CIB file. `chosen` has words of scenarios; without an event among them, the standard events follow.
-pub(super) fn load(path: &Path, chosen: &str) -> Result<Scenario> {
+pub(super) fn load(path: &Path, chosen: &str) -> Result<Script> {
     let real = Real::of_file(path)?;
     let mut texts: Vec<&str> = chosen.split([',', ' ']).filter(|text| !text.is_empty()).collect();
 
@@ -96,10 +97,13 @@ fn tabulate(phases: &[&str], outcomes: [&Outcome; 2], names: &[String]) -> Strin
 }
 
 /// Runs a scenario of [`load`] on both stacks. Fails if Systole is worse, or if an event could not be played.
-pub(super) fn compare(lab: &Lab<'_>, scenario: &Scenario) -> Result<()> {
-    let real = scenario.configuration.real.as_ref().ok_or("the scenario has no user's configuration")?;
+pub(super) fn compare(lab: &Lab, script: &Script) -> Result<()> {
+    let scenario = &mut script.finish()?;
+    scenario.features.push(Feature::RealMetadata);
+
+    let real = script.configuration.real.as_ref().ok_or("the scenario has no user's configuration")?;
     let events =
-        scenario.steps.iter().filter_map(|step| if let Step::Phase(name) = step { Some(&**name) } else { None });
+        scenario.steps.iter().filter_map(|(_, step)| if let Step::Phase(name) = step { Some(*name) } else { None });
     let phases: Vec<&str> = [FIRST_PHASE].into_iter().chain(events).collect();
 
     let pairs: Vec<String> =

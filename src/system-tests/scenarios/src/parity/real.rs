@@ -9,7 +9,11 @@ use playground::{
     cib_file,
     rehearsal::{self, Rewriter},
 };
-use std::{collections::BTreeSet, path::Path};
+use std::{
+    collections::BTreeSet,
+    path::{Path, PathBuf},
+    sync::LazyLock,
+};
 use testkit::scheduler_cases::DEBIAN;
 use xtask::{Result, packages};
 
@@ -26,7 +30,8 @@ const UNUSED: &str = "standby maintenance maintenance-mode stop-all-resources is
 impl Real {
     /// Reads one of upstream's scheduler cases. Downloads them the first time.
     pub(super) fn of_case(name: &str) -> Result<Real> {
-        let path = packages::pacemaker_source_of(DEBIAN[0])?.join(format!("cts/scheduler/xml/{name}.xml"));
+        static SOURCES: LazyLock<Result<PathBuf>> = LazyLock::new(|| packages::pacemaker_source_of(DEBIAN[0]));
+        let path = SOURCES.clone()?.join(format!("cts/scheduler/xml/{name}.xml"));
         Real::of_file(&path)
     }
 
@@ -36,7 +41,6 @@ impl Real {
     }
 
     fn of(cib: &str) -> Result<Real> {
-        // The device is added first, so that the rehearsal lists its stub.
         let mut original = Rewriter::new(cib)?;
         let is_device = |primitive| original.agent_part(primitive, "class") == "stonith";
         let fencing = original.value(original.section("crm_config"), "stonith-enabled").map(str::to_ascii_lowercase);
@@ -62,7 +66,6 @@ impl Real {
             names: setup.nodes.into_iter().map(|node| node.name).collect(),
             notes: setup.notes,
             xml: rewriter.cib.text(rewriter.section("configuration"), Form::Formatted),
-            stubs: setup.stubs.unwrap_or_default(),
             tickets: rewriter.all("rsc_ticket").into_iter().map(|ticket| rewriter.get(ticket, "ticket")).collect(),
             first_primitive: rewriter.get(first.ok_or("it has no resources")?, "id"),
         })
@@ -123,6 +126,6 @@ mod tests {
         assert_eq!(real.members, 4);
         assert!(real.xml.contains("uname=\"n2\""));
         assert!(!real.xml.contains("\"Beta.example.com\""));
-        assert!(real.stubs.contains("/usr/sbin/fence_external_ipmi"));
+        assert!(real.xml.contains("type=\"fence_external_ipmi\""));
     }
 }

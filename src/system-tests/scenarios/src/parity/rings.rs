@@ -202,28 +202,17 @@ impl RingLab {
         Ok(scenario.values(&recovery.map_err(|reason| format!("{}: {reason}", directory.display()))?))
     }
 
-    /// Runs the scenarios, `width` rings at a time. Prints the measurements of each, and returns what is worse than upstream.
-    pub(super) fn examine(&self, names: &[&str], width: usize) -> Result<Vec<Result<()>>> {
-        let mut runs = Vec::new();
-        for name in names {
-            runs.extend(
-                (0..Scenario::parse(name)?.runs()).flat_map(|number| [(*name, true, number), (*name, false, number)]),
-            );
-        }
-
-        let (count, mut results) = (runs.len(), Vec::new());
-        let run = |(name, is_upstream, number)| ((name, is_upstream), self.run(name, is_upstream, number));
-        pool::run(runs, width, run, |result| {
-            results.push(result);
-            if results.len() % width == 0 {
-                println!("{} of {count} rings are done", results.len());
-            }
-        });
+    /// Runs a scenario, `width` rings at a time, and prints its measurements. The error says what is worse than upstream.
+    pub(super) fn examine(&self, name: &str, width: usize) -> Result<()> {
+        let runs = (0..Scenario::parse(name)?.runs()).flat_map(|number| [(true, number), (false, number)]);
+        let mut results = Vec::new();
+        let run = |(is_upstream, number)| (is_upstream, self.run(name, is_upstream, number));
+        pool::run(runs.collect(), width, run, |result| results.push(result));
 
         let values = |side| {
             results.iter().filter(|(own, _)| *own == side).map(|(_, values)| values.clone()).collect::<Result<Vec<_>>>()
         };
-        Ok(names.iter().map(|name| compare(name, &values((*name, true))?, &values((*name, false))?)).collect())
+        compare(name, &values(true)?, &values(false)?)
     }
 }
 

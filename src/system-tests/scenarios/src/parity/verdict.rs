@@ -144,7 +144,10 @@ mod tests {
         Standard::{Equal, NoWorse},
         *,
     };
-    use crate::parity::{constraints::Constraints, timeline::events, words};
+    use crate::{
+        driver::timeline::events,
+        parity::{constraints::Constraints, words},
+    };
 
     /// A run of [`SCENARIO`] on Debian 12's packages, as the suite has recorded it.
     const RECORDED: &str = include_str!("files/failover.timeline");

@@ -8,8 +8,9 @@ use super::{
     },
     events::{self, fence_slowly},
     real,
-    scenario::{Node, SBD_TIMEOUT, SLOW, Scenario, Step, Value},
+    script::{Node, SLOW, Script, Value},
 };
+use crate::driver::SBD_TIMEOUT;
 use xtask::Result;
 
 /// The part of a scenario that a word describes, in the order of a name.
@@ -24,7 +25,7 @@ pub(super) enum Kind {
     Event,
 }
 
-type Apply = fn(&mut Scenario, Value) -> &mut Scenario;
+type Apply = fn(&mut Script, Value) -> &mut Script;
 
 /// A word, and what the generator must know to combine it. In lists of words, `a|b` means one of both.
 pub(super) struct Word {
@@ -153,7 +154,7 @@ pub(super) static WORDS: &[Word] = &[
     word(History, "moved", |s, _| s.move_away()).excludes(INERT).tested_by("vm trio stopped restart"),
     word(History, "failed-migration", fail_migration).needs("vm").excludes(INERT).tested_by("restart"),
     word(History, "turned-off", |s, _| s.set_meta("SUBJECT", "target-role", "Stopped")).needs("moved restart"),
-    word(History, "stopped", |s, node| s.then(Step::Stop(node)))
+    word(History, "stopped", |s, node| s.then("shut-down", node))
         .of(MEMBERS)
         .needs("trio")
         .excludes("rolling fenced dc-change killed"),
@@ -256,7 +257,7 @@ pub(super) fn real_case(name: &str) -> Result<Option<&str>> {
     Ok(rest.split(',').next())
 }
 
-fn use_real(scenario: &mut Scenario, real: &Real) {
+fn use_real(scenario: &mut Script, real: &Real) {
     set_size(scenario, real.members).configuration.real = Some(real.clone());
     for ticket in &real.tickets {
         scenario.prepare(&format!("crm_ticket --ticket '{}' --grant --force", ticket.replace('\'', r"'\''")));
@@ -265,13 +266,13 @@ fn use_real(scenario: &mut Scenario, real: &Real) {
 }
 
 /// Builds the scenario with this name.
-pub(super) fn parse(name: &str) -> Result<Scenario> {
+pub(super) fn parse(name: &str) -> Result<Script> {
     parse_with(name, real_case(name)?.map(Real::of_case).transpose()?.as_ref())
 }
 
 /// Does the same as [`parse`], with the configuration that the name's `real=` stands for.
-pub(super) fn parse_with(name: &str, case: Option<&Real>) -> Result<Scenario> {
-    let mut scenario = Scenario { name: name.to_owned(), ..Scenario::default() };
+pub(super) fn parse_with(name: &str, case: Option<&Real>) -> Result<Script> {
+    let mut scenario = Script { name: name.to_owned(), ..Script::default() };
     let mut previous = Size;
     if let Some(case) = case {
         use_real(&mut scenario, case);
@@ -288,7 +289,7 @@ pub(super) fn parse_with(name: &str, case: Option<&Real>) -> Result<Scenario> {
         }
 
         if word.kind >= History && previous != Meanwhile {
-            scenario.settle().then(Step::Phase(text.to_owned()));
+            scenario.settle().then("phase", text);
         }
         (word.apply)(&mut scenario, value);
         previous = word.kind;
@@ -298,47 +299,47 @@ pub(super) fn parse_with(name: &str, case: Option<&Real>) -> Result<Scenario> {
     Ok(scenario)
 }
 
-fn set_size(scenario: &mut Scenario, members: usize) -> &mut Scenario {
+fn set_size(scenario: &mut Script, members: usize) -> &mut Script {
     scenario.configuration.members = members;
     set_home(scenario, scenario.configuration.last_member())
 }
 
-fn add_service(scenario: &mut Scenario, service: Service) -> &mut Scenario {
+fn add_service(scenario: &mut Script, service: Service) -> &mut Script {
     scenario.configuration.services.push(service);
     scenario
 }
 
-fn set_home(scenario: &mut Scenario, node: Node) -> &mut Scenario {
+fn set_home(scenario: &mut Script, node: Node) -> &mut Script {
     scenario.configuration.home = node;
     scenario
 }
 
-fn set_on_fail(scenario: &mut Scenario, policy: Value) -> &mut Scenario {
+fn set_on_fail(scenario: &mut Script, policy: Value) -> &mut Script {
     scenario.configuration.on_fail = Some(policy);
     scenario
 }
 
-fn use_debian_13(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+fn use_debian_13(scenario: &mut Script, _: Value) -> &mut Script {
     scenario.is_debian_13 = true;
     scenario
 }
 
-fn use_sbd(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+fn use_sbd(scenario: &mut Script, _: Value) -> &mut Script {
     scenario.has_sbd = true;
     scenario.with_option("stonith-watchdog-timeout", "10s")
 }
 
-fn set_fencing(scenario: &mut Scenario, fencing: Fencing) -> &mut Scenario {
+fn set_fencing(scenario: &mut Script, fencing: Fencing) -> &mut Script {
     scenario.configuration.fencing = fencing;
     scenario
 }
 
 /// Adds stickiness once everything runs where it prefers to.
-fn make_sticky(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+fn make_sticky(scenario: &mut Script, _: Value) -> &mut Script {
     scenario.settle().run("crm_attribute --type rsc_defaults --name resource-stickiness --update 1000")
 }
 
-fn add_remote(scenario: &mut Scenario, usage: Value) -> &mut Scenario {
+fn add_remote(scenario: &mut Script, usage: Value) -> &mut Script {
     scenario.configuration.has_remote = true;
     match usage {
         "busy" => add_plain(scenario, "branch", REMOTE),
@@ -350,13 +351,13 @@ fn add_remote(scenario: &mut Scenario, usage: Value) -> &mut Scenario {
     }
 }
 
-fn add_plain<'a>(scenario: &'a mut Scenario, id: &str, home: Node) -> &'a mut Scenario {
+fn add_plain<'a>(scenario: &'a mut Script, id: &str, home: Node) -> &'a mut Script {
     let preferences = scenario.configuration.preferences(id, home);
     scenario.with_resource(&plain(id, "")).with_constraint(&preferences)
 }
 
 /// Adds unimportant resources that start slowly after a failover, and compete with the subject for few action slots.
-fn add_batch_jobs(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+fn add_batch_jobs(scenario: &mut Script, _: Value) -> &mut Script {
     let home = scenario.configuration.last_member();
     for number in 1..=12 {
         add_plain(scenario, &format!("job{number}"), home).prepare(&format!("order always job{number} start n1 6"));
@@ -364,14 +365,14 @@ fn add_batch_jobs(scenario: &mut Scenario, _: Value) -> &mut Scenario {
     scenario.with_meta("priority", "100").with_option("node-action-limit", "2")
 }
 
-fn add_optional_constraints(scenario: &mut Scenario, position: Value) -> &mut Scenario {
+fn add_optional_constraints(scenario: &mut Script, position: Value) -> &mut Script {
     let [first, then] = if position == "before" { ["SUBJECT", "other"] } else { ["other", "SUBJECT"] };
     scenario
         .with_constraint(&format!("<rsc_order id='rather-after' first='{first}' then='{then}' kind='Optional'/>"))
         .with_constraint("<rsc_colocation id='rather-apart' rsc='other' with-rsc='SUBJECT' score='-5'/>")
 }
 
-fn add_sets(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+fn add_sets(scenario: &mut Script, _: Value) -> &mut Script {
     let home = scenario.configuration.last_member();
     add_plain(scenario, "left", home);
     add_plain(scenario, "right", "n1").with_constraint(
@@ -381,12 +382,12 @@ fn add_sets(scenario: &mut Scenario, _: Value) -> &mut Scenario {
 }
 
 /// Adds a clone that sets the transient attribute `link:0`, as a connectivity check does.
-fn add_link_clone(scenario: &mut Scenario) -> &mut Scenario {
+fn add_link_clone(scenario: &mut Script) -> &mut Script {
     let link = plain("link", &parameters("link", &[("attribute", "link:0")]));
     scenario.with_resource(&format!("<clone id='links'>{link}</clone>")).with_constraint(&on_members_only("links"))
 }
 
-fn add_rule(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+fn add_rule(scenario: &mut Script, _: Value) -> &mut Script {
     add_link_clone(scenario).with_constraint(&ban_where(
         "linked",
         "SUBJECT",
@@ -394,21 +395,21 @@ fn add_rule(scenario: &mut Scenario, _: Value) -> &mut Scenario {
     ))
 }
 
-fn add_exclusive_discovery(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+fn add_exclusive_discovery(scenario: &mut Script, _: Value) -> &mut Script {
     add_link_clone(scenario).with_constraint(
         "<rsc_location id='linked' rsc='SUBJECT' resource-discovery='exclusive'><rule id='linked-rule' score='0'>\
          <expression id='linked-expression' attribute='link:0' operation='eq' value='up'/></rule></rsc_location>",
     )
 }
 
-fn add_ticket(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+fn add_ticket(scenario: &mut Script, _: Value) -> &mut Script {
     scenario
         .with_constraint("<rsc_ticket id='at-site' rsc='SUBJECT' ticket='site-a' loss-policy='stop'/>")
         .prepare("crm_ticket --ticket site-a --grant --force")
 }
 
 /// Gives each member room for either the subject or the less important `other`.
-fn add_utilization(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+fn add_utilization(scenario: &mut Script, _: Value) -> &mut Script {
     for node in scenario.configuration.member_names() {
         scenario.prepare(&format!("crm_attribute --node {node} --utilization --name cpu --update 3"));
     }
@@ -420,31 +421,31 @@ fn add_utilization(scenario: &mut Scenario, _: Value) -> &mut Scenario {
 }
 
 /// Returns the node that lacks the subject's software.
-fn unequipped_node(scenario: &Scenario) -> Node {
+fn unequipped_node(scenario: &Script) -> Node {
     if scenario.configuration.has_remote { REMOTE } else { scenario.configuration.bystander() }
 }
 
-fn fail_probes(scenario: &mut Scenario, code: Value) -> &mut Scenario {
+fn fail_probes(scenario: &mut Script, code: Value) -> &mut Script {
     let node = unequipped_node(scenario);
     scenario
         .prepare(&format!("for action in probe start stop; do order always PRIMITIVE $action {node} 0 {code}; done"))
         .with_constraint(&location("SUBJECT", node, "-INFINITY"))
 }
 
-fn turn_discovery_off(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+fn turn_discovery_off(scenario: &mut Script, _: Value) -> &mut Script {
     let ban = without_discovery(&location("SUBJECT", unequipped_node(scenario), "-INFINITY"));
     scenario.run(&format!("cibadmin --modify --scope constraints --xml-text \"{ban}\""))
 }
 
 /// Adds a resource whose probes return "not configured".
-fn add_misconfigured_resource(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+fn add_misconfigured_resource(scenario: &mut Script, _: Value) -> &mut Script {
     for node in scenario.nodes() {
         scenario.prepare(&format!("order always broken probe {node} 0 6"));
     }
     add_plain(scenario, "broken", "n1")
 }
 
-fn recover_failure(scenario: &mut Scenario, outcome: Value) -> &mut Scenario {
+fn recover_failure(scenario: &mut Script, outcome: Value) -> &mut Script {
     scenario.crash();
     if outcome == "expired" {
         scenario.settle().set_meta("SUBJECT", "failure-timeout", "2s").settle().set_meta(
@@ -456,13 +457,13 @@ fn recover_failure(scenario: &mut Scenario, outcome: Value) -> &mut Scenario {
     scenario
 }
 
-fn fail_migration(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+fn fail_migration(scenario: &mut Script, _: Value) -> &mut Script {
     scenario.run("order once vm migrate_to HOME 0 1").move_away().settle().clear().settle().move_away()
 }
 
 /// Kills a daemon of the DC in a cluster that has seen many transitions. Upstream may react with fencing or a recovery, which
 /// would give the stacks different histories, so both are off meanwhile.
-fn kill_daemon(scenario: &mut Scenario, daemon: Value) -> &mut Scenario {
+fn kill_daemon(scenario: &mut Script, daemon: Value) -> &mut Script {
     scenario
         .run("for shelf in $(seq 12); do crm_attribute --node n1 --name shelf --update $shelf; sleep 0.3; done")
         .run("crm_resource --refresh --resource SUBJECT")
@@ -471,22 +472,22 @@ fn kill_daemon(scenario: &mut Scenario, daemon: Value) -> &mut Scenario {
         .set_option("stonith-enabled", "false")
         .settle()
         .run_on("n1", &format!("kill -9 $(pidof pacemaker-{daemon})"))
-        .then(Step::Sleep(5))
+        .pause(5)
         .settle()
         .set_option("stonith-enabled", "true")
         .set_option("maintenance-mode", "false")
 }
 
-fn migrate_slowly(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+fn migrate_slowly(scenario: &mut Script, _: Value) -> &mut Script {
     scenario.run(&format!("order once vm migrate_to HOME {SLOW}")).move_away().await_event("call vm migrate_to")
 }
 
 /// Makes all controllers but the first DC's react late for some seconds, as on busy hosts.
-fn starve_controllers(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+fn starve_controllers(scenario: &mut Script, _: Value) -> &mut Script {
     for node in &scenario.configuration.member_names()[1..] {
         scenario.run_on(
             node,
-            "pid=$(pidof pacemaker-controld) || exit 0
+            "pid=$(pidof pacemaker-controld) || exit 0; \
              for turn in $(seq 20); do kill -STOP $pid; sleep 0.4; kill -CONT $pid; sleep 0.002; done >/dev/null 2>&1 &",
         );
     }
@@ -494,32 +495,32 @@ fn starve_controllers(scenario: &mut Scenario, _: Value) -> &mut Scenario {
 }
 
 /// Makes the fence agent hang on the node that runs the device.
-fn hang_device(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+fn hang_device(scenario: &mut Script, _: Value) -> &mut Script {
     scenario.with_option("stonith-timeout", "6s").run("order always power HOME BYSTANDER 100")
 }
 
-fn restart_in_maintenance(scenario: &mut Scenario, node: Node) -> &mut Scenario {
+fn restart_in_maintenance(scenario: &mut Script, node: Node) -> &mut Script {
     scenario.set_option("maintenance-mode", "true").settle().restart(node).settle();
     if scenario.has_sbd {
-        scenario.then(Step::Sleep(3 * SBD_TIMEOUT));
+        scenario.pause(3 * SBD_TIMEOUT);
     }
     scenario.set_option("maintenance-mode", "false")
 }
 
 /// Gives one node after another the other stack.
-fn swap_stacks(scenario: &mut Scenario) -> &mut Scenario {
+fn swap_stacks(scenario: &mut Script) -> &mut Script {
     for node in scenario.nodes() {
-        scenario.while_stopped(node, Some(Step::SwapStack(node))).settle();
+        scenario.while_stopped(node, Some("swap-stack")).settle();
     }
     scenario
 }
 
 /// Cuts off a node whose fencing takes long, as with `fence_kdump`.
-fn isolate(scenario: &mut Scenario, node: Node) -> &mut Scenario {
-    fence_slowly(scenario, node, 35).then(Step::Isolate(node))
+fn isolate(scenario: &mut Script, node: Node) -> &mut Script {
+    fence_slowly(scenario, node, 35).then("split", node)
 }
 
-fn add_resource(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+fn add_resource(scenario: &mut Script, _: Value) -> &mut Script {
     let resource = plain("new", "");
     let constraints = scenario.configuration.preferences("new", scenario.configuration.home);
     let xml = format!(
@@ -529,16 +530,11 @@ fn add_resource(scenario: &mut Scenario, _: Value) -> &mut Scenario {
 }
 
 /// Replaces the configuration, or the whole CIB, with an edited copy.
-fn push(scenario: &mut Scenario, part: Value) -> &mut Scenario {
-    let scope = if part == "cib" { "" } else { "--scope configuration" };
-    scenario.run(&format!(
-        "cibadmin --query >/run/copy.xml
-         CIB_file=/run/copy.xml crm_attribute --node n1 --name rack --update 7
-         CIB_file=/run/copy.xml cibadmin --query {scope} | cibadmin --replace {scope} --xml-pipe"
-    ))
+fn push(scenario: &mut Script, part: Value) -> &mut Script {
+    scenario.run(if part == "cib" { "push 7" } else { "push 7 --scope configuration" })
 }
 
-fn start_by_hand(scenario: &mut Scenario, _: Value) -> &mut Scenario {
+fn start_by_hand(scenario: &mut Script, _: Value) -> &mut Script {
     scenario
         .run_on(scenario.configuration.spare(), "report manual web; set_role web Started")
         .run("crm_resource --refresh --resource web --node SPARE")

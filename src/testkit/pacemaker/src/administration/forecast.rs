@@ -18,9 +18,9 @@ const RECOVERY: Duration = Duration::from_secs(200);
 
 /// Takes the steps of a scenario up to a random calm state, cuts the power of a random node for good, and compares.
 pub(crate) fn run(cluster: &mut Cluster, scenario: &Scenario) -> Result<Duration, Flaw> {
-    let calm = scenario.steps.iter().enumerate().filter(|(_, (_, step))| *step == Step::Check(false));
+    let calm = scenario.steps.iter().enumerate().filter(|(_, (_, step))| *step == Step::Check);
     let ends: Vec<usize> = calm.map(|(index, _)| index + 1).collect();
-    let steps = &scenario.steps[..cluster.random.choose(&ends)];
+    let steps = if ends.is_empty() { &scenario.steps } else { &scenario.steps[..cluster.random.choose(&ends)] };
     let waited = Administrator::run(cluster, steps)?;
     let mut outlooks = predict(cluster)?;
     let outlook = outlooks.swap_remove(cluster.random.below(outlooks.len() as u64) as usize);

@@ -26,8 +26,7 @@ const EMPTY_CIB: &str = "<cib crm_feature_set='3.16.1' validate-with='pacemaker-
 
 /// Returns a cluster without power.
 pub(crate) fn new_cluster(seed: u64, configuration: &Configuration, corosync: Corosync, is_traced: bool) -> Cluster {
-    let text =
-        configuration.cib(Site { remote_address: "192.0.2.1", device_parameters: &[], has_reference_tools: false });
+    let text = configuration.cib(Site { remote_address: "192.0.2.1", has_reference_tools: false });
     let cib = Document::parse(&text, Limits::default()).expect("valid XML");
     let node =
         |host: &Host| Node::new(host.name().to_owned(), (*host != Host::REMOTE).then(|| node_id(host.0)), cib.clone());
@@ -103,7 +102,7 @@ impl Administrator<'_> {
     /// Carries out a step.
     pub(crate) fn take_step(&mut self, step: Step) -> Result<(), Flaw> {
         let cluster = &mut *self.cluster;
-        cluster.trace(&format!("STEP {step:?}"));
+        cluster.trace(&format!("STEP {step}"));
         cluster.judge.record_step(step, cluster.queue.now);
         cluster.note_truth(|truth, now| truth.record_step(step, now));
         match step {
@@ -147,7 +146,9 @@ impl Administrator<'_> {
                 cluster.agent_faults.misbehaviours.clear();
                 return self.wait_until(|own| Ok(own.cluster.restart_ended_daemons()));
             }
-            Step::Check(is_complete) => return self.wait_until(|own| own.watch(is_complete)),
+            Step::Check | Step::CheckAll => return self.wait_until(|own| own.watch(step == Step::CheckAll)),
+            Step::Phase(_) => {}
+            _ => unreachable!("a file with `{step}` is refused before it runs"),
         }
         Ok(())
     }

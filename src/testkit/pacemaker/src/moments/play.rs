@@ -127,13 +127,13 @@ impl<'a> Play<'a> {
                 cluster.queue.add(Duration::from_secs(index.min(1) as u64 * 3), Event::Boot(index));
             }
         }
-        self.administrator.take_step(Step::Check(true))?;
+        self.administrator.take_step(Step::CheckAll)?;
         let cluster = &mut *self.administrator.cluster;
         let main_host = if let Main::Agent(_, _, host) = self.story.main { host } else { self.staging.cast.acting };
         cluster.agent_faults.place = Some(main_host.0);
         for step in &self.story.preparation {
             self.administrator.take_step(*step)?;
-            self.administrator.take_step(Step::Check(false))?;
+            self.administrator.take_step(Step::Check)?;
         }
         self.administrator.cluster.are_attribute_daemons_busy = self.staging.story == "restore";
         let faults = &mut self.administrator.cluster.agent_faults;

@@ -1,0 +1,306 @@
+//! A scenario, and its text. `docs/development/scenarios.md` describes the language.
+//!
+//! The lines of a file are never freed. Steps can thus borrow their words, and still be copied freely.
+
+use crate::{
+    configuration::Configuration,
+    names::{Host, Resource},
+    step::Step,
+    syntax::{Result, Syntax, Text, Words, keywords, settings},
+};
+use core_xml::{Document, Limits};
+use std::{
+    fmt, fs,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+/// How deep `include` lines may nest.
+const DEPTH_MAX: usize = 8;
+
+/// Something that the hosts of a real cluster have.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Feature {
+    /// Debian 13, instead of this machine's system.
+    Debian13,
+    /// Diskless sbd.
+    Sbd,
+    /// On the members, systemd with the unit `mail`.
+    Systemd,
+    /// Stubs that print the metadata of the agent they replace, if that is installed.
+    RealMetadata,
+}
+
+keywords!(Feature { "debian13" => Debian13, "sbd" => Sbd, "systemd" => Systemd, "real-metadata" => RealMetadata });
+
+/// A configuration and steps.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Scenario {
+    /// The path of its file. Empty if it was generated.
+    pub name: String,
+    /// Decides the simulator's delays.
+    pub seed: u64,
+    /// The model cluster, which the simulator and the [`crate::Judge`] know. It has no resources if there are `nodes`.
+    pub configuration: Configuration,
+    /// The nodes of any other cluster.
+    pub(crate) nodes: Vec<Host>,
+    /// Its configuration: XML elements, each after the name of its section.
+    pub(crate) cib: Vec<(&'static str, Text)>,
+    /// What real hosts have.
+    pub features: Vec<Feature>,
+    /// The nodes that run upstream, one at a time, in further runs of a stored scenario.
+    pub mixed: Vec<Host>,
+    /// How long [`Step::Await`] waits, unless it is as long as other steps.
+    pub await_timeout: Option<Duration>,
+    /// The steps, each with the pause before it. They begin when all hosts have been booted.
+    pub steps: Vec<(Duration, Step)>,
+    /// `FILE:LINE` of each step. Empty if the scenario was generated.
+    pub places: Vec<String>,
+    /// The first line that the simulator can't carry out, as an error message.
+    pub unsimulated: Option<String>,
+}
+
+settings!(Scenario {
+    "seed" => seed,
+    "nodes" => nodes,
+    "with" => features,
+    "also-upstream-on" => mixed,
+    "await-timeout" => await_timeout,
+});
+
+/// A line with its continuations.
+struct Line {
+    place: String,
+    text: String,
+}
+
+fn read_text(path: &Path) -> Result<String> {
+    let content = fs::read(path).map_err(|error| format!("{}: {error}", path.display()))?;
+    let text = String::from_utf8(content).ok().filter(|text| !text.contains('\0'));
+    text.ok_or_else(|| format!("{}: the file is not UTF-8 text; save it as UTF-8", path.display()))
+}
+
+/// Returns the lines of a file without comments, and with those of the files that it includes.
+fn split_lines(path: &Path, text: &str, depth: usize) -> Result<Vec<Line>> {
+    let mut lines: Vec<Line> = Vec::new();
+    for (number, raw) in (1..).zip(text.trim_start_matches('\u{feff}').lines()) {
+        let place = format!("{}:{number}", path.display());
+        let text = raw.trim();
+
+        match (lines.last_mut(), text.split_once(char::is_whitespace)) {
+            (None, _) if text == "#!/bin/sh" => {
+                return Err(format!("{place}: this is a shell script; docs/development/scenarios.md shows a scenario"));
+            }
+            _ if text.is_empty() || text.starts_with('#') => {}
+            (Some(last), _) if last.text.ends_with('\\') => {
+                last.text.pop();
+                last.text.push_str(text);
+            }
+            (_, Some(("include", _))) if depth == DEPTH_MAX => {
+                return Err(format!("{place}: includes nest more than {DEPTH_MAX} deep; does a file include itself?"));
+            }
+            (_, Some(("include", name))) => {
+                let path = path.with_file_name(name.trim());
+                let text = read_text(&path).map_err(|reason| format!("{place}: {reason}"))?;
+                lines.extend(split_lines(&path, &text, depth + 1)?);
+            }
+            _ => lines.push(Line { place, text: text.to_owned() }),
+        }
+    }
+    Ok(lines)
+}
+
+/// Returns the paths of the scenario files in a directory, sorted. Fails if there are none.
+pub fn files_in(directory: &Path) -> Result<Vec<PathBuf>> {
+    let entries = fs::read_dir(directory).map_err(|error| format!("{}: {error}", directory.display()))?;
+    let mut paths: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
+    paths.retain(|path| path.extension().is_some_and(|extension| extension == "scenario"));
+    paths.sort();
+    if paths.is_empty() { Err(format!("{} has no scenarios", directory.display())) } else { Ok(paths) }
+}
+
+impl Scenario {
+    /// Reads a file. The error names the file and the line.
+    pub fn read(path: &Path) -> Result<Scenario> {
+        Scenario::parse(path, &read_text(path)?)
+    }
+
+    /// Does the same as [`Scenario::read`], with the file's text.
+    pub fn parse(path: &Path, text: &str) -> Result<Scenario> {
+        let mut scenario = Scenario { name: path.display().to_string(), ..Scenario::default() };
+        let mut mentions = Vec::new();
+        for Line { place, text } in split_lines(path, text, 0)? {
+            let mut words = Words::new(text.leak());
+            scenario.read_line(&mut words, &place).map_err(|reason| format!("{place}: {reason}"))?;
+            mentions.extend(words.names.into_iter().map(|name| (place.clone(), name)));
+        }
+
+        if scenario.steps.is_empty() || (scenario.is_model() && scenario.configuration.resources().is_empty()) {
+            return Err(format!("{}: a scenario needs a line `resources` or `nodes`, and steps", path.display()));
+        }
+        let mut known: Vec<&str> = scenario.hosts().iter().copied().map(Host::name).collect();
+        known.extend(scenario.configuration.resources().iter().copied().map(Resource::id));
+        match mentions.iter().find(|(_, name)| !known.contains(name)) {
+            Some((place, name)) => Err(format!("{place}: this cluster has no `{name}`, only {}", known.join(" "))),
+            None => Ok(scenario),
+        }
+    }
+
+    fn read_line(&mut self, words: &mut Words, place: &str) -> Result<()> {
+        let mut keyword = words.peek();
+        let is_simulated = if Configuration::SETTINGS.contains(&keyword) {
+            self.configuration.read_setting(words)?;
+            true
+        } else if Scenario::SETTINGS.contains(&keyword) {
+            self.read_setting(words)?;
+            !matches!(keyword, "nodes" | "with")
+        } else if words.skip("cib") {
+            let (section, Text(xml)) = Syntax::read(words)?;
+            Document::parse(&format!("<{section}>{xml}</{section}>"), Limits::default())
+                .map_err(|error| format!("the XML is invalid: {error}"))?;
+            self.cib.push((section, Text(xml)));
+            false
+        } else {
+            let pause = if words.skip("after") { Duration::read(words)? } else { Duration::ZERO };
+            keyword = words.peek();
+            let step = Step::read(words)?;
+            step.check(self.is_model())?;
+            self.steps.push((pause, step));
+            self.places.push(place.to_owned());
+            step.is_simulated()
+        };
+
+        if !is_simulated {
+            self.unsimulated.get_or_insert_with(|| {
+                format!(
+                    "{place}: the simulator lacks `{keyword}`; run this file on real daemons: make drill SCRIPT=FILE"
+                )
+            });
+        }
+        match words.peek() {
+            "" => self.check_cluster(),
+            extra => Err(format!("`{keyword}` is complete before `{extra}`: remove the rest of the line")),
+        }
+    }
+
+    /// Fails if the settings so far contradict each other.
+    fn check_cluster(&self) -> Result<()> {
+        if self.is_model() && self.cib.is_empty() {
+            return self.configuration.check();
+        }
+        if self.is_model() || self.configuration != Configuration::default() {
+            return Err("use either `resources` and the model's settings, or `nodes` and then `cib`".to_owned());
+        }
+
+        let count = self.members().len();
+        let is_in_order = (1..=count).zip(&self.nodes).all(|(number, host)| host.name() == format!("n{number}"));
+        if count < 2 || !is_in_order || self.nodes.len() > count + 1 {
+            return Err("list two or more members from n1 on, and then at most one remote node".to_owned());
+        }
+        Ok(())
+    }
+
+    /// Returns whether it has the model cluster.
+    #[must_use]
+    pub fn is_model(&self) -> bool {
+        self.nodes.is_empty()
+    }
+
+    /// Returns the members, and then the remote node if there is one.
+    #[must_use]
+    pub fn hosts(&self) -> &[Host] {
+        if self.is_model() { self.configuration.hosts() } else { &self.nodes }
+    }
+
+    /// Returns the hosts without the remote node.
+    #[must_use]
+    pub fn members(&self) -> Vec<Host> {
+        self.hosts().iter().copied().filter(|host| !host.is_remote()).collect()
+    }
+
+    /// Returns the `configuration` element that the `cib` lines make.
+    #[must_use]
+    pub fn own_configuration(&self) -> String {
+        let mut sections: Vec<(&str, String)> = Vec::new();
+        for (name, Text(element)) in &self.cib {
+            match sections.iter_mut().find(|(known, _)| known == name) {
+                Some((_, content)) => content.push_str(element),
+                None => sections.push((name, (*element).to_owned())),
+            }
+        }
+        let sections: Vec<_> = sections.iter().map(|(name, content)| format!("<{name}>{content}</{name}>")).collect();
+        format!("<configuration>{}</configuration>", sections.concat())
+    }
+}
+
+impl fmt::Display for Scenario {
+    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.write_settings(to)?;
+        self.configuration.write_settings(to)?;
+        self.cib.iter().try_for_each(|element| writeln!(to, "cib {}", element.write()))?;
+
+        writeln!(to)?;
+        for (pause, step) in &self.steps {
+            if !pause.is_zero() {
+                write!(to, "after {} ", pause.write())?;
+            }
+            writeln!(to, "{step}")?;
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse(text: &str) -> Result<Scenario> {
+        Scenario::parse(Path::new("bug"), text)
+    }
+
+    #[test]
+    fn a_generated_scenario_is_read_back_from_its_text() {
+        for scenario in (0..300).flat_map(|seed| [Scenario::new(seed), Scenario::with_one_fault(seed)]) {
+            assert_eq!(
+                Scenario { name: String::new(), places: Vec::new(), ..parse(&scenario.to_string()).unwrap() },
+                scenario
+            );
+        }
+    }
+
+    #[test]
+    fn an_error_names_the_line_and_the_problem() {
+        for (text, error) in [
+            ("resources spare\n\nreboot n1", "bug:3: `reboot` is invalid here: use one of on "),
+            ("resources spare\nkill n1", "bug:2: the line ends too early: add one of corosync "),
+            ("resources spare\nheal n1", "bug:2: `heal` is complete before `n1`"),
+            ("resources spare\nafter 3 heal", "bug:2: `3` is invalid here: use a time"),
+            ("resources spare\ncrash store", "bug:2: this cluster has no `store`"),
+            ("resources spare\nkill remote corosync", "bug:2: a remote node"),
+            ("resources database", "bug:1: `address, database`"),
+            ("resources spare\nnodes n1 n2", "bug:2: use either"),
+            ("nodes n1 n3", "bug:1: list two"),
+            ("nodes n1 n2\ncheck", "bug:2: this step needs the model"),
+            ("nodes n1 n2\ncib resources <group>", "bug:2: the XML"),
+            ("nodes n1 n2\nexpect-none n3 fenced", "bug:2: this cluster has no `n3`"),
+            ("nodes n1 n2\nexpect-none * fence", "bug:2: `fence` is invalid"),
+            ("include nothing", "bug:1: nothing: No such file"),
+            ("", "bug: a scenario needs"),
+        ] {
+            let found = parse(text).unwrap_err();
+            assert!(found.starts_with(error), "{found}");
+        }
+    }
+
+    #[test]
+    fn a_file_from_another_editor_is_read() {
+        let scenario = parse("\u{feff}# why\r\n  resources\u{a0}spare \\\r\n alone\r\n\tcheck-all ").unwrap();
+        assert_eq!(scenario.to_string(), "resources spare, alone\n\ncheck-all\n");
+    }
+
+    #[test]
+    fn the_first_step_that_the_simulator_lacks_is_named() {
+        let scenario = parse("resources spare\ncheck\nafter 1s run true\nsettle").unwrap();
+        assert!(scenario.unsimulated.unwrap().starts_with("bug:3: the simulator lacks `run`"));
+    }
+}
