@@ -18,8 +18,14 @@ pub fn violations(command: &str) -> Result<Vec<String>> {
 
     let lines =
         BufReader::new(child.stdout.take().expect("the output is a pipe")).lines().map_while(std::io::Result::ok);
-    let lines = lines.inspect(|line| println!("{line}"));
-    let violations: Vec<String> = lines.filter(|line| line.starts_with("seed ") || line.starts_with("case ")).collect();
+    let mut lines = lines.inspect(|line| println!("{line}")).peekable();
+    let mut violations = Vec::new();
+    while let Some(line) = lines.next() {
+        if line.starts_with("seed ") || line.starts_with("case ") {
+            // Corosync's simulator names the rule in an indented line.
+            violations.push(line + &lines.next_if(|next| next.starts_with(' ')).unwrap_or_default());
+        }
+    }
 
     let status = child.wait().map_err(failed)?;
     match status.code() {

@@ -1,4 +1,4 @@
-//! Each simulation with `SEEDS` seeds, beginning with `FROM`, and each seed that is known to fail.
+//! Each simulation with `SEEDS` seeds, beginning with `FROM`, and each seed or file in `known` that is known to fail.
 
 use harness::{
     Completion, Test,
@@ -46,8 +46,13 @@ fn tests() -> Result<Vec<Test>> {
     for (name, command) in SIMULATIONS {
         let mut own = Vec::new();
         for known in known_failures::of_program(PROGRAM)? {
-            if let Some(seed) = known.test.strip_prefix(&format!("{name}/")) {
-                tests.push(single(&known.test, format!("{command} seeds {seed} 1")));
+            if let Some(case) = known.test.strip_prefix(&format!("{name}/")) {
+                let arguments = if case.ends_with(".scenario") {
+                    format!("file tests/known/{case}")
+                } else {
+                    format!("seeds {case} 1")
+                };
+                tests.push(single(&known.test, format!("{command} {arguments}")));
                 own.push(known);
             }
         }

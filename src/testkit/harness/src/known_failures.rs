@@ -6,7 +6,9 @@ use xtask::{Result, layout};
 pub(crate) const FILE: &str = "src/system-tests/known-failures.txt";
 
 /// The judges' words for a double run and for a wrong fencing. No entry explains a failure that has one of them.
-const INEXCUSABLE: [&str; 5] = ["twice", "Once", "Fencing", "Daemons", "fence "];
+///
+/// The capitalized ones are rules of the simulator and the model cluster. The others are in the findings of parity.
+const INEXCUSABLE: [&str; 7] = ["Once", "Fencing", "Unfencing", "Daemons", "runs twice", "fenced", " reset"];
 
 /// An entry of the list.
 #[derive(Clone, Debug)]
@@ -40,4 +42,24 @@ pub fn of_program(name: &str) -> Result<Vec<KnownFailure>> {
         entries.extend((program == name).then_some(KnownFailure { test, message, symptom }));
     }
     Ok(entries)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::KnownFailure;
+
+    #[test]
+    fn no_entry_explains_a_double_run_or_a_wrong_fencing() {
+        let known = KnownFailure { test: String::new(), message: "n2".to_owned(), symptom: String::new() };
+        assert!(known.explains("Systole: crash: stop web on n2 (1 times here, against 0)"));
+        for failure in [
+            "seed 1 violates Scenario(Once) after 9.000 s: store is Promoted on [n1, n2]",
+            "Fencing: n2 ended its daemons without a cause",
+            "Systole: restart=n2: web runs twice (forbidden)",
+            "Systole: crash: n2 fenced (1 times here, against 0)",
+            "Systole: crash: n2 reset (1 times here, against 0)",
+        ] {
+            assert!(!known.explains(failure), "{failure}");
+        }
+    }
 }
