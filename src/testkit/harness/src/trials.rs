@@ -79,8 +79,7 @@ mod tests {
         assert_eq!(names("stacks").len(), 56);
         assert_eq!(names("ffa"), ["stacks-devices-debian+fencer,debian+fencer,systole"]);
         assert_eq!(names("paf-rra"), names("paf-debian,debian,systole"));
-        assert_eq!(names("flight-start-rrr"), ["flight-start-debian,debian,debian"]);
-        assert_eq!(select_trials("flight-start-ara")[0].0.steps.len(), 2);
-        assert_eq!([names("flight-nothing"), names("paf-rr")].concat(), [""; 0]);
+        assert_eq!(names("paf-rrr"), ["paf-debian,debian,debian"]);
+        assert_eq!([names("paf-nothing"), names("paf-rr")].concat(), [""; 0]);
     }
 }

@@ -5,7 +5,6 @@ mod attributes;
 mod catalogue;
 mod cib_manager;
 mod fencing;
-mod flight;
 mod handover;
 mod kernels;
 mod kills;

@@ -44,6 +44,7 @@ const PACEMAKER: [(&str, &str); 19] = [
 ];
 
 const FAILOVER: &str = "failover";
+const STORED: &str = "stored-scenarios";
 const PLAYGROUND: &str = "playground";
 
 /// A suite to run.
@@ -103,6 +104,9 @@ fn of_pacemaker(only: &str) -> Result<Vec<Chosen>> {
         if word.is_empty() || is_named(word, PLAYGROUND) {
             chosen.extend(named(PLAYGROUND, word)?);
         }
+        if word.is_empty() || is_named(word, "flight") {
+            chosen.extend(named(STORED, word)?);
+        }
         if word.is_empty() || chosen.len() == before {
             others.push(word);
         }
@@ -138,6 +142,7 @@ mod tests {
         assert_eq!(names("pacemaker", "guide paf sbd"), ["guides", "failover paf sbd"]);
         assert_eq!(names("pacemaker", "regression").len(), 3);
         assert_eq!(names("pacemaker", "playground-cibs"), ["playground playground-cibs"]);
+        assert_eq!(names("pacemaker", "flight-start"), ["stored-scenarios flight-start"]);
         assert_eq!(names("clusters", "udpu"), ["rings udpu"]);
         assert_eq!(names("clusters", "soak"), ["soak"]);
         assert_eq!(names("check", "clippy"), ["clippy"]);

@@ -2,7 +2,7 @@
 
 use super::{
     ATTRIBUTES, CIB_MANAGER, DEVICE, EXECUTOR, FENCING, LAST_UPGRADE, PACEMAKER, QDEVICE, RELEASES, REMOTES, SCHEDULER,
-    Step, TWO_NODES, WHOLE, flight, handover, replication, sites, waits, watchdog,
+    Step, TWO_NODES, WHOLE, handover, replication, sites, waits, watchdog,
 };
 use crate::cluster::{DEBIAN, DEBIAN_13, Member, OUR_COROSYNC, Part, SYSTOLE, SYSTOLE_13, conf::NetworkSettings};
 
@@ -33,7 +33,7 @@ impl Trial {
 /// Returns all trials. Clusters of only Debian's daemons are the controls.
 #[must_use]
 pub fn all_trials() -> Vec<Trial> {
-    [on_debian_12(), with_debian_13(), with_other_software(), flight::trials()].concat()
+    [on_debian_12(), with_debian_13(), with_other_software()].concat()
 }
 
 fn on_debian_12() -> Vec<Trial> {
