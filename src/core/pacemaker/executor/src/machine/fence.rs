@@ -112,7 +112,13 @@ impl Executor {
         let deadline = now.monotonic + unsigned_millis(operation.timeout) + REPLY_GRACE;
         self.set_timer(id, Some(deadline));
         self.limit_wait_of_device_stop(id);
-        self.actions.push(Action::Fence(id, request));
+
+        // An earlier operation may have used up all the time of a waiting stop.
+        if self.operations.get(&id).is_some_and(|operation| operation.timer <= Some(now.monotonic)) {
+            self.time_out_device_operation(id, now);
+        } else {
+            self.actions.push(Action::Fence(id, request));
+        }
     }
 
     /// Makes a fence device's active start or monitor end, at the latest, when a stop has waited behind it for the stop's timeout.
