@@ -14,14 +14,19 @@ fn tests() -> Result<Vec<Test>> {
     let only = settings::text("ONLY");
     let mut tests = Vec::new();
     for (name, scenario) in drill::stored("stored")? {
-        let with_upstream_on =
-            |node| scenario.members().into_iter().map(|host| if Some(host) == node { DEBIAN } else { SYSTOLE }).collect();
+        let with_upstream_on = |node| {
+            scenario.members().into_iter().map(|host| if Some(host) == node { DEBIAN } else { SYSTOLE }).collect()
+        };
 
         let mut clusters = Vec::new();
         for word in only.split(' ') {
             if settings::is_named(&name, word) {
                 clusters.extend(
-                    [None].into_iter().chain(scenario.mixed.iter().copied().map(Some)).map(with_upstream_on).map(Members),
+                    [None]
+                        .into_iter()
+                        .chain(scenario.mixed.iter().copied().map(Some))
+                        .map(with_upstream_on)
+                        .map(Members),
                 );
             } else if let Some((start, members)) = word.rsplit_once('-')
                 && settings::is_named(&name, start)

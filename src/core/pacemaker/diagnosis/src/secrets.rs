@@ -171,6 +171,13 @@ fn contains_credential(value: &str) -> bool {
         || login.is_some_and(|(login, _)| login.contains(':'))
 }
 
+/// Ends a message of Corosync's parser before its key. The parser quotes a line that it takes for a section, such as `key: abc{`.
+pub(crate) fn cut_at_corosync_key(message: &str) -> String {
+    let key = message.match_indices("key").find_map(|(at, _)| Some(at + find_corosync_key(&message[at..])?));
+    let is_quoted = message.starts_with("parser error");
+    key.filter(|_| is_quoted).map_or_else(|| message.to_owned(), |start| format!("{}{HIDDEN}", &message[..start]))
+}
+
 /// Returns where the key begins in a line of corosync.conf or `corosync-cmapctl`, even in a comment or an invalid file.
 fn find_corosync_key(line: &str) -> Option<usize> {
     let (label, key) = line.split_once([':', '='])?;

@@ -5,6 +5,7 @@ use crate::{
     Finding,
     Severity::{self, Critical, Warning},
     Surroundings, Variables,
+    secrets::cut_at_corosync_key,
 };
 use core_agents::Class;
 use core_cib::Cib;
@@ -62,7 +63,7 @@ pub fn judge_corosync(file: &str, outcome: Result<Vec<String>, String>) -> Vec<F
     match outcome {
         Ok(warnings) => warnings.into_iter().map(warn).collect(),
         Err(reason) => {
-            let text = format!("Corosync would not start: {}", reason.trim_end());
+            let text = format!("Corosync would not start: {}", cut_at_corosync_key(reason.trim_end()));
             vec![Finding::new(Critical, "corosync-refuses", file, text).advise(format!("Correct {file}"))]
         }
     }

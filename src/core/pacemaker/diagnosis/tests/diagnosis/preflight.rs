@@ -101,3 +101,13 @@ fn safeguards_that_are_off_or_cannot_apply_are_left_out() {
     assert!(!has(vec![], "UnguardedNodesStopCleanly"));
     assert!(has(vec![("stonith-watchdog-timeout", "-1")], "UnguardedNodesStopCleanly"));
 }
+
+#[test]
+fn an_error_of_corosyncs_parser_does_not_show_the_key() {
+    for error in
+        ["Can't store key \"totem.key: s3cret.a\" into icmap", "Missing closing brace of section totem.key : s3cret"]
+    {
+        let shown = format!("{:?}", start::judge_corosync("f", Err(format!("parser error: f:3: {error}"))));
+        assert!(shown.contains("f:3") && shown.contains("totem.key") && !shown.contains("s3cret"), "{shown}");
+    }
+}
