@@ -84,7 +84,8 @@ fn every_dependency_is_used() {
         );
         for (dependency, _) in package.dependencies {
             let is_only_loaded = name == "system-libraries" && dependency.starts_with("capi-");
-            if is_only_loaded || GENERATED.contains(&dependency.as_str()) {
+            let is_only_for_features = name == "xtask" && dependency == "bindgen";
+            if is_only_loaded || is_only_for_features || GENERATED.contains(&dependency.as_str()) {
                 continue;
             }
             let word = dependency.replace("md-5", "md5").replace('-', "_");
