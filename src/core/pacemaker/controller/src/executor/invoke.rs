@@ -22,10 +22,13 @@ const LONG_DELAY: i32 = 5 * 60 * 1000;
 
 /// Returns why an operation cannot run now. Shutdown refuses starts, and a node that is no member refuses all but stops
 /// and notifications. No later transition would repeat a notification, but it needs a resource that `is_known` here.
-fn refusal_of(operation: &Operation, is_known: bool, context: &mut Context) -> Option<&'static str> {
+fn refusal_of(waiting: &Waiting, is_known: bool, context: &mut Context) -> Option<&'static str> {
+    let operation = &waiting.operation;
+    // Upstream would be running such a start by now. A refusal would leave its pending entry, which counts as active.
+    let has_begun = waiting.intent != Intent::Unwritten;
     let is_member = matches!(context.state, State::Member | State::Planning | State::Running);
     match operation.task {
-        Task::Start if context.is_stopping => Some("Not attempting start due to shutdown in progress"),
+        Task::Start if context.is_stopping && !has_begun => Some("Not attempting start due to shutdown in progress"),
         _ if is_member => None,
         Task::Stop => None,
         Task::Notify
@@ -75,7 +78,7 @@ impl Executor {
         let is_known = self.history(&operation.node, &operation.resource).is_some();
         if is_behind || is_busy || self.metadata.blocks(operation) || self.deletions.block(operation) {
             self.waiting.push(waiting);
-        } else if let Some(reason) = refusal_of(operation, is_known, context) {
+        } else if let Some(reason) = refusal_of(&waiting, is_known, context) {
             // a DC that does not know about the stop would order this start again and again
             context.decide(Decision::RepeatStopRequest);
             context.decide(Decision::RefuseOperation { operation: waiting.operation, reason });
