@@ -19,7 +19,10 @@ resume_var() {
 
 break_var() {
   sync
-  echo test > /sys/fs/ext4/dm-0/trigger_fs_error
+  # mount refuses while files are open for writing, and after an error, this kernel's ext4 also refuses to read.
+  echo u > /proc/sysrq-trigger
+  check "all disks are read-only" 'dmesg | grep "Emergency Remount complete"'
+  mount -o remount,rw /dev/ubda /
   touch /var/probe 2>&1 | grep Read-only
 }
 
