@@ -347,7 +347,9 @@ impl Configuration {
 
     /// Returns whether an option of the cluster or a default of resources has this value.
     pub(crate) fn has_option(&self, name: &str, value: &str) -> bool {
-        self.options.iter().chain(&self.resource_defaults).any(|pair| *pair == (name, value))
+        let pacemaker_default = [("resource-stickiness", "0")];
+        let mut pairs = self.options.iter().chain(&self.resource_defaults).chain(&pacemaker_default);
+        pairs.find(|(own, _)| *own == name) == Some(&(name, value))
     }
 
     /// Returns whether the cluster may try to connect to a lost remote node for ever.
