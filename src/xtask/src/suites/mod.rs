@@ -17,8 +17,8 @@ use std::{fs, thread, time::Instant};
 use testkit::{lan, memory::SANITIZER, needs};
 
 /// With one of these settings, a run says nothing about the whole suite on these sources, so its result is not stored.
-const VARIATIONS: &str =
-    "CIB DEBIAN_13 FAULT FIGURES FROM MEMBERS MINUTES ROUNDS SCRIPT SECONDS SEEDS STACK_ROOT STAGED TARGET TRACE TREE";
+const VARIATIONS: &str = "CIB DEBIAN_13 FAULT FIGURES FORMER FROM LINEUPS MEMBERS MINUTES REJUDGE RESOURCES ROUNDS SCRIPT \
+    SECONDS SEEDS STACK_ROOT STAGED TARGET TOKEN TRACE TREE";
 
 /// The number of suites that run at the same time.
 const LANES: usize = 2;
