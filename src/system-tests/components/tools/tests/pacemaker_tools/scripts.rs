@@ -31,7 +31,7 @@ fn host() -> Option<Host> {
 /// Returns a host with Systole's `cibadmin`, whose executable has the filters of `crm_report`.
 fn report_host() -> Option<Host> {
     let host = host()?;
-    pacemaker::prepare(&host, concat!("ln -s '", testkit::library::path_of("pacemaker-tools"), "' /run/bin/cibadmin"))
+    pacemaker::prepare(&host, &format!("ln -s '{}' /run/bin/cibadmin", testkit::library::path_of("pacemaker-tools")))
         .expect("a link");
     Some(host)
 }
