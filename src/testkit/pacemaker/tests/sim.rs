@@ -143,6 +143,9 @@ fn the_safeguards_add_no_harm_with_at_most_one_fault() {
     let seeds: Vec<u64> = (0..).take(STORY_SEEDS).chain(SKIPPED_STOPS).collect();
     let results = run_in_parallel(seeds.len(), |number| run(seeds[number], Kind::Safeguards, None, false));
     assert_no_violation(&results);
+
+    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/safeguards/migration-to-booting-remote.scenario");
+    assert_eq!(run_file(&stored, Kind::Safeguards, false).err(), None);
 }
 
 #[test]

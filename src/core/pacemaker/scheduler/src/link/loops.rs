@@ -19,7 +19,27 @@ pub(super) fn break_loops(draft: &mut Draft) -> bool {
         }
     }
     untangle_connections(draft);
-    end_stuck_migrations(draft)
+    end_stuck_migrations(draft) | end_migrations_without_departure(draft)
+}
+
+/// If only `migrate_to` cannot run, the reference still runs `migrate_from`. On a remote node without a connection, that fails and
+/// gets the node fenced. Here the resource stops and starts. Returns whether any does.
+fn end_migrations_without_departure(draft: &mut Draft) -> bool {
+    let mut has_ended = false;
+    for rsc in draft.status.resources.all_primitives() {
+        let is_blocked = |departure: ActionId| !draft[departure].is_runnable();
+        if draft.status[rsc].is(RscFlags::ALLOW_MIGRATE)
+            && draft.actions.with_task(rsc, Task::MigrateTo).into_iter().any(is_blocked)
+            && draft.status[rsc].partial_migration.is_none()
+            && !planned(draft, rsc, Task::MigrateFrom).is_empty()
+        {
+            for stop in draft.actions.with_task(rsc, Task::Stop) {
+                has_ended |= draft[stop].is(ActionFlags::MIGRATABLE);
+                draft[stop].flags.remove(ActionFlags::MIGRATABLE);
+            }
+        }
+    }
+    has_ended
 }
 
 /// Keeps connections from waiting for a step of a migration that does not take place. The resource's stop has a link of its own.
