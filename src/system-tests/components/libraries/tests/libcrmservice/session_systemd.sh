@@ -10,7 +10,7 @@ chmod 755 /etc/init.d/script
 printf %s "$3" > /run/bus.conf
 env -u LD_LIBRARY_PATH dbus-daemon --config-file=/run/bus.conf --nofork --nopidfile &
 while [ ! -S /run/dbus/system_bus_socket ]; do sleep 0.05; done
-env -u LD_LIBRARY_PATH SYSTOLE_TEST_SYSTEMD=/run/calls "$2" --exact serve_as_systemd --ignored --nocapture > /dev/null 2>&1 &
+env -u LD_LIBRARY_PATH SYSTOLE_TEST_SYSTEMD=/run/calls "$2" serve_as_systemd --ignored --nocapture > /dev/null 2>&1 &
 while [ ! -e /run/systemd-is-up ]; do sleep 0.05; done
 "$1"
 echo "= $?"
