@@ -2,12 +2,19 @@
 
 use core_cib::{CallOptions, Cib, CibError, Operation, Origin, Request, Versioning};
 use core_xml::{Document, Form, Limits};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use test_doubles::AnySchema;
 
 const CHILDREN: usize = 100_000;
-/// Time limit for one request and its patch. It is far above the linear cost, so that a busy machine passes.
+/// Processor time for one request and its patch. It is far above the linear cost.
 const LIMIT: Duration = Duration::from_secs(20);
+
+/// Returns this thread's time in user mode, which does not depend on how busy the machine is.
+fn processor_time() -> Duration {
+    let status = std::fs::read_to_string("/proc/thread-self/stat").unwrap();
+    let ticks: u64 = status.rsplit_once(") ").unwrap().1.split(' ').nth(11).unwrap().parse().unwrap();
+    Duration::from_millis(ticks * 10)
+}
 
 fn parse(text: &str) -> Document {
     Document::parse(text, Limits::default()).unwrap()
@@ -27,10 +34,10 @@ fn change(cib: &mut Cib, operation: Operation, children: impl Iterator<Item = St
         newest_schema: None,
     };
     let mut copy = cib.document().clone();
-    let begin = Instant::now();
+    let begin = processor_time();
     let change = cib.change(&request, Versioning::Managed, &AnySchema).map_err(|failure| failure.error)?;
     copy.apply(&change.patch.expect("a change"), true).expect("the patch fits");
-    assert!(begin.elapsed() < LIMIT, "{operation:?}: {:?}", begin.elapsed());
+    assert!(processor_time() - begin < LIMIT, "{operation:?}: {:?}", processor_time() - begin);
     let text = |document: &Document| document.text(document.root(), Form::Compact);
     assert!(text(&copy) == text(cib.document()), "{operation:?}");
     Ok(())
@@ -65,10 +72,10 @@ fn merges_cannot_give_an_element_more_attributes_than_can_be_read_again() {
 
 #[test]
 fn wide_text_that_needs_repair_is_read_or_refused_at_once() {
-    let begin = Instant::now();
+    let begin = processor_time();
     let attributes: String = (0..3 * CHILDREN).map(|number| format!(" a{number}=''")).collect();
     assert!(Document::parse(&format!("<a{attributes}/>"), Limits::default()).is_err());
     let children = "<b c=\"ü & d\"/>text".repeat(CHILDREN);
     assert!(Document::parse(&format!("<a>{children}</a>"), Limits::default()).is_ok());
-    assert!(begin.elapsed() < LIMIT, "{:?}", begin.elapsed());
+    assert!(processor_time() - begin < LIMIT, "{:?}", processor_time() - begin);
 }
