@@ -151,7 +151,7 @@ impl<'a> Hosts<'a> {
             match parts.each_ref().map(String::as_str) {
                 ["stonith", _, name] => self.cluster.add_script(name, FENCE_AGENT)?,
                 ["ocf", provider, name] if [provider, name] != ["pacemaker", "remote"] => {
-                    install_script(&providers.join(provider), name, AGENT)?
+                    install_script(&providers.join(provider), name, AGENT)?;
                 }
                 _ => {}
             }

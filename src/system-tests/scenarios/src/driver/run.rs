@@ -179,7 +179,7 @@ impl Run<'_> {
             Step::Freeze(host, daemon) => self.signal(host, daemon, "STOP").map(drop)?,
             Step::Thaw(host) => watch.query(host, "pkill -CONT '^(corosync|pacemaker)'").map(drop)?,
             Step::StepClock(host, seconds) => {
-                watch.unless_lost(host, |hosts| hosts.step_clock(host, seconds)).map(drop)?
+                watch.unless_lost(host, |hosts| hosts.step_clock(host, seconds)).map(drop)?;
             }
             Step::Split(host) => {
                 watch.hosts.split(host);
@@ -190,7 +190,7 @@ impl Run<'_> {
                 watch.split.clear();
             }
             Step::BreakSwitch(is_broken) => {
-                fs::write(watch.hosts.directory.join("broken-switch"), if is_broken { "yes" } else { "" })?
+                fs::write(watch.hosts.directory.join("broken-switch"), if is_broken { "yes" } else { "" })?;
             }
 
             Step::Stop(host) => self.stop(host)?,

@@ -63,7 +63,7 @@ impl Status {
                 "ban" => snapshot.bans.extend(scenario::banned_by(&value("id"))),
                 name @ ("action_set" | "inputs") => is_input = name == "inputs",
                 "rsc_op" | "crm_event" if !is_input => {
-                    snapshot.actions.push(format!("{} on {}", value("operation_key"), value("on_node")))
+                    snapshot.actions.push(format!("{} on {}", value("operation_key"), value("on_node")));
                 }
                 _ => {}
             }
