@@ -45,16 +45,19 @@ fn send_until_disconnected(siege: &Siege, payload: &[u8]) -> u64 {
     let sender = join_group(b"deaf", 1);
     let before = descriptors(pid);
     let deaf: Vec<Client> = (0..DEAF).map(|index| join_group(b"deaf", 2 + index as u32)).collect();
-    let (start, mut event) = (Instant::now(), vec![0; MESSAGE]);
+    let (mut last_delivery, mut delivered, mut event) = (Instant::now(), 0, vec![0; MESSAGE]);
     while descriptors(pid) > before {
         let _ignored = send_message(&sender, payload); // there may be no room
-        while sender.event(&mut event, 0).is_ok() {}
+        while let Ok(length) = sender.event(&mut event, 0) {
+            delivered += length;
+            last_delivery = Instant::now();
+        }
         sender.drain_notifications().expect("the sender listens and stays");
         highest = highest.max(private_memory(pid));
-        assert!(
-            start.elapsed() < Duration::from_secs(120),
-            "a client that never reads is still connected; {highest} KiB"
-        );
+
+        // The amount decides, because the time for it depends on how busy the machine is.
+        assert!(delivered < pace::QUEUED_MAX * 5 / 4, "a client that never reads is still connected; {highest} KiB");
+        assert!(last_delivery.elapsed() < Duration::from_secs(30), "the sender gets no more messages");
     }
     for client in deaf {
         let sent = send_message(&client, b"x");
