@@ -1,6 +1,6 @@
 //! The process that owns the playground's nodes, and carries out the commands of consoles.
 //!
-//! A console connects to an abstract socket, which leaves no file behind, and sends one line. The reply is a line with [`DONE`] or
+//! A console connects to an abstract socket, which leaves no file behind, and sends one line. The reply is a line with `DONE` or
 //! `failed`, and a text.
 
 use super::{nodes::Nodes, rehearsal, setup::Setup};

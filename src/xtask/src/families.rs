@@ -1,6 +1,6 @@
 //! The files of Heartbeat and AIS, which a cluster of corosync and pacemaker does not need.
 //!
-//! Building, installing, packaging and the checks all read [`FAMILIES`]. The demo does not.
+//! Building, installing, packaging and the checks all read `FAMILIES`. The demo does not.
 
 /// A C library: its name, and the version in its file's name.
 pub type Library = (&'static str, &'static str);

@@ -11,7 +11,7 @@ pub struct Generation {
     /// Its versions of pacemaker and corosync.
     pub pacemaker: &'static str,
     pub(crate) corosync: &'static str,
-    /// Each library's name and the version in its file's name. [`OVER_DEBIANS`] come first.
+    /// Each library's name and the version in its file's name. `OVER_DEBIANS` come first.
     pub libraries: [(&'static str, &'static str); 9],
 }
 

@@ -2,7 +2,7 @@
 //!
 //! Debian's packages stay installed, so that all dependencies on them are met. Programs and their manual pages take the place of
 //! Debian's, which dpkg-divert(1) renames. Libraries have a folder of their own, which the loader searches first. Removing a
-//! package restores Debian's files. [`standalone`] has the packages that take the place of Debian's, and [`families`]
+//! package restores Debian's files. [`standalone`] has the packages that take the place of Debian's, and `families`
 //! those of Heartbeat and AIS.
 
 mod contents;

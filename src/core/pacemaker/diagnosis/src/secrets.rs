@@ -96,7 +96,7 @@ fn harmless_length(message: &str) -> usize {
     length
 }
 
-/// Hides credentials in CIBs, logs and Corosync's settings. Unlike [`mask`], it keeps all else, so that inputs can be replayed.
+/// Hides credentials in CIBs, logs and Corosync's settings. Unlike `mask`, it keeps all else, so that inputs can be replayed.
 #[derive(Debug)]
 pub struct Redactor {
     /// The names of further secret parameters.
