@@ -7,7 +7,7 @@ use super::{
     waits::{awaited_by, inputs, planned},
 };
 use crate::{ActionFlags, ActionId, Draft, LinkId, Reason, action::Origin, graph::belongs_in_graph};
-use core_status::{RscFlags, Task};
+use core_status::{RscFlags, RscId, Task};
 
 /// Breaks the loops in a plan. Returns whether that has ended migrations; the rules of links must then apply again.
 pub(super) fn break_loops(draft: &mut Draft) -> bool {
@@ -27,17 +27,25 @@ pub(super) fn break_loops(draft: &mut Draft) -> bool {
 fn end_migrations_without_departure(draft: &mut Draft) -> bool {
     let mut has_ended = false;
     for rsc in draft.status.resources.all_primitives() {
-        let is_blocked = |departure: ActionId| !draft[departure].is_runnable();
+        let is_blocked = |departure: &ActionId| !draft[*departure].is_runnable();
         if draft.status[rsc].is(RscFlags::ALLOW_MIGRATE)
-            && draft.actions.with_task(rsc, Task::MigrateTo).into_iter().any(is_blocked)
+            && let Some(departure) = draft.actions.with_task(rsc, Task::MigrateTo).into_iter().find(is_blocked)
             && draft.status[rsc].partial_migration.is_none()
             && !planned(draft, rsc, Task::MigrateFrom).is_empty()
         {
-            for stop in draft.actions.with_task(rsc, Task::Stop) {
-                has_ended |= draft[stop].is(ActionFlags::MIGRATABLE);
-                draft[stop].flags.remove(ActionFlags::MIGRATABLE);
-            }
+            has_ended |= end_migration(draft, rsc, &Reason::Unrunnable(Origin { action: departure, constraint: None }));
         }
+    }
+    has_ended
+}
+
+/// Makes a resource stop instead of migrating. Returns whether that is a change.
+fn end_migration(draft: &mut Draft, rsc: RscId, reason: &Reason) -> bool {
+    let mut has_ended = false;
+    for stop in draft.actions.with_task(rsc, Task::Stop) {
+        has_ended |= draft[stop].is(ActionFlags::MIGRATABLE);
+        draft[stop].flags.remove(ActionFlags::MIGRATABLE);
+        draft[stop].reason.get_or_insert_with(|| reason.clone());
     }
     has_ended
 }
@@ -73,11 +81,8 @@ fn end_stuck_migrations(draft: &mut Draft) -> bool {
         let Some(departure) = planned(draft, rsc, Task::MigrateTo).pop() else { continue };
         let is_loop = |link: &LinkId| awaited_by(draft, vec![draft.links[*link].first]).contains(&departure);
         let Some(link) = inputs(draft, departure).find(is_loop).map(|link| draft.links[link]) else { continue };
-        for stop in draft.actions.with_task(rsc, Task::Stop) {
-            has_ended |= draft[stop].is(ActionFlags::MIGRATABLE);
-            draft[stop].flags.remove(ActionFlags::MIGRATABLE);
-            draft[stop].reason.get_or_insert(Reason::Required(Origin { action: link.first, constraint: link.source }));
-        }
+        has_ended |=
+            end_migration(draft, rsc, &Reason::Required(Origin { action: link.first, constraint: link.source }));
     }
     has_ended
 }
