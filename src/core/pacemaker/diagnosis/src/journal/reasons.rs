@@ -90,8 +90,9 @@ impl Reasons {
 
     /// Plans the transition of an action.
     pub(super) fn plan(&mut self, key: Option<TransitionKey>, cib: &Document, moment: Moment<'_>) {
-        let plan = plan_for(cib, moment);
-        self.search = Some(Search::new(&self.history, cib, &plan, moment.now));
+        let cib = self.history.with_failure_times(cib);
+        let plan = plan_for(&cib, moment);
+        self.search = Some(Search::new(&self.history, &cib, &plan, moment.now));
         self.plan = Some((key, Rc::new(plan)));
         self.earlier = [Vec::new(), std::mem::take(&mut self.earlier[0])];
     }

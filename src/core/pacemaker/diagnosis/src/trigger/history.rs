@@ -1,6 +1,6 @@
 //! Keeps the recent changes that can alter placement, in a form that can be undone.
 
-use super::Author;
+use super::{Author, status::set_attribute};
 use crate::{
     journal::{Millis, node_states, transient_attributes},
     preview::{Edit, edits},
@@ -9,6 +9,7 @@ use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE, SHUTDOWN_ATTRIBUTE};
 use core_values::{is_controller_online, is_member, is_true};
 use core_xml::{Document, Element, Version};
 use std::{
+    borrow::Cow,
     collections::{BTreeMap, BTreeSet, VecDeque},
     rc::Rc,
 };
@@ -151,6 +152,26 @@ impl History {
         }
     }
 
+    /// Returns a CIB in which each fail count has its time. When a failure expires, upstream can delete the time first. Until the
+    /// count follows, the failure seems to last for ever, and the CIB does not explain what the DC is doing.
+    pub(crate) fn with_failure_times<'a>(&self, cib: &'a Document) -> Cow<'a, Document> {
+        let mut complete = Cow::Borrowed(cib);
+        for state in node_states(cib) {
+            let Some((node, known)) = cib.attribute(state, "uname").and_then(|name| self.nodes.get_key_value(name))
+            else {
+                continue;
+            };
+
+            let present: BTreeSet<&str> = transient_attributes(cib, state).map(|(name, _)| name).collect();
+            for name in present.iter().filter_map(|name| last_failure_name(name)) {
+                if let Some(time) = known.attributes.get(&name).filter(|_| !present.contains(&*name)) {
+                    set_attribute(complete.to_mut(), node, &name, Some(time));
+                }
+            }
+        }
+        complete
+    }
+
     /// Returns the batches that the DC may still react to, the oldest first. The last one may only be the passing of time.
     pub(super) fn recent(&self, now: Millis) -> Vec<Batch> {
         let kept = self.batches.iter().filter(|batch| batch.at >= now.saturating_sub(REACTION_MAX)).cloned();
@@ -244,5 +265,29 @@ impl History {
         let changed = usable.symmetric_difference(&self.usable_tickets);
         steps.extend(changed.map(|name| Step::Ticket { name: name.clone(), is_usable: usable.contains(name) }));
         self.usable_tickets = usable;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_keeps_its_time_until_its_count_is_deleted() {
+        const COUNT: &str = "<nvpair name='fail-count-db#start_0' value='1'/>";
+        const TIME: &str = "<nvpair name='last-failure-db#start_0' value='900'/>";
+
+        let mut history = History::default();
+        let times = [&format!("{COUNT}{TIME}"), COUNT, ""].map(|pairs| {
+            let text = format!(
+                "<cib><status><node_state uname='n1'><transient_attributes>{pairs}</transient_attributes></node_state></status></cib>"
+            );
+            let cib = Document::parse(&text, core_xml::Limits::default()).expect("valid XML");
+            history.observe(&cib, false, 0);
+
+            let cib = history.with_failure_times(&cib);
+            node_states(&cib).flat_map(|state| transient_attributes(&cib, state)).filter(|pair| pair.1 == "900").count()
+        });
+        assert_eq!(times, [1, 1, 0]);
     }
 }

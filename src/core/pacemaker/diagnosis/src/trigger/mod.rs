@@ -5,6 +5,7 @@
 
 mod history;
 mod search;
+mod status;
 
 pub(crate) use history::History;
 pub(crate) use search::Search;

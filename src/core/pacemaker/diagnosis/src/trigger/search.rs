@@ -3,16 +3,17 @@
 use super::{
     History, Trigger, TriggerKind,
     history::{Batch, Step, last_failure_name},
+    status::{set_attribute, set_membership, set_ticket},
 };
 use crate::{
-    journal::{Millis, Place, format_duration, node_states, shorten},
+    journal::{Millis, Place, format_duration, shorten},
     preview::edits,
     with_configuration,
 };
 use core_messages::attributes::{FAIL_COUNT, SHUTDOWN_ATTRIBUTE};
 use core_scheduler::{Ground, NodeState, Plan, Story};
 use core_status::{Input, Status};
-use core_xml::{Document, Element};
+use core_xml::Document;
 use std::collections::BTreeMap;
 
 /// Limit of the number of experiments for one transition times the number of resources, and the bounds of the former. The journal
@@ -282,55 +283,4 @@ fn describe_attribute(node: &str, name: &str, old: Option<&str>, new: Option<&st
         (None, Some(old), Some(new)) => format!("changed from {old} to {new}"),
     };
     (TriggerKind::Attribute, format!("attribute {name} of {node} {change}"), matches!(name, "standby" | "maintenance"))
-}
-
-fn find_state(cib: &Document, node: &str) -> Option<Element> {
-    node_states(cib).find(|state| cib.attribute(*state, "uname") == Some(node))
-}
-
-/// Returns the element at a path below `top`, and creates what is missing.
-fn descend(cib: &mut Document, top: Element, path: [&str; 2]) -> Element {
-    path.into_iter().fold(top, |parent, name| {
-        cib.child(parent, Some(name)).unwrap_or_else(|| {
-            let child = cib.append_element(parent, name);
-            cib.set_attribute(child, "id", name);
-            child
-        })
-    })
-}
-
-/// Sets or deletes a transient attribute.
-fn set_attribute(cib: &mut Document, node: &str, name: &str, value: Option<&str>) {
-    let Some(state) = find_state(cib, node) else { return };
-    let old: Vec<Element> = cib.walk(state).nodes().filter(|pair| cib.attribute(*pair, "name") == Some(name)).collect();
-    old.into_iter().for_each(|pair| cib.remove(pair));
-
-    let Some(value) = value else { return };
-    let set = descend(cib, state, ["transient_attributes", "instance_attributes"]);
-    let pair = cib.append_element(set, "nvpair");
-    for (field, text) in [("id", &*format!("undo-{node}-{name}")), ("name", name), ("value", value)] {
-        cib.set_attribute(pair, field, text);
-    }
-}
-
-/// Makes a node available for resources, or empty and unavailable. Standby does the latter for remote nodes too.
-fn set_membership(cib: &mut Document, node: &str, is_online: bool) {
-    let Some(state) = find_state(cib, node) else { return };
-    set_attribute(cib, node, "standby", (!is_online).then_some("true"));
-    if is_online {
-        for (name, value) in [("in_ccm", "true"), ("crmd", "online"), ("join", "member"), ("expected", "member")] {
-            cib.set_attribute(state, name, value);
-        }
-    } else if let Some(history) = cib.child(state, Some("lrm")) {
-        cib.remove(history);
-    }
-}
-
-fn set_ticket(cib: &mut Document, name: &str, is_usable: bool) {
-    let section = descend(cib, cib.root(), ["status", "tickets"]);
-    let known = cib.elements(section).find(|ticket| cib.id(*ticket) == Some(name));
-    let ticket = known.unwrap_or_else(|| cib.append_element(section, "ticket_state"));
-    for (field, value) in [("id", name), ("granted", if is_usable { "true" } else { "false" }), ("standby", "false")] {
-        cib.set_attribute(ticket, field, value);
-    }
 }

@@ -1,0 +1,55 @@
+//! Edits the status section of a copy of the CIB.
+
+use crate::journal::node_states;
+use core_xml::{Document, Element};
+
+fn find_state(cib: &Document, node: &str) -> Option<Element> {
+    node_states(cib).find(|state| cib.attribute(*state, "uname") == Some(node))
+}
+
+/// Returns the element at a path below `top`, and creates what is missing.
+fn descend(cib: &mut Document, top: Element, path: [&str; 2]) -> Element {
+    path.into_iter().fold(top, |parent, name| {
+        cib.child(parent, Some(name)).unwrap_or_else(|| {
+            let child = cib.append_element(parent, name);
+            cib.set_attribute(child, "id", name);
+            child
+        })
+    })
+}
+
+/// Sets or deletes a transient attribute.
+pub(super) fn set_attribute(cib: &mut Document, node: &str, name: &str, value: Option<&str>) {
+    let Some(state) = find_state(cib, node) else { return };
+    let old: Vec<Element> = cib.walk(state).nodes().filter(|pair| cib.attribute(*pair, "name") == Some(name)).collect();
+    old.into_iter().for_each(|pair| cib.remove(pair));
+
+    let Some(value) = value else { return };
+    let set = descend(cib, state, ["transient_attributes", "instance_attributes"]);
+    let pair = cib.append_element(set, "nvpair");
+    for (field, text) in [("id", &*format!("undo-{node}-{name}")), ("name", name), ("value", value)] {
+        cib.set_attribute(pair, field, text);
+    }
+}
+
+/// Makes a node available for resources, or empty and unavailable. Standby does the latter for remote nodes too.
+pub(super) fn set_membership(cib: &mut Document, node: &str, is_online: bool) {
+    let Some(state) = find_state(cib, node) else { return };
+    set_attribute(cib, node, "standby", (!is_online).then_some("true"));
+    if is_online {
+        for (name, value) in [("in_ccm", "true"), ("crmd", "online"), ("join", "member"), ("expected", "member")] {
+            cib.set_attribute(state, name, value);
+        }
+    } else if let Some(history) = cib.child(state, Some("lrm")) {
+        cib.remove(history);
+    }
+}
+
+pub(super) fn set_ticket(cib: &mut Document, name: &str, is_usable: bool) {
+    let section = descend(cib, cib.root(), ["status", "tickets"]);
+    let known = cib.elements(section).find(|ticket| cib.id(*ticket) == Some(name));
+    let ticket = known.unwrap_or_else(|| cib.append_element(section, "ticket_state"));
+    for (field, value) in [("id", name), ("granted", if is_usable { "true" } else { "false" }), ("standby", "false")] {
+        cib.set_attribute(ticket, field, value);
+    }
+}
