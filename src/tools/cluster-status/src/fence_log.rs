@@ -6,10 +6,12 @@ use core_messages::fencer::{HistoryEntry, State};
 use core_types::paths;
 use core_xml::Document;
 use std::{
+    collections::BTreeSet,
     fs::{self, File},
     io::{self, Read, Seek, SeekFrom},
     path::PathBuf,
 };
+use sys_os::local_time_at;
 
 /// Maximum number of bytes that are read at once, from the end of the log.
 const READ_MAX: u64 = 2 << 20;
@@ -55,14 +57,33 @@ pub(crate) fn recorded_runs(journal: &Journal) -> Vec<Observation> {
     journal.observations().filter(|own| matches!(own.sign, Sign::FenceAgent { .. })).cloned().collect()
 }
 
-/// Returns the last runs in the log for the targets whose last failed fencing the node `local` has executed.
+/// Returns the runs on the node `local` that belong to each target's last failed fencing.
 pub(crate) fn logged_runs(history: &[HistoryEntry], cib: &Document, local: &str) -> Vec<Observation> {
-    let with_time = |sign: Sign| {
-        let Sign::FenceAgent { target, .. } = &sign else { return None };
-        let entry =
-            history.iter().find(|entry| entry.state == State::Failed && entry.target.eq_ignore_ascii_case(target))?;
-        let is_local = entry.delegate.as_ref()?.eq_ignore_ascii_case(local);
-        is_local.then(|| Observation { node: None, at: entry.ended.0.saturating_mul(1000), sign })
-    };
-    read_agent_runs(&FenceLog::at_start().read().unwrap_or_default(), cib).into_iter().filter_map(with_time).collect()
+    let log = FenceLog::at_start().read().unwrap_or_default();
+    let mut targets = BTreeSet::new();
+    let mut runs = Vec::new();
+    for entry in history.iter().filter(|entry| entry.state == State::Failed && targets.insert(&entry.target)) {
+        // Once all devices have failed, upstream can name the requesting node as the delegate. Then only the time tells.
+        let is_local = entry.delegate.as_ref().is_some_and(|node| node.eq_ignore_ascii_case(local));
+        let text = if is_local { &log } else { &lines_before(&log, entry.ended.0) };
+
+        let is_own =
+            |sign: &Sign| matches!(sign, Sign::FenceAgent { target, .. } if entry.target.eq_ignore_ascii_case(target));
+        let at = entry.ended.0.saturating_mul(1000);
+        runs.extend(read_agent_runs(text, cib).into_iter().filter(is_own).map(|sign| Observation {
+            node: None,
+            at,
+            sign,
+        }));
+    }
+    runs
+}
+
+/// Returns the lines from the minute of a time, and from the minute before.
+fn lines_before(log: &str, time: i64) -> String {
+    let minutes = [time.saturating_sub(60), time].map(|time| {
+        let at = local_time_at(time.try_into().unwrap_or(0));
+        format!("{} {:02} {:02}:{:02}:", at.month_name(), at.day, at.hour, at.minute)
+    });
+    log.split_inclusive('\n').filter(|line| minutes.iter().any(|minute| line.starts_with(minute))).collect()
 }
