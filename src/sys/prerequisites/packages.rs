@@ -19,7 +19,7 @@ pub(crate) const fn require(file: &'static str, package: &'static str) -> Requir
 pub(crate) const APT: Requirement = require("apt-get", "apt");
 
 /// What a build needs.
-pub(crate) const BUILD: [Requirement; 12] = [
+pub(crate) const BUILD: [Requirement; 14] = [
     // The C libraries are linked with lld, which Rust brings only for x86-64.
     if cfg!(target_arch = "x86_64") { require("ld", "binutils") } else { require("ld.lld", "lld") },
     require("cc", "gcc"),
@@ -33,6 +33,8 @@ pub(crate) const BUILD: [Requirement; 12] = [
     require("/usr/include/libxslt/transform.h", "libxslt1-dev"),
     require("/usr/include/gnutls/gnutls.h", "libgnutls28-dev"),
     require("/usr/include/dbus-1.0/dbus/dbus.h", "libdbus-1-dev"),
+    require("/usr/include/lzma.h", "liblzma-dev"),
+    require("/usr/include/zstd.h", "libzstd-dev"),
 ];
 
 /// Returns the packages whose required program or file does not exist.

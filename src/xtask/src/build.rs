@@ -57,9 +57,9 @@ pub(crate) fn build_for_playground() -> Result<()> {
 }
 
 fn build_unoptimised(products: &[impl AsRef<str>]) -> Result<()> {
-    // The only default feature is corosync's transport over Heartbeat. Without CFLAGS, lz4-sys always optimises its C code.
+    // The only default feature is corosync's transport over Heartbeat.
     let mut cargo = cargo_build("demo", packages_making(products)?)?;
-    run::logged("building", cargo.arg("--no-default-features").env("CFLAGS", "-O0"))
+    run::logged("building", cargo.arg("--no-default-features"))
 }
 
 /// Returns the command that builds these crates, and nothing else.

@@ -2,16 +2,22 @@
 //!
 //! Counterparts: `libknet/compress.c` and its plugins `compress_*.c` (1.25). Both implementations can decompress each
 //! other's packets, but may compress the same data to different bytes.
+//!
+//! Only Rust code decompresses. The system's liblzma and libzstd compress what this node sends.
 
 use bzip2::{Action as BzAction, Compress as BzCompress, Decompress as BzDecompress, Status as BzStatus};
 use flate2::{Compress, Compression, Decompress, FlushCompress, FlushDecompress, Status};
 use liblzma::stream::{Action, Check, Filters, LzmaOptions, Status as LzmaStatus, Stream};
-use lz4::block::{CompressionMode, compress_to_buffer, decompress_to_buffer};
-use std::fmt;
+use lzma_rust2::XzReader;
+use ruzstd::decoding::FrameDecoder;
+use std::{fmt, io};
 use zstd_safe::CCtx;
 
-/// Memory limit for decompressing xz, in bytes. The reference's highest level needs this much.
-const LZMA_MEMORY: u64 = 66 << 20;
+/// Memory that an xz stream may ask for, in KiB. The reference's highest level asks for this much. Only the part in use is allocated.
+const LZMA_MEMORY: u32 = 66 << 10;
+/// Maximum window of a Zstandard frame, in bytes. The decoder holds that much back before it notices that a result is too long.
+/// The reference's window is as long as the packet.
+const ZSTD_WINDOW: u64 = 1 << 17;
 /// Maximum distances of LZO's medium and long copy instructions, in bytes.
 const LZO_NEAR: usize = 1 << 14;
 const LZO_DISTANCE: usize = LZO_NEAR + (1 << 15) - 1;
@@ -25,7 +31,7 @@ pub enum Model {
     Zlib = 1,
     /// LZ4's block format, compressed fast.
     Lz4,
-    /// LZ4's block format, with higher compression.
+    /// LZ4's block format, which the reference compresses harder.
     Lz4hc,
     /// LZO1X.
     Lzo2,
@@ -94,7 +100,7 @@ impl fmt::Debug for Compressor {
 /// The library state and level with which each model compresses.
 enum Engine {
     Zlib(Compress),
-    Lz4(CompressionMode),
+    Lz4,
     Lzo2,
     Lzma(Filters),
     Bzip2,
@@ -111,9 +117,8 @@ impl Compressor {
             // Level 0 would not compress, so that the reference also replaces it by the default.
             (Model::Zlib, -1 | 0) => Engine::Zlib(Compress::new(Compression::default(), true)),
             (Model::Zlib, 1..=9) => Engine::Zlib(Compress::new(Compression::new(level.unsigned_abs()), true)),
-            (Model::Lz4, _) => Engine::Lz4(CompressionMode::FAST(level)),
-            (Model::Lz4hc, _) => Engine::Lz4(CompressionMode::HIGHCOMPRESSION(level)),
-            // Systole has only one level. The reference's other levels have the same format.
+            // Systole has only one level of these. The reference's other levels have the same format.
+            (Model::Lz4 | Model::Lz4hc, _) => Engine::Lz4,
             (Model::Lzo2, _) => Engine::Lzo2,
             (Model::Lzma, 0..=9) => Engine::Lzma(lzma_filters(level.unsigned_abs())),
             // Levels are block sizes, and packets fit the smallest one.
@@ -133,8 +138,8 @@ impl Compressor {
     /// Compresses `data` and replaces the contents of `out` with the result, which may be longer than `data`. Returns false on
     /// failure. The caller then sends the frame uncompressed.
     pub fn compress(&mut self, data: &[u8], out: &mut Vec<u8>) -> bool {
-        // LZO grows the most with data without repetitions. 1024 bytes are for headers.
-        out.resize(data.len() + data.len() / 16 + 1024, 0);
+        // LZ4 needs the most room for data without repetitions. 1024 bytes are for headers.
+        out.resize(data.len() + data.len() / 8 + 1024, 0);
         let length = self.engine.compress(data, out);
         out.truncate(length.unwrap_or(0));
         length.is_some()
@@ -150,7 +155,7 @@ impl Engine {
                 let status = stream.compress(data, out, FlushCompress::Finish);
                 length_if_complete(matches!(status, Ok(Status::StreamEnd)), stream.total_out())
             }
-            Engine::Lz4(mode) => compress_to_buffer(data, Some(*mode), false, out).ok(),
+            Engine::Lz4 => lz4_flex::block::compress_into(data, out).ok(),
             Engine::Lzo2 => {
                 out.clear();
                 compress_lzo(data, out);
@@ -186,7 +191,7 @@ fn lzma_filters(preset: u32) -> Filters {
 }
 
 /// Decompresses `data` and replaces the contents of `out` with the result. Returns false on failure, or if the result is
-/// longer than `max` bytes. Never uses more memory than that for it.
+/// longer than `max` bytes. `out` never grows beyond that.
 pub fn decompress(model: Model, data: &[u8], out: &mut Vec<u8>, max: usize) -> bool {
     out.resize(max, 0);
     let length = decompress_into(model, data, out);
@@ -202,19 +207,22 @@ fn decompress_into(model: Model, data: &[u8], out: &mut [u8]) -> Option<usize> {
             let status = stream.decompress(data, out, FlushDecompress::Finish);
             length_if_complete(matches!(status, Ok(Status::StreamEnd)), stream.total_out())
         }
-        Model::Lz4 | Model::Lz4hc => decompress_to_buffer(data, Some(out.len().try_into().ok()?), out).ok(),
+        Model::Lz4 | Model::Lz4hc => lz4_flex::block::decompress_into(data, out).ok(),
         Model::Lzo2 => lzokay::decompress::decompress(data, out).ok(),
         Model::Lzma => {
-            let mut stream = Stream::new_stream_decoder(LZMA_MEMORY, 0).ok()?;
-            let status = stream.process(data, out, Action::Finish);
-            length_if_complete(matches!(status, Ok(LzmaStatus::StreamEnd)), stream.total_out())
+            let mut stream = XzReader::new_mem_limit(data, false, LZMA_MEMORY);
+            io::copy(&mut stream, &mut &mut *out).ok()?.try_into().ok()
         }
         Model::Bzip2 => {
             let mut stream = BzDecompress::new(false);
             let status = stream.decompress(data, out);
             length_if_complete(matches!(status, Ok(BzStatus::StreamEnd)), stream.total_out())
         }
-        Model::Zstd => zstd_safe::decompress(out, data).ok(),
+        Model::Zstd => {
+            let mut decoder = FrameDecoder::new();
+            decoder.set_max_window_size(ZSTD_WINDOW);
+            decoder.decode_all(data, out).ok()
+        }
     }
 }
 
@@ -362,6 +370,14 @@ mod tests {
             assert!(!decompress(model, &packed, &mut out, 1000), "{model:?}");
             assert!(out.is_empty() && out.capacity() <= 1000, "{model:?}");
         }
+    }
+
+    #[test]
+    fn a_zstandard_frame_cannot_ask_for_a_large_window() {
+        // The header has the window's logarithm, less 10. One block repeats a byte three times.
+        let frame = |logarithm: u8| [0x28, 0xb5, 0x2f, 0xfd, 0, (logarithm - 10) << 3, 0x1b, 0, 0, b'x'];
+        let is_accepted = |logarithm| decompress(Model::Zstd, &frame(logarithm), &mut Vec::new(), 100);
+        assert_eq!([16, 26].map(is_accepted), [true, false]);
     }
 
     proptest! {

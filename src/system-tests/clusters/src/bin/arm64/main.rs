@@ -15,7 +15,7 @@ const LIBRARIES: [&str; 3] = [
     "--foreign",
     "--arch=arm64",
     "--include=libc6-dev,libgcc-12-dev,libknet-dev,libqb-dev,libxml2-dev,libglib2.0-dev,libxslt1-dev,libgnutls28-dev,\
-     libdbus-1-dev,pacemaker-dev,libcfg7,libcmap4,libcpg4,libquorum5,libsam4,libvotequorum8",
+     libdbus-1-dev,liblzma-dev,libzstd-dev,pacemaker-dev,libcfg7,libcmap4,libcpg4,libquorum5,libsam4,libvotequorum8",
 ];
 
 /// Unpacks the packages, and lets their links lead to files of the same folder.
