@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::MetadataExt;
 use std::time::{SystemTime, UNIX_EPOCH};
 use std::{fs, io, path::Path, rc::Rc};
+use zeroize::Zeroizing;
 
 /// A configuration that has passed all checks which leave a running daemon undisturbed.
 pub(crate) struct Files {
@@ -94,7 +95,7 @@ fn read_keys() -> Result<Keys, Failure> {
     if fs::metadata(&path).is_ok_and(|file| file.mode() & 0o044 != 0) {
         return Err(Problem::new(&path, None, "other users can read the keys; run chmod 600 on the file").into());
     }
-    Ok(parse_authkeys(&path, &read(&path)?)?)
+    Ok(parse_authkeys(&path, &Zeroizing::new(read(&path)?))?)
 }
 
 fn read_resources(config: &Config) -> Result<Option<Resources>, Failure> {

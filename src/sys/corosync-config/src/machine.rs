@@ -90,7 +90,8 @@ impl SystemInfo for Machine {
 
     fn read_key(&self, path: &str, max: usize) -> Result<Vec<u8>, KeyError> {
         let file = File::open(path).map_err(|error| KeyError::Open(error_without_errno(&error)))?;
-        let mut key = Vec::new();
+        // A growing buffer would leave parts of the key in freed memory.
+        let mut key = Vec::with_capacity(max);
         file.take(max as u64).read_to_end(&mut key).map_err(|error| KeyError::Read(error_without_errno(&error)))?;
         Ok(key)
     }

@@ -3,6 +3,7 @@
 use crate::{TlsError, check, ffi, library::gnutls};
 use std::ffi::{CStr, CString, c_char, c_int, c_uint, c_void};
 use std::ptr::null_mut;
+use zeroize::Zeroizing;
 
 /// The variables that name the files of [`Certificates`].
 const AUTHORITY: &str = "PCMK_ca_file";
@@ -85,7 +86,7 @@ fn read_files<const N: usize>(
 }
 
 /// A function that returns a server's current key.
-pub(crate) type KeySource = fn() -> Option<Vec<u8>>;
+pub(crate) type KeySource = fn() -> Option<Zeroizing<Vec<u8>>>;
 
 /// Gives GnuTLS a copy of the key from the session's [`KeySource`]. Returns -1 if there is none.
 unsafe extern "C" fn provide_key(

@@ -69,7 +69,7 @@ impl Server {
     ///
     /// # Errors
     /// As [`Server::new`].
-    pub fn with_key_from(priorities: &str, least_prime: u32, key: fn() -> Option<Vec<u8>>) -> Result<Server, TlsError> {
+    pub fn with_key_from(priorities: &str, least_prime: u32, key: KeySource) -> Result<Server, TlsError> {
         Ok(Server { key: Some(key), ..Server::with(priorities, Credentials::key_of_server(level_for(least_prime)?)?) })
     }
 

@@ -6,16 +6,17 @@ use std::ptr::NonNull;
 use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 use sys_pacemaker_client::{KeyLocation, key_locations, read_key};
+use zeroize::Zeroizing;
 
 /// How long a key is used before its file is read again.
 const CACHE_LIFETIME: Duration = Duration::from_secs(60);
 const INIT: &CStr = c"lrmd__init_remote_key";
 
 /// The cached key and the time when it was read.
-static CACHE: Mutex<Option<(Instant, Vec<u8>)>> = Mutex::new(None);
+static CACHE: Mutex<Option<(Instant, Zeroizing<Vec<u8>>)>> = Mutex::new(None);
 
 /// Returns the key in a file. While the cached key is fresh, returns that one, wherever it came from.
-fn read_cached(location: &str) -> Result<Vec<u8>, c_int> {
+fn read_cached(location: &str) -> Result<Zeroizing<Vec<u8>>, c_int> {
     let mut cache = CACHE.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some((_, key)) = cache.as_ref().filter(|(read, _)| read.elapsed() < CACHE_LIFETIME) {
         return Ok(key.clone());
@@ -37,7 +38,7 @@ fn configured_location() -> Option<&'static str> {
 ///
 /// # Errors
 /// `ENOKEY` if no location has one.
-pub(crate) fn load_key() -> Result<Vec<u8>, c_int> {
+pub(crate) fn load_key() -> Result<Zeroizing<Vec<u8>>, c_int> {
     let configured = configured_location();
     let mut locations = key_locations(configured);
     if cfg!(pacemaker_3) {

@@ -17,6 +17,7 @@ use std::net::SocketAddr;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, IntoRawFd, OwnedFd, RawFd};
 use std::ptr::NonNull;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use zeroize::Zeroize;
 
 /// An open libknet handle. Dropping it removes its links and ends its threads.
 #[derive(Debug)]
@@ -138,8 +139,7 @@ impl Links for Handle {
         config.private_key_len = crypto.key.len() as u32;
         // SAFETY: knet_handle_crypto_set_config(3): a live handle and a filled structure, which is copied
         let result = check(unsafe { ffi::knet_handle_crypto_set_config(self.raw.as_ptr(), &mut config, index) });
-        config.private_key.fill(0);
-        std::hint::black_box(&config);
+        config.private_key.zeroize();
         result
     }
 

@@ -2,6 +2,7 @@
 
 use core_types::paths;
 use std::io;
+use zeroize::Zeroizing;
 
 /// A file that may have the key.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,8 +26,8 @@ pub fn key_locations(configured: Option<&str>) -> Vec<KeyLocation> {
 ///
 /// # Errors
 /// The file cannot be read, or is empty.
-pub fn read_key(path: &str) -> io::Result<Vec<u8>> {
-    let key = std::fs::read(path)?;
+pub fn read_key(path: &str) -> io::Result<Zeroizing<Vec<u8>>> {
+    let key = Zeroizing::new(std::fs::read(path)?);
     if key.is_empty() { Err(io::Error::from_raw_os_error(nix::errno::Errno::ENOKEY as i32)) } else { Ok(key) }
 }
 
@@ -34,7 +35,7 @@ pub fn read_key(path: &str) -> io::Result<Vec<u8>> {
 ///
 /// # Errors
 /// The reason for the first location, with its path.
-pub fn find_key() -> Result<Vec<u8>, String> {
+pub fn find_key() -> Result<Zeroizing<Vec<u8>>, String> {
     let configured = std::env::var("PCMK_authkey_location").ok();
     let mut reason = None;
     for location in key_locations(configured.as_deref()) {

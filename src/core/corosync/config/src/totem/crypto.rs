@@ -5,6 +5,7 @@ use crate::system_info::{KeyError, SystemInfo};
 use core_icmap::{Map, Type};
 use core_types::paths::COROSYNC_KEY;
 use std::{fmt, ops::RangeInclusive};
+use zeroize::Zeroize;
 
 /// Minimum length of a key in bytes (`KNET_MIN_KEY_LEN`).
 const KEY_MIN: usize = 128;
@@ -38,8 +39,7 @@ impl fmt::Debug for Crypto {
 
 impl Drop for Crypto {
     fn drop(&mut self) {
-        self.key.fill(0);
-        std::hint::black_box(&self.key);
+        self.key.zeroize();
     }
 }
 
