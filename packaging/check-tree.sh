@@ -25,7 +25,7 @@ crm_simulate --xml-file "$CIB_file" --node-up n1 --quorum true --simulate | grep
 for source in "$root"/usr/share/systole/examples/*.c; do
   # shellcheck disable=SC2046 # pkg-config prints several words
   cc -o example "$source" -I"$root/usr/include" -I"$root/usr/include/pacemaker" -L"$libdir" -Wl,-rpath,"$libdir:$libdir/systole-standalone" \
-    -lcpg -lquorum -lcorosync_common -lcib -llrmd -lstonithd -lcrmcommon $(pkg-config --cflags --libs glib-2.0 libxml-2.0 libqb)
+    -lcpg -lquorum -lcorosync_common -lpacemaker -lcib -llrmd -lstonithd -lcrmcommon $(pkg-config --cflags --libs glib-2.0 libxml-2.0 libqb)
   ldd -r example > loaded 2>&1
   grep -F "$libdir" loaded
   if grep -E 'not found|undefined symbol' loaded; then exit 1; fi

@@ -172,12 +172,24 @@ pub(crate) fn example_items(layout: &Layout) -> Vec<Item> {
     let examples = format!("{own}/examples");
 
     let mut items = vec![folder(layout, &own), folder(layout, &examples)];
-    for name in
-        ["cib-watch.c", "cpg.c", "fence.c", "quorum.c", "run-agent.c", "CMakeLists.txt", "Makefile", "meson.build"]
-    {
+    for name in [
+        "cib-watch.c",
+        "cpg.c",
+        "fence.c",
+        "nodes.c",
+        "quorum.c",
+        "run-agent.c",
+        "CMakeLists.txt",
+        "Makefile",
+        "meson.build",
+    ] {
         let source = layout::root().join("docs/examples").join(name);
         items.push(Item::new(layout.with_destdir(&examples).join(name), Content::Copy(source), 0o644));
     }
+
+    // Debian 12's development package lacks this header, and cannot be installed together with Systole's.
+    let header = layout::root().join("include/pacemaker/pacemaker.h");
+    items.push(Item::new(layout.with_destdir(&examples).join("pacemaker.h"), Content::Copy(header), 0o644));
     items
 }
 
