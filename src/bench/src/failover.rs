@@ -1,8 +1,8 @@
 //! Whole clusters that lose a node, again and again.
 
+use super::repeats::{Fault, Plan, Round};
 use super::table::{Figure, HIGHEST, MEDIAN, Side, Table, sorted};
 use std::time::Duration;
-use system_scenarios::repeats::{Fault, Plan, Round};
 use testkit::cluster::{DEBIAN, Members, SYSTOLE};
 use xtask::{Result, packages, stage::Stage};
 

@@ -1,7 +1,7 @@
 //! What it costs a cluster of three nodes to start its resources, and ten times as many.
 
+use super::repeats::Plan;
 use super::table::{Figure, MEDIAN, Side, Table};
-use system_scenarios::repeats::Plan;
 use testkit::cluster::{DEBIAN, Members, SYSTOLE, trials::find_dc};
 use xtask::{Result, packages, stage::Stage};
 

@@ -14,6 +14,7 @@ mod growth;
 mod heartbeat;
 mod manual;
 mod memory;
+mod repeats;
 mod rings;
 mod scheduler;
 mod table;
@@ -36,6 +37,9 @@ struct Choice {
     /// Measure the tables of the manual, and write the new values into it.
     #[arg(long)]
     manual: bool,
+    /// Repeat one fault with the settings of `make repeats`.
+    #[arg(long)]
+    repeats: bool,
     #[arg(skip)]
     only: Option<Part>,
 }
@@ -113,6 +117,10 @@ fn main() -> std::process::ExitCode {
 
 /// Measures both implementations, prints the tables and saves them.
 fn bench(mut choice: Choice) -> Result<()> {
+    if choice.repeats {
+        return repeats::repeats(harness::stage()?);
+    }
+
     let mut figure = String::new();
     if settings::is_set("ONLY") {
         let part = Part::from_str(&settings::text("ONLY"), false);

@@ -1,7 +1,7 @@
 //! The memory that the whole stack takes from a node.
 
+use super::repeats::Plan;
 use super::table::{Figure, MEDIAN, Side, Table};
-use system_scenarios::repeats::Plan;
 use testkit::cluster::{DEBIAN, Members, SYSTOLE, trials::find_dc};
 use xtask::{Result, packages, stage::Stage};
 

@@ -2,6 +2,7 @@
 //!
 //! Real nodes do not share their CPUs, so one node's CPU time says more about them than the time that passes here.
 
+use super::repeats::{Plan, add_resources, await_resources};
 use super::table::{Figure, MEDIAN, Side, Table};
 use playground::demo::failover::{ADDRESS, await_ping_reply};
 use std::{
@@ -10,7 +11,6 @@ use std::{
     thread,
     time::{Duration, Instant, SystemTime},
 };
-use system_scenarios::repeats::{Plan, add_resources, await_resources};
 use testkit::{
     cluster::{Cluster, Members, SYSTOLE, power::install_script},
     lan::host_name,

@@ -4,7 +4,6 @@
 use harness::{Test, hosts};
 use playground::demo::failover::ADDRESS;
 use std::collections::BTreeSet;
-use system_scenarios::repeats;
 use testkit::{
     cluster::{Cluster, Members, SYSTOLE, conf::NetworkSettings},
     lan,
@@ -55,7 +54,8 @@ fn browser(stage: &Stage) -> Result<()> {
         stage,
     )?;
     cluster.start_all()?;
-    repeats::configure_fencing_and_address(&cluster, "pcmk_delay_max=0")?;
+    hosts::configure_fencing(&cluster, "pcmk_delay_max=0")?;
+    hosts::configure_address(&cluster, ADDRESS)?;
     let lost = cluster.holders(ADDRESS).first().copied().unwrap_or_default();
     let others: Vec<usize> = (0..cluster.size()).filter(|host| *host != lost).collect();
     let own = others[0];

@@ -4,7 +4,6 @@
 pub mod drill;
 mod driver;
 pub mod parity;
-pub mod repeats;
 
 /// Installs what any scenario may need. Fails if this machine can't have virtual hosts.
 pub fn set_up() -> xtask::Result<()> {

@@ -8,7 +8,7 @@ use std::{
     sync::LazyLock,
 };
 use testkit::{
-    cluster::{Build, Cluster, Member, Part, conf::NetworkSettings},
+    cluster::{Build, Cluster, Member, Part, conf::NetworkSettings, power::AGENT},
     compile::{self, Against},
     host::System,
     lan,
@@ -39,6 +39,25 @@ pub fn start(
         tools(stage).chain([daemon]).try_for_each(|(new, old)| cluster.replace(cluster.remote(), &new, &old))?;
     }
     Ok(cluster)
+}
+
+/// Configures the power switch as the fence device. `delay` is one of its parameters, such as `pcmk_delay_max=4s`.
+pub fn configure_fencing(cluster: &Cluster, delay: &str) -> Result<()> {
+    let (ip, port) = (format!("ip={}", cluster.power.address.ip()), format!("ipport={}", cluster.power.address.port()));
+    let names: Vec<String> = (0..cluster.size()).map(lan::host_name).collect();
+    let names = format!("pcmk_host_list={}", names.join(" "));
+    let agent = format!("stonith:{AGENT}");
+    cluster
+        .run_checked(0, 30, &["crm", "configure", "primitive", "power", &agent, "params", &ip, &port, &names, delay])
+        .map(drop)
+}
+
+/// Configures a virtual IP, and waits until one node has it.
+pub fn configure_address(cluster: &Cluster, address: &str) -> Result<()> {
+    let ip = format!("ip={address}");
+    let vip = ["crm", "configure", "primitive", "vip", "ocf:heartbeat:IPaddr2", "params", &ip, "cidr_netmask=24"];
+    cluster.run_checked(0, 30, &vip)?;
+    cluster.wait_until(60, "the address on a node", |cluster| cluster.holders(address).len() == 1)
 }
 
 /// Returns the files of each member.

@@ -10,7 +10,7 @@ use std::{
     time::{Duration, Instant, SystemTime},
 };
 use testkit::{
-    cluster::{Cluster, Members, Program, SYSTOLE, conf::NetworkSettings, describe, power::AGENT},
+    cluster::{Cluster, Members, Program, SYSTOLE, conf::NetworkSettings, describe},
     lan::host_name,
 };
 use xtask::{Result, layout, pool, settings, stage::Stage};
@@ -38,38 +38,38 @@ const BUSY: &str = "60";
 const STATES: &str = "/run";
 
 /// A cluster and its fault.
-pub struct Plan {
+pub(super) struct Plan {
     /// The fault.
-    pub only: Fault,
+    pub(super) only: Fault,
     /// The members, such as `debian,debian` for the reference.
-    pub members: Members,
+    pub(super) members: Members,
     /// Number of faults.
-    pub rounds: u32,
+    pub(super) rounds: u32,
     /// Time without a token after which a ring of two breaks, in milliseconds.
-    pub token: u32,
+    pub(super) token: u32,
     /// What each further node adds to that time; corosync's default is 650.
-    pub token_coefficient: Option<u32>,
+    pub(super) token_coefficient: Option<u32>,
     /// Number of dummy resources beside the address. All must run again after each fault.
-    pub resources: usize,
+    pub(super) resources: usize,
     /// Keep resources where they run, so that only those of a lost node move.
-    pub sticky: bool,
+    pub(super) sticky: bool,
 }
 
 /// What was measured after one fault.
-pub struct Round {
+pub(super) struct Round {
     /// Time until the address answered, or until one node of a split had fenced the other.
-    pub time: Duration,
+    pub(super) time: Duration,
     /// The part of that time for which corosync waits for a silent node.
-    pub timeouts: Duration,
+    pub(super) timeouts: Duration,
     /// Time until all dummy resources of the lost node ran again, if it had any.
-    pub recovery: Option<Duration>,
+    pub(super) recovery: Option<Duration>,
     /// Resident memory of pacemaker's daemons, on the node where they have most.
-    pub memory_kib: u32,
+    pub(super) memory_kib: u32,
 }
 
 /// A fault that is repeated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Fault {
+pub(super) enum Fault {
     /// Two nodes lose contact. Both fence the other one, with delays 2 s apart. One must survive.
     Split,
     /// The same with random delays of up to 4 s (`pcmk_delay_max`). Both may die if the delays are almost equal.
@@ -82,7 +82,8 @@ pub enum Fault {
 
 /// Repeats a fault on clusters that run in parallel, and prints the shortest, median and longest time. Returns an error
 /// if a round fails. Only [`Fault::RandomSplit`] may end with both nodes fenced.
-pub fn repeats(stage: &Stage) -> Result<()> {
+pub(super) fn repeats(stage: &Stage) -> Result<()> {
+    hosts::set_up()?;
     let fault = settings::parse("ONLY", "split".to_owned())?;
     let plan = Plan {
         only: Fault::from_str(&fault, false)
@@ -121,13 +122,13 @@ pub fn repeats(stage: &Stage) -> Result<()> {
 
 impl Plan {
     /// Returns the plan for failovers with the usual timers, and only the address.
-    pub fn failovers(members: Members, rounds: u32) -> Plan {
+    pub(super) fn failovers(members: Members, rounds: u32) -> Plan {
         let token = NetworkSettings::KNET.token;
         Plan { only: Fault::Failover, members, rounds, token, token_coefficient: None, resources: 0, sticky: false }
     }
 
     /// Starts cluster `number`, and waits until all its resources run.
-    pub fn start_cluster(&self, number: u32, stage: &Stage) -> Result<Cluster> {
+    pub(super) fn start_cluster(&self, number: u32, stage: &Stage) -> Result<Cluster> {
         let folder = layout::target()?.join("repeats").join(number.to_string());
         let Plan { token, token_coefficient, .. } = *self;
         let settings = NetworkSettings { crypto: true, token, token_coefficient, ..NetworkSettings::KNET };
@@ -139,7 +140,8 @@ impl Plan {
             Fault::RandomSplit => "pcmk_delay_max=4s",
             Fault::Failover => "pcmk_delay_base=0s",
         };
-        configure_fencing_and_address(&cluster, delay)?;
+        hosts::configure_fencing(&cluster, delay)?;
+        hosts::configure_address(&cluster, ADDRESS)?;
         if self.sticky {
             cluster.run_checked(0, 30, &["crm", "configure", "rsc_defaults", "resource-stickiness=100"])?;
         }
@@ -149,7 +151,7 @@ impl Plan {
 
     /// Repeats the fault on cluster `number`. Restores network and power after each round. Leaves out the rounds in which both
     /// nodes were fenced.
-    pub fn repeat(&self, number: u32, count: u32, stage: &Stage) -> Result<Vec<Round>> {
+    pub(super) fn repeat(&self, number: u32, count: u32, stage: &Stage) -> Result<Vec<Round>> {
         let mut cluster = self.start_cluster(number, stage)?;
         let all: Vec<usize> = (0..cluster.size()).collect();
         let (timeouts, mut rounds) = (corosync_timeouts(&cluster)?, Vec::new());
@@ -183,21 +185,6 @@ impl Plan {
     }
 }
 
-/// Configures the fence device and the cluster's address, and waits until one node has the address. `delay` is a
-/// parameter of the device, such as `pcmk_delay_max=4s`.
-pub fn configure_fencing_and_address(cluster: &Cluster, delay: &str) -> Result<()> {
-    let (ip, port) = (format!("ip={}", cluster.power.address.ip()), format!("ipport={}", cluster.power.address.port()));
-    let names: Vec<String> = (0..cluster.size()).map(host_name).collect();
-    let names = format!("pcmk_host_list={}", names.join(" "));
-    let agent = format!("stonith:{AGENT}");
-    let parameters = ["params", &ip, &port, &names, delay];
-    cluster.run_checked(0, 30, &[&["crm", "configure", "primitive", "power", &agent], &parameters[..]].concat())?;
-    let address = format!("ip={ADDRESS}");
-    let vip = ["crm", "configure", "primitive", "vip", "ocf:heartbeat:IPaddr2", "params", &address, "cidr_netmask=24"];
-    cluster.run_checked(0, 30, &vip)?;
-    cluster.wait_until(TIMEOUT, "the address on a node", |cluster| cluster.holders(ADDRESS).len() == 1)
-}
-
 /// Returns the sum of `token` and `consensus`, as corosync has derived them from its configuration.
 fn corosync_timeouts(cluster: &Cluster) -> Result<Duration> {
     let keys = ["corosync-cmapctl", "-g", "runtime.config.totem.token", "runtime.config.totem.consensus"];
@@ -206,7 +193,7 @@ fn corosync_timeouts(cluster: &Cluster) -> Result<Duration> {
 }
 
 /// Adds dummy resources with a monitor, and waits until they run.
-pub fn add_resources(cluster: &Cluster, count: usize) -> Result<()> {
+pub(super) fn add_resources(cluster: &Cluster, count: usize) -> Result<()> {
     let add = "{ echo '<resources>'; for i in $(seq $0); do
             echo \"<primitive id='r$i' class='ocf' provider='pacemaker' type='Dummy'>\"
             echo \"<operations><op id='r$i-monitor' name='monitor' interval='60s'/></operations></primitive>\"
@@ -225,7 +212,7 @@ fn running_on(cluster: &Cluster, host: usize) -> BTreeMap<OsString, SystemTime> 
 }
 
 /// Waits until the cluster has settled, and exactly `count` dummy resources run.
-pub fn await_resources(cluster: &Cluster, count: usize) -> Result<()> {
+pub(super) fn await_resources(cluster: &Cluster, count: usize) -> Result<()> {
     let hosts = || (0..cluster.size()).filter(|host| cluster.has_power(*host));
     let are_all_running =
         |cluster: &Cluster| hosts().map(|host| running_on(cluster, host).len()).sum::<usize>() == count;
