@@ -61,7 +61,7 @@ impl Drop for Folder {
 
 /// Returns a folder that contains only Systole's `lib{name}.so.{major}`.
 #[must_use]
-pub fn build_library(name: &str, major: u32) -> Folder {
+pub fn folder_with_library(name: &str, major: u32) -> Folder {
     let library = Folder::new(name);
     symlink(program(&format!("lib{name}.so")), library.0.join(format!("lib{name}.so.{major}"))).expect("a link");
     library

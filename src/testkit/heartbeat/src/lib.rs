@@ -165,7 +165,7 @@ impl HeartbeatHosts {
     /// Selects the host's library `hbclient`, `ccmclient` or `clm`. A host begins with Debian's.
     pub fn select_library(&self, host: usize, name: &str, origin: Origin) {
         let file = format!("lib{name}.so.1");
-        let built = (origin == Origin::Systole).then(|| library::build_library(name, 1));
+        let built = (origin == Origin::Systole).then(|| library::folder_with_library(name, 1));
         let folder = built.as_ref().map_or(Path::new("/usr/lib"), |folder| &folder.0);
         self.install(host, &folder.join(&file), &format!("/usr/lib/{file}"), 0o644);
     }

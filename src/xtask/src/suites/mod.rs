@@ -65,7 +65,8 @@ fn set_up_upstream(suite: &Suite) -> Result<()> {
         return Ok(());
     }
     packages::for_check()?;
-    if suite.defaults.contains(&("DEBIAN_13", "no")) { Ok(()) } else { debian_13::system().map(drop) }
+    let default = if suite.defaults.contains(&("DEBIAN_13", "no")) { "no" } else { "yes" };
+    if settings::parse("DEBIAN_13", default.to_owned())? == "no" { Ok(()) } else { debian_13::system().map(drop) }
 }
 
 struct Runner {
@@ -123,6 +124,12 @@ impl Runner {
         let must_stage = !is_given && chosen.iter().any(|chosen| chosen.suite.needs == Needs::Stage);
         let mut starts: Vec<Start> = chosen.iter().map(|chosen| chosen.suite.start).collect();
         starts.extend((must_stage && self.is_test_build).then_some(Start::Components));
+
+        // A mistyped path should not cost a build.
+        if settings::is_set("CIB") {
+            let path = settings::text("CIB");
+            fs::File::open(layout::root().join(&path)).map_err(|error| format!("CIB={path}: {error}"))?;
+        }
 
         packages::for_build()?;
         let programs = thread::scope(|scope| {

@@ -98,7 +98,7 @@ fn compare(systole_output: &str, reference_output: &str) {
 #[test]
 fn debian_s_daemon_sends_the_same_messages_with_systole_s_libcrmservice() {
     let (Some(one), Some(other)) = (host("the library"), host("the library")) else { return };
-    let library = testkit::library::build_library("crmservice", 28);
+    let library = testkit::library::folder_with_library("crmservice", 28);
     std::os::unix::fs::symlink(&library.0, one.path("/run/libraries")).expect("a link of the host");
     let (mut systole, mut reference) = (start(&one, REFERENCE), start(&other, REFERENCE));
     let mapped = shell(&one, "cat /proc/$(pgrep -f '[/]usr/lib/pacemaker/pacemaker-execd$')/maps").stdout;

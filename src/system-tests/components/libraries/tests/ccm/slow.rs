@@ -4,7 +4,7 @@
 use Origin::{Debian, Systole};
 use std::{cmp::Reverse, thread, time::Duration};
 use test_heartbeat::{CCM, HeartbeatHosts, LOG, Origin, ha_cf};
-use testkit::library::build_library;
+use testkit::library::folder_with_library;
 use testkit::waiting::wait_until;
 
 const ALL: [usize; 3] = [0, 1, 2];
@@ -61,7 +61,7 @@ impl Trial {
         let settings = "bcast e0\nkeepalive 500ms\ndeadtime 4\ninitdead 8\npacemaker ccm-only";
         cluster.configure(&format!("{}{settings}\ndebug {debug}\ndebugfile {LOG}\n", ha_cf(3)), "");
         for name in ["ccmclient", "clm"] {
-            let built = build_library(name, 1);
+            let built = folder_with_library(name, 1);
             let file = format!("lib{name}.so.1");
             for host in ALL {
                 cluster.install(host, &built.0.join(&file), &format!("/usr/lib/{Systole:?}/{file}"), 0o644);

@@ -5,7 +5,7 @@ use common::{Side, assert_contains, compile, host, start_corosync};
 use std::io::BufRead;
 use testkit::{
     generation::Generation,
-    library::{assert_same_lines, build_library},
+    library::{assert_same_lines, folder_with_library},
     pacemaker,
 };
 
@@ -22,7 +22,7 @@ impl common::Process {
 #[test]
 fn sbd_on_either_library_finds_corosync_and_the_other_sbd_after_each_start() {
     let Some(host) = host() else { return };
-    let cpg = build_library("cpg", 4);
+    let cpg = folder_with_library("cpg", 4);
     let own_cpg = format!("LD_PRELOAD={}/libcpg.so.4", cpg.0.display());
     for compiled in compile("watcher.c", Generation::all(), &[]) {
         let mut watchers = [(Side::Reference, &[][..]), (Side::Systole, &[]), (Side::Systole, &[own_cpg.as_str()])]

@@ -4,7 +4,7 @@
 use crate::common;
 use std::os::unix::fs::symlink;
 use std::process::Command;
-use testkit::library::{assert_same_lines, build_library};
+use testkit::library::{assert_same_lines, folder_with_library};
 
 const SESSION: &str = include_str!("session_tools.sh");
 const TOOL: &str = "/usr/sbin/crm_resource";
@@ -18,7 +18,7 @@ fn crm_resource_prints_the_same_with_both_libraries() {
     let (reference, systole) = common::both(SESSION, &[], &library);
     assert!(reference.lines().count() > 800, "{reference}");
     assert_same_lines(&reference, &systole);
-    let client = build_library("lrmd", 28);
+    let client = folder_with_library("lrmd", 28);
     symlink(client.0.join("liblrmd.so.28"), library.0.join("liblrmd.so.28")).expect("a link");
     let (_, systole) = common::both(SESSION, &[], &library);
     assert_same_lines(&reference, &systole);

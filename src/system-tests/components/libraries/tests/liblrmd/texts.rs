@@ -7,7 +7,7 @@ use common::{REFERENCE, compile, host, run};
 use core_types::text::{from_bytes, resolve_stand_ins, to_bytes};
 use std::{fs, path::PathBuf};
 use testkit::{
-    library::{self, Folder, build_library},
+    library::{self, Folder, folder_with_library},
     pacemaker,
     random::Random,
     texts::{sent_by_reference, sent_by_systole, text},
@@ -34,7 +34,7 @@ fn check(texts: &[(Vec<u8>, Vec<u8>)]) {
     }
     let program = compile(&folder, "texts", include_str!("texts.c"));
     let (library, systole, reference) =
-        (build_library("lrmd", 28), library::program("pacemaker-execd"), PathBuf::from(REFERENCE));
+        (folder_with_library("lrmd", 28), library::program("pacemaker-execd"), PathBuf::from(REFERENCE));
     for (executor, library) in [(&systole, Some(&library)), (&systole, None), (&reference, Some(&library))] {
         let name = format!("{}, Systole's library: {}", executor.display(), library.is_some());
         let host = host("texts").expect("a host, as before");

@@ -5,7 +5,7 @@ use std::{ffi::OsStr, os::unix::fs::symlink, path::Path, process::Stdio, thread}
 use testkit::{
     cluster::trials::{CIB_MANAGER_PATH, FENCER_PATH},
     host::Host,
-    library::{Folder, assert_same_lines, build_library, compile},
+    library::{Folder, assert_same_lines, compile, folder_with_library},
     pacemaker::{self, Running},
 };
 
@@ -42,11 +42,11 @@ fn tools_print_the_same_with_all_libraries() {
     if cluster("tools").is_none() {
         return;
     }
-    let library = build_library("stonithd", 26);
-    let all = build_library("stonithd", 26);
+    let library = folder_with_library("stonithd", 26);
+    let all = folder_with_library("stonithd", 26);
     for (name, major) in [("lrmd", 28), ("crmservice", 28)] {
         let file = format!("lib{name}.so.{major}");
-        symlink(build_library(name, major).0.join(&file).canonicalize().expect("a library"), all.0.join(&file))
+        symlink(folder_with_library(name, major).0.join(&file).canonicalize().expect("a library"), all.0.join(&file))
             .expect("a link");
     }
     let output = |libraries: Option<&Folder>| {
@@ -66,7 +66,7 @@ fn tools_print_the_same_with_all_libraries() {
 #[test]
 fn nodes_with_a_watchdog_are_known() {
     let Some(cluster) = cluster("watchdog") else { return };
-    let (folder, library) = (Folder::new("watchdog"), build_library("stonithd", 26));
+    let (folder, library) = (Folder::new("watchdog"), folder_with_library("stonithd", 26));
     let program = compile(&folder.0, include_str!("watchdog.c"), &["libstonithd.so.26"]);
     let ask = || run(&cluster.host, Some(&library), &[path(&program), "n1", "N1", "n2"]);
     assert_eq!(ask(), "n1: 0\nN1: 0\nn2: 0\n");
@@ -79,7 +79,7 @@ fn nodes_with_a_watchdog_are_known() {
 #[test]
 fn misuse_neither_kills_the_fencer_nor_hangs() {
     let Some(cluster) = cluster("misuse") else { return };
-    let (folder, library) = (Folder::new("misuse"), build_library("stonithd", 26));
+    let (folder, library) = (Folder::new("misuse"), folder_with_library("stonithd", 26));
     let program = compile(&folder.0, include_str!("misuse.c"), &["libstonithd.so.26"]);
     let output = run(&cluster.host, Some(&library), &[path(&program)]);
     let results: Vec<&str> = output.lines().filter_map(|line| Some(line.rsplit_once(": ")?.1)).collect();

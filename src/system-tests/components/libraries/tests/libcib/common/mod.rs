@@ -8,5 +8,5 @@ pub(crate) use testkit::library::Folder;
 
 /// Builds Systole's library. Returns a folder with it under the name that programs load.
 pub(crate) fn systole_library() -> Folder {
-    testkit::library::build_library("cib", 27)
+    testkit::library::folder_with_library("cib", 27)
 }

@@ -2,7 +2,7 @@
 
 use std::{path::Path, process::Command};
 use testkit::{
-    library::{Folder, build_library},
+    library::{Folder, folder_with_library},
     needs::has_namespaces_and,
 };
 
@@ -12,7 +12,7 @@ const REFERENCE: &str = "/usr/lib/x86_64-linux-gnu/libcrmservice.so.28";
 pub(crate) fn library(needed: &[&str]) -> Option<Folder> {
     let all = [REFERENCE, "/usr/lib/ocf/resource.d", "/etc/init.d"];
     let can_run = has_namespaces_and(&[&all, needed].concat(), "pacemaker pacemaker-cli-utils pacemaker-dev");
-    can_run.then(|| build_library("crmservice", 28))
+    can_run.then(|| folder_with_library("crmservice", 28))
 }
 
 /// Runs a script in its own namespaces, with Debian's library or the libraries of a folder. Returns its output.

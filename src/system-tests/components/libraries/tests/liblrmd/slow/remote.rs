@@ -8,7 +8,7 @@ use std::path::Path;
 use std::process::Stdio;
 use testkit::{
     host::Host,
-    library::{self, Folder, assert_same_lines, build_library, skipped, unpacked},
+    library::{self, Folder, assert_same_lines, folder_with_library, skipped, unpacked},
     pacemaker::{self, Running, shell},
 };
 
@@ -51,7 +51,7 @@ fn a_session_with_a_remote_executor_is_the_same_with_both_libraries() {
     let program = compile(&folder, "session", include_str!("../session.c"));
     let Some(expected) = session(&program, &executor, None) else { return };
     assert!(expected.lines().count() > 200, "{expected}");
-    let library = build_library("lrmd", 28);
+    let library = folder_with_library("lrmd", 28);
     assert_same_lines(&expected, &session(&program, &executor, Some(&library)).expect("a host, as before"));
 }
 
@@ -78,7 +78,7 @@ fn proxied_clients_get_the_same_replies_with_both_libraries() {
     let Ok(executor) = unpacked(REMOTED).inspect_err(|why| skipped(why)) else { return };
     let folder = Folder::new("lrmd-proxy");
     let program = compile(&folder, "proxy", include_str!("../proxy.c"));
-    let library = build_library("lrmd", 28);
+    let library = folder_with_library("lrmd", 28);
     for answer in ["ack", "nack"] {
         let Some(expected) = proxy_session(&program, &executor, answer, None) else { return };
         assert!(expected.lines().count() > 60, "{expected}");

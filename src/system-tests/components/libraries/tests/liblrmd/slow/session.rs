@@ -5,7 +5,7 @@ use crate::common;
 use common::{REFERENCE, compile, host, run};
 use std::path::{Path, PathBuf};
 use testkit::{
-    library::{self, Folder, assert_same_lines, build_library},
+    library::{self, Folder, assert_same_lines, folder_with_library},
     pacemaker,
 };
 
@@ -26,7 +26,7 @@ fn a_session_is_the_same_with_both_libraries_and_both_executors() {
     }
     let program = compile(&folder, "session", include_str!("../session.c"));
     let (library, systole, reference) =
-        (build_library("lrmd", 28), library::program("pacemaker-execd"), PathBuf::from(REFERENCE));
+        (folder_with_library("lrmd", 28), library::program("pacemaker-execd"), PathBuf::from(REFERENCE));
     let output = |executor, library| session(&program, executor, library).expect("a host, as before");
     let expected = output(&reference, None);
     assert!(expected.lines().count() > 200, "{expected}");
