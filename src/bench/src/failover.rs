@@ -19,8 +19,9 @@ struct Case {
     adjust: fn(&mut Plan),
 }
 
-const CASES: [Case; 8] = [
-    Case { name: "2 nodes", nodes: 2, rounds: (10, 10), adjust: |_| {} },
+const CASES: [Case; 9] = [
+    Case { name: "2 nodes, default timers", nodes: 2, rounds: (10, 10), adjust: |plan| plan.token = 3000 },
+    Case { name: "2 nodes, `token: 1000`", nodes: 2, rounds: (10, 10), adjust: |_| {} },
     Case { name: "2 nodes, `token: 300`", nodes: 2, rounds: (0, 10), adjust: |plan| plan.token = 300 },
     Case { name: "2 nodes, split", nodes: 2, rounds: (10, 10), adjust: |plan| plan.only = Fault::Split },
     Case { name: "8 nodes, 100 resources", nodes: 8, rounds: (5, 20), adjust: |plan| plan.resources = 100 },

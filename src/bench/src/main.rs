@@ -6,6 +6,7 @@ extern crate xtask;
 mod ais;
 mod alone;
 mod cib;
+mod daemons;
 mod execd;
 mod failover;
 mod faults;
@@ -14,6 +15,7 @@ mod growth;
 mod heartbeat;
 mod manual;
 mod memory;
+mod remotes;
 mod repeats;
 mod rings;
 mod scheduler;
@@ -51,6 +53,8 @@ enum Part {
     Failover,
     /// A large cluster that loses its DC.
     Takeover,
+    /// Three members with many remote nodes.
+    Remotes,
     /// corosync on one node.
     Alone,
     /// Rings of several nodes.
@@ -89,6 +93,7 @@ impl Choice {
         let table = match part {
             Part::Failover => failover::measure(figure, stage),
             Part::Takeover => takeover::measure(stage),
+            Part::Remotes => remotes::measure(stage),
             Part::Alone => alone::measure(self.seconds, stage),
             Part::Ring => rings::measure(self.seconds, figure, stage),
             Part::Faults => faults::measure(figure, stage),

@@ -205,7 +205,7 @@ pub(super) fn add_resources(cluster: &Cluster, count: usize) -> Result<()> {
 }
 
 /// Returns the dummy resources that run on a host, with the times of their starts. Asking the cluster would slow it down.
-fn running_on(cluster: &Cluster, host: usize) -> BTreeMap<OsString, SystemTime> {
+pub(super) fn running_on(cluster: &Cluster, host: usize) -> BTreeMap<OsString, SystemTime> {
     let files = cluster.host(host).and_then(|host| fs::read_dir(host.path(STATES))).into_iter().flatten().flatten();
     let states = files.filter(|file| file.file_name().to_string_lossy().starts_with("Dummy-"));
     states.filter_map(|file| Some((file.file_name(), file.metadata().ok()?.modified().ok()?))).collect()

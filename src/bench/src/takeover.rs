@@ -2,12 +2,12 @@
 //!
 //! Real nodes do not share their CPUs, so one node's CPU time says more about them than the time that passes here.
 
+use super::daemons::{DAEMONS, Daemons};
 use super::repeats::{Plan, add_resources, await_resources};
 use super::table::{Figure, MEDIAN, Side, Table};
 use playground::demo::failover::{ADDRESS, await_ping_reply};
 use std::{
-    fs,
-    path::{Path, PathBuf},
+    path::PathBuf,
     thread,
     time::{Duration, Instant, SystemTime},
 };
@@ -27,17 +27,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// The agent creates this file when it begins a start.
 const STARTED: &str = "/run/started";
-
-/// The daemons as the kernel names them, and in the table.
-const DAEMONS: [(&str, &str); 7] = [
-    ("corosync", "Corosync"),
-    ("pacemaker-based", "CIB manager"),
-    ("pacemaker-contr", "controller"),
-    ("pacemaker-sched", "scheduler"),
-    ("pacemaker-fence", "fencer"),
-    ("pacemaker-attrd", "attribute daemon"),
-    ("pacemaker-execd", "executor"),
-];
 
 pub(super) fn measure(stage: &Stage) -> Result<Table> {
     packages::for_pacemaker()?;
@@ -62,18 +51,22 @@ fn start_cluster(stage: &Stage) -> Result<Cluster> {
     let plan = Plan { token: 3000, token_coefficient: Some(0), ..Plan::failovers(Members(vec![SYSTOLE; NODES]), 0) };
     let mut cluster = plan.start_cluster(0, stage)?;
 
-    let folder = layout::target()?.join("bench");
-    install_script(&folder, "Dummy", include_str!("scripts/takeover-agent.sh")).map_err(|error| error.to_string())?;
-    for host in 0..NODES {
-        cluster.replace(host, &folder.join("Dummy"), "/usr/lib/ocf/resource.d/pacemaker/Dummy")?;
-    }
+    install_light_agent(&mut cluster)?;
     shell(&cluster, 0, "crm_resource -r vip --meta -p priority -v 100")?;
     add_resources(&cluster, RESOURCES)?;
     Ok(cluster)
 }
 
+/// Replaces the dummy agent on all members by one that needs almost no CPU time.
+pub(super) fn install_light_agent(cluster: &mut Cluster) -> Result<()> {
+    let folder = layout::target()?.join("bench");
+    install_script(&folder, "Dummy", include_str!("scripts/takeover-agent.sh")).map_err(|error| error.to_string())?;
+    (0..cluster.size())
+        .try_for_each(|host| cluster.replace(host, &folder.join("Dummy"), "/usr/lib/ocf/resource.d/pacemaker/Dummy"))
+}
+
 /// Returns the DC that a member knows.
-fn dc_of(cluster: &Cluster, member: usize) -> Result<usize> {
+pub(super) fn dc_of(cluster: &Cluster, member: usize) -> Result<usize> {
     let name = shell(cluster, member, "crmadmin --dc_lookup --quiet 2>&1")?;
     (0..NODES).find(|host| host_name(*host) == name.trim()).ok_or_else(|| format!("there is no DC: {name}"))
 }
@@ -90,7 +83,7 @@ fn lose_dc(cluster: &mut Cluster) -> Result<Vec<Figure>> {
     let witness = survivors[0].host;
     let rings = |cluster: &Cluster| cluster.output(witness, "corosync").matches("A new membership").count();
     let rings_before = rings(cluster);
-    let cpu_times = || survivors.iter().map(Survivor::cpu_times).collect::<Result<Vec<_>>>();
+    let cpu_times = || survivors.iter().map(|survivor| survivor.daemons.cpu_times()).collect::<Result<Vec<_>>>();
     let _ping = cluster.spawn(cluster.client(), "ping", &["ping", "-n", "-D", "-i", "0.02", ADDRESS])?;
     await_ping_reply(cluster, SystemTime::now(), TIMEOUT.into())?;
 
@@ -137,27 +130,13 @@ struct Survivor {
     host: usize,
     /// Its [`STARTED`].
     started: PathBuf,
-    /// The file `/proc/PID/stat` of each of its [`DAEMONS`].
-    daemons: Vec<PathBuf>,
+    daemons: Daemons,
 }
 
 impl Survivor {
     fn watch(cluster: &Cluster, host: usize) -> Result<Survivor> {
-        let names = DAEMONS.map(|(name, _)| name).join(" ");
-        let pids = shell(cluster, host, &format!("rm -f {STARTED}; for name in {names}; do pgrep -ox $name; done"))?;
+        shell(cluster, host, &format!("rm -f {STARTED}"))?;
         let files = cluster.host(host).map_err(|error| error.to_string())?;
-        let daemons = pids.lines().map(|pid| files.path(&format!("/proc/{pid}/stat"))).collect();
-        Ok(Survivor { host, started: files.path(STARTED), daemons })
+        Ok(Survivor { host, started: files.path(STARTED), daemons: Daemons::on(cluster, host)? })
     }
-
-    fn cpu_times(&self) -> Result<Vec<f64>> {
-        self.daemons.iter().map(|stat| cpu_time(stat)).collect()
-    }
-}
-
-/// Returns the user and system time of all threads of a process, in milliseconds. Linux counts them in steps of ten.
-fn cpu_time(stat: &Path) -> Result<f64> {
-    let fields =
-        fs::read_to_string(stat).map_err(|error| format!("a daemon has ended: {}: {error}", stat.display()))?;
-    Ok(fields.split(' ').skip(13).take(2).filter_map(|ticks| ticks.parse::<f64>().ok()).sum::<f64>() * 10.0)
 }
