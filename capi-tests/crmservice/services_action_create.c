@@ -1,4 +1,4 @@
-/* The reference returns null even for valid actions; Systole's library does not (docs/reference/differences.md). */
+/* The reference returns null even for valid actions; Systole's library does not (the crate's DIFFERENCES.md). */
 /* T_ONLY_2_1 */
 #include "common.h"
 
