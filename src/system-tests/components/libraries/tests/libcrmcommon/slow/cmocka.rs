@@ -10,7 +10,7 @@ use testkit::{
 
 const LIBRARIES: [&str; 4] = ["crmcommon", "crmcluster", "pe_rules", "pe_status"];
 
-/// The tests of 3.0.0 that fail for the reasons in `docs/reference/library-differences.md`: null fails no assertion, and no year is
+/// The tests of 3.0.0 that fail for the reasons in `src/capi/pacemaker/crmcommon/DIFFERENCES.md`: null fails no assertion, and no year is
 /// above 9999. The last one fills a private structure.
 const DIFFERENT: [&str; 7] = [
     "crm_meta_name: 1 - empty_params",
