@@ -189,23 +189,11 @@ fn environment(op: Op) -> Result<Variables, NotStarted> {
     Ok(variables)
 }
 
-/// Returns a fence agent's input: its parameters, one per line. Leaves out those that contain a newline.
+/// Returns a fence agent's input: its parameters, one per line.
 fn fence_agent_input(op: Op) -> Vec<u8> {
     let mut text = Vec::new();
     for (name, value) in op.parameters() {
-        let line = [name.as_bytes(), b"=", value.as_ref().map_or(b"", |value| value.as_bytes())].concat();
-        if line.contains(&b'\n') {
-            log!(
-                Warning,
-                EXECUTE,
-                "Ignoring parameter {} of {}: it contains a newline",
-                name.to_string_lossy(),
-                op.name()
-            );
-            continue;
-        }
-        text.extend(line);
-        text.push(b'\n');
+        text.extend([name.as_bytes(), b"=", value.as_ref().map_or(b"", |value| value.as_bytes()), b"\n"].concat());
     }
     text
 }
