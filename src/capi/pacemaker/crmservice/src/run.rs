@@ -189,11 +189,23 @@ fn environment(op: Op) -> Result<Variables, NotStarted> {
     Ok(variables)
 }
 
-/// Returns a fence agent's input: its parameters, one per line.
+/// Returns a fence agent's input: its parameters, one per line. Leaves out those in which a newline would begin another parameter.
 fn fence_agent_input(op: Op) -> Vec<u8> {
     let mut text = Vec::new();
     for (name, value) in op.parameters() {
-        text.extend([name.as_bytes(), b"=", value.as_ref().map_or(b"", |value| value.as_bytes()), b"\n"].concat());
+        let line = [name.as_bytes(), b"=", value.as_ref().map_or(b"", |value| value.as_bytes())].concat();
+        if line.trim_ascii_end().contains(&b'\n') {
+            log!(
+                Warning,
+                EXECUTE,
+                "Ignoring parameter {} of {}: it contains a newline",
+                name.to_string_lossy(),
+                op.name()
+            );
+            continue;
+        }
+        text.extend(line);
+        text.push(b'\n');
     }
     text
 }
