@@ -65,6 +65,11 @@ pub(crate) fn agent_for(
     node_id: Option<u32>,
     lines: &mut Vec<LogLine>,
 ) -> Agent {
+    // A client may be allowed to fence, but not to change devices. A line such as `password_script=` would make it root.
+    let one_line = |text: &str| text.replace('\n', "\\n");
+    let (action, target) = (&one_line(action), target.map(one_line));
+    let target = target.as_deref();
+
     let (own, kind) = (&device.parameters, &device.definition.agent);
     if let (Some(target), Some(id)) = (target, node_id) {
         let action = own.action(action);
@@ -123,6 +128,12 @@ mod tests {
         for value in ["1\n", "1\naction=on"] {
             assert_eq!(input(&[("ip", value)], Supports::PORT, None), format!("ip={value}\naction=off\n"));
         }
+    }
+
+    #[test]
+    fn a_request_cannot_add_parameters() {
+        let agent = agent_for(&device("fence_x", &[]), "off\na=1", Some("n1\nb=2"), None, &mut Vec::new());
+        assert_eq!(agent.input(|_| None).unwrap(), b"nodename=n1\\nb=2\nport=n1\\nb=2\naction=off\\na=1\n");
     }
 
     #[test]
