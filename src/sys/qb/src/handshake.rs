@@ -127,6 +127,11 @@ impl Handshake {
         if hung_up(&self.socket) {
             return Err(io::ErrorKind::NotConnected.into());
         }
+        if !self.is_admitted(credentials, options) {
+            self.refuse(libc::EACCES);
+            return Err(io::ErrorKind::PermissionDenied.into());
+        }
+
         let max_message = request.max_message.max(options.message_floor).min(options.message_cap);
         let params = ConnectionParams {
             service: &self.service,
@@ -149,10 +154,38 @@ impl Handshake {
         }
     }
 
+    /// Applies the files' ownership to the socket transport, where a client can send requests without opening any file.
+    fn is_admitted(&self, client: UnixCredentials, options: Accept) -> bool {
+        let (TransportType::Socket, Some((user, group, _))) = (self.transport, options.owner) else { return true };
+        [0, user, nix::unistd::geteuid().as_raw()].contains(&client.uid())
+            || client.gid() == group
+            || peer_groups(&self.socket).contains(&group)
+    }
+
     /// Refuses the client with a positive errno.
     pub fn refuse(self, errno: i32) {
         let _ignored = send_response(&self.socket, &ConnectionResponse::refusal(errno)); // the client may have disconnected
     }
+}
+
+/// Returns the supplementary groups that the other end had when it connected, or none if the kernel does not tell.
+fn peer_groups(socket: &OwnedFd) -> Vec<libc::gid_t> {
+    const GROUPS_MAX: usize = 1 << 16; // Linux's NGROUPS_MAX
+
+    let mut groups: Vec<libc::gid_t> = vec![0; GROUPS_MAX];
+    let mut size = size_of_val(&groups[..]) as libc::socklen_t;
+    // SAFETY: getsockopt(2): a writable buffer and its size
+    let result = unsafe {
+        libc::getsockopt(
+            socket.as_raw_fd(),
+            libc::SOL_SOCKET,
+            libc::SO_PEERGROUPS,
+            groups.as_mut_ptr().cast(),
+            &mut size,
+        )
+    };
+    groups.truncate(if result == 0 { size as usize / size_of::<libc::gid_t>() } else { 0 });
+    groups
 }
 
 /// Sends the whole response at once: it fits into a new socket's buffer.
