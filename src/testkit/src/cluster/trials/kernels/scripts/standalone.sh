@@ -2,7 +2,8 @@
 
 has_no_debian_files() {
   ! dpkg-query --show --showformat '${db:Status-Abbrev}${source:Package} ${Package}\n' | grep -E '^ii +(corosync|pacemaker) ' |
-    grep -vE ' (pacemaker-common|pacemaker-resource-agents|corosync-notifyd)$' && ! ls /usr/sbin/*.debian /usr/lib/pacemaker/*.debian | grep .
+    grep -vE ' (pacemaker-common|pacemaker-resource-agents|corosync-notifyd)$' &&
+    ! find /usr/sbin /usr/lib/pacemaker/ -name '*.debian' ! -name corosync-notifyd.debian | grep .
 }
 sbd_uses() { # the package with its libraries
   for library in $(grep -hoE '/usr/lib/.*lib(crm|pe_|cib|cpg|cmap|votequorum).*' $(pgrep -x sbd | sed 's|.*|/proc/&/maps|') | sort -u); do
