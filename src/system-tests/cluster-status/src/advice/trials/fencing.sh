@@ -102,7 +102,8 @@ on_n2_unfencing_has_failed() {
   touch "$shared/broken"
   crm_resource --resource power --meta --set-parameter provides --parameter-value unfencing
   configure 'primitive disk NOTED' "$(only_on_n2 disk)"
-  eventually says 'Fencing of n2 (on) failed' cluster-status
+  # The cluster gives up after the first node, which can be any.
+  eventually says 'Fencing of n. (on) failed' cluster-status
   settle
   rm "$shared/broken"
   sleep 3
