@@ -96,7 +96,10 @@ pub(crate) fn nth_instance(status: &Status, outer: RscId, index: usize) -> Optio
 
 /// Returns the instances of a clone, or the containers of a bundle.
 pub(crate) fn instances(status: &Status, outer: RscId) -> Vec<RscId> {
-    (0..).map_while(|index| nth_instance(status, outer, index)).collect()
+    match status[outer].bundle() {
+        Some(bundle) => bundle.replicas.iter().map(|replica| replica.container).collect(),
+        None => status[outer].children.clone(),
+    }
 }
 
 /// Sorts a clone's instances by number.

@@ -2,7 +2,7 @@
 
 use super::rule::Pair;
 use crate::{ActionFlags, ActionId, Draft, Key, assign::instances};
-use core_status::{NodeIndex, RscFlags, RscId, Task};
+use core_status::{NodeIndex, RscFlags, RscId, Status, Task};
 use core_types::Change;
 use rustc_hash::FxHashMap;
 
@@ -81,6 +81,11 @@ impl Summaries {
             let flags = self.flags(draft, own, node);
             is_required |= !flags.contains(ActionFlags::OPTIONAL);
             is_runnable |= flags.contains(ActionFlags::RUNNABLE);
+
+            // The remaining groups would still need their own sums.
+            if is_required && is_runnable && draft.status[part].is_primitive() {
+                break;
+            }
         }
         Sum { is_required, is_runnable, is_blocked: !is_runnable && node.is_none() }
     }
@@ -111,9 +116,12 @@ fn task_of_parts(draft: &Draft, action: ActionId, collective: RscId) -> Task {
         Key::Notification(_, task) => task,
         _ => &draft[action].task,
     };
-    let has_primitives =
-        draft.status[collective].children.first().is_some_and(|part| draft.status[*part].is_primitive());
-    if has_primitives { task.beginning() } else { task.clone() }
+    if has_primitives(&draft.status, collective) { task.beginning() } else { task.clone() }
+}
+
+/// Returns whether a collective's members or instances are primitives. They are all of one kind.
+pub(super) fn has_primitives(status: &Status, collective: RscId) -> bool {
+    status[collective].children.first().is_some_and(|part| status[*part].is_primitive())
 }
 
 /// Returns the action that `then` must wait for instead of `first`. Outside of a collective, that is the pseudo-action that ends

@@ -5,7 +5,7 @@
 //! reference's. It is therefore the order of the recursion in `lib/pacemaker/pcmk_sched_actions.c`.
 
 use super::{
-    collective::{Summaries, end_action, instance_actions},
+    collective::{Summaries, end_action, has_primitives, instance_actions},
     rule::{AFTER, BEFORE, KINDS, OF_CLUSTER, OF_RESOURCES, Pair},
 };
 use crate::{
@@ -276,7 +276,12 @@ impl<'a> Propagation<'a> {
             if then_rsc.is_none() {
                 return;
             }
-            self.work.push(Work::NextPart { pair, index: 0, of_group });
+            // The probe on each node has such a link to its clone, so visiting each instance would take quadratic time.
+            let is_idle = pair.kinds == OrderFlags::OPTIONAL
+                && then_rsc.is_some_and(|rsc| has_primitives(&self.draft.status, rsc));
+            if !is_idle {
+                self.work.push(Work::NextPart { pair, index: 0, of_group });
+            }
         }
         let (first_flags, then_flags) = (self.draft[pair.first].flags, self.draft[pair.then].flags);
         OF_RESOURCES.apply(self.draft, pair);
