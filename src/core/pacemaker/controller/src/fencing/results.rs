@@ -168,7 +168,7 @@ fn can_continue_after_fencing(fencing: &Details, context: &mut Context) -> bool 
 pub(crate) fn join_after_fencing(context: &mut Context) {
     context.log(Level::Notice, "handle_fence_notification", "This node was fenced before it started");
     context.set_node_attribute(&context.own.name, UNFENCED_ATTRIBUTE, None);
-    if context.state == State::Member {
+    if matches!(context.state, State::Member | State::Pending) {
         context.decide(Decision::LookForLeader { input: "I_PENDING" });
     }
 }
@@ -181,8 +181,8 @@ pub(super) fn look_for_own_fencing(context: &mut Context) {
     }
 }
 
-/// Records in the CIB that a node was fenced, and deletes its history and transient attributes. Repeats the offer
-/// to a node that was joining. Returns false if the node is unknown.
+/// Records in the CIB that a node was fenced, and deletes its history and transient attributes. A join goes on
+/// without it. Returns false if the node is unknown.
 pub(super) fn record_fenced(host: &str, context: &mut Context) -> bool {
     const ORIGIN: &str = "send_stonith_update";
     context.decide(Decision::RecordFencing(host.into()));
@@ -201,9 +201,11 @@ pub(super) fn record_fenced(host: &str, context: &mut Context) -> bool {
     append_state(&mut status, &entry, peer, Fields::all(), form, ORIGIN);
     context.write_cib("the state of a fenced node", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
     delete_state(host, AS_DC, context);
-    // the node can be back before the result arrives
+
+    // A node that has rebooted asks to join again. One that only lost its disks could accept a new offer just before it exits, and
+    // would then be fenced again.
     if was_joining && matches!(context.state, State::Integrating | State::Finalizing) {
-        context.decide(JoinDecision::SendOffers);
+        context.decide(JoinDecision::Continue);
     }
     true
 }

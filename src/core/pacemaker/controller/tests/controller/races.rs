@@ -78,6 +78,16 @@ fn a_node_that_returns_before_its_fencing_result_joins() {
 }
 
 #[test]
+fn the_dc_makes_no_new_offer_to_a_fenced_node_that_has_yet_to_hear_of_it() {
+    let mut cluster = with_open_offer();
+    report_fencing(&mut cluster, false);
+    assert_eq!(cluster.state(1), State::Planning);
+
+    cluster.power_off(3);
+    assert!(!cluster.is_unclean(3));
+}
+
+#[test]
 fn an_idle_node_joins_again_after_a_fencing_that_began_without_it() {
     let mut cluster = Cluster::of(&ALL);
     cluster.joins.clear();
