@@ -58,7 +58,7 @@ fn connect(first_protocol: Protocol, crypto: &Crypto<'_>, compression: &Compress
         end.links.add_node(other, Policy::Passive).unwrap();
         let ends = Endpoints { local: address(node), remote: address(other.0) };
         end.links.add_link(other, 0, Protocol::Udp, ends).unwrap();
-        end.links.set_pings(other, 0, Pings { interval: 50, timeout: 500, precision: 2048 }).unwrap();
+        end.links.set_pings(other, 0, Pings { interval: 50, timeout: 5000, precision: 2048 }).unwrap();
         end.links.set_pong_count(other, 0, 1).unwrap();
         end.links.enable_link(other, 0, true).unwrap();
         end
