@@ -30,31 +30,65 @@ pub(super) enum Extent {
     Histories,
 }
 
-/// Sends requests to the local controller, and waits for their replies.
-fn ask_controller(requests: &[Document], output: &mut Output) -> Outcome {
-    let timeout = Duration::from_millis(TIMEOUT.into());
-    let mut daemon =
-        Daemon::connect_within(controller::NAME, 0, timeout).or_fail("Error connecting to the controller")?;
-    let mut left = requests.len();
-    if left > 0 {
-        output.remark(format_args!(
-            "Waiting for {left} {} from the controller",
-            if left == 1 { "reply" } else { "replies" }
-        ));
+/// The local controller, and the replies that it owes.
+struct Controller {
+    daemon: Daemon,
+    sent: usize,
+    answered: usize,
+}
+
+impl Controller {
+    fn connect() -> Outcome<Controller> {
+        let timeout = Duration::from_millis(TIMEOUT.into());
+        let daemon =
+            Daemon::connect_within(controller::NAME, 0, timeout).or_fail("Error connecting to the controller")?;
+        Ok(Controller { daemon, sent: 0, answered: 0 })
     }
-    for batch in requests.chunks(UNREAD_MAX) {
-        batch
-            .iter()
-            .try_for_each(|request| daemon.call(request).map(drop))
-            .or_fail("Could not send the request to the controller")?;
-        output.flush();
-        for _ in batch {
-            daemon.event().or_fail("No answer from the controller")?;
-            left -= 1;
-            output.remark(if left == 0 { "... got reply (done)" } else { "... got reply" });
+
+    fn send(&mut self, request: &Document) -> Outcome {
+        self.sent += 1;
+        self.await_replies(self.sent.saturating_sub(UNREAD_MAX))?;
+        self.daemon.call(request).map(drop).or_fail("Could not send the request to the controller")
+    }
+
+    /// Waits until this many requests have their replies.
+    fn await_replies(&mut self, count: usize) -> Outcome {
+        while self.answered < count {
+            self.daemon.event().or_fail("No answer from the controller")?;
+            self.answered += 1;
         }
+        Ok(())
     }
-    Ok(())
+
+    /// Waits for all replies, and shows each.
+    fn finish(mut self, output: &mut Output) -> Outcome {
+        let total = self.sent;
+        if total > 0 {
+            let replies = if total == 1 { "reply" } else { "replies" };
+            output.remark(format_args!("Waiting for {total} {replies} from the controller"));
+            output.flush();
+        }
+        for count in 1..=total {
+            self.await_replies(count)?;
+            output.remark(if count == total { "... got reply (done)" } else { "... got reply" });
+        }
+        Ok(())
+    }
+}
+
+/// The connections for a cleanup. Both are open before it begins, so that a history goes right after its fail count. A plan between
+/// the two would start the resource without a probe, although the administrator may have started it elsewhere.
+struct Daemons {
+    controller: Controller,
+    attributes: Attributes,
+}
+
+impl Daemons {
+    fn connect() -> Outcome<Daemons> {
+        let controller = Controller::connect()?;
+        let attributes = Attributes::connect().or_fail("Could not connect to the attribute daemon")?;
+        Ok(Daemons { controller, attributes })
+    }
 }
 
 /// Returns whether the CIB is a file or a shadow. Fails for another host's, whose nodes the local daemons do not manage.
@@ -82,7 +116,11 @@ impl Job<'_> {
         if is_dry_run()? {
             return Err(Failure::usage("This command needs a running cluster, and not a file or a shadow"));
         }
-        ask_controller(&[self.history_request(task::FAIL, rsc, node)?], self.output)
+
+        let request = self.history_request(task::FAIL, rsc, node)?;
+        let mut controller = Controller::connect()?;
+        controller.send(&request)?;
+        controller.finish(self.output)
     }
 
     pub(super) fn forget(&mut self, extent: Extent) -> Outcome {
@@ -91,29 +129,20 @@ impl Job<'_> {
             interval: self.options.interval.map_or(0, |time| time.as_millis().try_into().unwrap_or(u32::MAX)),
         };
         let rsc = self.optional_rsc()?.map(|rsc| self.widen(rsc));
-        let mut attributes = if is_dry_run()? {
-            None
-        } else {
-            Some(Attributes::connect().or_fail("Could not connect to the attribute daemon")?)
-        };
-        let requests = match rsc {
-            Some(rsc) => self.forget_of(rsc, extent, selection, attributes.as_mut())?,
-            None => self.forget_of_all(extent, selection, attributes.as_mut())?,
-        };
-        attributes.map_or(Ok(()), |_| ask_controller(&requests, self.output))
+        let mut daemons = if is_dry_run()? { None } else { Some(Daemons::connect()?) };
+        match rsc {
+            Some(rsc) => self.forget_of(rsc, extent, selection, daemons.as_mut())?,
+            None => self.forget_of_all(extent, selection, daemons.as_mut())?,
+        }
+        daemons.map_or(Ok(()), |daemons| daemons.controller.finish(self.output))
     }
 
-    /// Has the attribute daemon forget the fail counts of all resources. Returns the requests for the controller.
-    fn forget_of_all(
-        &mut self,
-        extent: Extent,
-        selection: Selection<'_>,
-        attributes: Option<&mut Attributes>,
-    ) -> Outcome<Vec<Document>> {
+    /// Has the daemons forget the fail counts and histories of all resources.
+    fn forget_of_all(&mut self, extent: Extent, selection: Selection<'_>, daemons: Option<&mut Daemons>) -> Outcome {
         let (status, node, place) = (self.status, self.node(), self.options.node.as_deref().unwrap_or("all nodes"));
-        let Some(attributes) = attributes else {
+        let Some(Daemons { controller, attributes }) = daemons else {
             self.output.remark(format_args!("Dry run: skipping clean-up of {place} due to CIB_file"));
-            return Ok(Vec::new());
+            return Ok(());
         };
         let failed = selection.failed(status).into_iter().filter(|(_, place)| node.is_none_or(|node| node == *place));
         let requests = match extent {
@@ -128,10 +157,11 @@ impl Job<'_> {
             .command(&selection.forget_counts(status, None, node))
             .map_err(|error| explain_loss(error, self.options.node.as_deref(), None, status.input.release))
             .or_fail(format_args!("Unable to clean up all failures on {place}"))?;
+        requests.iter().try_for_each(|request| controller.send(request))?;
         if extent == Extent::Failures {
             self.output.remark(format_args!("Cleaned up all resources on {place}"));
         }
-        Ok(requests)
+        Ok(())
     }
 
     /// Does the same for the primitives of one resource.
@@ -140,9 +170,9 @@ impl Job<'_> {
         whole: RscId,
         extent: Extent,
         selection: Selection<'_>,
-        mut attributes: Option<&mut Attributes>,
-    ) -> Outcome<Vec<Document>> {
-        let (status, failed, mut requests) = (self.status, selection.failed(self.status), Vec::new());
+        mut daemons: Option<&mut Daemons>,
+    ) -> Outcome {
+        let (status, failed) = (self.status, selection.failed(self.status));
         // the instances of an anonymous clone share one history on each node
         let (name, mut done) = (|rsc| status.resources.fail_name(rsc), HashSet::new());
         for rsc in status.resources.primitives(whole) {
@@ -154,21 +184,21 @@ impl Job<'_> {
                         format_args!("Unable to clean up {id} because resource discovery disabled on {host}"),
                     ));
                 }
-                let Some(attributes) = &mut attributes else {
+                let Some(Daemons { controller, attributes }) = &mut daemons else {
                     self.output.error(format_args!("Dry run: skipping clean-up of {id} on {host} due to CIB_file"));
                     continue;
                 };
                 if done.insert((name(rsc), node)) {
-                    if extent == Extent::Histories
-                        || failed.iter().any(|(other, place)| *place == node && name(*other) == name(rsc))
-                    {
-                        requests.push(self.history_request(task::DELETE, rsc, node)?);
-                    }
+                    let loses_history = extent == Extent::Histories
+                        || failed.iter().any(|(other, place)| *place == node && name(*other) == name(rsc));
+                    let deletion = loses_history.then(|| self.history_request(task::DELETE, rsc, node)).transpose()?;
+
                     let request = selection.forget_counts(status, Some(rsc), Some(node));
                     attributes
                         .command(&request)
                         .map_err(|error| explain_loss(error, Some(host), None, status.input.release))
                         .or_fail(format_args!("Unable to clean up {id} failures on {host}"))?;
+                    deletion.iter().try_for_each(|deletion| controller.send(deletion))?;
                 }
                 self.output.remark(format_args!("Cleaned up {id} on {host}"));
             }
@@ -176,6 +206,6 @@ impl Job<'_> {
         if !self.output.is_quiet {
             self.show_obstacles(whole);
         }
-        Ok(requests)
+        Ok(())
     }
 }
