@@ -1,6 +1,9 @@
 //! What a change of the CIB means for the transition: results of its actions, or a reason for another transition.
 
-use core_messages::cib::UPDATE_RESULT;
+use core_messages::{
+    attributes::{FAIL_COUNT, LAST_FAILURE},
+    cib::UPDATE_RESULT,
+};
 use core_xml::{Document, Element, Kind};
 
 /// Reasons for a new transition.
@@ -14,6 +17,8 @@ pub(crate) enum Finding {
     Event(&'static str),
     /// A transient attribute has changed that is a promotion score.
     Score,
+    /// A fail count or its time was deleted: the id of the node.
+    FailureCleared(String),
     /// The result of an operation: the element, and the id of its node.
     Result(Element, String),
     /// Results of many operations, because a node has joined or a user has cleaned up. They only count if actions are in flight.
@@ -102,6 +107,9 @@ pub(crate) fn findings(notification: &Document) -> Vec<Finding> {
 /// Returns the finding for the deleted part of the status at `path`.
 fn finding_for_deletion(path: &str) -> Finding {
     let Some(node) = id_in(path, "node_state").map(str::to_owned) else { return Finding::Event("Node state removal") };
+    if id_in(path, "nvpair").is_some_and(|id| id.contains(FAIL_COUNT) || id.contains(LAST_FAILURE)) {
+        return Finding::FailureCleared(node);
+    }
     match id_in(path, "lrm_rsc_op") {
         Some(entry) => Finding::Deleted(node, entry.to_owned()),
         // also if the node is expected to go down: it may still be there, and the resource is no longer monitored

@@ -25,8 +25,8 @@ pub(crate) enum Timer {
     Attributes,
     /// A new transition may start (`transition-delay`).
     Delay,
-    /// The agent that has changed a promotion score has had time to exit.
-    Score,
+    /// A history has had time to follow a promotion score or a cleared fail count.
+    History,
     /// Quorum was regained, and further nodes had the time to follow.
     Quorum,
     /// The scheduler has not answered.
@@ -99,7 +99,7 @@ impl Timers {
             Timer::Offer(_) => state == State::Integrating,
             Timer::Finalization => state == State::Finalizing,
             Timer::Scheduler => state == State::Planning,
-            Timer::Recheck | Timer::Delay | Timer::Score => state == State::Idle,
+            Timer::Recheck | Timer::Delay | Timer::History => state == State::Idle,
             _ => true,
         });
     }

@@ -363,7 +363,7 @@ impl Controller {
             }
             Timer::Attributes => self.step(|parts, context| parts.plan.stop_awaiting_attributes(context)),
             Timer::Delay => self.request_plan("I_PE_CALC"),
-            Timer::Score => self.step(|parts, context| parts.run.abort_transition(ATTRIBUTES, context)),
+            Timer::History => self.step(|parts, context| parts.run.abort_transition(ATTRIBUTES, context)),
             Timer::Quorum => self.step(|parts, context| parts.run.abort_transition("Quorum gained", context)),
             Timer::Scheduler => {
                 self.log(Level::Critical, "controld_sched_timeout", "The scheduler did not answer in time");

@@ -22,9 +22,11 @@ use core_values::{INFINITY, format_score};
 use core_xml::{Document, Element};
 use std::{collections::BTreeSet, time::Duration};
 
-/// Time for an agent to exit after it has changed a promotion score. A monitor that lowers the score is about to report a failure.
-/// A plan before that would cancel the monitor, and only demote the instance. Upstream avoids that by being slower.
-const SCORE_DELAY: Duration = Duration::from_millis(250);
+/// Time for a history to change after an attribute has. Upstream usually sees both together, because it is slower.
+///
+/// A monitor that lowers a promotion score is about to report a failure. A plan before that would cancel the monitor, and only demote
+/// the instance. A cleanup deletes a fail count before the history. A plan between them would start the resource without a probe.
+const HISTORY_DELAY: Duration = Duration::from_millis(250);
 
 /// A message with results of operations.
 struct Report<'a> {
@@ -75,12 +77,17 @@ impl Run {
     /// Passes results and confirmed cancellations to the transition. Aborts it for any change that it does not expect.
     fn handle_finding(&mut self, report: &mut Report<'_>, finding: Finding, context: &mut Context) {
         match finding {
-            Finding::Score if context.state == State::Idle && context.options.delay.is_zero() => {
-                if !context.timers.is_running(Timer::Score) {
-                    context.start_timer(Timer::Score, SCORE_DELAY);
+            Finding::Score | Finding::FailureCleared(_)
+                if context.state == State::Idle && context.options.delay.is_zero() =>
+            {
+                if !context.timers.is_running(Timer::History) {
+                    context.start_timer(Timer::History, HISTORY_DELAY);
                 }
             }
             Finding::Score => self.abort_transition(ATTRIBUTES, context),
+            Finding::FailureCleared(node) => {
+                self.handle_finding(report, Finding::StateDeleted(node, ATTRIBUTES), context)
+            }
             Finding::Event(reason) => self.abort_transition(reason, context),
             Finding::Result(entry, node) => self.handle_outcome(report, entry, &node, context),
             Finding::Results(_) if self.active.is_empty() => self.abort_transition("History refresh", context),

@@ -233,6 +233,21 @@ fn a_changed_promotion_score_leaves_its_agent_time_to_report_a_failure() {
 }
 
 #[test]
+fn a_cleared_fail_count_leaves_the_cleanup_time_to_delete_the_history() {
+    for (name, state) in [("fail-count-db", State::Idle), ("last-failure-db", State::Idle), ("colour", State::Planning)]
+    {
+        let mut cluster = Cluster::of(&ALL);
+        cluster.add_to_state(2, &attribute_of(2, name, "1"));
+        cluster.run(&[]);
+
+        cluster.delete(&format!("//nvpair[@name='{name}']"));
+        assert_eq!(cluster.state(1), state, "{name}");
+        cluster.pass_seconds(1);
+        assert_eq!(cluster.state(1), State::Planning, "{name}");
+    }
+}
+
+#[test]
 fn after_a_replaced_status_members_stay_joined_until_the_transition_ends() {
     let mut cluster = Cluster::with_agents();
     cluster.start_db(2);
