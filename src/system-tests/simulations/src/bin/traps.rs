@@ -228,8 +228,8 @@ const RING_TRAPS: [Trap; 7] = [
     Trap {
         name: "a waiting node is no candidate",
         file: "../corosync/totem/src/srp/gather.rs",
-        place: "&self.backoffs.waiting_nodes(self.now)«»);",
-        wrong: "[..0]",
+        place: "&«self.backoffs.waiting_nodes(self.now)»);",
+        wrong: "Vec::new()",
     },
     Trap {
         name: "a new ping timeout counts from the last pong",
