@@ -3,6 +3,8 @@
 on_n2_the_device_has_never_switched() {
   says n2 cluster-status verify
   follow 'To test that, run: ' 'stonith_admin --reboot *' cluster-status check
+  # The DC may see the node's loss before the result, and fence it again.
+  settle
 }
 
 on_n1_report_the_restart() {
