@@ -86,7 +86,7 @@ impl Run {
             }
             Finding::Score => self.abort_transition(ATTRIBUTES, context),
             Finding::FailureCleared(node) => {
-                self.handle_finding(report, Finding::StateDeleted(node, ATTRIBUTES), context)
+                self.handle_finding(report, Finding::StateDeleted(node, ATTRIBUTES), context);
             }
             Finding::Event(reason) => self.abort_transition(reason, context),
             Finding::Result(entry, node) => self.handle_outcome(report, entry, &node, context),
