@@ -287,8 +287,7 @@ impl Trap {
         Ok(text.replace(&right, &place.replace('«', &choice).replace('»', " })")))
     }
 
-    /// Runs the simulation with the mistake and returns the first violation. Returns an error if no seed or case fails, or if
-    /// that one also fails without the mistake.
+    /// Runs the simulation with the mistake and returns the first violation in a seed or case that passes without it.
     fn find_violation(&self, simulation: &Path, kind: &[&str]) -> Result<String> {
         let mut command = Command::new(simulation);
         let first = if kind.contains(&"sick") { FIRST_SICK_SEED } else { "0" };
@@ -300,16 +299,18 @@ impl Trap {
             .stdout(Stdio::piped())
             .stderr(Stdio::null());
         let mut child = command.spawn().map_err(|error| format!("{}: {error}", simulation.display()))?;
-        let mut lines = child.stdout.take().into_iter().flat_map(|output| BufReader::new(output).lines());
-        let violation =
-            lines.find_map(|line| line.ok().filter(|line| line.starts_with("seed ") || line.starts_with("case ")));
+        let lines = child.stdout.take().into_iter().flat_map(|output| BufReader::new(output).lines());
+        let mut violations =
+            lines.map_while(std::io::Result::ok).filter(|line| line.starts_with("seed ") || line.starts_with("case "));
+
+        let is_caused_by_mistake = |violation: &String| {
+            let name = violation.split([' ', ':']).nth(1).unwrap_or_default();
+            let again = if seeds.is_some() { [kind, &[name, "1"]].concat() } else { vec!["moments", "cases", name] };
+            run::output(Command::new(simulation).args(again)).is_ok()
+        };
+        let violation = violations.find(is_caused_by_mistake);
         let _ignored = child.kill().and_then(|()| child.wait()); // it may have ended
-        let violation = violation.ok_or("no guarantee is violated")?;
-        let name = violation.split([' ', ':']).nth(1).unwrap_or_default();
-        let again = if seeds.is_some() { [kind, &[name, "1"]].concat() } else { vec!["moments", "cases", name] };
-        run::output(Command::new(simulation).args(again))
-            .map_err(|_| format!("{name} also fails without the mistake"))?;
-        Ok(violation)
+        violation.ok_or_else(|| "it violates no guarantee that holds without it".to_owned())
     }
 }
 
