@@ -60,6 +60,8 @@ pub(crate) enum FencingTimer {
     Watchdog,
     /// The other members' checks of their watchdogs, after this node has failed its own.
     Unguarded,
+    /// The exit of a node that was fenced while it joined.
+    Exit,
 }
 
 /// What an operation on the connection to a remote node waits for.
@@ -107,7 +109,14 @@ impl Timers {
     /// Stops the timers for answers that only a DC waits for.
     pub(crate) fn stop_those_of_dc(&mut self) {
         self.0.retain(|timer, _| {
-            !matches!(timer, Timer::Action(_) | Timer::Ready(_) | Timer::Scheduler | Timer::InFlight)
+            !matches!(
+                timer,
+                Timer::Action(_)
+                    | Timer::Ready(_)
+                    | Timer::Scheduler
+                    | Timer::InFlight
+                    | Timer::Fencing(FencingTimer::Exit)
+            )
         });
     }
 

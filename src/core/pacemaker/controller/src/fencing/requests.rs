@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     context::Context,
-    decision::{Decision, Next},
+    decision::{Decision, JoinDecision, Next},
     graph::FencingOrder,
     interface::Action,
     leadership::Leadership,
@@ -236,6 +236,9 @@ impl Fencing {
                 self.query_fencer(None, Request::History { target: None }, Options::BROADCAST, context);
             }
             FencingTimer::Unguarded => self.leave_unguarded(context),
+            // The winner of an election makes offers to all nodes.
+            FencingTimer::Exit if context.is_voting => {}
+            FencingTimer::Exit => context.decide(JoinDecision::SendOffers),
             FencingTimer::Watchdog => self.query_watchdog_nodes(remotes, context),
         }
     }

@@ -23,6 +23,10 @@ use core_messages::{
 use core_types::Level;
 use core_values::NodeName;
 use core_xml::Document;
+use std::time::Duration;
+
+/// Time for a running node to hear of its fencing and exit. All fencers get the result in the same message.
+const EXIT_DELAY: Duration = Duration::from_secs(2);
 
 impl Fencing {
     pub(super) fn failures_of(&mut self, host: &str) -> &mut u32 {
@@ -202,10 +206,11 @@ pub(super) fn record_fenced(host: &str, context: &mut Context) -> bool {
     context.write_cib("the state of a fenced node", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
     delete_state(host, AS_DC, context);
 
-    // A node that has rebooted asks to join again. One that only lost its disks could accept a new offer just before it exits, and
-    // would then be fenced again.
+    // A node that has only lost its disks could accept a new offer just before it exits, and would then be fenced again. One that has
+    // rebooted asks for an offer, but may have done so already.
     if was_joining && matches!(context.state, State::Integrating | State::Finalizing) {
         context.decide(JoinDecision::Continue);
+        context.start_timer(Timer::Fencing(FencingTimer::Exit), EXIT_DELAY);
     }
     true
 }
