@@ -76,8 +76,8 @@ impl Controller {
     }
 }
 
-/// The connections for a cleanup. Both are open before it begins, so that a history goes right after its fail count. A plan between
-/// the two would start the resource without a probe, although the administrator may have started it elsewhere.
+/// The connections for a cleanup. Both are open before it begins, so that a history is deleted right after its fail count.
+/// A plan between the two would start the resource without a probe, although the administrator may have started it elsewhere.
 struct Daemons {
     controller: Controller,
     attributes: Attributes,

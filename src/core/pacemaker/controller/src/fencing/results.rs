@@ -206,8 +206,8 @@ pub(super) fn record_fenced(host: &str, context: &mut Context) -> bool {
     context.write_cib("the state of a fenced node", modify(STATUS, status, AS_DC | CallOptions::CAN_CREATE));
     delete_state(host, AS_DC, context);
 
-    // A node that has only lost its disks could accept a new offer just before it exits, and would then be fenced again. One that has
-    // rebooted asks for an offer, but may have done so already.
+    // A node that has only lost its disks could accept a new offer just before it exits, and would then be fenced again. A rebooted node
+    // asks for an offer itself, but its request can arrive before this result. The timer covers that case.
     if was_joining && matches!(context.state, State::Integrating | State::Finalizing) {
         context.decide(JoinDecision::Continue);
         context.start_timer(Timer::Fencing(FencingTimer::Exit), EXIT_DELAY);

@@ -82,7 +82,7 @@ impl Summaries {
             is_required |= !flags.contains(ActionFlags::OPTIONAL);
             is_runnable |= flags.contains(ActionFlags::RUNNABLE);
 
-            // The remaining groups would still need their own sums.
+            // The sum is final now. Cloned groups must still be visited, because that updates their own pseudo-actions.
             if is_required && is_runnable && draft.status[part].is_primitive() {
                 break;
             }

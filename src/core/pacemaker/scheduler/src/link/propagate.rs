@@ -276,7 +276,8 @@ impl<'a> Propagation<'a> {
             if then_rsc.is_none() {
                 return;
             }
-            // The probe on each node has such a link to its clone, so visiting each instance would take quadratic time.
+            // An optional link has no rules, so it cannot change a primitive's action. Each node's probe has one to its clone, and
+            // visiting every instance for each would take quadratic time.
             let is_idle = pair.kinds == OrderFlags::OPTIONAL
                 && then_rsc.is_some_and(|rsc| has_primitives(&self.draft.status, rsc));
             if !is_idle {

@@ -104,7 +104,7 @@ on_n2_unfencing_has_failed() {
   touch "$shared/broken"
   crm_resource --resource power --meta --set-parameter provides --parameter-value unfencing
   configure 'primitive disk NOTED' "$(only_on_n2 disk)"
-  # The cluster gives up after the first node, which can be any.
+  # The cluster gives up after the first failure, and may begin with any node.
   eventually says 'Fencing of n. (on) failed' cluster-status
   settle
   rm "$shared/broken"
