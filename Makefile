@@ -5,7 +5,7 @@
 # make test            runs the tests that need neither root nor upstream, like cargo test
 # make lint            runs rustfmt, clippy, rustdoc and the linters for scripts
 # make check           runs the tests for each change; as root, installs packages, but enables no service
-# make ci              also runs the slow comparisons, the packages' tests and some real clusters
+# make ci              also runs the linters, the packages' tests and some real clusters
 # make release-check   runs all that a release needs, for hours; goes on where it was
 # make suites          lists all suites with their settings
 # make suite NAME=soak runs one of them; ONLY= selects its tests

@@ -25,7 +25,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        command: [make ci, make sanitize, make audit, make msrv, make deb]
+        command:
+          - make ci
+          - make suite NAME=components-slow
+          - make suite NAME=cts-exec TEST_BUILD=1
+          - make sanitize
+          - make audit
+          - make msrv
+          - make deb
     steps:
       - uses: actions/checkout@v4
         with:
