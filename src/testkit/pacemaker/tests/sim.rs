@@ -144,8 +144,7 @@ fn the_safeguards_add_no_harm_with_at_most_one_fault() {
     let results = run_in_parallel(seeds.len(), |number| run(seeds[number], Kind::Safeguards, None, false));
     assert_no_violation(&results);
 
-    let stored = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/safeguards/migration-to-booting-remote.scenario");
-    assert_eq!(run_file(&stored, Kind::Safeguards, false).err(), None);
+    assert_no_violation(&run_stored("safeguards", Kind::Safeguards));
 }
 
 #[test]
@@ -176,12 +175,17 @@ fn assert_guarantees(seeds: &[u64], kind: Kind) {
 
 /// Does the same with some seeds, and with the scenarios in a directory, which have violated a guarantee in the past.
 fn assert_scenarios(directory: &str, kind: Kind) {
-    let files = files_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests").join(directory)).unwrap();
-    let mut results = run_in_parallel(files.len(), |number| run_file(&files[number], kind, false));
+    let mut results = run_stored(directory, kind);
     results.extend(run_in_parallel(SCENARIOS, |seed| {
         run_seed(seed as u64, kind).map_err(|violation| violation.to_string())
     }));
     assert_eventful(&results);
+}
+
+/// Runs each scenario file in a directory beside this file.
+fn run_stored(directory: &str, kind: Kind) -> Vec<Result<Outcome, String>> {
+    let files = files_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests").join(directory)).unwrap();
+    run_in_parallel(files.len(), |number| run_file(&files[number], kind, false))
 }
 
 fn run_seed(seed: u64, kind: Kind) -> Result<Outcome, Violation> {
