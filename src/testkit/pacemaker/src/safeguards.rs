@@ -15,7 +15,8 @@ use std::time::Duration;
 use testkit::random::Random;
 
 /// The number of timings with which a difference must show. Where steps race, either side can be the lucky one.
-const TIMINGS: u64 = 8;
+/// Some races have a window of a few milliseconds. Only a scenario that is about to fail tries all timings.
+const TIMINGS: u64 = 64;
 
 /// Runs a scenario whose first step waits for the calm.
 /// All rules must hold with the safeguards. If they also hold without, that run must have at least as much harm.
