@@ -24,8 +24,8 @@ const CASES: [Case; 9] = [
     Case { name: "2 nodes, `token: 1000`", nodes: 2, rounds: (10, 10), adjust: |_| {} },
     Case { name: "2 nodes, `token: 300`", nodes: 2, rounds: (0, 10), adjust: |plan| plan.token = 300 },
     Case { name: "2 nodes, split", nodes: 2, rounds: (10, 10), adjust: |plan| plan.only = Fault::Split },
-    Case { name: "8 nodes, 100 resources", nodes: 8, rounds: (5, 20), adjust: |plan| plan.resources = 100 },
-    Case { name: "8 nodes, 500 resources", nodes: 8, rounds: (0, 10), adjust: |plan| plan.resources = 500 },
+    Case { name: "8 nodes, 100 resources", nodes: 8, rounds: (3, 10), adjust: |plan| plan.resources = 100 },
+    Case { name: "8 nodes, 500 resources", nodes: 8, rounds: (0, 3), adjust: |plan| plan.resources = 500 },
     Case {
         name: "16 nodes, 100 resources, `token_coefficient: 0`",
         nodes: 16,
