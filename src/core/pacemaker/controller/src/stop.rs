@@ -26,8 +26,6 @@ pub(crate) use core_messages::attributes::SHUTDOWN_ATTRIBUTE as ATTRIBUTE;
 
 /// Minimum time between requests to stop, if the DC has nothing to do and this node still runs.
 pub(crate) const REPEAT_INTERVAL: Duration = Duration::from_secs(10);
-/// Time within which the daemons of a starting node have connected to each other.
-const STARTUP_TIME: Duration = Duration::from_secs(2);
 /// Attribute of a controller's last message before an orderly exit. The reference ignores it.
 const HAS_STOPPED: &str = "has_stopped";
 /// Attribute of a shutdown request whose sender will send that last message.
@@ -39,19 +37,11 @@ pub(crate) struct Stop {
     is_requested: bool,
     /// When the DC was asked last.
     asked: Option<Duration>,
-    /// When this controller has removed its predecessor's request.
-    withdrawn: Duration,
     /// The exit code after the stop.
     code: u8,
 }
 
 impl Stop {
-    /// Removes the `shutdown` attribute that an earlier controller may have left.
-    pub(crate) fn withdraw_former_request(&mut self, context: &mut Context) {
-        self.withdrawn = context.now.monotonic;
-        withdraw_stop_request(&context.own.name, context);
-    }
-
     /// Forgets when the last shutdown request was sent, so that the next one is due at once.
     pub(crate) fn forget_request(&mut self) {
         self.asked = None;
@@ -97,7 +87,7 @@ impl Stop {
         context.send(Message::to_all(task::SHUTDOWN_REQUEST).with(ANNOUNCES_STOP, true));
 
         // The removal from this controller's start may still wait for a hung or starting attribute daemon, and undo what the DC sets.
-        if context.settings.is_restarted || context.now.monotonic < self.withdrawn + STARTUP_TIME {
+        if context.settings.is_restarted {
             context.set_node_attribute(&context.own.name, ATTRIBUTE, Some(&context.now.epoch.to_string()));
         }
     }

@@ -203,6 +203,16 @@ fn a_request_to_stop_only_counts_for_the_controller_that_made_it() {
     assert!(!cluster.planned_node(3).is_leaving());
 }
 
+/// Pacemaker 3.0 stores the deletion of an attribute by an older writer as an empty value, so each one makes the CIBs differ.
+#[test]
+fn only_a_restarted_controller_deletes_the_shutdown_attribute() {
+    for is_restarted in [false, true] {
+        let mut cluster = Cluster::of(&[1, 2]);
+        cluster.start(3, is_restarted);
+        assert_eq!(cluster.attributes.get("shutdown"), is_restarted.then_some(&None));
+    }
+}
+
 #[test]
 fn the_dc_withdraws_the_request_of_a_controller_that_dies_while_it_stops() {
     for is_replaced in [false, true] {
