@@ -8,6 +8,8 @@ use core_xml::{Document, Element};
 
 /// Age from which a result is old news, such as one from another partition. The clocks of nodes may differ a little.
 const FRESH_MAX: Millis = 3000;
+/// Age from which a result has been held up on its way, for example by a short split.
+const PROMPT_MAX: Millis = 1000;
 
 /// An entry of a resource's history.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -90,8 +92,20 @@ impl Operation {
 
     /// Returns whether its result has only just come about.
     pub(super) fn is_fresh(&self, now: Millis) -> bool {
+        self.is_younger(FRESH_MAX, now)
+    }
+
+    /// Returns how long ago it can have begun. Returns `None` for old news.
+    pub(super) fn time_since_begin(&self, now: Millis) -> Option<Millis> {
+        if self.is_younger(PROMPT_MAX, now) {
+            return Some(self.took);
+        }
+        self.began.filter(|_| self.is_fresh(now)).map(|began| now - began * 1000)
+    }
+
+    fn is_younger(&self, age: Millis, now: Millis) -> bool {
         // the time is in whole seconds
-        self.began.is_some_and(|began| began.saturating_mul(1000).saturating_add(1000 + self.took + FRESH_MAX) >= now)
+        self.began.is_some_and(|began| began.saturating_mul(1000).saturating_add(1000 + self.took + age) >= now)
     }
 
     /// Returns the name of its task as users know it.

@@ -412,7 +412,7 @@ impl Recorder {
         // a controller invents the result of an action that does not end, and the demotion before a stop may have gone unseen
         let is_timed = matches!(operation.status, ExecStatus::Pending | ExecStatus::Done)
             && (instance.level != Level::Promoted || to == Level::Started);
-        let unnoticed = (is_timed && operation.is_fresh(moment.now)).then_some(operation.took);
+        let unnoticed = operation.time_since_begin(moment.now).filter(|_| is_timed);
         self.lower(&place, to, self.planned_cause(&place), unnoticed, moment);
     }
 
