@@ -51,6 +51,13 @@ impl Cluster {
         Ok(())
     }
 
+    /// Returns how often the links of the running hosts have gone down.
+    #[must_use]
+    pub fn count_link_failures(&self) -> u32 {
+        let transports = self.hosts.iter().filter_map(|host| host.running.as_ref()?.transport.as_ref());
+        transports.map(|transport| transport.count_link_failures()).sum()
+    }
+
     /// Sets the time that each write of a running host takes.
     pub fn set_disk_latency(&mut self, index: usize, latency: Nanos) {
         if let Some(running) = &mut self.hosts[index].running {

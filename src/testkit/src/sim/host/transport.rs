@@ -85,6 +85,15 @@ impl Transport {
         }
     }
 
+    /// Returns how often its links have gone down.
+    pub fn count_link_failures(&self) -> u32 {
+        self.knet
+            .links()
+            .filter_map(|(node, link)| self.knet.link_statistics(node, link))
+            .map(|stats| stats.down_count)
+            .sum()
+    }
+
     /// Returns when [`Transport::send`] must be called even without frames.
     pub fn deadline(&self) -> Nanos {
         self.knet.next_timeout()

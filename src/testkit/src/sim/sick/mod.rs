@@ -13,7 +13,7 @@
 //! | R9 | Without a majority, no ring waits long for another. |
 //! | R10 | A node that takes no part in the relay gets none of its packets. |
 //! | R11 | After a single fault, one ring forms within `token` + 5 s. The links need most of `token` to come up. |
-//! | R12 | A reload changes no ring, whether it raises or lowers the timers. |
+//! | R12 | A reload changes no ring and takes no link down, whether it raises or lowers the timers. |
 //! | R13 | A slow disk excludes no node, and neither does a stall below `token` + `consensus` / 2 while a ring forms. |
 
 mod scenarios;

@@ -316,6 +316,7 @@ fn outlast_narrow_path(trial: &mut Trial) -> Verdict {
 
 fn reload_timers(trial: &mut Trial) -> Verdict {
     let usual = (trial.token / MILLIS) as u32;
+    let link_failures = trial.cluster.count_link_failures();
     check_ring_stays(trial, "R12", SECOND, |trial| {
         for _ in 0..3 {
             let token = trial.random.choose(&[500, 1000, 10_000, 60_000]);
@@ -325,7 +326,13 @@ fn reload_timers(trial: &mut Trial) -> Verdict {
         }
         trial.cluster.reload(usual)?;
         trial.run(time_to_notice(trial))
-    })
+    })?;
+
+    // A link that returns quickly leaves the ring as it is.
+    if trial.cluster.count_link_failures() != link_failures {
+        return Err(broken!("R12", "a link has gone down"));
+    }
+    Ok(())
 }
 
 /// A crashed host returns with a much higher ring number, which a member with a slow disk must store. Upstream's would stall.
