@@ -45,12 +45,13 @@ pub fn on_crash(hook: fn()) {
     if CRASH_HOOK.set(hook).is_err() {
         return;
     }
-    for signal in [libc::SIGSEGV, libc::SIGABRT] {
+    // Before SIGSEGV, the stack may have overflowed. Otherwise it has more room than the few KiB of the alternate one.
+    for (signal, stack) in [(libc::SIGSEGV, libc::SA_ONSTACK), (libc::SIGABRT, 0)] {
         // SAFETY: a plain structure for which all zeros is a value.
         let mut action: libc::sigaction = unsafe { mem::zeroed() };
         action.sa_sigaction = on_fatal_signal as extern "C" fn(libc::c_int) as usize;
-        // The stack may have overflowed. The default action is restored before the handler starts.
-        action.sa_flags = libc::SA_ONSTACK | libc::SA_RESETHAND;
+        // The default action is restored before the handler starts.
+        action.sa_flags = stack | libc::SA_RESETHAND;
         // SAFETY: sigaction(2): a filled structure; the old action is not requested.
         unsafe { libc::sigaction(signal, &action, ptr::null_mut()) };
     }
