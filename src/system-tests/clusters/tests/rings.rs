@@ -25,7 +25,8 @@ fn tests() -> Result<Vec<Test>> {
         })
     };
 
-    let sample = select(trials::short_trials()).map(|trial| test("sample", &trial, FIXED_SEED).quick());
+    // Not for plain `cargo test`: an unoptimised Corosync encrypts too slowly to keep the token's deadline.
+    let sample = select(trials::short_trials()).map(|trial| test("sample", &trial, FIXED_SEED));
     Ok(sample.chain(select(trials::all_trials()).map(|trial| test("all", &trial, seed))).collect())
 }
 
