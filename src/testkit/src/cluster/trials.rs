@@ -554,20 +554,20 @@ fn remove_resources(cluster: &Cluster, resources: &[&str], parts: &str) -> Resul
 }
 
 /// Moves the address to a host with a replaced daemon, and kills the executor there. A new one must start, all members must be
-/// online and all resources must run. Debian's controller ends with its executor, and only a DC is not fenced for that.
+/// online and all resources must run. Debian's controller ends with its executor, so any host but the DC may be fenced.
 fn kill_executor(cluster: &mut Cluster) -> Result<(), String> {
     let dc = find_dc(cluster)?;
     let replaced = cluster.replacements().into_iter().map(|(host, ..)| host);
     let Some(host) = replaced.min_by_key(|host| *host != dc) else { return Ok(()) };
     place_address(cluster, host)?;
-    cluster.run_checked(host, SHORT_TIMEOUT, &["sh", "-c", "kill -9 $(pidof pacemaker-execd)"])?;
-    if host != dc && !cluster.builds[host].member.has(super::Part::CONTROLLER) {
-        cluster.wait_until(TIMEOUT, "the host is fenced", |cluster| !cluster.has_power(host))?;
-        return restore_host(cluster, host);
+    if host == dc || cluster.builds[host].member.has(super::Part::CONTROLLER) {
+        kills::kill_and_await_restart(cluster, host, "pacemaker-execd")?;
+    } else {
+        kills::kill_and_await_restart_or_fencing(cluster, host, "pacemaker-execd")?;
+        if !cluster.has_power(host) {
+            restore_host(cluster, host)?;
+        }
     }
-    cluster.wait_until(TIMEOUT, "another executor runs", |cluster| {
-        cluster.run(host, SHORT_TIMEOUT, &["pidof", "pacemaker-execd"]).is_ok_and(|output| output.success())
-    })?;
     check_replacements(cluster)?;
     await_resources(cluster)?;
     let all = members(cluster);

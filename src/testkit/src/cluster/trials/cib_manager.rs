@@ -3,7 +3,7 @@
 
 use super::{
     Cluster, LONG_TIMEOUT, SHORT_TIMEOUT, TIMEOUT, await_resources, check_replacements, cut_power_and_await_fencing,
-    find_dc, host_name, members, restore_host,
+    find_dc, host_name, kills::kill_and_await_restart_or_fencing, members, restore_host,
 };
 use std::thread;
 
@@ -128,22 +128,7 @@ pub(super) fn make_cibs_diverge(cluster: &mut Cluster) -> Result<(), String> {
 /// fenced and booted. Then all members must be online with the same CIB, and all resources must run.
 pub(super) fn kill_cib_manager(cluster: &mut Cluster) -> Result<(), String> {
     let Some(host) = cluster.replacements().first().map(|(host, ..)| *host) else { return Ok(()) };
-    let find = ["pidof", "pacemaker-based", "pacemaker-controld"];
-    let before = cluster.run_checked(host, SHORT_TIMEOUT, &find)?;
-    let killed = cluster.run_checked(host, SHORT_TIMEOUT, &find[..2])?;
-    cluster.run_checked(host, SHORT_TIMEOUT, &["kill", "-9", killed.trim()])?;
-    cluster.wait_until(
-        TIMEOUT,
-        &format!("another CIB manager on {}, or its power cut", host_name(host)),
-        |cluster| {
-            let is_other = |pid: &str| before.split_whitespace().all(|old| old != pid);
-            let others = |output: &str| output.split_whitespace().filter(|pid| is_other(pid)).count();
-            !cluster.has_power(host)
-                || cluster.run(host, SHORT_TIMEOUT, &find).is_ok_and(|output| others(&output.stdout) == 2)
-        },
-    )?;
-    let witness = (host + 1) % cluster.size();
-    cluster.run_checked(witness, 2 * LONG_TIMEOUT, &["crm_resource", "--wait", "--timeout", "100s"])?;
+    kill_and_await_restart_or_fencing(cluster, host, "pacemaker-based")?;
     // pacemakerd 2.1.5 asks corosync before it restarts a daemon. If corosync is too busy to answer, it never restarts it.
     let all_daemons = "for name in based fenced execd attrd schedulerd controld; do pidof pacemaker-$name; done";
     if cluster.has_power(host) && cluster.run_checked(host, SHORT_TIMEOUT, &["sh", "-e", "-c", all_daemons]).is_err() {

@@ -27,6 +27,25 @@ pub(super) fn kill_and_await_restart(cluster: &Cluster, host: usize, daemon: &st
     cluster.run_checked(host, LONG_TIMEOUT, &["sh", "-c", kill, daemon]).map(drop)
 }
 
+/// Kills a daemon with which the host's controller ends, and waits until the cluster is idle. Debian's DC fences the host unless the
+/// new controller joins first, which is a race.
+pub(super) fn kill_and_await_restart_or_fencing(cluster: &Cluster, host: usize, daemon: &str) -> Result<(), String> {
+    let find = ["pidof", daemon, "pacemaker-controld"];
+    let before = cluster.run_checked(host, SHORT_TIMEOUT, &find)?;
+    let killed = cluster.run_checked(host, SHORT_TIMEOUT, &find[..2])?;
+    cluster.run_checked(host, SHORT_TIMEOUT, &["kill", "-9", killed.trim()])?;
+
+    cluster.wait_until(TIMEOUT, &format!("another {daemon} on {}, or its power cut", host_name(host)), |cluster| {
+        let is_other = |pid: &str| before.split_whitespace().all(|old| old != pid);
+        let others = |output: &str| output.split_whitespace().filter(|pid| is_other(pid)).count();
+        !cluster.has_power(host)
+            || cluster.run(host, SHORT_TIMEOUT, &find).is_ok_and(|output| others(&output.stdout) == 2)
+    })?;
+
+    let witness = (host + 1) % cluster.size();
+    cluster.run_checked(witness, 2 * LONG_TIMEOUT, &["crm_resource", "--wait", "--timeout", "100s"]).map(drop)
+}
+
 /// Adds a resource with a random description of 400 KB, which compresses badly. The resource must start.
 pub(super) fn lengthen_cib(cluster: &mut Cluster) -> Result<(), String> {
     let add = "text=$(head -c 300000 /dev/urandom | base64 --wrap=0)
