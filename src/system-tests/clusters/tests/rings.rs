@@ -25,7 +25,7 @@ fn tests() -> Result<Vec<Test>> {
         })
     };
 
-    // Not for plain `cargo test`: an unoptimised Corosync encrypts too slowly to keep the token's deadline.
+    // Not for plain `cargo test`: the token's deadline is meant for an optimised Corosync.
     let sample = select(trials::short_trials()).map(|trial| test("sample", &trial, FIXED_SEED));
     Ok(sample.chain(select(trials::all_trials()).map(|trial| test("all", &trial, seed))).collect())
 }
