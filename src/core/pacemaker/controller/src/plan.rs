@@ -209,9 +209,12 @@ fn find_doubts(cib: &Document, in_flight: &InFlight, context: &mut Context) -> V
     doubts
 }
 
-/// Returns whether a crashed controller may still return. The scheduler would fence its node, so it is not called until then.
+/// Returns whether a node may still be starting, or a crashed controller may still return. The scheduler would fence that node, so it
+/// is not called until then. In the reference, the sleeps during a join give a starting node one to four seconds.
 fn awaits_nodes(context: &Context) -> bool {
-    context.timers.running().any(|timer| matches!(timer, Timer::Return(_)))
+    let may_start = context.timers.is_running(Timer::Startup)
+        && context.peers.iter().any(|peer| peer.is_configured() && !peer.was_seen());
+    may_start || context.timers.running().any(|timer| matches!(timer, Timer::Return(_)))
 }
 
 /// Requests a new transition after `transition-delay`.

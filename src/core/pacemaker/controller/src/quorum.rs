@@ -46,6 +46,7 @@ impl Quorum {
         let QuorumReport { is_quorate, is_first } = report;
         if is_quorate && !self.has_quorum && !is_first {
             context.start_timer(Timer::Quorum, QUORUM_DELAY);
+            context.start_timer(Timer::Startup, QUORUM_DELAY);
         }
         let has_changed = std::mem::replace(&mut self.has_quorum, is_quorate) != is_quorate;
         if !is_quorate && self.had_quorum && context.options.resets_without_quorum && context.settings.has_watchdog {
@@ -62,6 +63,7 @@ impl Quorum {
         }
         if has_changed && !is_quorate {
             context.stop_timer(Timer::Quorum);
+            context.stop_timer(Timer::Startup);
             context.abort_transition("Quorum lost");
             context.decide(FencingDecision::WithdrawRequests);
         }

@@ -27,8 +27,10 @@ pub(crate) enum Timer {
     Delay,
     /// A history has had time to follow a promotion score or a cleared fail count.
     History,
-    /// Quorum was regained, and further nodes had the time to follow.
+    /// Quorum was regained, and nothing else has caused a transition since.
     Quorum,
+    /// Nodes that start together have had the time to follow the one that brought the quorum.
+    Startup,
     /// The scheduler has not answered.
     Scheduler,
     /// Rules that depend on the time must be evaluated again.

@@ -366,6 +366,8 @@ impl Controller {
             Timer::Delay => self.request_plan("I_PE_CALC"),
             Timer::History => self.step(|parts, context| parts.run.abort_transition(ATTRIBUTES, context)),
             Timer::Quorum => self.step(|parts, context| parts.run.abort_transition("Quorum gained", context)),
+            // A waiting plan continues after every event.
+            Timer::Startup => {}
             Timer::Scheduler => {
                 self.log(Level::Critical, "controld_sched_timeout", "The scheduler did not answer in time");
                 self.exit(exit::FATAL);

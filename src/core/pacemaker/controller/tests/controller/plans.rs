@@ -109,14 +109,40 @@ fn the_loss_of_a_node_that_runs_only_corosync_starts_a_transition() {
     assert!(!cluster.planned_node(3).pending && !cluster.is_unclean(3));
 }
 
+/// Starts a node, which joins the others.
+fn let_join(cluster: &mut Cluster, node: u32, members: &[u32]) {
+    cluster.start(node, false);
+    cluster.report_members(members);
+    cluster.report_controllers(members);
+}
+
 #[test]
 fn the_join_that_restores_the_quorum_is_followed_by_a_plan_at_once() {
-    let mut cluster = Cluster::of(&[1]);
+    let mut cluster = Cluster::of(&ALL);
     cluster.run(&[]);
-    cluster.start(2, false);
-    cluster.report_members(&[1, 2]);
-    cluster.report_controllers(&[1, 2]);
+    cluster.report_controllers(&[1]);
+    cluster.report_members(&[1]);
+    cluster.run(&[]);
+    let_join(&mut cluster, 2, &[1, 2]);
     assert!(cluster.planned().options.has_quorum);
+}
+
+#[test]
+fn a_node_that_was_never_seen_gets_five_seconds_to_follow_the_quorum() {
+    for does_follow in [false, true] {
+        let mut cluster = Cluster::of(&[1]);
+        cluster.run(&[]);
+        let_join(&mut cluster, 2, &[1, 2]);
+        cluster.pass_seconds(4);
+        assert!(cluster.plan_request.is_none());
+
+        if does_follow {
+            let_join(&mut cluster, 3, &ALL);
+        } else {
+            cluster.pass_seconds(1);
+        }
+        assert_eq!(cluster.is_unclean(3), !does_follow);
+    }
 }
 
 #[test]
