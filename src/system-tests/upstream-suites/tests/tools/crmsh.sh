@@ -2,6 +2,8 @@
 mkdir "$0"
 cp -r /usr/share/crmsh/tests /run/home
 cd /run/home || exit
+# the other host saves a history session of the same name at the same time
+mount -t tmpfs cache /var/cache || exit
 # two documented differences: a cleanup of a shadow CIB is a dry run, and the fencer describes its parameters in other words
 echo '^Dry run' >> tests/testcases/common.excl
 cat > tests/testcases/ra.filter <<'END'
