@@ -95,7 +95,7 @@ impl Operation {
         self.is_younger(FRESH_MAX, now)
     }
 
-    /// Returns how long ago it can have begun. Returns `None` for old news.
+    /// Returns the longest time that can have passed since it began, or `None` if its result is no longer fresh.
     pub(super) fn time_since_begin(&self, now: Millis) -> Option<Millis> {
         if self.is_younger(PROMPT_MAX, now) {
             return Some(self.took);
