@@ -26,6 +26,8 @@ pub(crate) use core_messages::attributes::SHUTDOWN_ATTRIBUTE as ATTRIBUTE;
 
 /// Minimum time between requests to stop, if the DC has nothing to do and this node still runs.
 pub(crate) const REPEAT_INTERVAL: Duration = Duration::from_secs(10);
+/// Time within which the daemons of a starting node have connected to each other.
+const STARTUP_TIME: Duration = Duration::from_secs(2);
 /// Attribute of a controller's last message before an orderly exit. The reference ignores it.
 const HAS_STOPPED: &str = "has_stopped";
 /// Attribute of a shutdown request whose sender will send that last message.
@@ -37,11 +39,21 @@ pub(crate) struct Stop {
     is_requested: bool,
     /// When the DC was asked last.
     asked: Option<Duration>,
+    /// When this controller started.
+    started: Duration,
     /// The exit code after the stop.
     code: u8,
 }
 
 impl Stop {
+    /// Records the start. After a crash, removes the `shutdown` attribute, which the attribute daemon may have kept.
+    pub(crate) fn handle_start(&mut self, context: &mut Context) {
+        self.started = context.now.monotonic;
+        if context.settings.is_restarted {
+            withdraw_stop_request(&context.own.name, context);
+        }
+    }
+
     /// Forgets when the last shutdown request was sent, so that the next one is due at once.
     pub(crate) fn forget_request(&mut self) {
         self.asked = None;
@@ -86,8 +98,9 @@ impl Stop {
         context.log(Level::Info, "do_shutdown_req", "Sending shutdown request to all peers");
         context.send(Message::to_all(task::SHUTDOWN_REQUEST).with(ANNOUNCES_STOP, true));
 
-        // The removal from this controller's start may still wait for a hung or starting attribute daemon, and undo what the DC sets.
-        if context.settings.is_restarted {
+        // Two things can undo what the DC sets: the removal from this controller's start, if it still waits for a hung attribute
+        // daemon, and an attribute daemon that starts later, because its own node's values win.
+        if context.settings.is_restarted || context.now.monotonic < self.started + STARTUP_TIME {
             context.set_node_attribute(&context.own.name, ATTRIBUTE, Some(&context.now.epoch.to_string()));
         }
     }

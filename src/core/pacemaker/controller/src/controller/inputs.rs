@@ -20,7 +20,6 @@ use crate::{
     properties::{are_changed, options_in_reply, read_options},
     quorum::QuorumReport,
     state::State,
-    stop::withdraw_stop_request,
     timers::Timer,
 };
 use core_messages::{
@@ -34,15 +33,14 @@ use core_types::{Level, Now};
 use core_xml::Document;
 
 impl Controller {
-    /// Asks the executor what is under way, and requests the cluster's options; their answer ends the startup. After a
-    /// crash, also clears the node's `shutdown` attribute, which the attribute daemon may have kept from the last controller.
+    /// Asks the executor what is under way, and requests the cluster's options; their answer ends the startup.
     pub fn handle_start(&mut self, now: Now) {
         self.handle_step(now, |parts, context| {
             parts.executor.ask_for_running(&context.own.name, None, context);
             if context.settings.is_restarted {
                 context.call_cib(Call::Evidence, query(None, CallOptions::empty()));
-                withdraw_stop_request(&context.own.name, context);
             }
+            parts.stop.handle_start(context);
             read_options(context);
         });
     }

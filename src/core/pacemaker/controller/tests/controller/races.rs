@@ -213,6 +213,25 @@ fn only_a_restarted_controller_deletes_the_shutdown_attribute() {
     }
 }
 
+/// An attribute daemon that starts after the DC has set the attribute would remove it again.
+#[test]
+fn a_controller_that_stops_right_after_its_start_sets_the_shutdown_attribute_itself() {
+    for seconds in [0, 2] {
+        let mut cluster = Cluster::of(&[1, 2]);
+        cluster.start(3, false);
+        cluster.report_members(&ALL);
+        cluster.report_controllers(&ALL);
+        cluster.run_until_idle();
+        cluster.pass_seconds(seconds);
+
+        // The DC does not get the request, so only the node can set the attribute.
+        cluster.isolated.insert(3);
+        cluster.with(3, Controller::handle_stop);
+        cluster.run_until_idle();
+        assert_eq!(cluster.attributes.contains_key("shutdown"), seconds == 0);
+    }
+}
+
 #[test]
 fn the_dc_withdraws_the_request_of_a_controller_that_dies_while_it_stops() {
     for is_replaced in [false, true] {
