@@ -4,6 +4,7 @@ use super::{
     AGENT, Cluster, LONG_TIMEOUT, SHORT_TIMEOUT, TIMEOUT, await_power_switch, configure, kills::kill_and_await_restart,
     restore_host,
 };
+use crate::lan::host_name;
 use std::{thread, time::Duration};
 
 const TARGET: usize = 2;
@@ -39,7 +40,17 @@ fn fence(cluster: &mut Cluster, from: usize, cuts: usize) -> Result<(), String> 
     let before = cluster.power.power_cuts().len();
     cluster.run_checked(from, LONG_TIMEOUT, &FENCE)?;
     let done = cluster.power.power_cuts().len() - before;
-    if done >= cuts { restore_host(cluster, TARGET) } else { Err(format!("{done} power cuts, and not {cuts}")) }
+    if done >= cuts { restore_target(cluster) } else { Err(format!("{done} power cuts, and not {cuts}")) }
+}
+
+/// Boots the target when the DC is idle. If the DC has noticed the loss before the result, its own fencing would hit the boot.
+fn restore_target(cluster: &mut Cluster) -> Result<(), String> {
+    let is_idle = |cluster: &Cluster, host| {
+        let output = cluster.run(host, SHORT_TIMEOUT, &["crmadmin", "--status", &host_name(host)]);
+        output.is_ok_and(|output| output.stdout.contains("S_IDLE"))
+    };
+    cluster.wait_until(TIMEOUT, "the DC is idle", |cluster| (0..TARGET).any(|host| is_idle(cluster, host)))?;
+    restore_host(cluster, TARGET)
 }
 
 /// Removes all fencing levels, then stops and deletes the devices in `names`, which spaces separate.

@@ -2,7 +2,8 @@
 
 use super::{
     AGENT, Cluster, LONG_TIMEOUT, SHORT_TIMEOUT, TIMEOUT, await_power_switch, configure, crm_resource, find_dc,
-    host_name, kills::kill_and_await_restart, locate_resource, members, move_to, remove_resources, run_script,
+    handover::await_calm, host_name, kills::kill_and_await_restart, locate_resource, members, move_to,
+    remove_resources, run_script,
 };
 use std::{thread, time::Duration};
 
@@ -132,7 +133,8 @@ pub(super) fn move_connection(cluster: &mut Cluster) -> Result<(), String> {
     cluster.run_checked(cluster.remote(), SHORT_TIMEOUT, &["rm", STATE])?;
     cluster.wait_until(TIMEOUT, "the resource recovered", |cluster| resource_start_stamp(cluster).is_ok())?;
     await_status(cluster, &[&format!("{RESOURCE}: migration-threshold=1000000 fail-count=1")])?;
-    crm_resource(cluster, &["--resource", RESOURCE, "--cleanup"])
+    crm_resource(cluster, &["--resource", RESOURCE, "--cleanup"])?;
+    await_calm(cluster, 0)
 }
 
 /// Kills the controller that has the connection. The remote node must be online again, its resource must keep running,
