@@ -5,6 +5,7 @@ use super::{
     handover::await_calm, host_name, kills::kill_and_await_restart, locate_resource, members, move_to,
     remove_resources, run_script,
 };
+use crate::cluster::Part;
 use std::{thread, time::Duration};
 
 /// Name of the remote node and of its connection, and that of the guest.
@@ -142,8 +143,14 @@ pub(super) fn move_connection(cluster: &mut Cluster) -> Result<(), String> {
 pub(super) fn kill_controller(cluster: &mut Cluster) -> Result<(), String> {
     let (before, owner, cuts) =
         (resource_start_stamp(cluster)?, locate_resource(cluster, REMOTE)?, cluster.power.power_cuts().len());
+    // Debian's DC fences a node whose controller is not back by its next plan, which is a matter of milliseconds.
+    if !cluster.builds[find_dc(cluster)?].member.has(Part::CONTROLLER) {
+        run_script(cluster, 0, "crm_attribute --name transition-delay --update 2s")?;
+        await_calm(cluster, 0)?;
+    }
     kill_and_await_restart(cluster, owner, "pacemaker-controld")?;
     check_resource_undisturbed(cluster, &before)?;
+    run_script(cluster, 0, "crm_attribute --name transition-delay --delete")?;
     await_status(cluster, &[&format!("Node {REMOTE}: online")])?;
     let place = cluster.run_checked(0, SHORT_TIMEOUT, &["crm_resource", "--resource", RESOURCE, "--locate"])?;
     if cluster.power.power_cuts().len() > cuts {
