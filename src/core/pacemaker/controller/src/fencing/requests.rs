@@ -51,6 +51,7 @@ impl Fencing {
 
     /// Handles the loss of the fencer: the requests that it had have failed.
     pub(crate) fn handle_fencer_lost(&mut self, context: &mut Context) {
+        self.has_lost_fencer = true;
         let requests = &mut self.requests;
         requests.is_connected = false;
         requests.calls.clear();

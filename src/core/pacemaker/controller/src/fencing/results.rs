@@ -89,7 +89,7 @@ impl Fencing {
             context.log(if is_done { Level::Notice } else { Level::Error }, FUNCTION, text);
             return;
         }
-        if is_done && context.is_local_node(&target) && can_continue_after_fencing(details, context) {
+        if is_done && context.is_local_node(&target) && self.can_continue_after_fencing(details, context) {
             return join_after_fencing(context);
         }
         if is_done && context.is_local_node(&target) {
@@ -156,16 +156,17 @@ impl Fencing {
             record_fenced(&name, context);
         }
     }
-}
 
-/// Returns whether a report that this node was fenced is about its previous boot, so that the controller need not exit.
-fn can_continue_after_fencing(fencing: &Details, context: &mut Context) -> bool {
-    // A node that was only cut off was absent, too. It has seen its peers go, and may have lost its disks instead of its power.
-    let has_started_since = fencing.was_absent && !context.peers.has_lost_any();
-    let is_first = !context.settings.is_restarted && !context.settings.has_run_since_boot;
-    let is_new = is_first && (!context.has_joined || has_started_since);
+    /// Returns whether a report that this node was fenced is about its previous boot, so that the controller need not exit.
+    fn can_continue_after_fencing(&self, fencing: &Details, context: &mut Context) -> bool {
+        // A node also counts as absent if it was only cut off, or its fencer was restarting. It has then seen its peers or its
+        // fencer go, and may have lost its disks instead of its power.
+        let has_started_since = fencing.was_absent && !context.peers.has_lost_any() && !self.has_lost_fencer;
+        let is_first = !context.settings.is_restarted && !context.settings.has_run_since_boot;
+        let is_new = is_first && (!context.has_joined || has_started_since);
 
-    is_new && context.depart(Departure::EarlierBootWasFenced, &context.own.name)
+        is_new && context.depart(Departure::EarlierBootWasFenced, &context.own.name)
+    }
 }
 
 /// Handles the end of a fencing that was about this node's previous boot. The DC may have recorded that the node has not joined.

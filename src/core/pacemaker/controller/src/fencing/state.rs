@@ -75,4 +75,6 @@ pub(crate) struct Fencing {
     pub(super) unguarded: BTreeSet<NodeName>,
     /// Whether there has ever been a connection to the fencer.
     pub(super) has_connected: bool,
+    /// Whether a connection to the fencer has ever ended.
+    pub(super) has_lost_fencer: bool,
 }

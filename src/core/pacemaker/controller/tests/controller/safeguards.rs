@@ -224,6 +224,17 @@ fn earlier_boot_was_fenced_leaves_a_node_that_was_only_cut_off_to_exit() {
     assert_eq!(exits_after_return(Absence::RestartedStack), [true, true]);
 }
 
+#[test]
+fn earlier_boot_was_fenced_leaves_a_node_whose_fencer_has_restarted_to_exit() {
+    let exits = on_and_off(Departure::EarlierBootWasFenced, |cluster| {
+        cluster.with(3, Controller::handle_fencer_lost);
+        cluster.with(3, Controller::handle_fencer_connected);
+        cluster.report_fencing("n3", "user", true, true);
+        cluster.exits == [3]
+    });
+    assert_eq!(exits, [true, true]);
+}
+
 /// Lets these nodes find that they lack their watchdogs. Returns whether node 3 exits without stopping `db`.
 fn abandons_resource(unguarded: &[u32]) -> [bool; 2] {
     on_and_off(Departure::UnguardedNodesStopCleanly, |cluster| {
