@@ -1,3 +1,3 @@
 crm_standby --update on
-crm_resource --wait
+crm_resource --wait --timeout 300s
 apt-get purge -qy 'systole-*'

@@ -21,6 +21,11 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(3600);
 pub(super) const QUIET_PERIOD: Duration = Duration::from_millis(200);
 /// Time after which the state is checked although the CIB keeps changing. Also the time that the DC has for an answer.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
+/// Time after which an empty plan is enough, although the CIB changes or the DC plans. Upstream's DC sleeps for a second after most
+/// changes, so one change a second keeps it from ever being idle.
+const PATIENCE: Duration = Duration::from_secs(5);
+/// The state of a DC that waits for its scheduler, and runs no actions.
+const PLANNING: &str = "S_POLICY_ENGINE";
 /// The state of a DC that waits for the results of actions.
 const IN_TRANSITION: &str = "S_TRANSITION_ENGINE";
 pub(super) const LOST: &str = "Could not obtain the current CIB";
@@ -72,25 +77,27 @@ impl Waiter {
     }
 
     /// Returns whether the DC is idle, or may only wait for a delayed monitor. That of another host's cluster cannot be asked.
-    fn is_idle(&mut self, cib: &mut Cib) -> Outcome<bool> {
+    fn is_idle(&mut self, cib: &mut Cib, may_plan: bool) -> Outcome<bool> {
         match cib.is_local().then(|| nodes::ping(None, CHECK_INTERVAL, self.release)) {
             None => Ok(true),
             Some(Err(error)) if error == Errno::EACCES.into() => Err(error).or_fail("Could not connect to controller"),
             // during an election, or while the controller restarts, nobody answers
             Some(Err(_)) => Ok(false),
             Some(Ok(pong)) if pong.state == IN_TRANSITION => Ok(forecast::has_delayed_monitor(&self.status(cib)?)),
-            Some(Ok(pong)) => Ok(pong.is_idle()),
+            Some(Ok(pong)) => Ok(pong.is_idle() || may_plan && pong.state == PLANNING),
         }
     }
 
-    /// Waits until nothing is planned or running, the DC is idle, and the CIB is quiet. Returns the state then.
+    /// Waits until nothing is planned or running, the DC is idle, and the CIB is quiet; see also [`PATIENCE`]. Returns the state then.
     pub(super) fn settle(&mut self, cib: &mut Cib, output: &mut Output) -> Outcome<Status> {
         output.flush();
+        let begin = Instant::now();
         loop {
             let latest = self.deadline.min(Instant::now() + CHECK_INTERVAL);
             while self.changes(cib, QUIET_PERIOD)? && Instant::now() < latest {}
-            let (is_idle, is_late) = (self.is_idle(cib)?, Instant::now() >= self.deadline);
-            let is_quiet = !self.changes(cib, Duration::ZERO)? || Instant::now() >= latest;
+            let is_impatient = begin.elapsed() >= PATIENCE;
+            let (is_idle, is_late) = (self.is_idle(cib, is_impatient)?, Instant::now() >= self.deadline);
+            let is_quiet = !self.changes(cib, Duration::ZERO)? || Instant::now() >= latest || is_impatient;
             if !(is_idle && is_quiet || is_late) {
                 continue;
             }

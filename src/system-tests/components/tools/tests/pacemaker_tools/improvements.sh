@@ -47,6 +47,13 @@ waits() {
   touch /run/mark
   exits 0 crm_resource -r i -N n1 --restart
   holds 'find /run -name "Dummy-i.state" -newer /run/mark | grep . && ! cibadmin -Q | grep cli-ban'
+  # a DC that never finishes planning does not hold the tool up if there is nothing to do
+  crm_resource --wait
+  pkill -STOP pacemaker-sched
+  attrd_updater -n busy -U 1
+  await 'crmadmin -S n1 | grep S_POLICY_ENGINE'
+  exits 0 crm_resource --wait -T 30s
+  pkill -CONT pacemaker-sched
 }
 
 monitors() {
