@@ -22,6 +22,9 @@ use std::time::Duration;
 
 /// Time in which a controller that was lost can return before its node is fenced. pacemakerd starts it again at once.
 const RETURN_TIME: Duration = Duration::from_secs(3);
+/// Without that safeguard, the time until the next plan. Upstream's DC sleeps as long after it has recorded a loss, so a controller
+/// that is restarted at once usually escapes fencing there.
+const PAUSE: Duration = Duration::from_secs(1);
 /// Time in which a controller that has returned must answer the offer to join. Further restarts do not extend it.
 pub(crate) const READY_TIMEOUT: Duration = Duration::from_secs(15);
 
@@ -104,15 +107,17 @@ pub(crate) fn lose_controller(id: u32, leadership: &Leadership, context: &mut Co
     peer.mark_offline();
 
     let name = peer.name().to_owned();
-    let has_crashed =
-        peer.health() == Health::Crashed && context.options.safeguards.is_on(Departure::ControllersMayReturn);
+    let has_crashed = peer.health() == Health::Crashed;
     context.remote_nodes.record_lost_host(&name, context.now.monotonic);
     context.decide(Decision::RemoveController(name.clone()));
     context.log(Level::Info, "peer_update_callback", format!("Node {name} is no longer a peer"));
     let has_lost_leader = leadership.dc().is_some_and(|dc| dc.is_named(&name));
-    if has_crashed {
+    if has_crashed && context.options.safeguards.is_on(Departure::ControllersMayReturn) {
         context.start_timer(Timer::Return(id), RETURN_TIME);
     } else {
+        if has_crashed {
+            context.start_timer(Timer::Pause(id), PAUSE);
+        }
         context.decide(Decision::DeclareLost(id));
     }
     if has_lost_leader && !context.leads {
@@ -163,6 +168,7 @@ pub(crate) fn handle_member_change(id: u32, run: &Run, context: &mut Context) {
         peer.reset_health();
         accept_stop_request(id, context);
         context.stop_timer(Timer::Ready(id));
+        context.stop_timer(Timer::Pause(id));
         if context.may_return(id) {
             context.stop_timer(Timer::Return(id));
             context.decide(Decision::DeclareLost(id));

@@ -214,7 +214,7 @@ fn find_doubts(cib: &Document, in_flight: &InFlight, context: &mut Context) -> V
 fn awaits_nodes(context: &Context) -> bool {
     let may_start = context.timers.is_running(Timer::Startup)
         && context.peers.iter().any(|peer| peer.is_configured() && !peer.was_seen());
-    may_start || context.timers.running().any(|timer| matches!(timer, Timer::Return(_)))
+    may_start || context.timers.running().any(|timer| matches!(timer, Timer::Return(_) | Timer::Pause(_)))
 }
 
 /// Requests a new transition after `transition-delay`.

@@ -15,6 +15,8 @@ pub(crate) enum Timer {
     Finalization,
     /// The controller on this node has not returned.
     Return(u32),
+    /// The controller on this node has had the time that upstream's DC gives it to return.
+    Pause(u32),
     /// The controller on this node has returned, but has not answered the offer to join.
     Ready(u32),
     /// This node has joined corosync, but its controller has not followed (`node-pending-timeout`).

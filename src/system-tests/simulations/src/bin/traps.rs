@@ -53,7 +53,7 @@ const FAULT_TRAPS: [Trap; 11] = [
     Trap {
         name: "the DC does not wait for a controller that has crashed",
         file: "controller/src/membership.rs",
-        place: "if «has_crashed» {\n",
+        place: "let has_crashed = «peer.health() == Health::Crashed»;",
         wrong: "false",
     },
     Trap {

@@ -365,7 +365,7 @@ impl Controller {
             Timer::History => self.step(|parts, context| parts.run.abort_transition(ATTRIBUTES, context)),
             Timer::Quorum => self.step(|parts, context| parts.run.abort_transition("Quorum gained", context)),
             // A waiting plan continues after every event.
-            Timer::Startup => {}
+            Timer::Startup | Timer::Pause(_) => {}
             Timer::Scheduler => {
                 self.log(Level::Critical, "controld_sched_timeout", "The scheduler did not answer in time");
                 self.exit(exit::FATAL);

@@ -24,18 +24,25 @@ fn is_fencing_planned(cluster: &Cluster) -> bool {
     cluster.plan_request.is_some() && cluster.is_unclean(3)
 }
 
+/// Restarts the controller of node 3 some seconds after its crash. Returns whether the node is fenced.
+fn restart_after(seconds: u64, cluster: &mut Cluster) -> bool {
+    cluster.run(&[]);
+    cluster.report_controllers(&[1, 2]);
+    cluster.pass_seconds(seconds);
+    let was_planned = is_fencing_planned(cluster);
+
+    cluster.restart(3);
+    was_planned || is_fencing_planned(cluster)
+}
+
 #[test]
 fn controllers_may_return_prevents_the_fencing_of_a_node_whose_controller_restarts() {
-    let is_fenced = on_and_off(Departure::ControllersMayReturn, |cluster| {
-        cluster.run(&[]);
-        cluster.report_controllers(&[1, 2]);
-        cluster.pass_seconds(1);
-        let was_planned = is_fencing_planned(cluster);
+    assert_eq!(on_and_off(Departure::ControllersMayReturn, |cluster| restart_after(1, cluster)), [false, true]);
+}
 
-        cluster.restart(3);
-        was_planned || is_fencing_planned(cluster)
-    });
-    assert_eq!(is_fenced, [false, true]);
+#[test]
+fn a_controller_that_restarts_at_once_needs_no_safeguard_as_with_upstream() {
+    assert_eq!(on_and_off(Departure::ControllersMayReturn, |cluster| restart_after(0, cluster)), [false, false]);
 }
 
 #[test]
