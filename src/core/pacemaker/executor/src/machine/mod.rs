@@ -106,14 +106,18 @@ struct Resource {
 impl Resource {
     /// Keeps the activation up to date. One that has failed may still have had its effect.
     fn record_result(&mut self, operation: &Operation) {
-        match operation.requested_action() {
-            action @ ("start" | "promote" | "migrate_from") => {
-                self.activation =
-                    operation.user_data.clone().map(|user_data| Activation { action: action.to_owned(), user_data });
-            }
-            "stop" if operation.code == ocf::OK => self.activation = None,
-            _ => {}
-        }
+        // After this daemon's restart, only a probe shows that the resource is active.
+        let is_discovery = operation.is_probe() && self.activation.is_none();
+        let action = match (operation.requested_action(), operation.code) {
+            (action @ ("start" | "promote" | "migrate_from"), _) => Some(action),
+            (_, ocf::OK | ocf::DEGRADED) if is_discovery => Some("start"),
+            (_, ocf::PROMOTED | ocf::DEGRADED_PROMOTED) if is_discovery => Some("promote"),
+            ("stop", ocf::OK) => None,
+            _ => return,
+        };
+        self.activation = action
+            .zip(operation.user_data.clone())
+            .map(|(action, user_data)| Activation { action: action.to_owned(), user_data });
     }
 
     fn is_fence_device(&self) -> bool {

@@ -96,7 +96,8 @@ pub fn information(code: i32, call: i32, resource: Option<Registration<'_>>) -> 
     reply
 }
 
-/// The last start, promotion or `migrate_from` of a resource that has not been stopped since. Only Systole's executor lists it.
+/// The last start, promotion or `migrate_from` of a resource that has not been stopped since. Without one, a probe that has found
+/// the resource active counts as its start or promotion. Only Systole's executor lists it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Activation {
     /// Action of the agent.
