@@ -48,8 +48,15 @@ impl Executor {
     }
 
     /// Removes the resources from their executors whose deletions no longer wait for an operation. The connection to a remote
-    /// node stays as it is, and only its history is removed.
+    /// node stays as it is, and only its history is removed. Answers the deletions whose histories are gone.
     pub(crate) fn continue_deletions(&mut self, context: &mut Context) {
+        let is_erased =
+            |phase| phase == Phase::Erasing && !context.calls.has(|call| matches!(call, cib::Call::Delete(_)));
+        let erased: Vec<_> = self.deletions.0.extract_if(.., |_, (_, phase)| is_erased(*phase)).collect();
+        for (_, (request, _)) in erased {
+            self.answer_request(request, (ocf::OK, ExecStatus::Done), context);
+        }
+
         let waiting = self.deletions.0.iter().filter(|(_, (_, phase))| *phase == Phase::Waiting);
         let waiting: Vec<(u32, Operation)> =
             waiting.map(|(number, (request, _))| (*number, request.operation.clone())).collect();
@@ -88,6 +95,10 @@ impl Executor {
         }
         if request.requester.part != part::TRANSITION {
             update_last_refresh(&resource, context);
+        } else if is_done {
+            // The DC plans as soon as it has the answer, and must not find the old history then.
+            self.deletions.0.insert(number, (request, Phase::Erasing));
+            return;
         }
         let result = if is_done { (ocf::OK, ExecStatus::Done) } else { (ocf::UNKNOWN_ERROR, ExecStatus::Error) };
         self.answer_request(request, result, context);

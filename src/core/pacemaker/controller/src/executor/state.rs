@@ -99,6 +99,8 @@ pub(super) enum Phase {
     Waiting,
     /// The executor removes the resource.
     Removing,
+    /// The CIB manager deletes the history.
+    Erasing,
 }
 
 /// The deletions in progress, by number.
@@ -112,9 +114,11 @@ impl Deletions {
         allowed.any(|(request, _)| request.operation.is_for(&operation.node, &operation.resource))
     }
 
-    /// Returns the numbers of the deletions on a node.
+    /// Returns the numbers of the deletions that still need a node's executor.
     pub(super) fn numbers_on(&self, node: &str) -> Vec<u32> {
-        self.0.iter().filter(|(_, (request, _))| request.operation.node == node).map(|(number, _)| *number).collect()
+        let open =
+            self.0.iter().filter(|(_, (request, phase))| request.operation.node == node && *phase != Phase::Erasing);
+        open.map(|(number, _)| *number).collect()
     }
 }
 

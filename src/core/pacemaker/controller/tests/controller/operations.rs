@@ -55,6 +55,21 @@ fn a_refresh_waits_for_the_running_operation_and_later_ones_wait_for_the_refresh
 }
 
 #[test]
+fn a_deletion_that_the_dc_has_ordered_ends_only_when_the_cib_manager_has_answered() {
+    for (loses_changes, state) in [(true, State::Running), (false, State::Planning)] {
+        let mut cluster = with_db();
+        cluster.order(&[operation("db_delete_0", 2, "")]);
+        // The dry run must still get its answer.
+        while cluster.executors.registered.contains(&(2, "db".to_owned())) {
+            cluster.run_steps(1);
+        }
+        cluster.loses_changes = loses_changes;
+        cluster.run_until_idle();
+        assert_eq!(cluster.state(1), state);
+    }
+}
+
+#[test]
 fn each_of_two_refreshes_in_one_second_starts_a_transition() {
     let mut cluster = with_db();
     cluster.run(&[operation("web_start_0", 2, "")]);

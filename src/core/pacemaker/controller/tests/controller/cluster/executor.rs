@@ -24,7 +24,7 @@ pub(crate) struct Run {
 
 #[derive(Default)]
 pub(crate) struct Executors {
-    registered: BTreeSet<(u32, String)>,
+    pub(crate) registered: BTreeSet<(u32, String)>,
     /// All operations so far.
     pub(crate) runs: Vec<Run>,
     /// The agents of all registrations so far.
