@@ -13,7 +13,8 @@ pub struct Now {
     pub epoch: i64,
     /// Nanoseconds since the start of the second [`Now::epoch`].
     pub epoch_nanos: u32,
-    /// User CPU time of the process, which is its age in elections.
+    /// CPU time of the process, which is its age in elections. Upstream counts only the user time. Linux estimates that share from
+    /// timer ticks, of which our daemons get too few: chance would decide whether the leader stays.
     pub cpu_time: Duration,
     /// Random bits for the fencer's delays and ids.
     pub random: u128,

@@ -2,7 +2,7 @@
 
 use nix::errno::Errno;
 use nix::fcntl::{OFlag, open};
-use nix::sys::resource::{Resource, UsageWho, getrlimit, getrusage};
+use nix::sys::resource::{Resource, getrlimit};
 use nix::sys::stat::Mode;
 use nix::unistd::{
     ForkResult, User, dup2_stderr, dup2_stdin, dup2_stdout, fork, geteuid, initgroups, setgid, setsid, setuid,
@@ -51,12 +51,9 @@ pub fn descriptor_limit() -> Result<u64, Errno> {
     getrlimit(Resource::RLIMIT_NOFILE).map(|(soft, _)| soft)
 }
 
-/// Returns the process's user CPU time (getrusage(2)).
+/// Returns the CPU time of the process, with that in the kernel (clock_gettime(2)).
 pub fn cpu_time() -> Duration {
-    let Ok(usage) = getrusage(UsageWho::RUSAGE_SELF) else { return Duration::ZERO };
-    let time = usage.user_time();
-    let seconds = Duration::from_secs(time.tv_sec().unsigned_abs());
-    seconds + Duration::from_micros(time.tv_usec().unsigned_abs())
+    nix::time::ClockId::CLOCK_PROCESS_CPUTIME_ID.now().map_or(Duration::ZERO, Duration::from)
 }
 
 /// Returns the CPU time of the calling thread, with that in the kernel (clock_gettime(2)).
