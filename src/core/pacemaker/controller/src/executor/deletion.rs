@@ -50,11 +50,12 @@ impl Executor {
     /// Removes the resources from their executors whose deletions no longer wait for an operation. The connection to a remote
     /// node stays as it is, and only its history is removed. Answers the deletions whose histories are gone.
     pub(crate) fn continue_deletions(&mut self, context: &mut Context) {
-        let is_erased =
-            |phase| phase == Phase::Erasing && !context.calls.has(|call| matches!(call, cib::Call::Delete(_)));
-        let erased: Vec<_> = self.deletions.0.extract_if(.., |_, (_, phase)| is_erased(*phase)).collect();
-        for (_, (request, _)) in erased {
-            self.answer_request(request, (ocf::OK, ExecStatus::Done), context);
+        let is_deleting = || context.calls.has(|call| matches!(call, cib::Call::Delete(_)));
+        let erased = self.deletions.0.iter().filter(|(_, (_, phase))| *phase == Phase::Erasing && !is_deleting());
+        for number in erased.map(|(number, _)| *number).collect::<Vec<u32>>() {
+            if let Some((request, _)) = self.deletions.0.remove(&number) {
+                self.answer_request(request, (ocf::OK, ExecStatus::Done), context);
+            }
         }
 
         let waiting = self.deletions.0.iter().filter(|(_, (_, phase))| *phase == Phase::Waiting);
