@@ -77,14 +77,14 @@ impl Waiter {
     }
 
     /// Returns whether the DC is idle, or may only wait for a delayed monitor. That of another host's cluster cannot be asked.
-    fn is_idle(&mut self, cib: &mut Cib, may_plan: bool) -> Outcome<bool> {
+    fn is_idle(&mut self, cib: &mut Cib, is_planning_enough: bool) -> Outcome<bool> {
         match cib.is_local().then(|| nodes::ping(None, CHECK_INTERVAL, self.release)) {
             None => Ok(true),
             Some(Err(error)) if error == Errno::EACCES.into() => Err(error).or_fail("Could not connect to controller"),
             // during an election, or while the controller restarts, nobody answers
             Some(Err(_)) => Ok(false),
             Some(Ok(pong)) if pong.state == IN_TRANSITION => Ok(forecast::has_delayed_monitor(&self.status(cib)?)),
-            Some(Ok(pong)) => Ok(pong.is_idle() || may_plan && pong.state == PLANNING),
+            Some(Ok(pong)) => Ok(pong.is_idle() || is_planning_enough && pong.state == PLANNING),
         }
     }
 
@@ -95,9 +95,9 @@ impl Waiter {
         loop {
             let latest = self.deadline.min(Instant::now() + CHECK_INTERVAL);
             while self.changes(cib, QUIET_PERIOD)? && Instant::now() < latest {}
-            let is_impatient = begin.elapsed() >= PATIENCE;
-            let (is_idle, is_late) = (self.is_idle(cib, is_impatient)?, Instant::now() >= self.deadline);
-            let is_quiet = !self.changes(cib, Duration::ZERO)? || Instant::now() >= latest || is_impatient;
+            let has_waited_long = begin.elapsed() >= PATIENCE;
+            let (is_idle, is_late) = (self.is_idle(cib, has_waited_long)?, Instant::now() >= self.deadline);
+            let is_quiet = !self.changes(cib, Duration::ZERO)? || Instant::now() >= latest || has_waited_long;
             if !(is_idle && is_quiet || is_late) {
                 continue;
             }

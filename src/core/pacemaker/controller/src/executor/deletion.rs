@@ -51,9 +51,8 @@ impl Executor {
     /// node stays as it is, and only its history is removed. Answers the deletions whose histories are gone.
     pub(crate) fn continue_deletions(&mut self, context: &mut Context) {
         let is_deleting = || context.calls.has(|call| matches!(call, cib::Call::Delete(_)));
-        let erased = self.deletions.0.iter().filter(|(_, (_, phase))| *phase == Phase::Erasing && !is_deleting());
-        for number in erased.map(|(number, _)| *number).collect::<Vec<u32>>() {
-            if let Some((request, _)) = self.deletions.0.remove(&number) {
+        if !self.deletions.0.is_empty() && !is_deleting() {
+            for request in self.deletions.take_erasing() {
                 self.answer_request(request, (ocf::OK, ExecStatus::Done), context);
             }
         }

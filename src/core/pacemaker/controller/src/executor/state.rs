@@ -120,6 +120,14 @@ impl Deletions {
             self.0.iter().filter(|(_, (request, phase))| request.operation.node == node && *phase != Phase::Erasing);
         open.map(|(number, _)| *number).collect()
     }
+
+    /// Removes the deletions that only wait for the CIB, and returns their requests.
+    pub(super) fn take_erasing(&mut self) -> Vec<Request> {
+        let (erasing, others): (BTreeMap<_, _>, _) =
+            std::mem::take(&mut self.0).into_iter().partition(|(_, (_, phase))| *phase == Phase::Erasing);
+        self.0 = others;
+        erasing.into_values().map(|(request, _)| request).collect()
+    }
 }
 
 /// What the controller knows about the executors.
