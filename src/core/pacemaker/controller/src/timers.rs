@@ -66,6 +66,8 @@ pub(crate) enum FencingTimer {
     Unguarded,
     /// The exit of a node that was fenced while it joined.
     Exit,
+    /// The loss of the node with this id, which seems to have outlived its fencing.
+    Loss(u32),
 }
 
 /// What an operation on the connection to a remote node waits for.
@@ -119,7 +121,7 @@ impl Timers {
                     | Timer::Ready(_)
                     | Timer::Scheduler
                     | Timer::InFlight
-                    | Timer::Fencing(FencingTimer::Exit)
+                    | Timer::Fencing(FencingTimer::Exit | FencingTimer::Loss(_))
             )
         });
     }

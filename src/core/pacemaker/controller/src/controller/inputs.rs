@@ -4,7 +4,7 @@ use super::machine::Controller;
 use crate::{
     cib::{Call, query},
     diff::{ATTRIBUTES, findings},
-    fencing::join_after_fencing,
+    fencing::{join_after_fencing, record_overtaken_fencing},
     graph::Graph,
     history::Histories,
     interface::{ConnectFailure, Greeting},
@@ -88,6 +88,7 @@ impl Controller {
             let is_first = controller.peers.iter().all(|peer| !peer.is_member());
             for id in controller.step(|_, context| update_members(members, context)) {
                 controller.step(|parts, context| handle_member_change(id, &parts.run, context));
+                controller.step(|_, context| record_overtaken_fencing(id, context));
             }
             controller.step(|parts, context| parts.quorum.set_quorum(QuorumReport { is_quorate, is_first }, context));
             let from = if controller.is_leader() { part::LEADER } else { part::CONTROLLER };

@@ -5,5 +5,5 @@ mod results;
 mod state;
 mod watchdog;
 
-pub(crate) use results::join_after_fencing;
+pub(crate) use results::{join_after_fencing, record_overtaken_fencing};
 pub(crate) use state::Fencing;

@@ -240,6 +240,7 @@ impl Fencing {
             // The winner of an election makes offers to all nodes.
             FencingTimer::Exit if context.is_voting => {}
             FencingTimer::Exit => context.decide(JoinDecision::SendOffers),
+            FencingTimer::Loss(_) => {}
             FencingTimer::Watchdog => self.query_watchdog_nodes(remotes, context),
         }
     }

@@ -27,6 +27,9 @@ use std::time::Duration;
 
 /// Time for a running node to hear of its fencing and exit. All fencers get the result in the same message.
 const EXIT_DELAY: Duration = Duration::from_secs(2);
+/// Time by which the result of a fencing can overtake the report that its target is lost. They come over different connections.
+/// Corosync takes longer to notice a loss, so a node that is reported this soon was lost before the result.
+const LOSS_DELAY: Duration = Duration::from_millis(200);
 
 impl Fencing {
     pub(super) fn failures_of(&mut self, host: &str) -> &mut u32 {
@@ -120,14 +123,8 @@ impl Fencing {
         if context.leads {
             let is_own = client == context.settings.fencer_client && context.is_local_node(origin);
             let is_recorded = is_own && self.requests.covers_notification(&target);
-            let has_returned = details.was_absent
-                && context.peers.find(&target).is_some_and(|peer| peer.progress() == Progress::Confirmed);
-            if is_done && !is_recorded && has_returned && context.depart(Departure::EarlierBootWasFenced, &target) {
-                // what runs there has started since, and the node joins again. Its access to the disks may be gone
-                context.set_node_attribute(&target, UNFENCED_ATTRIBUTE, None);
-            } else if is_done && !is_recorded && record_fenced(&target, context) {
-                context.log(Level::Info, FUNCTION, format!("External fencing operation from {client} fenced {target}"));
-                context.abort_transition("External Fencing Operation");
+            if is_done && !is_recorded {
+                handle_external_fencing(&target, client, details.was_absent, context);
             }
             return;
         }
@@ -167,6 +164,34 @@ impl Fencing {
 
         is_new && context.depart(Departure::EarlierBootWasFenced, &context.own.name)
     }
+}
+
+/// As the DC, records a fencing that no request of its own covers, unless the node has returned and joined since it began.
+fn handle_external_fencing(target: &NodeName, client: &str, was_absent: bool, context: &mut Context) {
+    let joined = context.peers.find(target).filter(|peer| peer.progress() == Progress::Confirmed);
+    if let Some(id) = joined.filter(|_| was_absent).map(|peer| peer.id())
+        && context.depart(Departure::EarlierBootWasFenced, target)
+    {
+        // what runs there has started since, and the node joins again. Its access to the disks may be gone
+        context.set_node_attribute(target, UNFENCED_ATTRIBUTE, None);
+        context.start_timer(Timer::Fencing(FencingTimer::Loss(id)), LOSS_DELAY);
+    } else if record_fenced(target, context) {
+        let text = format!("External fencing operation from {client} fenced {target}");
+        context.log(Level::Info, "handle_fence_notification", text);
+        context.abort_transition("External Fencing Operation");
+    }
+}
+
+/// Records the fencing of a node that has left corosync's membership, if the result came just before. The node had then
+/// joined before it was fenced, and not after.
+pub(crate) fn record_overtaken_fencing(id: u32, context: &mut Context) {
+    let timer = Timer::Fencing(FencingTimer::Loss(id));
+    let lost = context.peers.get(id).filter(|peer| !peer.is_present() && context.timers.is_running(timer));
+    let Some(name) = lost.map(|peer| peer.name().clone()) else { return };
+
+    context.stop_timer(timer);
+    record_fenced(&name, context);
+    context.abort_transition("External Fencing Operation");
 }
 
 /// Handles the end of a fencing that was about this node's previous boot. The DC may have recorded that the node has not joined.

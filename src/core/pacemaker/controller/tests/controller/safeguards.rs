@@ -242,6 +242,27 @@ fn earlier_boot_was_fenced_leaves_a_node_whose_fencer_has_restarted_to_exit() {
     assert_eq!(exits, [true, true]);
 }
 
+/// Lets node 3 join during its fencing, and reports its loss some seconds after the result. Returns whether it is fenced again.
+fn is_fenced_again_after(seconds: u64) -> [bool; 2] {
+    on_and_off(Departure::EarlierBootWasFenced, |cluster| {
+        cluster.isolated.insert(3);
+        cluster.report_fencing("n3", "user", true, true);
+        cluster.pass_seconds(seconds);
+        cluster.power_off(3);
+        is_fencing_planned(cluster)
+    })
+}
+
+#[test]
+fn earlier_boot_was_fenced_prevents_trust_in_a_node_that_is_lost_after_its_return() {
+    assert_eq!(is_fenced_again_after(1), [true, false]);
+}
+
+#[test]
+fn earlier_boot_was_fenced_leaves_a_node_that_joined_before_it_lost_its_power_alone() {
+    assert_eq!(is_fenced_again_after(0), [false, false]);
+}
+
 /// Lets these nodes find that they lack their watchdogs. Returns whether node 3 exits without stopping `db`.
 fn abandons_resource(unguarded: &[u32]) -> [bool; 2] {
     on_and_off(Departure::UnguardedNodesStopCleanly, |cluster| {

@@ -39,7 +39,7 @@ impl Cluster {
         let report = Report { fencing, delegate: None, merged: false, is_final: true, result };
         for node in ALL {
             let mut notification = fencer::fenced(&report);
-            if was_absent && node == 3 {
+            if was_absent {
                 fencer::mark_absent(&mut notification);
             }
             self.with(node, |controller, now| controller.handle_fencer_message(&notification, now));
