@@ -2,6 +2,7 @@
 
 use core_scheduler::{Plan, Settings, schedule};
 use core_status::{Input, RscFlags, Status};
+use core_types::Release;
 use core_values::DateTime;
 use core_xml::{Document, Form, Limits};
 
@@ -43,8 +44,12 @@ fn cib(nodes: &str, state: &str, history: &str) -> String {
 }
 
 fn plan(cib: &str) -> Plan {
+    plan_as(Release::OLDEST, cib)
+}
+
+fn plan_as(release: Release, cib: &str) -> Plan {
     let cib = Document::parse(cib, Limits::default()).unwrap();
-    let input = Input::new(cib, DateTime::from_timestamp(NOW), core_types::Release::OLDEST);
+    let input = Input::new(cib, DateTime::from_timestamp(NOW), release);
     schedule(Status::read(input), Settings::default())
 }
 
@@ -266,4 +271,24 @@ fn a_failed_start_expires_only_after_its_stop() {
 fn with_failure_timeout(history: &str) -> String {
     let timeout = "<meta_attributes id='e'><nvpair id='t' name='failure-timeout' value='60s'/></meta_attributes>";
     cib(NODE, ONLINE, history).replace("</operations>", &format!("</operations>{timeout}"))
+}
+
+#[test]
+fn a_pending_node_keeps_a_further_instance_from_starting_only_since_2_1_6() {
+    let states = [
+        state_with("id='1' uname='n1'", WEB, &entry("last_0", "start", 1, 0, NOW - 900, ONCE)),
+        state_with("id='2' uname='n2'", WEB, ""),
+        "<node_state id='3' uname='n3' in_ccm='true' crmd='offline' join='down' expected='down'/>".to_owned(),
+    ];
+    let resources = format!("<clone id='webs'><primitive {WEB}/></clone><primitive id='d' class='stonith' type='f'/>");
+    let cib = cib_with("stonith-enabled", &resources, &states)
+        .replace("<nvpair id='s' name='stonith-enabled' value='false'/>", "")
+        .replace("</nodes>", "<node id='3' uname='n3'/></nodes>");
+
+    for (release, is_blocked) in [("2.1.5", false), ("2.1.6", true)] {
+        let mut plan = plan_as(release.parse().unwrap(), &cib);
+        let _graph = plan.write_graph(0);
+        let start = plan.summary().into_iter().find(|line| line.contains("Start") && line.contains("web:1")).unwrap();
+        assert_eq!(start.contains("blocked"), is_blocked, "{release}: {start}");
+    }
 }

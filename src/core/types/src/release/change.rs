@@ -230,6 +230,8 @@ changes! {
     OrderedInstancesWaitForAll: [2, 1, 7];
     /// A cloned fence device waits for the probes of all instances, as other clones do.
     ClonedDevicesAreProbedAlike: [2, 1, 6];
+    /// A probe that cannot run keeps all inactive instances of its clone from starting, even if its own instance is active.
+    InactiveInstancesAwaitAllProbes: [2, 1, 6];
     /// The kind of an order between sets follows from the first set's action.
     SetsOrderByFirstAction: [2, 1, 6];
     /// An asymmetric order blocks a required stop even if the resource seems stopped.

@@ -51,9 +51,10 @@ fn hold_inactive_instances(draft: &mut Draft, probe: ActionId, link: Link) {
     };
     let clone = draft[probe].rsc.map(|rsc| status.resources.top_level(rsc)).filter(|top| status[*top].has_instances());
     let Some(clone) = clone.filter(|clone| starts_in(&draft[link.then]) == Some((*clone, *clone))) else { return };
+    let is_active = draft[probe].rsc.is_some_and(|rsc| !status[rsc].running_on.is_empty());
     if draft[probe].is_runnable()
         || link.original.contains(OrderFlags::NEEDS_FIRST)
-        || !status.has(Change::LeftoverMonitorsAreHarmless)
+        || (is_active && !status.has(Change::InactiveInstancesAwaitAllProbes))
     {
         return;
     }
