@@ -152,7 +152,15 @@ pub(super) fn kill_controller(cluster: &mut Cluster) -> Result<(), String> {
     check_resource_undisturbed(cluster, &before)?;
     run_script(cluster, 0, "crm_attribute --name transition-delay --delete")?;
     await_status(cluster, &[&format!("Node {REMOTE}: online")])?;
-    let place = cluster.run_checked(0, SHORT_TIMEOUT, &["crm_resource", "--resource", RESOURCE, "--locate"])?;
+
+    // A new connection erases the remote node's history, so the resource has no place until its probe.
+    let locate = ["crm_resource", "--resource", RESOURCE, "--locate"];
+    let mut place = String::new();
+    cluster.wait_until(TIMEOUT, "a place of the resource", |cluster| {
+        place = cluster.run_checked(0, SHORT_TIMEOUT, &locate).unwrap_or_default();
+        !place.trim().is_empty()
+    })?;
+    check_resource_undisturbed(cluster, &before)?;
     if cluster.power.power_cuts().len() > cuts {
         return Err("a node was fenced".to_owned());
     }
