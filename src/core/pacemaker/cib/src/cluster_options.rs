@@ -40,8 +40,8 @@ pub const IPC_LIMIT: ClusterOption = ClusterOption {
     kind: "integer",
     default: c"500",
     short: "How many unread events another daemon may have before it is disconnected",
-    long: "Large clusters may need more, about one for each resource on each node. The log line \"Evicting client\" \
-           with the process id of a daemon shows that the limit is too low.",
+    long: "It applies only to a daemon that has read nothing for 20 s. The log line \"Evicting client\" with the \
+           process id of a daemon shows that the limit was reached.",
     is_valid: is_positive,
 };
 /// All options of the CIB manager.

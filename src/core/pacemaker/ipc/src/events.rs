@@ -1,18 +1,24 @@
 //! The event queue of a client, and the conditions for its disconnection (`crm_ipcs_flush_events()`).
 //!
-//! Unread events are sent again after a second or more. A client is disconnected only if its backlog exceeds its limit and has
-//! not decreased between two checks. Unlike in the reference, bytes are limited, too.
+//! An event is sent as soon as its reader has room. A reader is judged by its progress: however long its backlog is, it stays
+//! connected while it reads. Upstream instead pauses for over a second when the reader's buffer is full, and disconnects it if the
+//! backlog has grown meanwhile. That works only because upstream produces events slowly.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
 use std::time::Duration;
 
-/// Default limit of queued events per client (`PCMK_IPC_DEFAULT_QUEUE_MAX`).
+/// Default number of queued events above which a client must keep reading (`PCMK_IPC_DEFAULT_QUEUE_MAX`).
 pub const QUEUE_MAX: usize = 500;
-/// Maximum size of the queued events of a client in bytes.
-const BYTES_MAX: usize = 64 << 20;
-/// Maximum number of events that one flush sends.
-const EVENTS_PER_FLUSH_MAX: usize = 100;
+/// Size of the queued events in bytes above which a client must keep reading, and its own requests wait.
+const BYTES_BEHIND: usize = 32 << 20;
+/// Maximum size of the queued events in bytes. It leaves room for the longest message behind those.
+const BYTES_MAX: usize = 96 << 20;
+/// Time for which a client with a long backlog may read nothing.
+const STALL_TIMEOUT: Duration = Duration::from_secs(20);
+/// Shortest and longest time between two attempts to send. libqb does not report when a client has read.
+const RETRY_MIN: Duration = Duration::from_millis(1);
+const RETRY_MAX: Duration = Duration::from_millis(100);
 
 /// The result of an attempt to send an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,7 +38,7 @@ pub enum Flushed {
     Done,
     /// Flush again at this time.
     At(Duration),
-    /// Log a warning that this many events are waiting, and flush again at this time.
+    /// Log a warning that this many events are waiting, and flush again at this time. It comes once for each backlog.
     Behind(usize, Duration),
     /// Disconnect the client, because this many events are waiting.
     Evict(usize),
@@ -43,12 +49,12 @@ pub enum Flushed {
 pub struct EventQueue {
     events: VecDeque<Rc<[u8]>>,
     bytes: usize,
-    /// Number of waiting events at the last check.
-    backlog: usize,
     /// Higher limit for other daemons of the cluster.
     limit: usize,
-    /// Time of the next attempt, during a pause.
-    next: Option<Duration>,
+    /// The first check since the client last took an event; `None` if there was none.
+    stalled_since: Option<Duration>,
+    /// Whether the present backlog was reported.
+    is_reported: bool,
 }
 
 impl EventQueue {
@@ -76,66 +82,55 @@ impl EventQueue {
         self.bytes
     }
 
-    /// Sets the maximum number of waiting events if `limit` is higher than [`QUEUE_MAX`].
+    /// Returns whether the client's further requests should wait. Their answers could otherwise get it disconnected.
+    #[must_use]
+    pub fn is_congested(&self) -> bool {
+        self.bytes > BYTES_BEHIND
+    }
+
+    /// Sets how many events may wait for a client that does not read, if `limit` is higher than [`QUEUE_MAX`].
     pub fn set_limit(&mut self, limit: usize) {
         self.limit = limit;
     }
 
-    /// Sends at most 100 events, until the client's buffer is full, and drops those that can never be sent. Sends
-    /// nothing before the time that the last flush returned. Returns when to flush again, or that the client must be
-    /// disconnected.
+    /// Sends events until the client's buffer is full, and drops those that can never be sent. Returns when to flush
+    /// again, or that the client must be disconnected.
     pub fn flush(&mut self, now: Duration, mut send: impl FnMut(&[u8]) -> Sent) -> Flushed {
-        if let Some(result) = self.check_before_sending(now) {
-            return result;
-        }
-        for _ in 0..EVENTS_PER_FLUSH_MAX {
-            let Some(event) = self.events.front() else { break };
-            if send(event) == Sent::Full {
-                break;
-            }
+        while self.events.front().is_some_and(|event| send(event) != Sent::Full) {
             self.pop();
         }
-        self.check_backlog(now)
+        self.check(now)
     }
 
     /// Removes and returns the next event, for callers that wait for room themselves.
     pub fn pop(&mut self) -> Option<Rc<[u8]>> {
         let event = self.events.pop_front()?;
         self.bytes -= event.len();
+        self.stalled_since = None;
+        self.is_reported &= !self.events.is_empty();
         Some(event)
     }
 
     /// Checks the queue like [`EventQueue::flush`], for users of [`EventQueue::pop`].
     pub fn check(&mut self, now: Duration) -> Flushed {
-        self.check_before_sending(now).unwrap_or_else(|| self.check_backlog(now))
-    }
-
-    /// Returns the result of a flush that must not send: the queue exceeds [`BYTES_MAX`], or a pause has not ended.
-    /// Returns `None` if events may be sent.
-    fn check_before_sending(&mut self, now: Duration) -> Option<Flushed> {
-        if self.bytes > BYTES_MAX {
-            return Some(Flushed::Evict(self.len()));
-        }
-        self.next = self.next.filter(|next| now < *next);
-        self.next.map(Flushed::At)
-    }
-
-    /// Starts a pause of 1.1 to 1.5 s if events are still waiting. Returns [`Flushed::Evict`] if their number exceeds
-    /// the limit and is neither new nor decreasing.
-    fn check_backlog(&mut self, now: Duration) -> Flushed {
         let waiting = self.len();
-        let before = std::mem::replace(&mut self.backlog, waiting);
         if waiting == 0 {
             return Flushed::Done;
         }
-        let next = now + Duration::from_millis(if waiting < 5 { 1000 + 100 * waiting as u64 } else { 1500 });
-        self.next = Some(next);
-        match waiting > self.limit.max(QUEUE_MAX) {
-            false => Flushed::At(next),
-            // the backlog is new or decreasing
-            true if before <= 1 || waiting < before => Flushed::Behind(waiting, next),
-            true => Flushed::Evict(waiting),
+
+        let stall = now.saturating_sub(*self.stalled_since.get_or_insert(now));
+        let is_behind = waiting > self.limit.max(QUEUE_MAX) || self.is_congested();
+        if self.bytes > BYTES_MAX || (is_behind && stall >= STALL_TIMEOUT) {
+            return Flushed::Evict(waiting);
         }
+
+        // A client that has just read will soon have room again, and one that is stopped should cost little.
+        let next = now + (stall / 8).clamp(RETRY_MIN, RETRY_MAX);
+        if is_behind && !self.is_reported {
+            self.is_reported = true;
+            return Flushed::Behind(waiting, next);
+        }
+        Flushed::At(next)
     }
 }
 
@@ -151,77 +146,91 @@ mod tests {
         Duration::from_millis(millis)
     }
 
-    #[test]
-    fn events_are_sent_in_order_and_wait_for_room() {
+    fn queue_of(count: usize) -> EventQueue {
         let mut queue = EventQueue::default();
-        (0..3).for_each(|index| queue.push(event(index)));
-        let mut sent: Vec<Vec<u8>> = Vec::new();
-        let flushed = queue.flush(at(0), |bytes| {
-            if sent.len() == 1 {
+        (0..count).for_each(|index| queue.push(event(index)));
+        queue
+    }
+
+    /// Flushes to a client that has room for some events. Returns the result and those events.
+    fn flush(queue: &mut EventQueue, now: Duration, room: usize) -> (Flushed, Vec<Rc<[u8]>>) {
+        let mut sent = Vec::new();
+        let flushed = queue.flush(now, |bytes| {
+            if sent.len() == room {
                 return Sent::Full;
             }
-            sent.push(bytes.to_vec());
+            sent.push(bytes.into());
             Sent::Yes
         });
-        assert_eq!(flushed, Flushed::At(at(1200)));
-        assert_eq!(queue.len(), 2);
-        let no = |_: &[u8]| -> Sent { unreachable!("before its time") };
-        assert_eq!(queue.flush(at(1199), no), Flushed::At(at(1200)));
-        let flushed = queue.flush(at(1200), |bytes| {
-            sent.push(bytes.to_vec());
-            Sent::Yes
-        });
-        assert_eq!(flushed, Flushed::Done);
-        assert!(queue.is_empty());
-        assert_eq!(sent, (0..3).map(|index| event(index).to_vec()).collect::<Vec<_>>());
+        (flushed, sent)
     }
 
     #[test]
-    fn a_backlog_over_the_limit_causes_a_warning_and_then_a_disconnection() {
-        let mut queue = EventQueue::default();
-        (0..QUEUE_MAX).for_each(|index| queue.push(event(index)));
-        assert_eq!(queue.flush(at(0), |_| Sent::Full), Flushed::At(at(1500)));
-        queue.push(event(0));
-        queue.backlog = 0;
-        assert_eq!(queue.flush(at(1500), |_| Sent::Full), Flushed::Behind(QUEUE_MAX + 1, at(3000)));
-        assert_eq!(queue.flush(at(3000), |_| Sent::Full), Flushed::Evict(QUEUE_MAX + 1));
+    fn events_are_sent_in_order_as_soon_as_there_is_room() {
+        let mut queue = queue_of(400);
+        assert_eq!(flush(&mut queue, at(0), 1), (Flushed::At(at(1)), vec![event(0)]));
+        assert_eq!(flush(&mut queue, at(0), 1000), (Flushed::Done, (1..400).map(event).collect()));
     }
 
     #[test]
-    fn clients_with_a_decreasing_backlog_or_a_higher_limit_stay_connected() {
-        let mut queue = EventQueue::default();
-        (0..QUEUE_MAX + 50).for_each(|index| queue.push(event(index)));
-        assert!(matches!(queue.flush(at(0), |_| Sent::Full), Flushed::Behind(..)));
-        let mut room = 10;
-        let flushed = queue.flush(at(5000), |_| {
-            room -= 1;
-            if room < 0 { Sent::Full } else { Sent::Yes }
-        });
-        assert_eq!(flushed, Flushed::Behind(QUEUE_MAX + 40, at(6500)));
+    fn a_stalled_client_is_tried_less_often_until_it_reads() {
+        let mut queue = queue_of(3);
+        assert_eq!(flush(&mut queue, at(0), 0).0, Flushed::At(at(1)));
+        assert_eq!(flush(&mut queue, at(80), 0).0, Flushed::At(at(90)));
+        assert_eq!(flush(&mut queue, at(100_000), 0).0, Flushed::At(at(100_100)));
+        assert_eq!(flush(&mut queue, at(100_100), 1).0, Flushed::At(at(100_101)));
+    }
+
+    #[test]
+    fn a_client_with_a_long_backlog_is_disconnected_only_after_a_long_stall() {
+        let mut queue = queue_of(QUEUE_MAX + 1);
+        assert_eq!(flush(&mut queue, at(0), 0).0, Flushed::Behind(QUEUE_MAX + 1, at(1)));
+        assert_eq!(flush(&mut queue, at(19_999), 0).0, Flushed::At(at(20_099)));
+        assert_eq!(flush(&mut queue, at(20_000), 0).0, Flushed::Evict(QUEUE_MAX + 1));
+    }
+
+    #[test]
+    fn a_client_that_reads_stays_connected_while_its_backlog_grows() {
+        let mut queue = queue_of(QUEUE_MAX + 1);
+        flush(&mut queue, at(0), 0);
+        for round in 1..100 {
+            (0..100).for_each(|index| queue.push(event(index)));
+            assert_eq!(flush(&mut queue, at(round * 15_000), 1).0, Flushed::At(at(round * 15_000 + 1)));
+        }
+    }
+
+    #[test]
+    fn a_higher_limit_keeps_a_stalled_client() {
+        let mut queue = queue_of(QUEUE_MAX + 1);
         queue.set_limit(1000);
-        assert_eq!(queue.flush(at(7000), |_| Sent::Full), Flushed::At(at(8500)));
+        flush(&mut queue, at(0), 0);
+        assert_eq!(flush(&mut queue, at(60_000), 0).0, Flushed::At(at(60_100)));
     }
 
     #[test]
-    fn callers_that_remove_events_are_checked_by_the_backlog() {
+    fn each_backlog_is_reported_once() {
         let mut queue = EventQueue::default();
-        (0..QUEUE_MAX + 2).for_each(|index| queue.push(event(index)));
-        assert_eq!(queue.check(at(0)), Flushed::Behind(QUEUE_MAX + 2, at(1500)));
-        assert_eq!(queue.check(at(1499)), Flushed::At(at(1500)));
-        assert_eq!(queue.pop(), Some(event(0)));
-        assert_eq!(queue.check(at(1500)), Flushed::Behind(QUEUE_MAX + 1, at(3000)));
-        assert_eq!(queue.check(at(3000)), Flushed::Evict(QUEUE_MAX + 1));
-        while queue.pop().is_some() {}
-        assert_eq!(queue.check(at(4500)), Flushed::Done);
+        for _ in 0..2 {
+            (0..QUEUE_MAX + 2).for_each(|index| queue.push(event(index)));
+            assert_eq!(queue.check(at(0)), Flushed::Behind(QUEUE_MAX + 2, at(1)));
+            assert_eq!(queue.pop(), Some(event(0)));
+            assert_eq!(queue.check(at(0)), Flushed::At(at(1)));
+            while queue.pop().is_some() {}
+        }
     }
 
     #[test]
-    fn a_backlog_of_too_many_bytes_causes_a_disconnection() {
-        let mut queue = EventQueue::default();
+    fn many_bytes_first_hold_requests_back_and_then_cause_a_disconnection() {
         let mebibyte: Rc<[u8]> = Rc::from(vec![0; 1 << 20]);
-        (0..64).for_each(|_| queue.push(mebibyte.clone()));
-        assert!(matches!(queue.flush(at(0), |_| Sent::Full), Flushed::At(_)));
+        let mut queue = EventQueue::default();
+        (0..32).for_each(|_| queue.push(mebibyte.clone()));
+        assert!(!queue.is_congested());
+
+        (32..96).for_each(|_| queue.push(mebibyte.clone()));
+        assert!(queue.is_congested());
+        assert_eq!(queue.check(at(0)), Flushed::Behind(96, at(1)));
+
         queue.push(event(0));
-        assert_eq!(queue.flush(at(0), |_| Sent::Full), Flushed::Evict(65));
+        assert_eq!(queue.check(at(0)), Flushed::Evict(97));
     }
 }

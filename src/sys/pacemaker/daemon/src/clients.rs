@@ -17,6 +17,8 @@ const TRACED_MAX: usize = 200;
 
 /// Interval at which the rest of a long reply is sent. libqb does not report when a client has read.
 const REPLY_INTERVAL: Duration = Duration::from_millis(1);
+/// Interval at which a client whose socket is full is notified again. It is still busy with hundreds of earlier events.
+const NOTICE_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The reference's function that encodes messages.
 const ENCODE_FUNCTION: &str = "pcmk__ipc_prepare_iov";
@@ -68,7 +70,7 @@ enum SlowClient {
 
 impl Client {
     /// Sends queued events and the rest of a reply as far as there is room, and schedules the next attempt. Ends the
-    /// connection if the backlog is too long. Returns what to log about a slow client, if anything.
+    /// connection if the client does not read. Returns what to log about a slow client, if anything.
     fn flush(&mut self, now: Duration) -> Option<SlowClient> {
         let connection = &mut self.connection;
         let flushed = self.queue.flush(now, |event| match connection.event(&[event]) {
@@ -87,7 +89,7 @@ impl Client {
             }
         };
         // the ring buffer has events that the client was not notified of
-        self.due = due.or_else(|| (notified == Err(SendError::Full)).then(|| now + Duration::from_secs(1)));
+        self.due = due.or_else(|| (notified == Err(SendError::Full)).then(|| now + NOTICE_INTERVAL));
         if self.continue_reply() == Err(SendError::Full) {
             self.due = Some(now + REPLY_INTERVAL);
         }
@@ -282,6 +284,11 @@ impl Connections {
         self.with_client(id, |client| client.due.map(|due| due.saturating_sub(self.clock.monotonic())))
     }
 
+    /// Returns whether a client's requests must wait until it has read more of its events. One that has hung up never will.
+    pub(crate) fn is_congested(&self, id: ClientId) -> bool {
+        self.with_client(id, |client| client.queue.is_congested() && !client.connection.is_hung_up()) == Some(true)
+    }
+
     /// Sends a message to a client. Logs and drops a message that is too long.
     pub fn send(&self, to: ClientId, delivery: Delivery, message: &Document) {
         if let Err(error) = self.try_send(to, delivery, message) {
@@ -380,7 +387,7 @@ impl Connections {
         self.clients.borrow().get(&id).map_or(0, |client| client.connection.max_message())
     }
 
-    /// Sets how many events may be queued for a client.
+    /// Sets how many events may be queued for a client that does not read.
     pub fn set_queue_limit(&self, id: ClientId, limit: usize) {
         if let Some(client) = self.clients.borrow_mut().get_mut(&id) {
             client.queue.set_limit(limit);
@@ -388,7 +395,7 @@ impl Connections {
     }
 
     /// Sends a client's queued events and the rest of its reply as far as there is room. Logs a long backlog, and
-    /// disconnects the client if it is too long.
+    /// disconnects a client that does not read it.
     pub(crate) fn flush(&self, id: ClientId) {
         const FUNCTION: &str = "crm_ipcs_flush_events";
         let Some((pid, Some(slow))) =

@@ -260,6 +260,9 @@ enum Remaining {
 fn handle_requests<S: Service>(service: &Rc<S>, id: ClientId) -> Remaining {
     let mut bytes = Vec::new();
     for _ in 0..REQUESTS_MAX {
+        if service.connections().is_congested(id) {
+            break;
+        }
         match service.connections().receive(id, &mut bytes) {
             Some(Received::Message) => service.handle_request(Request::read(id, &bytes, S::request_limits())),
             Some(Received::Empty) => return Remaining::Nothing,
@@ -275,7 +278,7 @@ async fn serve_client<S: Service>(service: &Rc<S>, id: ClientId, socket: &Readab
     loop {
         let Some(due) = service.connections().time_until_flush(id) else { return };
         let mut ready = tokio::select! {
-            ready = socket.ready() => match ready { Ok(ready) => ready, Err(_) => return },
+            ready = socket.ready(), if !service.connections().is_congested(id) => match ready { Ok(ready) => ready, Err(_) => return },
             () = wake.notified() => continue,
             () = sys_poll::sleep_for(due) => {
                 service.connections().flush(id);

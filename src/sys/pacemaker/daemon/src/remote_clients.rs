@@ -165,7 +165,7 @@ mod tests {
         let remotes = remotes();
         let [slow, other] = [ClientId(1), ClientId(2)].map(|id| remotes.insert(id, "u").unwrap());
         let mebibyte: Rc<[u8]> = vec![0; 1 << 20].into();
-        (0..65).for_each(|_| remotes.send(ClientId(1), mebibyte.clone()));
+        (0..97).for_each(|_| remotes.send(ClientId(1), mebibyte.clone()));
         remotes.send(ClientId(2), mebibyte);
         assert!(slow.is_ended.get());
         assert!(!other.is_ended.get());
