@@ -13,12 +13,13 @@ use core_messages::{
     controller::{self, task},
     exit,
 };
-use core_status::{NodeIndex, RscId};
+use core_status::{NodeIndex, RscId, Status};
 use core_xml::Document;
 use std::{collections::HashSet, time::Duration};
+use sys_admin::nodes;
 use sys_pacemaker_client::{Address, Daemon};
 
-/// Maximum number of requests whose replies are not read yet. A controller drops a client that has too many.
+/// Maximum number of requests whose replies are not read yet. Upstream's controller drops a client that has too many.
 const UNREAD_MAX: usize = 100;
 
 /// What the cluster forgets beside fail counts.
@@ -35,20 +36,29 @@ struct Controller {
     daemon: Daemon,
     sent: usize,
     answered: usize,
+    /// Maximum number of replies that it may owe when the next request to any daemon is sent.
+    unread_max: usize,
 }
 
 impl Controller {
-    fn connect() -> Outcome<Controller> {
+    fn connect(status: &Status) -> Outcome<Controller> {
         let timeout = Duration::from_millis(TIMEOUT.into());
         let daemon =
             Daemon::connect_within(controller::NAME, 0, timeout).or_fail("Error connecting to the controller")?;
-        Ok(Controller { daemon, sent: 0, answered: 0 })
+
+        // A remote node's requests reach the daemons over the connection on which the controller also deletes that node's histories.
+        // Pacemaker 3.0.2 drops those that arrive meanwhile.
+        let has_remote_nodes = status.nodes.ids().any(|node| status[node].connection.is_some());
+        let is_local_node_remote =
+            || nodes::describe(None, timeout, status.input.release).ok().flatten().is_some_and(|node| node.is_remote);
+        let unread_max = if has_remote_nodes && is_local_node_remote() { 0 } else { UNREAD_MAX };
+        Ok(Controller { daemon, sent: 0, answered: 0, unread_max })
     }
 
     fn send(&mut self, request: &Document) -> Outcome {
+        self.daemon.call(request).or_fail("Could not send the request to the controller")?;
         self.sent += 1;
-        self.await_replies(self.sent.saturating_sub(UNREAD_MAX))?;
-        self.daemon.call(request).map(drop).or_fail("Could not send the request to the controller")
+        self.await_replies(self.sent.saturating_sub(self.unread_max))
     }
 
     /// Waits until this many requests have their replies.
@@ -84,8 +94,8 @@ struct Daemons {
 }
 
 impl Daemons {
-    fn connect() -> Outcome<Daemons> {
-        let controller = Controller::connect()?;
+    fn connect(status: &Status) -> Outcome<Daemons> {
+        let controller = Controller::connect(status)?;
         let attributes = Attributes::connect().or_fail("Could not connect to the attribute daemon")?;
         Ok(Daemons { controller, attributes })
     }
@@ -118,7 +128,7 @@ impl Job<'_> {
         }
 
         let request = self.history_request(task::FAIL, rsc, node)?;
-        let mut controller = Controller::connect()?;
+        let mut controller = Controller::connect(self.status)?;
         controller.send(&request)?;
         controller.finish(self.output)
     }
@@ -129,7 +139,7 @@ impl Job<'_> {
             interval: self.options.interval.map_or(0, |time| time.as_millis().try_into().unwrap_or(u32::MAX)),
         };
         let rsc = self.optional_rsc()?.map(|rsc| self.widen(rsc));
-        let mut daemons = if is_dry_run()? { None } else { Some(Daemons::connect()?) };
+        let mut daemons = if is_dry_run()? { None } else { Some(Daemons::connect(self.status)?) };
         match rsc {
             Some(rsc) => self.forget_of(rsc, extent, selection, daemons.as_mut())?,
             None => self.forget_of_all(extent, selection, daemons.as_mut())?,
