@@ -94,6 +94,8 @@ pub(crate) enum Call {
     WriteStartState,
     /// To read the history of a remote node whose connection was another controller's.
     RemoteHistory(String),
+    /// To read which remote nodes are in maintenance mode.
+    Maintenance,
     /// To find out whether the DC has recorded this node as fenced.
     OwnFencing,
     /// To read the histories that a crashed controller has left, before a join deletes them.

@@ -6,6 +6,7 @@ use crate::{
     interface::Action,
     message::Message,
     operation::Operation,
+    plan::AttributeChange,
     remote_nodes::RemoteState,
     report::Report,
     state::State,
@@ -86,6 +87,10 @@ pub(crate) enum Decision {
     RequestPlan { input: &'static str },
     /// Request a transition after `transition-delay`.
     PlanAfterDelay,
+    /// Do the same for a change of the CIB, unless the CIB that is being read will have it.
+    PlanAfterChange,
+    /// Decide what a changed node attribute means for the plan and the transition.
+    WeighAttribute(AttributeChange),
     /// Wait for the next event, as the DC.
     BecomeIdle,
     /// Make the next plan wait until the CIB has a node's attribute. `None` stands for any value.

@@ -15,8 +15,8 @@ pub(crate) const ATTRIBUTES: &str = "Transient attribute change";
 pub(crate) enum Finding {
     /// Something that a transition does not expect.
     Event(&'static str),
-    /// A transient attribute has changed that is a promotion score.
-    Score,
+    /// The transient attribute with this name was set.
+    Attribute(String),
     /// A fail count or its time was deleted: the id of the node.
     FailureCleared(String),
     /// The result of an operation: the element, and the id of its node.
@@ -29,10 +29,17 @@ pub(crate) enum Finding {
     StateDeleted(String, &'static str),
 }
 
-impl Finding {
+/// A finding, with the element of the patchset that it comes from.
+#[derive(Clone, Debug)]
+pub(crate) struct Found {
+    pub(crate) finding: Finding,
+    pub(crate) change: Element,
+}
+
+impl Found {
     /// Returns the `lrm_rsc_op` elements in this finding, each with the id of its node.
     pub(crate) fn results(&self) -> Vec<(Element, &str)> {
-        match self {
+        match &self.finding {
             Finding::Result(entry, node) => vec![(*entry, node)],
             Finding::Results(results) => results.iter().map(|(entry, node)| (*entry, node.as_str())).collect(),
             _ => Vec::new(),
@@ -46,62 +53,61 @@ fn id_in<'a>(path: &'a str, element: &str) -> Option<&'a str> {
     rest.split_once('\'').map(|(id, _)| id)
 }
 
-/// Returns what the patchset in a CIB notification means for the transition. Of several changes of the
-/// configuration, of tickets or of transient attributes, only the first is an event.
-pub(crate) fn findings(notification: &Document) -> Vec<Finding> {
+/// Returns what the patchset in a CIB notification means for the transition. Of equal findings in a row, only the first is listed.
+pub(crate) fn findings(notification: &Document) -> Vec<Found> {
     let root = notification.root();
     let diff = notification.child(root, Some(UPDATE_RESULT)).and_then(|holder| notification.child(holder, None));
     let Some(diff) = diff else { return Vec::new() };
+    let located = |findings: Vec<Finding>, change| findings.into_iter().map(move |finding| Found { finding, change });
     if notification.attribute(diff, "format") != Some("2") {
-        return findings_in_v1_patchset(notification, diff);
+        return located(findings_in_v1_patchset(notification, diff), diff).collect();
     }
-    let mut found = Vec::new();
-    let mut has_event = false;
-    for change in notification.elements(diff).filter(|change| notification.name(*change) == Some("change")) {
-        let attribute = |name| notification.attribute(change, name).unwrap_or_default();
-        let (operation, path) = (attribute("operation"), attribute("path"));
-        if operation == "move" && !path.contains("/cib/configuration/resources") {
-            continue;
-        }
-        let result = match operation {
-            "create" => notification.child(change, None),
-            "modify" => {
-                notification.child(change, Some("change-result")).and_then(|result| notification.child(result, None))
-            }
-            _ => None,
-        };
-        if result.is_some_and(|result| matches!(notification.kind(result), Kind::Comment(_))) {
-            continue;
-        }
-        let name = result.and_then(|result| notification.name(result)).unwrap_or_default();
-        let is_deletion = operation == "delete";
-        let is_score = result
-            .and_then(|pair| notification.attribute(pair, "name"))
-            .is_some_and(|name| name.starts_with("master-"));
-        if is_score && path.contains("/transient_attributes") {
-            found.push(Finding::Score);
-            continue;
-        }
-        let event = if path.starts_with("/cib/configuration") || name == "configuration" {
-            "Configuration change"
-        } else if path.contains("/tickets") || name == "tickets" {
-            TICKETS
-        } else if !is_deletion && (path.contains("/transient_attributes") || name == "transient_attributes") {
-            ATTRIBUTES
-        } else {
-            match result {
-                _ if is_deletion => found.push(finding_for_deletion(path)),
-                Some(result) => collect_findings(notification, result, name, path, &mut found),
-                None => {}
-            }
-            continue;
-        };
-        if !std::mem::replace(&mut has_event, true) {
-            found.push(Finding::Event(event));
-        }
-    }
-    found.dedup();
+
+    let changes = notification.elements(diff).filter(|change| notification.name(*change) == Some("change"));
+    let mut found: Vec<Found> =
+        changes.flat_map(|change| located(findings_in_change(notification, change), change)).collect();
+    found.dedup_by(|later, earlier| later.finding == earlier.finding);
     found
+}
+
+/// Returns what a `change` has created, or the element as it is after a modification.
+pub(crate) fn changed_element(notification: &Document, change: Element) -> Option<Element> {
+    match notification.attribute(change, "operation")? {
+        "create" => notification.child(change, None),
+        "modify" => notification.child(notification.child(change, Some("change-result"))?, None),
+        _ => None,
+    }
+}
+
+/// Returns the findings in one `change` of a patchset.
+fn findings_in_change(notification: &Document, change: Element) -> Vec<Finding> {
+    let attribute = |name| notification.attribute(change, name).unwrap_or_default();
+    let (operation, path) = (attribute("operation"), attribute("path"));
+    let result = changed_element(notification, change);
+    let is_comment = result.is_some_and(|result| matches!(notification.kind(result), Kind::Comment(_)));
+    if is_comment || (operation == "move" && !path.contains("/cib/configuration/resources")) {
+        return Vec::new();
+    }
+
+    let name = result.and_then(|result| notification.name(result)).unwrap_or_default();
+    let finding = if path.starts_with("/cib/configuration") || name == "configuration" {
+        Finding::Event("Configuration change")
+    } else if path.contains("/tickets") || name == "tickets" {
+        Finding::Event(TICKETS)
+    } else if operation == "delete" {
+        finding_for_deletion(path)
+    } else if path.contains("/transient_attributes") || name == "transient_attributes" {
+        let pair = result.filter(|_| name == "nvpair" && path.contains("/instance_attributes"));
+        let name = pair.and_then(|pair| notification.attribute(pair, "name"));
+        name.map_or(Finding::Event(ATTRIBUTES), |name| Finding::Attribute(name.to_owned()))
+    } else {
+        let mut found = Vec::new();
+        if let Some(result) = result {
+            collect_findings(notification, result, name, path, &mut found);
+        }
+        return found;
+    };
+    vec![finding]
 }
 
 /// Returns the finding for the deleted part of the status at `path`.
@@ -205,9 +211,14 @@ mod tests {
     use super::*;
     use core_xml::Limits;
 
+    fn findings_in(text: &str) -> Vec<Finding> {
+        let found = findings(&Document::parse(text, Limits::default()).expect("valid XML"));
+        found.into_iter().map(|found| found.finding).collect()
+    }
+
     fn of(changes: &str) -> Vec<Finding> {
         let text = format!("<notify><cib_update_result><diff format='2'>{changes}</diff></cib_update_result></notify>");
-        findings(&Document::parse(&text, Limits::default()).expect("valid XML"))
+        findings_in(&text)
     }
 
     #[test]
@@ -265,7 +276,7 @@ mod tests {
             (removed.to_owned() + &added(""), "Resource op removal"),
         ] {
             let text = format!("<notify><cib_update_result><diff>{diff}</diff></cib_update_result></notify>");
-            assert_eq!(findings(&Document::parse(&text, Limits::default()).unwrap()), [Finding::Event(reason)]);
+            assert_eq!(findings_in(&text), [Finding::Event(reason)]);
         }
     }
 

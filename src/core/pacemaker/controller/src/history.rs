@@ -2,7 +2,7 @@
 
 use crate::{
     cib::{ORIGIN, STATUS, descendants, elements_at},
-    diff::Finding,
+    diff::Found,
     peers::Peers,
 };
 use core_agents::{ExecStatus, ocf};
@@ -137,9 +137,9 @@ impl<'a> Histories<'a> {
     }
 
     /// Reads the entries that a patchset creates or changes. It names nodes by their ids, and a remote node's id is its name.
-    pub(crate) fn of_change(notification: &'a Document, findings: &[Finding], peers: &Peers) -> Histories<'a> {
+    pub(crate) fn of_change(notification: &'a Document, findings: &[Found], peers: &Peers) -> Histories<'a> {
         let mut histories = Histories::default();
-        for (element, id) in findings.iter().flat_map(Finding::results) {
+        for (element, id) in findings.iter().flat_map(Found::results) {
             histories.add(peers.name_of(id).unwrap_or(id), notification, [element].into_iter());
         }
         histories

@@ -1,4 +1,4 @@
-//! The nodes in the CIB: the DC writes them, and corrects them before the scheduler reads them.
+//! The nodes in the CIB: each controller adds them at its start, and the DC corrects them before the scheduler reads them.
 //!
 //! Entries can be wrong for many reasons: a node was rebuilt under another id, a user has deleted the entry of a running node, or
 //! a former DC has written late. The scheduler would then fence a healthy node, or overlook the resources on it.
@@ -61,14 +61,19 @@ pub(crate) fn write_states(nodes: &[u32], fields: Fields, origin: &str, context:
     }
 }
 
-/// Writes all nodes and their states, as the DC.
-pub(crate) fn write_nodes(context: &mut Context) {
+/// Writes the entries of all known nodes. Tools such as pcs look for them long before a new cluster has a DC.
+pub(crate) fn write_entries(context: &mut Context) {
     let mut nodes = Document::new("nodes");
     let root = nodes.root();
     for Entry { id, name } in context.peers.iter().map(Entry::of).filter(|entry| !entry.name.is_empty()) {
         append(&mut nodes, root, "node", &[("id", &id), ("uname", &name)]);
     }
     context.write_cib("the list of nodes", modify("nodes", nodes, AS_DC | CallOptions::CAN_CREATE));
+}
+
+/// Writes all nodes and their states, as the DC.
+pub(crate) fn write_nodes(context: &mut Context) {
+    write_entries(context);
     write_known_states(context);
 }
 

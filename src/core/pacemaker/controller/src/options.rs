@@ -98,6 +98,8 @@ pub(crate) struct Options {
     pub(crate) resets_when_fenced: bool,
     /// Whether the node is reset when it loses quorum.
     pub(crate) resets_without_quorum: bool,
+    /// Whether a partition without quorum acts as if it had it.
+    pub(crate) ignores_quorum: bool,
     /// Whether resources wait for a node that was shut down.
     pub(crate) locks_at_shutdown: bool,
     /// Whether the scheduler looks for resources whose state is unknown (`enable-startup-probes`).
@@ -204,6 +206,7 @@ impl Options {
             jobs_max: parse_count(value("node-action-limit")),
             fencing_attempts_max: parse_score(value("stonith-max-attempts")).unsigned_abs(),
             resets_when_fenced: value("fence-reaction").eq_ignore_ascii_case("panic"),
+            ignores_quorum: value("no-quorum-policy").eq_ignore_ascii_case("ignore"),
             resets_without_quorum: ["suicide", "fence"]
                 .iter()
                 .any(|policy| value("no-quorum-policy").eq_ignore_ascii_case(policy)),

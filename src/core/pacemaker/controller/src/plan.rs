@@ -1,4 +1,7 @@
-//! Requests transitions from the scheduler, and aborts them.
+//! Requests transitions from the scheduler.
+//!
+//! At most one query for the CIB is under way, and changes of node attributes cannot keep the DC from acting. Upstream queries the
+//! CIB again after each change, and acts only once the attributes have been quiet for as long as a plan takes.
 
 use crate::{
     attributes::Awaited,
@@ -16,9 +19,10 @@ use crate::{
     stop,
     term::Term,
     timers::Timer,
+    transition::{Cause, Run},
 };
 use core_messages::{cib::CallOptions, exit, scheduler};
-use core_status::{Doubt, set_cluster_option};
+use core_status::{Doubt, ReadAttributes, set_cluster_option};
 use core_types::{Level, Now};
 use core_values::NodeName;
 use core_xml::Document;
@@ -31,6 +35,24 @@ const SCHEDULER_TIMEOUT: Duration = Duration::from_secs(120);
 const SCHEDULER_LOSS_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum number of corrections of the CIB's nodes for one transition. If they do not last, the cluster must still go on.
 const CORRECTIONS_MAX: u8 = 3;
+/// Time for which changed attributes may make the DC discard one plan after the other.
+const DISCARD_TIME: Duration = Duration::from_secs(1);
+
+/// A transient attribute that was set.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct AttributeChange {
+    pub(crate) name: String,
+    pub(crate) cause: Cause,
+}
+
+/// A graph that the DC is to run.
+#[derive(Debug)]
+pub(crate) struct Accepted {
+    pub(crate) term: u32,
+    /// An attribute that has changed since the scheduler was asked. It takes effect when the first actions have started, as if it had
+    /// been written that much later.
+    pub(crate) deferred: Option<AttributeChange>,
+}
 
 /// The progress of a request for a new transition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -46,8 +68,8 @@ enum Step {
     Corrected,
     /// The CIB lacked attributes that are on their way.
     Held,
-    /// The scheduler was asked. Its answer has this reference.
-    Asked(String),
+    /// The scheduler was asked. Its answer has this reference. See [`Accepted`] for `deferred`.
+    Asked { reference: String, deferred: Option<AttributeChange> },
 }
 
 /// The DC's request for a new transition.
@@ -59,6 +81,10 @@ pub(crate) struct Plan {
     /// When the scheduler was first lost since its last answer.
     lost_since: Option<Duration>,
     awaited: Awaited,
+    /// The attributes that matter in the scheduler's last input.
+    read: ReadAttributes,
+    /// When one of them first outdated a plan, if no plan has been current since.
+    outdated_since: Option<Duration>,
     term: Term,
 }
 
@@ -66,6 +92,41 @@ impl Plan {
     /// Drops the request. A later answer of the CIB manager or the scheduler is ignored.
     pub(crate) fn cancel(&mut self) {
         self.step = Step::None;
+    }
+
+    /// Drops the request and what this DC knows about earlier ones.
+    pub(crate) fn resign(&mut self) {
+        self.cancel();
+        self.outdated_since = None;
+    }
+
+    /// Has the next plan see a change that the CIB manager has just reported, while no transition runs.
+    pub(crate) fn handle_cib_change(&self, context: &mut Context) {
+        // Notifications and answers arrive in order, so the answer to an open query has the change.
+        let will_see_it = matches!(self.step, Step::Waiting(_) | Step::Reading(_));
+        if !will_see_it || !context.options.delay.is_zero() {
+            plan_after_delay(context);
+        }
+    }
+
+    /// Passes a changed attribute on to the transition, or defers it until the scheduler has answered.
+    pub(crate) fn handle_attribute(&mut self, change: AttributeChange, run: &mut Run, context: &mut Context) {
+        let is_read = self.read.contains(&change.name);
+        let now = context.now.monotonic;
+        match &mut self.step {
+            Step::Asked { deferred, .. } if !is_read => {
+                deferred.get_or_insert(change);
+            }
+            Step::Asked { deferred, .. } => {
+                let since = *self.outdated_since.get_or_insert(now);
+                if now < since + DISCARD_TIME {
+                    run.handle_attribute(&change, is_read, context);
+                } else {
+                    *deferred = Some(change);
+                }
+            }
+            _ => run.handle_attribute(&change, is_read, context),
+        }
     }
 
     /// Starts a request, and drops an earlier one. It first waits for the changes among the open `calls`.
@@ -92,10 +153,11 @@ impl Plan {
         }
     }
 
-    /// Queries the CIB for the scheduler, once the earlier changes are done and no node is expected to join.
+    /// Queries the CIB for the scheduler, once the earlier changes and queries are done and no node is expected to join.
     pub(crate) fn continue_plan(&mut self, context: &mut Context) {
         let Step::Waiting(until) = self.step else { return };
-        if context.state == State::Planning && context.calls.are_changes_done(until) && !awaits_nodes(context) {
+        let is_cib_ready = context.calls.are_changes_done(until) && !context.calls.has(|call| *call == Call::Plan);
+        if context.state == State::Planning && is_cib_ready && !awaits_nodes(context) {
             self.step = Step::Reading(context.calls.next());
             context.call_cib(Call::Plan, query(None, CallOptions::empty()));
         }
@@ -145,6 +207,7 @@ impl Plan {
         context: &mut Context,
     ) {
         self.corrections = 0;
+        self.read = ReadAttributes::of(&cib);
 
         let doubts = find_doubts(&cib, in_flight, context);
         Doubt::write_all(&doubts, &mut cib);
@@ -159,27 +222,36 @@ impl Plan {
 
         let reference = scheduler::reference(context.now.epoch, number);
         context.start_timer(Timer::Scheduler, SCHEDULER_TIMEOUT);
-        self.step = Step::Asked(reference.clone());
+        self.step = Step::Asked { reference: reference.clone(), deferred: None };
         context.add_action(Action::Plan(reference, cib));
     }
 
-    /// Returns the term in which the scheduler's graph runs. Returns `None` if `reference` is that of an outdated request.
-    pub(crate) fn accept_graph(&mut self, reference: &str, graph: &Graph, context: &mut Context) -> Option<u32> {
+    /// Accepts the scheduler's graph. Returns `None` if `reference` is that of an outdated request.
+    pub(crate) fn accept_graph(&mut self, reference: &str, graph: &Graph, context: &mut Context) -> Option<Accepted> {
         self.lost_since = None;
-        if self.step != Step::Asked(reference.to_owned()) {
-            context.log(Level::Info, "handle_reply", format!("pe_calc calculation {reference} is obsolete"));
-            return None;
-        }
+        let deferred = match &mut self.step {
+            Step::Asked { reference: awaited, deferred } if awaited == reference => deferred.take(),
+            _ => {
+                context.log(Level::Info, "handle_reply", format!("pe_calc calculation {reference} is obsolete"));
+                return None;
+            }
+        };
 
         self.step = Step::None;
         context.stop_timer(Timer::Scheduler);
-        Some(self.term.begin_transition(graph.number, context.evidence.highest_foreign_term(&context.settings.id)))
+        if deferred.as_ref().is_none_or(|change| !self.read.contains(&change.name)) {
+            self.outdated_since = None;
+        }
+
+        let term =
+            self.term.begin_transition(graph.number, context.evidence.highest_foreign_term(&context.settings.id));
+        Some(Accepted { term, deferred })
     }
 
     /// Repeats the request for a transition if the lost scheduler had not answered it. If that goes on, another node
     /// becomes the DC.
     pub(crate) fn handle_scheduler_lost(&mut self, context: &mut Context) {
-        if matches!(self.step, Step::Asked(_)) {
+        if matches!(self.step, Step::Asked { .. }) {
             if self.lost_since.is_none() {
                 context.log(Level::Critical, "handle_disconnect", "Connection to the scheduler failed");
             }
@@ -209,12 +281,13 @@ fn find_doubts(cib: &Document, in_flight: &InFlight, context: &mut Context) -> V
     doubts
 }
 
-/// Returns whether a node may still be starting, or a crashed controller may still return. The scheduler would fence that node, so it
-/// is not called until then. In the reference, the sleeps during a join give a starting node one to four seconds.
+/// Returns whether a node may still be starting, a crashed controller may still return, or the other side of a split has its head
+/// start. The scheduler would fence that node, so it is not called until then. In the reference, the sleeps during a join give a starting node one to four seconds.
 fn awaits_nodes(context: &Context) -> bool {
     let may_start = context.timers.is_running(Timer::Startup)
         && context.peers.iter().any(|peer| peer.is_configured() && !peer.was_seen());
-    may_start || context.timers.running().any(|timer| matches!(timer, Timer::Return(_) | Timer::Pause(_)))
+    let is_wait = |timer| matches!(timer, Timer::Return(_) | Timer::Pause(_) | Timer::HeadStart);
+    may_start || context.timers.running().any(is_wait)
 }
 
 /// Requests a new transition after `transition-delay`.

@@ -5,6 +5,8 @@ use crate::{
     context::Context,
     decision::FencingDecision,
     interface::Action,
+    leadership::Dc,
+    peers::{Expected, Peer},
     timers::Timer,
 };
 use core_types::Level;
@@ -13,6 +15,8 @@ use std::time::Duration;
 
 /// Time for further nodes to follow the one that has restored the quorum, before they are fenced.
 const QUORUM_DELAY: Duration = Duration::from_secs(5);
+/// Time by which one side of a split fences before the other. Upstream's DC usually sleeps as long after it has recorded a loss.
+const HEAD_START: Duration = Duration::from_secs(1);
 
 /// What corosync says about the quorum.
 #[derive(Clone, Copy, Debug)]
@@ -64,8 +68,31 @@ impl Quorum {
         if has_changed && !is_quorate {
             context.stop_timer(Timer::Quorum);
             context.stop_timer(Timer::Startup);
+            if !context.options.ignores_quorum {
+                context.stop_timer(Timer::HeadStart);
+            }
             context.abort_transition("Quorum lost");
             context.decide(FencingDecision::WithdrawRequests);
+        }
+    }
+
+    /// Lets the nodes with these ids fence first, if they may be the other side of a split that leaves both sides able to fence.
+    /// Otherwise both sides of a pair would lose their power together. Call this before their loss is recorded.
+    ///
+    /// As with upstream, the side with the DC waits. During an election, the side without the lowest id does.
+    pub(crate) fn give_head_start(&self, left: &[u32], dc: Option<&Dc>, context: &mut Context) {
+        let may_fence = |peer: &Peer| !peer.is_leaving() && peer.expected() != Expected::Down;
+        let lost: Vec<_> = left.iter().filter_map(|id| context.peers.get(*id)).filter(|peer| may_fence(peer)).collect();
+        let staying = context.peers.ids(|peer| peer.is_online() && !left.contains(&peer.id()));
+        let Some(lowest) = lost.iter().map(|peer| peer.id()).min() else { return };
+
+        let may_both_fence = context.options.ignores_quorum || (self.has_quorum && lost.len() >= staying.len());
+        let is_second = match dc {
+            Some(dc) => lost.iter().all(|peer| !dc.is_named(peer.name())),
+            None => staying.iter().all(|id| *id > lowest),
+        };
+        if may_both_fence && is_second {
+            context.start_timer(Timer::HeadStart, HEAD_START);
         }
     }
 

@@ -17,6 +17,8 @@ pub(crate) enum Timer {
     Return(u32),
     /// The controller on this node has had the time that upstream's DC gives it to return.
     Pause(u32),
+    /// The other side of a split has had the time to fence first.
+    HeadStart,
     /// The controller on this node has returned, but has not answered the offer to join.
     Ready(u32),
     /// This node has joined corosync, but its controller has not followed (`node-pending-timeout`).
@@ -27,7 +29,7 @@ pub(crate) enum Timer {
     Attributes,
     /// A new transition may start (`transition-delay`).
     Delay,
-    /// A history has had time to follow a promotion score or a cleared fail count.
+    /// A history has had time to follow a changed attribute, such as a promotion score or a cleared fail count.
     History,
     /// Quorum was regained, and nothing else has caused a transition since.
     Quorum,

@@ -26,6 +26,7 @@ mod node;
 mod operation;
 mod options;
 mod print;
+mod read_attributes;
 mod recheck;
 mod resource;
 mod scores;
@@ -55,6 +56,7 @@ pub use options::{
 pub use print::{
     Counts, Details, Health, Markup, Outline, Show, TimeFormat, View, command_line, printable, version_line,
 };
+pub use read_attributes::ReadAttributes;
 pub use recheck::Recheck;
 pub use resource::{
     ActiveSummary, Bundle, CloneKind, Definition, Group, Kind, NodeIndices, Operation, Recovery, Replica, Resource,

@@ -15,7 +15,6 @@ use crate::{
     state::State,
     timers::Timer,
 };
-use core_values::INFINITY;
 
 impl Controller {
     /// Carries out a decision, or passes it to the part that it concerns.
@@ -59,12 +58,16 @@ impl Controller {
 
             Decision::RequestPlan { input } => self.request_plan(input),
             Decision::PlanAfterDelay => self.step(|_, context| plan_after_delay(context)),
+            Decision::PlanAfterChange => self.step(|parts, context| parts.plan.handle_cib_change(context)),
+            Decision::WeighAttribute(change) => {
+                self.step(|parts, context| parts.plan.handle_attribute(change, &mut parts.run, context));
+            }
             Decision::BecomeIdle => self.become_idle(),
             Decision::AwaitAttribute { node, name, value } => {
                 self.parts.plan.await_attribute(&node, name, value, self.now);
             }
             Decision::Abort { next, reason } => {
-                self.step(|parts, context| parts.run.abort_transition_with(next, INFINITY, reason, context));
+                self.step(|parts, context| parts.run.abort_transition_with(next, reason, context));
             }
             Decision::FinishAction { number, has_failed } => {
                 self.step(|parts, context| parts.run.finish_action(number, has_failed, context));
@@ -164,7 +167,7 @@ impl Controller {
             }
             RemoteDecision::RecordFencedGuest(node) => self.step(|_, context| record_fenced_guest(&node, context)),
             RemoteDecision::SetMaintenance(changes) => {
-                self.step(|parts, context| parts.remotes.set_maintenance(changes, &mut parts.executor, context));
+                self.step(|parts, context| parts.remotes.write_maintenance(&changes, context));
             }
         }
     }
@@ -216,7 +219,7 @@ impl Controller {
     fn end_dc_work(&mut self) {
         self.parts.run.drop_all();
         self.parts.in_flight = InFlight::default();
-        self.parts.plan.cancel();
+        self.parts.plan.resign();
         self.step(|parts, context| parts.fencing.drop_fencing_requests(context));
         self.timers.stop_those_of_dc();
     }

@@ -3,7 +3,8 @@
 use super::machine::Controller;
 use crate::{
     cib::{Call, query},
-    diff::{ATTRIBUTES, findings},
+    decision::Decision,
+    diff::findings,
     fencing::{join_after_fencing, record_overtaken_fencing},
     graph::Graph,
     history::Histories,
@@ -16,7 +17,9 @@ use crate::{
         lose_controller, time_out_controller, update_members,
     },
     message::Message,
+    node_entries::write_entries,
     operation::Agent,
+    plan::Accepted,
     properties::{are_changed, options_in_reply, read_options},
     quorum::QuorumReport,
     state::State,
@@ -33,7 +36,7 @@ use core_types::{Level, Now};
 use core_xml::Document;
 
 impl Controller {
-    /// Asks the executor what is under way, and requests the cluster's options; their answer ends the startup.
+    /// Asks the executor what is under way, adds the nodes to the CIB, and requests the cluster's options; their answer ends the startup.
     pub fn handle_start(&mut self, now: Now) {
         self.handle_step(now, |parts, context| {
             parts.executor.ask_for_running(&context.own.name, None, context);
@@ -42,6 +45,7 @@ impl Controller {
             }
             parts.stop.handle_start(context);
             read_options(context);
+            write_entries(context);
         });
     }
 
@@ -56,6 +60,7 @@ impl Controller {
             let is_in = |id: u32| hosts.iter().any(|host| host.node == id);
             let left = controller.peers.ids(|peer| peer.is_online() && !is_in(peer.id()));
             let election_step = controller.parts.leadership.set_voters(hosts, now);
+            controller.step(|parts, context| parts.quorum.give_head_start(&left, parts.leadership.dc(), context));
             for id in &left {
                 controller.step(|parts, context| lose_controller(*id, &parts.leadership, context));
             }
@@ -130,6 +135,9 @@ impl Controller {
             Call::RemoteHistory(node) => self.step(|parts, context| {
                 parts.remotes.handle_history(&node, result.ok().flatten().as_ref(), &mut parts.executor, context);
             }),
+            Call::Maintenance => {
+                self.step(|parts, context| parts.remotes.handle_maintenance(result, &mut parts.executor, context));
+            }
             Call::OwnFencing if matches!(result, Ok(Some(_))) => self.step(|_, context| join_after_fencing(context)),
             Call::OwnFencing => {}
             Call::Evidence => {
@@ -193,6 +201,7 @@ impl Controller {
                 controller.evidence.record_change(&Histories::of_change(notification, &found, &controller.peers));
             }
 
+            controller.step(|parts, context| parts.remotes.follow_maintenance(notification, context));
             if are_changed(notification) {
                 controller.step(|_, context| read_options(context));
             }
@@ -213,13 +222,15 @@ impl Controller {
     pub fn handle_graph(&mut self, reference: &str, graph: Document, input: &str, now: Now) {
         self.handle_input(now, |controller| {
             let graph = Graph::read(graph);
-            let Some(term) = controller.step(|parts, context| parts.plan.accept_graph(reference, &graph, context))
-            else {
-                return;
-            };
+            let accepted = controller.step(|parts, context| parts.plan.accept_graph(reference, &graph, context));
+            let Some(Accepted { term, deferred }) = accepted else { return };
 
             controller.step(|parts, context| parts.run.load_graph(graph, term, input, context));
             controller.enter_state(State::Running, "I_PE_SUCCESS");
+            if let Some(change) = deferred {
+                controller.continue_work();
+                controller.carry_out(Decision::WeighAttribute(change));
+            }
         });
     }
 
@@ -362,11 +373,10 @@ impl Controller {
                 }
             }
             Timer::Attributes => self.step(|parts, context| parts.plan.stop_awaiting_attributes(context)),
-            Timer::Delay => self.request_plan("I_PE_CALC"),
-            Timer::History => self.step(|parts, context| parts.run.abort_transition(ATTRIBUTES, context)),
+            Timer::Delay | Timer::History => self.request_plan("I_PE_CALC"),
             Timer::Quorum => self.step(|parts, context| parts.run.abort_transition("Quorum gained", context)),
             // A waiting plan continues after every event.
-            Timer::Startup | Timer::Pause(_) => {}
+            Timer::Startup | Timer::Pause(_) | Timer::HeadStart => {}
             Timer::Scheduler => {
                 self.log(Level::Critical, "controld_sched_timeout", "The scheduler did not answer in time");
                 self.exit(exit::FATAL);

@@ -207,7 +207,7 @@ impl Controller {
             task::MAINTENANCE => {
                 let changes = data_in(message).map(|action| Maintenance::read_all(message, action));
                 self.step(|parts, context| {
-                    parts.remotes.set_maintenance(changes.unwrap_or_default(), &mut parts.executor, context);
+                    parts.remotes.write_maintenance(&changes.unwrap_or_default(), context);
                 });
             }
             other => self.log(Level::Error, "handle_request", format!("Unexpected request ({other}) from {sender}")),

@@ -192,7 +192,8 @@ impl Fencing {
         context.decide(Decision::FinishAction { number: action.id, has_failed: !result.is_success() });
         if !result.is_success() {
             let Outcome { status, reason, .. } = &result.outcome;
-            let reason = reason.as_deref().unwrap_or(status.name());
+            let fallback = if *status == ExecStatus::Done { "Agent returned error" } else { status.name() };
+            let reason = reason.as_deref().unwrap_or(fallback);
             let text = format!("Fence operation {number} for {target} failed: {reason} (aborting transition)");
             context.log(Level::Notice, FUNCTION, text);
             let next = self.count_fencing_failure(target, *status, context);

@@ -78,13 +78,10 @@ impl Fencing {
         let origin = details.origin.as_deref().unwrap_or("an unknown node");
         let is_done = details.result.is_success();
         let outcome = &details.result.outcome;
-        let result = if is_done { "OK".to_owned() } else { outcome.status.name().to_owned() };
+        let result = details.result_name();
         let reason = outcome.reason.as_ref().map(|reason| format!(" ({reason})")).unwrap_or_default();
-        let description = format!(
-            "Operation {action} of {target} by {delegate} for {client}@{origin}: {result}{reason} (ref={})",
-            details.fencing.as_deref().unwrap_or_default()
-        );
         let rc = -errno::of(outcome);
+        let description = details.describe();
         context.add_action(Action::Alert(Alert::Fencing { host: target.to_string(), description, rc }));
         if action.eq_ignore_ascii_case("on") {
             let verb = if is_done { "was" } else { "could not be" };

@@ -1,6 +1,7 @@
 //! Opens, checks and closes the connections to remote nodes.
 
 use super::{
+    maintenance::read_maintenance,
     operations::{FAILED, end_on_connection, fail_monitors, record_stopped_connection},
     remotes::{Connection, Phase, Remotes, Takeover},
     state::{record_remote_down, record_remote_up},
@@ -38,11 +39,6 @@ impl Remotes {
         self.connections.get(node).is_some_and(|connection| connection.phase == Phase::Open)
     }
 
-    /// Returns whether the connection to a remote node is in maintenance mode.
-    pub(super) fn is_in_maintenance(&self, node: &str) -> bool {
-        self.connections.get(node).is_some_and(|connection| connection.is_in_maintenance)
-    }
-
     /// Returns the remote nodes that this controller is connected to.
     pub(crate) fn connected_nodes(&self) -> Vec<String> {
         self.connections.keys().filter(|node| self.is_connected(node)).cloned().collect()
@@ -69,6 +65,7 @@ impl Remotes {
         let until = context.now.monotonic + timeout;
         let connection = self.connections.entry(node).or_default();
         *connection = Connection { phase: Phase::Opening { number, until }, is_guest, ..Connection::default() };
+        read_maintenance(context);
         self.try_to_connect(number, executor, context);
     }
 
@@ -163,6 +160,7 @@ impl Remotes {
         } else {
             record_remote_up(node, &connection.greeting, context);
         }
+        self.announce_maintenance(node, executor, context);
         end_on_connection(number, (ocf::OK, ExecStatus::Done), "", executor, context);
     }
 
@@ -321,10 +319,10 @@ impl Remotes {
     /// connection as stopped and the node as down instead of failing the monitors.
     pub(crate) fn handle_lost_connection(&mut self, node: &str, executor: &mut Executor, context: &mut Context) {
         const FUNCTION: &str = "remote_lrm_op_callback";
-        let Some(connection) = self.connections.get(node).filter(|known| known.phase == Phase::Open) else {
+        if !self.is_connected(node) {
             return;
-        };
-        if connection.is_in_maintenance {
+        }
+        if self.is_in_maintenance(node) {
             context.log(Level::Notice, FUNCTION, format!("Unmanaged Pacemaker Remote node {node} disconnected"));
             self.drop_connection(node, executor, context);
             record_remote_down(node, context);

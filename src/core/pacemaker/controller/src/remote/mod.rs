@@ -6,6 +6,7 @@
 //! the remote node's executor run operations on the resources there. The id of a remote node is its name.
 
 mod connection;
+mod maintenance;
 mod operations;
 mod relay;
 mod remotes;

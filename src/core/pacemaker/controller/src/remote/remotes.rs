@@ -11,6 +11,8 @@ use std::{
 pub(crate) struct Remotes {
     /// Connections by the name of their node.
     pub(super) connections: BTreeMap<String, Connection>,
+    /// The nodes in maintenance mode, as the CIB has them. They are only followed while there are connections.
+    pub(super) in_maintenance: BTreeSet<String>,
 }
 
 /// The state of a connection.
@@ -46,8 +48,8 @@ pub(super) struct Connection {
     pub(super) is_fenced: bool,
     /// The `stonith-watchdog-timeout` in the last check of the node's watchdog, and whether sbd was to guard the node.
     pub(super) last_check: Option<(Option<String>, bool)>,
-    /// Whether the node is in maintenance mode. The cluster does not recover what fails there.
-    pub(super) is_in_maintenance: bool,
+    /// Whether its executor was last told that the node is in maintenance mode.
+    pub(super) has_announced_maintenance: bool,
     /// Recurring monitors that have reported a success. They only report a change.
     pub(super) reported: BTreeSet<u32>,
     /// What the node has said about itself.

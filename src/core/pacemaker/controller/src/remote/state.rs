@@ -2,11 +2,10 @@
 
 use super::remotes::Remotes;
 use crate::{
-    cib::{IN_MAINTENANCE, IS_REMOTE, NODE_STATE, ORIGIN, STATUS, append, append_history, modify},
+    cib::{IS_REMOTE, NODE_STATE, ORIGIN, STATUS, append, append_history, modify},
     context::Context,
     decision::{Decision, RemoteDecision},
-    executor::{Call, Executor},
-    graph::Maintenance,
+    executor::Executor,
     interface::{Action, Alert, Greeting},
     leadership::Leadership,
     message::Message,
@@ -19,7 +18,6 @@ use core_messages::{
     attributes::{self, Task},
     cib::CallOptions,
     controller::{part, task},
-    executor::{Command, options},
 };
 use core_peers::Host;
 use core_types::{Change, Level};
@@ -75,30 +73,6 @@ impl Remotes {
             let state = append_remote_state(status, &node, &UP, origin);
             let resources = append_history(status, state, &node);
             executor.append_histories(&node, status, resources, context);
-        }
-    }
-
-    /// Stores the maintenance mode of remote nodes, also in the CIB, and tells their executors for sbd. Skips nodes that this
-    /// controller is not connected to.
-    pub(crate) fn set_maintenance(
-        &mut self,
-        changes: Vec<Maintenance>,
-        executor: &mut Executor,
-        context: &mut Context,
-    ) {
-        for Maintenance { node, is_in_maintenance } in changes {
-            if !self.is_connected(&node) {
-                continue;
-            }
-            if let Some(connection) = self.connections.get_mut(&node) {
-                connection.is_in_maintenance = is_in_maintenance;
-            }
-
-            let mode = if is_in_maintenance { options::IN_MAINTENANCE } else { options::MANAGED };
-            executor.call_executor(&node, Call::Check, Command::poke().with_options(mode.cast_unsigned()), context);
-
-            let value = if is_in_maintenance { "1" } else { "0" };
-            write_remote_state(&node, &[(IN_MAINTENANCE, value)], "remote_ra_maintenance", context);
         }
     }
 }
@@ -211,7 +185,7 @@ fn set_remote_state(node: &str, is_up: bool, run: &Run, context: &mut Context) {
 }
 
 /// Sets XML attributes of a remote node's `node_state` in the CIB. Creates the element if it is missing.
-fn write_remote_state(node: &str, attributes: &[(&str, &str)], origin: &str, context: &mut Context) {
+pub(super) fn write_remote_state(node: &str, attributes: &[(&str, &str)], origin: &str, context: &mut Context) {
     let mut status = Document::new(STATUS);
     append_remote_state(&mut status, node, attributes, origin);
     let options = context.history_options() | CallOptions::CAN_CREATE;

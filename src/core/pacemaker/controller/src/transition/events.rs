@@ -1,13 +1,14 @@
 //! Results of operations, and other events that a transition expects or not (`controld_te_events.c`, 2.1.5).
 
-use super::run::Run;
+use super::{cause::Cause, run::Run};
 use crate::{
     context::{Context, INCREMENT},
-    decision::{JoinDecision, Next},
-    diff::{ATTRIBUTES, Finding},
+    decision::{Decision, JoinDecision, Next},
+    diff::{ATTRIBUTES, Finding, Found},
     history::{HistoryEntry, Origin},
     in_flight::InFlight,
     peers::Progress,
+    plan::AttributeChange,
     state::State,
     timers::Timer,
 };
@@ -26,6 +27,7 @@ use std::{collections::BTreeSet, time::Duration};
 ///
 /// A monitor that lowers a promotion score is about to report a failure. A plan before that would cancel the monitor, and only demote
 /// the instance. A cleanup deletes a fail count before the history. A plan between them would start the resource without a probe.
+/// An attribute that no rule reads waits as long, so that a steady stream of changes does not keep the scheduler busy.
 const HISTORY_DELAY: Duration = Duration::from_millis(250);
 
 /// A message with results of operations.
@@ -48,19 +50,19 @@ impl Run {
     pub(crate) fn handle_cib_change(
         &mut self,
         notification: &Document,
-        mut found: Vec<Finding>,
+        mut found: Vec<Found>,
         in_flight: &mut InFlight,
         context: &mut Context,
     ) {
         let is_copy = is_replacement(notification);
         let is_new = |entry| !is_copy && Origin::of(notification, entry) == Origin::Executor;
-        let results = found.iter().flat_map(Finding::results).filter(|(entry, _)| is_new(*entry));
+        let results = found.iter().flat_map(Found::results).filter(|(entry, _)| is_new(*entry));
         let ids: BTreeSet<Option<u32>> = results.map(|(_, node)| node.parse().ok()).collect();
         // any node may have the connection to a remote one
         let nodes = context.peers.ids(|peer| ids.contains(&Some(peer.id())) || ids.contains(&None));
 
-        found.retain(|finding| {
-            let Finding::Result(entry, _) = finding else { return true };
+        found.retain(|found| {
+            let Finding::Result(entry, _) = &found.finding else { return true };
             let result = if in_flight.is_empty() { None } else { HistoryEntry::read(notification, *entry) };
             !result
                 .is_some_and(|result| in_flight.end_quietly(&result, |node, id| self.is_notifying(node, id), context))
@@ -68,42 +70,72 @@ impl Run {
         in_flight.handle_results(notification, context);
 
         let mut report = Report { document: notification, is_copy, failures: BTreeSet::new() };
-        found.into_iter().for_each(|finding| self.handle_finding(&mut report, finding, context));
+        found.into_iter().for_each(|found| self.handle_finding(&mut report, found, context));
         for node in nodes {
             context.decide(JoinDecision::RepeatIfOutdated(node));
         }
     }
 
     /// Passes results and confirmed cancellations to the transition. Aborts it for any change that it does not expect.
-    fn handle_finding(&mut self, report: &mut Report<'_>, finding: Finding, context: &mut Context) {
-        match finding {
-            Finding::Score | Finding::FailureCleared(_)
-                if context.state == State::Idle && context.options.delay.is_zero() =>
-            {
-                if !context.timers.is_running(Timer::History) {
-                    context.start_timer(Timer::History, HISTORY_DELAY);
-                }
+    fn handle_finding(&mut self, report: &mut Report<'_>, found: Found, context: &mut Context) {
+        let Found { finding, change } = found;
+        let reason = match finding {
+            Finding::Attribute(name) => {
+                let cause = Cause::of(report.document, change, context.peers);
+                context.decide(Decision::WeighAttribute(AttributeChange { name, cause }));
+                None
             }
-            Finding::Score => self.abort_transition(ATTRIBUTES, context),
-            Finding::FailureCleared(node) => {
-                self.handle_finding(report, Finding::StateDeleted(node, ATTRIBUTES), context);
+            Finding::FailureCleared(_) if is_idle_without_delay(context) => {
+                self.plan_soon(&Cause::of(report.document, change, context.peers), context);
+                None
             }
-            Finding::Event(reason) => self.abort_transition(reason, context),
-            Finding::Result(entry, node) => self.handle_outcome(report, entry, &node, context),
-            Finding::Results(_) if self.active.is_empty() => self.abort_transition("History refresh", context),
+            Finding::FailureCleared(node) => self.expected_loss(&node).is_none().then_some(ATTRIBUTES),
+            Finding::StateDeleted(node, reason) => self.expected_loss(&node).is_none().then_some(reason),
+            Finding::Event(reason) => Some(reason),
+            Finding::Deleted(node, entry) => {
+                let is_expected = self.confirm_cancel(&entry, &node, context);
+                (!is_expected).then_some("Resource operation removal")
+            }
+            Finding::Results(_) if self.active.is_empty() => Some("History refresh"),
             Finding::Results(results) => {
                 results.iter().for_each(|(entry, node)| self.handle_outcome(report, *entry, node, context));
+                None
             }
-            Finding::Deleted(node, entry) => {
-                if !self.confirm_cancel(&entry, &node, context) {
-                    self.abort_transition("Resource operation removal", context);
-                }
+            Finding::Result(entry, node) => {
+                self.handle_outcome(report, entry, &node, context);
+                None
             }
-            Finding::StateDeleted(node, reason) => {
-                if self.expected_loss(&node).is_none() {
-                    self.abort_transition(reason, context);
-                }
-            }
+        };
+
+        if let Some(reason) = reason {
+            self.abort_at(report, change, reason, context);
+        }
+    }
+
+    /// Aborts the transition because of an element of a report.
+    fn abort_at(&mut self, report: &Report<'_>, element: Element, reason: &str, context: &mut Context) {
+        self.abort_for(&Cause::of(report.document, element, context.peers), INFINITY, reason, context);
+    }
+
+    /// Aborts the transition for a changed attribute, unless the scheduler does not read it.
+    pub(crate) fn handle_attribute(&mut self, change: &AttributeChange, is_read: bool, context: &mut Context) {
+        let AttributeChange { name, cause } = change;
+        if is_idle_without_delay(context) && (!is_read || name.starts_with("master-")) {
+            self.plan_soon(cause, context);
+        } else if is_read {
+            self.abort_for(cause, INFINITY, ATTRIBUTES, context);
+        } else if !self.is_over() {
+            self.plan_afterwards(cause, context);
+        } else if !context.timers.is_running(Timer::Delay) {
+            self.abort_for(cause, INFINITY, ATTRIBUTES, context);
+        }
+    }
+
+    /// Makes an idle DC plan within [`HISTORY_DELAY`], for a changed attribute.
+    fn plan_soon(&mut self, cause: &Cause, context: &mut Context) {
+        self.abort_and_log(Next::Plan, INFINITY, ATTRIBUTES, Some(cause), context);
+        if !context.timers.is_running(Timer::History) {
+            context.start_timer(Timer::History, HISTORY_DELAY);
         }
     }
 
@@ -140,7 +172,7 @@ impl Run {
     fn handle_outcome(&mut self, report: &mut Report<'_>, entry: Element, node: &str, context: &mut Context) {
         let Some(outcome) = HistoryEntry::read(report.document, entry).filter(|entry| !entry.is_pending()) else {
             if is_result_with_bad_key(report.document, entry) {
-                self.abort_transition("Bad event", context);
+                self.abort_at(report, entry, "Bad event", context);
             }
             return;
         };
@@ -159,7 +191,7 @@ impl Run {
 
         if let Some(reason) = self.find_surprise(&outcome, context) {
             log_outcome(&outcome, node, context);
-            self.abort_transition(reason, context);
+            self.abort_at(report, entry, reason, context);
             // when partitions merge, all their DCs see the result
             if is_in_charge_of(node, context) && !report.is_copy {
                 self.count_failure(&outcome, node, false, context);
@@ -175,7 +207,7 @@ impl Run {
         if outcome.status == ExecStatus::Cancelled && step.task != Task::Cancel {
             // whatever its code says, the operation has not run
             self.finish_action(number, true, context);
-            self.abort_transition("Operation cancelled", context);
+            self.abort_at(report, entry, "Operation cancelled", context);
             return;
         }
 
@@ -184,7 +216,7 @@ impl Run {
         self.finish_action(number, has_failed, context);
         if has_failed {
             let priority = step.action.priority.saturating_add(1).min(INFINITY);
-            self.abort_transition_with(Next::Plan, priority, "Event failed", context);
+            self.abort_for(&Cause::of(report.document, entry, context.peers), priority, "Event failed", context);
         }
         self.count_failure(&outcome, node, step.is_failure_ignored, context);
     }
@@ -258,6 +290,11 @@ impl Run {
         let values = [(&*names[0], Some(&*value)), (&*names[1], Some(&*now))];
         context.set_node_attributes(&host, if is_ignored { &values[1..] } else { &values });
     }
+}
+
+/// Returns whether the DC is idle, and no `transition-delay` makes it wait after a change.
+fn is_idle_without_delay(context: &Context) -> bool {
+    context.state == State::Idle && context.options.delay.is_zero()
 }
 
 /// Returns false for a cluster node that has not answered this DC's offer. It may be with another one.

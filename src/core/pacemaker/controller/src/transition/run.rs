@@ -1,6 +1,6 @@
 //! The progress of a transition, and what follows it.
 
-use super::order::Order;
+use super::{cause::Cause, order::Order};
 use crate::{
     context::Context,
     decision::{Decision, JoinDecision, Next},
@@ -14,6 +14,7 @@ use core_messages::{controller::TransitionKey, exit};
 use core_status::Task;
 use core_transition::graph::{Counts, End, Outcome, Transition};
 use core_types::Level;
+use core_values::INFINITY;
 use std::{
     collections::{BTreeMap, BTreeSet},
     rc::Rc,
@@ -44,6 +45,7 @@ pub(crate) struct Run {
     pub(super) codes: BTreeMap<i64, i32>,
 
     pub(super) next: Next,
+    is_aborted: bool,
     pub(super) is_over: bool,
     /// The scheduler's input file, for the log.
     pub(super) input: String,
@@ -70,32 +72,66 @@ impl Run {
         *self = Run::default();
     }
 
-    /// Prevents actions with a lower priority from starting, and raises what follows to `next`. Returns whether `next`
-    /// overrides the former value; false if no transition runs.
+    /// Prevents actions with a lower priority from starting, and raises what follows to `next`. Returns whether this is
+    /// the first abort, or `next` overrides the former value; false if no transition runs.
     pub(super) fn abort(&mut self, next: Next, priority: i32) -> bool {
         let Some((_, transition)) = self.queues.as_mut().filter(|_| !self.is_over) else { return false };
         transition.abort(priority);
-        let is_news = next > self.next;
+        let is_news = !self.is_aborted || next > self.next;
+        self.is_aborted = true;
         self.next = self.next.max(next);
         is_news
     }
 
-    /// Aborts the running transition, as the DC: only actions with at least this priority still start, and `next`
-    /// follows. If the DC is idle or waits for the scheduler, requests a new transition after
-    /// `transition-delay`.
-    pub(crate) fn abort_transition_with(&mut self, next: Next, priority: i32, reason: &str, context: &mut Context) {
+    /// Aborts the running transition, as the DC, and makes `next` follow. If the DC is idle or waits for the scheduler,
+    /// requests a new transition after `transition-delay`.
+    pub(crate) fn abort_transition_with(&mut self, next: Next, reason: &str, context: &mut Context) {
+        if self.abort_and_log(next, INFINITY, reason, None, context) {
+            context.decide(Decision::PlanAfterDelay);
+        }
+    }
+
+    /// Does the same for something that the CIB or a result has shown. Actions with at least this priority still start.
+    pub(crate) fn abort_for(&mut self, cause: &Cause, priority: i32, reason: &str, context: &mut Context) {
+        if self.abort_and_log(Next::Plan, priority, reason, Some(cause), context) {
+            context.decide(Decision::PlanAfterChange);
+        }
+    }
+
+    /// Aborts the transition and logs that, as the DC. Returns whether the caller must request the next one, because none runs.
+    pub(super) fn abort_and_log(
+        &mut self,
+        next: Next,
+        priority: i32,
+        reason: &str,
+        cause: Option<&Cause>,
+        context: &mut Context,
+    ) -> bool {
         const FUNCTION: &str = "abort_transition_graph";
-        let is_over = self.is_over();
         if !context.leads || matches!(context.state, State::Starting | State::Stopping) {
             context.log(Level::Debug, FUNCTION, format!("Abort {reason} suppressed: state={}", context.state.name()));
-            return;
+            return false;
         }
+
         context.stop_timer(Timer::Quorum);
+        let (number, is_over) = (self.number(), self.is_over());
         let is_changed = self.abort(next, priority);
-        let text = format!("Transition {} aborted: {reason} | complete={is_over}", self.number());
+        let text = match cause {
+            Some(Cause { subject, details }) => {
+                format!("Transition {number} aborted by {subject}: {reason} | {details} complete={is_over}")
+            }
+            None => format!("Transition {number} aborted: {reason} | complete={is_over}"),
+        };
         context.log(if is_changed { Level::Notice } else { Level::Info }, FUNCTION, text);
-        if matches!(context.state, State::Planning | State::Idle) {
-            context.decide(Decision::PlanAfterDelay);
+        matches!(context.state, State::Planning | State::Idle)
+    }
+
+    /// Lets the running transition start all its actions, and has another one computed after it.
+    pub(crate) fn plan_afterwards(&mut self, cause: &Cause, context: &mut Context) {
+        if self.next < Next::Plan {
+            self.next = Next::Plan;
+            let text = format!("Transition {} continues despite {}: No rule reads it", self.number(), cause.subject);
+            context.log(Level::Info, "abort_transition_graph", text);
         }
     }
 
@@ -121,7 +157,7 @@ impl Run {
     /// Aborts the running transition with the highest priority, and has a new one computed. Only has an effect on the
     /// DC.
     pub(crate) fn abort_transition(&mut self, reason: &str, context: &mut Context) {
-        self.abort_transition_with(Next::Plan, core_values::INFINITY, reason, context);
+        self.abort_transition_with(Next::Plan, reason, context);
     }
 
     /// Starts the next action that can run now. Returns false if there is none.

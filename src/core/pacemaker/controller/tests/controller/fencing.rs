@@ -1,7 +1,7 @@
 //! The DC's requests to the fencer, and the check of watchdogs.
 
 use crate::{
-    cluster::{ALL, Cluster},
+    cluster::{ALL, Cluster, hosts},
     remote::on_connection,
 };
 use core_agents::{ExecStatus, Outcome};
@@ -244,4 +244,57 @@ fn the_dc_goes_on_if_the_cib_manager_refuses_the_result_of_a_fencing() {
     assert!(cluster.has_logged("Could not change the state of a fenced node in the CIB"));
     assert!(cluster.exits.is_empty() && cluster.stops.is_empty() && !cluster.has_logged("Sending shutdown request"));
     assert_eq!(cluster.state(1), State::Idle);
+}
+
+#[test]
+fn a_fence_agent_that_fails_is_reported_as_an_error() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.report_fencing("n3", "user", false, false);
+    assert!(cluster.fencing_alerts[0].starts_with("Operation reboot of n3 by the cluster for user@n1: Error"));
+    assert!(cluster.has_logged("Peer n3 was not terminated (reboot) by the cluster on behalf of user@n1: Error"));
+}
+
+/// Splits a quorate pair whose DC is node 1. Only the node `side` runs on, and it has just noticed the loss.
+fn split_pair(side: u32, before: impl FnOnce(&mut Cluster)) -> Cluster {
+    let mut cluster = Cluster::of(&[1, 2]);
+    cluster.run(&[]);
+    before(&mut cluster);
+
+    cluster.end(3 - side);
+    cluster.report_group_to(side, &[side]);
+    cluster.with(side, |controller, now| controller.handle_quorum(&hosts(&[side]), true, now));
+    cluster.run_until_idle();
+    cluster
+}
+
+#[test]
+fn the_dc_of_a_split_pair_lets_the_other_node_fence_first() {
+    assert!(split_pair(2, |_| {}).plan_request.is_some());
+
+    let mut cluster = split_pair(1, |_| {});
+    assert!(cluster.plan_request.is_none());
+    cluster.pass_seconds(1);
+    assert!(cluster.is_unclean(2));
+}
+
+#[test]
+fn the_lower_id_fences_first_if_a_pair_splits_during_an_election() {
+    for side in [1, 2] {
+        // A user has replaced the status, and the other node's answer to the vote is lost.
+        let cluster = split_pair(side, |cluster| {
+            cluster.report_replacement();
+            while matches!(cluster.state(side), State::Idle | State::Member) {
+                cluster.run_steps(1);
+            }
+        });
+        assert_eq!(cluster.plan_request.is_some(), side == 1, "side {side}");
+    }
+}
+
+#[test]
+fn a_majority_fences_without_a_head_start() {
+    let mut cluster = Cluster::of(&ALL);
+    cluster.run(&[]);
+    cluster.power_off(3);
+    assert!(cluster.is_unclean(3));
 }

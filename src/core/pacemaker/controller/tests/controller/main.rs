@@ -1,5 +1,6 @@
 //! Clusters of controllers without other daemons. Each test brings about one exact order of events.
 
+mod busy;
 mod cluster;
 mod evidence;
 mod fencing;

@@ -67,6 +67,7 @@ fn a_new_node_list_does_not_take_the_name_of_a_running_node() {
 fn a_node_that_was_removed_from_the_list_and_the_cib_stays_away() {
     let mut cluster = Cluster::of(&[1, 2]);
     cluster.with(1, |controller, now| controller.handle_node_list(&hosts(&[1, 2]), now));
+    cluster.settings.nodes = hosts(&[1, 2]);
     cluster.delete("//node[@id='3']");
     cluster.start(2, true);
     assert_eq!(cluster.planned().nodes.ids().count(), 2);
@@ -152,4 +153,12 @@ fn a_node_that_only_the_cib_counts_as_a_member_is_fenced() {
     );
     cluster.change_configuration();
     assert!(cluster.is_unclean(3));
+}
+
+#[test]
+fn the_nodes_are_in_the_cib_before_there_is_a_dc() {
+    let mut cluster = Cluster::new();
+    cluster.start(2, false);
+    assert_eq!(cluster.state(2), State::Pending);
+    assert_eq!(cluster.read("//nodes/node[@id='3']", "uname").as_deref(), Some("n3"));
 }

@@ -247,12 +247,18 @@ fn results_that_the_transition_does_not_expect_start_another() {
         let mut cluster = with_db();
         cluster.run(&[operation("slow_start_0", 3, "")]);
         let entry = format!(
-            "<lrm_rsc_op id='other' operation_key='db_monitor_{interval}' op-status='0' rc-code='0' transition-key='{key}'/>"
+            "<lrm_rsc_op id='other' operation_key='db_monitor_{interval}' on_node='n2' op-status='0' rc-code='0' \
+             transition-key='{key}'/>"
         );
         let history =
             format!("<lrm id='2'><lrm_resources><lrm_resource id='db'>{entry}</lrm_resource></lrm_resources></lrm>");
         cluster.add_to_state(2, &history);
-        assert!(cluster.has_logged(&format!("Transition 1 aborted: {reason}")), "{reason}");
+        assert!(
+            cluster.has_logged(&format!(
+                "Transition 1 aborted by operation db_monitor_{interval} 'create' on n2: {reason}"
+            )),
+            "{reason}"
+        );
     }
 }
 

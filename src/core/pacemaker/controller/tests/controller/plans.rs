@@ -47,16 +47,19 @@ fn results_without_a_running_transition_start_one() {
     let key = format!("transition-key='0:0:0:{}'", first_dc());
     let resource = |id: &str| {
         format!(
-            "<lrm_resource id='{id}'><lrm_rsc_op id='{id}' operation_key='{id}_start_0' op-status='0' rc-code='0' {key}/></lrm_resource>"
+            "<lrm_resource id='{id}'><lrm_rsc_op id='{id}' operation_key='{id}_start_0' on_node='n2' op-status='0' \
+             rc-code='0' {key}/></lrm_resource>"
         )
     };
-    for (resources, reason) in [(resource("a"), "Inactive graph"), (resource("a") + &resource("b"), "History refresh")]
-    {
+    for (resources, reason) in [
+        (resource("a"), "Transition 0 aborted by operation a_start_0 'create' on n2: Inactive graph"),
+        (resource("a") + &resource("b"), "Transition 0 aborted by lrm.2 'create': History refresh"),
+    ] {
         let mut cluster = Cluster::of(&ALL);
         cluster.delete("//lrm[@id='2']");
         cluster.run(&[]);
         cluster.add_to_state(2, &format!("<lrm id='2'><lrm_resources>{resources}</lrm_resources></lrm>"));
-        assert!(cluster.has_logged(&format!("Transition 0 aborted: {reason}")), "{reason}");
+        assert!(cluster.has_logged(reason), "{reason}");
         assert_eq!(cluster.state(1), State::Planning);
     }
 }
@@ -95,7 +98,7 @@ fn the_plan_after_a_failure_knows_its_count() {
     cluster.unwritten = Some(Vec::new());
     cluster.run(&[operation("db_start_0", 2, "")]);
     cluster.finish("db_start_0", 1);
-    assert!(cluster.plan_request.is_none() && cluster.has_logged("aborted: Event failed"));
+    assert!(cluster.plan_request.is_none() && cluster.has_logged("on n2: Event failed"));
     cluster.write_attributes();
     assert_eq!(cluster.planned_node(2).attribute("fail-count-db#start_0"), Some("INFINITY"));
 }
@@ -246,7 +249,7 @@ fn an_outdated_answer_of_the_scheduler_does_not_abort_the_transition() {
 
 #[test]
 fn a_changed_promotion_score_leaves_its_agent_time_to_report_a_failure() {
-    for (name, state) in [("master-db", State::Idle), ("colour", State::Planning)] {
+    for (name, state) in [("master-db", State::Idle), ("colour", State::Idle), ("#health", State::Planning)] {
         let mut cluster = Cluster::of(&ALL);
         cluster.add_to_state(2, &attribute_of(2, name, "10"));
         cluster.run(&[]);

@@ -272,3 +272,44 @@ fn clients_on_a_remote_node_beyond_the_limit_are_refused() {
         assert_eq!(controller.take_actions().into_iter().filter(opens).count(), 1000);
     });
 }
+
+/// Returns a cluster whose remote node is connected, and in maintenance mode.
+fn in_maintenance() -> Cluster {
+    let mut cluster = connected();
+    let change = "<maintenance><node id='far' node_in_maintenance='1'/></maintenance>";
+    let task = "operation='maintenance_nodes' operation_key='maintenance_nodes'";
+    cluster.run(&[format!("<pseudo_event id='ID' {task}><attributes/>{change}</pseudo_event>")]);
+    cluster.change_configuration();
+    cluster
+}
+
+/// Starts the connection's monitor and cuts the connection. Returns whether that counts as a failure.
+fn does_loss_fail(cluster: &mut Cluster) -> bool {
+    cluster.run(&[on_connection("far_monitor_5000", "")]);
+    cluster.with(2, |controller, now| controller.handle_remote_lost("far", now));
+    cluster.run_until_idle();
+    cluster.read("//lrm_rsc_op[@id='far_last_failure_0']", "id").is_some()
+}
+
+#[test]
+fn maintenance_mode_outlives_connections_and_controllers() {
+    let mut cluster = in_maintenance();
+    assert!(!does_loss_fail(&mut cluster));
+
+    for restarts in [false, true] {
+        if restarts {
+            cluster.restart(2);
+        }
+        cluster.run(&[on_connection("far_start_0", "")]);
+        cluster.with(2, |controller, now| controller.handle_remote_connected("far", Ok(()), now));
+        cluster.run_until_idle();
+        assert!(!does_loss_fail(&mut cluster), "restarts: {restarts}");
+    }
+}
+
+#[test]
+fn maintenance_mode_ends_when_the_cib_loses_it() {
+    let mut cluster = in_maintenance();
+    cluster.replace_without("//node_state[@id='far']");
+    assert!(does_loss_fail(&mut cluster));
+}

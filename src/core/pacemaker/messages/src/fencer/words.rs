@@ -105,15 +105,21 @@ impl HistoryEntry {
 }
 
 impl Details {
-    /// Describes the end of a fencing.
+    /// Returns the word for the result of a fencing. An agent that has run and failed is an error, and not "complete".
     #[must_use]
-    pub fn describe(&self) -> String {
+    pub fn result_name(&self) -> &'static str {
         let outcome = &self.result.outcome;
-        let result = match (outcome.status, outcome.code) {
+        match (outcome.status, outcome.code) {
             (ExecStatus::Done, 0) => "OK",
             (ExecStatus::Done, _) => ExecStatus::Error.name(),
             (status, _) => status.name(),
-        };
+        }
+    }
+
+    /// Describes the end of a fencing.
+    #[must_use]
+    pub fn describe(&self) -> String {
+        let (outcome, result) = (&self.result.outcome, self.result_name());
         format!(
             "Operation {} of {} by {} for {}@{}: {result}{} (ref={})",
             self.action.as_deref().unwrap_or("(unknown)"),

@@ -5,7 +5,7 @@ mod executor;
 mod fencer;
 
 use core_cib::Cib;
-use core_controller::{Action, Agent, Controller, Now, RemoteAction, Settings, State};
+use core_controller::{Action, Agent, Alert, Controller, Now, RemoteAction, Settings, State};
 use core_messages::{
     attributes::{Task, changes_in},
     cib::{self as messages, CallOptions, CibError, Command, Operation},
@@ -44,6 +44,8 @@ pub(crate) struct Cluster {
     pub(crate) joins: Vec<u32>,
     /// The nodes whose controllers wanted to exit, in this order.
     pub(crate) exits: Vec<u32>,
+    /// The number of queries for the whole CIB so far.
+    pub(crate) whole_queries: usize,
     /// The last request to the scheduler: its reference and its CIB.
     pub(crate) plan_request: Option<(String, Document)>,
     /// The attributes that controllers have set, with their last values. Nodes are not told apart.
@@ -65,6 +67,8 @@ pub(crate) struct Cluster {
     pub(crate) executors: Executors,
     /// All calls to the fencers: the node, the id and the call.
     pub(crate) fencer_calls: Vec<(u32, i32, Call)>,
+    /// The descriptions in all alerts about fencing.
+    pub(crate) fencing_alerts: Vec<String>,
     /// The nodes that were reset, in this order.
     pub(crate) resets: Vec<u32>,
     /// The ports of all attempts to connect to remote nodes.
@@ -140,6 +144,7 @@ impl Cluster {
             overtaking: None,
             joins: Vec::new(),
             exits: Vec::new(),
+            whole_queries: 0,
             plan_request: None,
             attributes: BTreeMap::new(),
             purged: Vec::new(),
@@ -156,6 +161,7 @@ impl Cluster {
             metadata: None,
             executors: Executors::default(),
             fencer_calls: Vec::new(),
+            fencing_alerts: Vec::new(),
             resets: Vec::new(),
             ports: Vec::new(),
             stops: Vec::new(),
@@ -261,6 +267,7 @@ impl Cluster {
                 }
                 Action::Fencer(id, call) => self.fencer_calls.push((node, id, call)),
                 Action::Remote(_, RemoteAction::Connect { port, .. }) => self.ports.push(port),
+                Action::Alert(Alert::Fencing { description, .. }) => self.fencing_alerts.push(description),
                 Action::Log(line) => self.log.push((line.level, line.text)),
                 Action::Reset(_) => self.resets.push(node),
                 Action::Leave(code) => self.stops.push((node, code)),
@@ -325,7 +332,10 @@ impl Cluster {
                 Err(CibError::OldData.rc())
             }
             Some(Operation::SyncToAll | Operation::Primary | Operation::Secondary) => Ok(None),
-            Some(Operation::Query) => Ok(cib::query(&self.cib, command)),
+            Some(Operation::Query) => {
+                self.whole_queries += usize::from(command.section.is_none());
+                Ok(cib::query(&self.cib, command))
+            }
             _ if self.loses_changes => return,
             _ if self.refuses_changes => Err(CibError::Denied.rc()),
             _ if command.options.contains(CallOptions::DRY_RUN) => Ok(None),
@@ -339,6 +349,11 @@ impl Cluster {
     pub(crate) fn add_to_state(&mut self, node: u32, content: &str) {
         self.change_cib(&addition(node, content)).unwrap();
         self.run_until_idle();
+    }
+
+    /// Sets an attribute of node 2 in the CIB. The controllers' reactions wait for [`Cluster::run_until_idle`].
+    pub(crate) fn write_attribute(&mut self, name: &str, value: usize) {
+        self.change_cib(&addition(2, &attribute_of(2, name, &value.to_string()))).unwrap();
     }
 
     /// Runs some steps, and then restores the CIB from before them.
@@ -393,10 +408,15 @@ impl Cluster {
     /// Deletes a part of the status, and reports that as a user's replacement of the CIB.
     pub(crate) fn replace_without(&mut self, path: &str) {
         self.delete(path);
+        self.report_replacement();
+        self.run_until_idle();
+    }
+
+    /// Reports a user's replacement of the CIB. The controllers' reactions wait for [`Cluster::run_until_idle`].
+    pub(crate) fn report_replacement(&mut self) {
         let notification = messages::replaced(self.cib.document(), 0, u32::MAX >> 1);
         ALL.into_iter()
             .for_each(|node| self.with(node, |controller, now| controller.handle_cib_event(&notification, now)));
-        self.run_until_idle();
     }
 
     /// Returns an attribute of the element that an XPath selects in the CIB.
@@ -437,6 +457,12 @@ impl Cluster {
             }
         }
         Ok(())
+    }
+
+    /// Lets milliseconds pass for the DC on node 1. Its actions wait for [`Cluster::run_until_idle`].
+    pub(crate) fn pass_without_answers(&mut self, millis: u64) {
+        self.now += Duration::from_millis(millis);
+        self.with(1, Controller::tick);
     }
 
     pub(crate) fn pass_seconds(&mut self, seconds: u64) {
@@ -501,6 +527,12 @@ impl Cluster {
     pub(crate) fn doubts(&self) -> Vec<String> {
         let (_, input) = self.plan_request.as_ref().expect("a request to the scheduler");
         Doubt::read_all(input).unwrap().iter().map(|doubt| format!("{}@{}", doubt.resource, doubt.node)).collect()
+    }
+
+    /// Ends a node, and drops what it was about to do.
+    pub(crate) fn end(&mut self, node: u32) {
+        self.controllers.remove(&node);
+        self.actions.retain(|(of, _)| *of != node);
     }
 
     /// Ends a node, and reports its loss to the others.

@@ -1,0 +1,53 @@
+//! The change of the CIB or the result that aborts a transition, in the words of upstream's log (`controld_te_utils.c`).
+
+use crate::{cib::NODE_STATE, diff::changed_element, peers::Peers};
+use core_xml::{Document, Element, Version};
+use std::iter::successors;
+
+/// What has caused an abort.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Cause {
+    /// The words that follow "aborted by".
+    pub(super) subject: String,
+    /// Fields for the detail log: the CIB's version, and the element's path or the result's key.
+    pub(super) details: String,
+}
+
+impl Cause {
+    /// Describes a `change` of a patchset, an element within one, or an element of another message.
+    pub(crate) fn of(message: &Document, element: Element, peers: &Peers) -> Cause {
+        let text = |element, name| message.attribute(element, name).unwrap_or_default();
+        let name_of = |element| message.name(element).unwrap_or_default();
+
+        let mut ancestors = successors(Some(element), |element| message.parent(*element));
+        let Some(change) = ancestors.find(|element| message.is_named(*element, "change")) else {
+            let subject = format!("{}.{}", name_of(element), text(element, "id"));
+            return Cause { subject, details: format!("path={}", message.path(element)) };
+        };
+
+        let (operation, path) = (text(change, "operation"), text(change, "path"));
+        let element = if element == change { changed_element(message, change).unwrap_or(change) } else { element };
+        let (kind, id) = (name_of(element), text(element, "id"));
+        let version = version_after(message, change);
+        let mut details = format!("cib={version} path={path}");
+
+        let subject = match kind {
+            _ if operation == "delete" => format!("deletion of {}", path.rsplit('/').next().unwrap_or(path)),
+            "nvpair" => format!("{id} doing {operation} {}={}", text(element, "name"), text(element, "value")),
+            "lrm_rsc_op" => {
+                details = format!("magic={} cib={version}", text(element, "transition-magic"));
+                format!("operation {} '{operation}' on {}", text(element, "operation_key"), text(element, "on_node"))
+            }
+            NODE_STATE | "node" => format!("{kind} '{operation}' on {}", peers.name_of(id).unwrap_or(id)),
+            _ => format!("{kind}.{id} '{operation}'"),
+        };
+        Cause { subject, details }
+    }
+}
+
+/// Returns the version of the CIB that the patchset with this change produces.
+fn version_after(message: &Document, change: Element) -> Version {
+    let versions = message.parent(change).and_then(|patchset| message.child(patchset, Some("version")));
+    let target = versions.and_then(|versions| message.child(versions, Some("target")));
+    target.map(|target| Version::of(message, target, Version::default())).unwrap_or_default()
+}
