@@ -299,16 +299,32 @@ mod tests {
     use crate::Logger;
     use std::collections::BTreeSet;
 
-    struct Idle(Connections);
+    /// Length of the event with which [`Verbose`] answers each request.
+    const ANSWER_LENGTH: usize = 1 << 20;
 
-    impl Service for Idle {
+    struct Verbose(Connections);
+
+    impl Verbose {
+        /// Returns a service with its socket, and the socket's name.
+        fn bind(test: &str) -> (Rc<Verbose>, Vec<Server>, String) {
+            let environment = Environment { log_file: None, facility: None, ..Environment::read("test") };
+            let logger = Rc::new(Logger::open(c"test", &environment, &[], 0));
+            let name = format!("systole-{test}-{}", std::process::id());
+            let sockets = bind(&[&name], &environment).unwrap();
+            (Rc::new(Verbose(Connections::new(environment, logger))), sockets, name)
+        }
+    }
+
+    impl Service for Verbose {
         const ACCEPT_FUNCTION: &'static str = "";
 
         fn connections(&self) -> &Connections {
             &self.0
         }
 
-        fn handle_request(self: &Rc<Self>, _: Request) {}
+        fn handle_request(self: &Rc<Self>, request: Request) {
+            self.0.event(request.client, vec![1; ANSWER_LENGTH].into());
+        }
     }
 
     /// Returns the number of this process's descriptors for a socket that has another one.
@@ -321,17 +337,32 @@ mod tests {
     #[tokio::test]
     async fn a_client_costs_one_descriptor() {
         const CLIENTS: usize = 20;
-        let environment = Environment { log_file: None, facility: None, ..Environment::read("test") };
-        let logger = Rc::new(Logger::open(c"test", &environment, &[], 0));
-        let name = format!("systole-descriptors-{}", std::process::id());
-        let sockets = bind(&[&name], &environment).unwrap();
-        let service = Rc::new(Idle(Connections::new(environment, logger)));
+        let (service, sockets, name) = Verbose::bind("descriptors");
         let test = async {
             serve(&service, sockets);
             let connect = move || (0..CLIENTS).map(|_| sys_qb::Client::connect(&name, 1 << 16).unwrap()).collect();
             let _clients: Vec<_> = tokio::task::spawn_blocking(connect).await.unwrap();
             assert_eq!(service.0.count(), CLIENTS);
             assert!(count_duplicates() < CLIENTS / 2);
+        };
+        tokio::task::LocalSet::new().run_until(test).await;
+    }
+
+    #[tokio::test]
+    async fn a_client_that_asks_faster_than_it_reads_gets_all_answers() {
+        const REQUESTS: usize = 150;
+        let (service, sockets, name) = Verbose::bind("congestion");
+        let client = move || {
+            let client = sys_qb::Client::connect(&name, ANSWER_LENGTH).unwrap();
+            (0..REQUESTS).for_each(|_| client.send(&[&[1; HEADER_SIZE]]).unwrap());
+            std::thread::sleep(Duration::from_millis(500));
+
+            let mut event = vec![0; ANSWER_LENGTH];
+            (0..REQUESTS).take_while(|_| client.event(&mut event, 60_000) == Ok(ANSWER_LENGTH)).count()
+        };
+        let test = async {
+            serve(&service, sockets);
+            assert_eq!(tokio::task::spawn_blocking(client).await.unwrap(), REQUESTS);
         };
         tokio::task::LocalSet::new().run_until(test).await;
     }
