@@ -164,18 +164,21 @@ pub(crate) fn handle_remote_state(sender: &str, state: Option<RemoteState>, run:
 /// aborts the transition unless it expected the loss.
 fn set_remote_state(node: &str, is_up: bool, run: &Run, context: &mut Context) {
     const FUNCTION: &str = "peer_update_callback";
+    // A new connection erases the node's history, also if the loss of the former one's host was never reported as the node's.
+    if is_up && context.leads {
+        context.abort_transition("Pacemaker Remote node integrated");
+    }
     if !context.remote_nodes.set_up(node, is_up) {
         return;
     }
+
     let state = if is_up { "member" } else { "lost" };
     context.log(Level::Info, FUNCTION, format!("Remote node {node} is now {state}"));
     context.add_action(Action::Alert(Alert::Node { host: Host { node: 0, name: node.into() }, state }));
     if !context.leads {
         return;
     }
-    if is_up {
-        context.abort_transition("Pacemaker Remote node integrated");
-    } else if run.expected_loss(node).is_none() {
+    if !is_up && run.expected_loss(node).is_none() {
         let text = format!("Stonith/shutdown of node {node} was not expected");
         context.log(Level::Warning, FUNCTION, text);
         context.abort_transition("Node failure");
