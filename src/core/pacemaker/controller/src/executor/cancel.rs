@@ -96,7 +96,9 @@ impl Executor {
     /// Logs a cancelled operation, sends alerts and removes it from the cached history. Answers its open requests.
     pub(super) fn finish_cancelled(&mut self, finished: &Finished, pending: Pending, context: &mut Context) {
         // an earlier executor's agent ends in this way, too
-        if finished.call > 0 || finished.operation.interval > 0 {
+        let has_run = finished.call > 0 || finished.operation.interval > 0;
+        // Upstream drops the monitor of a connection without a result, so alert agents never hear of that.
+        if has_run && !finished.operation.is_on_connection() {
             announce_result(finished, context);
         }
         if let Some(history) = self.history_mut(&pending.operation.node, &pending.operation.resource) {
