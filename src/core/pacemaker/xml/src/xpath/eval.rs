@@ -4,8 +4,9 @@ use super::{
     XPathError,
     budget::StepBudget,
     expression::{Axis, Expression, Operator, Path, Start, Step},
-    nodes::{Item, Order, passes, visit_axis},
-    value::{Value, compare},
+    ids::Ids,
+    nodes::{self, Item, Order, passes, visit_axis},
+    value::{SPACES, Value, compare},
 };
 use crate::document::Document;
 use std::collections::HashMap;
@@ -24,6 +25,7 @@ pub(super) struct Evaluation<'a> {
     pub(super) document: &'a Document,
     pub(super) budget: StepBudget,
     order: Order,
+    ids: Ids<'a>,
     /// Results of paths that start at the document, by the paths' addresses. They are the same for all nodes for which a
     /// predicate is evaluated.
     found: HashMap<*const Path, Vec<Item>>,
@@ -31,7 +33,13 @@ pub(super) struct Evaluation<'a> {
 
 impl<'a> Evaluation<'a> {
     pub(super) fn new(document: &'a Document) -> Evaluation<'a> {
-        Evaluation { document, budget: StepBudget::default(), order: Order::default(), found: HashMap::new() }
+        Evaluation {
+            document,
+            budget: StepBudget::default(),
+            order: Order::default(),
+            ids: Ids::default(),
+            found: HashMap::new(),
+        }
     }
 
     /// Evaluates a whole query. There is no context node, so relative paths find nothing.
@@ -102,6 +110,24 @@ impl<'a> Evaluation<'a> {
             items.extend(found);
         }
         self.order.sort(self.document, &mut items, &mut self.budget)?;
+        Ok(items)
+    }
+
+    /// Returns the elements whose IDs a value lists, in document order. Each node of a set is such a list.
+    pub(super) fn find_by_ids(&mut self, value: &Value) -> Result<Vec<Item>, XPathError> {
+        let (document, budget) = (self.document, &mut self.budget);
+        let lists = match value {
+            Value::Nodes(items) => {
+                items.iter().map(|item| nodes::text(document, *item, budget)).collect::<Result<_, _>>()?
+            }
+            _ => vec![value.text(document, budget)?],
+        };
+
+        let mut items = Vec::new();
+        for id in lists.iter().flat_map(|list| list.split(SPACES)) {
+            items.extend(self.ids.find(document, id, budget)?.map(Item::Node));
+        }
+        self.order.sort(document, &mut items, budget)?;
         Ok(items)
     }
 

@@ -134,6 +134,7 @@ functions! {
     Not "not" 1..=1,
     True "true" 0..=0,
     False "false" 0..=0,
+    Lang "lang" 1..=1,
     Number "number" 0..=1,
     Sum "sum" 1..=1,
     Floor "floor" 1..=1,

@@ -5,12 +5,12 @@ use super::{
     eval::{Context, Evaluation},
     expression::{Expression, Function},
     nodes,
-    value::{Value, number_of},
+    value::{SPACES, Value, number_of},
 };
 use std::borrow::Cow;
 
 impl Evaluation<'_> {
-    /// Evaluates the arguments and applies a function. The parser has checked their number. `id()` finds no nodes.
+    /// Evaluates the arguments and applies a function. The parser has checked their number.
     pub(super) fn call(
         &mut self,
         function: Function,
@@ -31,7 +31,7 @@ impl Evaluation<'_> {
             Function::Last => number(context.size),
             Function::Position => number(context.position),
             Function::Count => number(subject.nodes()?.len()),
-            Function::Id => Value::Nodes(Vec::new()),
+            Function::Id => Value::Nodes(self.find_by_ids(&subject)?),
             Function::LocalName | Function::Name => {
                 let items = subject.nodes()?;
                 Value::Text(items.first().map(|item| nodes::name(document, *item)).unwrap_or_default().to_owned())
@@ -49,7 +49,7 @@ impl Evaluation<'_> {
             }
             Function::Substring => {
                 let whole = text(&values[0])?;
-                let length = values.get(2).map_or(Ok(f64::INFINITY), |length| length.number(document, budget))?;
+                let length = values.get(2).map(|length| length.number(document, budget)).transpose()?;
                 Value::Text(substring(&whole, values[1].number(document, budget)?, length))
             }
             Function::StringLength => number(text(&subject)?.chars().count()),
@@ -62,7 +62,8 @@ impl Evaluation<'_> {
             Function::Boolean => Value::Boolean(values[0].boolean()),
             Function::Not => Value::Boolean(!values[0].boolean()),
             Function::True => Value::Boolean(true),
-            Function::False => Value::Boolean(false),
+            // No element has `xml:lang`, because the parser drops prefixes.
+            Function::False | Function::Lang => Value::Boolean(false),
             Function::Number => Value::Number(subject.number(document, budget)?),
             Function::Sum => {
                 let mut sum = 0.0;
@@ -85,12 +86,13 @@ fn number(count: usize) -> Value {
 
 /// Rounds to the nearest integer, halves upwards.
 fn round(number: f64) -> f64 {
-    if number.is_finite() { (number + 0.5).floor() } else { number }
+    if number.is_finite() { (number + 0.5).floor().copysign(number) } else { number }
 }
 
 /// Returns the characters at positions from `start` to before `start + length`, both rounded. Positions are counted from 1.
-fn substring(text: &str, start: f64, length: f64) -> String {
-    let (first, end) = (round(start), round(start) + round(length));
+fn substring(text: &str, start: f64, length: Option<f64>) -> String {
+    let first = round(start);
+    let end = length.map_or(f64::INFINITY, |length| first + round(length));
     let is_inside = |index: usize| {
         let index = index as f64 + 1.0;
         index >= first && index < end
@@ -100,7 +102,7 @@ fn substring(text: &str, start: f64, length: f64) -> String {
 
 /// Removes white space at both ends and replaces each inner run by one space.
 fn normalize_space(text: &str) -> String {
-    text.split([' ', '\t', '\n', '\r']).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ")
+    text.split(SPACES).filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ")
 }
 
 /// Replaces each character in `from` by the one at the same index in `to`, or removes it if `to` is shorter.

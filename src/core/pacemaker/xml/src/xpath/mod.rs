@@ -1,7 +1,7 @@
 //! XPath 1.0 for queries of a CIB and for access rules (<https://www.w3.org/TR/xpath-10/>).
 //!
 //! Replaces libxml2's `xpath.c`, which pacemaker's `lib/common/xpath.c` uses. Supports the whole language except for features
-//! without a use here: namespaces, variables, `lang()`, and `id()`, which would need a DTD.
+//! without a use here: namespaces and variables. Numbers are converted to and from text as in libxml2.
 //!
 //! Daemons evaluate expressions of their clients and serve no other client meanwhile. The depth of expressions is therefore
 //! limited, and a query ends with an error after [`STEPS_MAX`] steps.
@@ -10,6 +10,7 @@ mod budget;
 mod eval;
 mod expression;
 mod functions;
+mod ids;
 mod lexer;
 mod nodes;
 mod parser;

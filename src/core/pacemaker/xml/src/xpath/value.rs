@@ -4,6 +4,9 @@ use super::{XPathError, budget::StepBudget, expression::Operator, nodes, nodes::
 use crate::document::Document;
 use std::borrow::Cow;
 
+/// The characters that count as white space.
+pub(super) const SPACES: [char; 4] = [' ', '\t', '\n', '\r'];
+
 #[derive(Clone, Debug)]
 pub(super) enum Value {
     /// Nodes in document order without duplicates.
@@ -61,27 +64,48 @@ impl Value {
     }
 }
 
-/// Converts text such as `  -1.5 ` to a number. Returns NaN for other text, including exponents and plus signs.
+/// Converts text such as `  -1.5 ` to a number, or else to NaN. Like libxml2, accepts an exponent, and takes missing digits after
+/// `-` or `e` for 0.
 pub(super) fn number_of(text: &str) -> f64 {
-    let text = text.trim_matches([' ', '\t', '\n', '\r']);
-    let digits = text.strip_prefix('-').unwrap_or(text);
-    let is_plain = digits.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
-    if is_plain && digits.bytes().any(|byte| byte.is_ascii_digit()) {
-        text.parse().unwrap_or(f64::NAN)
-    } else {
-        f64::NAN
+    let text = text.trim_matches(SPACES);
+    let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, ""));
+    let digits = mantissa.strip_prefix('-').unwrap_or(mantissa);
+    if !digits.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.') {
+        return f64::NAN;
     }
+
+    let mantissa = if mantissa == "-" { "-0" } else { mantissa };
+    let number = match exponent {
+        "" | "+" | "-" => mantissa.parse(),
+        _ => format!("{mantissa}e{exponent}").parse(),
+    };
+    number.unwrap_or(f64::NAN)
 }
 
-/// Formats a number as XPath does: `Infinity`, `NaN`, no exponent, and `0` for negative zero.
+/// Formats a number as libxml2 does: with about 15 digits, and with an exponent if it is very large or very small.
 fn format_number(number: f64) -> String {
-    if number.is_infinite() {
-        if number > 0.0 { "Infinity".to_owned() } else { "-Infinity".to_owned() }
-    } else if number == 0.0 {
-        "0".to_owned()
-    } else {
-        number.to_string()
+    let size = number.abs();
+    if number.is_nan() {
+        return "NaN".to_owned();
     }
+    if number.is_infinite() {
+        return if number > 0.0 { "Infinity" } else { "-Infinity" }.to_owned();
+    }
+    if number.fract() == 0.0 && number > f64::from(i32::MIN) && number < f64::from(i32::MAX) {
+        // The addition turns -0 into 0.
+        return (number + 0.0).to_string();
+    }
+
+    let trim = |digits: &str| digits.trim_end_matches('0').trim_end_matches('.').to_owned();
+    let scientific = format!("{number:.14e}");
+    let (mantissa, exponent) = scientific.split_once('e').unwrap_or_default();
+    let exponent: i32 = exponent.parse().unwrap_or(0);
+    if !(1e-5..=1e9).contains(&size) {
+        return format!("{}e{exponent:+03}", trim(mantissa));
+    }
+
+    let decimals = if exponent == 0 { 15 } else { 14_i32.abs_diff(exponent) as usize };
+    trim(&format!("{number:.decimals$}"))
 }
 
 /// A value that is not a set of nodes, or the text of one node, in a comparison.

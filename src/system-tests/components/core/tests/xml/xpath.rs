@@ -161,11 +161,15 @@ struct Reference(tempfile::TempPath);
 
 impl Reference {
     fn new() -> Option<Reference> {
+        Reference::of(CIB)
+    }
+
+    fn of(cib: &str) -> Option<Reference> {
         if !testkit::needs::has_upstream_tools() {
             return None;
         }
         let path = tempfile::NamedTempFile::new().expect("a temporary file").into_temp_path();
-        fs::write(&path, CIB).expect("a temporary file");
+        fs::write(&path, cib).expect("a temporary file");
         Some(Reference(path))
     }
 
@@ -184,6 +188,54 @@ fn expressions_find_the_same_as_in_the_reference() {
     for expression in EXPRESSIONS {
         assert!(XPath::parse(expression).is_ok(), "{expression}: {:?}", XPath::parse(expression));
         assert_eq!(find_paths(&document, expression), reference.finds(expression), "{expression}");
+    }
+}
+
+/// A CIB with a schema, which decides what is an ID.
+const VALID_CIB: &str = "<cib crm_feature_set='3.16.1' validate-with='pacemaker-3.9' admin_epoch='0' epoch='1' num_updates='0'>\
+<configuration><crm_config/><nodes><node id='n1' uname='n1'/></nodes><resources><primitive id='a' class='lsb' type='a'>\
+<meta_attributes id='m'/></primitive><primitive id='b' class='lsb' type='b'/></resources><constraints>\
+<rsc_order id='o' first='a' then='b'/><rsc_order id='p'><resource_set id='s'><resource_ref id='a'/></resource_set></rsc_order>\
+</constraints><acls><acl_target id='bob'><role id='r'/></acl_target><acl_group id='staff'/><acl_role id='r'/></acls>\
+<tags><tag id='t'><obj_ref id='b'/></tag></tags></configuration><status><node_state id='gone'/><node_state id='a'/></status></cib>";
+
+#[test]
+fn id_finds_what_the_schema_calls_an_id() {
+    let Some(reference) = Reference::of(VALID_CIB) else { return };
+    let document = Document::parse(VALID_CIB, Limits::default()).expect("a document");
+    for (expression, count) in [
+        ("id('a')", 1),
+        ("id('b  a b ')", 2),
+        ("id('a')/*", 1),
+        ("id('n1 bob gone')", 0),
+        ("id('staff')", 1),
+        ("id('r t s m')", 4),
+        ("id(//rsc_order/@*)", 4),
+        ("//rsc_order[id(@then)]", 1),
+        ("id(1)", 0),
+    ] {
+        let expected = reference.finds(expression);
+        assert_eq!(expected.lines().count(), count, "{expression}");
+        assert_eq!(find_paths(&document, expression), expected, "{expression}");
+    }
+}
+
+#[test]
+fn functions_have_the_references_results_in_corner_cases() {
+    let Some(reference) = Reference::new() else { return };
+    for condition in [
+        "not(lang('en'))",
+        "'1e3' = 1000 and '1E-2' < 1 and '1e' = 1 and '-' = 0 and ' .5 ' = 0.5 and '1.' = 1",
+        "concat(number('+5'), number('.'), number(''), number('e1'), number('1e1x'), number('inf')) = 'NaNNaNNaNNaNNaNNaN'",
+        "concat(1 div 3, ' ', 0.1 + 0.2, ' ', 100 div 3, ' ', 1 div 300) = '0.333333333333333 0.3 33.3333333333333 0.00333333333333333'",
+        "concat(0.00001, ' ', 0.000001, ' ', -0, ' ', 2147483646, ' ', 12345678901) = '0.00001 1e-06 0 2147483646 1.2345678901e+10'",
+        "1 div round(-0.2) < 0 and round(-1.5) = -1",
+        "substring('123', -1 div 0) = '123' and substring('123', -1 div 0, 1 div 0) = '' and substring('123', 0 div 0) = ''",
+    ] {
+        let expression = format!("//status[{condition}]");
+        let expected = reference.finds(&expression);
+        assert_ne!(expected, "", "{condition}");
+        assert_eq!(find_paths(&document(), &expression), expected, "{condition}");
     }
 }
 
