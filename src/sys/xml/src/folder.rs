@@ -33,14 +33,16 @@ fn names_in(path: &Path) -> io::Result<Vec<OsString>> {
     fs::read_dir(path)?.map(|entry| entry.map(|entry| entry.file_name())).collect()
 }
 
-fn catalogue_of(names: &[OsString]) -> Catalogue {
-    Catalogue::from_files(names.iter().filter_map(|name| name.to_str()))
+fn texts_of(names: &[OsString]) -> impl Iterator<Item = &str> {
+    names.iter().filter_map(|name| name.to_str())
 }
 
 /// A folder of schemas (`.rng`) and stylesheets (`.xsl`).
 #[derive(Debug)]
 pub struct Folder {
     path: PathBuf,
+    /// The folder with the newer schemas that a remote node has fetched.
+    fetched: PathBuf,
     /// The schemas that were compiled so far, or `None` for those that can't be compiled.
     schemas: RefCell<HashMap<String, Option<Schema>>>,
     /// A tool validates one CIB, and compiling a whole schema would take half of its time.
@@ -68,11 +70,15 @@ impl Folder {
     /// # Errors
     /// The folder can't be read.
     pub fn open(path: &Path) -> io::Result<Schemas<Folder>> {
-        let mut names = names_in(path)?;
+        Folder::at(path).into_schemas()
+    }
+
+    /// Lists the installed and the fetched schemas.
+    fn into_schemas(self) -> io::Result<Schemas<Folder>> {
+        let installed = names_in(&self.path)?;
         // only remote nodes have that folder
-        let fetched = names_in(&fetched_schema_folder()).unwrap_or_default();
-        names.extend(fetched.into_iter().filter(|name| !path.join(name).exists()));
-        Ok(Schemas::new(catalogue_of(&names), Folder::at(path)))
+        let fetched = names_in(&self.fetched).unwrap_or_default();
+        Ok(Schemas::new(Catalogue::with_fetched(texts_of(&installed), texts_of(&fetched)), self))
     }
 
     /// Returns the schemas of a folder alone.
@@ -80,7 +86,7 @@ impl Folder {
     /// # Errors
     /// The folder can't be read.
     pub fn installed(path: &Path) -> io::Result<Catalogue> {
-        Ok(catalogue_of(&names_in(path)?))
+        Ok(Catalogue::from_files(texts_of(&names_in(path)?)))
     }
 
     /// Opens the schemas in [`schema_folder`]. If it can't be read, `report` gets the reason, and the only schema is `none`.
@@ -94,14 +100,20 @@ impl Folder {
 
     /// Returns a folder without compiled schemas. Does not access the file system.
     fn at(path: &Path) -> Folder {
-        Folder { path: path.to_owned(), schemas: RefCell::default(), first: OnceCell::new() }
+        Folder {
+            path: path.to_owned(),
+            fetched: fetched_schema_folder(),
+            schemas: RefCell::default(),
+            first: OnceCell::new(),
+        }
     }
 
     /// Validates a document with the part of a schema that the first one needed. `None` if only the whole schema can decide.
     fn accept_quickly(&self, document: &Document, schema: &str) -> Option<Verdict> {
         let names = element_names(document);
         let compile = || {
-            let text = core_schema::simplified_for(&|name| names.contains(name), schema, &|file| self.source(file))?;
+            let text =
+                core_schema::simplified_for(&|name| names.contains(name), schema, &|file| self.source(schema, file))?;
             let elements = names.iter().map(|name| (*name).to_owned()).collect();
             Some(PartialSchema { name: schema.to_owned(), elements, compiled: Schema::parse(&text).ok()? })
         };
@@ -114,10 +126,10 @@ impl Folder {
         (valid? && messages.is_empty()).then_some(Verdict { valid: true, messages })
     }
 
-    /// Returns the path of a file: in the folder, unless it is only among the fetched ones.
-    fn file(&self, name: &str) -> PathBuf {
-        let (own, fetched) = (self.path.join(name), fetched_schema_folder().join(name));
-        if !own.exists() && fetched.exists() { fetched } else { own }
+    /// Returns the folder with all files of a schema. Both have a `versions.rng`, and the installed one lacks the fetched names.
+    fn folder_of(&self, schema: &str) -> &Path {
+        let is_in = |folder: &Path| folder.join(format!("{schema}.rng")).exists();
+        if is_in(&self.fetched) && !is_in(&self.path) { &self.fetched } else { &self.path }
     }
 }
 
@@ -141,8 +153,8 @@ impl Engine for Folder {
 
         let mut messages = Vec::new();
         let compiled = schemas.entry(schema.to_owned()).or_insert_with(|| {
-            let file = self.file(&format!("{schema}.rng"));
-            let simplified = core_schema::simplified(schema, &|file| self.source(file));
+            let file = self.folder_of(schema).join(format!("{schema}.rng"));
+            let simplified = core_schema::simplified(schema, &|file| self.source(schema, file));
             // errors in a schema are reported for its files
             let compiled = simplified.and_then(|text| Schema::parse(&text).ok());
             let compiled = compiled.map_or_else(|| Schema::load(&file), Ok);
@@ -169,14 +181,60 @@ impl Engine for Folder {
         Verdict { valid: valid.unwrap_or(true), messages }
     }
 
-    fn source(&self, file: &str) -> Option<String> {
-        fs::read_to_string(self.file(file)).ok()
+    fn source(&self, schema: &str, file: &str) -> Option<String> {
+        fs::read_to_string(self.folder_of(schema).join(file)).ok()
     }
 
     fn transform(&self, document: &Document, stylesheet: &str) -> (Option<Document>, Vec<Message>) {
         match Tree::build(document) {
-            Some(tree) => stylesheet::transform(&self.file(&format!("{stylesheet}.xsl")), tree),
+            Some(tree) => stylesheet::transform(&self.path.join(format!("{stylesheet}.xsl")), tree),
             None => (None, vec![error_message(TOO_DEEP.to_owned())]),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use core_xml::Limits;
+
+    /// Writes schemas that refer to one `versions.rng`, which allows the names of all of them.
+    fn write_schemas(folder: &Path, versions: &[&str]) {
+        let write = |name: &str, start: &str| {
+            let text =
+                format!(r#"<grammar xmlns="http://relaxng.org/ns/structure/1.0"><start>{start}</start></grammar>"#);
+            fs::write(folder.join(name), text).unwrap();
+        };
+
+        let mut values = String::new();
+        for version in versions {
+            write(
+                &format!("pacemaker-{version}.rng"),
+                "<element name='cib'><externalRef href='versions.rng'/></element>",
+            );
+            values += &format!("<value>pacemaker-{version}</value>");
+        }
+        write("versions.rng", &format!("<attribute name='validate-with'><choice>{values}</choice></attribute>"));
+    }
+
+    #[test]
+    fn fetched_schemas_validate_with_their_own_files() {
+        let (installed, fetched) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        write_schemas(installed.path(), &["2.9", "2.10", "3.9"]);
+        fs::write(installed.path().join("upgrade-2.10.xsl"), "").unwrap();
+        write_schemas(fetched.path(), &["3.10", "4.0"]);
+
+        for version in ["3.9", "3.10", "4.0"] {
+            let folder = Folder { fetched: fetched.path().to_owned(), ..Folder::at(installed.path()) };
+            let schemas = folder.into_schemas().unwrap();
+            let cib = |content: &str| {
+                let text = format!("<cib validate-with='pacemaker-{version}'>{content}</cib>");
+                Document::parse(&text, Limits::default()).unwrap()
+            };
+
+            assert!(schemas.is_valid(&cib("")), "{version}: {:?}", schemas.take_messages());
+            assert!(schemas.accept(&cib("")).is_ok(), "{version}");
+            assert!(!schemas.is_valid(&cib("<unknown/>")), "{version}");
         }
     }
 }

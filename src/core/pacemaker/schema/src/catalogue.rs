@@ -1,6 +1,6 @@
 //! The list of schemas and their order.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Name of the schema that accepts every CIB.
 pub const NONE: &str = "none";
@@ -25,7 +25,7 @@ pub struct Upgrade {
 pub struct Schema {
     /// Name in `validate-with`. Its file has the same name with the suffix `.rng`.
     pub name: String,
-    /// Major version, if the name contains one.
+    /// Major version; `None` for a schema to which no upgrade leads.
     major: Option<u8>,
     /// Stylesheets for the upgrade to the next schema; `None` if CIBs should match the next one unchanged.
     pub upgrade: Option<Upgrade>,
@@ -68,6 +68,29 @@ impl Catalogue {
             schemas.push(Schema { name: name.to_owned(), major: None, upgrade: None, next: None });
         }
         Catalogue { schemas }
+    }
+
+    /// Creates the catalogue of a remote node, which has also fetched files from its cluster.
+    ///
+    /// No upgrade leads to a fetched major version, because the cluster does not send all files of the stylesheets. A CIB can
+    /// still name such a schema.
+    #[must_use]
+    pub fn with_fetched<'a>(
+        installed: impl IntoIterator<Item = &'a str>,
+        fetched: impl IntoIterator<Item = &'a str>,
+    ) -> Catalogue {
+        let fetched: BTreeMap<(u8, u8), &str> =
+            fetched.into_iter().filter_map(|file| Some((version_of_file(file)?, file))).collect();
+        let mut catalogue = Catalogue::from_files(installed.into_iter().chain(fetched.values().copied()));
+
+        let names = fetched.keys().map(|(major, minor)| format!("pacemaker-{major}.{minor}"));
+        let unreachable: Vec<Schema> = names
+            .filter(|name| catalogue.index_of(Some(name)).is_none())
+            .map(|name| Schema { name, major: None, upgrade: None, next: None })
+            .collect();
+        let end = catalogue.latest().map_or(0, |latest| latest + 1);
+        catalogue.schemas.splice(end..end, unreachable);
+        catalogue
     }
 
     /// Returns all schemas. [`Catalogue::index_of`] returns indexes into this list.

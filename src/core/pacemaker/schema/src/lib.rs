@@ -33,8 +33,8 @@ pub trait Engine {
     /// Validates a document against a schema. If there is no such schema, returns that the document is valid, with a message.
     fn validate(&self, subject: Subject<'_>, schema: &str) -> Verdict;
 
-    /// Returns the text of a schema file; `None` if it is missing.
-    fn source(&self, file: &str) -> Option<String>;
+    /// Returns the text of a file that belongs to a schema; `None` if it is missing.
+    fn source(&self, schema: &str, file: &str) -> Option<String>;
 
     /// Transforms a document with a stylesheet. Returns `None` instead of a document if this fails.
     fn transform(&self, document: &Document, stylesheet: &str) -> (Option<Document>, Vec<Message>);

@@ -18,7 +18,7 @@ impl<E: Engine> Schemas<E> {
             for first in [file(&schema.name)].into_iter().chain(stylesheets.map(|name| format!("{name}.xsl"))) {
                 let element = answer.append_element(answer.root(), "schema");
                 answer.set_attribute(element, "version", &first);
-                self.append_files(&mut answer, element, first, &mut sent);
+                self.append_files(&mut answer, element, &schema.name, first, &mut sent);
                 if answer.children(element).next().is_none() {
                     answer.remove(element);
                 }
@@ -28,13 +28,20 @@ impl<E: Engine> Schemas<E> {
     }
 
     /// Appends a file and those that it refers to, unless they were sent already.
-    fn append_files(&self, answer: &mut Document, element: Element, first: String, sent: &mut BTreeSet<String>) {
+    fn append_files(
+        &self,
+        answer: &mut Document,
+        element: Element,
+        schema: &str,
+        first: String,
+        sent: &mut BTreeSet<String>,
+    ) {
         let mut pending = vec![first];
         while let Some(name) = pending.pop() {
             if name.contains('/') || !sent.insert(name.clone()) {
                 continue;
             }
-            let Some(text) = self.engine().source(&name) else { continue };
+            let Some(text) = self.engine().source(schema, &name) else { continue };
             let holder = answer.append_element(element, "file");
             answer.set_attribute(holder, "path", &name);
             answer.append_cdata(holder, &text);

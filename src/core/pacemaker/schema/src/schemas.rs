@@ -142,7 +142,7 @@ impl<E: Engine> Schemas<E> {
     /// Returns the independent parts of a schema, or `None` if they cannot be determined. Reads each schema only once.
     fn parts(&self, schema: &str) -> Option<Arc<Parts>> {
         let mut known = self.parts.borrow_mut();
-        let read = || Parts::of(schema, &|file| self.engine.source(file)).map(Arc::new);
+        let read = || Parts::of(schema, &|file| self.engine.source(schema, file)).map(Arc::new);
         known.entry(schema.to_owned()).or_insert_with(read).clone()
     }
 

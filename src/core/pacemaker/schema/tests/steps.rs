@@ -26,7 +26,7 @@ impl Engine for TestEngine {
         Verdict { valid, messages }
     }
 
-    fn source(&self, file: &str) -> Option<String> {
+    fn source(&self, _: &str, file: &str) -> Option<String> {
         let refers = match file {
             "pacemaker-3.0.rng" => "<grammar><externalRef href='a.rng'/><include href='../b.rng'/></grammar>",
             "upgrade-2.1.xsl" => "<xsl:stylesheet xmlns:xsl='x'><xsl:include href='common.xsl'/></xsl:stylesheet>",
