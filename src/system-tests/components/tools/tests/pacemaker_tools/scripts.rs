@@ -115,6 +115,30 @@ fn secrets_reach_all_members_before_the_cib_changes() {
 }
 
 #[test]
+fn a_secret_stays_in_the_cib_if_an_active_remote_node_cannot_get_it() {
+    let Some(host) = host() else { return };
+    let script = r#"
+        cibadmin -C -o resources -X '<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>'
+        cibadmin -C -o status -X '<node_state id="far" uname="far" remote_node="true"/>'
+        try() { # whether the node is connected, and the result of a ping
+          cibadmin -M -o status -X "<node_state id='far' in_ccm='$1'/>"
+          ln -sf /bin/$2 /run/bin/ping
+          crm_resource -r db -p passwd -v plain > /dev/null
+          run $0 stash db passwd; crm_resource -r db -g passwd
+        }
+        try true true; try false true; try true false
+        started() { # resource, agent
+          echo "<lrm id='$1'><lrm_resources><lrm_resource id='$1' class='ocf' provider='pacemaker' type='$2'><lrm_rsc_op id='$1_last_0'
+            operation='start' interval='0' call-id='1' rc-code='0' op-status='0' transition-key='1:1:0:u'/></lrm_resource></lrm_resources></lrm>"
+        }
+        cibadmin -C -o status -X "<node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member'>$(started far remote)</node_state>"
+        cibadmin -M -o status -X "<node_state id='far'>$(started db Dummy)</node_state>"
+        crm_resource -r db -WQ; try true false"#;
+    let found = shell(&host, &format!("{CIB}{}", script.replace("$0", &format!("{SCRIPTS}/cibsecret"))));
+    assert_eq!(found.stdout, "= 1\nplain\n= 0\nlrm://\n= 0\nlrm://\nfar\n= 1\nplain\n", "{}", found.stderr);
+}
+
+#[test]
 fn a_report_has_the_period_of_each_node_and_no_password() {
     let Some(host) = report_host() else { return };
     let script = r#"cd /run
