@@ -20,7 +20,11 @@ use std::{
 };
 use sys_pacemaker_daemon::{Ended, RemoteLink};
 use sys_tls::{Certificates, Identity, Session, is_refusal, min_prime_bits, priorities};
-use tokio::{net::TcpStream, task::spawn_blocking, time::timeout};
+use tokio::{
+    net::TcpStream,
+    task::{spawn_blocking, spawn_local},
+    time::timeout,
+};
 
 /// The user that the key belongs to.
 const USER: &CStr = c"lrmd";
@@ -76,6 +80,9 @@ impl Remotes {
                 let (remotes, machine) = (self.clone(), machine.clone());
                 let outgoing = Worker::start(|queue| serve(remotes, machine, node.clone(), address, timeout, queue));
                 self.0.borrow_mut().insert(node, Remote { outgoing, sessions: Sessions::default() });
+            }
+            RemoteAction::TryPort { address, port, timeout } => {
+                spawn_local(try_port(machine.clone(), node, (address, port), timeout));
             }
             RemoteAction::Disconnect => drop(self.0.borrow_mut().remove(&node)),
             RemoteAction::Send(message) => self.send(&node, message),
@@ -135,6 +142,12 @@ async fn serve(
         machine.handle(|controller, now| controller.handle_executor_reply(number, None, now));
     }
     machine.handle(|controller, now| controller.handle_remote_lost(&node, now));
+}
+
+/// Tells the controller whether a node accepts a TCP connection within `limit`.
+async fn try_port(machine: Rc<Machine>, node: String, address: (String, u16), limit: Duration) {
+    let is_open = matches!(timeout(limit, TcpStream::connect(address)).await, Ok(Ok(_)));
+    machine.handle(|controller, now| controller.handle_remote_port(&node, is_open, now));
 }
 
 /// Returns a failure to connect after which another attempt may succeed.

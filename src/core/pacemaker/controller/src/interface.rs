@@ -167,6 +167,15 @@ pub enum RemoteAction {
         /// Maximum time.
         timeout: Duration,
     },
+    /// Open a TCP connection and close it at once. [`crate::Controller::handle_remote_port`] follows.
+    TryPort {
+        /// Name or address of the host.
+        address: String,
+        /// TCP port.
+        port: u16,
+        /// Maximum time.
+        timeout: Duration,
+    },
     /// Close the connection, or stop connecting, and end the sessions of the node's clients.
     Disconnect,
     /// Send a message to the node's executor, which passes it on to a client there.

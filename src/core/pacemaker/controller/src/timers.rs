@@ -49,6 +49,8 @@ pub(crate) enum Timer {
     Cancellation(u32),
     /// The operation with this number on a connection to a remote node can go on.
     Connection(u32, ConnectionTimer),
+    /// Remote nodes that have shut down may be back.
+    Absences,
     /// A timer of the fencing has expired.
     Fencing(FencingTimer),
     /// The node has not been stopped.

@@ -280,7 +280,8 @@ impl Controller {
     pub fn handle_executor_event(&mut self, remote: Option<&str>, notice: &Document, now: Now) {
         self.handle_input(now, |controller| match (Event::of(notice).map(|event| event.operation), remote) {
             (_, Some(node)) if is_relayed(notice) => {
-                controller.step(|parts, context| parts.sessions.handle_relayed(node, notice, &parts.remotes, context));
+                controller
+                    .step(|parts, context| parts.sessions.handle_relayed(node, notice, &mut parts.remotes, context));
             }
             (Some(ExecutorOperation::Execute), _) => controller.step(|parts, context| {
                 parts.executor.handle_result_notice(remote.unwrap_or(&context.own.name), notice, context);
@@ -307,6 +308,11 @@ impl Controller {
     /// be run.
     pub fn handle_metadata(&mut self, agent: &Agent, text: Option<&str>, now: Now) {
         self.handle_step(now, |parts, context| parts.executor.handle_metadata(agent, text, context));
+    }
+
+    /// Handles the result of [`crate::RemoteAction::TryPort`].
+    pub fn handle_remote_port(&mut self, node: &str, is_open: bool, now: Now) {
+        self.handle_step(now, |parts, context| parts.remotes.absences.handle_port(node, is_open, context));
     }
 
     /// Stores what a remote node has said about itself. [`Controller::handle_remote_connected`] follows.
@@ -394,6 +400,7 @@ impl Controller {
             Timer::Connection(operation, timer) => self.step(|parts, context| {
                 parts.remotes.handle_connection_timer(operation, timer, &mut parts.executor, context);
             }),
+            Timer::Absences => self.step(|parts, context| parts.remotes.absences.try_ports(context)),
             Timer::Fencing(timer) => {
                 self.step(|parts, context| parts.fencing.handle_fencing_timer(timer, &parts.remotes, context));
             }

@@ -351,7 +351,7 @@ impl Remotes {
 }
 
 /// Returns the address and the port in an operation on a connection.
-fn endpoint(operation: &Operation, context: &Context) -> (String, u16) {
+pub(super) fn endpoint(operation: &Operation, context: &Context) -> (String, u16) {
     let parameter = |name: &str| operation.parameters.get(name).filter(|value| !value.is_empty()).cloned();
     let address = parameter("server").or_else(|| parameter("addr")).unwrap_or_else(|| operation.resource.clone());
 

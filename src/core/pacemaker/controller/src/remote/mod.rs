@@ -5,6 +5,7 @@
 //! `ocf:pacemaker:remote` and the name of the remote node. Its controller carries out operations on the connection itself, and has
 //! the remote node's executor run operations on the resources there. The id of a remote node is its name.
 
+mod absences;
 mod connection;
 mod maintenance;
 mod operations;
@@ -12,6 +13,7 @@ mod relay;
 mod remotes;
 mod state;
 
+pub(crate) use absences::handle_return_notice;
 pub(crate) use relay::Sessions;
 pub(crate) use remotes::Remotes;
 pub(crate) use state::{handle_remote_state, record_fenced_guest, record_fenced_remote, report_remote};

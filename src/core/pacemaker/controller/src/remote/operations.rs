@@ -1,6 +1,6 @@
 //! Operations on the connections to remote nodes, as the DC orders them. Their results are recorded like those of agents.
 
-use super::remotes::Remotes;
+use super::{connection::endpoint, remotes::Remotes};
 use crate::{
     context::Context,
     executor::Executor,
@@ -34,13 +34,19 @@ impl Remotes {
         let Some(operation) = executor.operation(number) else { return };
         let (node, timeout) = (operation.resource.clone(), operation.timeout.unsigned_abs());
         match operation.task {
-            Task::Start | Task::MigrateFrom => self.open_connection(number, executor, context),
+            Task::Start | Task::MigrateFrom => {
+                self.absences.end(&node);
+                self.open_connection(number, executor, context);
+            }
             Task::Monitor => self.run_connection_monitor(number, executor, context),
             Task::Stop if self.awaits_takeover(&node) => {
                 let timer = Timer::Connection(number, ConnectionTimer::Takeover);
                 context.start_timer(timer, Duration::from_millis(u64::from(timeout / 2)));
             }
-            Task::Stop => self.close_connection(number, executor, context),
+            Task::Stop => {
+                self.absences.handle_stop(&node, endpoint(operation, context), context);
+                self.close_connection(number, executor, context);
+            }
             Task::MigrateTo => {
                 self.expect_takeover(&node);
                 end_on_connection(number, DONE, "", executor, context);

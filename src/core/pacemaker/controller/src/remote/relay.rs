@@ -49,7 +49,13 @@ impl Sessions {
 
     /// Handles a proxy message of a remote node's executor: a client connects, disconnects or sends a request, or the
     /// node wants to shut down.
-    pub(crate) fn handle_relayed(&mut self, node: &str, notice: &Document, remotes: &Remotes, context: &mut Context) {
+    pub(crate) fn handle_relayed(
+        &mut self,
+        node: &str,
+        notice: &Document,
+        remotes: &mut Remotes,
+        context: &mut Context,
+    ) {
         let Some(ProxyRequest { operation, session, id, flags }) = ProxyRequest::of(notice) else { return };
         let session = session.to_owned();
         match operation {
@@ -152,7 +158,7 @@ fn handle_remote_client(
 }
 
 /// Handles a remote node that is about to stop. The cluster stops its resources first, unless it does not manage them.
-fn handle_remote_shutdown(node: &str, remotes: &Remotes, context: &mut Context) {
+fn handle_remote_shutdown(node: &str, remotes: &mut Remotes, context: &mut Context) {
     const FUNCTION: &str = "crmd_remote_proxy_cb";
     context.log(Level::Notice, FUNCTION, format!("{node} requested shutdown of its remote connection"));
     if remotes.is_in_maintenance(node) {
@@ -160,6 +166,7 @@ fn handle_remote_shutdown(node: &str, remotes: &Remotes, context: &mut Context) 
         context.log(Level::Notice, FUNCTION, text);
         return send_proxy_message(node, &ProxyMessage::ShutdownRefused, context);
     }
+    remotes.absences.announce(node);
     context.set_node_attribute(node, stop::ATTRIBUTE, Some(&context.now.epoch.to_string()));
     send_proxy_message(node, &ProxyMessage::ShutdownAccepted, context);
 }

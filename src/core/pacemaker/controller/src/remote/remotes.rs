@@ -1,5 +1,6 @@
 //! This controller's connections to remote nodes. The other files of this module add their steps.
 
+use super::absences::Absences;
 use crate::{executor::Known, interface::Greeting};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -13,6 +14,8 @@ pub(crate) struct Remotes {
     pub(super) connections: BTreeMap<String, Connection>,
     /// The nodes in maintenance mode, as the CIB has them. They are only followed while there are connections.
     pub(super) in_maintenance: BTreeSet<String>,
+    /// The nodes that have shut down in order, and may return.
+    pub(crate) absences: Absences,
 }
 
 /// The state of a connection.

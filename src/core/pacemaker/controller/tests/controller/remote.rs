@@ -61,6 +61,54 @@ fn a_stop_after_a_migration_waits_half_its_timeout_for_the_other_node() {
     assert_ne!(cluster.state(1), State::Running);
 }
 
+/// Returns an idle cluster that has stopped the connection, as it had planned.
+fn disconnected(is_on_request: bool) -> Cluster {
+    let mut cluster = connected();
+    if is_on_request {
+        let request = parse("<notify lrmd_ipc_op='shutdown_req' lrmd_ipc_session='0'/>");
+        cluster.with(2, |controller, now| controller.handle_executor_event(Some("far"), &request, now));
+        cluster.run_until_idle();
+    }
+    let stop = on_connection("far_stop_0", "");
+    cluster.run(&[stop.replace("</rsc_op>", "<downed><node id='far'/></downed></rsc_op>")]);
+    assert_eq!(cluster.state(1), State::Idle);
+    cluster.ports.clear();
+    cluster
+}
+
+/// Lets two seconds pass, and answers a try of the port. Returns whether there was one.
+fn answer_try(cluster: &mut Cluster, is_open: bool) -> bool {
+    cluster.pass_seconds(2);
+    let is_tried = cluster.ports.pop().is_some();
+    if is_tried {
+        cluster.with(2, |controller, now| controller.handle_remote_port("far", is_open, now));
+        cluster.run_until_idle();
+    }
+    is_tried
+}
+
+#[test]
+fn the_dc_plans_when_a_node_is_back_from_an_orderly_reboot_and_not_before() {
+    let mut cluster = disconnected(true);
+    for _ in 0..100 {
+        assert!(answer_try(&mut cluster, false));
+        assert_eq!(cluster.state(1), State::Idle);
+    }
+
+    assert!(answer_try(&mut cluster, true));
+    assert_eq!(cluster.state(1), State::Planning);
+    assert!(!answer_try(&mut cluster, true));
+}
+
+#[test]
+fn a_node_is_awaited_only_after_its_own_request_and_not_forever() {
+    assert!(!answer_try(&mut disconnected(false), true));
+
+    let mut cluster = disconnected(true);
+    let tries = (0..1000).take_while(|_| answer_try(&mut cluster, false)).count();
+    assert_eq!(tries, 15 * 60 / 2);
+}
+
 #[test]
 fn a_join_restores_the_state_of_a_remote_node() {
     let mut cluster = connected();

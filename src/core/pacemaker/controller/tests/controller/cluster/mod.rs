@@ -266,8 +266,10 @@ impl Cluster {
                     self.with(node, |controller, now| controller.handle_metadata(&agent, text, now));
                 }
                 Action::Fencer(id, call) => self.fencer_calls.push((node, id, call)),
-                Action::Remote(_, RemoteAction::Connect { port, .. }) => self.ports.push(port),
                 Action::Alert(Alert::Fencing { description, .. }) => self.fencing_alerts.push(description),
+                Action::Remote(_, RemoteAction::Connect { port, .. } | RemoteAction::TryPort { port, .. }) => {
+                    self.ports.push(port)
+                }
                 Action::Log(line) => self.log.push((line.level, line.text)),
                 Action::Reset(_) => self.resets.push(node),
                 Action::Leave(code) => self.stops.push((node, code)),
