@@ -11,9 +11,11 @@ use crate::{
 };
 use core_messages::departure::Departure;
 use core_placement::Locations;
-use core_status::{Markup, NodeIndex, Outline, RscFlags, RscId, Status, Task};
+use core_status::{Input, Markup, NodeIndex, Outline, RscFlags, RscId, Status, Task};
 use core_types::{Change, Level, LogLine, Release};
+use core_values::INFINITY;
 use core_xml::Document;
+use std::collections::BTreeSet;
 
 /// How a transition is planned.
 #[derive(Clone, Copy, Debug, Default)]
@@ -67,15 +69,43 @@ pub fn first_transition(release: Release) -> u32 {
 /// Plans the transition from a cluster's state to the desired one.
 #[must_use]
 pub fn schedule(status: Status, settings: Settings) -> Plan {
-    let mut plan = plan_with_migrations(status, settings);
+    let mut plan = plan_with_usable_instances(status, settings);
 
     // `resource-discovery` is only known once the constraints are applied. Each round has fewer doubts.
     loop {
-        let forbidden = action::forbidden_doubts(plan.status(), &plan.locations);
+        let forbidden = action::forbidden_doubts(plan.status());
         if forbidden.is_empty() {
             return plan;
         }
-        plan = plan_with_migrations(plan.status().without_doubts(&forbidden), settings);
+        plan = plan_with_usable_instances(plan.status().without_doubts(&forbidden), settings);
+    }
+}
+
+/// Plans a transition in which no resource starts beside an instance that it needs and that cannot start. Such a clone is banned
+/// from that node, so that its dependents go to its other instances.
+fn plan_with_usable_instances(status: Status, settings: Settings) -> Plan {
+    let mut plan = plan_with_migrations(status, settings);
+    let mut bans = BTreeSet::new();
+
+    // Each round has more bans.
+    loop {
+        let found = link::misleading_instances(&plan.draft, &plan.colocations);
+        if found.is_subset(&bans) {
+            return plan;
+        }
+        bans.extend(found);
+
+        let mut status = Status::read(Input::clone(&plan.status().input));
+        for &(clone, node) in &bans {
+            status.add_location(clone, Some(node), -INFINITY);
+            status.note(Level::Notice, "pcmk__schedule_actions", |status| {
+                format!(
+                    "{} cannot start on {} yet, so its dependents avoid that node",
+                    status[clone].id, status[node].name
+                )
+            });
+        }
+        plan = plan_with_migrations(status, settings);
     }
 }
 

@@ -26,6 +26,8 @@ struct Case {
     remote_attributes: &'static str,
     /// The members that are down.
     down: Vec<&'static str>,
+    /// Further cluster options as `NAME=VALUE`.
+    options: &'static str,
 }
 
 fn pairs(text: &str) -> String {
@@ -102,8 +104,9 @@ impl Case {
                 .push(format!("<node_state id='{node}' uname='{node}' {state}>{}</node_state>", self.histories(node)));
         }
 
-        let Case { resources, constraints, doubts, .. } = self;
-        let options = pairs(&format!("have-watchdog=true enable-startup-probes=false disabled-safeguards={disabled}"));
+        let Case { resources, constraints, doubts, options, .. } = self;
+        let options =
+            pairs(&format!("have-watchdog=true enable-startup-probes=false disabled-safeguards={disabled} {options}"));
         let cib = format!(
             "<cib have-quorum='{}' crm_feature_set='3.16.1'><configuration><crm_config><cluster_property_set id='o'>{options}\
              </cluster_property_set></crm_config><nodes>{}</nodes><resources>{resources}</resources>\
@@ -266,19 +269,44 @@ fn a_clone_instance_is_no_reason_to_fence_a_remote_node_whose_connection_is_bann
 }
 
 #[test]
-fn resource_discovery_overrides_evidence_only_together_with_a_ban() {
-    let case = |score| Case {
+fn resource_discovery_overrides_evidence() {
+    let case = |score, discovery: &str| Case {
         resources: primitive("web", ""),
         constraints: location("web", "n1", "5")
-            + &location("web", "n2", score).replace("/>", " resource-discovery='never'/>"),
+            + &location("web", "n2", score).replace("/>", &format!(" resource-discovery='{discovery}'/>")),
         doubts: doubt("web", "n2", "Started"),
         ..Case::default()
     };
-    case("1").assert_prevents("EvidenceOutlivesHistory", "web_start n1", &["web_monitor n2"]);
-    let in_standby = Case { attributes: ["", "standby=true", ""], ..case("1") };
-    in_standby.assert_prevents("EvidenceOutlivesHistory", "web_start n1", &["web_monitor n2"]);
-    case("-1").assert_prevents("EvidenceOutlivesHistory", "web_start n1", &["web_monitor n2"]);
-    case("-INFINITY").assert_leaves("EvidenceOutlivesHistory", &["web_start n1"]);
+    for score in ["1", "-1", "-INFINITY"] {
+        case(score, "always").assert_prevents("EvidenceOutlivesHistory", "web_start n1", &["web_monitor n2"]);
+        case(score, "never").assert_leaves("EvidenceOutlivesHistory", &["web_start n1"]);
+    }
+}
+
+#[test]
+fn without_fencing_a_refresh_frees_the_service_of_a_dead_remote_node() {
+    let case = Case {
+        options: "stonith-enabled=false",
+        history: vec!["n1 far start 1"],
+        constraints: MEMBERS.map(|node| location("far", node, "-INFINITY")).concat(),
+        ..forgotten_remote_service()
+    };
+    case.assert_leaves("EvidenceOutlivesHistory", &["far_stop n1", "web_start n1"]);
+
+    let connected = Case { history: vec!["n1 far start 0"], constraints: String::new(), ..case };
+    assert_eq!(connected.run("none").0, ["web_monitor far"]);
+}
+
+#[test]
+fn without_fencing_and_startup_probes_a_returning_node_is_not_probed() {
+    let case = Case {
+        resources: primitive("web", ""),
+        history: vec!["n1 web start 0"],
+        doubts: doubt("web", "n2", "Started"),
+        ..Case::default()
+    };
+    assert_eq!(case.run("none").0, ["web_monitor n2"]);
+    Case { options: "stonith-enabled=false", ..case }.assert_leaves("EvidenceOutlivesHistory", &NOTHING);
 }
 
 #[test]

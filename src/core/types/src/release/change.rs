@@ -178,6 +178,8 @@ changes! {
     TransitionsDoNotWaitForThemselves;
     /// A monitor's failure is cleared at its expiry even if it has no fail count.
     UncountedFailuresExpire;
+    /// A resource does not start beside a clone instance that it needs and that cannot start.
+    DependentsAvoidBlockedInstances;
     /// The scheduler has the safeguards that apply to a plain CIB, and lists the option that turns safeguards off.
     SchedulerHasSafeguards;
 
@@ -309,8 +311,8 @@ changes! {
 }
 
 impl Change {
-    /// Returns whether Systole has a fix in older releases, too. Such a fix only changes an order or leaves out a harmful action, so
-    /// that no resource moves when another node becomes the DC.
+    /// Returns whether Systole has a fix in older releases, too. Such a fix only changes an order or avoids a harmful action, so
+    /// that no healthy resource moves when another node becomes the DC.
     pub(super) const fn is_for_all(self) -> bool {
         matches!(
             self,
@@ -319,6 +321,7 @@ impl Change {
                 | Change::NamelessNodesAreSeen
                 | Change::TransitionsDoNotWaitForThemselves
                 | Change::UncountedFailuresExpire
+                | Change::DependentsAvoidBlockedInstances
                 | Change::SchedulerHasSafeguards
         )
     }

@@ -1,6 +1,7 @@
 //! Links, which are orderings between existing actions, and how they make actions required or unrunnable.
 
 mod apply;
+mod blocked;
 mod collective;
 mod connections;
 mod holds;
@@ -11,6 +12,7 @@ mod rule;
 mod store;
 mod waits;
 
+pub(crate) use blocked::misleading_instances;
 pub(crate) use collective::Summaries;
 pub(crate) use store::{Link, LinkId, Links, OrderFlags};
 

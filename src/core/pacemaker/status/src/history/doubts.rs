@@ -57,6 +57,12 @@ fn apply(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
         return;
     }
 
+    // Without fencing, the cluster has replaced a lost node's resources unchecked. Only startup probes look for them on its return.
+    let is_unchecked = !status.options.fencing_enabled && !status.options.startup_probes;
+    if is_unchecked && remedy == Remedy::Probe && is_second_copy(status, rsc, node, Role::Started) {
+        return;
+    }
+
     // A second copy is not assumed, because that would restart the first one. Its node is probed, or fenced anyway. Only a
     // remote node needs an active resource as the reason to fence it.
     let needs_reason = status.is_remote(node) && !is_reachable(status, node) && !has_moved_away(status, rsc, node);
@@ -80,6 +86,11 @@ fn is_known_to_be_down(status: &Status, id: NodeIndex) -> bool {
     }
 
     if let Some(connection) = node.connection {
+        // Only a fencing could end the doubt, so a refresh is the administrator's way to say that the node is down.
+        if !status.options.fencing_enabled {
+            return !node.online;
+        }
+
         let is_unwanted =
             status[connection].target_role == Some(Role::Stopped) || status[connection].is(RscFlags::ORPHAN);
         return is_closed(status, connection) && is_unwanted && !node.maintenance;
