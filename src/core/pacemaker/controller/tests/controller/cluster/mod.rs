@@ -268,7 +268,7 @@ impl Cluster {
                 Action::Fencer(id, call) => self.fencer_calls.push((node, id, call)),
                 Action::Alert(Alert::Fencing { description, .. }) => self.fencing_alerts.push(description),
                 Action::Remote(_, RemoteAction::Connect { port, .. } | RemoteAction::TryPort { port, .. }) => {
-                    self.ports.push(port)
+                    self.ports.push(port);
                 }
                 Action::Log(line) => self.log.push((line.level, line.text)),
                 Action::Reset(_) => self.resets.push(node),
