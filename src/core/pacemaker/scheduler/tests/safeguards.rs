@@ -374,6 +374,18 @@ fn reconnect_comes_first_prevents_the_restart_of_a_healthy_guest() {
 }
 
 #[test]
+fn a_reconnected_guest_is_probed_for_its_service_despite_resource_discovery() {
+    let case = Case {
+        history: vec!["n1 vm start 0", "n1 far start 0"],
+        constraints: location("web", "n2", "5")
+            + &location("web", "far", "1").replace("/>", " resource-discovery='never'/>"),
+        doubts: doubt("web", "far", "Started"),
+        ..guest(&[])
+    };
+    case.assert_prevents("EvidenceOutlivesHistory", "web_start n2", &["web_monitor far"]);
+}
+
+#[test]
 fn reconnect_comes_first_leaves_the_recovery_of_a_hung_guest_alone() {
     let case = guest(&["n1 far monitor 1", "n1 far stop 0"]);
     case.assert_leaves("ReconnectComesFirst", &["far_start n1", "vm_start n1", "vm_stop n1", "web_start far"]);

@@ -34,10 +34,11 @@ pub(super) fn schedule_probes(draft: &mut Draft) {
 
 /// Returns the doubts about resources that the administrator has forbidden to look for on their nodes.
 pub(crate) fn forbidden_doubts(status: &Status) -> Vec<&Doubt> {
-    // Inside a bundle, the cluster sets `resource-discovery` itself.
+    // Inside a bundle, the cluster sets `resource-discovery` itself. A guest loses its history when it is reconnected, where upstream
+    // restarts it and so stops what runs there.
     let is_forbidden = |Unsettled { rsc, node, .. }: &&Unsettled| {
         let may_probe = status[*node].probes_enabled && allows_discovery(status, *rsc, *node);
-        !may_probe && !status.resources.is_content(*rsc)
+        !may_probe && !status.resources.is_content(*rsc) && !status.is_guest(*node)
     };
     let doubts = status.unsettled.iter().filter(is_forbidden).filter_map(|unsettled| unsettled.doubt.as_ref());
     doubts.filter(|doubt| doubt.awaits.is_none()).collect()
