@@ -13,8 +13,6 @@ use core_types::Level;
 use core_values::NodeName;
 use std::time::Duration;
 
-/// Time after a merged request's own timeout in which another fencer's operation must end. Clients wait twice as long.
-const MERGE_GRACE: Duration = Duration::from_secs(30);
 /// Maximum time that unfencing waits for the target's fencer to join.
 const TARGET_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -87,8 +85,6 @@ impl Owner {
         };
         let Fencing { target, action, client_name, timeout, .. } = &request.fencing;
         let seconds = known.unwrap_or_else(|| with_margin((*timeout).into()));
-        let is_remote = matches!(other.stage, Stage::Remote);
-        let until = is_remote.then(|| now.monotonic + duration(seconds) + MERGE_GRACE);
         // the reference calls the new request the original, and tools search for its line
         let text = format!(
             "Merging fencing action '{action}' targeting {target} originating from client {} with identical request from {} | \
@@ -98,7 +94,7 @@ impl Owner {
         );
         self.output.log(Level::Notice, "merge_duplicates", text);
         if let Some(operation) = self.history.get_mut(id) {
-            operation.stage = Stage::Duplicate { original: original.to_owned(), until };
+            operation.stage = Stage::Duplicate { original: original.to_owned() };
         }
         self.report_total(id, seconds);
     }
@@ -118,15 +114,6 @@ impl Owner {
         match self.history.get(id).filter(is_due).map(|operation| &operation.stage) {
             Some(Stage::Forwarded { .. }) => self.start_request(id, false, now),
             Some(Stage::AwaitingTarget { .. }) => self.become_owner(id, now),
-            Some(Stage::Duplicate { original, .. }) => {
-                let original = original.clone();
-                let text = format!("No longer waiting for overdue operation {original:.8} | id={id:.8}");
-                self.output.log(Level::Notice, "merge_duplicates", text);
-                if let Some(original) = self.history.get_mut(&original) {
-                    original.is_overdue = true;
-                }
-                self.start_request(id, true, now);
-            }
             _ => {}
         }
     }

@@ -18,6 +18,7 @@ mod op;
 mod phase;
 mod query;
 mod request;
+mod stall;
 mod sync;
 #[cfg(test)]
 mod tests;
@@ -38,6 +39,7 @@ use core_values::NodeName;
 use history::History;
 use op::Stage;
 pub(crate) use op::{Operation, is_presumed, presumed_failure};
+use stall::Pokes;
 use std::collections::BTreeSet;
 use std::time::Duration;
 use work::{ActiveOperation, Conclusion};
@@ -48,6 +50,8 @@ pub(crate) struct Owner {
     cluster: Cluster,
     levels: Levels,
     history: History,
+    /// Only meaningful while an operation is open.
+    pokes: Pokes,
     output: Output,
 }
 
@@ -57,7 +61,13 @@ impl Owner {
     pub(crate) fn new(node: &str, release: Release) -> Owner {
         let members = BTreeSet::from([node.into()]);
         let cluster = Cluster { node: node.into(), release, members, ..Cluster::default() };
-        Owner { cluster, levels: Levels::default(), history: History::default(), output: Output::default() }
+        Owner {
+            cluster,
+            levels: Levels::default(),
+            history: History::default(),
+            pokes: Pokes::default(),
+            output: Output::default(),
+        }
     }
 
     /// Removes and returns the pending actions.
@@ -68,11 +78,13 @@ impl Owner {
     /// Returns the monotonic time at which [`Owner::tick`] is due.
     #[must_use]
     pub(crate) fn deadline(&self) -> Option<Duration> {
-        self.history.iter().filter_map(Operation::deadline).min()
+        self.history.iter().filter_map(Operation::deadline).chain(self.next_poke()).min()
     }
 
     /// Handles expired timers.
     pub(crate) fn tick(&mut self, now: Now) {
+        self.check_for_stall(now);
+
         for id in self.history.ids(|operation| !operation.has_ended()) {
             self.run_step(&id, now, |work, context| {
                 (work.deadline() <= context.now).then(|| work.tick(context)).flatten()

@@ -27,12 +27,8 @@ pub(super) enum Stage {
     Active(Box<ActiveOperation>),
     /// This fencer is the owner, and the message with the result is on its way to all fencers.
     Ending,
-    /// The request gets the result of the operation with this id.
-    Duplicate {
-        original: String,
-        /// Time until which another fencer's operation must end. An own operation has timers of its own.
-        until: Option<Duration>,
-    },
+    /// The request gets the result of the operation with this id. Only that one's owner knows how long its devices may take.
+    Duplicate { original: String },
     /// The target is to be turned on, no device was offered, and the target's own fencer is missing. The operation starts
     /// again when that one joins, or at this time.
     AwaitingTarget { until: Duration },
@@ -109,8 +105,8 @@ pub(crate) struct Operation {
     pub(super) missed_start: bool,
     /// Whether the target's fencer has joined the group since the start.
     pub(super) has_target_returned: bool,
-    /// Whether new requests must not wait for the result, because the owner is overdue.
-    pub(super) is_overdue: bool,
+    /// Time by which stalls of Corosync have postponed its timeouts.
+    pub(super) stalled: Duration,
     /// Whether the target has returned since the start of its fencing, or left since the start of its unfencing.
     pub(super) is_outdated: bool,
     /// Whether the operation has been in the stage [`Stage::AwaitingTarget`].
@@ -151,7 +147,7 @@ impl Operation {
             caller: None,
             missed_start: false,
             has_target_returned: false,
-            is_overdue: false,
+            stalled: Duration::ZERO,
             is_outdated: false,
             has_awaited_target: false,
         }
@@ -177,7 +173,7 @@ impl Operation {
     /// not announced yet.
     pub(crate) fn awaited_id(&self) -> Option<&str> {
         match &self.stage {
-            Stage::Duplicate { original, .. } => Some(original),
+            Stage::Duplicate { original } => Some(original),
             Stage::Forwarded { successor, .. } => successor.as_deref(),
             _ => None,
         }
@@ -202,7 +198,7 @@ impl Operation {
             Stage::Ending => self.result.is_success() && !self.fencing.options.contains(Options::CONFIRMED),
             Stage::Duplicate { .. } | Stage::Forwarded { .. } | Stage::Ended => false,
         };
-        is_open && !self.is_overdue && !self.has_owner(&self.fencing.target)
+        is_open && !self.has_owner(&self.fencing.target)
     }
 
     /// Returns when the operation's next timer expires.
@@ -210,7 +206,6 @@ impl Operation {
         match &self.stage {
             Stage::Active(work) => Some(work.deadline()),
             Stage::Forwarded { successor: None, until, .. } | Stage::AwaitingTarget { until } => Some(*until),
-            Stage::Duplicate { until, .. } => *until,
             _ => None,
         }
     }

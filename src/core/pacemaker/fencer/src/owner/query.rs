@@ -20,6 +20,7 @@ impl Owner {
             }
             (Some(messages::Operation::Relay), false) => self.handle_relay_request(peer, message, now),
             (Some(messages::Operation::History), false) => self.handle_history_broadcast(peer, message, now),
+            (Some(messages::Operation::Poke), _) if self.cluster.is_local(peer) => self.handle_own_poke(),
             (Some(messages::Operation::TimeoutUpdate), false) => {
                 if let Some((client, call, seconds)) = updated_timeout(message) {
                     let message = total_timeout(call, seconds);
@@ -79,7 +80,7 @@ impl Owner {
         let fencing = Fencing { id, origin, client_node: Some(peer.to_owned()), device: None, ..fencing };
         // the target tries another fencer if it hears nothing
         if has_valid_names(&fencing) && !self.history.is_full() {
-            let id = self.add_request(fencing, None);
+            let id = self.add_request(fencing, None, now);
             self.start_request(&id, false, now);
         }
     }

@@ -87,7 +87,7 @@ impl Owner {
         if fencing.options.contains(Options::CONFIRMED) {
             let text = format!("Received manual confirmation that {target} has been fenced");
             self.output.log(Level::Notice, "fenced_handle_manual_confirmation", text);
-            let id = self.add_request(fencing, Caller::of(request));
+            let id = self.add_request(fencing, Caller::of(request), now);
             return self.send_end(
                 &id,
                 Conclusion { delegate: Some(PERSON.to_owned()), result: FenceResult::success(), is_old: false },
@@ -99,12 +99,14 @@ impl Owner {
         if self.was_fenced_recently(target, action, tolerance, now) {
             return self.reply(request, &FenceResult::success());
         }
-        let id = self.add_request(fencing, Caller::of(request));
+        let id = self.add_request(fencing, Caller::of(request), now);
         self.start_request(&id, true, now);
     }
 
     /// Adds an operation that [`Owner::start_request`] or [`Owner::send_end`] must handle next. Returns its id.
-    pub(super) fn add_request(&mut self, fencing: Fencing, caller: Option<Caller>) -> String {
+    pub(super) fn add_request(&mut self, fencing: Fencing, caller: Option<Caller>, now: Now) -> String {
+        self.watch_for_stalls(now);
+
         let operation = self.history.add(fencing);
         operation.caller = caller;
         operation.stage = Stage::Ending;

@@ -6,6 +6,7 @@ mod histories;
 mod random;
 mod requests;
 mod safeguards;
+mod stalls;
 mod topologies;
 mod watchdogs;
 
@@ -100,6 +101,8 @@ struct Cluster {
     random: u128,
     call: i32,
     messages: VecDeque<Message>,
+    /// Whether messages wait, because there is no ring.
+    is_stalled: bool,
     /// Results that delegates will send.
     runs: Vec<(f64, Message)>,
     /// Runs of devices: `node: action target device`.
@@ -130,6 +133,7 @@ impl Cluster {
             random: 0,
             call: 0,
             messages: VecDeque::new(),
+            is_stalled: false,
             runs: Vec::new(),
             used: Vec::new(),
             confirmed: Vec::new(),
@@ -270,7 +274,7 @@ impl Cluster {
 
     /// Delivers all messages, in the same order to all nodes.
     fn deliver(&mut self) {
-        while self.deliver_next() {}
+        while !self.is_stalled && self.deliver_next() {}
     }
 
     /// Delivers a message to all its receivers. Returns false if there is none.

@@ -103,6 +103,17 @@ impl ActiveOperation {
         self.total_until.map(|until| i32::try_from(until.saturating_sub(now).as_secs()).unwrap_or(i32::MAX))
     }
 
+    /// Postpones all timeouts. The time of a watchdog is none: it runs on the target.
+    pub(super) fn postpone(&mut self, time: Duration) {
+        self.query_until += time;
+        for until in [&mut self.alternatives_until, &mut self.total_until].into_iter().flatten() {
+            *until += time;
+        }
+        if let Some(Attempt::Ordered { until, .. }) = &mut self.attempt {
+            *until += time;
+        }
+    }
+
     /// Returns when [`ActiveOperation::tick`] is due.
     pub(super) fn deadline(&self) -> Duration {
         match &self.attempt {
