@@ -20,8 +20,6 @@ pub(super) enum Device {
 }
 
 const LOST: &str = "Lost connection to fencer";
-/// Time after an operation's timeout in which the fencer must answer. The device may be busy with other actions.
-const REPLY_GRACE: Duration = Duration::from_secs(60);
 
 /// Returns a result with the fencer's generic error code.
 fn failed(status: ExecStatus, reason: &str) -> Outcome {
@@ -84,6 +82,8 @@ fn to_resource_outcome(action: &str, cancelled: bool, answer: Outcome) -> Outcom
 impl Executor {
     /// Sends the fencer the request for an operation on a fence device: start registers the device, stop removes it,
     /// and a recurring monitor checks it. Probes and unknown actions complete at once.
+    ///
+    /// The fencer enforces the timeout, from the moment at which the agent starts. Until then, the device may be busy with fencings.
     pub(super) fn begin_device_operation(&mut self, id: OperationId, now: Now) {
         let Some(operation) = self.operations.get_mut(&id) else { return };
         let Some(resource) = self.resources.get_mut(&operation.resource) else { return };
@@ -109,12 +109,10 @@ impl Executor {
             }
         };
         operation.state = State::Fencing { registering: matches!(request.request, Request::AddDevice(_)) };
-        let deadline = now.monotonic + unsigned_millis(operation.timeout) + REPLY_GRACE;
-        self.set_timer(id, Some(deadline));
         self.limit_wait_of_device_stop(id);
 
         // An earlier operation may have used up all the time of a waiting stop.
-        if self.operations.get(&id).is_some_and(|operation| operation.timer <= Some(now.monotonic)) {
+        if self.operations.get(&id).is_some_and(|operation| operation.timer.is_some_and(|due| due <= now.monotonic)) {
             self.time_out_device_operation(id, now);
         } else {
             self.actions.push(Action::Fence(id, request));
@@ -135,10 +133,10 @@ impl Executor {
 
         let stops = resource.pending.iter().filter_map(|id| self.operations.get(id)).filter(is_stop);
         let deadlines = stops.filter_map(|stop| Some(stop.queued? + unsigned_millis(stop.timeout)));
-        self.set_timer(id, deadlines.chain(active.timer).min());
+        self.set_timer(id, deadlines.min());
     }
 
-    /// Fails an operation that the fencer has not answered in time.
+    /// Fails an operation for which a stop can wait no longer.
     pub(super) fn time_out_device_operation(&mut self, id: OperationId, now: Now) {
         self.complete_device_operation(id, failed(ExecStatus::Timeout, "The fencer did not answer in time"), now);
     }

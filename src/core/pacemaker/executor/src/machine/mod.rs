@@ -11,6 +11,7 @@ mod run;
 #[cfg(test)]
 mod tests;
 mod unit;
+mod unsettled;
 
 use crate::Relay;
 use crate::sbd::Workload;

@@ -1,6 +1,7 @@
 //! An operation on a resource, with its state.
 
 use super::OperationId;
+use super::unsettled::Unsettled;
 use core_agents::{Class, ExecStatus, Invocation, UnitAction, UnitCall, ocf};
 use core_ipc::ClientId;
 use core_messages::executor::Request;
@@ -75,8 +76,8 @@ pub(super) struct Operation {
     pub(super) unit_action: Option<UnitAction>,
     /// A call that has failed because systemd was off the bus.
     pub(super) call_to_repeat: Option<UnitCall>,
-    /// Since when a recurring monitor has found its unit starting or stopping.
-    pub(super) pending_since: Option<Duration>,
+    /// Set while a recurring monitor waits for its unit, which it has found starting or stopping.
+    pub(super) unsettled: Option<Unsettled>,
     /// Path of systemd's job for a start or stop, as long as the job may be open.
     pub(super) job: Option<String>,
     /// Time at which an operation that waits for systemd times out.
@@ -119,7 +120,7 @@ impl Operation {
             unit: None,
             unit_action: None,
             call_to_repeat: None,
-            pending_since: None,
+            unsettled: None,
             job: None,
             deadline: Duration::ZERO,
             first_attempt: None,

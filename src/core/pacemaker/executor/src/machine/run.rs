@@ -212,8 +212,8 @@ impl Executor {
                 (outcome.status, outcome.reason) = (ExecStatus::Cancelled, None);
             } else {
                 operation.state = State::Waiting;
-                let pause = Duration::from_millis(operation.interval.into());
-                self.set_timer(id, Some(now.monotonic + pause));
+                let next = operation.next_run(now.monotonic);
+                self.set_timer(id, Some(next));
             }
         }
         self.record_exit_code(id, &outcome, now);

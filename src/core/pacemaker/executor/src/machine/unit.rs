@@ -8,7 +8,6 @@
 //! ones if a paused systemd got each call several times.
 
 use super::operation::{State, unsigned_millis};
-use super::retry::timeout_outcome;
 use super::run::Output;
 use super::{Action, Executor, Now, OperationId};
 use core_agents::{Agent, Class, ExecStatus, Outcome, Override, UnitAction, UnitAnswer, UnitCall, UnitStep, ocf};
@@ -215,19 +214,14 @@ impl Executor {
             return Some(outcome);
         }
 
-        let is_pending = outcome.status == ExecStatus::Pending;
-        let must_settle = is_pending && self.release.has(Change::PendingUnitsTimeOut);
         if operation.is_recurring() {
-            let since = operation.pending_since.take().unwrap_or(now.monotonic);
-            if must_settle && now.monotonic > since + unsigned_millis(operation.timeout) {
-                return Some(timeout_outcome());
-            }
-            operation.pending_since = must_settle.then_some(since);
-            return Some(outcome);
+            return Some(operation.await_settled_unit(outcome, now.monotonic));
         }
+
+        let is_pending = outcome.status == ExecStatus::Pending;
         if operation.is_probe() {
-            let has_inherited_job = is_pending && operation.job.is_some();
-            if !must_settle && !has_inherited_job {
+            // A pending result would be the probe's last one, and the DC would take the probe for lost.
+            if !is_pending {
                 return Some(outcome);
             }
             operation.record_first_attempt();

@@ -76,6 +76,7 @@ fn the_client() {
         "session" => session::run(),
         "units" => units::run(),
         "queued" => units::start_queued(),
+        "activating" => units::probe_activating(),
         "fencing" => stop_fence_device(&mut TestClient::sign_on("one")),
         "orphans" => start_orphans(&mut TestClient::sign_on("one")),
         "probes" => probe_orphans(&mut TestClient::sign_on("one")),
@@ -189,6 +190,18 @@ fn a_start_that_waits_for_another_unit_succeeds() {
         assert!(result.contains("lrmd_exec_rc=\"0\"") && result.contains("lrmd_exec_op_status=\"0\""), "{output}");
         let log = fs::read_to_string(host.path("/run/log")).expect("a log");
         assert_eq!(log.contains("systemd ended the job of unit queued"), uses_signal, "{log}");
+    }
+}
+
+#[test]
+fn the_probe_of_a_hanging_unit_times_out_where_debian_s_stays_pending() {
+    for (program, status) in [(our_program(), "2"), (REFERENCE, "-1")] {
+        let Some((host, _running)) = host_with_units("the hanging unit") else { return };
+        let _daemon = start(&host, program);
+
+        let output = client_on(&host, "activating");
+        let result = output.lines().find(|line| line.contains("lrmd_rsc_action=\"monitor\"")).expect("a result");
+        assert!(result.contains(&format!("lrmd_exec_op_status=\"{status}\"")), "{output}");
     }
 }
 

@@ -145,14 +145,17 @@ fn without_a_fencer_all_operations_but_stops_fail_until_the_next_start() {
 }
 
 #[test]
-fn a_fencer_that_does_not_answer_is_a_timeout() {
-    let mut sim = device();
-    let call = sim.exec("f", "start", 0, "lrmd_timeout=\"20000\"");
-    sim.received.clear();
-    sim.advance(79_000);
-    assert!(sim.notices(ONE).is_empty());
-    sim.advance(1_000);
-    assert_eq!(sim.notices(ONE), [format!("start {call} 1 2")]);
+fn a_device_does_not_fail_behind_a_slow_fencing() {
+    for (action, interval) in [("start", 0), ("monitor", 1000)] {
+        let mut sim = device();
+        let call = sim.exec("f", action, interval, "lrmd_timeout=\"20000\"");
+        sim.received.clear();
+        sim.advance(600_000);
+        while !sim.fence_requests.is_empty() {
+            answer(&mut sim, 0, 0);
+        }
+        assert_eq!(sim.notices(ONE), [format!("{action} {call} 0 0")]);
+    }
 }
 
 #[test]

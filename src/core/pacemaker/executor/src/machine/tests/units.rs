@@ -316,22 +316,59 @@ fn a_paused_systemd_gets_each_call_once() {
     assert_eq!(sim.notices(ONE).last().unwrap(), "monitor 3 0 0");
 }
 
-#[test]
-fn later_releases_do_not_accept_a_unit_that_stays_pending() {
-    for (release, expected) in [("3.0.0", "monitor 3 193 -1"), ("3.0.1", "monitor 3 1 2")] {
-        let mut sim = simulation_of(release, "systemd");
-        sim.exec("u", "monitor", 6000, TIME);
-        for _ in 0..3 {
-            answer_state(&mut sim, "activating");
-            sim.advance(6000);
-        }
-        assert_eq!(sim.notices(ONE).last().unwrap(), expected);
-    }
+/// Runs a monitor with a timeout of 10 s for some seconds, on a unit whose `state` depends on the second. Returns each change of
+/// the result with its second.
+fn watch_unit(release: &str, interval: u32, seconds: u32, state: impl Fn(u32) -> &'static str) -> Vec<String> {
+    let mut sim = simulation_of(release, "systemd");
+    sim.exec("u", "monitor", interval, "lrmd_timeout='10000'");
+    sim.received.clear();
 
-    let mut sim = simulation_of("3.0.1", "systemd");
-    sim.exec("u", "monitor", 0, TIME);
-    answer_state(&mut sim, "activating");
-    sim.advance(1000);
-    answer_state(&mut sim, "active");
-    assert_eq!(sim.notices(ONE), ["reply 3", "monitor 3 0 0"]);
+    let mut results = Vec::new();
+    for second in 0..seconds {
+        if !sim.unit_questions.is_empty() {
+            answer_state(&mut sim, state(second));
+        }
+        results.extend(sim.notices(ONE).into_iter().map(|notice| (second, notice.replace("monitor 3 ", ""))));
+        sim.advance(1000);
+    }
+    results.dedup_by(|later, earlier| later.1 == earlier.1);
+    results.into_iter().map(|(second, result)| format!("{second}s: {result}")).collect()
+}
+
+#[test]
+fn a_unit_that_hangs_in_a_transition_fails_once_after_the_monitor_s_timeout() {
+    for release in ["2.1.5", "3.0.0", "3.0.1"] {
+        for state in ["activating", "deactivating"] {
+            for interval in [2000, 60_000] {
+                let results = watch_unit(release, interval, 200, |_| state);
+                assert_eq!(results, ["0s: 193 -1", "10s: 1 2"], "{release} {state} {interval}");
+            }
+        }
+    }
+}
+
+#[test]
+fn brief_restarts_and_long_reloads_fail_no_monitor() {
+    let restart = |second| ["deactivating", "inactive", "activating", "active"][(second as usize % 63).min(3)];
+    assert_eq!(watch_unit("2.1.5", 60_000, 70, restart), ["0s: 193 -1", "3s: 0 0", "63s: 193 -1", "66s: 0 0"]);
+    assert_eq!(watch_unit("2.1.5", 2000, 70, |_| "reloading"), ["0s: 0 0"]);
+}
+
+#[test]
+fn a_unit_that_stops_is_reported_by_the_next_regular_run_at_the_latest() {
+    let stop = |second| if second == 0 { "deactivating" } else { "failed" };
+    assert_eq!(watch_unit("2.1.5", 4000, 70, stop), ["0s: 193 -1", "4s: 7 0"]);
+    assert_eq!(watch_unit("2.1.5", 60_000, 70, stop), ["0s: 193 -1", "10s: 7 0"]);
+}
+
+#[test]
+fn a_probe_waits_for_a_unit_in_a_transition() {
+    for release in ["2.1.5", "3.0.1"] {
+        let mut sim = simulation_of(release, "systemd");
+        sim.exec("u", "monitor", 0, TIME);
+        answer_state(&mut sim, "activating");
+        sim.advance(1000);
+        answer_state(&mut sim, "active");
+        assert_eq!(sim.notices(ONE), ["reply 3", "monitor 3 0 0"]);
+    }
 }

@@ -39,6 +39,14 @@ pub(crate) fn start_queued() {
     one.print_events(1);
 }
 
+/// Probes a unit that never ends its start.
+pub(crate) fn probe_activating() {
+    let mut one = TestClient::sign_on("one");
+    register(&mut one, "lazy", "systemd");
+    act(&mut one, "lazy", "start");
+    act(&mut one, "lazy", "monitor");
+}
+
 fn register(one: &mut TestClient, name: &str, class: &str) {
     one.register_as(name, class, None, name);
     one.print_events(1);
@@ -57,7 +65,6 @@ fn units_that_do_not_finish(one: &mut TestClient) {
     }
     register(one, "mute", "systemd");
     act(one, "mute", "monitor");
-    act(one, "lazy", "monitor");
     act(one, "lazy", "stop");
 }
 

@@ -1,0 +1,62 @@
+//! Recurring monitors of a unit that is `activating` or `deactivating`.
+//!
+//! Such a monitor is pending, and fails if the unit does not get active within the monitor's timeout. Upstream does that since 3.0.1;
+//! earlier releases never notice a unit that hangs there. A unit that is `reloading` still serves, and counts as active.
+//!
+//! Two runs could meet two brief restarts. So extra runs watch the unit in between. They only look for its return, because a restart
+//! also passes through `inactive`.
+
+use super::operation::{Operation, unsigned_millis};
+use super::retry::timeout_outcome;
+use core_agents::{ExecStatus, Outcome, ocf};
+use std::time::Duration;
+
+/// Time between extra runs.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// A monitor's wait for its unit.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Unsettled {
+    /// When the monitor fails.
+    deadline: Duration,
+    /// When the monitor's interval ends. Earlier runs are extra ones.
+    regular_run: Duration,
+}
+
+impl Operation {
+    /// Returns the result that a recurring monitor reports for what it has found. Begins, continues or ends the wait for its unit.
+    pub(super) fn await_settled_unit(&mut self, found: Outcome, now: Duration) -> Outcome {
+        let earlier = self.unsettled.take();
+        let is_pending = found.status == ExecStatus::Pending;
+        let is_extra = earlier.is_some_and(|earlier| now < earlier.regular_run);
+        if found.is_success() || !(is_pending || is_extra) {
+            return found;
+        }
+
+        let interval = Duration::from_millis(self.interval.into());
+        let timeout = if self.timeout == 0 { interval } else { unsigned_millis(self.timeout) };
+        let mut wait = earlier.unwrap_or(Unsettled { deadline: now + timeout, regular_run: now });
+        if !is_extra {
+            wait.regular_run = now + interval;
+        }
+
+        // The wait outlasts its deadline, so that a unit that keeps hanging fails only once.
+        self.unsettled = Some(wait);
+        if now < wait.deadline {
+            Outcome::new(ocf::UNKNOWN, ExecStatus::Pending)
+        } else if is_pending {
+            timeout_outcome()
+        } else {
+            self.unsettled = None;
+            found
+        }
+    }
+
+    /// Returns when a recurring operation runs again after a run that has ended `now`.
+    pub(super) fn next_run(&self, now: Duration) -> Duration {
+        match self.unsettled {
+            Some(Unsettled { deadline, regular_run }) if now < deadline => regular_run.min(now + POLL_INTERVAL),
+            _ => now + Duration::from_millis(self.interval.into()),
+        }
+    }
+}
