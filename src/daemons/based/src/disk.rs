@@ -6,16 +6,10 @@ use core_xml::Escapes;
 use std::cell::{Cell, RefCell};
 use std::path::PathBuf;
 use std::rc::Rc;
-use std::time::{Duration, Instant};
 use sys_cib::Failed;
 use sys_pacemaker_daemon::Logger;
 use tokio::sync::Notify;
 use tokio::task::{JoinHandle, spawn_blocking, spawn_local};
-
-/// Pause after a write in multiples of its duration, so that a large CIB is not written all the time.
-const WRITE_PAUSE_FACTOR: u32 = 3;
-/// The longest pause. A write that took longer has waited for its disk, and changes are not safe until the next one.
-const WRITE_PAUSE_MAX: Duration = Duration::from_millis(500);
 
 /// State of the writes to disk.
 pub(crate) struct Disk {
@@ -73,8 +67,8 @@ impl Disk {
         }
     }
 
-    /// Writes the newest CIB whenever a write was requested. Changes during a write and the pause after it are written
-    /// together. A failed write disables further requests.
+    /// Writes the newest CIB whenever a write was requested. Changes during a write are written together, right
+    /// after it: their clients have had their replies. A failed write disables further requests.
     async fn run(self: Rc<Disk>, newest: impl Fn() -> Cib) {
         let mut file_stamps = None;
         loop {
@@ -94,7 +88,6 @@ impl Disk {
                 let written = sys_cib::write((root.as_path(), stored::LIVE), &stored, None, &mut stamps, &mut lines);
                 (written, stamps, lines)
             };
-            let began = Instant::now();
             let Ok((written, stamps, lines)) = spawn_blocking(write).await else { continue };
             file_stamps = stamps;
             self.logger.log_all(&lines);
@@ -103,19 +96,6 @@ impl Disk {
             {
                 let text = format!("Disabling CIB disk writes after failure: exited {}", exit_code(failed));
                 self.logger.log(Level::Error, "cib_diskwrite_complete", &text);
-            }
-            self.pause(WRITE_PAUSE_MAX.min(began.elapsed() * WRITE_PAUSE_FACTOR)).await;
-        }
-    }
-
-    /// Waits before the next write, but not if the daemon is ending.
-    async fn pause(&self, time: Duration) {
-        let rested = tokio::time::sleep(time);
-        tokio::pin!(rested);
-        while !self.is_ending.get() {
-            tokio::select! {
-                () = &mut rested => return,
-                () = self.wake.notified() => {}
             }
         }
     }
@@ -126,5 +106,41 @@ fn exit_code(failed: Failed) -> u8 {
     match failed {
         Failed::Modified => 104,
         Failed::Backup | Failed::Save => 73,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use core_xml::Document;
+    use sys_pacemaker_daemon::Environment;
+    use tokio::time::Instant;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_change_during_a_write_is_written_without_a_pause() {
+        let directory = tempfile::tempdir().unwrap();
+        let no_log = |name: &str| matches!(name, "logfile" | "logfacility").then(|| "none".to_owned());
+        let logger = Logger::open(c"test", &Environment::from_options("test", &no_log), &[], 0);
+        let escapes = Escapes::of_release(core_types::Release::OLDEST);
+        let disk = Rc::new(Disk::new(directory.path().to_owned(), escapes, true, Rc::new(logger)));
+
+        // The paused clock stands still during a write, and only advances for a timer.
+        let begun = Rc::new(Notify::new());
+        let signal = begun.clone();
+        let test = async {
+            disk.start(move || {
+                signal.notify_one();
+                Cib::new(Document::new("cib")).unwrap()
+            });
+            let start = Instant::now();
+            for _ in 0..3 {
+                disk.request_write("test");
+                begun.notified().await;
+            }
+            assert_eq!(Instant::now(), start);
+            disk.finish().await;
+        };
+        tokio::task::LocalSet::new().run_until(test).await;
+        assert!(directory.path().join(stored::LIVE).exists());
     }
 }
