@@ -29,8 +29,8 @@ use sys_pacemaker_daemon::{
 };
 use tokio::{sync::Notify, task::spawn_local};
 
-/// Maximum number of attempts to connect to the CIB manager, which take about 5 minutes.
-const CIB_ATTEMPTS: u32 = 30;
+/// Maximum number of attempts to connect to the CIB manager, which take 7 minutes, as upstream's do.
+const CIB_ATTEMPTS: u32 = 42;
 /// Pause after the first attempt. It doubles with each further one.
 const CIB_PAUSE: Duration = Duration::from_millis(50);
 /// Maximum number of times that the pause doubles.

@@ -21,7 +21,7 @@ use std::{
 use sys_pacemaker_daemon::{Ended, RemoteLink};
 use sys_tls::{Certificates, Identity, Session, is_refusal, min_prime_bits, priorities};
 use tokio::{
-    net::TcpStream,
+    net::{TcpStream, lookup_host},
     task::{spawn_blocking, spawn_local},
     time::timeout,
 };
@@ -35,6 +35,29 @@ enum Outgoing {
     Command(u32, Command),
     /// A message to one of the node's clients.
     Message(Document),
+}
+
+/// Where a node's executor listens.
+struct Endpoint {
+    host: String,
+    port: u16,
+    /// Maximum time until one of the host's addresses accepts the connection.
+    tcp_timeout: Duration,
+}
+
+impl Endpoint {
+    /// Resolves the host's name, and opens a TCP connection to the first of its addresses that accepts one.
+    async fn open(&self) -> Result<TcpStream, ConnectFailure> {
+        let mut failure = temporary_failure("no address");
+        for address in lookup_host((self.host.as_str(), self.port)).await.map_err(temporary_failure)? {
+            failure = match timeout(self.tcp_timeout, TcpStream::connect(address)).await {
+                Ok(Ok(stream)) => return Ok(stream),
+                Ok(Err(error)) => temporary_failure(error),
+                Err(_) => temporary_failure("no answer"),
+            };
+        }
+        Err(failure)
+    }
 }
 
 /// A connection, or an attempt to connect.
@@ -74,11 +97,11 @@ impl Remotes {
     /// an existing connection; other actions do nothing without one.
     pub(crate) fn carry_out(self: &Rc<Remotes>, machine: &Rc<Machine>, node: String, action: RemoteAction) {
         match action {
-            RemoteAction::Connect { address, port, timeout } => {
+            RemoteAction::Connect { address, port, timeout, tcp_timeout } => {
                 self.0.borrow_mut().remove(&node);
-                let address = (address, port);
+                let endpoint = Endpoint { host: address, port, tcp_timeout };
                 let (remotes, machine) = (self.clone(), machine.clone());
-                let outgoing = Worker::start(|queue| serve(remotes, machine, node.clone(), address, timeout, queue));
+                let outgoing = Worker::start(|queue| serve(remotes, machine, node.clone(), endpoint, timeout, queue));
                 self.0.borrow_mut().insert(node, Remote { outgoing, sessions: Sessions::default() });
             }
             RemoteAction::TryPort { address, port, timeout } => {
@@ -113,12 +136,12 @@ async fn serve(
     remotes: Rc<Remotes>,
     machine: Rc<Machine>,
     node: String,
-    address: (String, u16),
+    endpoint: Endpoint,
     limit: Duration,
     outgoing: Rc<Queue<Outgoing>>,
 ) {
-    let (host, port) = (address.0.clone(), address.1);
-    let result = timeout(limit, connect(address)).await.unwrap_or_else(|_| Err(temporary_failure("no answer")));
+    let Endpoint { host, port, .. } = &endpoint;
+    let result = timeout(limit, connect(&endpoint)).await.unwrap_or_else(|_| Err(temporary_failure("no answer")));
     let (mut channel, greeting) = match result {
         Ok(connected) => connected,
         Err(failure) => {
@@ -156,8 +179,9 @@ fn temporary_failure(reason: impl ToString) -> ConnectFailure {
 }
 
 /// Connects, proves with certificates or the common key that both ends belong to the cluster, and registers.
-async fn connect((host, port): (String, u16)) -> Result<(Channel, Greeting), ConnectFailure> {
-    let stream = TcpStream::connect((host.as_str(), port)).await.map_err(temporary_failure)?;
+async fn connect(endpoint: &Endpoint) -> Result<(Channel, Greeting), ConnectFailure> {
+    let Endpoint { host, port, .. } = endpoint;
+    let stream = endpoint.open().await?;
     let refused = |reason: String| ConnectFailure { reason, is_final: true };
     let link = match Certificates::from_environment()
         .filter(|_| sys_pacemaker_daemon::release().has(Change::Certificates))

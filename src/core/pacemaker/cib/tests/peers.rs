@@ -291,21 +291,16 @@ fn queries_do_not_wait_for_changes_of_a_peer_s_cib_only() {
 }
 
 #[test]
-fn unanswered_calls_fail_once_before_libcib_times_out() {
+fn a_change_that_waits_long_for_corosync_gets_its_real_result() {
     for options in [0, 4096] {
         let mut manager = manager();
         call(&mut manager, "cib_bump", 1, options, "");
         let sent = output(&mut manager);
-        let due = manager.deadline().unwrap();
-        assert!(due < NOW.monotonic.as_secs() + 120, "libcib times out after 120 s");
-        manager.tick(at(due - 1));
-        assert!(answered(&mut manager).is_empty());
-        manager.tick(at(due));
-        assert_eq!(answered(&mut manager), vec![(1, -62)]);
-        assert_eq!(manager.deadline(), None);
+        manager.tick(at(NOW.monotonic.as_secs() + 600));
+        assert_eq!(answered(&mut manager), []);
+
         deliver(&mut manager, &sent);
-        let late = answered(&mut manager);
-        assert!(options == 0 || late.is_empty(), "{late:?}");
+        assert_eq!(answered(&mut manager), [(1, 0)]);
     }
 }
 

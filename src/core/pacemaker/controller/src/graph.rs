@@ -91,6 +91,11 @@ impl Step {
     }
 }
 
+/// Returns the time that controllers allow an action with this `timeout`. With 0, its executor sets no limit.
+pub(crate) fn allowed_time(timeout: Duration, network_delay: Duration) -> Duration {
+    if timeout.is_zero() { network_delay.max(DEFAULT_TIMEOUT) } else { timeout }
+}
+
 /// Returns an action's meta-attributes, without their prefix.
 fn meta_attributes<'a>(graph: &'a Document, action: &Action) -> BTreeMap<&'a str, &'a str> {
     pairs_in(graph, action.element).filter_map(|(name, value)| Some((name.strip_prefix("CRM_meta_")?, value))).collect()
@@ -163,8 +168,7 @@ impl Graph {
 
     /// Returns how long the DC waits for a step's result: its timeout, its start delay and `cluster-delay`.
     pub(crate) fn timeout(&self, step: &Step) -> Duration {
-        let own = if step.timeout.is_zero() { self.network_delay.max(DEFAULT_TIMEOUT) } else { step.timeout };
-        own + step.start_delay + self.network_delay
+        allowed_time(step.timeout, self.network_delay) + step.start_delay + self.network_delay
     }
 
     /// Returns the XML of a step, for the controller that carries it out.

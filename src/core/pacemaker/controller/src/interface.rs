@@ -164,8 +164,10 @@ pub enum RemoteAction {
         address: String,
         /// TCP port.
         port: u16,
-        /// Maximum time.
+        /// Maximum time, including name resolution, the TLS handshake and the registration.
         timeout: Duration,
+        /// Maximum time until one address accepts the TCP connection.
+        tcp_timeout: Duration,
     },
     /// Open a TCP connection and close it at once. [`crate::Controller::handle_remote_port`] follows.
     TryPort {

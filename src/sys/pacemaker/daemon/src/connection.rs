@@ -15,8 +15,8 @@ use sys_poll::Readable;
 use sys_qb::Client;
 use tokio::task::spawn_blocking;
 
-/// Default timeout for a reply.
-pub const CALL_TIMEOUT: Duration = Duration::from_secs(60);
+/// Default timeout for a reply (`PCMK__IPC_TIMEOUT`).
+pub const CALL_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A request of this length is never split into parts, so it is sent completely or not at all.
 const ONE_PART_MAX: usize = core_ipc::BUFFER_DEFAULT as usize;

@@ -93,12 +93,12 @@ impl Cluster {
             let request = Input::Request(link.client, link.last_id, Flags::empty(), Rc::new(message.clone()));
             return self.send_on_link(node, request);
         }
-        let RemoteAction::Connect { timeout, .. } = action else { return };
+        let RemoteAction::Connect { timeout, tcp_timeout, .. } = action else { return };
         let remote = self.remote();
         let (client, life) = (self.nodes[remote].new_client_id(), self.nodes[remote].life(Part::Executor));
         let Some(own) = &mut self.nodes[node].controller else { return };
         own.link = Some(Link { client, life, is_open: false, last_id: 1, unanswered: BTreeMap::new() });
-        let timeout = (*timeout).max(Duration::from_millis(1));
+        let timeout = (*timeout).min(*tcp_timeout).max(Duration::from_millis(1));
         let failure = Input::Remote(client, Segment::Timeout);
         self.queue.add(timeout, Event::Input(node, Part::Controller, self.nodes[node].life(Part::Controller), failure));
         self.send_on_link(node, Input::Connect(client));

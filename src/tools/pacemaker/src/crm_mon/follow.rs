@@ -160,7 +160,7 @@ impl Follower {
     /// Reads the notifications that have arrived. Returns whether there were any, or a connection is lost.
     fn read_changes(&mut self) -> bool {
         let notifier = &mut self.notifier;
-        notifier.iter_mut().for_each(|notifier| notifier.reap(Duration::ZERO));
+        notifier.iter_mut().for_each(Notifier::reap);
         let Ok(Links { cib, watch, fencer }) = &mut self.links else { return false };
         let mut has_fencing = false;
         while let Some(news) = fencer.as_mut().and_then(|fencer| fencer.notification(Duration::ZERO).transpose()) {

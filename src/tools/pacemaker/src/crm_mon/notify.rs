@@ -14,10 +14,12 @@ use std::time::{Duration, Instant};
 use sys_os::Syslog;
 use sys_process::{Child, Input};
 
-/// Maximum number of programs that run at once. Further results wait for the oldest one.
+/// Maximum number of programs that run at once. Further results wait for one of them.
 const RUNNING_MAX: usize = 64;
-/// Time after which a program is killed.
+/// Age at which the oldest program is killed if a result waits for its place. Otherwise, programs have no timeout.
 const TIMEOUT: Duration = Duration::from_secs(120);
+/// Time between two looks for a free place.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Reports a failure that does not end the tool. In the background, only the system's log has a reader.
 pub(super) fn warn(text: &str) {
@@ -29,7 +31,7 @@ pub(super) struct Notifier {
     program: String,
     recipient: Option<String>,
     release: Release,
-    /// The programs that run, with their deadlines.
+    /// The programs that run, with the times of their starts.
     running: Vec<(Child, Instant)>,
 }
 
@@ -74,9 +76,7 @@ impl Notifier {
     }
 
     fn run(&mut self, texts: &[(&str, &str)], numbers: [i32; 3]) {
-        if self.running.len() >= RUNNING_MAX {
-            self.reap(TIMEOUT);
-        }
+        self.make_room();
         let numbers = ["rc", "target_rc", "status"].into_iter().zip(numbers.map(|number| number.to_string()));
         let texts = texts
             .iter()
@@ -84,19 +84,47 @@ impl Notifier {
             .chain(self.recipient.clone().map(|text| ("recipient", text)));
         let environment = texts.chain(numbers).map(|(name, value)| (format!("CRM_notify_{name}"), value)).collect();
         match agents::start(&Invocation { environment, ..agents::program(&self.program, &[]) }, Input::Nothing) {
-            Ok(child) => self.running.push((child, Instant::now() + TIMEOUT)),
+            Ok(child) => self.running.push((child, Instant::now())),
             Err(error) => warn(&format!("Could not run {}: {}", self.program, error.reason())),
         }
     }
 
-    /// Forgets the programs that have ended, and kills those that are late. Waits for the oldest one, for at most `time`.
-    pub(super) fn reap(&mut self, mut time: Duration) {
-        for (mut child, deadline) in std::mem::take(&mut self.running) {
-            match child.wait(Some(deadline.saturating_duration_since(Instant::now()).min(std::mem::take(&mut time)))) {
-                Ok(Some(_)) => {}
-                Ok(None) if Instant::now() < deadline => self.running.push((child, deadline)),
-                _ => child.kill_and_reap(),
+    /// Forgets the programs that have ended.
+    pub(super) fn reap(&mut self) {
+        self.running.retain_mut(|(child, _)| matches!(child.wait(Some(Duration::ZERO)), Ok(None)));
+    }
+
+    /// Waits until another program may run.
+    fn make_room(&mut self) {
+        while self.running.len() >= RUNNING_MAX {
+            self.reap();
+            match self.running.first() {
+                _ if self.running.len() < RUNNING_MAX => {}
+                Some((_, began)) if began.elapsed() >= TIMEOUT => self.running.remove(0).0.kill_and_reap(),
+                _ => std::thread::sleep(POLL_INTERVAL),
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_waiting_result_gets_a_slow_program_killed() {
+        let mut notifier = Notifier::new(String::new(), None, Release::OLDEST);
+        let long_ago = Instant::now().checked_sub(TIMEOUT).unwrap();
+        for _ in 0..RUNNING_MAX {
+            let child = agents::start(&agents::program("/bin/sleep", &["60"]), Input::Nothing).unwrap();
+            notifier.running.push((child, long_ago));
+        }
+
+        notifier.reap();
+        assert_eq!(notifier.running.len(), RUNNING_MAX);
+        notifier.make_room();
+        assert_eq!(notifier.running.len(), RUNNING_MAX - 1);
+
+        notifier.running.into_iter().for_each(|(child, _)| child.kill_and_reap());
     }
 }

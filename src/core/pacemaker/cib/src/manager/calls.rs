@@ -4,20 +4,19 @@
 //! same client. The reference's manager answers such a query immediately. The reference's controller then sleeps for a second if
 //! the CIB arrives while its own calls are open.
 //!
-//! All waits are limited. A query waits at most [`QUERY_WAIT`] seconds. A call fails if the cluster does not answer it within
-//! [`ANSWER_TIMEOUT`] seconds.
+//! A query waits at most [`QUERY_WAIT`] seconds. Only its client decides how long a call may take, as with the reference: a change
+//! that waits for Corosync is still made.
 
 use super::{Caller, ClientId, Manager, Now, System, messages, route::ReplyTargets};
-use crate::{CallOptions, CibError, Operation};
-use core_types::Level;
+use crate::{CallOptions, Operation};
 use core_xml::Document;
 use std::collections::VecDeque;
 
 /// Maximum time that a query waits for earlier changes of its client, in seconds.
 const QUERY_WAIT: u64 = 2;
-/// Time after which an unanswered call fails, in seconds. libcib waits longer (120 s).
-const ANSWER_TIMEOUT: u64 = 110;
-/// Maximum number of calls that are remembered for one client. Beyond it, the oldest calls do not time out, and no query waits
+/// Age in seconds from which on an unanswered change holds up no query. libcib has given it up by default.
+const CHANGE_AGE_MAX: u64 = 120;
+/// Maximum number of calls that are remembered for one client. Beyond it, the oldest calls are forgotten, and no query waits
 /// for them.
 const CALLS_MAX: usize = 4096;
 /// Maximum number of waiting queries of one client. Further queries are answered immediately.
@@ -37,11 +36,12 @@ pub(super) struct Calls {
 struct Sent {
     number: u64,
     caller: Caller,
-    /// The request without its data, which is enough for an error reply.
-    request: Document,
+    /// The client's id for the call.
+    call: Option<String>,
     /// Whether queries wait for this call. A change for another node only does not come back.
     is_change: bool,
-    fails_at: u64,
+    /// Monotonic time in seconds.
+    sent_at: u64,
 }
 
 /// A query that waits for earlier changes.
@@ -55,21 +55,21 @@ struct Query {
 }
 
 impl Calls {
-    /// Returns whether a change with a call number of at most `up_to` is still unanswered.
-    fn has_open_change(&self, up_to: u64) -> bool {
-        self.sent.iter().take_while(|sent| sent.number <= up_to).any(|sent| sent.is_change)
+    /// Returns whether a change with a call number of at most `up_to` is still expected. `now` is in seconds.
+    fn has_open_change(&self, up_to: u64, now: u64) -> bool {
+        let mut earlier = self.sent.iter().take_while(|sent| sent.number <= up_to);
+        earlier.any(|sent| sent.is_change && now < sent.sent_at + CHANGE_AGE_MAX)
     }
 
-    /// Returns when the next call or wait ends, in seconds; `None` if nothing is open.
+    /// Returns when the wait of the next query ends, in seconds; `None` if none waits.
     pub(super) fn deadline(&self) -> Option<u64> {
-        let query = self.queries.front().map(|query| query.due);
-        self.sent.front().map(|sent| sent.fails_at).into_iter().chain(query).min()
+        self.queries.front().map(|query| query.due)
     }
 
     /// Removes and returns the first query if it no longer has to wait.
     fn next_query(&mut self, now: u64) -> Option<Query> {
         let query = self.queries.front()?;
-        if query.due > now && self.has_open_change(query.after) {
+        if query.due > now && self.has_open_change(query.after, now) {
             return None;
         }
         self.queries.pop_front()
@@ -86,9 +86,8 @@ impl Manager {
         let Some(client) = self.clients.get_mut(&caller.client) else { return };
         let calls = &mut client.calls;
         calls.last += 1;
-        let (number, fails_at) = (calls.last, now.monotonic.as_secs() + ANSWER_TIMEOUT);
-        let request = messages::without_data(request);
-        calls.sent.push_back(Sent { number, caller, request, is_change, fails_at });
+        let call = of_request(messages::CALL_ID).map(str::to_owned);
+        calls.sent.push_back(Sent { number: calls.last, caller, call, is_change, sent_at: now.monotonic.as_secs() });
         if calls.sent.len() > CALLS_MAX {
             calls.sent.pop_front();
         }
@@ -100,8 +99,7 @@ impl Manager {
         let client = self.by_uuid.get(of_answer(messages::CLIENT_ID)?)?;
         let calls = &mut self.clients.get_mut(client)?.calls;
         let call = of_answer(messages::CALL_ID);
-        let is_answered = |sent: &Sent| sent.request.attribute(sent.request.root(), messages::CALL_ID) == call;
-        let index = calls.sent.iter().position(is_answered)?;
+        let index = calls.sent.iter().position(|sent| sent.call.as_deref() == call)?;
         calls.sent.remove(index).map(|sent| sent.caller)
     }
 
@@ -115,7 +113,7 @@ impl Manager {
         }
         let Some(client) = self.clients.get_mut(&caller.client) else { return Some(request) };
         let calls = &mut client.calls;
-        if !calls.has_open_change(calls.last) || calls.queries.len() >= QUERIES_MAX {
+        if !calls.has_open_change(calls.last, now.monotonic.as_secs()) || calls.queries.len() >= QUERIES_MAX {
             return Some(request);
         }
         let request = messages::without_data(&request);
@@ -138,27 +136,14 @@ impl Manager {
         }
     }
 
-    /// Answers queries whose wait has ended, and fails calls that the cluster did not answer in time.
-    pub(super) fn expire_calls(&mut self, system: System<'_>) {
+    /// Answers queries whose wait has ended.
+    pub(super) fn answer_due_queries(&mut self, system: System<'_>) {
         let now = system.now.monotonic.as_secs();
         let is_due = |calls: &Calls| calls.deadline().is_some_and(|due| due <= now);
         let due: Vec<ClientId> =
             self.clients.iter().filter(|(_, client)| is_due(&client.calls)).map(|(id, _)| *id).collect();
         for id in due {
-            while let Some(lost) = self.pop_expired_call(id, now) {
-                let of_request = |name| lost.request.attribute(lost.request.root(), name).unwrap_or("(null)");
-                let (operation, call) = (of_request(messages::OPERATION), of_request(messages::CALL_ID));
-                let text = format!("No reply to {operation} operation within {ANSWER_TIMEOUT} s (call {call})");
-                self.log(Level::Warning, "cib_process_request", text);
-                self.answer_error(lost.caller, &lost.request, CibError::TimedOut);
-            }
             self.answer_queries(id, system);
         }
-    }
-
-    /// Removes and returns a client's oldest call if it has timed out at `now`, in seconds.
-    fn pop_expired_call(&mut self, client: ClientId, now: u64) -> Option<Sent> {
-        let sent = &mut self.clients.get_mut(&client)?.calls.sent;
-        if sent.front()?.fails_at <= now { sent.pop_front() } else { None }
     }
 }

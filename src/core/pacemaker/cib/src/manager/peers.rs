@@ -176,9 +176,9 @@ impl Manager {
         [self.peers.digests_due, self.peers.shutdown_deadline].into_iter().flatten().chain(calls).min()
     }
 
-    /// Handles the timers that are due: unanswered calls, the primary's request for digests, and the shutdown timeout.
+    /// Handles the timers that are due: waiting queries, the primary's request for digests, and the shutdown timeout.
     pub fn tick(&mut self, system: System<'_>) {
-        self.expire_calls(system);
+        self.answer_due_queries(system);
         let is_due = |due: Option<u64>| due.is_some_and(|due| due <= system.now.monotonic.as_secs());
         if is_due(self.peers.digests_due) {
             self.peers.digests_due = None;

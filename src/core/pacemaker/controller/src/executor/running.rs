@@ -5,6 +5,7 @@
 use super::state::{Call, Executor, Pending};
 use crate::{
     context::Context,
+    graph::allowed_time,
     operation::{Agent, Finished, Operation},
     report::{Report, Running},
     timers::Timer,
@@ -27,7 +28,8 @@ fn duration(millis: i32) -> Duration {
 
 /// Returns how long this controller waits for the result of an operation that has begun.
 pub(super) fn result_timeout(operation: &Operation, context: &Context) -> Duration {
-    duration(operation.timeout) + context.options.network_delay.saturating_sub(LEAD).max(LEAD)
+    let delay = context.options.network_delay;
+    allowed_time(duration(operation.timeout), delay) + delay.saturating_sub(LEAD).max(LEAD)
 }
 
 impl Executor {

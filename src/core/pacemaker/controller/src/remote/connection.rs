@@ -26,8 +26,8 @@ use core_types::Level;
 use core_xml::Document;
 use std::time::Duration;
 
-/// Maximum time for one attempt to connect.
-const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(10);
+/// Time after which an unanswered TCP connection is tried anew. The kernel's own pauses would grow beyond the start's timeout.
+const TCP_TIMEOUT: Duration = Duration::from_secs(10);
 /// Delay before the next attempt.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Time that must be left for another attempt.
@@ -77,8 +77,9 @@ impl Remotes {
         let Some(Phase::Opening { until, .. }) = self.connections.get(&node).map(|known| known.phase) else {
             return;
         };
-        let timeout = until.saturating_sub(context.now.monotonic).min(ATTEMPT_TIMEOUT);
-        context.add_action(Action::Remote(node, RemoteAction::Connect { address, port, timeout }));
+        let timeout = until.saturating_sub(context.now.monotonic);
+        let connect = RemoteAction::Connect { address, port, timeout, tcp_timeout: TCP_TIMEOUT };
+        context.add_action(Action::Remote(node, connect));
     }
 
     /// Handles the result of an attempt to connect to a remote node. Retries after a failure that is not final, if the

@@ -36,6 +36,13 @@ fn attempts_to_connect_repeat_each_second_within_the_timeout() {
 }
 
 #[test]
+fn a_slow_name_server_or_handshake_has_the_whole_timeout_of_the_start() {
+    let mut cluster = Cluster::with_agents();
+    cluster.run(&[on_connection("far_start_0", "")]);
+    assert_eq!(cluster.connect_timeout.as_secs(), 20);
+}
+
+#[test]
 fn a_monitor_repeats_and_fails_without_an_answer() {
     let mut cluster = connected();
     cluster.run(&[on_connection("far_monitor_5000", "")]);

@@ -1,7 +1,7 @@
 //! Every wait has an end, and none ends early.
 
 use crate::{
-    cluster::{ALL, Cluster, hosts},
+    cluster::{ALL, Cluster, hosts, operation},
     races::with_open_offer,
 };
 use core_controller::{Action, Controller, Now, Settings, State};
@@ -158,6 +158,15 @@ fn a_dc_whose_scheduler_does_not_answer_exits() {
     assert_eq!(cluster.exits, []);
     cluster.pass_seconds(1);
     assert_eq!(cluster.exits, [1]);
+}
+
+#[test]
+fn a_node_gives_an_operation_without_a_timeout_as_long_as_the_dc_does() {
+    let mut cluster = Cluster::with_agents();
+    cluster.run(&[operation("db_start_0", 2, "").replace("600000", "0")]);
+    cluster.pass_seconds(118);
+    cluster.finish("db_start_0", 0);
+    assert_eq!(cluster.complaints(), [""; 0]);
 }
 
 #[test]

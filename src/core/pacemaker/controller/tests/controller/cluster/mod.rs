@@ -73,6 +73,8 @@ pub(crate) struct Cluster {
     pub(crate) resets: Vec<u32>,
     /// The ports of all attempts to connect to remote nodes.
     pub(crate) ports: Vec<u16>,
+    /// The time that the last attempt to connect has got.
+    pub(crate) connect_timeout: Duration,
     /// The codes of all orderly exits, with their nodes.
     pub(crate) stops: Vec<(u32, u8)>,
     /// The sections of the changes that the CIB manager has refused. It logs a warning for each.
@@ -164,6 +166,7 @@ impl Cluster {
             fencing_alerts: Vec::new(),
             resets: Vec::new(),
             ports: Vec::new(),
+            connect_timeout: Duration::ZERO,
             stops: Vec::new(),
             refused_changes: Vec::new(),
             log: Vec::new(),
@@ -267,8 +270,10 @@ impl Cluster {
                 }
                 Action::Fencer(id, call) => self.fencer_calls.push((node, id, call)),
                 Action::Alert(Alert::Fencing { description, .. }) => self.fencing_alerts.push(description),
-                Action::Remote(_, RemoteAction::Connect { port, .. } | RemoteAction::TryPort { port, .. }) => {
+                Action::Remote(_, RemoteAction::TryPort { port, .. }) => self.ports.push(port),
+                Action::Remote(_, RemoteAction::Connect { port, timeout, .. }) => {
                     self.ports.push(port);
+                    self.connect_timeout = timeout;
                 }
                 Action::Log(line) => self.log.push((line.level, line.text)),
                 Action::Reset(_) => self.resets.push(node),
