@@ -1,7 +1,6 @@
 //! An operation on a resource, with its state.
 
 use super::OperationId;
-use super::unsettled::Unsettled;
 use core_agents::{Class, ExecStatus, Invocation, UnitAction, UnitCall, ocf};
 use core_ipc::ClientId;
 use core_messages::executor::Request;
@@ -46,6 +45,15 @@ pub(super) struct FirstAttempt {
     pub(super) timeout: i32,
     pub(super) run: Option<Duration>,
     pub(super) queued: Option<Duration>,
+}
+
+/// A recurring monitor's wait for a unit that is starting or stopping.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Unsettled {
+    /// When the monitor fails.
+    pub(super) deadline: Duration,
+    /// When the monitor's interval ends. Earlier runs are extra ones.
+    pub(super) regular_run: Duration,
 }
 
 /// An operation on a resource.

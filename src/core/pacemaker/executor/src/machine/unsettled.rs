@@ -6,22 +6,13 @@
 //! Two runs could meet two brief restarts. So extra runs watch the unit in between. They only look for its return, because a restart
 //! also passes through `inactive`.
 
-use super::operation::{Operation, unsigned_millis};
+use super::operation::{Operation, Unsettled, unsigned_millis};
 use super::retry::timeout_outcome;
 use core_agents::{ExecStatus, Outcome, ocf};
 use std::time::Duration;
 
 /// Time between extra runs.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-
-/// A monitor's wait for its unit.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Unsettled {
-    /// When the monitor fails.
-    deadline: Duration,
-    /// When the monitor's interval ends. Earlier runs are extra ones.
-    regular_run: Duration,
-}
 
 impl Operation {
     /// Returns the result that a recurring monitor reports for what it has found. Begins, continues or ends the wait for its unit.
