@@ -57,8 +57,6 @@ changes! {
     DelaysNeedWholeNames: [3, 0, 2];
     /// The start or stop of a systemd unit ends with its job, and no longer with a check after a pause.
     UnitsEndWithJobs: [2, 1, 10], [3, 0, 1];
-    /// A probe waits for a unit that is starting or stopping, and a monitor fails if that lasts for its whole timeout.
-    PendingUnitsTimeOut: [3, 0, 1];
     /// Attribute managers announce that they confirm a message on request.
     AttributesAreConfirmed: [2, 1, 6];
     /// The attribute writer restores its values after a client that is no part of pacemaker has changed the status.
