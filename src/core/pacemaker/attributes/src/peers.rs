@@ -110,9 +110,7 @@ impl Attributes {
         }
         self.former.remove(&key(host));
         self.remotes.count_request(host, false);
-        if !self.is_writer() {
-            self.remotes.record_early_removal(host);
-        }
+        self.remotes.record_early_removal(host);
         if self.is_local_node(host) {
             self.back_up_all();
         } else if self.remotes.has(host) {

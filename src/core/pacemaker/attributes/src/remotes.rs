@@ -51,7 +51,7 @@ impl Remotes {
         }
     }
 
-    /// Records that all values of a node were removed while the writer's table may still be missing.
+    /// Records that all values of a node were removed while the tables of the other nodes may still be missing.
     pub(crate) fn record_early_removal(&mut self, host: &str) {
         if !self.has_merged && self.emptied.len() < REMOTES_MAX {
             self.emptied.insert(key(host));

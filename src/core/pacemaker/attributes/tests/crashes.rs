@@ -98,6 +98,19 @@ fn a_backup_does_not_undo_a_removal_that_only_a_new_daemon_has_seen() {
 }
 
 #[test]
+fn a_backup_does_not_undo_a_removal_by_a_new_writer() {
+    let mut group = group_with_remotes();
+    (0..3).for_each(|index| group.kill(index));
+    group.restart(1, false);
+    group.run_until_idle();
+    group.remove_peer(1, "r1");
+
+    group.restore(0);
+    group.run_until_idle();
+    assert_eq!(group.values("a", "r1"), ["-"; 2]);
+}
+
+#[test]
 fn the_table_of_the_references_writer_replaces_the_saved_values_of_remote_nodes() {
     let mut group = group_with_remotes();
     (0..3).for_each(|index| group.kill(index));
