@@ -270,7 +270,8 @@ static void command(char *words)
 			usleep(10000);
 	} else if (!strcmp(words, "join")) {
 		left_for_good = 0;
-		if (connected && !join())
+		/* With upstream's daemon, only a new connection can join again. */
+		if (connected)
 			disconnect();
 	} else if (!strcmp(words, "quit")) {
 		disconnect();

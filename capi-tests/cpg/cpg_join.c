@@ -1,4 +1,4 @@
-/* cpg_join: names, twice, another connection of the same process, after leaving. */
+/* cpg_join: names, twice, another connection of the same process, a new one after leaving. */
 #include "common.h"
 
 int main(void)
@@ -22,7 +22,6 @@ int main(void)
 	dispatch_until_quiet(other);
 	T(cpg_leave(h, &group));
 	dispatch_until_quiet(h);
-	T(cpg_join(h, &group));
 	T(cpg_finalize(h));
 	h = connected();
 	T(cpg_join(h, &group));

@@ -3,14 +3,14 @@
 use crate::fragments::FragmentCheck;
 use crate::processes::Processes;
 use crate::wire::ipc::{ConfchgEvent, MEMBERS_MAX, TOTEM_CONFCHG_TAIL, TotemConfchgEvent};
-use crate::wire::{Address, GroupName};
+use crate::wire::{Address, GroupName, reason};
 use core_service::{Host, Peer};
 use core_types::{ConnId, NodeId, RingId};
 use std::collections::BTreeMap;
 use zerocopy::IntoBytes;
 
-/// The state of a connection in its group (`cpd_state`). A connection that left its group stays `Leaving`. As in the
-/// reference, it can never join again, and still receives the group's events.
+/// The state of a connection in its group (`cpd_state`). A connection is `Leaving` until its leave is delivered, and may then
+/// join again. Upstream's stays in that state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum State {
     Unjoined = 0,
@@ -39,6 +39,8 @@ pub(crate) struct Client {
     pub(crate) fragments: FragmentCheck,
     /// Whether its leave request named another group, so that other nodes still list its process in its own group.
     pub(crate) is_still_listed: bool,
+    /// The value of [`Clients::joins`] after its last join.
+    pub(crate) join_number: u64,
 }
 
 impl Client {
@@ -55,6 +57,7 @@ impl Client {
             fragments_since: 0,
             fragments: FragmentCheck::default(),
             is_still_listed: false,
+            join_number: 0,
         }
     }
 
@@ -69,6 +72,11 @@ impl Client {
         self.is_member() || self.is_still_listed
     }
 
+    /// Returns whether the client waits for the delivery of its leave.
+    pub(crate) fn awaits_leave(&self) -> bool {
+        self.state == State::Leaving && !self.is_still_listed
+    }
+
     /// Returns whether the client's process is in its group or is joining it.
     pub(crate) fn is_member(&self) -> bool {
         matches!(self.state, State::Joining | State::Joined)
@@ -79,6 +87,8 @@ impl Client {
 #[derive(Default)]
 pub(crate) struct Clients {
     pub(crate) by_conn: BTreeMap<ConnId, Client>,
+    /// The number of joins that local clients have completed.
+    pub(crate) joins: u64,
     /// A buffer for an event's lists.
     lists: Vec<Address>,
 }
@@ -92,7 +102,7 @@ pub(crate) struct Ring<'a> {
 
 impl Clients {
     /// Notifies a group's local members of its current members and of those that joined or left (`notify_lib_joinlist`).
-    /// Completes the join of local clients in `joined`.
+    /// Completes the join of local clients in `joined`, and the leave of those in `left`.
     pub(crate) fn notify_membership_change(
         &mut self,
         host: &mut dyn Host,
@@ -109,6 +119,7 @@ impl Clients {
             let [left, joined] = [left, joined].map(|list| list.chunks(MEMBERS_MAX).nth(index).unwrap_or_default());
             self.send_confchg_event(host, processes, group, joined, left);
         }
+        self.complete_leaves(host.nodeid(), group, left);
         self.notify_initial_ring(host, ring);
     }
 
@@ -138,8 +149,22 @@ impl Clients {
     fn complete_joins(&mut self, local: NodeId, group: &GroupName, joined: &[Address]) {
         for address in joined.iter().filter(|address| address.nodeid == local.0) {
             for client in self.by_conn.values_mut() {
-                if client.pid == address.pid && !client.finalized && client.group.is(group) {
+                if client.state == State::Joining && client.pid == address.pid && client.group.is(group) {
+                    self.joins += 1;
                     client.state = State::Joined;
+                    client.join_number = self.joins;
+                }
+            }
+        }
+    }
+
+    /// Takes the clients of the local processes that have asked to leave out of the group. Their own leave was its last
+    /// event for them.
+    fn complete_leaves(&mut self, local: NodeId, group: &GroupName, left: &[Address]) {
+        for address in left.iter().filter(|address| address.nodeid == local.0 && address.reason == reason::LEAVE) {
+            for client in self.by_conn.values_mut() {
+                if client.pid == address.pid && client.receives_events_of(group) {
+                    *client = Client::new(client.process);
                 }
             }
         }

@@ -4,7 +4,7 @@ use crate::processes::Process;
 use crate::service::Cpg;
 use crate::wire::exec::{Decode, Downlist, Mcast, PartialMcast, ProcJoin, joinlist, message};
 use crate::wire::ipc::{DeliverEvent, PartialDeliverEvent};
-use crate::wire::{Address, GroupName, reason};
+use crate::wire::{Address, GroupName, partial, reason};
 use core_service::{Host, log};
 use core_types::NodeId;
 use zerocopy::IntoBytes;
@@ -74,7 +74,7 @@ impl Cpg {
         mcast.group.get()?;
         let payload = rest.get(..mcast.msglen as usize)?;
         let event = DeliverEvent::new(&mcast, from.0);
-        self.deliver_to_members(host, &mcast.group, from, &[event.as_bytes(), payload]);
+        self.deliver_to_members(host, &mcast.group, from, self.clients.joins, &[event.as_bytes(), payload]);
         Some(())
     }
 
@@ -89,16 +89,23 @@ impl Cpg {
         if !sender.fragments.accept(mcast.part, mcast.msglen, mcast.fraglen) {
             return None;
         }
+
+        // A client that has left and joined again has missed fragments. libcpg would add the rest to those that it still has.
+        if mcast.part == partial::FIRST {
+            sender.joins_before_message = self.clients.joins;
+        }
+        let joins = sender.joins_before_message;
+
         let event = PartialDeliverEvent::new(&mcast, from.0);
-        self.deliver_to_members(host, &mcast.group, from, &[event.as_bytes(), payload]);
+        self.deliver_to_members(host, &mcast.group, from, joins, &[event.as_bytes(), payload]);
         Some(())
     }
 
-    /// Delivers a message to the group's local members. Drops it if the sender's node has no process in the group: it was sent
-    /// before the sync in which this node received the list of members.
-    fn deliver_to_members(&self, host: &mut dyn Host, group: &GroupName, from: NodeId, event: &[&[u8]]) {
-        let mut receivers =
-            self.clients.by_conn.iter().filter(|(_, client)| client.receives_events_of(group)).peekable();
+    /// Delivers a message to the group's local members that came with one of the first `joins` joins. Drops it if the sender's
+    /// node has no process in the group: it was sent before the sync in which this node received the list of members.
+    fn deliver_to_members(&self, host: &mut dyn Host, group: &GroupName, from: NodeId, joins: u64, event: &[&[u8]]) {
+        let members = self.clients.by_conn.iter().filter(|(_, client)| client.receives_events_of(group));
+        let mut receivers = members.filter(|(_, client)| client.join_number <= joins).peekable();
         if receivers.peek().is_some() && !self.processes.has_member_on(from, group) {
             log!(host, "CPG", Warning, "Unknown node -> we will not deliver message");
             return;

@@ -15,11 +15,13 @@ pub(crate) struct Process {
     pub(crate) group: GroupName,
     /// The check of the large message that is arriving from it.
     pub(crate) fragments: FragmentCheck,
+    /// The number of local joins before the first fragment of that message.
+    pub(crate) joins_before_message: u64,
 }
 
 impl Process {
     pub(crate) fn new(node: NodeId, pid: u32, group: GroupName) -> Process {
-        Process { node, pid, group, fragments: FragmentCheck::default() }
+        Process { node, pid, group, fragments: FragmentCheck::default(), joins_before_message: 0 }
     }
 
     fn sort_key(&self) -> (NodeId, u32) {

@@ -80,12 +80,13 @@ impl Cpg {
     }
 
     /// Multicasts that a client joins a group; the join completes on delivery. Returns `Exist` if the connection or the
-    /// process has joined already, and `Busy` if the connection has left a group. Returns `TryAgain` if totem is full
-    /// or the process id is still listed in the group.
+    /// process has joined already, and `Busy`, on which libcpg repeats the request, while a leave of theirs is under way.
+    /// Returns `TryAgain` if totem is full or the process id is still listed in the group.
     fn handle_join(&mut self, host: &mut dyn Host, conn: ConnId, join: &JoinRequest) -> Result<(), CsError> {
-        let mut others = self.clients.by_conn.values().filter(|client| !client.finalized);
-        if others.any(|client| client.pid == join.pid && client.group.is(&join.group)) {
-            return Err(CsError::Exist);
+        let mut others =
+            self.clients.by_conn.values().filter(|client| !client.finalized && client.state != State::Unjoined);
+        if let Some(other) = others.find(|client| client.pid == join.pid && client.group.is(&join.group)) {
+            return Err(if other.awaits_leave() { CsError::Busy } else { CsError::Exist });
         }
         // a process with this id has ended, but its leave message was not delivered yet
         if self.processes.contains(host.nodeid(), join.pid, &join.group) {
@@ -95,8 +96,8 @@ impl Cpg {
         let members = self.clients.by_conn.values().filter(|client| client.is_member()).count();
         let client = self.client(conn)?;
         match client.state {
-            State::Leaving => return Err(CsError::Busy),
-            State::Joining | State::Joined => return Err(CsError::Exist),
+            State::Leaving if client.awaits_leave() => return Err(CsError::Busy),
+            State::Joining | State::Joined | State::Leaving => return Err(CsError::Exist),
             State::Unjoined if members >= LOCAL_MAX => return Err(CsError::NoResources),
             State::Unjoined => {}
         }

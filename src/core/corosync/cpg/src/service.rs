@@ -116,6 +116,13 @@ impl Service for Cpg {
         message::COUNT
     }
 
+    fn stop(&mut self, host: &mut dyn Host) {
+        // The connections end with the service, so the members leave before their node does.
+        let members = self.clients.by_conn.values().filter(|client| client.is_listed());
+        self.unsent_leaves.extend(members.map(|client| (client.pid, client.group)));
+        self.send_leaves(host);
+    }
+
     fn connected(&mut self, _host: &mut dyn Host, conn: ConnId, peer: Peer) {
         self.clients.by_conn.insert(conn, Client::new(peer));
     }

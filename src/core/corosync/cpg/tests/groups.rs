@@ -25,7 +25,7 @@ fn members_on_all_nodes_receive_events_in_the_same_order() {
     assert_eq!(net.code(0, 1, &leave(100, b"g")), 1);
     net.flush();
     let seen = ["g 1:100 a", "g [2:200/0] left [1:100/2] joined []", "g 2:200 b"];
-    assert_eq!(net.events(0, 1), seen);
+    assert_eq!(net.events(0, 1), seen[..2], "its own leave is a member's last event");
     assert_eq!(net.events(1, 2), seen);
     assert!(net.events(1, 3).is_empty());
 }
@@ -44,12 +44,62 @@ fn joins_and_leaves_return_the_codes_of_the_reference() {
     assert_eq!(net.code(0, 2, &join(7, b"g", 0)), CsError::Exist as i32, "a process joined a group twice");
     assert_eq!(net.code(0, 1, &leave(7, b"g")), 1);
     assert_eq!(net.code(0, 1, &leave(7, b"g")), CsError::NotExist as i32);
-    net.flush();
-    assert_eq!(net.code(0, 1, &join(7, b"g", 0)), CsError::Exist as i32, "a connection joined twice");
     assert_eq!(net.code(0, 1, &join(7, b"h", 0)), CsError::Busy as i32);
+    net.flush();
     let mut long = join(7, b"g", 0);
     long[16..20].copy_from_slice(&129u32.to_ne_bytes());
     assert_eq!(net.code(0, 2, &long), CsError::NameTooLong as i32);
+}
+
+#[test]
+fn a_process_that_has_left_can_join_any_group_with_any_connection() {
+    for (conn, group) in [(1, "g"), (1, "h"), (2, "g")] {
+        let mut net = Net::new(1);
+        net.join(0, 1, 7, b"g");
+        net.connect(0, 2);
+        assert_eq!(net.code(0, 1, &leave(7, b"g")), 1);
+
+        // libcpg repeats the request until the leave is delivered.
+        let again = join(7, group.as_bytes(), 0);
+        assert_eq!(net.code(0, conn, &again), CsError::Busy as i32);
+        net.flush();
+        net.clear_events();
+        assert_eq!(net.code(0, conn, &again), 1);
+        net.request(0, conn, &mcast(b"back"));
+        net.flush();
+
+        assert_eq!(
+            net.events(0, conn),
+            [format!("{group} [1:7/0] left [] joined [1:7/1]"), format!("{group} 1:7 back")]
+        );
+        assert!(net.events(0, 3 - conn).is_empty());
+    }
+}
+
+#[test]
+fn a_member_that_returns_during_a_long_message_gets_no_more_of_it() {
+    let mut net = Net::new(2);
+    net.join(0, 1, 100, b"g");
+    net.join(1, 2, 200, b"g");
+    for part in [partial::FIRST, partial::CONTINUED, partial::LAST] {
+        assert_eq!(net.code(1, 2, &fragment_of(part, 12, b"data")), 1);
+    }
+    let mut fragments = std::mem::take(&mut net.nodes[1].host.sent).into_iter();
+    let mut deliver_fragment = |net: &mut Net| {
+        net.clear_events();
+        net.nodes[1].host.sent.extend(fragments.next());
+        net.flush();
+        net.events(0, 1).len()
+    };
+
+    assert_eq!(deliver_fragment(&mut net), 1);
+    assert_eq!(net.code(0, 1, &leave(100, b"g")), 1);
+    net.flush();
+    assert_eq!(deliver_fragment(&mut net), 0);
+    assert_eq!(net.code(0, 1, &join(100, b"g", 0)), 1);
+    net.flush();
+    assert_eq!(deliver_fragment(&mut net), 0);
+    assert_eq!(net.events(1, 2), ["part 3 of 12 from 2:200"]);
 }
 
 #[test]
@@ -311,6 +361,11 @@ fn a_leave_with_the_name_of_another_group_sends_no_event() {
     net.flush();
     assert_eq!([1, 2, 3].map(|conn| net.events(0, conn)), [const { Vec::<String>::new() }; 3]);
     assert_eq!(net.code(0, 1, &leave(100, b"g")), CsError::NotExist as i32);
+    assert_eq!(
+        net.code(0, 1, &join(100, b"h", 0)),
+        CsError::Exist as i32,
+        "libcpg would repeat a busy request forever"
+    );
     let Node { cpg, host, .. } = &mut net.nodes[0];
     cpg.disconnected(host, ConnId(1));
     net.flush();

@@ -89,6 +89,8 @@ impl Engine {
             totem,
             sync: Sync::new(&[]),
             halted: false,
+            is_stopping: false,
+            last_messages: Default::default(),
             syncing: true,
             sync_again: false,
             timers: Timers::new(),
@@ -171,6 +173,7 @@ impl Engine {
     /// messages wait for the token: call [`leave`](Self::leave) when [`is_sending`](Self::is_sending) returns false.
     pub fn stop(&mut self, shell: &mut dyn Shell) {
         log!(shell, "SERV", Notice, "Unloading all Corosync service engines.");
+        self.state.is_stopping = true;
         let (first, rest) = ([ServiceId::Votequorum], [ServiceId::Cmap, ServiceId::Cfg, ServiceId::Cpg]);
         let last = [ServiceId::Quorum, ServiceId::Pload, ServiceId::Mon, ServiceId::Wd];
         for id in first.into_iter().chain(rest).chain(last) {
@@ -185,7 +188,8 @@ impl Engine {
 
     /// Returns whether messages wait for the token in an operational ring.
     pub fn is_sending(&self) -> bool {
-        !self.state.syncing && self.state.totem.state() == core_totem::State::Operational && !self.state.totem.is_idle()
+        let has_messages = !self.state.totem.is_idle() || !self.state.last_messages.is_empty();
+        !self.state.syncing && self.state.totem.state() == core_totem::State::Operational && has_messages
     }
 
     /// Sends a leave message, so that the other members form a new ring without waiting until the token is lost. The engine
@@ -288,6 +292,7 @@ impl Engine {
         self.state.now = shell.now();
         while !self.state.halted {
             self.deliver_notifications(shell);
+            self.state.send_last_messages();
             self.state.totem.handle_timeout(self.state.now);
             if let Some(timer) = self.state.timers.pop_expired(self.state.now) {
                 self.handle_timer(shell, timer);

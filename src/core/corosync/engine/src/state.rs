@@ -107,6 +107,10 @@ pub(crate) struct State {
     pub(crate) sync: Sync,
     /// Whether the engine has stopped, after leaving the ring or because the ring id could not be stored.
     pub(crate) halted: bool,
+    /// Whether the services are being stopped, or have been.
+    pub(crate) is_stopping: bool,
+    /// The multicasts of stopped services that wait for room in totem's queue. Each connection causes at most one.
+    pub(crate) last_messages: VecDeque<(Guarantee, Vec<u8>)>,
     /// Whether clients' multicasts wait until the services agree on the ring.
     pub(crate) syncing: bool,
     /// Whether the last called service has not finished its sync yet.
@@ -114,6 +118,17 @@ pub(crate) struct State {
     pub(crate) timers: Timers<Timer>,
     pub(crate) counters: Counters,
     pub(crate) connections: BTreeMap<ConnId, ServiceId>,
+}
+
+impl State {
+    /// Passes the multicasts of stopped services to totem, as far as it has room.
+    pub(crate) fn send_last_messages(&mut self) {
+        while let Some((guarantee, message)) = self.last_messages.front()
+            && self.totem.multicast(self.now, Group::Services, *guarantee, &[message]).is_ok()
+        {
+            self.last_messages.pop_front();
+        }
+    }
 }
 
 /// The [`Host`] of a service that is being called.
@@ -184,6 +199,13 @@ impl Host for ServiceHost<'_> {
         message[1..=parts.len()].copy_from_slice(parts);
         self.state.counters.count_sent(self.service, id);
         let message = &message[..=parts.len()];
+
+        // A service that stops cannot try again.
+        if self.state.is_stopping {
+            self.state.last_messages.push_back((guarantee, message.concat()));
+            self.state.send_last_messages();
+            return Ok(());
+        }
         self.state.totem.multicast(self.state.now, Group::Services, guarantee, message).map_err(|_| CsError::TryAgain)
     }
 

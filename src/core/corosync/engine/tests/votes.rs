@@ -1,6 +1,8 @@
 //! Test of votequorum's events on rings of several nodes.
 
-use core_engine::{Admission, Destination, Engine};
+mod network;
+
+use core_engine::{Admission, Engine};
 use core_icmap::Map;
 use core_service::Peer;
 use core_totem::{Config, Totem};
@@ -8,34 +10,14 @@ use core_types::mar::track;
 use core_types::{ConnId, MILLIS, Nanos, NodeId, ServiceId};
 use core_votequorum::Votequorum;
 use core_votequorum::wire::ipc::{ExpectedVotesEvent, TrackRequest, response};
+use network::{FORMED, Network, Node};
 use std::collections::VecDeque;
 use test_doubles::null_shell::NullShell;
 use test_doubles::{FakeStateDirectory, Shared};
 use zerocopy::{FromBytes, IntoBytes};
 
 const NODES: u32 = 3;
-/// Time that a frame needs from node to node.
-const LATENCY: Nanos = MILLIS / 5;
-/// Minimum time between two steps.
-const STEP_MIN: Nanos = LATENCY / 2;
-/// Time in which a ring forms and its sync ends.
-const FORMED: Nanos = 5000 * MILLIS;
 const CLIENT: ConnId = ConnId(1);
-
-/// A node that runs.
-struct Node {
-    engine: Engine,
-    shell: NullShell,
-}
-
-/// Nodes with `allow_downscale` and their network.
-struct Network {
-    /// The nodes in the order of their ids. `None`: the node is stopped.
-    nodes: Vec<Option<Node>>,
-    now: Nanos,
-    /// Frames with their time of arrival and their sender.
-    frames: VecDeque<(Nanos, usize, Destination, Vec<u8>)>,
-}
 
 impl Node {
     fn start(id: u32, now: Nanos) -> Node {
@@ -55,46 +37,6 @@ impl Node {
         let track = TrackRequest::new(0, track::CHANGES);
         assert_eq!(engine.client_request(&mut shell, CLIENT, track.as_bytes()), Admission::Handled);
         Node { engine, shell }
-    }
-}
-
-impl Network {
-    /// Stops a node in an orderly way and waits until the others have formed a ring.
-    fn stop(&mut self, index: usize) {
-        let Node { engine, shell } = self.nodes[index].as_mut().expect("a node that runs");
-        engine.stop(shell);
-        self.pass(FORMED);
-        let Node { engine, shell } = self.nodes[index].as_mut().expect("a node that runs");
-        engine.leave(shell);
-        self.pass(FORMED);
-        self.nodes[index] = None;
-    }
-
-    fn pass(&mut self, time: Nanos) {
-        let until = self.now + time;
-        while self.now < until {
-            for (index, node) in self.nodes.iter_mut().enumerate() {
-                let Some(Node { engine, shell }) = node else { continue };
-                shell.now = self.now;
-                engine.run(shell);
-                let sent = shell.frames.drain(..);
-                self.frames.extend(sent.map(|(destination, frame)| (self.now + LATENCY, index, destination, frame)));
-            }
-            let deadlines = self.nodes.iter().flatten().filter_map(|node| node.engine.next_deadline());
-            let next = deadlines.chain(self.frames.front().map(|frame| frame.0)).min().unwrap_or(until);
-            self.now = next.max(self.now + STEP_MIN).min(until);
-            let arrived = self.frames.iter().take_while(|frame| frame.0 <= self.now).count();
-            for (_, from, destination, frame) in self.frames.drain(..arrived) {
-                for (index, node) in self.nodes.iter_mut().enumerate().filter(|(index, _)| *index != from) {
-                    let is_receiver = destination == Destination::Everyone
-                        || destination == Destination::Node(NodeId(index as u32 + 1));
-                    if let Some(Node { engine, shell }) = node.as_mut().filter(|_| is_receiver) {
-                        shell.now = self.now;
-                        engine.handle_frame(shell, &frame);
-                    }
-                }
-            }
-        }
     }
 }
 
