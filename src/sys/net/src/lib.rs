@@ -11,10 +11,22 @@ pub use udp::{Group, Udp};
 pub use udpu::{DATAGRAM_MAX, Udpu};
 
 use socket2::{Domain, Protocol, Socket, Type};
-use std::{io, net::IpAddr};
+use std::io;
+use std::net::{IpAddr, SocketAddr, SocketAddrV6};
 
 /// Priority of tokens among the host's packets (`TC_PRIO_INTERACTIVE`).
 const PRIORITY: u32 = 6;
+
+/// Returns a socket address. If it is unique only on one IPv6 link, its scope is the device with the index `device`.
+pub fn address_on(device: u32, address: IpAddr, port: u16) -> SocketAddr {
+    /// The widest scope of a multicast group that ends at the link (RFC 7346).
+    const LINK_SCOPE: u8 = 2;
+
+    let IpAddr::V6(address) = address else { return SocketAddr::new(address, port) };
+    let is_local_group = address.is_multicast() && address.octets()[1] & 0xf <= LINK_SCOPE;
+    let scope = if address.is_unicast_link_local() || is_local_group { device } else { 0 };
+    SocketAddrV6::new(address, port, 0, scope).into()
+}
 
 /// Opens an unbound, non-blocking UDP socket of the family of `own`. It can be bound before that address is usable: at boot, an
 /// IPv6 address may still be in duplicate address detection.

@@ -3,11 +3,11 @@
 //! Three sockets: one receives frames for the group, one receives frames for this node (tokens), and the third, whose port is
 //! one lower, sends all frames. A node does not receive its own multicasts.
 
-use crate::PRIORITY;
+use crate::{PRIORITY, address_on};
 use nix::sys::epoll::{Epoll, EpollCreateFlags, EpollEvent, EpollFlags};
 use socket2::Socket;
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, UdpSocket};
 use std::os::fd::{AsFd, BorrowedFd};
 
 /// Requested size of the kernel's buffer, in bytes (`MCAST_SOCKET_BUFFER_SIZE`).
@@ -29,6 +29,8 @@ pub struct Group {
 #[derive(Debug)]
 struct Sockets {
     own: IpAddr,
+    /// The index of the device that has this address.
+    index: u32,
     group: UdpSocket,
     token: UdpSocket,
     send: UdpSocket,
@@ -55,18 +57,18 @@ impl Udp {
         self.sockets = None;
         let send_port = self.to.port.checked_sub(1).ok_or(io::ErrorKind::InvalidInput)?;
         let send = open_socket(own)?;
-        send.bind(&SocketAddr::new(own, send_port).into())?;
+        send.bind(&address_on(index, own, send_port).into())?;
         send.set_send_buffer_size(SOCKET_BUFFER)?;
         crate::dscp::set_dscp(&send, self.dscp)?;
         let token = open_socket(own)?;
-        token.bind(&SocketAddr::new(own, self.to.port).into())?;
+        token.bind(&address_on(index, own, self.to.port).into())?;
         token.set_priority(PRIORITY)?;
         let group = open_socket(own)?;
         group.set_recv_buffer_size(SOCKET_BUFFER)?;
         self.join_group(&group, &send, own, index)?;
         // after the options: IPv6 applies them only at bind
-        group.bind(&SocketAddr::new(self.to.address, self.to.port).into())?;
-        let sockets = Sockets { own, group: group.into(), token: token.into(), send: send.into() };
+        group.bind(&address_on(index, self.to.address, self.to.port).into())?;
+        let sockets = Sockets { own, index, group: group.into(), token: token.into(), send: send.into() };
         for socket in [&sockets.group, &sockets.token] {
             self.poll.add(socket, EpollEvent::new(EpollFlags::EPOLLIN, 0))?;
         }
@@ -107,7 +109,8 @@ impl Udp {
 
     /// Sends a frame to one node.
     pub fn send(&self, node: IpAddr, frame: &[u8]) -> io::Result<()> {
-        self.sockets()?.send.send_to(frame, SocketAddr::new(node, self.to.port)).map(|_| ())
+        let sockets = self.sockets()?;
+        sockets.send.send_to(frame, address_on(sockets.index, node, self.to.port)).map(|_| ())
     }
 
     /// Sends a frame to the group.

@@ -3,7 +3,7 @@
 //! One socket receives all frames and sends the tokens. Multicasts have a socket for each peer, as upstream's do: packets for a host
 //! that is switched off wait for ARP, and count against their socket's buffer meanwhile.
 
-use crate::{PRIORITY, dscp::set_dscp, open_socket};
+use crate::{PRIORITY, address_on, dscp::set_dscp, open_socket};
 use core_types::NodeId;
 use std::collections::BTreeMap;
 use std::io;
@@ -29,20 +29,22 @@ struct Peer {
 pub struct Udpu {
     socket: UdpSocket,
     local: SocketAddr,
+    device: u32,
     dscp: u8,
     peers: BTreeMap<NodeId, Peer>,
     block_unlisted: bool,
 }
 
 impl Udpu {
-    /// Binds `local`. Peers use the same port. `block_unlisted` drops frames from other addresses than the peers'.
-    pub fn bind(local: SocketAddr, block_unlisted: bool) -> io::Result<Udpu> {
+    /// Binds `local`. Peers use the same port. `device` is the index of the device for link-local addresses.
+    /// `block_unlisted` drops frames from other addresses than the peers'.
+    pub fn bind(local: SocketAddr, device: u32, block_unlisted: bool) -> io::Result<Udpu> {
         let socket = open_socket(local.ip())?;
         socket.set_recv_buffer_size(SOCKET_BUFFER)?;
         socket.set_send_buffer_size(SOCKET_BUFFER)?;
         socket.set_priority(PRIORITY)?;
-        socket.bind(&local.into())?;
-        Ok(Udpu { socket: socket.into(), local, dscp: 0, peers: BTreeMap::new(), block_unlisted })
+        socket.bind(&address_on(device, local.ip(), local.port()).into())?;
+        Ok(Udpu { socket: socket.into(), local, device, dscp: 0, peers: BTreeMap::new(), block_unlisted })
     }
 
     /// Marks all packets with a code point, 1 to 63. 0 changes nothing. Call this before adding peers.
@@ -56,12 +58,12 @@ impl Udpu {
 
     /// Adds a peer, which must not be the local node. After an error, the peer shares the socket for tokens.
     pub fn add_peer(&mut self, node: NodeId, address: IpAddr) -> io::Result<()> {
-        let address = SocketAddr::new(address, self.local.port());
+        let address = address_on(self.device, address, self.local.port());
         self.peers.insert(node, Peer { address, socket: None });
 
         let socket = open_socket(self.local.ip())?;
         socket.set_send_buffer_size(SOCKET_BUFFER)?;
-        socket.bind(&SocketAddr::new(self.local.ip(), 0).into())?;
+        socket.bind(&address_on(self.device, self.local.ip(), 0).into())?;
         set_dscp(&socket, self.dscp)?;
         self.peers.insert(node, Peer { address, socket: Some(socket.into()) });
         Ok(())
@@ -129,7 +131,7 @@ mod tests {
         let port = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
         let local = |index: usize| SocketAddr::new(addresses[index], port);
         let bind = |index: usize, node: u32, peer: usize| {
-            let mut socket = Udpu::bind(local(index), true).unwrap();
+            let mut socket = Udpu::bind(local(index), 1, true).unwrap();
             socket.add_peer(NodeId(node), addresses[peer]).unwrap();
             socket
         };
@@ -146,7 +148,7 @@ mod tests {
         unlisted.send_all(b"stranger");
         assert_eq!(one.receive(&mut buffer).unwrap(), Some(&b"stranger"[..]));
         assert_eq!(one.send(NodeId(2), b"").unwrap_err().kind(), io::ErrorKind::NotFound);
-        assert_eq!(Udpu::bind(local(0), true).unwrap_err().kind(), io::ErrorKind::AddrInUse);
+        assert_eq!(Udpu::bind(local(0), 1, true).unwrap_err().kind(), io::ErrorKind::AddrInUse);
     }
 
     #[test]
@@ -156,7 +158,7 @@ mod tests {
             assert!(std::process::Command::new("ip").args(["link", "set", "lo", "up"]).status().unwrap().success());
             let own = local.parse::<SocketAddr>().unwrap().ip();
             let prefix = if own.is_ipv4() { "10.0.0." } else { "fd00::" };
-            let mut socket = Udpu::bind((own, 5405).into(), true).unwrap();
+            let mut socket = Udpu::bind((own, 5405).into(), 1, true).unwrap();
             for node in 2..60 {
                 socket.add_peer(NodeId(node), format!("{prefix}{node}").parse().unwrap()).unwrap();
             }
@@ -176,6 +178,6 @@ mod tests {
     #[test]
     #[ignore = "needs root or upstream"]
     fn an_address_that_is_not_usable_yet_can_be_bound() {
-        in_namespace(|_, missing| drop(Udpu::bind(missing, true).unwrap()));
+        in_namespace(|_, missing| drop(Udpu::bind(missing, 1, true).unwrap()));
     }
 }

@@ -5,6 +5,9 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
+/// The index of the device on which upstream uses all link-local addresses. It is usually the first network card.
+const DEFAULT_DEVICE: u32 = 2;
+
 /// An address of this host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Interface {
@@ -97,6 +100,20 @@ fn loopback_address(like: IpAddr) -> IpAddr {
     if like.is_ipv4() { Ipv4Addr::LOCALHOST.into() } else { Ipv6Addr::LOCALHOST.into() }
 }
 
+/// Returns the index of the device that has the address `own`. That is the scope of a link's link-local IPv6 addresses.
+/// If no device has it yet, returns [`DEFAULT_DEVICE`].
+pub fn find_device(interfaces: &[Interface], own: IpAddr) -> u32 {
+    find_address(interfaces, own).map_or(DEFAULT_DEVICE, |interface| interface.index)
+}
+
+/// Returns the interface with this address. VLANs share their link-local address with their network card. Then the device
+/// that upstream's nodes use comes first.
+fn find_address(interfaces: &[Interface], address: IpAddr) -> Option<&Interface> {
+    let is_link_local = matches!(address, IpAddr::V6(address) if address.is_unicast_link_local());
+    let candidates = interfaces.iter().filter(|interface| interface.address == address);
+    candidates.min_by_key(|interface| is_link_local && interface.index != DEFAULT_DEVICE)
+}
+
 /// Returns the interface with this address, or else the first one in its network.
 fn find_interface(interfaces: &[Interface], network: IpAddr) -> Option<&Interface> {
     let same_network = |interface: &&Interface| match (network, interface.address, interface.netmask) {
@@ -104,8 +121,7 @@ fn find_interface(interfaces: &[Interface], network: IpAddr) -> Option<&Interfac
         (IpAddr::V6(one), IpAddr::V6(two), IpAddr::V6(mask)) => one & mask == two & mask,
         _ => false,
     };
-    let exact = interfaces.iter().find(|interface| interface.address == network);
-    exact.or_else(|| interfaces.iter().find(same_network))
+    find_address(interfaces, network).or_else(|| interfaces.iter().find(same_network))
 }
 
 #[cfg(test)]
@@ -134,6 +150,14 @@ mod tests {
         assert_eq!(found("10.2.0.0").as_deref(), Some("10.2.0.7"));
         assert_eq!(found("10.3.0.0"), None);
         assert_eq!(found("fe80::1"), None);
+    }
+
+    #[test]
+    fn a_link_local_address_selects_its_device_or_else_that_of_upstream() {
+        let on = |address, index| interface(address, "ffff:ffff:ffff:ffff::", true, index);
+        let host = [on("fe80::a", 7), on("fe80::a", 2), on("fe80::b", 3), on("fe80::b", 8)];
+        let devices = ["fe80::a", "fe80::b", "fe80::c"].map(|own| find_device(&host, own.parse().unwrap()));
+        assert_eq!(devices, [2, 3, 2]);
     }
 
     #[test]

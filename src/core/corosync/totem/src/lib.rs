@@ -29,7 +29,7 @@ pub mod wire;
 pub use action::{Action, Configuration, Delivery};
 pub use buffer::Bytes;
 pub use config::Config;
-pub use interface::{Interface, InterfaceMonitor, Rebind};
+pub use interface::{Interface, InterfaceMonitor, Rebind, find_device};
 pub use pg::Group;
 pub use reserve::RingReserve;
 pub use srp::{Backoff, State};

@@ -1,12 +1,13 @@
 //! Configures knet, at start and after changes of the configuration (`totemknet.c`).
 
-use super::Lines;
+use super::{Lines, interfaces};
 use core_config::{KnetProtocol, Link, Member, TotemConfig, TransportChange};
+use core_totem::find_device;
 use core_types::{Level, NodeId};
 use std::io;
-use std::net::SocketAddr;
 use sys_corosync_config::error_with_errno;
 use sys_knet::{Compression, Crypto, Endpoints, Links, Pings, Policy, Protocol};
+use sys_net::address_on;
 
 /// The index of the first crypto configuration in knet. The next one gets the other index of 1 and 2.
 const FIRST_CRYPTO: u8 = 1;
@@ -95,8 +96,11 @@ impl Knet {
             KnetProtocol::Udp => Protocol::Udp,
             KnetProtocol::Sctp => Protocol::Sctp,
         };
-        let ends =
-            Endpoints { local: SocketAddr::new(local, link.port), remote: SocketAddr::new(member.address, link.port) };
+
+        // Listing the interfaces can block, so only IPv6 links do it.
+        let device = if local.is_ipv6() { find_device(&interfaces(), local) } else { 0 };
+        let on_link = |address| address_on(device, address, link.port);
+        let ends = Endpoints { local: on_link(local), remote: on_link(member.address) };
         self.links
             .add_link(node, number, protocol, ends)
             .map_err(|error| failed("knet_link_set_config failed", error))?;

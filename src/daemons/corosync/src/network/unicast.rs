@@ -6,7 +6,7 @@
 use super::{Lines, interfaces};
 use core_config::{TotemConfig, TransportChange};
 use core_engine::Destination;
-use core_totem::{InterfaceMonitor, Rebind};
+use core_totem::{InterfaceMonitor, Rebind, find_device};
 use core_types::Level;
 use std::io;
 use std::net::SocketAddr;
@@ -26,7 +26,7 @@ impl Unicast {
         let own = link.members.iter().find(|member| member.nodeid == config.nodeid).map(|member| member.address);
         let own = own.or(link.local).ok_or("the local node has no address on link 0")?;
         let local = SocketAddr::new(own, link.port);
-        let mut socket = Udpu::bind(local, config.timers.block_unlisted_ips)
+        let mut socket = Udpu::bind(local, find_device(&interfaces(), own), config.timers.block_unlisted_ips)
             .map_err(|error| format!("bind token socket failed: {} on {local}", error_with_errno(&error)))?;
         if let Err(error) = socket.set_dscp(config.dscp) {
             lines.push((Level::Warning, format!("Cannot apply totem.ip_dscp: {}", error_with_errno(&error))));

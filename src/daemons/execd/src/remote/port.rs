@@ -9,7 +9,7 @@ use core_xml::{Document, Limits};
 use nix::sys::socket::{setsockopt, sockopt};
 use std::{
     io,
-    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
+    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs},
     num::NonZeroU16,
     rc::Rc,
     time::Duration,
@@ -47,13 +47,14 @@ impl Port {
             number.get()
         });
         let name = sys_pacemaker_daemon::option("remote_address").filter(|name| !name.is_empty());
-        let mut addresses = name.as_ref().map_or_else(
-            || vec![Ipv6Addr::UNSPECIFIED.into(), Ipv4Addr::UNSPECIFIED.into()],
-            |name| sys_os::resolve(name, sys_os::Family::Any),
-        );
-        addresses.sort_by_key(IpAddr::is_ipv4);
+        let mut addresses: Vec<SocketAddr> = match name.as_deref() {
+            // This keeps the scope of a link-local address, such as `fe80::1%eth0`.
+            Some(name) => (name, number).to_socket_addrs().into_iter().flatten().collect(),
+            None => vec![(Ipv6Addr::UNSPECIFIED, number).into(), (Ipv4Addr::UNSPECIFIED, number).into()],
+        };
+        addresses.sort_by_key(SocketAddr::is_ipv4);
         let mut reason = format!("PCMK_remote_address: {} has no address", name.unwrap_or_default());
-        for address in addresses.into_iter().map(|address| SocketAddr::new(address, number)) {
+        for address in addresses {
             match bind(address) {
                 Ok(listener) => return Ok(Port { listener, server }),
                 Err(error) => reason = format!("Cannot bind to {address}: {error}"),

@@ -199,6 +199,14 @@ fn strangers_use_few_descriptors_and_keep_no_controller_out() {
 }
 
 #[test]
+fn a_link_local_address_keeps_its_device() {
+    let Some(host) = host() else { return };
+    assert!(shell(&host, "ip address add fe80::1/64 dev lo nodad").success());
+    let _daemon = start(&host, &["PCMK_remote_address=fe80::1%lo"]);
+    TcpStream::connect(("fe80::1%lo", PORT)).expect("the daemon listens");
+}
+
+#[test]
 fn tools_learn_that_there_is_no_cluster() {
     let Some(host) = host() else { return };
     let _daemon = start(&host, &[]);

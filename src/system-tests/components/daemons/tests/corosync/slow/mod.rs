@@ -5,6 +5,7 @@ mod blackbox;
 mod daemon;
 mod hostile;
 mod life;
+mod link_local;
 mod live;
 mod logs;
 mod machine;
