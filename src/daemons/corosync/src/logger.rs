@@ -9,7 +9,6 @@ use std::collections::HashMap;
 use std::fmt;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
@@ -188,7 +187,7 @@ impl Logger {
     }
 }
 
-/// Opens a file for appending. Creates it with mode 0600 if it is missing.
+/// Opens a file for appending. Creates it if it is missing, with the permissions that the umask leaves.
 fn open_log_file(name: &str) -> io::Result<Arc<File>> {
-    OpenOptions::new().append(true).create(true).mode(0o600).open(name).map(Arc::new)
+    OpenOptions::new().append(true).create(true).open(name).map(Arc::new)
 }

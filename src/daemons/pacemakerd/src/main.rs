@@ -16,9 +16,9 @@ use arguments::Options;
 use core_messages::launcher;
 use core_types::Level;
 use daemon::Daemon;
+use nix::sys::signal::Signal::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
 use std::{process::ExitCode, rc::Rc};
-use sys_pacemaker_daemon::{Environment, Logger, exit};
-use tokio::signal::unix::{SignalKind, signal};
+use sys_pacemaker_daemon::{Environment, Logger, SignalListener, exit};
 
 /// Name of the program.
 const NAME: &std::ffi::CStr = c"pacemakerd";
@@ -30,53 +30,50 @@ fn main() -> ExitCode {
 
 /// Runs pacemakerd in an event loop or, with `--shutdown`, stops the running instance. Returns the exit code.
 fn run(options: Options) -> u8 {
-    let served = sys_pacemaker_daemon::block_on(async {
-        if options.stops {
-            return other::stop().await;
-        }
-        let environment = Environment::read("pacemakerd");
-        let logger = Rc::new(Logger::open(NAME, &environment, &[], options.verbose));
-        let code = serve(environment, &logger, &options).await;
-        logger.log(Level::Info, "crm_exit", &format!("Exiting pacemakerd | with status {code}"));
-        code
-    });
-    served.unwrap_or_else(|text| {
-        sys_os::print_error(format_args!("pacemakerd: {text}\n"));
-        exit::FATAL
+    if options.stops {
+        return sys_pacemaker_daemon::block_on(other::stop()).unwrap_or_else(|text| {
+            sys_os::print_error(format_args!("pacemakerd: {text}\n"));
+            exit::FATAL
+        });
+    }
+
+    let environment = Environment::read("pacemakerd");
+    sys_pacemaker_daemon::run(NAME, environment, &[], options.verbose, async |environment, logger| {
+        serve(environment, logger, &options).await
     })
 }
 
 /// Connects to corosync, adopts or starts the daemons, and supervises them until they have stopped. SIGTERM and SIGINT
-/// stop them; SIGQUIT resets the host. Returns the exit code.
-async fn serve(environment: Environment, logger: &Rc<Logger>, options: &Options) -> u8 {
+/// stop them; SIGQUIT resets the host. Returns the exit code, as an error if the start fails.
+async fn serve(environment: Environment, logger: &Rc<Logger>, options: &Options) -> Result<u8, u8> {
     let log = |level, text: &str| logger.log(level, "main", text);
+
+    // As upstream's, these two do not end the process while it waits for Corosync. They are handled afterwards.
+    let mut hangup = SignalListener::new(SIGHUP, logger)?;
+    let mut quit = SignalListener::new(SIGQUIT, logger)?;
+
     if other::is_running().await {
         log(Level::Error, "Aborting start-up because active Pacemaker instance found");
-        return exit::FATAL;
+        return Err(exit::FATAL);
     }
-    let Some(debug) = corosync::read_settings(logger).await else { return exit::UNAVAILABLE };
+    let Some(debug) = corosync::read_settings(logger).await else { return Err(exit::UNAVAILABLE) };
     log(Level::Notice, &format!("Starting Pacemaker {}", sys_pacemaker_daemon::release().version()));
     if let Err(error) = folders::create(logger) {
         log(Level::Error, &error);
-        return exit::NO_USER;
+        return Err(exit::NO_USER);
     }
     let sockets = match sys_pacemaker_daemon::bind(&[launcher::NAME], &environment) {
         Ok(sockets) => sockets,
         Err(error) => {
             log(Level::Critical, &format!("Could not start {} IPC server: {error}", launcher::NAME));
-            return exit::FATAL;
+            return Err(exit::FATAL);
         }
     };
-    let Some(cfg) = corosync::track_shutdown_requests(logger).await else { return exit::PROTOCOL };
-    let signals = [SignalKind::terminate(), SignalKind::interrupt(), SignalKind::hangup(), SignalKind::quit()];
-    let [Ok(mut terminate), Ok(mut interrupt), Ok(mut hangup), Ok(mut quit)] = signals.map(signal) else {
-        log(Level::Error, "Could not install signal handlers");
-        return exit::FATAL;
-    };
+    let Some(cfg) = corosync::track_shutdown_requests(logger).await else { return Err(exit::PROTOCOL) };
+    let mut terminate = SignalListener::new(SIGTERM, logger)?;
+    let mut interrupt = SignalListener::new(SIGINT, logger)?;
     let daemon = Rc::new(Daemon::new(environment, logger.clone(), options.is_standby, debug));
-    if let Err(code) = daemon.adopt_running().await {
-        return code;
-    }
+    daemon.adopt_running().await?;
     daemon.start();
 
     // sbd sends its startup trigger only once, so clients wait until the launcher expects it.
@@ -91,11 +88,11 @@ async fn serve(environment: Environment, logger: &Rc<Logger>, options: &Options)
     tokio::pin!(ended);
     loop {
         tokio::select! {
-            code = &mut ended => return code,
-            _ = terminate.recv() => daemon.stop(),
-            _ = interrupt.recv() => daemon.stop(),
-            _ = hangup.recv() => log(Level::Info, "Ignoring signal Hangup (1)"),
-            _ = quit.recv() => sys_pacemaker_daemon::reset_host("pcmk_sigquit", logger),
+            code = &mut ended => return Ok(code),
+            () = terminate.wait() => daemon.stop(),
+            () = interrupt.wait() => daemon.stop(),
+            () = hangup.wait() => log(Level::Info, "Ignoring signal Hangup (1)"),
+            () = quit.wait() => sys_pacemaker_daemon::reset_host("pcmk_sigquit", logger),
         }
     }
 }

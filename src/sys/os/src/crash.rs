@@ -38,15 +38,19 @@ pub fn abort_on_panic(name: &'static CStr) {
 /// `LOG_CRIT`
 const CRITICAL: u8 = 2;
 
-/// Calls `hook` when SIGSEGV or SIGABRT is about to end the process, which then dies of that signal. Only the first call of
-/// this function counts. `hook` runs in a signal handler, in any thread and at any point of the program: it must neither
-/// allocate nor wait for a lock. A second fault in it ends the process at once.
+/// Calls `hook` when SIGSEGV, SIGABRT, SIGBUS, SIGILL or SIGFPE is about to end the process, which then dies of that signal.
+/// `hook` runs in a signal handler, in any thread and at any point of the program: it must neither allocate nor wait for a lock.
+/// A second fault in it ends the process at once.
+///
+/// Only the first call counts. It must come before the process serves clients, because it would replace the handler of SIGBUS
+/// that guards their ring buffers.
 pub fn on_crash(hook: fn()) {
     if CRASH_HOOK.set(hook).is_err() {
         return;
     }
     // Before SIGSEGV, the stack may have overflowed. Otherwise it has more room than the few KiB of the alternate one.
-    for (signal, stack) in [(libc::SIGSEGV, libc::SA_ONSTACK), (libc::SIGABRT, 0)] {
+    for signal in [libc::SIGSEGV, libc::SIGABRT, libc::SIGBUS, libc::SIGILL, libc::SIGFPE] {
+        let stack = if signal == libc::SIGSEGV { libc::SA_ONSTACK } else { 0 };
         // SAFETY: a plain structure for which all zeros is a value.
         let mut action: libc::sigaction = unsafe { mem::zeroed() };
         action.sa_sigaction = on_fatal_signal as extern "C" fn(libc::c_int) as usize;

@@ -2,7 +2,7 @@
 //!
 //! Such mappings are kept in a table, in which a handler for SIGBUS looks up the faulting address. If it finds it, it puts an
 //! empty page there and marks the mapping as broken. The access then continues (reading zeros), and the connection ends at the
-//! next check. Any other SIGBUS ends the process as it would without the handler.
+//! next check. Any other SIGBUS goes to the handler that was there before.
 
 use crate::page::page_size;
 use std::io;
@@ -68,19 +68,25 @@ fn page_of(address: usize, page_size: usize) -> usize {
     address & !(page_size - 1)
 }
 
-/// Installs [`on_sigbus`] for the whole process, in place of any earlier handler of SIGBUS.
+/// The action for SIGBUS that [`on_sigbus`] has replaced.
+static EARLIER: std::sync::OnceLock<libc::sigaction> = std::sync::OnceLock::new();
+
+/// Installs [`on_sigbus`] for the whole process, in front of any earlier handler of SIGBUS.
 fn install_handler() {
     PAGE_SIZE.store(page_size(), Ordering::Release);
     // SAFETY: a plain structure for which all zero is a value
     let mut action: libc::sigaction = unsafe { std::mem::zeroed() };
     action.sa_sigaction = on_sigbus as *const () as usize;
     action.sa_flags = libc::SA_SIGINFO;
-    // SAFETY: sigaction(2): a filled structure; the handler only does what is safe in one
-    unsafe { libc::sigaction(libc::SIGBUS, &action, ptr::null_mut()) };
+    let mut earlier = action;
+    // SAFETY: sigaction(2): filled structures; the handler only does what is safe in one
+    if unsafe { libc::sigaction(libc::SIGBUS, &action, &mut earlier) } == 0 {
+        EARLIER.get_or_init(|| earlier);
+    }
 }
 
 /// Replaces the faulting page of a guarded mapping with zeros and marks the mapping as broken. For other addresses,
-/// restores the default action. Uses only atomics, mmap(2) and signal(2), which are safe in a signal handler.
+/// passes the signal on to the earlier action. Uses only atomics and system calls that are safe in a signal handler.
 extern "C" fn on_sigbus(_signal: libc::c_int, info: *mut libc::siginfo_t, _context: *mut libc::c_void) {
     // SAFETY: SA_SIGINFO: the kernel passes a valid structure, and SIGBUS has an address
     let address = unsafe { (*info).si_addr() } as usize;
@@ -98,8 +104,15 @@ extern "C" fn on_sigbus(_signal: libc::c_int, info: *mut libc::siginfo_t, _conte
             }
         }
     }
-    // SAFETY: restores the default action, so that the access, which is repeated on return, ends the process
-    unsafe { libc::signal(libc::SIGBUS, libc::SIG_DFL) };
+
+    // A faulty access is repeated on return, but a signal from another process is not.
+    if let Some(earlier) = EARLIER.get() {
+        // SAFETY: sigaction(2) with the structure that it has filled. The signal is blocked until this handler returns.
+        unsafe {
+            libc::sigaction(libc::SIGBUS, earlier, ptr::null_mut());
+            libc::raise(libc::SIGBUS);
+        }
+    }
 }
 
 #[cfg(test)]

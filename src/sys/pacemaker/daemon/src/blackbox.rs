@@ -28,12 +28,14 @@ pub(crate) fn enable(daemon: &str) -> &'static Path {
     let path = PATH.get_or_init(|| PathBuf::from(format!("{BLACKBOXES}/{daemon}-{}", std::process::id())));
     RECORDER.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(Blackbox::new);
     IS_ENABLED.store(true, Ordering::Relaxed);
-    sys_os::on_crash(|| {
-        if let Some(path) = PATH.get() {
-            let _ignored = write(path); // the process is about to end
-        }
-    });
     path
+}
+
+/// Stores the blackbox, if it is enabled. A signal handler may call this.
+pub(crate) fn store_after_crash() {
+    if let Some(path) = PATH.get() {
+        let _ignored = write(path); // the process is about to end
+    }
 }
 
 /// Stops recording and discards the recorded lines.

@@ -9,7 +9,6 @@ use std::rc::Rc;
 use std::time::Duration;
 use sys_poll::{HANDSHAKE_TIMEOUT, HandshakeSlot, Readable};
 use sys_qb::{Accept, Handshake, Hello, Received, Server, TransportType};
-use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::Notify;
 use tokio::task::{spawn_local, yield_now};
 
@@ -81,29 +80,8 @@ pub fn bind(names: &[&str], environment: &Environment) -> std::io::Result<Vec<Se
     names.iter().map(|name| Server::bind(name, environment.transport)).collect()
 }
 
-/// Handles the signals that all daemons have for their blackbox: SIGUSR1 enables it, SIGUSR2 disables it, SIGTRAP stores it.
-async fn control_blackbox<S: Service>(service: Rc<S>) {
-    let trap = SignalKind::from_raw(nix::sys::signal::Signal::SIGTRAP as i32);
-    let signals = (signal(SignalKind::user_defined1()), signal(SignalKind::user_defined2()), signal(trap));
-    let (Ok(mut enable), Ok(mut disable), Ok(mut store)) = signals else { return };
-    let logger = service.connections().logger();
-    loop {
-        tokio::select! {
-            _ = enable.recv() => logger.enable_blackbox(),
-            _ = disable.recv() => crate::blackbox::disable(),
-            _ = store.recv() => {
-                if crate::blackbox::is_enabled() {
-                    logger.store_blackbox("Blackbox dump requested");
-                }
-            }
-        }
-    }
-}
-
-/// Starts accepting clients on the caller's thread, which must be in a `LocalSet`. Also starts handling the signals for
-/// the blackbox.
+/// Starts accepting clients on the caller's thread, which must be in a `LocalSet`.
 pub fn serve<S: Service>(service: &Rc<S>, sockets: Vec<Server>) {
-    spawn_local(control_blackbox(service.clone()));
     for (index, server) in sockets.into_iter().enumerate() {
         let service = service.clone();
         spawn_local(async move {

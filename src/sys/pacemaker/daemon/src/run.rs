@@ -1,6 +1,6 @@
 //! The frame of a daemon's process: its log, its event loop, and its signals.
 
-use crate::{Environment, Logger, exit};
+use crate::{Environment, Logger, blackbox, exit};
 use core_types::{Level, paths::CORES};
 use nix::errno::Errno;
 use nix::sys::{signal::Signal, stat};
@@ -20,15 +20,45 @@ pub fn run(
     verbose: u8,
     serve: impl AsyncFnOnce(Environment, &Rc<Logger>) -> Result<u8, u8>,
 ) -> u8 {
-    let logger = Rc::new(Logger::open(name, &environment, log_files, verbose));
     stat::umask(stat::Mode::from_bits_truncate(UMASK));
+    sys_os::on_crash(blackbox::store_after_crash);
+    let logger = Rc::new(Logger::open(name, &environment, log_files, verbose));
     if std::env::set_current_dir(CORES).is_ok() {
         logger.log(Level::Info, "crm_log_init", &format!("Changed active directory to {CORES}"));
     }
-    let served = block_on(serve(environment, &logger)).map_err(|text| logger.fatal(&text));
+
+    let served = block_on(async {
+        // These signals must not end a daemon that still waits for another one.
+        control_blackbox(&logger)?;
+        serve(environment, &logger).await
+    });
+    let served = served.map_err(|text| logger.fatal(&text));
     let (Ok(code) | Err(code)) = served.flatten();
     logger.log(Level::Info, "crm_exit", &format!("Exiting {} | with status {code}", name.to_string_lossy()));
     code
+}
+
+/// Starts to handle the signals that all daemons have for their blackbox: SIGUSR1 enables it, SIGUSR2 disables it, and SIGTRAP
+/// enables and stores it. The error is the exit code.
+fn control_blackbox(logger: &Rc<Logger>) -> Result<(), u8> {
+    let mut enable = SignalListener::new(Signal::SIGUSR1, logger)?;
+    let mut disable = SignalListener::new(Signal::SIGUSR2, logger)?;
+    let mut store = SignalListener::new(Signal::SIGTRAP, logger)?;
+
+    let logger = logger.clone();
+    tokio::task::spawn_local(async move {
+        loop {
+            tokio::select! {
+                () = enable.wait() => logger.enable_blackbox(),
+                () = disable.wait() => blackbox::disable(),
+                () = store.wait() => {
+                    logger.enable_blackbox();
+                    logger.store_blackbox("Blackbox dump requested");
+                }
+            }
+        }
+    });
+    Ok(())
 }
 
 /// Runs an event loop until `work` is done. Calls that still wait on other threads are abandoned.
@@ -82,6 +112,12 @@ impl SignalListener {
     pub async fn wait(&mut self) {
         self.stream.recv().await;
         let name = match self.signal {
+            Signal::SIGHUP => "Hangup",
+            Signal::SIGINT => "Interrupt",
+            Signal::SIGQUIT => "Quit",
+            Signal::SIGTRAP => "Trace/breakpoint trap",
+            Signal::SIGUSR1 => "User defined signal 1",
+            Signal::SIGUSR2 => "User defined signal 2",
             Signal::SIGTERM => "Terminated",
             Signal::SIGPIPE => "Broken pipe",
             other => other.as_str(),

@@ -62,6 +62,47 @@ fn a_panic_ends_each_daemon_by_sigabrt() {
     }
 }
 
+/// Upstream's daemons of Pacemaker start their blackbox for SIGTRAP, if it was off.
+#[test]
+fn sigtrap_and_fatal_signals_store_a_blackbox() {
+    let Some(host) = pacemaker::host("signals", &["/usr/sbin/stonith_admin"], &[]) else { return };
+    let program = library::program("pacemaker-fenced").display().to_string();
+    for (name, number) in [("ILL", 4), ("ABRT", 6), ("BUS", 7), ("FPE", 8), ("SEGV", 11)] {
+        let mut daemon = Running::start(&host, "env", &["PCMK_logfile=none", "PCMK_logfacility=none", &program, "-s"]);
+        daemon.await_socket(&host, "stonith-ng");
+        let pid = pacemaker::shell(&host, "pidof pacemaker-fenced").stdout.trim().to_owned();
+        let exists =
+            |suffix| host.path(&format!("/var/lib/pacemaker/blackbox/pacemaker-fenced-{pid}{suffix}")).exists();
+
+        assert!(pacemaker::shell(&host, &format!("kill -TRAP {pid}")).success());
+        wait_until("a blackbox", || exists(".1"));
+
+        // The daemon answers after it has written that file. A client also makes it handle SIGBUS for the ring buffers.
+        assert!(pacemaker::shell(&host, "stonith_admin --list-registered").success());
+        assert!(pacemaker::shell(&host, &format!("prlimit --core=0 --pid {pid}; kill -{name} {pid}")).success());
+        assert_eq!(daemon.end().status, format!("signal {number}"));
+        assert!(exists(""), "{name}");
+    }
+}
+
+#[test]
+fn pacemakerd_survives_signals_while_it_waits_for_corosync() {
+    let Some(host) = pacemaker::host("early signals", &[], &[]) else { return };
+    let program = library::program("pacemakerd").display().to_string();
+    let mut daemon = Running::start(&host, "env", &["PCMK_logfile=/run/log", "PCMK_logfacility=none", &program]);
+    let await_line = |text: &str| {
+        wait_until(text, || std::fs::read_to_string(host.path("/run/log")).is_ok_and(|log| log.contains(text)));
+    };
+    let catches_hangup = "grep -q '^SigCgt:.*[13579bdf]$' /proc/$(pidof pacemakerd)/status";
+    wait_until("a handler of SIGHUP", || pacemaker::shell(&host, catches_hangup).success());
+
+    let script = "pid=$(pidof pacemakerd); for signal in HUP USR1 USR2 TRAP; do kill -$signal $pid; done; grep Umask /proc/$pid/status";
+    assert_eq!(pacemaker::shell(&host, script).stdout, "Umask:\t0026\n");
+    await_line("Caught 'Trace/breakpoint trap' signal");
+    await_line("Blackbox dump requested");
+    assert!(daemon.is_running());
+}
+
 /// Returns a pipe whose reading end is closed.
 fn closed_pipe() -> OwnedFd {
     let (_reader, writer) = std::io::pipe().expect("a pipe");
