@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 
 /// Words in the parser's sources that are not keys of the configuration: values, sections, parts of messages, and keys that the
 /// daemon creates.
-const NOT_KEYS: &str = "aes128 aes192 aes256 auto compression crypto daemon hires ipv4 ipv6 logging md5 native no none off on \
+const NOT_KEYS: &str = "aes128 aes192 aes256 auto compression crypto hires ipv4 ipv6 logging md5 native no none off on \
     sha1 sha256 sha384 sha512 shm socket system totem trace uidgid yes nodelist quorum resources interface \
-    logger_subsys logging_daemon node process local_node_pos";
+    logger_subsys logging_daemon node process local_node_pos heuristics net";
 /// Entries that only the page has: sections, keys that the monitor reads from the map, and nozzle's keys, which nothing reads.
 const PAGE_ONLY: [&str; 10] =
     ["max", "recovery", "member", "device", "system", "ipaddr", "ipprefix", "macaddr", "memory_used", "load_15min"];
@@ -108,6 +108,12 @@ fn configuration_keys_match_their_page() {
         .filter(|key| is_key_name(key) && !known.contains(*key) && !PAGE_ONLY.contains(&key.as_str()))
         .collect();
     assert!(unknown.is_empty(), "in corosync.conf(5), but not read: {unknown:?}");
+
+    // The daemon warns of each key that this file lacks.
+    let listed = read_project_file("src/core/corosync/config/src/slips.rs");
+    let listed: BTreeSet<_> = listed.split([' ', '"', '.']).collect();
+    let unlisted: Vec<_> = known.iter().filter(|key| !listed.contains(key.as_str())).collect();
+    assert!(unlisted.is_empty(), "read, but not in slips.rs: {unlisted:?}");
 }
 
 /// Returns whether two names may be the same. `{...}` in sources (for several parts at the end) and capitals on the page match

@@ -61,6 +61,8 @@ pub(crate) fn configure(file: &Path, test: bool) -> Result<Configured, Failed> {
     let sources = parse(&machine, &mut map)?;
     let mut logger = Logger::new();
     if let Err(error) = logger.configure(&map) {
+        // One of them may be the cause.
+        sources.slips.iter().for_each(|slip| sys_os::print_error(format_args!("{slip}\n")));
         sys_os::print_error(format_args!(
             "{}
 ",
@@ -71,6 +73,9 @@ pub(crate) fn configure(file: &Path, test: bool) -> Result<Configured, Failed> {
     if !test {
         logger.log("MAIN", Level::Notice, format_args!("Corosync Cluster Engine {COROSYNC_VERSION} starting up"));
         logger.log("MAIN", Level::Info, format_args!("Corosync built-in features: {FEATURES}"));
+    }
+    for slip in &sources.slips {
+        logger.log("MAIN", Level::Warning, format_args!("{slip}"));
     }
     let state_dir = choose_state_dir(&map, &mut logger);
     if let Err(error) = std::env::set_current_dir(&state_dir) {

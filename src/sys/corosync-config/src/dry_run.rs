@@ -21,6 +21,7 @@ pub fn dry_run(file: &Path) -> Result<Vec<String>, String> {
     let locate = |error| sources.locate(error).to_string();
     let mut warnings =
         logging.configure(&map).map_err(|error| locate(core_config::Error::at_key(error.key, error.reason)))?;
+    warnings.extend_from_slice(&sources.slips);
     let (totem, options) = read_totem(&machine, &mut map, |line| warnings.push(line.to_owned())).map_err(locate)?;
 
     let of_logs = logging.files().filter_map(|name| Path::new(name).parent());

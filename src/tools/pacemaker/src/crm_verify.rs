@@ -8,7 +8,7 @@ use clap::Args;
 use core_log::level_name;
 use core_messages::exit;
 use core_types::{Change::VerifyListsProblems, Level, LogLine, Release, text::to_path};
-use sys_admin::verify::{INVALID, problems_in};
+use sys_admin::verify::{INVALID, problems_in, slips_in};
 
 /// Checks a whole CIB. Exits with 78 if it has errors or warnings; -V shows the errors, -VV also the warnings
 #[derive(Args)]
@@ -28,7 +28,7 @@ pub(crate) struct Arguments {
     /// Also save the CIB to this file
     #[arg(short = 'S', long, value_name = "FILE")]
     save_xml: Option<String>,
-    /// Leave out the summary
+    /// Leave out the summary, and the warnings about likely slips
     #[arg(short, long)]
     quiet: bool,
 }
@@ -57,6 +57,14 @@ impl Tool for Arguments {
         if let Some(path) = &self.save_xml {
             sys_cib::write_plain(&to_path(path), &cib).or_fail(format_args!("Could not write {path}"))?;
         }
+
+        // Upstream does not count these as problems, so they change neither the exit status nor the XML output.
+        if !self.quiet {
+            for slip in slips_in(&cib, &origin, release) {
+                sys_os::print_error(format_args!("warning: {slip}\n"));
+            }
+        }
+
         let problems = problems_in(cib, (!is_validated).then_some(origin), |fault| output.error(fault), release);
         if problems.is_empty() {
             return Ok(());

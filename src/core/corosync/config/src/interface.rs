@@ -29,6 +29,11 @@ const KEYS: [(&str, Type); 11] = [
 ];
 
 impl Interface {
+    /// Returns whether a key of the section is a number.
+    pub(crate) fn is_number(key: &str) -> bool {
+        key == "linknumber" || KEYS.iter().any(|&(name, kind)| name == key && kind != Type::String)
+    }
+
     /// Records a key of the section. Returns false for keys that do not belong to an interface, and an error for an
     /// invalid number.
     pub(crate) fn accept(&mut self, item: &Item<'_>) -> Result<bool, String> {

@@ -150,6 +150,37 @@ fn is_checked(section: Section, item: &Item<'_>) -> bool {
     is_address || has_known_values || key_type(section, item) != Type::String
 }
 
+/// Returns whether non-breaking spaces around the value of a known key are removed.
+pub(crate) fn is_trimmed(item: &Item<'_>) -> bool {
+    let (path, _) = item.path.rsplit_once('.').unwrap_or_default();
+    match section_at(path) {
+        Some(Section::Interface) => Interface::is_number(item.key),
+        section => section.is_some_and(|section| is_checked(section, item)),
+    }
+}
+
+/// Returns the kind of a section by its full name, or `None` if it has the kind of the section around it.
+fn section_at(path: &str) -> Option<Section> {
+    Some(match path {
+        "totem" => Section::Totem,
+        "totem.interface" => Section::Interface,
+        "totem.interface.member" => Section::Member,
+        "system" => Section::System,
+        "logging.logger_subsys" => Section::LoggerSubsys,
+        "logging.logging_daemon" => Section::LoggingDaemon,
+        "uidgid" => Section::Uidgid,
+        "quorum" => Section::Quorum,
+        "quorum.device" => Section::Device,
+        "nodelist" => Section::Nodelist,
+        "nodelist.node" => Section::Node,
+        "resources" => Section::Resources,
+        "resources.system" | "resources.system.memory_used" | "resources.process" | "resources.process.memory_used" => {
+            Section::Resource
+        }
+        _ => return None,
+    })
+}
+
 /// Allowed values, and the error message for others.
 type AllowedValues = (&'static [&'static str], &'static str);
 
@@ -224,34 +255,18 @@ impl Sink for MainFileSink<'_> {
     fn open(&mut self, path: &str, line: usize, inherited: Section) -> Result<Section, String> {
         let name = if path == "nodelist.node" { format!("{path}.{}", self.node) } else { path.to_owned() };
         self.sources.record_place(&name, self.file, line);
-        Ok(match path {
-            "totem" => Section::Totem,
-            "totem.interface" => {
+
+        let section = section_at(path);
+        match section {
+            Some(Section::Interface) => {
                 self.interface = Interface::default();
                 self.interface_lines.clear();
-                Section::Interface
             }
-            "totem.interface.member" => Section::Member,
-            "system" => Section::System,
-            "logging.logger_subsys" | "logging.logging_daemon" => {
-                self.logger = Logger::default();
-                if path.ends_with("daemon") { Section::LoggingDaemon } else { Section::LoggerSubsys }
-            }
-            "uidgid" => Section::Uidgid,
-            "quorum" => Section::Quorum,
-            "quorum.device" => Section::Device,
-            "nodelist" => {
-                self.node = 0;
-                Section::Nodelist
-            }
-            "nodelist.node" => Section::Node,
-            "resources" => Section::Resources,
-            "resources.system"
-            | "resources.system.memory_used"
-            | "resources.process"
-            | "resources.process.memory_used" => Section::Resource,
-            _ => inherited,
-        })
+            Some(Section::LoggerSubsys | Section::LoggingDaemon) => self.logger = Logger::default(),
+            Some(Section::Nodelist) => self.node = 0,
+            _ => {}
+        }
+        Ok(section.unwrap_or(inherited))
     }
 
     fn item(&mut self, item: &Item<'_>, section: Section) -> Result<(), String> {

@@ -46,9 +46,10 @@ pub(crate) fn read<S: Sink>(file: &str, contents: &[u8], sink: &mut S) -> Result
     }
     while let Some((text, after)) = next_line(rest) {
         line += 1;
+        let written = &rest[..rest.len() - after.len()];
         rest = after;
         let step = text.and_then(|text| parse_line(text, line, &mut sections, sink));
-        step.map_err(|(key, reason)| parser_error(file, line, key, &reason))?;
+        step.map_err(|(key, reason)| parser_error(file, line, key, &add_hidden_cause(reason, written)))?;
     }
     match &sections[..] {
         [_, .., OpenSection { path, line: start, .. }] => {
@@ -69,6 +70,25 @@ struct OpenSection<State> {
 /// Returns whether text is in UTF-16, by its byte-order mark or by the zero byte in each of its first two letters.
 fn is_utf16(text: &[u8]) -> bool {
     matches!(text, [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [1..=255, 0, 1..=255, 0, ..] | [0, 1..=255, 0, 1..=255, ..])
+}
+
+/// Returns whether a line is really several, which end with a carriage return alone.
+pub(crate) fn has_cr_line_end(line: &[u8]) -> bool {
+    line.trim_ascii().contains(&b'\r')
+}
+
+/// Adds to the reason of an error what an editor may not show of its line.
+fn add_hidden_cause(reason: String, line: &[u8]) -> String {
+    let sentence = reason.trim_end_matches('.');
+    if has_cr_line_end(line) {
+        return format!("{sentence}. The file has CR line ends: save it with LF line ends");
+    }
+
+    let line = line.strip_suffix(b"\r\n").unwrap_or(line);
+    match core_spelling::name_invisible(&String::from_utf8_lossy(line)) {
+        Some(character) => format!("{sentence}. The line contains {character}"),
+        None => reason,
+    }
 }
 
 /// An error: the key that it concerns, if any, and the message.

@@ -20,6 +20,7 @@ mod parse;
 mod process;
 mod reload;
 mod sections;
+mod slips;
 mod sources;
 mod store;
 mod system_info;

@@ -2,10 +2,10 @@
 
 use crate::error::Error;
 use crate::items::MainFileSink;
-use crate::language;
 use crate::sources::Sources;
 use crate::system_info::SystemInfo;
 use crate::uidgid::Uidgid;
+use crate::{language, slips};
 use core_icmap::Map;
 
 /// The files of a configuration. Each has a name, which messages contain.
@@ -25,5 +25,8 @@ pub fn parse(files: &Files, system: &dyn SystemInfo, map: &mut Map) -> Result<So
     for (name, contents) in &files.uidgid {
         language::read(name, contents, &mut Uidgid { map, system })?;
     }
+
+    let all = std::iter::once(&files.main).chain(&files.uidgid);
+    sources.slips = all.flat_map(|(name, contents)| slips::find(name, contents)).collect();
     Ok(sources)
 }

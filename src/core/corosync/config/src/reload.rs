@@ -90,6 +90,7 @@ pub fn reload(files: &Files, system: &dyn SystemInfo, map: &mut Map, running: &T
             return Reload { result: Err(CsError::InvalidParam), lines, sources: Sources::default() };
         }
     };
+    lines.extend(sources.slips.iter().map(|slip| ("MAIN", Level::Warning, slip.clone())));
     let _ignored = map.set(IN_PROGRESS, 1u8); // the name is valid
     for prefix in ["logging.", "totem.", "nodelist.", "quorum.", "uidgid.config.", "nozzle."] {
         delete_missing(map, &new, prefix);

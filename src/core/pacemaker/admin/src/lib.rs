@@ -13,6 +13,7 @@ pub mod pin;
 pub mod report;
 pub mod restart;
 pub mod rule;
+pub mod slips;
 
 use core_xml::Document;
 

@@ -1,9 +1,10 @@
 //! XML that a user passes to a tool.
 
+use core_admin::slips::invisible_in_tags;
 use core_schema::{Message, Schemas};
 use core_types::text::{from_bytes, to_bytes, to_path};
-use core_xml::{Document, Limits};
-use std::path::Path;
+use core_xml::{Document, Limits, ParseError};
+use std::{borrow::Cow, path::Path};
 use sys_cib::FileError;
 use sys_xml::Folder;
 
@@ -54,7 +55,26 @@ impl Origin {
     }
 
     fn parse(self) -> Result<(Document, Origin), FileError> {
-        Ok((Document::parse_file(self.content.clone(), Limits::default())?, self))
+        let document = Document::parse_file(self.content.clone(), Limits::default());
+        Ok((document.map_err(|error| self.add_hidden_cause(error))?, self))
+    }
+
+    /// Adds to an error what an editor may not show of its line.
+    fn add_hidden_cause(&self, mut error: ParseError) -> ParseError {
+        if let Some((_, character)) = invisible_in_tags(&self.text()).iter().find(|(line, _)| *line == error.line) {
+            error.reason += &format!(". The line contains {character}");
+        }
+        error
+    }
+
+    /// Returns the text. In encodings such as UTF-16, no search finds anything in it.
+    pub(crate) fn text(&self) -> Cow<'_, str> {
+        from_bytes(&self.content)
+    }
+
+    /// Returns `FILE:LINE`, or `line LINE` without a file.
+    pub(crate) fn place(&self, line: usize) -> String {
+        self.file.as_ref().map_or_else(|| format!("line {line}"), |file| format!("{file}:{line}"))
     }
 
     /// Validates a CIB from this origin. The reasons of a failure name the file and the line, if the text has the same faults.
@@ -65,7 +85,7 @@ impl Origin {
         if is_valid {
             return Ok(());
         }
-        let is_text_valid = schemas.is_text_valid(cib, "", &from_bytes(&self.content));
+        let is_text_valid = schemas.is_text_valid(cib, "", &self.text());
         let mut located = schemas.take_messages();
         if is_text_valid || !located.iter().map(|fault| &fault.text).eq(plain.iter().map(|fault| &fault.text)) {
             return Err(plain);

@@ -1,6 +1,7 @@
 //! Checks a configuration against its schema and with the scheduler, for `crm_verify` and `pcmk_verify()`.
 
 use crate::{cib, input::Origin};
+use core_admin::slips;
 use core_scheduler::{Constraints, Settings, errors_and_warnings, schedule};
 use core_schema::Message;
 use core_types::{Level, LogLine, Release};
@@ -31,4 +32,23 @@ pub fn problems_in(
         Ok(status) => errors_and_warnings(&Constraints::read(status).status, false),
         Err(refusal) => vec![LogLine::new(Level::Error, "main", refusal.to_string())],
     }
+}
+
+/// Returns a warning for each value that Pacemaker accepts, but probably not as it was meant. Each starts with its place in
+/// the origin, if that is known.
+pub fn slips_in(cib: &Document, origin: &Origin, release: Release) -> Vec<String> {
+    let options = core_controller::option_descriptions(release).chain(core_status::option_descriptions(release));
+    let options = options.flat_map(|option| option.spellings(release));
+    let options: Vec<_> = options.map(|(option, _)| (option.name, option.kind)).collect();
+
+    let text = origin.text();
+    let mut warnings = Vec::new();
+    for (line, character) in slips::invisible_in_tags(&text) {
+        warnings.push(format!("{}: a tag contains {character}. Replace it with a plain space", origin.place(line)));
+    }
+    for slip in slips::find(cib, &options, &sys_cib::now().for_release(release)) {
+        let place = slips::line_of(&text, &slip.id).map(|line| origin.place(line) + ": ");
+        warnings.push(format!("{}{slip}", place.unwrap_or_default()));
+    }
+    warnings
 }

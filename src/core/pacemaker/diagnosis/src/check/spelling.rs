@@ -3,6 +3,7 @@
 //! Agents and tools keep their own options and meta-attributes in the CIB. So only a name that is close to a known one is reported.
 
 use crate::{Finding, Severity};
+use core_spelling::intended;
 use core_status::{Role, Status};
 use core_xml::{Document, Element};
 
@@ -47,17 +48,6 @@ const META: [&str; 22] = [
 ];
 const ACTIONS: [&str; 10] =
     ["start", "stop", "monitor", "promote", "demote", "notify", "status", "restart", "migrate_to", "migrate_from"];
-
-/// Returns the known name that an unknown one probably stands for.
-fn intended<'a>(name: &str, known: &[&'a str]) -> Option<&'a str> {
-    if known.contains(&name) {
-        return None;
-    }
-    let plain = name.to_lowercase().replace('_', "-");
-    let distances = known.iter().map(|candidate| (strsim::osa_distance(&plain, candidate), *candidate));
-    let (distance, closest) = distances.min()?;
-    (distance <= if closest.len() < 10 { 1 } else { 2 }).then_some(closest)
-}
 
 fn misspelt(what: &str, name: &str, intended: &str) -> Finding {
     Finding::new(Severity::Warning, "misspelt", name, format!("Pacemaker does not know the {what}"))

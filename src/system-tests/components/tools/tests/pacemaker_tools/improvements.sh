@@ -13,6 +13,9 @@ bad_input() {
   holds 'grep "^Cause: line .*kind" /run/out'
   exits 64 cibadmin --delete-all --force --xpath '//primitive['
   holds 'crm_resource -r r --meta -p clone-max -v 10001 2>&1 | grep "limit of 10000"'
+  cibadmin -Q | sed 's|<constraints/>|<constraints><rsc_location id="l" rsc="r" node="n1 " score="1"/></constraints>|' > /run/slip
+  exits "$(crm_verify -L > /dev/null 2>&1; echo $?)" crm_verify -x /run/slip
+  holds 'grep "^warning: /run/slip:$(grep -n rsc_location /run/slip | cut -d: -f1): .*ends with a space" /run/out'
   exits 64 crm_resource -r r -M -u soon
   exits 64 stonith_admin -F n1 -H n1
   exits 1 crm_mon --output-as=json

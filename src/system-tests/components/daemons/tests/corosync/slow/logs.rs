@@ -5,7 +5,7 @@ use crate::slow::machine::{in_namespaces, report_skipped};
 use nix::sys::signal::Signal;
 use std::fs;
 use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::Path;
 use std::process::Command;
 
@@ -118,5 +118,37 @@ fn a_log_file_that_blocks_delays_neither_the_daemon_nor_other_targets() {
 
         while fifo.write(b"\n").is_ok() {}
         daemon.stop(Signal::SIGTERM).assert("an end while the file blocks", 0, "exiting normally");
+    });
+}
+
+#[test]
+fn a_new_log_file_has_the_mode_that_the_umask_leaves() {
+    in_namespaces("logs::a_new_log_file_has_the_mode_that_the_umask_leaves", || {
+        Conf { logging: "to_logfile: yes\n logfile: /run/log", ..Conf::default() }.write();
+        for (umask, mode) in [("022", 0o644), ("007", 0o660)] {
+            let script = format!("umask {umask}; exec \"$0\" -t");
+            Daemon::start(Command::new("sh").args(["-c", &script, binary()])).end().assert(
+                umask,
+                0,
+                "exiting normally",
+            );
+            assert_eq!(fs::metadata("/run/log").expect("a log").mode() & 0o777, mode);
+            fs::remove_file("/run/log").expect("removed");
+        }
+    });
+}
+
+#[test]
+fn slips_are_logged_at_the_start_and_at_a_reload() {
+    in_namespaces("logs::slips_are_logged_at_the_start_and_at_a_reload", || {
+        Conf { totem: "Token: 5000", ..Conf::default() }.write();
+        let mut daemon = Daemon::start_serving();
+        daemon.wait_for("Ignoring the unknown key totem.Token (/etc/corosync/corosync.conf:3). Did you mean token?");
+
+        Conf { totem: "concensus: 5000", ..Conf::default() }.write();
+        assert!(
+            Command::new(CFGTOOL).env_remove("LD_LIBRARY_PATH").arg("-R").status().expect("the tool runs").success()
+        );
+        daemon.wait_for("Did you mean consensus?");
     });
 }
