@@ -5,6 +5,7 @@ extern crate xtask;
 
 mod ais;
 mod alone;
+mod busy;
 mod cib;
 mod daemons;
 mod execd;
@@ -55,6 +56,8 @@ enum Part {
     Takeover,
     /// Three members with many remote nodes.
     Remotes,
+    /// Three members with many resources, under load.
+    Busy,
     /// corosync on one node.
     Alone,
     /// Rings of several nodes.
@@ -94,6 +97,7 @@ impl Choice {
             Part::Failover => failover::measure(figure, stage),
             Part::Takeover => takeover::measure(stage),
             Part::Remotes => remotes::measure(stage),
+            Part::Busy => busy::measure(stage),
             Part::Alone => alone::measure(self.seconds, stage),
             Part::Ring => rings::measure(self.seconds, figure, stage),
             Part::Faults => faults::measure(figure, stage),

@@ -104,10 +104,11 @@ impl Table {
         }
     }
 
-    /// Returns the cells of each row, in the order of Systole's figures.
+    /// Returns the cells of each row, in the order of Systole's figures. Those that only upstream has follow.
     pub(super) fn rows(&self) -> Vec<[String; 5]> {
         let mut rows: Vec<[String; 5]> = Vec::new();
-        for (_, first) in self.figures.iter().filter(|(side, _)| *side == Side::Systole) {
+        let own = self.figures.iter().filter(|(side, _)| *side == Side::Systole);
+        for (_, first) in own.chain(&self.figures) {
             let label = self.label(first);
             if rows.iter().any(|row| row[0] == label) {
                 continue;
@@ -166,12 +167,16 @@ mod tests {
     #[test]
     fn a_row_has_medians_their_ratio_and_the_spread_of_the_reference() {
         let mut table = Table::new("", "byte", MEDIAN);
-        table.add(Side::Reference, Figure::parse_all("a_b 1000 3000\nzero 1 0\na_b 1000 1000\nnoise\na_b 1000 2000"));
+        table.add(
+            Side::Reference,
+            Figure::parse_all("a_b 1000 3000\nzero 1 0\na_b 1000 1000\nnoise\na_b 1000 2000\nalone 0 5"),
+        );
         table.add(Side::Systole, Figure::parse_all("a_b 1000 62.5\nzero 1 1.5\nown 0 1234567"));
         let expected = [
             ["a b, 1,000 bytes", "2,000", "62.5", "1/32", "3.0"],
             ["zero, 1 byte", "0", "1.50", "", ""],
             ["own", "-", "1,234,567", "", ""],
+            ["alone", "5", "-", "", ""],
         ];
         assert_eq!(table.rows(), expected);
     }
