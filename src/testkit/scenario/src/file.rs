@@ -29,9 +29,20 @@ pub enum Feature {
     Systemd,
     /// Stubs that print the metadata of the agent they replace, if that is installed.
     RealMetadata,
+    /// No CIB and no running daemon, until the steps create a cluster.
+    NoCluster,
+    /// A running pcsd, and no `corosync.conf`. The password of `hacluster` is `scenario`.
+    Pcsd,
 }
 
-keywords!(Feature { "debian13" => Debian13, "sbd" => Sbd, "systemd" => Systemd, "real-metadata" => RealMetadata });
+keywords!(Feature {
+    "debian13" => Debian13,
+    "sbd" => Sbd,
+    "systemd" => Systemd,
+    "real-metadata" => RealMetadata,
+    "no-cluster" => NoCluster,
+    "pcsd" => Pcsd,
+});
 
 /// A configuration and steps.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -52,6 +63,8 @@ pub struct Scenario {
     pub mixed: Vec<Host>,
     /// How long [`Step::Await`] waits, unless it is as long as other steps.
     pub await_timeout: Option<Duration>,
+    /// The same for [`Step::Settle`].
+    pub settle_timeout: Option<Duration>,
     /// The steps, each with the pause before it. They begin when all hosts have been booted.
     pub steps: Vec<(Duration, Step)>,
     /// `FILE:LINE` of each step. Empty if the scenario was generated.
@@ -66,6 +79,7 @@ settings!(Scenario {
     "with" => features,
     "also-upstream-on" => mixed,
     "await-timeout" => await_timeout,
+    "settle-timeout" => settle_timeout,
 });
 
 /// A line with its continuations.

@@ -8,7 +8,7 @@ use crate::{
 /// The kinds of events that a pattern can name. A misspelt one would satisfy every `expect-none`.
 const KINDS: &[&str] = &[
     "call", "done", "held", "monitor", "found", "notify", "role", "attempt", "fenced", "unfence", "reset", "down",
-    "ended",
+    "ended", "alert",
 ];
 
 /// The first words of an event, such as `n2 call web start`. `*` stands for any word, and `|` separates alternatives.

@@ -63,7 +63,7 @@ fn activity(watch: &Watch) -> Option<usize> {
 pub(super) fn settle(watch: &mut Watch) -> Result<Attempt<Status>> {
     let busy = || Err("agents are at work".to_owned());
     let mut before = None;
-    watch.retry(TIMEOUT, |watch| {
+    watch.retry(watch.scenario.settle_timeout.unwrap_or(TIMEOUT), |watch| {
         // The tools are expensive, so the timeline is asked first.
         let work = activity(watch);
         if std::mem::replace(&mut before, work) != work || work.is_none() {

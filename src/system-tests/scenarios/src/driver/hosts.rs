@@ -26,12 +26,15 @@ use xtask::{layout::REMOTE_DAEMON, stage::Stage};
 pub(super) type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
 const AGENT: &str = include_str!("files/agent");
+const ALERT_AGENT: &str = include_str!("files/alert");
+const ASK: &str = include_str!("files/ask");
 const FENCE_AGENT: &str = include_str!("files/fence");
 const FUNCTIONS: &str = include_str!("files/functions.sh");
 const HOST: &str = include_str!("files/scenario-host");
 const PODMAN: &str = include_str!("files/podman");
+const SYSTEMCTL: &str = include_str!("files/systemctl");
 /// The scripts that shape a timeline.
-pub(crate) const SCRIPTS: [&str; 5] = [AGENT, FENCE_AGENT, FUNCTIONS, HOST, PODMAN];
+pub(crate) const SCRIPTS: [&str; 8] = [AGENT, ALERT_AGENT, ASK, FENCE_AGENT, FUNCTIONS, HOST, PODMAN, SYSTEMCTL];
 
 /// The default timeout of sbd's watchdog in seconds.
 pub(crate) const SBD_TIMEOUT: u64 = 5;
@@ -158,6 +161,9 @@ impl<'a> Hosts<'a> {
         }
 
         self.cluster.add_script("scenario-host", HOST)?;
+        self.cluster.add_script("scenario-alert", ALERT_AGENT)?;
+        self.cluster.add_script("ask", ASK)?;
+        install_script(self.directory, "systemctl", SYSTEMCTL)?;
         self.cluster.add_script("podman", PODMAN)?;
         self.cluster.add_script("hold_exit.py", include_str!("files/hold_exit.py"))?;
         PowerSwitch::install_agent(self.directory)?;
@@ -219,6 +225,12 @@ impl<'a> Hosts<'a> {
         self.step_clock(host, 0)?;
         self.set_up(host, "boot")?;
 
+        if self.scenario.own_configuration().contains("<alerts>") {
+            self.set_up(host, "alerts")?;
+        }
+        if self.scenario.features.contains(&Feature::Pcsd) {
+            self.start_service(host, "pcsd")?;
+        }
         if self.scenario.features.contains(&Feature::RealMetadata) {
             self.set_up(host, "real-metadata")?;
         }

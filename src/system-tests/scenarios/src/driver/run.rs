@@ -10,7 +10,7 @@ use super::{
     timeline::{FIRST_PHASE, LAST_PHASE},
     watch::{Attempt, State, TIMEOUT, Watch},
 };
-use scenario::{Action, Command, Daemon, Host, Misbehaviour, Pattern, Resource, Role, Scenario, Step, Text};
+use scenario::{Action, Command, Daemon, Feature, Host, Misbehaviour, Pattern, Resource, Role, Scenario, Step, Text};
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
@@ -102,6 +102,10 @@ impl Run<'_> {
 
     /// Starts all nodes. The model's have their resources and start together. Other clusters are empty, and form around n1.
     fn form_cluster(&mut self) -> Result<()> {
+        if self.scenario.features.contains(&Feature::NoCluster) {
+            return self.scenario.hosts().iter().try_for_each(|host| self.watch.power_on(*host, Disk::Kept));
+        }
+
         let is_model = self.scenario.is_model();
         let mut cib =
             if is_model { configuration_of(self.scenario) } else { include_str!("files/first-cib.xml").to_owned() };

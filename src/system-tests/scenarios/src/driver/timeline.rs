@@ -11,6 +11,8 @@
 //! | `held RESOURCE ACTION`, `misbehaves RESOURCE ACTION` | an action waits for its release; it will fail or hang once |
 //! | `attempt TARGET OUTLET`, `unfence TARGET OUTLET KIND` | a fence agent runs |
 //! | `boots`, `killed`, `ended pacemaker\|corosync STATUS` | the node boots; its pacemaker will start again; a daemon has exited |
+//! | `alert KIND NAME=VALUE;...` | an alert agent runs with these variables |
+//! | `answer COMMAND: LINE` | a tool has printed a line, or ended with a status |
 //! | `note TEXT` | a remark for people |
 //! | `fenced [from disks]`, `reset`, `down` | the node was fenced, has reset itself, or was turned off |
 //! | `phase NAME`, `step TEXT`, `trouble TEXT` | the harness begins a phase or a step; a step has failed |

@@ -83,6 +83,7 @@ pub(super) struct Configuration {
     /// The node that the subject prefers. Other services prefer the last member.
     pub(super) home: &'static str,
     pub(super) has_remote: bool,
+    pub(super) has_alerts: bool,
     pub(super) fencing: Fencing,
     pub(super) options: Vec<(&'static str, &'static str)>,
 
@@ -119,6 +120,17 @@ fn primitive(id: &str, agent: &str, content: &str, operations: &[&str]) -> Strin
 const AGENT: &str = "class='ocf' provider='drill' type='Mark'";
 const MONITOR: &str = "name='monitor' interval='4s' timeout='30s'";
 const START: &str = "name='start' interval='0' timeout='180s'";
+
+/// An alert for all kinds of events, with everything that reaches its agent's environment.
+const ALERTS: &str = "<alerts><alert id='mail' path='/usr/sbin/scenario-alert'>\
+    <select><select_nodes/><select_fencing/><select_resources/><select_attributes/></select>\
+    <instance_attributes id='mail-parameters'><nvpair id='mail-sender' name='alert_sender' value='cluster'/></instance_attributes>\
+    <recipient id='mail-recipient' value='operators'/></alert></alerts>";
+
+/// Returns a primitive whose monitor is not due during a run.
+pub(super) fn quiet(id: &str) -> String {
+    primitive(id, AGENT, "", &["name='monitor' interval='1h' timeout='180s'", START])
+}
 
 /// Returns a primitive of the suite's agent, with the usual operations.
 pub(super) fn plain(id: &str, content: &str) -> String {
@@ -280,9 +292,10 @@ impl Configuration {
         let usual = [("dc-deadtime", "10s"), ("cluster-delay", "10s"), ("stonith-action", "off")];
         let options =
             attribute_set("cluster_property_set", "cib-bootstrap-options", &[&usual[..], &self.options].concat());
+        let alerts = if self.has_alerts { ALERTS } else { "" };
         format!(
             "<configuration><crm_config>{options}</crm_config><resources>{resources}</resources>\
-             <constraints>{constraints}</constraints>{topology}</configuration>"
+             <constraints>{constraints}</constraints>{topology}{alerts}</configuration>"
         )
     }
 }

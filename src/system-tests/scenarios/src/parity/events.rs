@@ -84,3 +84,34 @@ pub(super) fn readd_node(scenario: &mut Script, node: Node) -> &mut Script {
     }
     scenario
 }
+
+/// Asks for the fencing of the subject's node while the fence device is broken.
+pub(super) fn fail_fencing(scenario: &mut Script, _: Value) -> &mut Script {
+    scenario.then("break-switch", "true").run("! stonith_admin --fence HOME --timeout 10").then("break-switch", "false")
+}
+
+/// Creates, changes and deletes a transient attribute of the subject's node.
+pub(super) fn change_attribute(scenario: &mut Script, _: Value) -> &mut Script {
+    for change in ["--update 1", "--update 'two words'", "--delete"] {
+        scenario.run(&format!("attrd_updater --node HOME --name load {change}")).settle();
+    }
+    scenario
+}
+
+/// Ends the remote node's daemon twice during that node's maintenance, as an upgrade and a later restart do.
+pub(super) fn restart_remote_twice(scenario: &mut Script, signal: Value) -> &mut Script {
+    let set = |value| format!("crm_attribute --node {REMOTE} --name maintenance --update {value}");
+    scenario.run(&set("true")).settle();
+    for _ in 0..2 {
+        if signal == "kill" {
+            scenario.then("kill", &format!("{REMOTE} pacemaker-execd"));
+        } else {
+            scenario.then("shut-down", REMOTE).pause(3).then("bring-up", REMOTE);
+        }
+        scenario
+            .pause(10)
+            .settle()
+            .run(&format!("ask cibadmin --query --no-children --xpath '//node_state[@id=\"{REMOTE}\"]'"));
+    }
+    scenario.run(&set("false"))
+}

@@ -1,6 +1,7 @@
 //! Reads the fixed set of scenarios from `files/scenarios.txt`, which describes its format.
 
 use scenario::Scenario;
+use std::path::Path;
 use xtask::layout;
 
 /// A scenario, and what applies to it beyond the comparison with upstream.
@@ -11,6 +12,8 @@ pub(super) struct Case {
     pub(super) is_in_sample: bool,
     /// Whether it also runs on mixed clusters.
     pub(super) is_mixed: bool,
+    /// Whether it needs the machine for itself, and only runs with the safeguards on.
+    pub(super) is_alone: bool,
     /// Whether upstream's outcome depends on a race, so that it has no usual one.
     pub(super) is_race: bool,
     /// Harms that a cluster of only Systole must avoid, although upstream has them.
@@ -36,7 +39,12 @@ impl Case {
 
     /// Returns the scenario that the name stands for.
     pub(super) fn scenario(&self) -> xtask::Result<Scenario> {
-        if self.is_file() {
+        if self.is_file() && self.is_fixed {
+            let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/compared").join(&self.name);
+            let mut scenario = Scenario::read(&path)?;
+            scenario.name.clone_from(&self.name);
+            Ok(scenario)
+        } else if self.is_file() {
             Scenario::read(&layout::root().join(&self.name))
         } else {
             super::words::parse(&self.name)?.finish()
@@ -74,6 +82,7 @@ pub(super) fn all() -> Vec<Case> {
         match (line.split_once(' ').unwrap_or((line, "")), cases.last_mut()) {
             (("sample", ""), Some(case)) => case.is_in_sample = true,
             (("mixed", ""), Some(case)) => case.is_mixed = true,
+            (("alone", ""), Some(case)) => case.is_alone = true,
             (("race", ""), Some(case)) => case.is_race = true,
             (("bugfix", named), Some(case)) => case.bug_fixes.extend(named.split_once(' ').map(|(_, finding)| finding)),
             (("never", harm), Some(case)) => case.forbidden.push(harm),

@@ -177,6 +177,7 @@ impl Lab {
     /// Returns the lineups that are compared with upstream.
     fn lineups_of(&self, case: &Case) -> Vec<Lineup> {
         match &self.lineups[..] {
+            [] if case.is_alone => vec![Lineup::Systole],
             [] if case.is_mixed => vec![Lineup::SafeguardsOff, Lineup::Systole, Lineup::SystoleDc, Lineup::UpstreamDc],
             [] => vec![Lineup::SafeguardsOff, Lineup::Systole],
             chosen => chosen.iter().copied().filter(|lineup| *lineup != Lineup::Upstream).collect(),

@@ -3,7 +3,7 @@
 //!
 //! | file | part |
 //! |---|---|
-//! | `words`, `events`, `script`, `configuration`, `real` | the scenario file that a name stands for |
+//! | `words`, `events`, `load`, `script`, `configuration`, `real` | the scenario file that a name stands for |
 //! | `fixed`, `generator` | where names come from |
 //! | `outcome`, `constraints`, `verdict` | what happened, and how it differs |
 //! | `lab` | the runs that a scenario needs, and the cache of upstream's |
@@ -16,6 +16,7 @@ mod events;
 mod fixed;
 mod generator;
 mod lab;
+mod load;
 mod outcome;
 mod own;
 mod real;
@@ -52,13 +53,15 @@ pub(crate) fn find_double_run(scenario: &Scenario, timeline: &str) -> Result<Opt
 
 /// Returns the cases that the settings choose.
 fn cases() -> Result<Vec<Case>> {
-    let fixed = fixed::all().into_iter();
+    let (alone, shared): (Vec<Case>, Vec<Case>) = fixed::all().into_iter().partition(|case| case.is_alone);
+    let fixed = shared.into_iter();
     Ok(match settings::text("ONLY").trim() {
         "" if settings::is_set("SEEDS") => {
             let seeds = (settings::parse("FROM", 0)?..=u64::MAX).take(settings::parse("SEEDS", 0)?);
             seeds.map(|seed| Case::named(&generator::generate(seed))).collect()
         }
         "" => fixed.collect(),
+        "alone" => alone,
         "sample" => fixed.filter(|case| case.is_in_sample).collect(),
         "real" => fixed.filter(|case| case.name.starts_with(real::PREFIX)).collect(),
         kind @ ("rings" | "clusters") => fixed.filter(|case| case.is_ring() == (kind == "rings")).collect(),

@@ -41,6 +41,10 @@ pub(super) struct Outcome {
     pub(super) downtimes: BTreeMap<String, f64>,
     /// The true roles and the attributes after each phase. The last phase also has the monitors, and what `crm_mon` shows.
     pub(super) states: BTreeSet<String>,
+    /// The alerts with their variables.
+    pub(super) alerts: Counts,
+    /// The lines that tools have printed.
+    pub(super) answers: BTreeSet<String>,
 }
 
 impl Instance {
@@ -276,6 +280,12 @@ impl<'a> Replay<'a> {
         self.outcome.notifications.entry(key).or_default().push(variables);
     }
 
+    /// Records an alert. An election decides which node's attribute daemon sends those about attributes.
+    fn alert(&mut self, kind: &str, text: &str, node: &str) {
+        let sender = if kind == "attribute" { "any node" } else { node };
+        *self.outcome.alerts.entry(self.in_phase(&format!("{text} on {sender}"))).or_default() += 1;
+    }
+
     fn begin_phase(&mut self, name: &'a str) {
         // The last phase only watches the state that the one before it has left.
         if name != LAST_PHASE {
@@ -307,6 +317,8 @@ impl<'a> Replay<'a> {
             ["cib", checksum] if self.seen.checksum != Some(checksum) => self.add_violation("the CIBs differ"),
             _ if self.phase == FIRST_PHASE => {}
 
+            ["alert", kind, ..] => self.alert(kind, text, node),
+            ["answer", ..] => drop(self.outcome.answers.insert(self.in_phase(&format!("{text} on {node}")))),
             ["notify", resource, "pre", action, ..] => {
                 self.seen.announced.insert(((resource, node), action));
             }

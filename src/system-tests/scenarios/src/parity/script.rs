@@ -23,6 +23,10 @@ pub(super) struct Script {
     /// The steps before the configuration is loaded.
     pub(super) preparation: String,
     pub(super) steps: String,
+    /// The steps after the last event has settled.
+    pub(super) closing: String,
+    /// Further lines with settings.
+    pub(super) settings: String,
 }
 
 /// Returns a line of a scenario. No text from a user's CIB can begin another one.
@@ -55,7 +59,7 @@ impl Script {
 
     /// Returns the scenario that its text describes.
     pub(super) fn finish(&self) -> Result<scenario::Scenario> {
-        let mut text = line("nodes", &self.nodes().join(", ")) + "await-timeout 25s\n";
+        let mut text = line("nodes", &self.nodes().join(", ")) + "await-timeout 25s\n" + &self.settings;
         let has_unit = self.configuration.services.contains(&Service::Unit);
         for (feature, is_used) in [("debian13", self.is_debian_13), ("sbd", self.has_sbd), ("systemd", has_unit)] {
             text.extend(is_used.then(|| line("with", feature)));
@@ -69,7 +73,7 @@ impl Script {
         }
         scenario::Scenario::parse(
             self.name.as_ref(),
-            &format!("{text}{}run load_configuration\n{}", self.preparation, self.steps),
+            &format!("{text}{}run load_configuration\n{}{}", self.preparation, self.steps, self.closing),
         )
     }
 

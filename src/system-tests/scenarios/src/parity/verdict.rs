@@ -110,6 +110,11 @@ fn compare(ours: &Outcome, upstream: &Outcome, standard: Standard) -> Findings {
     findings.extend(omitted_checks(upstream, ours, "upstream"));
     findings.extend(only_in(&ours.states, &upstream.states, "only here"));
     findings.extend(only_in(&upstream.states, &ours.states, "only upstream"));
+
+    findings.extend(more_often(&ours.alerts, &upstream.alerts, "here"));
+    findings.extend(more_often(&upstream.alerts, &ours.alerts, "upstream"));
+    findings.extend(only_in(&ours.answers, &upstream.answers, "only here"));
+    findings.extend(only_in(&upstream.answers, &ours.answers, "only upstream"));
     findings
 }
 
@@ -222,6 +227,22 @@ mod tests {
         for changed in ["& stop_uname=n3", "& promote_uname=", "& master_uname=", "& active_resource=db:0"] {
             assert_found(&edit(RECORDED, "n1 notify db post stop", &[changed]), &["post-stop for db on n1"]);
         }
+    }
+
+    #[test]
+    fn alerts_and_answers_must_be_equal() {
+        let found = |ours: &[&str], upstream: &[&str]| {
+            let [ours, upstream] = [ours, upstream].map(|events| edit(RECORDED, "n2 down", &[&["&"], events].concat()));
+            findings(&ours, &upstream, NoWorse)
+        };
+        let [good, bad] = ["n1 alert fencing desc=OK", "n1 alert fencing desc=error"];
+        assert_eq!(found(&[good], &[bad]), ["alert fencing desc=OK on n1", "alert fencing desc=error on n1"]);
+        assert_eq!(found(&[good, good], &[good]), ["alert fencing desc=OK on n1"]);
+        assert!(found(&["n1 alert attribute node=n2"], &["n2 alert attribute node=n2"]).is_empty());
+
+        let answer = "n1 answer crm_node --list: 1 n1";
+        assert_eq!(found(&[answer], &[]), ["answer crm_node --list: 1 n1 on n1"]);
+        assert_eq!(found(&[], &[answer]), ["answer crm_node --list: 1 n1 on n1"]);
     }
 
     #[test]

@@ -7,7 +7,7 @@ use super::{
         Fencing, REMOTE, Real, Service, ban_where, location, on_members_only, parameters, plain, without_discovery,
     },
     events::{self, fence_slowly},
-    real,
+    load, real,
     script::{Node, SLOW, Script, Value},
 };
 use crate::driver::SBD_TIMEOUT;
@@ -145,6 +145,8 @@ pub(super) static WORDS: &[Word] = &[
         .needs(SIMPLE_OR_DATABASE)
         .excludes("probe"),
     word(Setting, "misconfigured", add_misconfigured_resource),
+    word(Setting, "alerts", add_alerts).special(),
+    word(Setting, "crowd", load::add_crowd).special(),
     word(History, "unmanaged", |s, _| s.set_meta("SUBJECT", "is-managed", "false")).needs(SIMPLE_OR_DATABASE),
     word(History, "discovery-off", turn_discovery_off).needs("probe").tested_by("change|restart"),
     word(History, "failure", recover_failure)
@@ -187,6 +189,7 @@ pub(super) static WORDS: &[Word] = &[
     word(Meanwhile, "reverted", |s, _| s.clear()).special(),
     word(Meanwhile, "slow-fencing", |s, node| fence_slowly(s, node, 3)).of(MEMBERS).special(),
     word(Meanwhile, "hanging-device", hang_device).special(),
+    word(Meanwhile, "burst", load::change_attributes).special(),
     word(Event, "restart", |s, node| s.restart(node)).of(NODES),
     word(Event, "standby", |s, node| s.set_standby(node, "on").settle().set_standby(node, "off")).of(NODES),
     word(Event, "maintenance", restart_in_maintenance).of(MEMBERS),
@@ -204,6 +207,9 @@ pub(super) static WORDS: &[Word] = &[
     word(Event, "live-upgrade", events::upgrade_in_maintenance).special(),
     word(Event, "readd-node", events::readd_node).of(NODES).excludes("remote=one-route"),
     word(Event, "dies-at-start", |s, _| s.run_on(s.configuration.home, "touch /run/systemd/doomed").crash()).special(),
+    word(Event, "failed-fencing", events::fail_fencing).special(),
+    word(Event, "attribute", events::change_attribute).special(),
+    word(Event, "remote-maintenance", events::restart_remote_twice).of(&["term", "kill"]).special(),
     word(Event, "cleanup", |s, _| s.run("crm_resource --cleanup")),
     word(Event, "cleanup-node", |s, node| s.run(&format!("crm_resource --cleanup --resource SUBJECT --node {node}")))
         .of(NODES),
@@ -321,6 +327,13 @@ fn set_on_fail(scenario: &mut Script, policy: Value) -> &mut Script {
 
 fn use_debian_13(scenario: &mut Script, _: Value) -> &mut Script {
     scenario.is_debian_13 = true;
+    scenario
+}
+
+fn add_alerts(scenario: &mut Script, _: Value) -> &mut Script {
+    scenario.configuration.has_alerts = true;
+    // Alerts without their variables would be equal on both stacks.
+    scenario.closing += "run grep -q ' alert resource .*;rc=0;' \"$SHARED/timeline\"\n";
     scenario
 }
 

@@ -111,3 +111,19 @@ kill_container() {
   while find_container "$1" >/dev/null; do sleep 0.1; done
   (NODE=$NODE/$1 && report down)
 }
+
+# Prints the process ids of the host's daemons. An agent has its daemon's name until it is executed, but is younger.
+list_daemons() {
+  for name in corosync pacemakerd pacemaker-based pacemaker-fence pacemaker-execd pacemaker-attrd pacemaker-sched pacemaker-contr; do
+    pgrep --oldest --runstates R,S,D --exact "$name" || echo "no $name"
+  done
+}
+
+# check_daemons fails if a daemon has exited since remember_daemons, unless the host has booted.
+remember_daemons() { list_daemons >/run/scenario/daemons; }
+check_daemons() { [ ! -e /run/scenario/daemons ] || list_daemons | diff /run/scenario/daemons -; }
+
+# has_head_start SECONDS: checks the time between the first two calls of fence agents.
+has_head_start() {
+  awk -v least="$1" '$3 == "attempt" { time[++count] = $1 } END { exit time[2] - time[1] < least }' "$SHARED/timeline"
+}
