@@ -83,6 +83,8 @@ pub(super) struct Configuration {
     /// The node that the subject prefers. Other services prefer the last member.
     pub(super) home: &'static str,
     pub(super) has_remote: bool,
+    /// The timeout for connecting to the remote node, unless it is the usual one.
+    pub(super) connection_timeout: Option<&'static str>,
     pub(super) has_alerts: bool,
     pub(super) fencing: Fencing,
     pub(super) options: Vec<(&'static str, &'static str)>,
@@ -276,7 +278,8 @@ impl Configuration {
         if self.has_remote {
             // A client's host lies between the members and the remote node.
             let server = lan::address(self.members + 1, 0).to_string();
-            let operations = ["name='monitor' interval='4s' timeout='10s'", "name='start' interval='0' timeout='12s'"];
+            let start = format!("name='start' interval='0' timeout='{}'", self.connection_timeout.unwrap_or("12s"));
+            let operations = ["name='monitor' interval='4s' timeout='10s'", &start];
             let agent = "class='ocf' provider='pacemaker' type='remote'";
             resources += &primitive(REMOTE, agent, &parameters(REMOTE, &[("server", &server)]), &operations);
             constraints += &self.preferences(REMOTE, self.last_member());

@@ -100,6 +100,9 @@ pub(super) fn change_attribute(scenario: &mut Script, _: Value) -> &mut Script {
 
 /// Ends the remote node's daemon twice during that node's maintenance, as an upgrade and a later restart do.
 pub(super) fn restart_remote_twice(scenario: &mut Script, signal: Value) -> &mut Script {
+    // Upstream's daemon computes a prime before it listens, which is slow on a busy machine.
+    scenario.configuration.connection_timeout = Some("120s");
+
     let set = |value| format!("crm_attribute --node {REMOTE} --name maintenance --update {value}");
     scenario.run(&set("true")).settle();
     for _ in 0..2 {

@@ -128,6 +128,8 @@ struct Seen<'a> {
     announced: BTreeSet<((&'a str, &'a str), &'a str)>,
     /// The services that were lost with a node which has neither been fenced nor returned.
     lost: BTreeSet<(&'a str, &'a str)>,
+    /// The nodes whose Pacemaker has ended, or that have booted, in this phase.
+    restarted: BTreeSet<&'a str>,
     /// The checksum of the first CIB in this phase.
     checksum: Option<&'a str>,
 }
@@ -282,6 +284,11 @@ impl<'a> Replay<'a> {
 
     /// Records an alert. An election decides which node's attribute daemon sends those about attributes.
     fn alert(&mut self, kind: &str, text: &str, node: &str) {
+        // A starting controller may learn of the members before it has read which alerts there are.
+        if kind == "node" && self.seen.restarted.contains(node) {
+            return;
+        }
+
         let sender = if kind == "attribute" { "any node" } else { node };
         *self.outcome.alerts.entry(self.in_phase(&format!("{text} on {sender}"))).or_default() += 1;
     }
@@ -294,6 +301,7 @@ impl<'a> Replay<'a> {
         self.phase = name;
         self.seen.checksum = None;
         self.seen.announced.clear();
+        self.seen.restarted.clear();
     }
 
     fn apply(&mut self, Event { seconds, node, text }: Event<'a>) {
@@ -317,6 +325,7 @@ impl<'a> Replay<'a> {
             ["cib", checksum] if self.seen.checksum != Some(checksum) => self.add_violation("the CIBs differ"),
             _ if self.phase == FIRST_PHASE => {}
 
+            ["boots"] | ["ended", "pacemaker", _] => drop(self.seen.restarted.insert(node)),
             ["alert", kind, ..] => self.alert(kind, text, node),
             ["answer", ..] => drop(self.outcome.answers.insert(self.in_phase(&format!("{text} on {node}")))),
             ["notify", resource, "pre", action, ..] => {

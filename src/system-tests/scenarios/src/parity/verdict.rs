@@ -239,6 +239,8 @@ mod tests {
         assert_eq!(found(&[good], &[bad]), ["alert fencing desc=OK on n1", "alert fencing desc=error on n1"]);
         assert_eq!(found(&[good, good], &[good]), ["alert fencing desc=OK on n1"]);
         assert!(found(&["n1 alert attribute node=n2"], &["n2 alert attribute node=n2"]).is_empty());
+        assert_eq!(found(&["n2 alert node desc=member"], &[]), ["alert node desc=member on n2"]);
+        assert!(found(&["n2 boots", "n2 alert node desc=member"], &[]).is_empty());
 
         let answer = "n1 answer crm_node --list: 1 n1";
         assert_eq!(found(&[answer], &[]), ["answer crm_node --list: 1 n1 on n1"]);
