@@ -15,7 +15,6 @@ use std::{
     collections::BTreeMap,
     ffi::OsStr,
     fs,
-    os::unix::fs::symlink,
     path::{Path, PathBuf},
     process::Command,
 };
@@ -76,12 +75,7 @@ impl ClientPrograms {
         let copied =
             Command::new("cp").args(["-r", "--parents"]).args(HOST_FILES).arg(&folder).current_dir(REPOSITORY).status();
         assert!(copied.expect("cp runs").success());
-        for name in libraries {
-            let (soname, major) = generation.soname(name);
-            let product = if generation.is_3() { format!("{name}{major}") } else { (*name).to_owned() };
-            let built = library::program(&format!("lib{product}.so"));
-            symlink(built, folder.join(soname)).expect("a link");
-        }
+        generation.link_systole(libraries, &folder);
         let all = ClientPrograms { generation, group, folder, programs };
         all.programs.iter().for_each(|program| all.compile(program));
         Some(all)

@@ -68,13 +68,22 @@ impl Generation {
     #[must_use]
     pub fn systole(&self, libraries: &[&str]) -> Folder {
         let folder = Folder::new("libraries");
-        for name in libraries {
+        self.link_systole(libraries, &folder.0);
+        folder
+    }
+
+    /// Links Systole's builds of these libraries into a folder. libcrmcommon brings all the others: they load each other, and the
+    /// reference's need its internal symbols.
+    pub(crate) fn link_systole(&self, libraries: &[&str], folder: &Path) {
+        const ALL: [&str; 9] =
+            ["cib", "crmcluster", "crmcommon", "crmservice", "lrmd", "pacemaker", "pe_rules", "pe_status", "stonithd"];
+
+        for name in if libraries.contains(&"crmcommon") { &ALL } else { libraries } {
             let (soname, major) = self.soname(name);
             let product = if self.is_3() { format!("{name}{major}") } else { (*name).to_owned() };
             let built = library::program(&format!("lib{product}.so"));
-            symlink(built, folder.0.join(soname)).expect("a link");
+            symlink(built, folder.join(soname)).expect("a link");
         }
-        folder
     }
 
     /// Compiles a program against the reference's headers. `libraries` are all of pacemaker's that it loads, directly or not.

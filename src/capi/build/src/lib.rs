@@ -1,4 +1,7 @@
-//! Linker settings for the C libraries: SONAME and version nodes. Called from build scripts.
+//! Linker settings for the C libraries: SONAME, version nodes and dependencies. Called from build scripts.
+//!
+//! A library loads all that upstream's does, even if it uses none of their functions. A plugin or a language binding that names
+//! one library finds the symbols of the others through it, and they must be in memory before a program calls chroot(2).
 #![forbid(unsafe_code)]
 
 mod pacemaker;
@@ -31,6 +34,30 @@ pub fn shared_library(soname: &str, nodes: &[&str]) {
     let text: String = nodes.iter().map(|node| format!("{node} {{ }};\n")).collect();
     std::fs::write(&script, text).expect("OUT_DIR is writable");
     println!("cargo:rustc-cdylib-link-arg=-Wl,--version-script={}", script.display());
+}
+
+/// Sets up one of Corosync's libraries that connect to the daemon, as [`shared_library`] does.
+pub fn corosync_client(soname: &str, nodes: &[&str]) {
+    shared_library(soname, nodes);
+    needs_siblings(&["libcorosync_common.so.4"]);
+    needs_installed("qb");
+}
+
+/// Makes the loader load other libraries of Systole's, and look for them beside the one that is being built.
+pub fn needs_siblings(sonames: &[&str]) {
+    set_run_path("$ORIGIN");
+    sonames.iter().copied().for_each(needs_soname);
+}
+
+/// Sets where the library finds those that it needs. The loader applies a program's RUNPATH only to the program's direct
+/// dependencies, so below a private prefix it would mix the system's libraries with ours.
+fn set_run_path(directories: &str) {
+    println!("cargo:rustc-cdylib-link-arg=-Wl,--enable-new-dtags,-rpath,{directories}");
+}
+
+/// Makes the loader load a library of the building system, under the SONAME that it has there. `name` is as for the option `-l`.
+pub fn needs_installed(name: &str) {
+    println!("cargo:rustc-cdylib-link-arg=-Wl,--push-state,--no-as-needed,-l{name},--pop-state");
 }
 
 /// Makes the loader load another library with the one that is being built. It need not exist yet: the linker gets an empty one

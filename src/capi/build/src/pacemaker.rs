@@ -26,7 +26,7 @@ pub struct Pacemaker {
 }
 
 impl Pacemaker {
-    /// Sets the SONAME and RUNPATH of the library with this name, and `pacemaker_3` for the newer generation.
+    /// Sets the SONAME, RUNPATH and dependencies of the library with this name, and `pacemaker_3` for the newer generation.
     #[must_use]
     pub fn library(name: &'static str) -> Pacemaker {
         let folder = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets it"));
@@ -38,19 +38,47 @@ impl Pacemaker {
         }
         let _watched = library.source("build.rs");
         println!("cargo:rustc-cdylib-link-arg=-Wl,-soname,{}", library.soname(name));
-        println!("cargo:rustc-cdylib-link-arg=-Wl,--enable-new-dtags,-rpath,{}", library.run_path());
+        crate::set_run_path(library.run_path());
+        library.add_dependencies();
         library
     }
 
-    /// Returns where the library finds those that it needs. The loader applies a program's RUNPATH only to the program's direct
-    /// dependencies, so below a private prefix it would mix the system's libraries with ours.
+    /// Returns where the library finds those that it needs.
     fn run_path(&self) -> &'static str {
         match self.name {
-            // `make install` puts these one directory above the others, if they also work with the system's daemons.
-            "cib" | "crmservice" | "lrmd" | "stonithd" => "$ORIGIN:$ORIGIN/systole-standalone",
+            // `make install` puts these one directory above the others, if they also work with the system's daemons. The
+            // system's libpe_rules may lie there, too, and cannot be loaded with our libcrmcommon.
+            "cib" | "crmservice" | "lrmd" | "stonithd" => "$ORIGIN/systole-standalone:$ORIGIN",
             "crmcommon" | "pe_rules" | "pe_status" => "$ORIGIN",
             _ => "$ORIGIN:$ORIGIN/..",
         }
+    }
+
+    /// Makes the loader load what it does for upstream's library, except cluster-glue's libpils, which not every system has.
+    fn add_dependencies(&self) {
+        // The system's libbz2 has another SONAME on each distribution, and its link for the linker need not be installed.
+        const BZIP2: &str = ":libbz2.so.1";
+
+        let (own, installed): (&[&str], &[&str]) = match self.name {
+            "cib" => (&["pe_rules", "crmcommon"], &["gnutls", "xml2"]),
+            "crmcluster" if self.is_3 => (&["crmcommon"], &[BZIP2]),
+            "crmcluster" => (&["crmcommon", "stonithd"], &[BZIP2]),
+            "crmcommon" => (&[], &["gnutls", BZIP2, "xslt", ":libuuid.so.1", "xml2"]),
+            "crmservice" if self.is_3 => (&["crmcommon"], &["dbus-1"]),
+            "crmservice" => (&["crmcommon"], &["dbus-1", "xml2"]),
+            "lrmd" => (&["crmcommon", "crmservice", "stonithd"], &["gnutls"]),
+            "pacemaker" => (&["pe_status", "cib", "lrmd", "stonithd", "crmcommon"], &["xslt", "xml2"]),
+            "pe_rules" => (&["crmcommon"], &[]),
+            "pe_status" => (&["crmcommon"], &["xml2"]),
+            "stonithd" => (&["crmcommon", "crmservice"], &["xml2"]),
+            other => panic!("lib{other} is none of pacemaker's libraries"),
+        };
+        own.iter().for_each(|name| crate::needs_soname(&self.soname(name)));
+        if self.name == "crmcluster" {
+            let corosync = ["libcpg.so.4", "libcmap.so.4", "libquorum.so.5", "libcorosync_common.so.4"];
+            corosync.into_iter().for_each(crate::needs_soname);
+        }
+        installed.iter().copied().chain(["qb", "glib-2.0"]).for_each(crate::needs_installed);
     }
 
     fn soname(&self, name: &str) -> String {
@@ -70,10 +98,5 @@ impl Pacemaker {
     #[must_use]
     pub fn headers(&self) -> PathBuf {
         self.capi.join("../../include").join(if self.is_3 { "pacemaker-3" } else { "pacemaker" })
-    }
-
-    /// Makes the loader load another of pacemaker's libraries with this one.
-    pub fn needs(&self, name: &str) {
-        crate::needs_soname(&self.soname(name));
     }
 }

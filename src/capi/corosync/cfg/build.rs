@@ -1,4 +1,4 @@
-//! Sets the library's SONAME and version nodes.
+//! Sets the library's SONAME, version nodes and dependencies.
 fn main() {
-    capi_build::shared_library("libcfg.so.7", &["COROSYNC_CFG_0.82"]);
+    capi_build::corosync_client("libcfg.so.7", &["COROSYNC_CFG_0.82"]);
 }

@@ -1,4 +1,4 @@
-//! Sets the library's SONAME and version nodes.
+//! Sets the library's SONAME, version nodes and dependencies.
 fn main() {
-    capi_build::shared_library("libcpg.so.4", &["COROSYNC_CPG_1.0"]);
+    capi_build::corosync_client("libcpg.so.4", &["COROSYNC_CPG_1.0"]);
 }

@@ -1,4 +1,4 @@
-//! Sets the library's SONAME.
+//! Sets the library's SONAME and dependencies.
 fn main() {
     let _library = capi_build::Pacemaker::library("cib");
 }

@@ -1,7 +1,4 @@
-//! Sets the library's SONAME, and the libraries that it needs.
-
+//! Sets the library's SONAME and dependencies.
 fn main() {
-    let library = capi_build::Pacemaker::library("crmcluster");
-    library.needs("crmcommon");
-    capi_build::needs_soname("libcpg.so.4");
+    let _library = capi_build::Pacemaker::library("crmcluster");
 }

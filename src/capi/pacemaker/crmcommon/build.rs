@@ -5,8 +5,6 @@ use std::{fs, process::Command};
 
 fn main() {
     let library = capi_build::Pacemaker::library("crmcommon");
-    // A program that only passes nodes on, such as sbd, does not load libxml2 itself.
-    println!("cargo:rustc-link-lib=xml2");
     let mut files = c_files(&library.source("src"));
     if files.is_empty() {
         return;

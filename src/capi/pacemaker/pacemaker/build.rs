@@ -1,6 +1,4 @@
-//! Sets the library's SONAME, and makes it load the libraries that own schedulers, times and XML.
+//! Sets the library's SONAME and dependencies.
 fn main() {
-    let library = capi_build::Pacemaker::library("pacemaker");
-    library.needs("pe_status");
-    library.needs("crmcommon");
+    let _library = capi_build::Pacemaker::library("pacemaker");
 }

@@ -1,4 +1,4 @@
-//! Sets the library's SONAME, and makes it load libcrmcommon.
+//! Sets the library's SONAME and dependencies.
 fn main() {
-    capi_build::Pacemaker::library("pe_status").needs("crmcommon");
+    let _library = capi_build::Pacemaker::library("pe_status");
 }

@@ -22,7 +22,7 @@ pub fn compare(stage: &Stage) -> Vec<(String, Result<()>)> {
         let [_, soname, _] = layout::library_files(*library);
         let is_public = |name: &str| !INTERNAL.split_whitespace().any(|internal| internal == name);
         let outcome = abi::compare(&stage.libdir.join(&soname), &Path::new("/usr/lib").join(&soname), is_public);
-        (format!("symbols of {soname}"), outcome)
+        (format!("symbols and dependencies of {soname}"), outcome)
     });
     let headers = HEADERS.map(|(folder, names)| (format!("headers in {folder}"), compare_headers(folder, names)));
     symbols.chain(headers).collect()

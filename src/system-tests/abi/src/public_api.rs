@@ -45,7 +45,7 @@ pub fn check(tally: &mut Tally, stage: &Stage, generation: &Generation, root: &P
         let built = stage.built.join(format!("lib{}.so", generation.product(library)));
         let reference = root.join(format!("usr/lib/{}-linux-gnu/{soname}", std::env::consts::ARCH));
         tally.record(
-            &format!("public symbols of {soname}"),
+            &format!("public symbols and dependencies of {soname}"),
             abi::compare(&built, &reference, |name| words.contains(name)),
         );
     }

@@ -1,4 +1,4 @@
-//! Programs that were built for upstream's libraries find the same symbols, declarations and manual pages in Systole's.
+//! Programs that were built for upstream's libraries find the same symbols, dependencies, declarations and manual pages in Systole's.
 
 use harness::{Test, abi};
 use std::path::Path;
@@ -26,9 +26,6 @@ fn tests() -> Vec<Test> {
         Test::new("pages/one-for-each-program", |_| pages::check_programs(&pages::install_all()?)),
         Test::new("pages/one-for-each-of-upstreams", |_| none_of(&pages::missing(&pages::install_all()?)?)),
     ];
-    for (name, _) in layout::LIBRARIES {
-        tests.push(Test::new(format!("dependencies/lib{name}"), move |stage| abi::check_dependencies(stage, name)));
-    }
     for library in layout::libraries() {
         tests.push(Test::new(format!("symbols/lib{}", library.0), move |stage| abi::check_symbols(stage, library)));
     }

@@ -5,6 +5,13 @@
 use std::{collections::BTreeSet, path::Path, process::Command};
 use xtask::{Result, layout, run, stage::Stage};
 
+/// What only upstream's libraries load. libstonithd has libpils only on systems with cluster-glue, and none of Pacemaker's headers
+/// declares its functions. Systole loads it with the first Linux-HA plugin.
+const NOT_LOADED: [&str; 1] = ["libpils.so"];
+
+/// What only Systole's libraries may load: what Rust's standard library needs, and the decompressor that libxml2 loads upstream.
+const ALSO_LOADED: [&str; 5] = ["libc.so", "libm.so", "libgcc_s.so", "ld-linux", "liblzma.so"];
+
 /// What the loader sees of a shared library.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Interface {
@@ -48,6 +55,26 @@ impl Interface {
         } else if !missing.is_empty() {
             Err(format!("missing or different: {}", missing.join(", ")))
         } else {
+            self.loads_as(reference)
+        }
+    }
+
+    /// Returns how the libraries that this one loads differ from those of `reference`. A plugin or a language binding finds
+    /// their symbols through it.
+    fn loads_as(&self, reference: &Interface) -> Result<()> {
+        let lacking = |has: &[String], other: &[String], allowed: &[&str]| {
+            let is_allowed = |name: &str| allowed.iter().any(|beginning| name.starts_with(beginning));
+            let names = has.iter().filter(|name| !other.contains(name) && !is_allowed(name));
+            names.map(String::as_str).collect::<Vec<_>>().join(", ")
+        };
+
+        let missing = lacking(&reference.needed, &self.needed, &NOT_LOADED);
+        let additional = lacking(&self.needed, &reference.needed, &ALSO_LOADED);
+        if !missing.is_empty() {
+            Err(format!("it does not load {missing}"))
+        } else if !additional.is_empty() {
+            Err(format!("it also loads {additional}"))
+        } else {
             Ok(())
         }
     }
@@ -59,25 +86,18 @@ pub fn exported_names(library: &Path) -> Result<BTreeSet<String>> {
     Ok(Interface::read(library)?.symbols.iter().filter_map(name).collect())
 }
 
-/// Checks that a staged library has the SONAME and all symbols of Debian's, internal ones included.
+/// Checks that a staged library has the SONAME, the dependencies and all symbols of Debian's, internal ones included.
 pub fn check_symbols(stage: &Stage, library: (&str, &str)) -> Result<()> {
     let [_, soname, _] = layout::library_files(library);
     let folder = format!("/usr/lib/{}-linux-gnu", std::env::consts::ARCH);
     compare(&stage.libdir.join(&soname), &Path::new(&folder).join(soname), |_| true)
 }
 
-/// Checks that a library has the SONAME of the reference's, and those of its symbols that are wanted.
+/// Checks that a library has the SONAME and the dependencies of the reference's, and those of its symbols that are wanted.
 pub fn compare(library: &Path, reference: &Path, is_wanted: impl Fn(&str) -> bool) -> Result<()> {
     let mut reference = Interface::read(reference)?;
     reference.symbols.retain(|symbol| symbol.rsplit(' ').next().is_some_and(&is_wanted));
     Interface::read(library)?.can_replace(&reference)
-}
-
-/// Checks that a staged library needs only libc, libgcc and the loader. The error names the other dependencies.
-pub fn check_dependencies(stage: &Stage, library: &str) -> Result<()> {
-    let mut needed = Interface::read(&stage.libdir.join(format!("lib{library}.so")))?.needed;
-    needed.retain(|name| !["libc.so", "libgcc_s.so", "ld-linux"].iter().any(|own| name.starts_with(own)));
-    if needed.is_empty() { Ok(()) } else { Err(format!("needs {}", needed.join(", "))) }
 }
 
 #[cfg(test)]
@@ -86,6 +106,8 @@ mod tests {
 
     const LIBRARY: &str = "\
  0x000000000000000e (SONAME)             Library soname: [libcpg.so.4]
+ 0x0000000000000001 (NEEDED)             Shared library: [libqb.so.100]
+ 0x0000000000000001 (NEEDED)             Shared library: [libpils.so.2]
      1: 0000000000000000     0 FUNC    GLOBAL DEFAULT  UND free@GLIBC_2.2.5 (3)
      2: 0000000000001e40   281 FUNC    GLOBAL DEFAULT   13 cpg_join@@COROSYNC_CPG_1.0
      3: 0000000000005008     8 OBJECT  GLOBAL DEFAULT   24 table";
@@ -101,5 +123,14 @@ mod tests {
         {
             assert!(with(old, new).is_err(), "{new}");
         }
+    }
+
+    #[test]
+    fn a_missing_or_additional_dependency_is_a_difference_unless_it_has_a_reason() {
+        let reference = Interface::parse(LIBRARY);
+        let with = |old, new| Interface::parse(&LIBRARY.replace(old, new)).can_replace(&reference);
+        assert_eq!(with("libpils.so.2", "libgcc_s.so.1"), Ok(()));
+        assert_eq!(with("libqb.so.100", "libc.so.6"), Err("it does not load libqb.so.100".to_owned()));
+        assert_eq!(with("libpils.so.2", "libz.so.1"), Err("it also loads libz.so.1".to_owned()));
     }
 }

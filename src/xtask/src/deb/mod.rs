@@ -97,7 +97,7 @@ pub fn pack(stage: &Stage, folder: &Path, audience: Audience) -> Result<Vec<Path
         // apt would get several versions of each package.
         fs::remove_dir_all(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
     }
-    Build::new(folder, audience)?.pack_all(
+    Build::new(folder, audience)?.with_libraries_of(stage).pack_all(
         contents::packages(),
         |package| package.name.clone(),
         |package, tree| package.recipe(stage, tree),
@@ -108,7 +108,7 @@ pub fn pack(stage: &Stage, folder: &Path, audience: Audience) -> Result<Vec<Path
 pub fn pack_overlays(stage: &Stage, folder: &Path, audience: Audience) -> Result<Vec<PathBuf>> {
     let mut paths = pack(stage, folder, audience)?;
     for family in &FAMILIES {
-        let build = Build::new(&folder.join(family.name), audience)?;
+        let build = Build::new(&folder.join(family.name), audience)?.with_libraries_of(stage);
         let recipe = |component: &&Component, tree: &Path| families::recipe(family, component, stage, tree);
         let components = family.components.iter().collect();
         paths.extend(build.pack_all(components, |component: &&Component| component.package.to_owned(), recipe)?);
@@ -120,7 +120,7 @@ pub fn pack_overlays(stage: &Stage, folder: &Path, audience: Audience) -> Result
 pub fn pack_standalone(stage: &Stage, folder: &Path, audience: Audience) -> Result<Vec<PathBuf>> {
     let mut paths = Vec::new();
     for generation in Generation::built() {
-        let build = Build::new(&folder.join(generation.folder()), audience)?;
+        let build = Build::new(&folder.join(generation.folder()), audience)?.with_libraries_of(stage);
         let recipe = |name: &&str, tree: &Path| standalone::recipe(name, generation, stage, tree);
         paths.extend(build.pack_all(standalone::NAMES.into(), |name| (*name).to_owned(), recipe)?);
     }
@@ -177,6 +177,8 @@ impl Package {
 /// What all packages in one folder share.
 struct Build {
     folder: PathBuf,
+    /// The directory of the staged libraries, if a package has programs or libraries.
+    libdir: PathBuf,
     audience: Audience,
     version: Version,
     crates: Crates,
@@ -184,7 +186,17 @@ struct Build {
 
 impl Build {
     fn new(folder: &Path, audience: Audience) -> Result<Build> {
-        Ok(Build { folder: folder.to_owned(), audience, version: Version::read()?, crates: Crates::read()? })
+        Ok(Build {
+            folder: folder.to_owned(),
+            libdir: PathBuf::new(),
+            audience,
+            version: Version::read()?,
+            crates: Crates::read()?,
+        })
+    }
+
+    fn with_libraries_of(self, stage: &Stage) -> Build {
+        Build { libdir: stage.libdir.clone(), ..self }
     }
 
     /// Builds packages on all processors. Returns the paths of all files in the folder.
@@ -221,6 +233,7 @@ impl Build {
         command.args(["-ec", PACK]).arg(&self.folder).current_dir(&work);
         command.args(items.iter().filter(is_built).map(|item| &item.path));
         command.env("SOURCE_DATE_EPOCH", self.version.time.to_string()).env("NAME", name);
+        command.env("STAGED", &self.libdir).env("STAGED_STANDALONE", self.libdir.join(layout::STANDALONE_FOLDER));
         match self.audience {
             Audience::Users => command.env("LEVEL", "6").env("SYMBOLS", self.folder.join(SYMBOLS)),
             Audience::Tests => command.env("LEVEL", "1").env("SYMBOLS", ""),

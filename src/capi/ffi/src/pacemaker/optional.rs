@@ -1,4 +1,4 @@
-//! Finds symbols that the process may lack: all of libcrmcommon for the libraries that do not need it, and the internal
+//! Finds symbols that the process may lack: those of libcrmcommon in code that all libraries share, and the internal
 //! functions that only the reference's libcrmcommon has. Only the reference's own programs reach the latter.
 
 use std::ffi::{CStr, c_void};

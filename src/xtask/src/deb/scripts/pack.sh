@@ -26,7 +26,14 @@ done
 # hard links, because `dpkg --verify` would compare a symbolic one with the checksum of Debian's diverted file
 # shellcheck disable=SC2044 # no path in a package has a space
 for link in $(find tree -path '*/sbin/*' -type l -xtype f); do ln -f $(realpath $link) $link; done
-[ $# = 0 ] || dpkg-shlibdeps --ignore-missing-info -Tsubstvars "$@"
+
+# A library of this package needs no package for its siblings. The first line for a library counts.
+if [ -e tree/DEBIAN/shlibs ]; then
+  cut -d ' ' -f 1,2 tree/DEBIAN/shlibs | cat - debian/shlibs.local > shlibs.local
+  mv shlibs.local debian
+fi
+# The building system need not have Corosync's and Pacemaker's libraries, which are in the stage.
+[ $# = 0 ] || dpkg-shlibdeps --ignore-missing-info -l"$STAGED" -l"$STAGED_STANDALONE" -Tsubstvars "$@"
 gzip -9n $(find tree -path '*/man/man?/*') tree/usr/share/doc/*/changelog
 touch substvars
 pack "$NAME" tree "$0"
