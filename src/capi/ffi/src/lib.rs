@@ -10,6 +10,7 @@ mod dispatch;
 mod entry;
 mod handle_state;
 mod handles;
+mod memory;
 #[cfg(feature = "pacemaker")]
 pub mod pacemaker;
 mod pointers;
@@ -21,6 +22,8 @@ pub use dispatch::{Events, Frame, Lists, dispatch};
 pub use entry::guard;
 pub use handle_state::HandleState;
 pub use handles::Handles;
+pub use memory::check_memory;
 pub use pointers::{bytes, c_str, input, output, set, set_required, set_with};
 pub use ring::CRingId;
+pub use sys_lock::{Guard, Lock, Spare, Turn, Turns};
 pub use thread::start_thread;

@@ -6,6 +6,7 @@ use crate::stream::{Stream, time_left};
 use core_ais_messages::frame::{self, Reader};
 use core_ais_messages::limits::{ANSWER_GRACE, FRAME_MAX};
 use core_ais_messages::{Answer, Call, CallId, Error, Event, Mode, Outcome, Reply, Request, Role};
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::os::fd::RawFd;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -14,6 +15,11 @@ use std::time::{Duration, Instant};
 
 /// Maximum number of bytes that one system call reads.
 const READ_MAX: usize = 64 << 10;
+
+thread_local! {
+    /// The address of the session on which this thread is making a call, or 0.
+    static CALLING: Cell<usize> = const { Cell::new(0) };
+}
 
 /// A session. After a failure of its connection, all calls return `Library`, and aisd closes its handles.
 #[derive(Debug)]
@@ -80,7 +86,16 @@ impl Client {
     }
 
     /// Sends a prepared call and waits for its answer. Ends the session if that is overdue, since the result is unknown.
+    /// `Library` in a signal handler that has interrupted a call on this session, whose locks it would wait for.
     pub fn submit(&self, call: &Call) -> Outcome {
+        let own = std::ptr::from_ref(self).addr();
+        let interrupted = CALLING.replace(own);
+        let outcome = if interrupted == own { Err(Error::Library) } else { self.exchange(call) };
+        CALLING.set(interrupted);
+        outcome
+    }
+
+    fn exchange(&self, call: &Call) -> Outcome {
         let frame = frame::encode(call);
         if frame.len() > FRAME_MAX {
             return Err(Error::TooBig);

@@ -5,8 +5,8 @@ use core_types::CsError;
 use nix::sys::timerfd::{self, Expiration, TimerFd, TimerFlags, TimerSetTimeFlags};
 use nix::time::ClockId;
 use std::os::fd::{AsFd, AsRawFd, RawFd};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+use sys_lock::Lock;
 
 /// Reads both clocks.
 pub fn read_clocks() -> Result<Clocks, CsError> {
@@ -28,7 +28,7 @@ fn to_nanoseconds(time: nix::Result<impl Into<Duration>>) -> Result<u64, CsError
 #[derive(Debug)]
 pub struct ArmedTimers {
     /// `None` after [`ArmedTimers::stop`].
-    timers: Mutex<Option<Timers>>,
+    timers: Lock<Option<Timers>>,
     alarm: TimerFd,
 }
 
@@ -36,12 +36,12 @@ impl ArmedTimers {
     /// Creates an empty set. `NoResources` if the process gets no descriptor.
     pub fn new() -> Result<ArmedTimers, CsError> {
         let alarm = TimerFd::new(timerfd::ClockId::CLOCK_MONOTONIC, TimerFlags::TFD_CLOEXEC);
-        Ok(ArmedTimers { timers: Mutex::new(Some(Timers::default())), alarm: alarm.map_err(|_| CsError::NoResources)? })
+        Ok(ArmedTimers { timers: Lock::new(Some(Timers::default())), alarm: alarm.map_err(|_| CsError::NoResources)? })
     }
 
     /// Passes the timers and the time to a function, and then sets the descriptor to their deadline.
     pub fn with<T>(&self, function: impl FnOnce(&mut Timers, Clocks) -> Result<T, CsError>) -> Result<T, CsError> {
-        let mut timers = self.timers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut timers = self.timers.lock();
         let timers = timers.as_mut().ok_or(CsError::BadHandle)?;
         let result = function(timers, read_clocks()?);
         timers.deadline().map_or_else(|| self.alarm.unset(), |due| self.arm(due)).map_err(|_| CsError::Library)?;
@@ -50,7 +50,7 @@ impl ArmedTimers {
 
     /// Ends all timers, and leaves the descriptor readable to wake the threads that wait for it.
     pub fn stop(&self) {
-        *self.timers.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        *self.timers.lock() = None;
         let _ignored = self.arm(1); // only fails if the program has closed the descriptor
     }
 

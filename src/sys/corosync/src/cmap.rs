@@ -14,7 +14,7 @@ use core_types::mar::{MarName, NAME_MAX, RequestHeader};
 use core_types::text::{from_vec, to_bytes};
 use std::collections::BTreeMap;
 use std::ffi::{CStr, CString};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use sys_lock::{Guard, Lock};
 use zerocopy::IntoBytes;
 
 /// Maximum length of a value that a get returns, in bytes: a string with its NUL.
@@ -23,7 +23,7 @@ pub const GET_MAX: usize = VALUE_MAX + 1;
 /// A connection to the cmap service.
 pub struct Cmap<T> {
     connection: Connection,
-    trackers: Mutex<Trackers<T>>,
+    trackers: Lock<Trackers<T>>,
 }
 
 struct Trackers<T> {
@@ -87,12 +87,12 @@ impl<T: Clone> Cmap<T> {
     /// Connects to the local daemon.
     pub fn connect() -> Result<Self, CsError> {
         let connection = Connection::open(wire::SERVICE)?;
-        let trackers = Mutex::new(Trackers { last_instance: 0, live: BTreeMap::new() });
+        let trackers = Lock::new(Trackers { last_instance: 0, live: BTreeMap::new() });
         Ok(Cmap { connection, trackers })
     }
 
-    fn lock_trackers(&self) -> MutexGuard<'_, Trackers<T>> {
-        self.trackers.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock_trackers(&self) -> Guard<'_, Trackers<T>> {
+        self.trackers.lock()
     }
 
     /// Sends a request and returns the handle in its reply.

@@ -4,7 +4,7 @@ use crate::Dispatch;
 use core_types::CsError;
 use core_types::mar::ResponseHeader;
 use std::os::fd::{AsFd, BorrowedFd, RawFd};
-use std::sync::{Mutex, PoisonError};
+use sys_lock::Lock;
 use sys_qb::Client;
 use zerocopy::{FromBytes, IntoBytes};
 
@@ -19,7 +19,7 @@ const RECEIVE_TIMEOUT: i32 = 1;
 pub struct Connection {
     pub(crate) client: Client,
     /// Room for an event, between calls of [`Connection::dispatch`].
-    buffer: Mutex<Vec<u8>>,
+    buffer: Lock<Vec<u8>>,
 }
 
 impl AsFd for Connection {
@@ -31,7 +31,7 @@ impl AsFd for Connection {
 impl Connection {
     pub(crate) fn open(service: &str) -> Result<Connection, CsError> {
         let client = Client::connect(service, REQUEST_MAX).map_err(|errno| CsError::from_errno(errno as i32))?;
-        Ok(Connection { client, buffer: Mutex::default() })
+        Ok(Connection { client, buffer: Lock::default() })
     }
 
     /// Returns whether the daemon runs as root, which the kernel vouches for. Any user can take the names of its sockets.
@@ -99,8 +99,9 @@ impl Connection {
         mode: Dispatch,
         mut handle: impl FnMut(&mut [u8]) -> Result<(), CsError>,
     ) -> Result<(), CsError> {
-        let buffer = || self.buffer.lock().unwrap_or_else(PoisonError::into_inner);
+        let buffer = || self.buffer.lock();
         let mut room = std::mem::take(&mut *buffer());
+        room.try_reserve_exact(EVENT_MAX - room.len()).map_err(|_| CsError::NoMemory)?;
         room.resize(EVENT_MAX, 0);
         let mut handle_all = || loop {
             match self.next_event(&mut room, if mode.waits() { -1 } else { 0 })? {

@@ -12,9 +12,9 @@ use core_types::RingId;
 use core_types::mar::{RequestHeader, ResponseHeader};
 use std::collections::BTreeMap;
 use std::ops::Deref;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread::sleep;
 use std::time::Duration;
+use sys_lock::{Guard, Lock};
 use zerocopy::IntoBytes;
 
 /// Maximum length of a message that is sent at once, in bytes. Longer messages are sent in fragments.
@@ -33,7 +33,7 @@ pub struct Cpg {
     connection: Connection,
     flags: u32,
     /// Messages of which only some fragments have arrived, by the sender's node id and process id.
-    assemblies: Mutex<BTreeMap<(u32, u32), Reassembler>>,
+    assemblies: Lock<BTreeMap<(u32, u32), Reassembler>>,
 }
 
 struct Reassembler {
@@ -97,7 +97,7 @@ impl Cpg {
     /// Connects to the local daemon. `flags` are sent with each join ([`FLAG_INITIAL_TOTEM_CONF`]).
     pub fn connect(flags: u32) -> Result<Self, CsError> {
         let connection = Connection::open(SERVICE)?;
-        Ok(Cpg { connection, flags, assemblies: Mutex::default() })
+        Ok(Cpg { connection, flags, assemblies: Lock::default() })
     }
 
     /// Joins a group. Retries without a limit while the daemon reports that the connection is still leaving a group.
@@ -233,29 +233,31 @@ impl Cpg {
         self.connection.command(ZcExecuteRequest { header, server_address }.as_bytes())
     }
 
-    fn lock_assemblies(&self) -> MutexGuard<'_, BTreeMap<(u32, u32), Reassembler>> {
-        self.assemblies.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock_assemblies(&self) -> Guard<'_, BTreeMap<(u32, u32), Reassembler>> {
+        self.assemblies.lock()
     }
 
     /// Adds a fragment to its sender's message, and returns the message after the last one. A message whose fragments don't add
-    /// up to its length is discarded.
-    fn reassemble(&self, head: &PartialDeliverEvent, part: &[u8]) -> Option<Vec<u8>> {
+    /// up to its length is discarded, and so is one for which there is no memory.
+    fn reassemble(&self, head: &PartialDeliverEvent, part: &[u8]) -> Result<Option<Vec<u8>>, CsError> {
         let (sender, mut assemblies) = ((head.nodeid, head.pid), self.lock_assemblies());
         let under_way = assemblies.remove(&sender);
-        let mut assembly = match head.part {
-            partial::FIRST if assemblies.len() >= ASSEMBLIES_MAX => return None,
-            partial::FIRST => Reassembler { length: head.msglen as usize, bytes: Vec::new() },
-            _ => under_way?,
+        let mut assembly = match (head.part, under_way) {
+            (partial::FIRST, _) if assemblies.len() >= ASSEMBLIES_MAX => return Ok(None),
+            (partial::FIRST, _) => Reassembler { length: head.msglen as usize, bytes: Vec::new() },
+            (_, Some(assembly)) => assembly,
+            (_, None) => return Ok(None),
         };
         if assembly.bytes.len() + part.len() > assembly.length {
-            return None;
+            return Ok(None);
         }
+        assembly.bytes.try_reserve(part.len()).map_err(|_| CsError::NoMemory)?;
         assembly.bytes.extend_from_slice(part);
         if head.part == partial::LAST {
-            return (assembly.bytes.len() == assembly.length).then_some(assembly.bytes);
+            return Ok((assembly.bytes.len() == assembly.length).then_some(assembly.bytes));
         }
         assemblies.insert(sender, assembly);
-        None
+        Ok(None)
     }
 }
 
@@ -278,7 +280,7 @@ impl EventSource for Cpg {
             }
             response::PARTIAL_DELIVER => {
                 let (head @ PartialDeliverEvent { group, nodeid, pid, .. }, rest) = split(message)?;
-                let whole = self.reassemble(&head, rest.get(..head.fraglen as usize).ok_or(CsError::Library)?);
+                let whole = self.reassemble(&head, rest.get(..head.fraglen as usize).ok_or(CsError::Library)?)?;
                 Ok(whole.map(|bytes| Event::Message { group, nodeid, pid, bytes: Bytes::Assembled(bytes) }))
             }
             response::CONFCHG => {

@@ -1,8 +1,10 @@
 //! The client's end of a connection (`qb_ipcc_*`).
 
 mod datagrams;
+mod end;
 mod rings;
 mod setup_socket;
+mod socket;
 
 use crate::address;
 use core_qb::{ConnectionRequest, ConnectionResponse, TransportType};
@@ -19,7 +21,6 @@ use rings::Rings;
 use setup_socket::SetupSocket;
 use std::io::IoSliceMut;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd, RawFd};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use zerocopy::{FromBytes, IntoBytes};
 
@@ -34,7 +35,7 @@ const NO_REQUESTS: i32 = 1;
 const NO_STORED_REQUESTS: i32 = 2;
 
 /// A connection to a service. One thread may make calls while another receives events. Calls of several threads run one after
-/// another. Errors are those of `qb_ipcc_*`, as positive numbers.
+/// another, and a signal handler may call in the middle of a call. Errors are those of `qb_ipcc_*`, as positive numbers.
 #[derive(Debug)]
 pub struct Client {
     setup: SetupSocket,
@@ -59,11 +60,6 @@ impl AsFd for Client {
     }
 }
 
-/// Locks a mutex, even if a thread panicked while it held the lock.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Client {
     /// Connects to a service, for messages of up to `max_message` bytes.
     pub fn connect(service: &str, max_message: usize) -> Result<Client, Errno> {
@@ -72,18 +68,27 @@ impl Client {
 
     /// Connects as [`Client::connect`] does. `ETIMEDOUT` if the server has not accepted the connection by `deadline`.
     pub fn connect_until(service: &str, max_message: usize, deadline: Option<Instant>) -> Result<Client, Errno> {
+        // This reads files, which the program may forbid itself once it is connected.
+        crate::spin::has_several_processors();
+
         let flags = SockFlag::SOCK_NONBLOCK | SockFlag::SOCK_CLOEXEC;
         let socket = socket(AddressFamily::Unix, SockType::Stream, flags, None)?;
         connect(socket.as_raw_fd(), &address::of_service(service)?)?;
         setsockopt(&socket, sockopt::PassCred, &true)?;
         let max_message = u32::try_from(max_message.max(size_of::<ConnectionResponse>())).map_err(|_| Errno::EINVAL)?;
         send_all(&socket, ConnectionRequest::new(max_message).as_bytes())?;
-        let (response, credentials) = receive_response(&socket, deadline)?;
+
+        // It has 12 KiB, which the stack of a thread may not have. Long words align it.
+        let mut room = vec![0_u64; size_of::<ConnectionResponse>().div_ceil(size_of::<u64>())];
+        let bytes = &mut room.as_mut_bytes()[..size_of::<ConnectionResponse>()];
+        let credentials = receive_response(&socket, bytes, deadline)?;
+        let response = ConnectionResponse::ref_from_bytes(bytes).map_err(|_| Errno::EINVAL)?;
+
         setsockopt(&socket, sockopt::PassCred, &false)?;
         if response.header.error != 0 {
             return Err(Errno::from_raw(response.header.error.wrapping_neg()));
         }
-        Client::open(socket, &response, credentials)
+        Client::open(socket, response, credentials)
     }
 
     /// Opens the ring buffers or datagram sockets that the server's response to the handshake names. `EINVAL` for
@@ -168,9 +173,9 @@ impl Client {
     fn send_with(&self, parts: &[&[u8]], limit: i32) -> Result<(), Errno> {
         self.check_length(parts)?;
         match &self.transport {
-            Transport::Rings(rings) => rings.send(&self.setup, &mut rings.lock_calls(), parts, limit),
+            Transport::Rings(rings) => rings.send(&self.setup, parts, limit),
             Transport::Datagrams(datagrams) => {
-                let _calls = datagrams.lock_calls();
+                let _turn = datagrams.take_turn();
                 datagrams.send(&self.setup, parts, limit)
             }
         }
@@ -186,9 +191,9 @@ impl Client {
     /// if the reply is too long.
     pub fn receive(&self, reply: &mut [u8], timeout: i32) -> Result<usize, Errno> {
         match &self.transport {
-            Transport::Rings(rings) => rings.receive(&self.setup, &mut rings.lock_calls(), reply, timeout),
+            Transport::Rings(rings) => rings.receive(&self.setup, reply, timeout),
             Transport::Datagrams(datagrams) => {
-                let _calls = datagrams.lock_calls();
+                let _turn = datagrams.take_turn();
                 datagrams.receive(&self.setup, reply, timeout)
             }
         }
@@ -209,13 +214,9 @@ impl Client {
     fn call_with(&self, parts: &[&[u8]], limit: i32, reply: &mut [u8], timeout: i32) -> Result<usize, Errno> {
         self.check_length(parts)?;
         match &self.transport {
-            Transport::Rings(rings) => {
-                let mut calls = rings.lock_calls();
-                rings.send(&self.setup, &mut calls, parts, limit)?;
-                rings.receive(&self.setup, &mut calls, reply, timeout)
-            }
+            Transport::Rings(rings) => rings.call(&self.setup, parts, limit, reply, timeout),
             Transport::Datagrams(datagrams) => {
-                let _calls = datagrams.lock_calls();
+                let _turn = datagrams.take_turn();
                 datagrams.send(&self.setup, parts, limit)?;
                 datagrams.receive(&self.setup, reply, timeout)
             }
@@ -278,13 +279,14 @@ fn send_all(socket: &OwnedFd, mut bytes: &[u8]) -> Result<(), Errno> {
     Ok(())
 }
 
-/// Waits until `deadline` for the response to the handshake. Returns the server's credentials, too. `ENOTCONN` if
+/// Waits until `deadline` for the response to the handshake, which fills `bytes`. Returns the server's credentials. `ENOTCONN` if
 /// the server closes the connection.
 fn receive_response(
     socket: &OwnedFd,
+    bytes: &mut [u8],
     deadline: Option<Instant>,
-) -> Result<(Box<ConnectionResponse>, Option<UnixCredentials>), Errno> {
-    let (mut bytes, mut received, mut server) = (vec![0; size_of::<ConnectionResponse>()], 0, None);
+) -> Result<Option<UnixCredentials>, Errno> {
+    let (mut received, mut server) = (0, None);
     while received < bytes.len() {
         let mut parts = [IoSliceMut::new(&mut bytes[received..])];
         let mut space = nix::cmsg_space!(UnixCredentials);
@@ -305,13 +307,12 @@ fn receive_response(
                 let left = left.map_or(PollTimeout::NONE, |left| left.try_into().unwrap_or(PollTimeout::MAX));
                 match poll(&mut polled, left) {
                     Ok(0) => return Err(Errno::ETIMEDOUT),
-                    Err(Errno::EINTR) if deadline.is_some() => {}
+                    Err(Errno::EINTR) => {}
                     polled => drop(polled?),
                 }
             }
             Err(errno) => return Err(errno),
         }
     }
-    let response = ConnectionResponse::read_from_bytes(&bytes).map_err(|_| Errno::EINVAL)?;
-    Ok((Box::new(response), server))
+    Ok(server)
 }

@@ -1,5 +1,9 @@
 //! One end of a ring buffer.
 
+mod client;
+
+pub(crate) use client::Chunk;
+
 use crate::mapping::Mapping;
 use crate::page::page_size;
 use crate::semaphore::Semaphore;
@@ -21,7 +25,7 @@ pub(crate) struct Ownership {
     pub(crate) mode: u32,
 }
 
-/// One end of a ring buffer. It keeps the positions that it moves, and only publishes them in the shared header.
+/// One end of a ring buffer. A server keeps the positions that it moves, and only publishes them in the shared header.
 #[derive(Debug)]
 pub(crate) struct Ring {
     header: Mapping,
@@ -147,64 +151,57 @@ impl Ring {
         self.geometry.after(position, CHUNK_HEADER_WORDS) as usize * 4
     }
 
-    /// Continues writing at the position that other processes have reached, which share this end since a fork. For clients.
-    pub(crate) fn resume_writing(&mut self) {
-        self.load_position(header::WRITE);
-    }
-
-    /// Like [`Ring::resume_writing`], for reading.
-    pub(crate) fn resume_reading(&mut self) {
-        self.load_position(header::READ);
-    }
-
-    /// Adopts the position in the shared header at the offset `word`, unless it is outside the ring buffer.
-    fn load_position(&mut self, word: usize) {
-        let position = self.header.word(word).load(Ordering::Acquire);
-        if position < self.geometry.words() {
-            self.position = position;
-        }
-    }
-
     /// Writes one chunk that consists of `parts`, and wakes its reader. `EAGAIN` if there is no room, `EBADMSG` if the other
     /// end wrote invalid data.
     pub(crate) fn write(&mut self, parts: &[&[u8]]) -> nix::Result<()> {
+        let length = self.fill(self.position, parts)?;
+        self.position = self.publish(self.position, length);
+        self.semaphore().post()
+    }
+
+    /// Copies `parts` into the free space at a position, and returns their length.
+    fn fill(&self, position: u32, parts: &[&[u8]]) -> nix::Result<usize> {
         let length: usize = parts.iter().map(|part| part.len()).sum();
         let read = self.header.word(header::READ).load(Ordering::Acquire);
         let empty = || self.semaphore().value() <= 0;
-        let free = self.geometry.free(self.position, read, self.position != read || empty()).ok_or(Errno::EBADMSG)?;
+        let free = self.geometry.free(position, read, position != read || empty()).ok_or(Errno::EBADMSG)?;
         if !self.geometry.fits(length, free) {
             return Err(Errno::EAGAIN);
         }
-        self.word(self.position).store(0, Ordering::Relaxed);
-        self.marker(self.position).store(CHUNK_WRITING, Ordering::Release);
-        let mut at = self.payload_offset(self.position);
+        self.word(position).store(0, Ordering::Relaxed);
+        self.marker(position).store(CHUNK_WRITING, Ordering::Release);
+        let mut at = self.payload_offset(position);
         for part in parts {
             self.data.write(at, part);
             at += part.len();
         }
-        self.word(self.position).store(length as u32, Ordering::Relaxed);
-        let next = self.geometry.after_chunk(self.position, length);
-        self.header.word(header::WRITE).store(next, Ordering::Release);
-        self.marker(self.position).store(CHUNK_READY, Ordering::Release);
-        self.position = next;
-        self.semaphore().post()
+        Ok(length)
     }
 
-    /// Returns the next chunk's length. Its semaphore count must have been taken. `Corrupt` if the chunk is not marked
-    /// as ready.
-    fn next_length(&self) -> Result<usize, ReadError> {
-        if self.marker(self.position).load(Ordering::Acquire) != CHUNK_READY {
+    /// Marks the chunk at a position, of `length` bytes, as ready. Publishes and returns the write position after it.
+    fn publish(&self, position: u32, length: usize) -> u32 {
+        self.word(position).store(length as u32, Ordering::Relaxed);
+        let next = self.geometry.after_chunk(position, length);
+        self.header.word(header::WRITE).store(next, Ordering::Release);
+        self.marker(position).store(CHUNK_READY, Ordering::Release);
+        next
+    }
+
+    /// Returns the length of the chunk at a position. `Corrupt` if the chunk is not marked as ready.
+    fn length_at(&self, position: u32) -> Result<usize, ReadError> {
+        if self.marker(position).load(Ordering::Acquire) != CHUNK_READY {
             return Err(ReadError::Corrupt);
         }
-        Ok(self.word(self.position).load(Ordering::Relaxed) as usize)
+        Ok(self.word(position).load(Ordering::Relaxed) as usize)
     }
 
-    /// Marks the current chunk, of `length` bytes, as read, and publishes the read position after it.
-    fn release_chunk(&mut self, length: usize) {
-        self.word(self.position).store(0, Ordering::Relaxed);
-        self.marker(self.position).store(CHUNK_READ, Ordering::Release);
-        self.position = self.geometry.after_chunk(self.position, length);
-        self.header.word(header::READ).store(self.position, Ordering::Release);
+    /// Marks the chunk at a position, of `length` bytes, as read. Publishes and returns the read position after it.
+    fn release(&self, position: u32, length: usize) -> u32 {
+        self.word(position).store(0, Ordering::Relaxed);
+        self.marker(position).store(CHUNK_READ, Ordering::Release);
+        let next = self.geometry.after_chunk(position, length);
+        self.header.word(header::READ).store(next, Ordering::Release);
+        next
     }
 
     /// Reads the next chunk into `out` (cleared first), if there is one. It may have up to `max` bytes.
@@ -212,28 +209,13 @@ impl Ring {
         if !self.semaphore().try_wait() {
             return Err(if self.is_broken() { ReadError::Corrupt } else { ReadError::Empty });
         }
-        let length = self.next_length()?;
+        let length = self.length_at(self.position)?;
         if length > max || length > self.geometry.bytes() {
             return Err(ReadError::Corrupt);
         }
         out.clear();
         self.data.append_to(self.payload_offset(self.position), length, out);
-        self.release_chunk(length);
+        self.position = self.release(self.position, length);
         if self.is_broken() { Err(ReadError::Corrupt) } else { Ok(()) }
-    }
-
-    /// Copies the next chunk into `out` and returns its length. Its semaphore count must have been taken. After an
-    /// error, the chunk stays and the count is restored.
-    pub(crate) fn read_counted(&mut self, out: &mut [u8]) -> Result<usize, ReadError> {
-        let result = self.next_length().and_then(|length| out.get_mut(..length).ok_or(ReadError::TooLong));
-        let Ok(room) = result else {
-            // the chunk stays, and so must its count
-            let _ignored = self.semaphore().post(); // the first error is returned
-            return result.map(|_| 0);
-        };
-        let length = room.len();
-        self.data.read(self.payload_offset(self.position), room);
-        self.release_chunk(length);
-        Ok(length)
     }
 }

@@ -68,16 +68,15 @@ impl<'a> Semaphore<'a> {
         value
     }
 
-    /// Decrements the count. Waits until it is positive; `ETIMEDOUT` after `timeout`.
-    pub(crate) fn wait(self, timeout: Duration) -> nix::Result<()> {
-        let now: Duration = nix::time::clock_gettime(nix::time::ClockId::CLOCK_REALTIME)?.into();
-        let until: libc::timespec = *nix::sys::time::TimeSpec::from(now + timeout).as_ref();
-        loop {
-            // SAFETY: sem_timedwait(3): a semaphore in a live mapping and a valid time
-            match Errno::result(unsafe { libc::sem_timedwait(self.raw(), &until) }) {
-                Err(Errno::EINTR) => {}
-                result => return result.map(drop),
-            }
-        }
+    /// Waits until the count is positive, a signal has been handled, or `timeout` has passed. Unlike sem_timedwait(3), it leaves
+    /// the count as it is, so that a signal handler can still read the chunk.
+    pub(crate) fn await_count(self, timeout: Duration) {
+        let (state, count) = (self.0.long(SEMAPHORE), self.0.pointer::<u32>(SEMAPHORE + COUNT_OFFSET));
+        let timeout: libc::timespec = *nix::sys::time::TimeSpec::from(timeout).as_ref();
+
+        state.fetch_add(1 << WAITERS_SHIFT, Ordering::SeqCst);
+        // SAFETY: futex(2): a word in a live mapping and a valid time
+        unsafe { libc::syscall(libc::SYS_futex, count, libc::FUTEX_WAIT, 0, &raw const timeout) };
+        state.fetch_sub(1 << WAITERS_SHIFT, Ordering::SeqCst);
     }
 }

@@ -1,12 +1,22 @@
 //! Spins briefly before blocking, where that is cheaper than to block and be woken.
 
-use std::sync::OnceLock;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
+
+/// Returns whether this process could use more than one processor at the time of the first call.
+pub(crate) fn has_several_processors() -> bool {
+    /// 0 until it is known. A signal handler or a forked child could wait forever for a `OnceLock`.
+    static PROCESSORS: AtomicUsize = AtomicUsize::new(0);
+
+    if PROCESSORS.load(Ordering::Relaxed) == 0 {
+        PROCESSORS.store(std::thread::available_parallelism().map_or(1, usize::from), Ordering::Relaxed);
+    }
+    PROCESSORS.load(Ordering::Relaxed) > 1
+}
 
 /// Spins until a condition holds, for at most `limit`. Returns whether it holds. Does not spin on a single processor.
 pub(crate) fn spin_until(limit: Duration, mut condition: impl FnMut() -> bool) -> bool {
-    static PROCESSORS: OnceLock<usize> = OnceLock::new();
-    if *PROCESSORS.get_or_init(|| std::thread::available_parallelism().map_or(1, usize::from)) < 2 {
+    if !has_several_processors() {
         return false;
     }
     let start = Instant::now();

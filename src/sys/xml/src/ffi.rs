@@ -10,7 +10,8 @@ use std::sync::LazyLock;
 /// libxslt, whose symbols include those of the libxml2 that it is built for.
 const LIBRARY: &str = "libxslt.so.1";
 
-/// Returns a symbol. Ends the program without it, as the dynamic linker would.
+/// Returns a symbol. Ends the program without it, as the dynamic linker would. That cannot happen in the C libraries, for which
+/// the dynamic linker has loaded libxslt.
 ///
 /// # Safety
 /// `T` is the type of the symbol's address.

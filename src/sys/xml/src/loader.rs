@@ -1,27 +1,23 @@
 //! Reads XML from files, and from nowhere else.
 
 use crate::{ffi, tree::Tree};
-use std::{
-    ffi::CString,
-    os::unix::ffi::OsStrExt,
-    path::Path,
-    sync::{Mutex, MutexGuard, PoisonError},
-};
+use std::{ffi::CString, os::unix::ffi::OsStrExt, path::Path};
+use sys_lock::{Turn, Turns};
 
-static LOADING: Mutex<()> = Mutex::new(());
+static LOADING: Turns = Turns::new();
 
 /// Keeps libxml2 from loading anything from the network while it exists. This affects the whole process, because libxml2's
 /// loader is global; the previous one is restored afterwards, as the process may belong to another program. Also holds a lock,
 /// because compiling schemas and stylesheets changes tables of libxml2 without one.
 pub(crate) struct NoNetwork {
     before: ffi::xmlExternalEntityLoader,
-    _one_at_a_time: MutexGuard<'static, ()>,
+    _one_at_a_time: Turn<'static>,
 }
 
 impl NoNetwork {
     /// Waits for the lock and installs libxml2's loader without network access.
     pub(crate) fn new() -> NoNetwork {
-        let one_at_a_time = LOADING.lock().unwrap_or_else(PoisonError::into_inner);
+        let one_at_a_time = LOADING.take();
         // SAFETY: xmlInitParser(): may be called again and again, from any thread
         unsafe { ffi::xmlInitParser() };
         // SAFETY: xmlGetExternalEntityLoader(): returns the function in use

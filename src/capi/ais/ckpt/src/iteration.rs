@@ -5,9 +5,10 @@ use crate::session::{ITERATIONS, query};
 use crate::types::*;
 use capi_ais::types::*;
 use capi_ais::{Enum, Out, required};
+use capi_ffi::Lock;
 use core_ais_messages::ckpt::Chosen;
 use core_types::CsError;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 capi_ffi::export! {
     version "OPENAIS_CKPT_B.01.01";
@@ -28,7 +29,7 @@ capi_ffi::export! {
             SaCkptSectionsChosenT::SA_CKPT_SECTIONS_ANY => Chosen::Any,
         });
         cursor.refill(|page| query(checkpoint, page))?;
-        iteration.write(ITERATIONS.insert(checkpoint, Arc::new(Mutex::new(cursor))));
+        iteration.write(ITERATIONS.insert(checkpoint, Arc::new(Lock::new(cursor))));
         Ok(())
     }
 
@@ -38,7 +39,7 @@ capi_ffi::export! {
     fn saCkptSectionIterationNext(iteration: SaCkptSectionIterationHandleT, section: Out<SaCkptSectionDescriptorT>) {
         let section = required(section)?;
         let cursor = ITERATIONS.get(iteration)?;
-        let mut cursor = cursor.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cursor = cursor.lock();
         cursor.refill(|page| query(ITERATIONS.parent(iteration)?, page))?;
         section.write(cursor.advance().ok_or(CsError::NoSections)?);
         Ok(())

@@ -4,16 +4,17 @@ use crate::cursor::Cursor;
 use crate::types::*;
 use capi_ais::types::*;
 use capi_ais::{Library, Table};
+use capi_ffi::Lock;
 use core_ais_messages::Reply;
 use core_ais_messages::Request::Ckpt;
 use core_ais_messages::ckpt::{Query, Request, Update};
 use core_types::CsError;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 pub(crate) static LIBRARY: Library<SaCkptCallbacksT> =
     Library::new(b'B', 1, 1).on_close(|checkpoint| drop(ITERATIONS.remove_children(checkpoint)));
 /// The iterations of each open checkpoint.
-pub(crate) static ITERATIONS: Table<Arc<Mutex<Cursor>>> = Table::empty();
+pub(crate) static ITERATIONS: Table<Arc<Lock<Cursor>>> = Table::empty();
 
 /// Changes a checkpoint.
 pub(crate) fn update(checkpoint: SaCkptCheckpointHandleT, update: Update) -> Result<Reply, CsError> {

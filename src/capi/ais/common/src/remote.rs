@@ -2,11 +2,11 @@
 
 use crate::source::Source;
 use crate::types::{SA_TIME_MAX, SaTimeT};
+use capi_ffi::{Guard, Lock};
 use core_ais_messages::{CallId, Error, Event, Mode, Reply, Request};
 use core_types::CsError;
 use std::collections::BTreeMap;
 use std::os::fd::RawFd;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use sys_ais::Client;
 
 /// The code that passes the result of an asynchronous call to its callback.
@@ -16,7 +16,7 @@ type Completion = Box<dyn FnOnce(Result<Reply, CsError>) + Send>;
 pub struct Remote {
     client: Client,
     /// aisd limits their number.
-    completions: Mutex<BTreeMap<CallId, Completion>>,
+    completions: Lock<BTreeMap<CallId, Completion>>,
 }
 
 impl Remote {
@@ -50,8 +50,8 @@ impl Remote {
         answer.map(drop).map_err(convert_error)
     }
 
-    fn completions(&self) -> MutexGuard<'_, BTreeMap<CallId, Completion>> {
-        self.completions.lock().unwrap_or_else(PoisonError::into_inner)
+    fn completions(&self) -> Guard<'_, BTreeMap<CallId, Completion>> {
+        self.completions.lock()
     }
 }
 
@@ -59,7 +59,7 @@ impl Source for Remote {
     type Event = Event;
 
     fn open() -> Result<Remote, CsError> {
-        Ok(Remote { client: Client::connect().map_err(convert_error)?, completions: Mutex::default() })
+        Ok(Remote { client: Client::connect().map_err(convert_error)?, completions: Lock::default() })
     }
 
     fn fd(&self) -> RawFd {

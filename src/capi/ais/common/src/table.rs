@@ -2,16 +2,16 @@
 //!
 //! Unlike those of `capi_ffi::Handles`, they may be millions, and aisd needs numbers that are never used again.
 
+use capi_ffi::{Guard, Lock};
 use core_types::CsError;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// The next handle of any table, so that one of the wrong kind is refused. No small number is a handle.
 static NEXT_HANDLE: AtomicU64 = AtomicU64::new(0x5a_f000_0000);
 
 /// Values by handle. Functions that take a handle return `BadHandle` if it is not in the table.
-pub struct Table<T>(Mutex<Entries<T>>);
+pub struct Table<T>(Lock<Entries<T>>);
 
 struct Entries<T> {
     /// The parent and value of each handle.
@@ -24,11 +24,11 @@ impl<T> Table<T> {
     /// Creates a table without handles.
     #[must_use]
     pub const fn empty() -> Self {
-        Table(Mutex::new(Entries { values: BTreeMap::new(), children: BTreeSet::new() }))
+        Table(Lock::new(Entries { values: BTreeMap::new(), children: BTreeSet::new() }))
     }
 
-    fn lock(&self) -> MutexGuard<'_, Entries<T>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> Guard<'_, Entries<T>> {
+        self.0.lock()
     }
 
     /// Adds a value and returns its handle.

@@ -23,6 +23,7 @@ capi_ffi::export! {
         let connection = connection(handle)?;
         // SAFETY: a string by this function's contract
         let key = if key_name.is_null() { None } else { Some(unsafe { key(key_name) }?) };
+        capi_ffi::check_memory()?;
         let new = connection.cmap.track_add(key, track_type, Callback { notify, user_data })?;
         // SAFETY: not null, and valid for a write by this function's contract
         unsafe { capi_ffi::set(tracker, new) };

@@ -2,12 +2,12 @@
 
 use crate::buffers::Buffer;
 use crate::types::{CpgCallbacks, CpgModelData, CpgModelV1};
-use capi_ffi::{HandleState, Handles};
+use capi_ffi::{HandleState, Handles, Lock};
 use core_cpg::wire::ipc::FLAG_INITIAL_TOTEM_CONF;
 use core_types::CsError;
 use std::collections::BTreeMap;
 use std::ffi::{c_int, c_void};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use sys_corosync::EventSource;
 use sys_corosync::cpg::{ATOMIC_MAX, Cpg};
 
@@ -22,9 +22,9 @@ pub(crate) struct Connection {
     pub(crate) callbacks: CpgModelV1,
     pub(crate) handle_state: HandleState,
     /// Handles of the connection's iterations, which end together with it.
-    pub(crate) iterations: Mutex<Vec<u64>>,
+    pub(crate) iterations: Lock<Vec<u64>>,
     /// The connection's zero-copy buffers, by the address that the caller uses.
-    pub(crate) buffers: Mutex<BTreeMap<usize, Buffer>>,
+    pub(crate) buffers: Lock<BTreeMap<usize, Buffer>>,
 }
 
 /// The iteration of a `cpg_iteration_handle_t`.
@@ -50,8 +50,8 @@ fn initialize(callbacks: CpgModelV1, context: *mut c_void) -> Result<u64, CsErro
         cpg: Cpg::connect(callbacks.flags)?,
         callbacks,
         handle_state: HandleState::new(context),
-        iterations: Mutex::default(),
-        buffers: Mutex::default(),
+        iterations: Lock::default(),
+        buffers: Lock::default(),
     };
     if callbacks.flags & !FLAG_INITIAL_TOTEM_CONF != 0 {
         return Err(CsError::InvalidParam);
@@ -93,7 +93,7 @@ capi_ffi::export! {
             return Err(CsError::BadHandle);
         }
         let result = connection.cpg.finalize();
-        for &iteration in connection.iterations.lock().unwrap_or_else(PoisonError::into_inner).iter() {
+        for &iteration in connection.iterations.lock().iter() {
             let _ignored = ITERATIONS.remove(iteration); // another thread may have finalised it meanwhile
         }
         HANDLES.remove(handle)?;

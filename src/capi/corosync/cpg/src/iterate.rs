@@ -4,7 +4,7 @@ use crate::handle::{ITERATIONS, Iteration, connection};
 use crate::types::{CpgIterationDescription, CpgName, read_group_name};
 use core_cpg::wire::ipc::iteration;
 use core_types::CsError;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 capi_ffi::export! {
     newer version "COROSYNC_CPG_1.0";
@@ -24,9 +24,10 @@ capi_ffi::export! {
             return Err(CsError::InvalidParam);
         }
         let connection = connection(handle)?;
+        capi_ffi::check_memory()?;
         let daemon_handle = connection.cpg.iteration_initialize(kind, group)?;
         let new = ITERATIONS.insert(Arc::new(Iteration { connection: connection.clone(), handle: daemon_handle }));
-        connection.iterations.lock().unwrap_or_else(PoisonError::into_inner).push(new);
+        connection.iterations.lock().push(new);
         // SAFETY: valid for a write by this function's contract
         unsafe { capi_ffi::set(iteration, new) };
         Ok(())
@@ -55,7 +56,7 @@ capi_ffi::export! {
         let iteration = ITERATIONS.get(handle)?;
         iteration.connection.cpg.iteration_finalize(iteration.handle)?;
         ITERATIONS.remove(handle)?;
-        iteration.connection.iterations.lock().unwrap_or_else(PoisonError::into_inner).retain(|&other| other != handle);
+        iteration.connection.iterations.lock().retain(|&other| other != handle);
         Ok(())
     }
 }

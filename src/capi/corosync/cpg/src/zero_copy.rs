@@ -8,7 +8,6 @@ use crate::handle::connection;
 use core_cpg::wire::ipc::{McastRequest, ZcHeader};
 use core_types::CsError;
 use std::ffi::c_void;
-use std::sync::PoisonError;
 use sys_corosync::REQUEST_MAX;
 
 /// Size of the headers in front of the caller's bytes.
@@ -26,6 +25,7 @@ capi_ffi::export! {
         if buffer.is_null() {
             return Err(CsError::InvalidParam);
         }
+        capi_ffi::check_memory()?;
         let (new, mut path) = create_mapped_file(size.checked_add(HEADERS_SIZE).ok_or(CsError::NoMemory)?)?;
         // SAFETY: the mapping starts with a header, and nothing else uses it yet
         unsafe { (&raw mut (*new.header()).map_size).write(new.size as i32) };
@@ -37,7 +37,7 @@ capi_ffi::export! {
             return Err(error);
         }
         let place = new.start + HEADERS_SIZE;
-        connection.buffers.lock().unwrap_or_else(PoisonError::into_inner).insert(place, new);
+        connection.buffers.lock().insert(place, new);
         // SAFETY: valid for a write by this function's contract
         unsafe { capi_ffi::set(buffer, place as *mut c_void) };
         Ok(())
@@ -49,7 +49,7 @@ capi_ffi::export! {
     /// The buffer is not used any more.
     fn cpg_zcb_free(handle: u64, buffer: *mut c_void) {
         let connection = connection(handle)?;
-        let buffers = || connection.buffers.lock().unwrap_or_else(PoisonError::into_inner);
+        let buffers = || connection.buffers.lock();
         let old = buffers().get(&(buffer as usize)).copied().ok_or(CsError::InvalidParam)?;
         connection.cpg.buffer_free(old.size as u64, old.server_address())?;
         if buffers().remove(&(buffer as usize)).is_some() {
@@ -71,7 +71,7 @@ capi_ffi::export! {
         if msg_len > REQUEST_MAX {
             return Err(CsError::TooBig);
         }
-        let buffer = connection.buffers.lock().unwrap_or_else(PoisonError::into_inner).get(&(msg as usize)).copied();
+        let buffer = connection.buffers.lock().get(&(msg as usize)).copied();
         let buffer = buffer.filter(|buffer| msg_len <= buffer.size - HEADERS_SIZE).ok_or(CsError::InvalidParam)?;
         // SAFETY: the mapping has room for it after the header, aligned to 8, and lives until cpg_zcb_free
         unsafe { buffer.header().add(1).cast::<McastRequest>().write_volatile(McastRequest::new(guarantee, msg_len)) };

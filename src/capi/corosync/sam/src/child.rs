@@ -1,7 +1,7 @@
 //! Functions for a supervised child, some of which a process may also call before it has one.
 
 use crate::pipes::{Command, Parent};
-use crate::state::{Status, check_live, lock_data, state};
+use crate::state::{Status, check_live, lock_data, state, take_turn};
 use core_types::CsError;
 use std::ffi::c_int;
 use std::sync::Arc;
@@ -37,7 +37,7 @@ pub(crate) fn stop() -> Result<(), CsError> {
 /// in between and stops at an error.
 fn send_command(parent: &Parent, command: Command, has_reply: bool) -> Result<(), CsError> {
     if has_reply {
-        let _lock = lock_data();
+        let _turn = take_turn();
         parent.request(command, &[])?;
     } else {
         parent.send(command)?;
@@ -75,7 +75,7 @@ pub(crate) fn mark_failed() -> Result<(), CsError> {
 /// Sets the warning signal, here and in the parent.
 pub(crate) fn set_warn_signal(signal: c_int) -> Result<(), CsError> {
     check_live()?;
-    let _lock = lock_data();
+    let _turn = take_turn();
     let parent = state().parent.clone();
     if let Some(parent) = parent {
         parent.request(Command::WarnSignal, &[&signal.to_ne_bytes()])?;
@@ -89,7 +89,7 @@ pub(crate) fn set_warn_signal(signal: c_int) -> Result<(), CsError> {
 pub(crate) fn store_data(bytes: Result<&[u8], CsError>) -> Result<(), CsError> {
     check_live()?;
     let bytes = bytes?;
-    let mut data = lock_data();
+    let _turn = take_turn();
     let parent = state().parent.clone();
     if let Some(parent) = parent {
         parent.request(Command::DataStore, &[&bytes.len().to_ne_bytes(), bytes])?;
@@ -97,6 +97,6 @@ pub(crate) fn store_data(bytes: Result<&[u8], CsError>) -> Result<(), CsError> {
     let mut copy = Vec::new();
     copy.try_reserve_exact(bytes.len()).map_err(|_| CsError::NoMemory)?;
     copy.extend_from_slice(bytes);
-    *data = copy;
+    *lock_data() = copy;
     Ok(())
 }

@@ -2,7 +2,7 @@
 
 use crate::child;
 use crate::pipes::Command;
-use crate::state::{HealthCallback, Status, state};
+use crate::state::{HealthCallback, Status, state, take_turn};
 use core_types::CsError;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use std::ffi::c_int;
@@ -20,25 +20,27 @@ const CHECKS_PER_CALLBACK: u32 = 4;
 /// Sets or clears the health callback. The first call needs a callback and starts the thread. Fails unless this is a
 /// child whose supervision is stopped and whose interval is not 0.
 pub(crate) fn register(callback: Option<HealthCallback>) -> Result<(), CsError> {
-    let mut state = state();
-    if state.status != Status::Registered {
+    // The new thread inherits the signal mask, so the state must not be locked when it starts.
+    let _turn = take_turn();
+    let before = state().clone();
+    if before.status != Status::Registered {
         return Err(CsError::BadHandle);
     }
-    if state.interval == 0 {
+    if before.interval == 0 {
         return Err(CsError::InvalidParam);
     }
-    if state.health.commands.is_none() {
+    if before.health.commands.is_none() {
         if callback.is_none() {
             return Err(CsError::InvalidParam);
         }
         let (read, write) = nix::unistd::pipe().map_err(|_| CsError::Library)?;
-        let (commands, pause) = (File::from(read), state.interval >> 2);
+        let (commands, pause) = (File::from(read), before.interval >> 2);
         let thread = capi_ffi::start_thread(STACK, move || send_health_checks(&commands, pause))?;
         // SAFETY: pthread_detach(3): a thread that is never joined
         unsafe { libc::pthread_detach(thread) };
-        state.health.commands = Some(Arc::new(write.into()));
+        state().health.commands = Some(Arc::new(write.into()));
     }
-    state.health.callback = callback;
+    state().health.callback = callback;
     Ok(())
 }
 

@@ -38,7 +38,7 @@ impl Parent {
         write(&self.commands, &[command as u8])
     }
 
-    /// Sends a command with its arguments and waits for the reply. The caller must hold `crate::state::lock_data`, so that only
+    /// Sends a command with its arguments and waits for the reply. The caller must hold `crate::state::take_turn`, so that only
     /// one request is pending.
     pub(crate) fn request(&self, command: Command, arguments: &[&[u8]]) -> Result<(), CsError> {
         self.send(command)?;

@@ -2,10 +2,13 @@
 
 use crate::pipes::{Command, Parent, write};
 use crate::quorum::Quorum;
+use capi_ffi::{Guard, Lock, Turn, Turns};
 use core_types::CsError;
+use nix::sys::signal::{SigSet, SigmaskHow};
 use std::ffi::{c_int, c_uint};
 use std::fs::File;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::ops::{Deref, DerefMut};
+use std::sync::Arc;
 
 /// A recovery policy (`sam_recovery_policy_t`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -98,7 +101,7 @@ pub(crate) struct State {
     pub(crate) health: Health,
 }
 
-static STATE: Mutex<State> = Mutex::new(State {
+static STATE: Lock<State> = Lock::new(State {
     status: Status::New,
     policy: Policy { recovery: Recovery::Quit, quorum: false, cmap: false },
     interval: 0,
@@ -108,24 +111,64 @@ static STATE: Mutex<State> = Mutex::new(State {
     health: Health::new(),
 });
 
-/// The stored data. Its lock also guards requests to the parent.
-static DATA: Mutex<Vec<u8>> = Mutex::new(Vec::new());
+/// Lets only one thread at a time wait for a reply of the parent.
+static REQUESTS: Turns = Turns::new();
+
+/// The stored data.
+static DATA: Lock<Vec<u8>> = Lock::new(Vec::new());
 
 /// The connection of a process with a quorum policy, from `sam_initialize` to `sam_register`.
-static QUORUM: Mutex<Option<Quorum>> = Mutex::new(None);
+static QUORUM: Lock<Option<Quorum>> = Lock::new(None);
 
-/// Locks a mutex, even if a panic has poisoned it.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+/// Locked data. Signals are blocked meanwhile, because programs are meant to call this library when they get their warning.
+pub(crate) struct Locked<T: 'static> {
+    // dropped first, so that a pending signal finds the lock free
+    guard: Guard<'static, T>,
+    _signals: BlockedSignals,
+}
+
+/// The thread's former signal mask, which is restored on drop.
+struct BlockedSignals(Option<SigSet>);
+
+impl Drop for BlockedSignals {
+    fn drop(&mut self) {
+        if let Some(former) = self.0 {
+            let _ignored = former.thread_set_mask(); // it has worked before
+        }
+    }
+}
+
+impl<T> Deref for Locked<T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        &self.guard
+    }
+}
+
+impl<T> DerefMut for Locked<T> {
+    fn deref_mut(&mut self) -> &mut T {
+        &mut self.guard
+    }
+}
+
+fn lock<T>(data: &'static Lock<T>) -> Locked<T> {
+    let signals = BlockedSignals(SigSet::all().thread_swap_mask(SigmaskHow::SIG_BLOCK).ok());
+    Locked { guard: data.lock(), _signals: signals }
+}
+
+/// Waits for the requests of other threads to the parent, and keeps later ones waiting.
+pub(crate) fn take_turn() -> Turn<'static> {
+    REQUESTS.take()
 }
 
 /// Locks the state. The lock must not be held during blocking calls.
-pub(crate) fn state() -> MutexGuard<'static, State> {
+pub(crate) fn state() -> Locked<State> {
     lock(&STATE)
 }
 
-/// Locks the stored data, whatever the status is. The caller may then send requests to the parent.
-pub(crate) fn lock_data() -> MutexGuard<'static, Vec<u8>> {
+/// Locks the stored data, whatever the status is. The lock must not be held during blocking calls.
+pub(crate) fn lock_data() -> Locked<Vec<u8>> {
     lock(&DATA)
 }
 
@@ -143,7 +186,7 @@ pub(crate) fn check_live() -> Result<(), CsError> {
 }
 
 /// Locks the stored data. Returns `CS_ERR_BAD_HANDLE` before `sam_initialize` and after `sam_finalize`.
-pub(crate) fn lock_data_if_live() -> Result<MutexGuard<'static, Vec<u8>>, CsError> {
+pub(crate) fn lock_data_if_live() -> Result<Locked<Vec<u8>>, CsError> {
     check_live()?;
     Ok(lock_data())
 }
@@ -155,7 +198,8 @@ pub(crate) fn initialize(interval: c_int, policy: c_uint) -> Result<(), CsError>
     }
     let policy = Policy::from_number(policy)?;
     if policy.quorum {
-        *lock(&QUORUM) = Some(Quorum::connect()?);
+        let quorum = Quorum::connect()?;
+        *lock(&QUORUM) = Some(quorum);
     }
     let mut state = state();
     state.policy = policy;

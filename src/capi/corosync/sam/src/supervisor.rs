@@ -3,7 +3,7 @@
 use crate::keys::{Keys, ProcessState};
 use crate::pipes::{self, Child, Command};
 use crate::quorum::Quorum;
-use crate::state::{Policy, Recovery, Status, check_live, lock_data, state, take_quorum};
+use crate::state::{Policy, Recovery, Status, check_live, lock_data, state, take_quorum, take_turn};
 use core_types::CsError;
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
@@ -109,6 +109,7 @@ enum Forked {
 
 /// Forks while this thread holds all of the library's locks, so that the child can use them.
 fn fork(parent: pipes::Parent) -> Result<Forked, CsError> {
+    let _turn = take_turn();
     let _lock = lock_data();
     let mut state = state();
     // SAFETY: the caller of sam_register requested a fork; the child continues this thread. Of what other threads may have locked

@@ -1,12 +1,13 @@
 //! Connects to a daemon of pacemaker.
 //!
 //! Counterpart: `lib/common/ipc_client.c` (2.1.5). Each request has an id. A reply with another id is a late one and is dropped.
-//! After a timeout, no request is sent until the late reply has arrived.
+//! After a timeout, no request is sent until the late reply has arrived. Nothing stays borrowed during a call, because a signal
+//! handler may make another one.
 
 use core_ipc::{DecodeError, Flags, Format, Message, TEXT_MAX, decode};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
-use std::cell::RefCell;
+use std::cell::Cell;
 use std::ffi::CStr;
 use std::os::fd::{BorrowedFd, RawFd};
 use std::time::{Duration, Instant};
@@ -19,35 +20,36 @@ const EVENTS_MAX: usize = 10;
 
 /// Passes waiting events to `handle`, at most `EVENTS_MAX`. Returns false if the connection is lost, or as soon as
 /// `live` returns false after an event.
-pub fn dispatch_events(ipc: &RefCell<Ipc>, live: &dyn Fn() -> bool, handle: impl Fn(&str)) -> bool {
+pub fn dispatch_events(ipc: &Ipc, live: &dyn Fn() -> bool, handle: impl Fn(&str)) -> bool {
     for _ in 0..EVENTS_MAX {
         if crate::is_unwinding() {
             break;
         }
-        // a main loop that runs during a synchronous call
-        let Ok(mut waiting) = ipc.try_borrow_mut() else { return true };
-        let event = waiting.next_event();
-        drop(waiting);
-        let Ok(Some(text)) = event else { break };
+        let Ok(Some(text)) = ipc.next_event() else { break };
         handle(&text);
         if !live() {
             return false;
         }
     }
-    ipc.try_borrow().map_or(true, |ipc| ipc.drain_notifications().is_ok() && ipc.is_connected())
+    ipc.drain_notifications().is_ok() && ipc.is_connected()
 }
 
 /// A connection to a daemon.
-#[derive(Debug)]
 pub struct Ipc {
     client: Client,
     service: String,
-    buffer: Vec<u8>,
+    buffer: Cell<Vec<u8>>,
     /// The parts of an event that is not complete yet.
-    parts: Format,
-    last_id: i32,
+    parts: Cell<Format>,
+    last_id: Cell<i32>,
     /// Whether a late reply has not arrived yet.
-    is_reply_pending: bool,
+    is_reply_pending: Cell<bool>,
+}
+
+impl std::fmt::Debug for Ipc {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.debug_struct("Ipc").field("service", &self.service).finish_non_exhaustive()
+    }
 }
 
 impl Ipc {
@@ -73,15 +75,24 @@ impl Ipc {
                 Errno::ECONNABORTED
             }
         })?;
-        let buffer = vec![0; client.max_message()];
+        let buffer = Cell::new(vec![0; client.max_message()]);
         Ok(Ipc {
             client,
             service: service.to_owned(),
             buffer,
-            parts: Format::default(),
-            last_id: 0,
-            is_reply_pending: false,
+            parts: Cell::default(),
+            last_id: Cell::new(0),
+            is_reply_pending: Cell::new(false),
         })
+    }
+
+    /// Lends room for the longest message to a function. A signal handler that has interrupted such a function gets its own.
+    fn with_buffer<T>(&self, function: impl FnOnce(&mut [u8]) -> T) -> T {
+        let mut buffer = self.buffer.take();
+        buffer.resize(self.client.max_message(), 0);
+        let result = function(&mut buffer);
+        self.buffer.set(buffer);
+        result
     }
 
     /// Returns the descriptor that is readable when events are waiting.
@@ -111,7 +122,7 @@ impl Ipc {
     ///
     /// # Errors
     /// An errno if the request was not sent.
-    pub fn send(&mut self, text: &[u8], timeout: Option<Duration>) -> Result<(), Errno> {
+    pub fn send(&self, text: &[u8], timeout: Option<Duration>) -> Result<(), Errno> {
         self.send_with(text, Flags::empty(), timeout)
     }
 
@@ -119,7 +130,7 @@ impl Ipc {
     ///
     /// # Errors
     /// An errno if the request was not sent.
-    pub fn send_with(&mut self, text: &[u8], flags: Flags, timeout: Option<Duration>) -> Result<(), Errno> {
+    pub fn send_with(&self, text: &[u8], flags: Flags, timeout: Option<Duration>) -> Result<(), Errno> {
         self.send_request(text, flags, timeout)
             .map(drop)
             .inspect_err(|errno| self.log_failure(*errno, timeout.unwrap_or_default()))
@@ -129,7 +140,7 @@ impl Ipc {
     ///
     /// # Errors
     /// An errno if there is no reply.
-    pub fn call(&mut self, text: &[u8], timeout: Option<Duration>) -> Result<String, Errno> {
+    pub fn call(&self, text: &[u8], timeout: Option<Duration>) -> Result<String, Errno> {
         self.call_with(text, Flags::CLIENT_RESPONSE, timeout).map(|reply| reply.text)
     }
 
@@ -137,7 +148,7 @@ impl Ipc {
     ///
     /// # Errors
     /// An errno if there is no reply.
-    pub fn call_with(&mut self, text: &[u8], flags: Flags, timeout: Option<Duration>) -> Result<Message, Errno> {
+    pub fn call_with(&self, text: &[u8], flags: Flags, timeout: Option<Duration>) -> Result<Message, Errno> {
         let limit = timeout.map(|timeout| Instant::now() + timeout + Duration::from_secs(1));
         let reply = self.send_request(text, flags, timeout).and_then(|id| self.await_reply(id, limit));
         reply.inspect_err(|errno| self.log_failure(*errno, timeout.unwrap_or_default()))
@@ -145,7 +156,7 @@ impl Ipc {
 
     /// Logs why the last request failed. `timeout` appears only in the line for `ETIMEDOUT`.
     fn log_failure(&self, errno: Errno, timeout: Duration) {
-        let (service, id, rc) = (&self.service, self.last_id, -(errno as i32));
+        let (service, id, rc) = (&self.service, self.last_id.get(), -(errno as i32));
         let reason = super::results::describe(rc);
         if !self.is_connected() {
             crate::log!(Notice, SEND, "Couldn't send {service} IPC request {id}: Connection closed | rc={rc}");
@@ -159,33 +170,34 @@ impl Ipc {
 
     /// Sends a request with a new id and returns the id. First waits for a late reply, if one is due. While the
     /// daemon's buffer is full, retries until one second after `timeout`.
-    fn send_request(&mut self, text: &[u8], flags: Flags, timeout: Option<Duration>) -> Result<i32, Errno> {
+    fn send_request(&self, text: &[u8], flags: Flags, timeout: Option<Duration>) -> Result<i32, Errno> {
         if !self.is_connected() {
             return Err(Errno::ENOTCONN);
         }
         self.drain_pending_reply(timeout)?;
-        self.last_id = self.last_id.checked_add(1).unwrap_or(1);
-        let bytes = encode_request(&self.client, text, self.last_id, flags).map_err(|error| {
+        let id = self.last_id.get().checked_add(1).unwrap_or(1);
+        self.last_id.set(id);
+        let bytes = encode_request(&self.client, text, id, flags).map_err(|error| {
             crate::log!(Error, c"pcmk__ipc_prepare_iov", "{error}");
             Errno::EMSGSIZE
         })?;
         let limit = timeout.map(|timeout| Instant::now() + timeout + Duration::from_secs(1));
         sys_pacemaker_client::send_request(&self.client, &bytes, limit)?;
-        Ok(self.last_id)
+        Ok(id)
     }
 
     /// Receives and discards the reply to a request that timed out, if one is due. Returns `EALREADY` if it does not
     /// arrive within `timeout`.
-    fn drain_pending_reply(&mut self, timeout: Option<Duration>) -> Result<(), Errno> {
-        if !self.is_reply_pending {
+    fn drain_pending_reply(&self, timeout: Option<Duration>) -> Result<(), Errno> {
+        if !self.is_reply_pending.get() {
             return Ok(());
         }
         let wait = timeout.map_or(-1, |timeout| i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX));
         let service = &self.service;
-        match self.client.receive(&mut self.buffer, wait) {
+        match self.with_buffer(|buffer| self.client.receive(buffer, wait)) {
             Ok(_) => {
                 crate::log!(Notice, SEND, "Sending {service} IPC re-enabled after pending reply received");
-                self.is_reply_pending = false;
+                self.is_reply_pending.set(false);
                 Ok(())
             }
             Err(_) => {
@@ -197,12 +209,13 @@ impl Ipc {
 
     /// Waits for the reply with this id and discards other replies. After `limit`, returns `ETIMEDOUT` and records that
     /// the reply is still due.
-    fn await_reply(&mut self, id: i32, limit: Option<Instant>) -> Result<Message, Errno> {
+    fn await_reply(&self, id: i32, limit: Option<Instant>) -> Result<Message, Errno> {
         const FUNCTION: &CStr = c"internal_ipc_get_reply";
         let log_late = |late| crate::log!(Error, FUNCTION, "Discarding old reply {late} (need {id})");
-        receive_reply(&self.client, &mut self.buffer, id, limit, log_late).map_err(|error| match error {
+        self.with_buffer(|buffer| receive_reply(&self.client, buffer, id, limit, log_late)).map_err(|error| match error
+        {
             ReplyError::TimedOut => {
-                self.is_reply_pending = true;
+                self.is_reply_pending.set(true);
                 Errno::ETIMEDOUT
             }
             ReplyError::Lost(errno) => {
@@ -224,7 +237,7 @@ impl Ipc {
     ///
     /// # Errors
     /// An errno if the connection is lost or the message is invalid.
-    pub fn next_event(&mut self) -> Result<Option<String>, Errno> {
+    pub fn next_event(&self) -> Result<Option<String>, Errno> {
         Ok(self.next_message()?.map(|event| event.text))
     }
 
@@ -232,14 +245,19 @@ impl Ipc {
     ///
     /// # Errors
     /// An errno if the connection is lost or the message is invalid.
-    pub fn next_message(&mut self) -> Result<Option<Message>, Errno> {
+    pub fn next_message(&self) -> Result<Option<Message>, Errno> {
         loop {
-            let mut message = match self.client.event(&mut self.buffer, 0) {
-                Ok(length) => self.buffer[..length].to_vec(),
+            let event = self.with_buffer(|buffer| self.client.event(buffer, 0).map(|length| buffer[..length].to_vec()));
+            let mut message = match event {
+                Ok(message) => message,
                 Err(Errno::EAGAIN) => return Ok(None),
                 Err(errno) => return Err(errno),
             };
-            if self.parts.receive(&mut message) {
+
+            let mut parts = self.parts.take();
+            let is_complete = parts.receive(&mut message);
+            self.parts.set(parts);
+            if is_complete {
                 return decode(&message, TEXT_MAX).map(Some).map_err(|(error, _)| self.report_invalid_message(&error));
             }
         }

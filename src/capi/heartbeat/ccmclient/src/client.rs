@@ -1,8 +1,8 @@
 //! The state behind a token.
 
 use crate::membership::Delivery;
+use capi_ffi::{Guard, Lock};
 use core_heartbeat_client::ccm::Tracker;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::{ffi::c_void, io, os::fd::RawFd, time::Instant};
 use sys_heartbeat_client::ccm::{Connection, FIRST_TIMEOUT};
 
@@ -12,11 +12,11 @@ pub(crate) type Callback =
 
 /// A token. It has a subscription from its first callback until it loses the daemon.
 #[derive(Default)]
-pub(crate) struct Client(Mutex<Option<Subscription>>);
+pub(crate) struct Client(Lock<Option<Subscription>>);
 
 impl Client {
-    pub(crate) fn subscription(&self) -> MutexGuard<'_, Option<Subscription>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn subscription(&self) -> Guard<'_, Option<Subscription>> {
+        self.0.lock()
     }
 
     /// Returns the next event that has arrived, with its callback. Ends the subscription if the daemon is gone.

@@ -2,27 +2,24 @@
 
 use crate::tracking::{Listener, Scope};
 use crate::types::{CCallbacks, Error};
+use capi_ffi::Lock;
 use core_heartbeat_client::ccm::{EventKind, Snapshot, Tracker};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::{os::fd::RawFd, time::Instant};
 use sys_heartbeat_client::ccm::{Connection, FIRST_TIMEOUT};
 
 /// The membership that any handle has read last, for the function that takes no handle.
-static LATEST: Mutex<Option<Arc<Snapshot>>> = Mutex::new(None);
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
+static LATEST: Lock<Option<Arc<Snapshot>>> = Lock::new(None);
 
 /// Returns the membership that any handle has read last.
 pub(crate) fn latest() -> Option<Arc<Snapshot>> {
-    lock(&LATEST).clone()
+    LATEST.lock().clone()
 }
 
 /// A handle.
 pub(crate) struct Session {
     callbacks: CCallbacks,
-    state: Mutex<State>,
+    state: Lock<State>,
 }
 
 struct State {
@@ -37,7 +34,7 @@ impl State {
     fn next_change(&mut self) -> Result<Option<Arc<Snapshot>>, Error> {
         while let Some(event) = self.connection.next_event(&mut self.tracker).map_err(|_| Error::Library)? {
             self.snapshot.clone_from(&event.snapshot);
-            lock(&LATEST).clone_from(&event.snapshot);
+            LATEST.lock().clone_from(&event.snapshot);
             match event.kind {
                 EventKind::Quorate | EventKind::Inquorate => return Ok(event.snapshot),
                 EventKind::Evicted => return Err(Error::Library),
@@ -60,7 +57,7 @@ impl Session {
                 return Err(Error::Timeout);
             }
         }
-        Ok(Session { callbacks, state: Mutex::new(state) })
+        Ok(Session { callbacks, state: Lock::new(state) })
     }
 
     pub(crate) fn callbacks(&self) -> CCallbacks {
@@ -68,18 +65,18 @@ impl Session {
     }
 
     pub(crate) fn descriptor(&self) -> RawFd {
-        lock(&self.state).connection.descriptor()
+        self.state.lock().connection.descriptor()
     }
 
     /// Returns the membership that this handle has read last. `None` after an eviction.
     pub(crate) fn snapshot(&self) -> Option<Arc<Snapshot>> {
-        lock(&self.state).snapshot.clone()
+        self.state.lock().snapshot.clone()
     }
 
     /// Replaces the tracking with what `flags` ask for.
     pub(crate) fn start_tracking(&self, flags: u8, listener: Listener) -> Result<(), Error> {
         let scope = [Scope::Changes, Scope::ChangesOnly].into_iter().find(|scope| scope.is_in(flags));
-        lock(&self.state).tracking = scope.map(|scope| (scope, listener));
+        self.state.lock().tracking = scope.map(|scope| (scope, listener));
         if Scope::Current.is_in(flags) {
             listener.notify(Scope::Current, &*self.snapshot().ok_or(Error::Library)?);
         }
@@ -87,13 +84,13 @@ impl Session {
     }
 
     pub(crate) fn stop_tracking(&self) {
-        lock(&self.state).tracking = None;
+        self.state.lock().tracking = None;
     }
 
     /// Reports each change that has arrived.
     pub(crate) fn dispatch(&self) -> Result<(), Error> {
         while !capi_ffi::is_unwinding() {
-            let mut state = lock(&self.state);
+            let mut state = self.state.lock();
             let Some(snapshot) = state.next_change()? else { break };
             let tracking = state.tracking;
             drop(state);

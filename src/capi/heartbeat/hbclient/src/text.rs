@@ -1,12 +1,12 @@
 //! The C strings that cross the library's border.
 
+use capi_ffi::Lock;
 use core_heartbeat_message::NodeName;
 use std::{
     cell::Cell,
     collections::BTreeSet,
     ffi::{CStr, CString, c_char},
     io,
-    sync::{Mutex, PoisonError},
 };
 
 thread_local! {
@@ -45,9 +45,9 @@ pub(crate) fn invalid(argument: &str) -> io::Error {
 /// Returns a C string that lives as long as the process, because callers keep those of the reference's static buffers. Equal texts
 /// share their memory. Use it only for what a cluster has few of: names, states and reasons.
 pub(crate) fn lasting(text: &str) -> *const c_char {
-    static KNOWN: Mutex<BTreeSet<&CStr>> = Mutex::new(BTreeSet::new());
+    static KNOWN: Lock<BTreeSet<&CStr>> = Lock::new(BTreeSet::new());
     let text = CString::new(text).unwrap_or_default();
-    let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut known = KNOWN.lock();
     let kept = known.get(&*text).copied().unwrap_or_else(|| Box::leak(text.into_boxed_c_str()));
     known.insert(kept);
     kept.as_ptr()

@@ -7,13 +7,13 @@ use crate::convert::{EINVAL, UNSUPPORTED, message_field, text, to_c_node};
 use crate::types::variant;
 use crate::types::{CallCallback, CallbackClient, Cib, FreeFunction, NotifyCallback, NotifyClient, Timer};
 use capi_ffi::pacemaker::{c_callback, call as call_user, functions, log, results};
+use capi_ffi::{Guard, Lock};
 use core_messages::cib::{CALL_DATA, CibError, Kind, SUBTYPE, call_of, rc_of};
 use core_xml::Document;
 use glib_sys::{GFALSE, GTRUE, gboolean, gpointer};
 use std::collections::BTreeMap;
 use std::ffi::{CStr, c_char, c_int, c_void};
 use std::ptr::{null, null_mut};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use sys_xml::node::{self, XmlNode};
 
 /// A [`CallbackClient`] that this library owns.
@@ -22,11 +22,11 @@ struct PendingCall(*mut CallbackClient);
 // SAFETY: as with the reference, only one thread at a time uses the library; the table's lock only protects the map itself
 unsafe impl Send for PendingCall {}
 
-static CALLS: Mutex<BTreeMap<c_int, PendingCall>> = Mutex::new(BTreeMap::new());
+static CALLS: Lock<BTreeMap<c_int, PendingCall>> = Lock::new(BTreeMap::new());
 
 /// Locks the process's table of reply callbacks by call id.
-fn lock_calls() -> MutexGuard<'static, BTreeMap<c_int, PendingCall>> {
-    CALLS.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock_calls() -> Guard<'static, BTreeMap<c_int, PendingCall>> {
+    CALLS.lock()
 }
 
 impl Drop for PendingCall {

@@ -11,12 +11,13 @@ use crate::types::{Cib as CibHandle, Dnotify, connection, state, variant};
 use crate::{disk, schemas};
 use capi_ffi::pacemaker::{functions, log, results};
 use core_cib::{CibError, Failure};
-use core_messages::cib::Command;
+use core_messages::cib::{Command, Operation};
 use core_xml::{Document, Form};
 use std::cell::RefCell;
 use std::ffi::{CStr, CString, c_char, c_int, c_uint};
 use std::path::{Path, PathBuf};
 use std::ptr::{null, null_mut};
+use std::rc::Rc;
 use sys_cib::{CibFile, FileError, Outcome as Done, SaveError};
 use sys_xml::node::XmlNode;
 
@@ -25,8 +26,8 @@ struct FileCib {
     path: PathBuf,
     /// A random id. Only callers use it.
     id: CString,
-    /// The content between sign-on and sign-off.
-    open: RefCell<Option<CibFile>>,
+    /// The content between sign-on and sign-off. A change replaces it as a whole, so that a signal handler can still save it.
+    open: RefCell<Option<Rc<CibFile>>>,
 }
 
 /// Creates a disconnected `cib_t` for a file, which is not read yet.
@@ -90,11 +91,17 @@ fn perform(own: &FileCib, request: &Command) -> Outcome {
         request.section.as_deref().unwrap_or("entire CIB"),
         request.user.as_deref().unwrap_or("default user")
     );
-    let mut open = own.open.borrow_mut();
-    let Some(open) = open.as_mut() else { return Outcome { result: ENOTCONN, output: None } };
-    match open.perform(request, &schemas::Installed::for_call(request.options), trace_decisions) {
+    let Some(mut open) = own.open.borrow().clone() else { return Outcome { result: ENOTCONN, output: None } };
+    let done = if CibFile::operation_of(request) == Some(Operation::Query) {
+        open.find(request).map(Done::Found)
+    } else {
+        Rc::make_mut(&mut open).perform(request, &schemas::Installed::for_call(request.options), trace_decisions)
+    };
+
+    match done {
         Ok(Done::Found(found)) => Outcome { result: 0, output: Some(found) },
         Ok(Done::Changed(patch)) => {
+            own.open.replace(Some(Rc::clone(&open)));
             if let Some(mut patch) = patch {
                 finish_patchset(&mut patch, open.cib(), request.options);
             }
@@ -150,7 +157,7 @@ functions! {
         match own.read() {
             Ok(open) => {
                 log!(Debug, FUNCTION, "Opened connection to local file '{path}' for {name}");
-                *own.open.borrow_mut() = Some(open);
+                *own.open.borrow_mut() = Some(Rc::new(open));
                 // SAFETY: of this library
                 unsafe {
                     (*cib).state = state::CONNECTED_COMMAND;

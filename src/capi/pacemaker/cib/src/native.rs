@@ -33,7 +33,7 @@ const MIN_BUFFER: usize = 512 << 10;
 #[derive(Default)]
 struct Native {
     /// The IPC connection. The main loop's source shares it, so that it stays valid if a callback signs off.
-    ipc: RefCell<Option<Rc<RefCell<Ipc>>>>,
+    ipc: RefCell<Option<Rc<Ipc>>>,
     token: RefCell<Option<CString>>,
     dnotify: Cell<Option<Dnotify>>,
     watch: RefCell<Option<Watch>>,
@@ -66,7 +66,7 @@ impl Native {
     /// and `-ENOMSG` if the reply is not XML.
     fn call(&self, message: &Document, timeout: Option<Duration>) -> Result<Document, c_int> {
         let ipc = self.ipc.borrow().clone().ok_or(ENOTCONN)?;
-        let reply = ipc.borrow_mut().call(message.text(message.root(), Form::Compact).as_bytes(), timeout);
+        let reply = ipc.call(message.text(message.root(), Form::Compact).as_bytes(), timeout);
         parse(&reply.map_err(|_| ECOMM)?).ok_or(ENOMSG)
     }
 
@@ -74,13 +74,13 @@ impl Native {
     /// not sent.
     fn send(&self, message: &Document, timeout: Option<Duration>) -> Result<(), c_int> {
         let ipc = self.ipc.borrow().clone().ok_or(ENOTCONN)?;
-        let sent = ipc.borrow_mut().send(message.text(message.root(), Form::Compact).as_bytes(), timeout);
+        let sent = ipc.send(message.text(message.root(), Form::Compact).as_bytes(), timeout);
         sent.map_err(|_| ECOMM)
     }
 
-    /// Returns whether the IPC connection is open, as far as known. It counts as open during a synchronous call.
+    /// Returns whether the IPC connection is open, as far as known.
     fn is_connected(&self) -> bool {
-        self.ipc.borrow().as_ref().is_some_and(|ipc| ipc.try_borrow().map_or(true, |ipc| ipc.is_connected()))
+        self.ipc.borrow().clone().is_some_and(|ipc| ipc.is_connected())
     }
 
     /// Registers with the manager, which replies with a client id.
@@ -104,7 +104,7 @@ impl Native {
 const SIGNON: &CStr = c"cib_native_signon_raw";
 
 /// Passes waiting notifications and replies to the caller's callbacks. Returns whether the connection is still open.
-fn deliver_events(ipc: &RefCell<Ipc>, watched: &Watched) -> bool {
+fn deliver_events(ipc: &Ipc, watched: &Watched) -> bool {
     dispatch_events(ipc, &|| watched.is_live(), |text| {
         let Some(message) = parse(text) else {
             log!(Warning, c"cib_native_dispatch_internal", "Received a NULL message from the CIB manager");
@@ -135,8 +135,8 @@ unsafe fn on_connection_lost(cib: *mut Cib) {
 }
 
 /// Adds a connection to the main loop.
-fn watch(cib: *mut Cib, ipc: &Rc<RefCell<Ipc>>) -> Watch {
-    let (fd, ipc) = (ipc.borrow().fd(), Rc::clone(ipc));
+fn watch(cib: *mut Cib, ipc: &Rc<Ipc>) -> Watch {
+    let (fd, ipc) = (ipc.fd(), Rc::clone(ipc));
     Watch::new(cib, fd, Box::new(move |watched| deliver_events(&ipc, watched)), on_connection_lost)
 }
 
@@ -166,7 +166,7 @@ unsafe fn sign_on(
     }
     let least = if event_fd.is_null() { MIN_BUFFER } else { 0 };
     let client = name.unwrap_or("(null)");
-    let connected = Ipc::connect(service, least).map(|ipc| Rc::new(RefCell::new(ipc))).map_err(|_| {
+    let connected = Ipc::connect(service, least).map(Rc::new).map_err(|_| {
         log!(Info, SIGNON, "Could not connect to CIB manager for {client}");
         ENOTCONN
     });
@@ -177,7 +177,7 @@ unsafe fn sign_on(
             *native.watch.borrow_mut() = Some(watch(cib, &ipc));
         } else {
             // SAFETY: valid for a write, by the caller's contract
-            unsafe { set(event_fd, ipc.borrow().fd()) };
+            unsafe { set(event_fd, ipc.fd()) };
         }
         if cfg!(pacemaker_3) {
             // SAFETY: of this library; the registration counts as a call
@@ -430,10 +430,7 @@ impl Native {
     /// Sends a message that the manager only acknowledges. Returns the size of the acknowledgement with its header.
     fn send_for_ack(&self, message: &Document, limit: Duration) -> Result<c_int, c_int> {
         let ipc = self.ipc.borrow().clone().ok_or(ENOTCONN)?;
-        let reply = ipc
-            .borrow_mut()
-            .call(message.text(message.root(), Form::Compact).as_bytes(), Some(limit))
-            .map_err(|_| ECOMM)?;
+        let reply = ipc.call(message.text(message.root(), Form::Compact).as_bytes(), Some(limit)).map_err(|_| ECOMM)?;
         let size = capi_ffi::pacemaker::HEADER_SIZE + reply.len() + 1;
         Ok(c_int::try_from(size).unwrap_or(c_int::MAX))
     }

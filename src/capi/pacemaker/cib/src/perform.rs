@@ -7,6 +7,7 @@
 use crate::convert::{EINVAL, ENOMSG, set, text, to_c_node};
 use crate::schemas::Installed;
 use crate::types::Process;
+use capi_ffi::Lock;
 use capi_ffi::pacemaker::{functions, log};
 use core_cib::{Access, CallOptions, Change, Cib, Failure, Operation, Options, Origin, Request, Versioning};
 use core_messages::cib::{CLIENT_NAME, ORIGIN, USER};
@@ -15,7 +16,6 @@ use core_xml::{Document, patched_digest};
 use glib_sys::{GFALSE, GTRUE, gboolean};
 use std::ffi::{c_char, c_int};
 use std::ptr::null_mut;
-use std::sync::Mutex;
 use std::time::{Duration, Instant};
 use sys_xml::node::{self, XmlNode};
 
@@ -114,8 +114,8 @@ unsafe fn run_query(
 
 /// Returns whether the next patchset gets a digest. If so, restarts `DIGEST_INTERVAL` for the whole process.
 fn claim_digest() -> bool {
-    static LAST: Mutex<Option<Instant>> = Mutex::new(None);
-    let mut last = LAST.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+    static LAST: Lock<Option<Instant>> = Lock::new(None);
+    let mut last = LAST.lock();
     let due = last.is_none_or(|last| last.elapsed() > DIGEST_INTERVAL);
     if due {
         *last = Some(Instant::now());

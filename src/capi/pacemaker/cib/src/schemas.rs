@@ -1,5 +1,6 @@
-//! The installed schemas, which are compiled once per thread.
+//! The installed schemas, which are compiled once.
 
+use capi_ffi::Spare;
 use capi_ffi::pacemaker::{log, log_level, log_line_of};
 use core_cib::{CallOptions, CibError};
 use core_schema::{Line, NONE, Schemas, Severity, Subject};
@@ -8,17 +9,17 @@ use core_xml::{Document, Form};
 use std::path::Path;
 use sys_xml::Folder;
 
-thread_local! {
-    static SCHEMAS: Schemas<Folder> = Folder::of_host(|reason| log!(Error, c"crm_schema_init", "{reason}"));
-}
+static SCHEMAS: Spare<Schemas<Folder>> = Spare::empty();
 
-/// Calls a function with this thread's schemas, which are loaded on first use. Logs their messages afterwards.
+/// Calls a function with the schemas, which are loaded on first use. Logs their messages afterwards.
 pub(crate) fn with_schemas<T>(body: impl FnOnce(&Schemas<Folder>) -> T) -> T {
-    SCHEMAS.with(|schemas| {
-        let outcome = body(schemas);
-        schemas.take_lines().iter().for_each(log_line);
-        outcome
-    })
+    let load = || Box::new(Folder::of_host(|reason| log!(Error, c"crm_schema_init", "{reason}")));
+    let schemas = SCHEMAS.take().unwrap_or_else(load);
+
+    let outcome = body(&schemas);
+    schemas.take_lines().iter().for_each(log_line);
+    SCHEMAS.put(schemas);
+    outcome
 }
 
 /// Logs a validator's or stylesheet's message as if it came from the reference's `schemas.c`.

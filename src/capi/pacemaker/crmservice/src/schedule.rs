@@ -5,11 +5,11 @@
 use crate::types::{Callback, NON_BLOCKED, Op, Progress};
 use crate::{metadata, results, run, units};
 use capi_ffi::pacemaker::{ServiceAction, Source, functions, log, text};
+use capi_ffi::{Guard, Lock};
 use core_agents::{ActionQueues, Class, ocf};
 use glib_sys::{GFALSE, GTRUE, gboolean};
 use std::collections::BTreeMap;
 use std::ffi::{CString, c_char, c_uint};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// The reason why an action neither succeeded nor is running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,12 +29,12 @@ struct Queues {
     is_starting_blocked: bool,
 }
 
-static QUEUES: Mutex<Queues> =
-    Mutex::new(Queues { actions: ActionQueues::new(), recurring: BTreeMap::new(), is_starting_blocked: false });
+static QUEUES: Lock<Queues> =
+    Lock::new(Queues { actions: ActionQueues::new(), recurring: BTreeMap::new(), is_starting_blocked: false });
 
 /// Locks the process's tables of actions. The lock must not be held during a caller's callback.
-fn lock_queues() -> MutexGuard<'static, Queues> {
-    QUEUES.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock_queues() -> Guard<'static, Queues> {
+    QUEUES.lock()
 }
 
 /// Returns whether an action is running on a resource, blocked or recurring.

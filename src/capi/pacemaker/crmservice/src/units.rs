@@ -15,6 +15,7 @@ use core_agents::{
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ffi::CStr;
+use std::mem::ManuallyDrop;
 use std::os::fd::AsFd;
 use std::rc::Rc;
 use std::time::Duration;
@@ -53,10 +54,15 @@ struct Systemd {
 
 thread_local! {
     static SYSTEMD: RefCell<Systemd> = RefCell::default();
+    /// The state for destructors and exit handlers, which may run when `SYSTEMD` has been dropped.
+    static AT_EXIT: ManuallyDrop<RefCell<Systemd>> = ManuallyDrop::default();
 }
 
 /// Calls `body` with this thread's state of the bus. `body` must not call this function again.
 fn with_systemd<T>(body: impl FnOnce(&mut Systemd) -> T) -> T {
+    if SYSTEMD.try_with(|_| ()).is_err() {
+        return AT_EXIT.with(|systemd| body(&mut systemd.borrow_mut()));
+    }
     SYSTEMD.with_borrow_mut(body)
 }
 

@@ -1,9 +1,10 @@
 //! Finds the key that remote executors and their clients share.
 
+use capi_ffi::Lock;
 use capi_ffi::pacemaker::{functions, log, results};
 use std::ffi::{CStr, c_int, c_uint};
 use std::ptr::NonNull;
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 use sys_pacemaker_client::{KeyLocation, key_locations, read_key};
 use zeroize::Zeroizing;
@@ -13,11 +14,11 @@ const CACHE_LIFETIME: Duration = Duration::from_secs(60);
 const INIT: &CStr = c"lrmd__init_remote_key";
 
 /// The cached key and the time when it was read.
-static CACHE: Mutex<Option<(Instant, Zeroizing<Vec<u8>>)>> = Mutex::new(None);
+static CACHE: Lock<Option<(Instant, Zeroizing<Vec<u8>>)>> = Lock::new(None);
 
 /// Returns the key in a file. While the cached key is fresh, returns that one, wherever it came from.
 fn read_cached(location: &str) -> Result<Zeroizing<Vec<u8>>, c_int> {
-    let mut cache = CACHE.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut cache = CACHE.lock();
     if let Some((_, key)) = cache.as_ref().filter(|(read, _)| read.elapsed() < CACHE_LIFETIME) {
         return Ok(key.clone());
     }

@@ -18,7 +18,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 #[derive(Default)]
 pub(crate) struct Local {
     /// The IPC connection. The main loop's source shares it, so that it stays valid if a callback disconnects.
-    ipc: RefCell<Option<Rc<RefCell<Ipc>>>>,
+    ipc: RefCell<Option<Rc<Ipc>>>,
     /// The source in the main loop, if the main loop handles events.
     watch: RefCell<Option<Watch>>,
 }
@@ -27,7 +27,7 @@ pub(crate) struct Local {
 struct Listener {
     local: Rc<Local>,
     connection: Rc<Connection>,
-    ipc: Rc<RefCell<Ipc>>,
+    ipc: Rc<Ipc>,
 }
 
 impl Watched for Listener {
@@ -63,7 +63,7 @@ fn to_timeout(milliseconds: c_int) -> Option<Duration> {
 
 impl Local {
     /// Returns a shared reference to the IPC connection, or `None` while disconnected.
-    fn ipc(&self) -> Option<Rc<RefCell<Ipc>>> {
+    fn ipc(&self) -> Option<Rc<Ipc>> {
         self.ipc.borrow().clone()
     }
 }
@@ -74,7 +74,7 @@ impl Transport for Local {
     }
 
     fn is_connected(&self) -> bool {
-        self.ipc().is_some_and(|ipc| ipc.try_borrow().map_or(true, |ipc| ipc.is_connected()))
+        self.ipc().is_some_and(|ipc| ipc.is_connected())
     }
 
     fn call(
@@ -84,7 +84,7 @@ impl Transport for Local {
         timeout: c_int,
     ) -> Result<Document, c_int> {
         let ipc = self.ipc().ok_or(ENOTCONN)?;
-        let reply = ipc.borrow_mut().call(&message.direct_text(), to_timeout(timeout));
+        let reply = ipc.call(&message.direct_text(), to_timeout(timeout));
         parse(&reply.map_err(|errno| -(errno as c_int))?).ok_or(ENOMSG)
     }
 
@@ -92,7 +92,7 @@ impl Transport for Local {
     fn post(&self, _connection: &Connection, message: &Document) -> Result<c_int, c_int> {
         let ipc = self.ipc().ok_or(ENOTCONN)?;
         let text = message.direct_text();
-        let sent = ipc.borrow_mut().send(&text, Some(TIMEOUT));
+        let sent = ipc.send(&text, Some(TIMEOUT));
         sent.map_err(|errno| -(errno as c_int))?;
         Ok(c_int::try_from(capi_ffi::pacemaker::HEADER_SIZE + text.len() + 1).unwrap_or(c_int::MAX))
     }
@@ -100,7 +100,7 @@ impl Transport for Local {
     fn connect(self: Rc<Self>, connection: &Rc<Connection>, in_loop: bool) -> Result<RawFd, c_int> {
         const FUNCTION: &std::ffi::CStr = c"lrmd_ipc_connect";
         log!(Info, FUNCTION, "Connecting to executor");
-        let ipc = Ipc::connect(executor::NAME, 0).map(|ipc| Rc::new(RefCell::new(ipc))).map_err(|errno| {
+        let ipc = Ipc::connect(executor::NAME, 0).map(Rc::new).map_err(|errno| {
             if in_loop {
                 log!(Debug, FUNCTION, "Could not connect to the executor API");
             } else {
@@ -108,7 +108,7 @@ impl Transport for Local {
             }
             ENOTCONN
         })?;
-        let fd = ipc.borrow().fd();
+        let fd = ipc.fd();
         drop(self.watch.borrow_mut().take());
         *self.ipc.borrow_mut() = Some(Rc::clone(&ipc));
         if in_loop {
@@ -144,7 +144,6 @@ impl Transport for Local {
 
     fn poll(&self) -> c_int {
         let Some(ipc) = self.ipc() else { return ENOTCONN };
-        let Ok(ipc) = ipc.try_borrow() else { return 0 };
         ipc.has_event().map_or_else(|errno| -(errno as c_int), c_int::from)
     }
 

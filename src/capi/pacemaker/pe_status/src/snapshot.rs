@@ -4,11 +4,11 @@
 //! the address of their working set, until that is reset.
 
 use crate::layout::{self, Node, Resource, WorkingSet};
+use capi_ffi::{Guard, Lock};
 use core_status::{NodeIndex, RscId, Status};
 use glib_sys::GList;
 use std::collections::BTreeMap;
 use std::mem::MaybeUninit;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// Structures at fixed addresses, which start with all bytes 0. C may change them, so only pointers to them are handed out.
 struct Arena<T>(*mut [MaybeUninit<T>]);
@@ -62,9 +62,9 @@ impl Drop for OwnedSnapshot {
 }
 
 /// Returns the snapshots of each working set, oldest first.
-fn kept() -> MutexGuard<'static, BTreeMap<usize, Vec<OwnedSnapshot>>> {
-    static KEPT: Mutex<BTreeMap<usize, Vec<OwnedSnapshot>>> = Mutex::new(BTreeMap::new());
-    KEPT.lock().unwrap_or_else(PoisonError::into_inner)
+fn kept() -> Guard<'static, BTreeMap<usize, Vec<OwnedSnapshot>>> {
+    static KEPT: Lock<BTreeMap<usize, Vec<OwnedSnapshot>>> = Lock::new(BTreeMap::new());
+    KEPT.lock()
 }
 
 impl Snapshot {

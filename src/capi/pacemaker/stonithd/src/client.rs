@@ -45,7 +45,7 @@ pub(crate) struct Client {
 
 /// An IPC connection. The main loop's source shares it, so that it stays valid if a callback disconnects.
 struct Link {
-    ipc: Rc<RefCell<Ipc>>,
+    ipc: Rc<Ipc>,
     /// The source in the main loop, if the main loop handles events.
     watch: Option<Watch>,
 }
@@ -53,7 +53,7 @@ struct Link {
 /// Receives events from the main loop.
 struct Listener {
     client: Rc<Client>,
-    ipc: Rc<RefCell<Ipc>>,
+    ipc: Rc<Ipc>,
 }
 
 impl Watched for Listener {
@@ -168,10 +168,10 @@ impl Client {
             if in_loop { "" } else { "out" }
         );
         drop(self.link.take());
-        let connected = Ipc::connect(fencer::NAME, 0).map_err(|_| ENOTCONN).and_then(|mut ipc| {
+        let connected = Ipc::connect(fencer::NAME, 0).map_err(|_| ENOTCONN).and_then(|ipc| {
             // SAFETY: null or valid for a write, by the caller's contract
             unsafe { capi_ffi::set(fd, ipc.fd()) };
-            register(&mut ipc, name).map(|token| (ipc, token))
+            register(&ipc, name).map(|token| (ipc, token))
         });
         let (ipc, token) = connected.inspect_err(|code| {
             let reason = results::describe(*code);
@@ -179,7 +179,7 @@ impl Client {
             self.mark_disconnected();
         })?;
         log!(Debug, CONNECT, "Connection to fencer by {client} succeeded (registration token: {token})");
-        let (fd, ipc) = (ipc.fd(), Rc::new(RefCell::new(ipc)));
+        let (fd, ipc) = (ipc.fd(), Rc::new(ipc));
         let listener = || Listener { client: Rc::clone(self), ipc: Rc::clone(&ipc) };
         let watch = in_loop.then(|| Watch::new(fd, Rc::new(listener())));
         self.link.replace(Some(Link { ipc, watch }));
@@ -207,7 +207,7 @@ impl Client {
     }
 
     /// Returns a shared reference to the IPC connection, or `None` if there is none.
-    fn ipc(&self) -> Option<Rc<RefCell<Ipc>>> {
+    fn ipc(&self) -> Option<Rc<Ipc>> {
         self.link.borrow().as_ref().map(|link| Rc::clone(&link.ipc))
     }
 
@@ -225,11 +225,11 @@ impl Client {
         let text = call.document(&token, number).direct_text();
         let limit = GRACE + Duration::from_secs(u64::try_from(timeout).unwrap_or(0));
         let reply = if call.is_synchronous() {
-            ipc.borrow_mut().call(&text, Some(limit)).map(Some)
+            ipc.call(&text, Some(limit)).map(Some)
         } else {
-            ipc.borrow_mut().send(&text, Some(limit)).map(|()| None)
+            ipc.send(&text, Some(limit)).map(|()| None)
         };
-        if !ipc.borrow().is_connected() {
+        if !ipc.is_connected() {
             log!(Error, SEND, "Fencer disconnected");
             self.mark_disconnected();
         }
@@ -245,7 +245,7 @@ impl Client {
     /// disconnected, and only logs a failure.
     pub(crate) fn subscribe(&self, event: &str, is_wanted: bool) {
         let Some(ipc) = self.ipc().filter(|_| self.is_connected()) else { return };
-        let acknowledged = ipc.borrow_mut().call(&fencer::subscription(event, is_wanted).direct_text(), None);
+        let acknowledged = ipc.call(&fencer::subscription(event, is_wanted).direct_text(), None);
         if let Err(errno) = acknowledged {
             let reason = errno.desc();
             log!(Debug, c"stonith_set_notification", "Couldn't register for fencing notifications: {reason}");
@@ -290,8 +290,7 @@ impl Client {
     /// Handles all waiting events, for callers without a main loop. Returns whether the connection is still open.
     pub(crate) fn dispatch(self: &Rc<Self>) -> bool {
         while let Some(ipc) = self.ipc() {
-            let has_event = ipc.borrow().has_event();
-            match has_event {
+            match ipc.has_event() {
                 Ok(true) if !capi_ffi::pacemaker::is_unwinding() => {}
                 Ok(_) => return true,
                 Err(_) => break,
@@ -309,7 +308,7 @@ impl Client {
 }
 
 /// Registers with the fencer. Returns the client id that it assigned.
-fn register(ipc: &mut Ipc, name: Option<&str>) -> Result<String, c_int> {
+fn register(ipc: &Ipc, name: Option<&str>) -> Result<String, c_int> {
     let reply = ipc.call(&fencer::registration(name).direct_text(), None).map_err(|errno| {
         let (reason, code) = (errno.desc(), -(errno as c_int));
         log!(Debug, CONNECT, "Couldn't register with the fencer: {reason} | rc={code}");

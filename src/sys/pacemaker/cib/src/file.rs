@@ -109,10 +109,10 @@ impl CibFile {
         trace: impl FnOnce(Option<&Access>),
     ) -> Result<Outcome, Failure> {
         let operation = CibFile::operation_of(command).ok_or(CibError::Unsupported)?;
-        let access = command.user.as_deref().and_then(|user| self.access(user));
         if operation == Operation::Query {
-            return Ok(Outcome::Found(self.query(command, access)?));
+            return Ok(Outcome::Found(self.find(command)?));
         }
+        let access = command.user.as_deref().and_then(|user| self.access(user));
         let section = command.section.as_deref();
         let request = Request {
             operation,
@@ -160,7 +160,11 @@ impl CibFile {
     }
 
     /// Returns a copy of the queried part, as far as the access rules allow.
-    fn query(&self, command: &Command, access: Option<Access>) -> Result<Document, Failure> {
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub fn find(&self, command: &Command) -> Result<Document, Failure> {
+        let access = command.user.as_deref().and_then(|user| self.access(user));
         let readable = access.map(|access| self.cib.readable_by(&access)?.ok_or(CibError::Denied)).transpose()?;
         let cib = readable.as_ref().unwrap_or(&self.cib);
         let section = command.section.as_deref().filter(|section| !section.eq_ignore_ascii_case("all"));

@@ -129,7 +129,7 @@ impl Remote {
     /// `ENOTCONN` if the connection has ended, `EPROTO` if the message is invalid.
     pub fn try_receive(&mut self) -> Result<Option<String>, Errno> {
         const FUNCTION: &str = "pcmk__read_remote_message";
-        let mut piece = [0; READ_SIZE];
+        let mut piece = vec![0; READ_SIZE];
         loop {
             let next = self.incoming.next_text().map_err(|error| {
                 (self.log)(LogLine::new(Level::Error, FUNCTION, error.to_string()));

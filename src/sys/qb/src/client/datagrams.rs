@@ -1,7 +1,8 @@
 //! The client's end of datagram sockets.
 
+use super::POLL_INTERVAL;
 use super::setup_socket::SetupSocket;
-use super::{POLL_INTERVAL, lock};
+use super::socket::Socket;
 use crate::address;
 use crate::datagram::{self, Control};
 use core_qb::control::{Channel, EVENT, EVENT_TX, REQUEST, RESPONSE};
@@ -11,15 +12,16 @@ use std::fs::OpenOptions;
 use std::os::fd::{AsRawFd, OwnedFd, RawFd};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
-use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
+use sys_lock::{Turn, Turns};
 
-/// The sockets and the control file. Calls of several threads run one after another.
+/// The sockets and the control file. Calls of several threads run one after another. As with libqb, a call in a signal handler
+/// gets the next reply, even if that is for the call which it has interrupted.
 #[derive(Debug)]
 pub(super) struct Datagrams {
-    call_lock: Mutex<()>,
-    calls: OwnedFd,
-    events: OwnedFd,
+    callers: Turns,
+    calls: Socket,
+    events: Socket,
     control: Control,
     control_path: PathBuf,
 }
@@ -30,7 +32,7 @@ impl Datagrams {
         let errno = |error: std::io::Error| Errno::from_raw(error.raw_os_error().unwrap_or(libc::EINVAL));
         let file = OpenOptions::new().read(true).write(true).open(control_path).map_err(errno)?;
         Ok(Datagrams {
-            call_lock: Mutex::new(()),
+            callers: Turns::new(),
             calls: open_socket(base, RESPONSE, REQUEST, max_message)?,
             events: open_socket(base, EVENT, EVENT_TX, max_message)?,
             control: Control::open(&file).map_err(errno)?,
@@ -44,8 +46,8 @@ impl Datagrams {
     }
 
     /// Waits for the calls of other threads, and keeps later ones waiting.
-    pub(super) fn lock_calls(&self) -> MutexGuard<'_, ()> {
-        lock(&self.call_lock)
+    pub(super) fn take_turn(&self) -> Turn<'_> {
+        self.callers.take()
     }
 
     /// Sends a request. `EAGAIN` if there is no room or the server's flow control level is from 1 to `limit`.
@@ -111,9 +113,9 @@ impl Datagrams {
 
 /// Opens a socket with the name `client` that is connected to the server's socket `server`. It gets its name last, so that no
 /// other process can ever send to it.
-fn open_socket(base: &str, client: &str, server: &str, max_message: usize) -> Result<OwnedFd, Errno> {
+fn open_socket(base: &str, client: &str, server: &str, max_message: usize) -> Result<Socket, Errno> {
     let socket = datagram::new(max_message)?;
     connect(socket.as_raw_fd(), &address::of_datagrams(base, server)?)?;
     bind(socket.as_raw_fd(), &address::of_datagrams(base, client)?)?;
-    Ok(socket)
+    Ok(socket.into())
 }

@@ -1,180 +1,326 @@
 //! The client's end of ring buffers in shared memory.
+//!
+//! Threads take turns. A signal handler shares the turn of the call that it has interrupted, and leaves things so that this call
+//! can go on if the handler returns.
 
+use super::POLL_INTERVAL;
+use super::end::{End, errno_of, peek_into, remove};
 use super::setup_socket::{SetupSocket, spin_briefly};
-use super::{POLL_INTERVAL, lock};
-use crate::ring::{ReadError, Ring};
+use crate::ring::Ring;
 use nix::errno::Errno;
 use nix::poll::PollFlags;
+use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::atomic::{Ordering, fence};
-use std::sync::{Mutex, MutexGuard};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering, Ordering::SeqCst, fence};
 use std::time::{Duration, Instant};
+use sys_lock::{Lock, Turn, Turns};
 
 /// The ring buffers. Calls of several threads run one after another, and so does receiving events.
 #[derive(Debug)]
 pub(super) struct Rings {
-    calls: Mutex<Calls>,
-    events: Mutex<Events>,
+    callers: Turns,
+    requests: End,
+    replies: End,
+    /// Whether a call is copying its request into the free space.
+    is_copying: AtomicBool,
+    /// Whether a call has submitted its request, and may not have woken the server yet.
+    is_waking: AtomicBool,
+    /// The number of requests in this turn that expect a reply, and of the replies that were read.
+    asked: AtomicU64,
+    answered: AtomicU64,
+    /// Replies to interrupted calls that a signal handler had to read before its own, by their numbers in this turn.
+    set_aside: Lock<BTreeMap<u64, Vec<u8>>>,
+
+    listeners: Turns,
+    events: End,
+    /// Received events whose notifications are still on the socket.
+    unread_notifications: AtomicU64,
+
     prefixes: [String; 3],
     server_is_systole: bool,
 }
 
-#[derive(Debug)]
-pub(super) struct Calls {
-    request: Ring,
-    response: Ring,
-}
-
-#[derive(Debug)]
-struct Events {
-    ring: Ring,
-    /// Received events whose notifications are still on the socket.
-    unread_notifications: usize,
-}
-
 /// Maximum number of notifications left on the socket: it holds a few hundred, and the server can't send more until they are
 /// read.
-const UNREAD_NOTIFICATIONS_MAX: usize = 64;
+const UNREAD_NOTIFICATIONS_MAX: u64 = 64;
 
 /// Maximum time to wait for an event that had no room in the ring buffer. The server moves it within about a millisecond.
 const REFILL_TIMEOUT: Duration = Duration::from_millis(20);
 
-impl Events {
-    /// Waits for the next event if the server has more than fit the ring buffer. Without this, a program that reads what is
-    /// there after each long message that it sends would read less than it sends. Returns whether there is an event now.
-    fn await_refill(&self) -> bool {
-        let start = Instant::now();
-        while self.ring.more_events_flag().load(Ordering::Acquire) != 0 && start.elapsed() < REFILL_TIMEOUT {
-            if self.ring.semaphore().wait(Duration::from_millis(1)).is_ok() {
-                return true;
-            }
-        }
-        self.ring.semaphore().try_wait()
-    }
-}
+/// Maximum number of replies that are set aside. A call that its handler has left with longjmp never fetches its own.
+const SET_ASIDE_MAX: usize = 16;
+
+/// Delay between checks whether the server has read all requests.
+const DRAIN_INTERVAL: Duration = Duration::from_micros(100);
 
 impl Rings {
     /// Maps the server's ring buffers for requests, replies and events, whose files have these path prefixes.
     pub(super) fn open(prefixes: [&str; 3], max_message: usize, server_is_systole: bool) -> Result<Rings, Errno> {
-        let ring = |prefix| {
+        let end = |prefix| {
             let ring = Ring::open(prefix, max_message);
-            ring.map_err(|error| Errno::from_raw(error.raw_os_error().unwrap_or(libc::EINVAL)))
+            ring.map(End::new).map_err(|error| Errno::from_raw(error.raw_os_error().unwrap_or(libc::EINVAL)))
         };
         Ok(Rings {
-            calls: Mutex::new(Calls { request: ring(prefixes[0])?, response: ring(prefixes[1])? }),
-            events: Mutex::new(Events { ring: ring(prefixes[2])?, unread_notifications: 0 }),
+            callers: Turns::new(),
+            requests: end(prefixes[0])?,
+            replies: end(prefixes[1])?,
+            is_copying: AtomicBool::new(false),
+            is_waking: AtomicBool::new(false),
+            asked: AtomicU64::new(0),
+            answered: AtomicU64::new(0),
+            set_aside: Lock::default(),
+            listeners: Turns::new(),
+            events: end(prefixes[2])?,
+            unread_notifications: AtomicU64::new(0),
             prefixes: prefixes.map(str::to_owned),
             server_is_systole,
         })
     }
 
     /// Waits for the calls of other threads, and keeps later ones waiting.
-    pub(super) fn lock_calls(&self) -> MutexGuard<'_, Calls> {
-        lock(&self.calls)
+    fn take_callers_turn(&self) -> Turn<'_> {
+        let turn = self.callers.take();
+
+        // What a call has left behind after an error, or in the parent of this process, does not concern this one.
+        if !turn.is_nested() {
+            self.requests.recover();
+            self.replies.recover();
+            self.is_copying.store(false, Ordering::Relaxed);
+            self.is_waking.store(false, Ordering::Relaxed);
+            if self.asked.load(SeqCst) != self.answered.load(SeqCst) {
+                self.asked.store(self.answered.load(SeqCst), SeqCst);
+            }
+        }
+        turn
     }
 
-    /// Writes a request and wakes the server, unless it is Systole's and awake. `EAGAIN` if there is no room or the
-    /// server's flow control level is from 1 to `limit`; `ENOTCONN` if the connection is lost.
-    pub(super) fn send(
+    /// Sends a request without waiting for a reply. `EAGAIN` if there is no room or the server's flow control level is from 1 to
+    /// `limit`; `ENOTCONN` if the connection is lost.
+    pub(super) fn send(&self, setup: &SetupSocket, parts: &[&[u8]], limit: i32) -> Result<(), Errno> {
+        let _turn = self.take_callers_turn();
+        self.send_request(setup, parts, limit, || ())
+    }
+
+    /// Waits for the next reply, copies it into `reply` and returns its length. `ETIMEDOUT` after `timeout` milliseconds (-1:
+    /// no limit), `ENOTCONN` if the connection is lost and no reply is left.
+    pub(super) fn receive(&self, setup: &SetupSocket, reply: &mut [u8], timeout: i32) -> Result<usize, Errno> {
+        let _turn = self.take_callers_turn();
+        self.await_reply(setup, timeout, || false, || self.replies.read(reply, &self.answered))
+    }
+
+    /// Sends a request and receives its reply. Fails as [`Rings::send`] and [`Rings::receive`] do.
+    pub(super) fn call(
         &self,
         setup: &SetupSocket,
-        calls: &mut Calls,
         parts: &[&[u8]],
         limit: i32,
-    ) -> Result<(), Errno> {
-        if !calls.request.is_connected() {
+        reply: &mut [u8],
+        timeout: i32,
+    ) -> Result<usize, Errno> {
+        let _turn = self.take_callers_turn();
+        self.replies.check_usable()?;
+
+        let number = self.send_request(setup, parts, limit, || self.asked.fetch_add(1, SeqCst))?;
+        self.await_reply(setup, timeout, || self.answered.load(SeqCst) > number, || self.fetch_reply(number, reply))
+    }
+
+    /// Writes a request and wakes the server, unless it is Systole's and awake. Returns the result of `on_commit`.
+    fn send_request<T>(
+        &self,
+        setup: &SetupSocket,
+        parts: &[&[u8]],
+        limit: i32,
+        on_commit: impl FnOnce() -> T,
+    ) -> Result<T, Errno> {
+        let ring = &self.requests.ring;
+        if !ring.is_connected() {
             return Err(setup.record_error(Errno::ENOTCONN));
         }
         setup.check_periodically()?;
-        if (1..=limit).contains(&calls.request.flow_control().load(Ordering::Acquire)) {
+        if (1..=limit).contains(&ring.flow_control().load(Ordering::Acquire)) {
             return Err(Errno::EAGAIN);
         }
-        calls.request.resume_writing();
-        match calls.request.write(parts) {
-            Ok(()) => {}
-            Err(Errno::EAGAIN) => {
-                return Err(setup.wait_until_ready(0, PollFlags::POLLIN).err().unwrap_or(Errno::EAGAIN));
-            }
-            Err(errno) => return Err(errno),
+
+        // libqb's server blocks until it has a byte for each request. It ignores one too many.
+        let was_waking = self.is_waking.load(SeqCst);
+        if was_waking {
+            setup.notify()?;
         }
+
+        let was_copying = self.is_copying.swap(true, SeqCst);
+        let submitted = self.requests.transact(
+            |ring| ring.prepare(parts),
+            |ring, chunk| {
+                self.is_waking.store(true, Ordering::Relaxed);
+                self.is_copying.store(was_copying, Ordering::Relaxed);
+                ring.submit(chunk).map(|()| on_commit())
+            },
+        );
+        self.is_copying.store(was_copying, Ordering::Release);
+
+        let result = match submitted {
+            Ok(result) => self.wake_server(setup).map(|()| result),
+            Err(Errno::EAGAIN) => Err(setup.wait_until_ready(0, PollFlags::POLLIN).err().unwrap_or(Errno::EAGAIN)),
+            Err(errno) => Err(errno),
+        };
+        self.is_waking.store(was_waking, Ordering::Release);
+
+        // The interrupted call will go on copying to the place where this request now lies, before it starts again.
+        while was_copying && result.is_ok() && !ring.is_drained() && setup.check().is_ok() {
+            std::thread::sleep(DRAIN_INTERVAL);
+        }
+        result
+    }
+
+    fn wake_server(&self, setup: &SetupSocket) -> Result<(), Errno> {
         // the server sets its flag and then looks for requests, so one side sees what the other has written
-        fence(Ordering::SeqCst);
-        if self.server_is_systole && calls.request.asleep_flag().swap(0, Ordering::SeqCst) == 0 {
+        fence(SeqCst);
+        if self.server_is_systole && self.requests.ring.asleep_flag().swap(0, SeqCst) == 0 {
             return Ok(());
         }
         setup.notify()
     }
 
-    /// Waits for a reply, copies it into `reply` and returns its length. `ETIMEDOUT` after `timeout` milliseconds (-1:
-    /// no limit), `ENOTCONN` if the connection is lost and no reply is left.
-    pub(super) fn receive(
+    /// Calls `fetch` whenever there is a reply or `is_set_aside` holds, until it returns anything but `EAGAIN`.
+    fn await_reply(
         &self,
         setup: &SetupSocket,
-        calls: &mut Calls,
-        reply: &mut [u8],
         timeout: i32,
+        is_set_aside: impl Fn() -> bool,
+        mut fetch: impl FnMut() -> Result<usize, Errno>,
     ) -> Result<usize, Errno> {
-        let mut left = u64::try_from(timeout).ok().map(Duration::from_millis);
-        let mut has_reply = timeout != 0 && spin_briefly(|| calls.response.semaphore().try_wait());
-        while !has_reply {
-            // the server may have replied before it exited
-            let connected = setup.check();
-            let wait = match connected {
-                Ok(()) => left.map_or(POLL_INTERVAL, |left| left.min(POLL_INTERVAL)),
-                Err(_) => Duration::ZERO,
-            };
-            match calls.response.semaphore().wait(wait) {
-                Ok(()) => has_reply = true,
-                Err(Errno::ETIMEDOUT) => connected?,
-                Err(errno) => return Err(setup.record_error(errno)),
+        let deadline = u64::try_from(timeout).ok().map(|timeout| Instant::now() + Duration::from_millis(timeout));
+        let is_ready = || self.replies.ring.has_chunk() || is_set_aside();
+        if timeout != 0 {
+            spin_briefly(is_ready);
+        }
+
+        loop {
+            // the server may have replied before it exited, so the connection is checked first
+            let connected = if is_ready() { Ok(()) } else { setup.check() };
+            match fetch() {
+                Err(Errno::EAGAIN) => connected?,
+                result => return result,
             }
-            left = left.map(|left| left - wait);
-            if !has_reply && left == Some(Duration::ZERO) {
+
+            let left = deadline.map_or(POLL_INTERVAL, |deadline| deadline.saturating_duration_since(Instant::now()));
+            if left.is_zero() {
                 return Err(Errno::ETIMEDOUT);
             }
+            if !is_ready() {
+                self.replies.ring.semaphore().await_count(left.min(POLL_INTERVAL));
+            }
         }
-        calls.response.resume_reading();
-        calls.response.read_counted(reply).map_err(errno_of)
+    }
+
+    /// Copies the reply with this number into `reply` and returns its length. `EAGAIN` if it has not arrived.
+    fn fetch_reply(&self, number: u64, reply: &mut [u8]) -> Result<usize, Errno> {
+        while self.answered.load(SeqCst) < number {
+            self.set_reply_aside(number)?;
+        }
+
+        let peek = |ring: &Ring| match self.answered.load(SeqCst) {
+            next if next == number => peek_into(ring, reply),
+            _ => Err(Errno::ENOMSG),
+        };
+        match self.replies.transact(peek, |ring, chunk| remove(ring, chunk, &self.answered)) {
+            Err(Errno::ENOMSG) => {}
+            result => return result,
+        }
+
+        let kept = self.set_aside.lock_if_intact().and_then(|mut all| all.remove(&number)).ok_or(Errno::EDEADLK)?;
+        reply.get_mut(..kept.len()).ok_or(Errno::ENOBUFS)?.copy_from_slice(&kept);
+        Ok(kept.len())
+    }
+
+    /// Keeps the next reply for the interrupted call that waits for it, unless another handler has read all before `own`.
+    fn set_reply_aside(&self, own: u64) -> Result<(), Errno> {
+        let peek = |ring: &Ring| {
+            let number = self.answered.load(SeqCst);
+            if number >= own {
+                return Ok(None);
+            }
+            let mut bytes = vec![0; ring.peek().map_err(errno_of)?.length];
+            Ok(Some((number, peek_into(ring, &mut bytes)?, bytes)))
+        };
+        let read = self.replies.transact(peek, |ring, peeked| {
+            let Some((number, chunk, bytes)) = peeked else { return Ok(None) };
+            remove(ring, chunk, &self.answered).map(|_| Some((number, bytes)))
+        })?;
+
+        if let (Some((number, bytes)), Some(mut all)) = (read, self.set_aside.lock_if_intact()) {
+            all.insert(number, bytes);
+            if all.len() > SET_ASIDE_MAX {
+                all.pop_first();
+            }
+        }
+        Ok(())
+    }
+
+    /// Waits for other threads that receive events, and keeps later ones waiting.
+    fn take_listeners_turn(&self) -> Turn<'_> {
+        let turn = self.listeners.take();
+        if !turn.is_nested() {
+            self.events.recover();
+        }
+        turn
+    }
+
+    /// Waits for the next event if the server has more than fit the ring buffer. Without this, a program that reads what is
+    /// there after each long message that it sends would read less than it sends. Returns whether there is an event now.
+    fn await_refill(&self) -> bool {
+        let (ring, start) = (&self.events.ring, Instant::now());
+        while ring.more_events_flag().load(Ordering::Acquire) != 0
+            && !ring.has_chunk()
+            && start.elapsed() < REFILL_TIMEOUT
+        {
+            ring.semaphore().await_count(Duration::from_millis(1));
+        }
+        ring.has_chunk()
     }
 
     /// Waits for an event, copies it into `event` and returns its length. `EAGAIN` after `timeout` milliseconds (-1: no
     /// limit) or a signal. Its notification may stay on the socket until [`Rings::drain_notifications`].
     pub(super) fn receive_event(&self, setup: &SetupSocket, event: &mut [u8], timeout: i32) -> Result<usize, Errno> {
-        let mut events = lock(&self.events);
-        if !events.ring.semaphore().try_wait() && !events.await_refill() {
-            setup.read_notifications(&mut events.unread_notifications, true)?;
-            if timeout == 0 || !spin_briefly(|| events.ring.semaphore().try_wait()) {
-                drop(events);
+        let mut _turn = self.take_listeners_turn();
+        if !self.events.ring.has_chunk() && !self.await_refill() {
+            self.read_notifications(setup, true)?;
+            if timeout == 0 || !spin_briefly(|| self.events.ring.has_chunk()) {
+                drop(_turn);
                 setup.wait_until_ready(timeout, PollFlags::POLLIN)?;
-                events = lock(&self.events);
-                if !events.ring.semaphore().try_wait() {
-                    return Err(Errno::EAGAIN);
-                }
+                _turn = self.take_listeners_turn();
             }
         }
-        events.ring.resume_reading();
-        let length = events.ring.read_counted(event).map_err(errno_of)?;
-        events.unread_notifications += 1;
-        if events.unread_notifications >= UNREAD_NOTIFICATIONS_MAX {
-            setup.read_notifications(&mut events.unread_notifications, false)?;
+
+        let length = self.events.read(event, &self.unread_notifications)?;
+        if self.unread_notifications.load(SeqCst) >= UNREAD_NOTIFICATIONS_MAX {
+            self.read_notifications(setup, false)?;
         }
         Ok(length)
     }
 
     /// Reads the notifications of all received events from the socket, unless more events wait in the ring buffer.
     pub(super) fn drain_notifications(&self, setup: &SetupSocket) -> Result<(), Errno> {
-        let mut events = lock(&self.events);
-        if events.ring.semaphore().value() > 0 {
+        let _turn = self.take_listeners_turn();
+        if self.events.ring.has_chunk() {
             return Ok(());
         }
-        setup.read_notifications(&mut events.unread_notifications, true)
+        self.read_notifications(setup, true)
+    }
+
+    /// Reads the notifications of received events. Waits for those that have not arrived yet if `wait` is set.
+    fn read_notifications(&self, setup: &SetupSocket, wait: bool) -> Result<(), Errno> {
+        // They are claimed first, so that a signal handler never waits for bytes that this call has read.
+        let mut unread = self.unread_notifications.swap(0, SeqCst) as usize;
+        let result = setup.read_notifications(&mut unread, wait);
+        self.unread_notifications.fetch_add(unread as u64, SeqCst);
+        result
     }
 
     /// Notifies the server of the end, and removes its files if it died.
     pub(super) fn close(&self, server_died: bool) {
-        let calls = lock(&self.calls);
-        for ring in [&calls.request, &calls.response, &lock(&self.events).ring] {
-            ring.mark_closed();
+        for end in [&self.requests, &self.replies, &self.events] {
+            end.ring.mark_closed();
         }
         if server_died {
             self.prefixes.iter().for_each(|prefix| Ring::remove_files(prefix));
@@ -182,14 +328,5 @@ impl Rings {
                 let _ignored = std::fs::remove_dir(directory); // it may have other files
             }
         }
-    }
-}
-
-/// Converts a read error to the errno that the client's callers get.
-fn errno_of(error: ReadError) -> Errno {
-    match error {
-        ReadError::TooLong => Errno::ENOBUFS,
-        ReadError::Empty => Errno::EAGAIN,
-        ReadError::Corrupt => Errno::EBADMSG,
     }
 }

@@ -1,6 +1,6 @@
 //! The stream socket of the handshake. It stays open and shows whether the server is connected.
 
-use crate::connection::hung_up;
+use super::socket::Socket;
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use nix::sys::socket::{MsgFlags, Shutdown, recv, send, shutdown};
@@ -29,7 +29,7 @@ const UNCHECKED_MAX: u32 = 64;
 /// The socket, and whether an error showed that the connection is lost.
 #[derive(Debug)]
 pub(super) struct SetupSocket {
-    socket: OwnedFd,
+    socket: Socket,
     lost: AtomicBool,
     /// The clock tick of the last check, and the number of requests sent since.
     checked: AtomicU64,
@@ -44,12 +44,24 @@ fn coarse_time() -> u64 {
 
 impl SetupSocket {
     pub(super) fn new(socket: OwnedFd) -> SetupSocket {
-        SetupSocket { socket, lost: AtomicBool::new(false), checked: AtomicU64::new(0), unchecked: AtomicU32::new(0) }
+        SetupSocket {
+            socket: socket.into(),
+            lost: AtomicBool::new(false),
+            checked: AtomicU64::new(0),
+            unchecked: AtomicU32::new(0),
+        }
     }
 
-    /// Returns `ENOTCONN` if the server closed the connection or died.
+    /// Returns `ENOTCONN` if the server closed the connection or died, and `EBADF` if the program closed the socket.
     pub(super) fn check(&self) -> Result<(), Errno> {
-        if self.is_lost() || hung_up(&self.socket) { Err(self.record_error(Errno::ENOTCONN)) } else { Ok(()) }
+        let mut polled = [PollFd::new(self.socket.as_fd(), PollFlags::empty())];
+        let _ignored = poll(&mut polled, PollTimeout::ZERO); // after an error, the socket counts as open
+
+        match polled[0].revents() {
+            Some(PollFlags::POLLNVAL) => Err(self.record_error(Errno::EBADF)),
+            Some(events) if events.is_empty() && !self.is_lost() => Ok(()),
+            _ => Err(self.record_error(Errno::ENOTCONN)),
+        }
     }
 
     /// Like [`SetupSocket::check`], but polls the socket only once per clock tick or [`UNCHECKED_MAX`] calls.
@@ -95,7 +107,7 @@ impl SetupSocket {
     /// Like [`SetupSocket::wait_until_ready`], until `other` is readable. Still checks this socket for the server's
     /// end.
     pub(super) fn wait_until_readable(&self, other: &OwnedFd, timeout: i32) -> Result<(), Errno> {
-        let polled = [other, &self.socket].map(|fd| PollFd::new(fd.as_fd(), PollFlags::POLLIN));
+        let polled = [other, &*self.socket].map(|fd| PollFd::new(fd.as_fd(), PollFlags::POLLIN));
         self.poll_first(&mut { polled }, timeout)
     }
 
@@ -122,9 +134,11 @@ impl SetupSocket {
             match send(self.fd(), &[0], MsgFlags::MSG_NOSIGNAL) {
                 Ok(_) => return Ok(()),
                 Err(Errno::EINTR) => {}
-                Err(Errno::EAGAIN) => {
-                    self.wait_until_ready(-1, PollFlags::POLLOUT)?;
-                }
+                // The request is on its way, so a signal must not make the caller repeat it.
+                Err(Errno::EAGAIN) => match self.wait_until_ready(-1, PollFlags::POLLOUT) {
+                    Ok(()) | Err(Errno::EAGAIN) => {}
+                    Err(errno) => return Err(errno),
+                },
                 Err(Errno::EPIPE | Errno::ECONNRESET) => return Err(self.record_error(Errno::ENOTCONN)),
                 Err(errno) => return Err(self.record_error(errno)),
             }

@@ -2,27 +2,17 @@
 
 use super::Node;
 use crate::{ffi, node::XmlNode};
-use std::{
-    any::Any,
-    cell::OnceCell,
-    collections::BTreeMap,
-    ffi::c_void,
-    ptr::null_mut,
-    sync::{Mutex, MutexGuard, PoisonError},
-};
+use std::{any::Any, cell::OnceCell, collections::BTreeMap, ffi::c_void, ptr::null_mut};
+use sys_lock::Lock;
 
 type Table = BTreeMap<usize, Box<dyn Any + Send>>;
 
 /// The data, by the address of their documents.
-static TABLE: Mutex<Table> = Mutex::new(BTreeMap::new());
+static TABLE: Lock<Table> = Lock::new(BTreeMap::new());
 
 thread_local! {
     /// The function that libxml2 called for freed nodes before [`drop_data`]. libxml2 has one for each thread.
     static FORMER: OnceCell<ffi::xmlDeregisterNodeFunc> = const { OnceCell::new() };
-}
-
-fn table() -> MutexGuard<'static, Table> {
-    TABLE.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The private field of documents with data. It tells them from later ones at the same address, if another thread freed them.
@@ -49,7 +39,7 @@ impl Node {
         FORMER.with(|former| *former.get_or_init(|| unsafe { ffi::xmlDeregisterNodeDefault(Some(drop_data)) }));
         let document = self.document();
         document.set_private(mark());
-        table().insert(document.as_ptr().addr(), Box::new(data));
+        TABLE.lock().insert(document.as_ptr().addr(), Box::new(data));
     }
 
     /// Takes the data from this node's document. Returns `None` if it has none of this type.
@@ -63,6 +53,7 @@ impl Node {
             return None;
         }
         self.set_private(null_mut());
-        table().remove(&self.as_ptr().addr())
+        // This runs below libxml2, through which nothing may unwind.
+        TABLE.lock_if_intact()?.remove(&self.as_ptr().addr())
     }
 }

@@ -21,6 +21,7 @@ mod patchsets;
 mod schemas;
 mod search;
 
+use capi_ffi::Lock;
 use capi_ffi::pacemaker::c_text;
 use core_types::text::from_bytes;
 use core_xml::Escapes;
@@ -28,7 +29,6 @@ use std::{
     borrow::Cow,
     collections::BTreeSet,
     ffi::{CStr, CString, c_char},
-    sync::{Mutex, PoisonError},
 };
 
 /// A `const char *` argument. Only C callers create one.
@@ -53,8 +53,8 @@ fn decode(text: &CStr) -> Cow<'_, str> {
 
 /// Returns a string that is never freed. Equal texts share one.
 pub(crate) fn constant(text: &str) -> *const c_char {
-    static KNOWN: Mutex<BTreeSet<CString>> = Mutex::new(BTreeSet::new());
-    let (mut known, text) = (KNOWN.lock().unwrap_or_else(PoisonError::into_inner), c_text(text));
+    static KNOWN: Lock<BTreeSet<CString>> = Lock::new(BTreeSet::new());
+    let (mut known, text) = (KNOWN.lock(), c_text(text));
     known.insert(text.clone());
     known.get(&text).map_or(std::ptr::null(), |text| text.as_ptr())
 }

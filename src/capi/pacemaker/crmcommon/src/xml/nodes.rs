@@ -37,9 +37,11 @@ pub(super) fn sorted(top: Node, parent: Option<Node>, is_recursive: bool) -> Opt
 }
 
 functions! {
-    /// Prepares libxml2. Schemas are loaded when they are first needed.
+    /// Prepares libxml2. Finds the release and the schemas, while the program still has its environment and its files.
     export fn crm_xml_init() -> (), or () => {
         live::initialize();
+        let _release = sys_pacemaker_client::nearest_release();
+        super::schemas::load();
     }
 
     /// Frees the schemas. libxml2 stays usable, because other libraries of the program may still need it.

@@ -27,7 +27,8 @@ pub(crate) struct Connection {
     name: CString,
     /// Minimum size of its buffers in bytes.
     least: usize,
-    ipc: RefCell<Option<Ipc>>,
+    /// A call keeps a reference, so that a signal handler may close the connection meanwhile.
+    ipc: RefCell<Option<Rc<Ipc>>>,
     /// The last event or reply. A function that gets it keeps a reference, so that it may make requests.
     text: RefCell<Rc<CString>>,
     flags: Cell<Flags>,
@@ -52,7 +53,7 @@ impl Connection {
 
     pub(crate) fn connect(&self) -> Result<(), Errno> {
         self.close();
-        self.ipc.replace(Some(Ipc::connect(&self.name(), self.least)?));
+        self.ipc.replace(Some(Rc::new(Ipc::connect(&self.name(), self.least)?)));
         Ok(())
     }
 
@@ -60,12 +61,16 @@ impl Connection {
         self.ipc.take();
     }
 
+    fn ipc(&self) -> Option<Rc<Ipc>> {
+        self.ipc.borrow().clone()
+    }
+
     pub(crate) fn is_connected(&self) -> bool {
-        self.ipc.borrow().as_ref().is_some_and(Ipc::is_connected)
+        self.ipc().is_some_and(|ipc| ipc.is_connected())
     }
 
     pub(crate) fn fd(&self) -> Option<RawFd> {
-        self.ipc.borrow().as_ref().map(Ipc::fd)
+        self.ipc().map(|ipc| ipc.fd())
     }
 
     /// Returns the text of the last event or reply.
@@ -90,8 +95,7 @@ impl Connection {
 
     /// Receives an event, and returns its length with the NUL. `EAGAIN` if none waits, `ENOMSG` if the connection is lost.
     pub(crate) fn read(&self) -> Result<usize, Errno> {
-        let mut ipc = self.ipc.borrow_mut();
-        let ipc = ipc.as_mut().ok_or(Errno::ENOMSG)?;
+        let ipc = self.ipc().ok_or(Errno::ENOMSG)?;
         let event = ipc.next_message();
         let _ignored = ipc.drain_notifications(); // the next call finds that the connection is lost
         match event {
@@ -106,8 +110,7 @@ impl Connection {
 
     /// Sends a request, and waits for its reply if the flags say so. Without a timeout, a reply may take forever.
     pub(super) fn send(&self, request: &Document, flags: Flags, timeout: Option<Duration>) -> Result<Sent, Errno> {
-        let mut ipc = self.ipc.borrow_mut();
-        let Some(ipc) = ipc.as_mut().filter(|ipc| ipc.is_connected()) else {
+        let Some(ipc) = self.ipc().filter(|ipc| ipc.is_connected()) else {
             log!(Notice, c"crm_ipc_send", "Can't send {} IPC requests: Connection closed", self.name());
             return Err(Errno::ENOTCONN);
         };
@@ -190,7 +193,7 @@ functions! {
     /// Returns 1 if an event waits, 0 if none does, or a negative errno.
     export fn crm_ipc_ready(connection: Option<&Connection>) -> c_int, or -libc::ENOTCONN => {
         let Some(connection) = connection else { return -libc::ENOTCONN };
-        connection.ipc.borrow().as_ref().map_or(Err(Errno::ENOTCONN), Ipc::has_event).map_or_else(negative, c_int::from)
+        connection.ipc().map_or(Err(Errno::ENOTCONN), |ipc| ipc.has_event()).map_or_else(negative, c_int::from)
     }
 
     /// Receives an event. Returns its length with the NUL, or a negative errno.

@@ -1,35 +1,38 @@
-//! Validates and upgrades CIBs with the installed schemas, which are loaded on first use and compiled once for each thread.
+//! Validates and upgrades CIBs with the installed schemas, which are compiled on first use.
 
 #[cfg(not(pacemaker_3))]
 mod validation;
 
 use super::decode;
+use capi_ffi::Spare;
 use capi_ffi::pacemaker::{functions, log, log_line_of};
 use core_schema::{Acceptance, Line, Schemas};
 use core_types::Level;
 use core_xml::Document;
 use glib_sys::{GFALSE, gboolean};
-use std::{cell::RefCell, ffi::c_int};
+use std::ffi::c_int;
 use sys_xml::{Folder, live::Node};
 
-thread_local! {
-    static SCHEMAS: RefCell<Option<Schemas<Folder>>> = const { RefCell::new(None) };
+static SCHEMAS: Spare<Schemas<Folder>> = Spare::empty();
+
+/// Lists the schemas, unless that has been done.
+pub(super) fn load() {
+    with_schemas(true, |_| ());
 }
 
-/// Frees this thread's schemas.
+/// Frees the schemas.
 pub(super) fn unload() {
-    // The thread's storage is gone if the program calls this while it exits.
-    let _unloaded = SCHEMAS.try_with(RefCell::take);
+    SCHEMAS.take();
 }
 
 /// Calls a function with the schemas. Afterwards, the messages of the validator and the stylesheets go to the log or to standard
 /// error, and all others to the log.
 fn with_schemas<T>(to_log: bool, body: impl FnOnce(&Schemas<Folder>) -> T) -> T {
-    let schemas =
-        SCHEMAS.take().unwrap_or_else(|| Folder::of_host(|reason| log!(Error, c"crm_schema_init", "{reason}")));
+    let open = || Box::new(Folder::of_host(|reason| log!(Error, c"crm_schema_init", "{reason}")));
+    let schemas = SCHEMAS.take().unwrap_or_else(open);
     let result = body(&schemas);
     schemas.take_lines().iter().for_each(|line| report(line, to_log));
-    SCHEMAS.set(Some(schemas));
+    SCHEMAS.put(schemas);
     result
 }
 

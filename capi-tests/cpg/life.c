@@ -1,0 +1,26 @@
+/* The library works in each phase of a process's life. */
+#define LIFE_OF_COROSYNC
+#include "life.h"
+#include <corosync/cpg.h>
+
+static cpg_handle_t handle;
+
+static int life_open(void)
+{
+	int error;
+
+	T_RETRY(error, cpg_initialize(&handle, NULL));
+	return error != CS_OK;
+}
+
+static int life_use(void)
+{
+	unsigned node = 0;
+
+	return cpg_local_get(handle, &node) != CS_OK || node != 1;
+}
+
+static int life_close(void)
+{
+	return cpg_finalize(handle) != CS_OK;
+}
