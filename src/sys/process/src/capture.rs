@@ -41,7 +41,7 @@ impl Capture {
     /// Reads available output without waiting, and closes the pipe at its end or after an error. Returns whether there
     /// may be more.
     pub(crate) fn read(&mut self) -> bool {
-        let mut chunk = [0; CHUNK];
+        let mut chunk = vec![0; CHUNK];
         for _ in 0..CHUNKS_MAX {
             let Some(pipe) = &self.pipe else { return false };
             match nix::unistd::read(pipe, &mut chunk) {

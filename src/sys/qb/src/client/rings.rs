@@ -282,13 +282,13 @@ impl Rings {
     /// Waits for an event, copies it into `event` and returns its length. `EAGAIN` after `timeout` milliseconds (-1: no
     /// limit) or a signal. Its notification may stay on the socket until [`Rings::drain_notifications`].
     pub(super) fn receive_event(&self, setup: &SetupSocket, event: &mut [u8], timeout: i32) -> Result<usize, Errno> {
-        let mut _turn = self.take_listeners_turn();
+        let mut turn = self.take_listeners_turn();
         if !self.events.ring.has_chunk() && !self.await_refill() {
             self.read_notifications(setup, true)?;
             if timeout == 0 || !spin_briefly(|| self.events.ring.has_chunk()) {
-                drop(_turn);
+                drop(turn);
                 setup.wait_until_ready(timeout, PollFlags::POLLIN)?;
-                _turn = self.take_listeners_turn();
+                turn = self.take_listeners_turn();
             }
         }
 
@@ -296,6 +296,7 @@ impl Rings {
         if self.unread_notifications.load(SeqCst) >= UNREAD_NOTIFICATIONS_MAX {
             self.read_notifications(setup, false)?;
         }
+        drop(turn);
         Ok(length)
     }
 
