@@ -111,7 +111,7 @@ fn add_check(collector: &Collector, checked: &Checked) {
         })
     };
     let losses = checked.losses().flat_map(|loss| samples(loss.fault.node(), tally([loss.certainty()].into_iter())));
-    let help = "Whether the recovery from the loss of a node is verified, assumed or broken";
+    let help = "What the tests have found about the recovery from the loss of a node";
     collector.add("node_loss", help, ["node", "certainty"], losses);
 
     let readiness = &checked.readiness;

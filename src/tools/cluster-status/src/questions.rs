@@ -69,8 +69,8 @@ impl Checked {
         let found = |severity| self.findings.iter().filter(|finding| finding.severity == severity).count();
         let verdict = match self.certainty {
             None => return "The check has not ended yet.".to_owned(),
-            Some(Certainty::Verified) => "The cluster survives the loss of any one node".to_owned(),
-            Some(Certainty::Assumed) => "Failover is not verified, only assumed to work".to_owned(),
+            Some(Certainty::NoDefect) => "No defect was found in the failover".to_owned(),
+            Some(Certainty::NotTested) => "Parts of the failover are not tested".to_owned(),
             Some(Certainty::Broken) if fatal.is_empty() => {
                 format!("Failover is not safe because of {}", count(found(Severity::Critical), "critical finding"))
             }

@@ -25,8 +25,8 @@ const ASSUMPTIONS_SHOWN: usize = 5;
 
 fn colour_of(certainty: Certainty) -> &'static str {
     match certainty {
-        Certainty::Verified => GREEN,
-        Certainty::Assumed => YELLOW,
+        Certainty::NoDefect => GREEN,
+        Certainty::NotTested => YELLOW,
         Certainty::Broken => RED,
     }
 }
@@ -191,14 +191,14 @@ impl Terminal {
         lines.add_pieces(&[(checked.certainty.map_or(PLAIN, colour_of), checked.headline())]);
         lines.add_findings_with_ids(&checked.findings);
 
-        // Without any results, one remark says all that is assumed.
+        // Without any results, one remark says all that is not tested.
         let has_results = checked.readiness.nodes().any(|(_, at)| at.is_some());
         lines.section("Losses of nodes");
         for outlook in checked.losses() {
             let certainty = outlook.certainty();
             let text = format!("  {}: {} ", outlook.fault.node(), describe_outlook(outlook));
             lines.add_pieces(&[(PLAIN, &text), (colour_of(certainty), &format!("({})", certainty.name()))]);
-            if has_results && certainty == Certainty::Assumed {
+            if has_results && certainty == Certainty::NotTested {
                 outlook.assumptions.iter().take(ASSUMPTIONS_SHOWN).for_each(|doubt| lines.add(&format!("    {doubt}")));
                 if outlook.assumptions.len() > ASSUMPTIONS_SHOWN {
                     lines.add(&format!("    and {} more", outlook.assumptions.len() - ASSUMPTIONS_SHOWN));
@@ -209,7 +209,7 @@ impl Terminal {
             lines.add_readiness(&checked.readiness);
         }
 
-        lines.section("What has really worked");
+        lines.section("Last runs and fencings");
         for (node, _) in checked.readiness.nodes() {
             describe_proofs(&checked.readiness, node)
                 .iter()
@@ -235,7 +235,7 @@ impl Terminal {
         for (subject, evidence) in verified.readiness.tests(&verified.node) {
             let separator = if evidence.reason.is_empty() { "" } else { ": " };
             lines.add_pieces(&[
-                (colour_of(evidence.certainty), &format!("  {:<10}", evidence.certainty.name())),
+                (colour_of(evidence.certainty), &format!("  {:<17}", evidence.certainty.name())),
                 (PLAIN, &format!("{}{separator}{}", describe_subject(subject, evidence), evidence.reason)),
             ]);
         }

@@ -41,7 +41,7 @@ fn render_reasons(reasons: &[String]) -> Markup {
 fn render_readiness(readiness: &Readiness) -> Markup {
     let render_results = |node: &str| {
         let mut open: Vec<_> =
-            readiness.tests(node).filter(|(_, test)| test.certainty != Certainty::Verified).collect();
+            readiness.tests(node).filter(|(_, test)| test.certainty != Certainty::NoDefect).collect();
         open.sort_by_key(|(_, test)| std::cmp::Reverse(test.certainty));
         let reasons: Vec<String> = open.iter().map(|(subject, test)| format!("{subject}: {}", test.reason)).collect();
 
@@ -75,7 +75,7 @@ pub(crate) fn check(checked: &Checked) -> Markup {
                 td { (render_badge(outlook.certainty().name(), Tone::of_certainty(outlook.certainty()))) }
                 td {
                     (render_text(&describe_outlook(outlook)))
-                    @if outlook.certainty() == Certainty::Assumed { (render_reasons(&outlook.assumptions)) }
+                    @if outlook.certainty() == Certainty::NotTested { (render_reasons(&outlook.assumptions)) }
                 }
             }
         }

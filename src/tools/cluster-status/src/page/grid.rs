@@ -24,8 +24,8 @@ const HORIZONTAL_MAX: usize = 4;
 /// What a cell shows. If several marks apply, the last one wins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Mark {
-    Verified,
-    Assumed,
+    NoDefect,
+    NotTested,
     FailedBefore,
     Broken,
     Started,
@@ -61,8 +61,8 @@ impl Mark {
 
     fn look(self) -> Look {
         let (class, symbol, label) = match self {
-            Mark::Verified => ("good", '✓', "Ready"),
-            Mark::Assumed => ("neutral", '–', "Not verified"),
+            Mark::NoDefect => ("good", '✓', "No defect found"),
+            Mark::NotTested => ("neutral", '–', "Not tested"),
             Mark::Broken => ("bad", '⊘', "Not ready"),
             Mark::FailedBefore => ("warning", '!', "Failed before"),
             Mark::Started => ("active good", '●', "Started"),
@@ -219,12 +219,12 @@ fn add_readiness<'a>(cells: &mut HashMap<(&'a str, &'a str), Cell>, report: &'a 
                 Certainty::Broken => Mark::Broken,
                 // nothing can move there now, whatever its last test has found
                 _ if node.state != "online" => continue,
-                Certainty::Assumed => Mark::Assumed,
-                Certainty::Verified => Mark::Verified,
+                Certainty::NotTested => Mark::NotTested,
+                Certainty::NoDefect => Mark::NoDefect,
             };
 
             let detail = match evidence.at {
-                Some(at) if mark == Mark::Verified => format!("verified {}", time(at)),
+                Some(at) if mark == Mark::NoDefect => format!("tested {}", time(at)),
                 _ => evidence.reason.clone(),
             };
             cells.entry((id, &node.name)).or_default().add(mark, detail);

@@ -28,8 +28,8 @@ impl Tone {
 
     pub(super) fn of_certainty(certainty: Certainty) -> Tone {
         match certainty {
-            Certainty::Verified => Tone::Good,
-            Certainty::Assumed => Tone::Neutral,
+            Certainty::NoDefect => Tone::Good,
+            Certainty::NotTested => Tone::Neutral,
             Certainty::Broken => Tone::Bad,
         }
     }

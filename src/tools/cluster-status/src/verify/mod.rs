@@ -46,7 +46,7 @@ pub(crate) struct Verified {
 impl Verified {
     /// Returns the worst certainty of this node's tests. It is only verified if `check` agrees.
     pub(crate) fn certainty(&self) -> Certainty {
-        let best = if self.objection.is_some() { Certainty::Assumed } else { Certainty::Verified };
+        let best = if self.objection.is_some() { Certainty::NotTested } else { Certainty::NoDefect };
         self.readiness.tests(&self.node).map(|(_, evidence)| evidence.certainty).fold(best, Certainty::max)
     }
 
@@ -107,7 +107,7 @@ fn ask_check(input: Input, surroundings: &Surroundings) -> Option<&'static str> 
     let mut check = Check::new(input, surroundings);
     while check.certainty().is_none() && check.step() {}
     match check.certainty() {
-        Some(Certainty::Verified) => None,
+        Some(Certainty::NoDefect) => None,
         Some(Certainty::Broken) => Some("`cluster-status check` finds that a failover is broken"),
         _ => Some("`cluster-status check` cannot verify every failover"),
     }
@@ -157,7 +157,7 @@ pub(crate) async fn run(input: Input, mut surroundings: Surroundings) -> Result<
 
     let findings = findings.into_iter().map(|finding| surroundings.accepted.apply(finding)).collect();
     let mut verified = Verified { node: name, readiness, findings, objection: None };
-    if verified.certainty() == Certainty::Verified {
+    if verified.certainty() == Certainty::NoDefect {
         verified.objection = match status[node].is_standby() {
             true => Some("it is in standby"),
             false => ask_check(input, &surroundings),

@@ -90,8 +90,8 @@ impl Verified {
         }
 
         let state = match self.certainty() {
-            Certainty::Verified => "is ready to take over",
-            Certainty::Assumed => "has failed no test, but not everything could be verified",
+            Certainty::NoDefect => "is ready to take over",
+            Certainty::NotTested => "has failed no test, but not everything could be verified",
             Certainty::Broken => "is not ready to take over",
         };
         format!("{} {state}: {tally}.", self.node)

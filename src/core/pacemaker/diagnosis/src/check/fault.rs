@@ -127,8 +127,8 @@ impl Outlook {
     pub fn certainty(&self) -> Certainty {
         match (self.is_survived(), self.assumptions.is_empty()) {
             (false, _) => Certainty::Broken,
-            (true, false) => Certainty::Assumed,
-            (true, true) => Certainty::Verified,
+            (true, false) => Certainty::NotTested,
+            (true, true) => Certainty::NoDefect,
         }
     }
 

@@ -234,7 +234,7 @@ impl Check {
         }
 
         let losses = self.outlooks.iter().filter(|outlook| matches!(outlook.fault, Fault::Loss { .. }));
-        Some(losses.map(Outlook::certainty).max().unwrap_or(Certainty::Assumed))
+        Some(losses.map(Outlook::certainty).max().unwrap_or(Certainty::NotTested))
     }
 
     /// Returns what `verify` has found on each node.

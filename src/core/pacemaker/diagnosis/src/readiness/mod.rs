@@ -17,26 +17,30 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use subjects::{SBD_KEY, agent_name, candidates, devices, epoch_of, is_sbd_agent, key_of, targets_of};
 
-/// How well something is known to work, from the best to the worst.
+/// What the tests have found, from the best to the worst. None of these promises that a failover works.
+///
+/// Reports keep the names of earlier releases, so that defects reach all nodes during an upgrade.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Certainty {
-    /// It has really worked, and its tests have passed.
-    Verified,
-    /// Nothing speaks against it, but a test or the proof is missing.
-    Assumed,
+    /// Its tests have passed.
+    #[serde(rename = "verified")]
+    NoDefect,
+    /// A test is missing, or could not tell.
+    #[serde(rename = "assumed")]
+    NotTested,
     /// It is known to fail.
     Broken,
 }
 
 impl Certainty {
     /// All values, from the best to the worst.
-    pub const ALL: [Certainty; 3] = [Certainty::Verified, Certainty::Assumed, Certainty::Broken];
+    pub const ALL: [Certainty; 3] = [Certainty::NoDefect, Certainty::NotTested, Certainty::Broken];
 
     /// Returns the name in lower case.
     #[must_use]
     pub fn name(self) -> &'static str {
-        ["verified", "assumed", "broken"][self as usize]
+        ["no defect found", "not tested", "broken"][self as usize]
     }
 }
 
@@ -58,8 +62,8 @@ pub struct Evidence {
 impl Evidence {
     /// Makes it assumed if it is verified.
     fn weaken(&mut self, reason: String) {
-        if self.certainty == Certainty::Verified {
-            self.certainty = Certainty::Assumed;
+        if self.certainty == Certainty::NoDefect {
+            self.certainty = Certainty::NotTested;
             self.reason = reason;
         }
     }
@@ -113,13 +117,13 @@ pub struct Readiness {
 fn look_up(status: &Status, report: &NodeReport, key: &str, has_secret: bool) -> Evidence {
     let found = report.results.get(key);
     let Tested { certainty, reason, is_fatal } = match found {
-        None => Tested::assumed("verify has not tested its current configuration"),
-        Some(tested) if tested.certainty != Certainty::Verified => tested.clone(),
+        None => Tested::untested("verify has not tested its current configuration"),
+        Some(tested) if tested.certainty != Certainty::NoDefect => tested.clone(),
         Some(_) if report.is_expired(status.input.now.timestamp()) => {
-            Tested::assumed("its test is more than a day old")
+            Tested::untested("its test is more than a day old")
         }
         Some(_) if has_secret && report.epoch != epoch_of(status) => {
-            Tested::assumed("the configuration has changed since its test, perhaps also its secret")
+            Tested::untested("the configuration has changed since its test, perhaps also its secret")
         }
         Some(_) => Tested::PASSED,
     };
@@ -138,7 +142,7 @@ impl Reports<'_> {
         let status = self.status;
         let Some(report) = self.by_node.get(&node) else {
             let reason = not_run_on(&status[node].name);
-            return Evidence { certainty: Certainty::Assumed, reason, at: None, worked_at: None, is_fatal: false };
+            return Evidence { certainty: Certainty::NotTested, reason, at: None, worked_at: None, is_fatal: false };
         };
         let has_secret = status.parameters(rsc, Some(node)).iter().any(|(name, value)| is_sensitive(name, value));
         look_up(status, report, &key_of(status, rsc, node, target), has_secret)
@@ -253,7 +257,7 @@ impl Readiness {
                 if status[status.resources.top_level(*rsc)].is(RscFlags::PROMOTABLE) {
                     // What is broken is reported once, for the start.
                     let mut promotion = reports.of_role(*rsc, node, Role::Promoted);
-                    promotion.certainty = promotion.certainty.min(Certainty::Assumed);
+                    promotion.certainty = promotion.certainty.min(Certainty::NotTested);
                     tests.insert(Subject::Promotion(id.clone()), promotion);
                 }
             }
@@ -343,7 +347,7 @@ impl Readiness {
             return Some(not_run_on(node));
         }
         match self.get(subject, node) {
-            Some(Evidence { certainty: Certainty::Verified, .. }) => None,
+            Some(Evidence { certainty: Certainty::NoDefect, .. }) => None,
             Some(evidence) => Some(format!("{subject} on {node}: {}", evidence.reason)),
             None => Some(format!("{subject} was not tested on {node}")),
         }
@@ -389,7 +393,7 @@ impl Readiness {
 
         for (subject, evidence) in self.nodes.values_mut().flat_map(|node| &mut node.tests) {
             if excused.get(subject) == Some(&evidence.reason) {
-                evidence.certainty = Certainty::Assumed;
+                evidence.certainty = Certainty::NotTested;
                 evidence.reason += ALSO_WHERE_ACTIVE;
             }
         }

@@ -38,18 +38,18 @@ pub(crate) struct Tested {
 }
 
 impl Tested {
-    pub(crate) const PASSED: Tested = Tested { certainty: Certainty::Verified, reason: String::new(), is_fatal: false };
+    pub(crate) const PASSED: Tested = Tested { certainty: Certainty::NoDefect, reason: String::new(), is_fatal: false };
 
-    pub(crate) fn assumed(reason: impl Into<String>) -> Tested {
+    pub(crate) fn untested(reason: impl Into<String>) -> Tested {
         Tested {
-            certainty: Certainty::Assumed,
+            certainty: Certainty::NotTested,
             reason: reason.into().chars().take(REASON_MAX).collect(),
             is_fatal: false,
         }
     }
 
     pub(crate) fn broken(reason: impl Into<String>) -> Tested {
-        Tested { certainty: Certainty::Broken, ..Tested::assumed(reason) }
+        Tested { certainty: Certainty::Broken, ..Tested::untested(reason) }
     }
 }
 

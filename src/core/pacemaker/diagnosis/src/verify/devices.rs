@@ -80,7 +80,7 @@ impl Device<'_> {
         let Site { status, host, .. } = self.site;
         // Some devices allow only one session, and real fencing needs it.
         if host.is_fencing() {
-            return Err(Tested::assumed("it was not queried, because the fencer was busy"));
+            return Err(Tested::untested("it was not queried, because the fencer was busy"));
         }
 
         let input = agent.input(|name| host.secret(&agent.device, name)).map_err(|_| Tested::broken(NO_SECRET))?;
@@ -103,7 +103,7 @@ impl Device<'_> {
         let Some(agent) =
             agent.filter(|agent| agent.action() == action || (target.is_none() && agent.action() != "metadata"))
         else {
-            return Err(Tested::assumed(format!(
+            return Err(Tested::untested(format!(
                 "it was not queried, because its parameters change the action {action}"
             )));
         };
@@ -156,7 +156,7 @@ impl Device<'_> {
         if !self.has_action("status") || self.query.is_plugin() {
             return match self.is_listed(name) {
                 Some(true) => Ok(()),
-                _ => Err(Tested::assumed("its agent cannot report the status of a node")),
+                _ => Err(Tested::untested("its agent cannot report the status of a node")),
             };
         }
 
@@ -166,7 +166,7 @@ impl Device<'_> {
             IS_OFF if node.online && !node.is_unclean() => {
                 Err(Tested::broken(format!("the device reports that {name} is off, so it would switch something else")))
             }
-            IS_OFF => Err(Tested::assumed(format!("{name} was off"))),
+            IS_OFF => Err(Tested::untested(format!("{name} was off"))),
             _ => Err(self.failure(&format!("the device cannot report the status of {name}"), &reply)),
         }
     }

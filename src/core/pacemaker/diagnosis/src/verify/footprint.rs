@@ -268,10 +268,10 @@ impl Footprint {
     /// Tests that the files are usable and the ports are free.
     pub(super) fn test(&self, site: Site<'_>) -> Result<(), Tested> {
         if let Some(doubt) = &self.doubt {
-            return Err(Tested::assumed(doubt));
+            return Err(Tested::untested(doubt));
         }
         needs::test_ports(site, &self.ports.iter().map(String::as_str).collect::<Vec<_>>())
-            .map_err(|_| Tested::assumed("another process listens on a port that its configuration names"))
+            .map_err(|_| Tested::untested("another process listens on a port that its configuration names"))
     }
 
     pub(super) fn last_edit(&self) -> Option<i64> {

@@ -206,7 +206,7 @@ impl Memory {
         if *proof.network.get_or_insert_with(|| digest.clone()) == digest {
             return Ok(());
         }
-        Err(Tested::assumed("the node's firewall, routes or network settings have changed since it last worked"))
+        Err(Tested::untested("the node's firewall, routes or network settings have changed since it last worked"))
     }
 
     /// Tests that the files are as they were at the proof with this key, if there is one.
@@ -221,7 +221,7 @@ impl Memory {
         if proof.files == Some(footprint.digest()) {
             return Ok(());
         }
-        Err(Tested::assumed(format!("{} has changed since it last worked", touched.unwrap_or("one of its files"))))
+        Err(Tested::untested(format!("{} has changed since it last worked", touched.unwrap_or("one of its files"))))
     }
 }
 

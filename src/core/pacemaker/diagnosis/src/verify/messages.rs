@@ -20,9 +20,9 @@ pub(super) fn without_reply(cause: NoReply, query: &Query) -> Tested {
         NoReply::Missing => Tested::broken(format!("the agent {agent} is not installed")),
         NoReply::NotExecutable => Tested::broken(format!("the agent {agent} cannot be executed")),
         NoReply::Timeout => Tested::broken(format!("the agent {agent} timed out after {} s", query.timeout.as_secs())),
-        NoReply::NoSandbox => Tested::assumed("it was not validated, because this host cannot provide a sandbox"),
-        NoReply::Refused => Tested::assumed(CONFINED),
-        NoReply::NotStarted => Tested::assumed("verify ran out of time or processes"),
+        NoReply::NoSandbox => Tested::untested("it was not validated, because this host cannot provide a sandbox"),
+        NoReply::Refused => Tested::untested(CONFINED),
+        NoReply::NotStarted => Tested::untested("verify ran out of time or processes"),
     }
 }
 

@@ -38,7 +38,7 @@ pub(super) fn test(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut
             Some(_) if site.fails("test", &["-L", get("link", "")]) => {
                 Err(Tested::broken("a file is in the place of its link"))
             }
-            Some(_) => Err(Tested::assumed("its link exists already")),
+            Some(_) => Err(Tested::untested("its link exists already")),
             None => Ok(()),
         },
         "Filesystem" => {
@@ -52,7 +52,7 @@ pub(super) fn test(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut
             }
             let directory = get("directory", "");
             if site.fails("test", &["-d", directory]) && !site.fails("stat", &["--", directory]) {
-                return Err(Tested::assumed("its mount point is not a directory"));
+                return Err(Tested::untested("its mount point is not a directory"));
             }
             test_driver(site, get("fstype", ""))?;
             let device = get("device", "");
@@ -111,7 +111,7 @@ fn test_carrier(site: Site<'_>, address: &str, interface: &str) -> Result<(), Te
         // Nothing fails, so the cluster tries no other node.
         Err(Tested { is_fatal: true, ..Tested::broken("its network interface has no carrier") })
     } else if links.is_empty() || !links.iter().all(|link| link.contains("LOWER_UP")) {
-        Err(Tested::assumed("its network interface is not known to be connected"))
+        Err(Tested::untested("its network interface is not known to be connected"))
     } else {
         Ok(())
     }
@@ -130,12 +130,12 @@ fn test_apache(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, configuration: &
 
     match site.host.run(&query) {
         Ok(reply) if reply.code == 0 => Ok(()),
-        Ok(reply) if is_due_to_sandbox("apache", &reply) => Err(Tested::assumed(CONFINED)),
+        Ok(reply) if is_due_to_sandbox("apache", &reply) => Err(Tested::untested(CONFINED)),
         Ok(reply) if reply.code == 1 && !reply.stderr.contains("Could not open configuration file") => {
             let failure = Tested::broken(explain("Apache rejects its configuration", &reply, &parameters, None));
             Err(absent.judge(rsc, failure, &reply.stderr, &reply.stderr))
         }
-        _ => Err(Tested::assumed("Apache could not test its configuration")),
+        _ => Err(Tested::untested("Apache could not test its configuration")),
     }
 }
 
@@ -168,7 +168,7 @@ fn test_device(site: Site<'_>, device: &str, kind: &str) -> Result<(), Tested> {
     ];
     let missing = || Tested::broken("its device does not exist");
     let ask = |program, arguments: &[&str]| {
-        site.run_tool(program, arguments).ok_or_else(|| Tested::assumed("its device could not be read"))
+        site.run_tool(program, arguments).ok_or_else(|| Tested::untested("its device could not be read"))
     };
 
     if let Some((tag, name)) = TAGS.iter().find_map(|(prefix, tag)| Some((tag, device.strip_prefix(prefix)?))) {
@@ -179,21 +179,21 @@ fn test_device(site: Site<'_>, device: &str, kind: &str) -> Result<(), Tested> {
         return Ok(());
     }
     if !device.starts_with('/') || device.starts_with("//") {
-        return Err(Tested::assumed("only a mount would show that its source is available"));
+        return Err(Tested::untested("only a mount would show that its source is available"));
     }
     if ask("test", &["-e", device])?.code != 0 {
         return Err(missing());
     }
     // While a secondary is open, DRBD refuses to promote its peer.
     if ask("realpath", &[device])?.stdout.starts_with("/dev/drbd") {
-        return Err(Tested::assumed("it cannot be verified while DRBD is not promoted on that node"));
+        return Err(Tested::untested("it cannot be verified while DRBD is not promoted on that node"));
     }
     if kind == "none" || ask("test", &["-d", device])?.code == 0 {
         return Ok(());
     }
 
     if ask("blockdev", &["--getro", device])?.stdout.trim() == "1" {
-        return Err(Tested::assumed("its device is read-only"));
+        return Err(Tested::untested("its device is read-only"));
     }
 
     let signature = ask("blkid", &["--probe", "--output", "value", "--match-tag", "TYPE", device])?;
@@ -201,7 +201,7 @@ fn test_device(site: Site<'_>, device: &str, kind: &str) -> Result<(), Tested> {
     match signature.code {
         0 if ["", "auto", found].contains(&kind) || (kind == "ext4" && found.starts_with("ext")) => Ok(()),
         0 | NO_SIGNATURE => Err(Tested::broken("its device has no readable file system of its fstype")),
-        _ => Err(Tested::assumed("its device could not be read")),
+        _ => Err(Tested::untested("its device could not be read")),
     }
 }
 
@@ -257,7 +257,7 @@ pub(super) fn test_ports(site: Site<'_>, ports: &[&str]) -> Result<(), Tested> {
         if address.bytes().all(|digit| digit == b'0') {
             return Err(Tested::broken(PORT_IN_USE));
         }
-        result = Err(Tested::assumed(format!("{PORT_IN_USE}, but perhaps on another address")));
+        result = Err(Tested::untested(format!("{PORT_IN_USE}, but perhaps on another address")));
     }
     result
 }

@@ -133,7 +133,7 @@ fn test_sbd(site: Site<'_>, needs_disks: bool, report: &mut NodeReport) -> Teste
     } else if !site.host.has_sbd() {
         Tested::broken("sbd does not run, so the node would not reset itself")
     } else if watchdog == "/dev/null" || site.fails("test", &["-c", &watchdog]) {
-        Tested::assumed("sbd has no watchdog device, so a node that hangs may not reset")
+        Tested::untested("sbd has no watchdog device, so a node that hangs may not reset")
     } else {
         Tested::PASSED
     }

@@ -35,13 +35,13 @@ pub(super) fn test(site: Site<'_>, memory: &mut Memory, report: &mut NodeReport)
     let absent = Absent::find(site);
     for (rsc, _) in candidates(status).into_iter().filter(|(_, nodes)| nodes.contains(&node)) {
         let tested = if status.resources.is_disabled(rsc) {
-            Tested::assumed("it was disabled, and therefore not tested")
+            Tested::untested("it was disabled, and therefore not tested")
         } else if !status[rsc].is(RscFlags::MANAGED) || status[node].maintenance {
-            Tested::assumed("it was unmanaged or in maintenance, and therefore not tested")
+            Tested::untested("it was unmanaged or in maintenance, and therefore not tested")
         } else if local_instance(site, rsc).is_some_and(|own| status[own].pending.is_some()) {
-            Tested::assumed("it had a pending operation, and was therefore not tested")
+            Tested::untested("it had a pending operation, and was therefore not tested")
         } else if status[rsc].is_connection {
-            Tested::assumed("a test would disturb the connection to the remote node")
+            Tested::untested("a test would disturb the connection to the remote node")
         } else {
             let tested = test_primitive(site, rsc, &absent, memory, report);
             excuse_if_active(site, rsc, tested, memory, report)
@@ -60,12 +60,12 @@ fn excuse_if_active(site: Site<'_>, rsc: RscId, tested: Tested, memory: &Memory,
     // Some validations are stricter than the start, or need what the sandbox withholds.
     let id = &status.resources.definition(rsc).id;
     if tested.reason.starts_with(INVALID) && !memory.has_ever_passed(id) {
-        return Tested::assumed(tested.reason + ALSO_WHERE_ACTIVE);
+        return Tested::untested(tested.reason + ALSO_WHERE_ACTIVE);
     }
 
     let text = format!("{id} runs, but fails a test: {}", tested.reason);
     report.warnings.push(warning(id, text, repair_advice(id, &status[node].name)));
-    Tested::assumed(format!("it runs, but {}", tested.reason))
+    Tested::untested(format!("it runs, but {}", tested.reason))
 }
 
 fn test_primitive(
@@ -95,7 +95,7 @@ fn test_primitive(
     if class != Class::Ocf {
         return match site.fails("test", &["-x", &path]) {
             true => Tested::broken(format!("the agent {agent} cannot be executed")),
-            false => Tested::assumed("its agent is installed, but has no validation"),
+            false => Tested::untested("its agent is installed, but has no validation"),
         };
     }
     let validated = validate(site, rsc, absent);
@@ -219,13 +219,13 @@ fn validate(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Tested {
     let is_unspecific = [ocf::OK, ocf::UNKNOWN_ERROR, ocf::INVALID_PARAMETER].contains(&reply.code);
     let is_damaged = reply.code != ocf::OK && description == Some(&AgentDescription::default());
     if reply.code == ocf::UNIMPLEMENTED || (!is_offered && is_unspecific && !is_damaged) {
-        return Tested::assumed("its agent is installed, but has no validation");
+        return Tested::untested("its agent is installed, but has no validation");
     }
     if reply.code == ocf::OK {
         return Tested::PASSED;
     }
     if is_due_to_sandbox(agent_name(status, rsc), &reply) {
-        return Tested::assumed(CONFINED);
+        return Tested::untested(CONFINED);
     }
 
     let summary = format!("{INVALID} ({})", ocf::describe(reply.code));
@@ -250,7 +250,7 @@ fn test_unit(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut NodeR
     let properties = "--property=LoadState,UnitFileState,ExecStart,RootDirectory,RootImage";
     let Some(reply) = site.run_tool("systemctl", &["show", properties, "--", &unit]).filter(|reply| reply.code == 0)
     else {
-        return Tested::assumed("systemd did not answer");
+        return Tested::untested("systemd did not answer");
     };
     let get = |name: &str| {
         reply.stdout.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix('=')).unwrap_or_default()
@@ -277,5 +277,5 @@ fn test_unit(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut NodeR
             program,
         );
     }
-    Tested::assumed("its unit is installed, but systemd cannot validate the service")
+    Tested::untested("its unit is installed, but systemd cannot validate the service")
 }

@@ -177,10 +177,10 @@ impl<'a> Absent<'a> {
         match self.providers.iter().find(explains) {
             Some((provider, _)) if local_instance(self.site, rsc).is_none() => {
                 let provider = &status.resources.definition(*provider).id;
-                Tested::assumed(format!("it depends on {provider}, so only a real start tests it"))
+                Tested::untested(format!("it depends on {provider}, so only a real start tests it"))
             }
             None if !paths_in(&text).any(|path| is_below(path, &self.site.mounts.hidden)) => failure,
-            _ => Tested::assumed("its validation needs shared storage, which the sandbox hides"),
+            _ => Tested::untested("its validation needs shared storage, which the sandbox hides"),
         }
     }
 }

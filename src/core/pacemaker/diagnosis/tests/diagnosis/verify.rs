@@ -7,7 +7,7 @@ use crate::{
 };
 use core_agents::{AgentDescription, ExecStatus, Outcome};
 use core_diagnosis::{
-    Certainty::{Assumed, Broken, Verified},
+    Certainty::{Broken, NoDefect, NotTested},
     Check, NodeReport, Readiness, Sbd, Severity, Surroundings,
     verify::{FileState, Host, Memory, NoReply, Query, Reply, verify},
 };
@@ -181,13 +181,13 @@ fn only_recent_tests_of_the_same_parameters_verify_a_loss() {
     let cib = shop_with(&[("ip", "board")]).running();
     let (mut surroundings, _) = verify_all(&cib, &[]);
     let certainty = |cib: &Document| check_cib(cib, &surroundings).certainty();
-    assert_eq!(certainty(&cib), Some(Verified));
-    assert_eq!(certainty(&edited(&cib, "board", "other")), Some(Assumed));
+    assert_eq!(certainty(&cib), Some(NoDefect));
+    assert_eq!(certainty(&edited(&cib, "board", "other")), Some(NotTested));
     // the secret of web may have changed
-    assert_eq!(certainty(&edited(&cib, "<cib ", "<cib admin_epoch='7' ")), Some(Assumed));
+    assert_eq!(certainty(&edited(&cib, "<cib ", "<cib admin_epoch='7' ")), Some(NotTested));
 
     let later = Readiness::read(&Status::read(input_at(&cib, 90_000)), &surroundings);
-    assert_eq!(later.of("db", "n2").map(|own| (own.certainty, own.at)), Some((Assumed, Some(1000))));
+    assert_eq!(later.of("db", "n2").map(|own| (own.certainty, own.at)), Some((NotTested, Some(1000))));
     surroundings.reports.remove("n2");
     assert_eq!(check_cib(&cib, &surroundings).outlooks()[0].assumptions, ["verify has not run on n2"]);
 }
@@ -208,7 +208,7 @@ fn a_failed_validation_sends_a_resource_to_the_next_node_unless_it_is_fatal() {
     assert_eq!(on_n2(&setup, 3).severity(), Severity::Ok);
     assert_eq!(on_n2(&setup, 2).severity(), Severity::Warning);
     let too_strict = check(&setup, &[(&["INSTANCE=db"], 2, "")]);
-    assert_eq!((too_strict.certainty(), too_strict.severity()), (Some(Assumed), Severity::Ok));
+    assert_eq!((too_strict.certainty(), too_strict.severity()), (Some(NotTested), Severity::Ok));
 
     let stubborn = Setup { resources: setup.resources.replace("value='3'", "value='0'"), ..setup };
     assert_eq!(on_n2(&stubborn, 5).certainty(), Some(Broken));
@@ -218,14 +218,14 @@ fn a_failed_validation_sends_a_resource_to_the_next_node_unless_it_is_fatal() {
 fn one_peer_must_reach_the_device_and_find_the_target_on() {
     let setup = shop_with(&[]);
     let cut_off: [Rule<'_>; 2] = [(&["n2:", "action=monitor"], 1, ""), (&["n3:", "action=monitor"], 1, "")];
-    assert_eq!(check(&setup, &cut_off[..1]).certainty(), Some(Verified));
+    assert_eq!(check(&setup, &cut_off[..1]).certainty(), Some(NoDefect));
     assert!(
         found(&check(&setup, &cut_off), "node-loss")[0].ends_with("(power on n2 and n3: the device's monitor fails)")
     );
 
     let wrong_plug = check(&setup, &[(&["nodename=n3", "action=status"], 2, "")]);
     assert!(found(&wrong_plug, "unfenceable")[0].contains("reports that n3 is off"));
-    assert_eq!(check(&setup, &[(&["action=metadata"], 0, "<resource-agent/>")]).certainty(), Some(Assumed));
+    assert_eq!(check(&setup, &[(&["action=metadata"], 0, "<resource-agent/>")]).certainty(), Some(NotTested));
 }
 
 #[test]
@@ -263,10 +263,10 @@ fn only_a_failure_that_absent_storage_explains_is_excused() {
     let resources = format!("<group id='g'>{fs}{}</group>", primitive("db", ""));
     let setup = Setup { resources, constraints: location("home", "g", "n1", "9"), ..shop_with(&[]) };
     for (output, expected) in [
-        ("ocf-exit-reason:/srv/db/conf does not exist", Assumed),
-        ("ocf-exit-reason:/etc/link does not exist", Assumed),
-        ("cannot open \"/srv/log\"\nocf-exit-reason:/etc/conf is wrong", Assumed),
-        ("ocf-exit-reason:no data", Assumed),
+        ("ocf-exit-reason:/srv/db/conf does not exist", NotTested),
+        ("ocf-exit-reason:/etc/link does not exist", NotTested),
+        ("cannot open \"/srv/log\"\nocf-exit-reason:/etc/conf is wrong", NotTested),
+        ("ocf-exit-reason:no data", NotTested),
         ("ocf-exit-reason:/srv2/conf does not exist", Broken),
         ("cat: /srv/version\nocf-exit-reason:Setup problem: couldn't find command: psql", Broken),
     ] {
@@ -298,8 +298,8 @@ fn a_unit_must_be_installed_and_not_enabled() {
 
 #[test]
 fn fencing_by_sbd_needs_sbd_on_the_target() {
-    assert_eq!(check(&Setup::shop(), &[]).certainty(), Some(Verified));
-    assert_eq!(check(&Setup::shop(), &[(&["n1: test -c /dev/watchdog"], 1, "")]).certainty(), Some(Assumed));
+    assert_eq!(check(&Setup::shop(), &[]).certainty(), Some(NoDefect));
+    assert_eq!(check(&Setup::shop(), &[(&["n1: test -c /dev/watchdog"], 1, "")]).certainty(), Some(NotTested));
     assert_eq!(check(&Setup::shop(), &[(&["n1: no sbd"], 0, "")]).certainty(), Some(Broken));
 }
 
@@ -338,7 +338,7 @@ fn settings_keys_agents_and_versions_are_compared() {
             "The resource agent test:Agent differs between nodes: one on n1 and n3; one on n2",
         ]
     );
-    assert_eq!(check.certainty(), Some(Assumed));
+    assert_eq!(check.certainty(), Some(NotTested));
 }
 
 #[test]
@@ -347,8 +347,8 @@ fn a_failed_fencing_counts_until_a_device_succeeds() {
     let entry = |state, time, delegate| fencing("n1", state, time, delegate);
     let certainty = |fencing| check_cib(&cib, &Surroundings { fencing, ..verify_all(&cib, &[]).0 }).certainty();
     assert_eq!(certainty(vec![entry(State::Failed, 900, "n2"), entry(State::Done, 950, "a human")]), Some(Broken));
-    assert_eq!(certainty(vec![entry(State::Failed, 900, "n2"), entry(State::Done, 950, "n2")]), Some(Verified));
-    assert_eq!(certainty(vec![entry(State::Failed, -900_000, "n2")]), Some(Assumed));
+    assert_eq!(certainty(vec![entry(State::Failed, 900, "n2"), entry(State::Done, 950, "n2")]), Some(NoDefect));
+    assert_eq!(certainty(vec![entry(State::Failed, -900_000, "n2")]), Some(NotTested));
 }
 
 #[test]
@@ -374,7 +374,7 @@ fn a_running_resource_is_not_broken_but_a_new_failure_is_a_warning() {
 
     hosts.verify(&cib, &[]);
     let check = hosts.check(&cib, &failing);
-    assert_eq!(["n1", "n2"].map(|node| check.readiness().of("db", node).unwrap().certainty), [Assumed, Broken]);
+    assert_eq!(["n1", "n2"].map(|node| check.readiness().of("db", node).unwrap().certainty), [NotTested, Broken]);
     assert_eq!(found(&check, "host-setting"), ["On n1, db runs, but fails a test: validation fails (not configured)"]);
 }
 
@@ -385,10 +385,10 @@ fn what_a_validation_leaves_out_is_tested() {
         let setup = Setup { resources, constraints: location("home", "app", "n1", "9"), ..shop_with(&[]) };
         check(&setup, &[rule]).readiness().of("app", "n2").expect("a candidate").certainty
     };
-    assert_eq!(on_n2("IPaddr2", (&["link show dev eth1"], 0, "<UP,LOWER_UP>")), Verified);
+    assert_eq!(on_n2("IPaddr2", (&["link show dev eth1"], 0, "<UP,LOWER_UP>")), NoDefect);
     assert_eq!(on_n2("IPaddr2", (&["link show dev eth1"], 0, "<NO-CARRIER,UP>")), Broken);
-    assert_eq!(on_n2("IPaddr2", (&["link show dev eth1"], 0, "<BROADCAST>")), Assumed);
-    assert_eq!(on_n2("apache", (&["-t -f"], 0, "Syntax OK")), Verified);
+    assert_eq!(on_n2("IPaddr2", (&["link show dev eth1"], 0, "<BROADCAST>")), NotTested);
+    assert_eq!(on_n2("apache", (&["-t -f"], 0, "Syntax OK")), NoDefect);
     assert_eq!(on_n2("apache", (&["-t -f"], 1, "Invalid command 'RewriteEngine'")), Broken);
 }
 

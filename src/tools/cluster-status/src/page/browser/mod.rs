@@ -63,13 +63,13 @@ fn a_pair_shows_roles_and_follows_a_failure() {
     assert_eq!(site.browser.texts("nav [aria-current]"), ["Check"]);
     assert_eq!(site.browser.texts(".headline .bad").len(), 1);
     assert_eq!(site.browser.texts("#readiness .bad"), ["1 broken"]);
-    assert_eq!(site.browser.texts("#simulated-faults .badge")[..2], ["broken", "verified"]);
+    assert_eq!(site.browser.texts("#simulated-faults .badge")[..2], ["broken", "no defect found"]);
 
     site.inspect("pair", "/");
     assert_eq!(site.row("db"), ["★Promoted", "○Unpromoted"]);
     assert_eq!(site.row("web"), ["●Started", "⊘Not ready"]);
-    assert_eq!(site.row("vip"), ["●Started", "✓Ready"]);
-    assert_eq!(site.row("reports"), ["Disabled", "–Not verified", "–Not verified"]);
+    assert_eq!(site.row("vip"), ["●Started", "✓No defect found"]);
+    assert_eq!(site.row("reports"), ["Disabled", "–Not tested", "–Not tested"]);
     assert_eq!(site.browser.texts(".network path"), ["Link 0 to elm: connected", "Link 1 to elm: lossy"]);
 
     site.views.send_replace(scenes::pair(&["web_monitor_10000@ash=1"]).into());
@@ -88,7 +88,7 @@ fn a_large_cluster_shows_problems_first_and_keeps_the_readers_place() {
     let mut site = Site::start(scenes::large());
     site.inspect("large-check", "/check");
     site.inspect("large", "/");
-    assert_eq!(site.row("vip")[11..], ["✓Ready", "–Not verified", "–Not verified", "–Not verified", ""]);
+    assert_eq!(site.row("vip")[11..], ["✓No defect found", "–Not tested", "–Not tested", "–Not tested", ""]);
     let browser = &mut site.browser;
     assert_eq!(browser.texts("#grid td").len(), 16 * 500);
     assert!(browser.texts("#grid tr.down").len() > 30);
