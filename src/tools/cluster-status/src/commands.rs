@@ -7,7 +7,7 @@ use crate::{
     incidents::Listing,
     journal::StoredJournal,
     json, preflight,
-    questions::{self, Progress},
+    questions::{self, Checked, Progress},
     report, surroundings,
     terminal::Terminal,
     verify,
@@ -102,7 +102,7 @@ pub(crate) async fn answer(
     match question {
         Question::Check { file } => {
             let (input, surroundings) = read_cluster(upgrader, file.as_deref()).await?;
-            let checked = questions::check(input, &surroundings, "Simulating faults", progress);
+            let checked = Checked::of(&questions::check(input, &surroundings, "Simulating faults", progress));
             let text = if is_json { json::line(&json::check(&checked)) } else { terminal.check(&checked) };
             Ok((text, checked.severity().code()))
         }

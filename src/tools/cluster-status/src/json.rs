@@ -76,6 +76,7 @@ pub(crate) fn state(report: &Report) -> Value {
     let verdict = json!({
         "verdict": report.verdict.severity().name(),
         "findings": list(&report.verdict.findings, finding),
+        "gaps": report.verdict.gaps,
         "corosync": corosync,
     });
     if report.problem.is_some() {
@@ -224,8 +225,10 @@ fn disruption(own: &Disruption) -> Value {
     )
 }
 
-pub(crate) fn preview(Previewed { preview, worse, better, caveat }: &Previewed) -> Value {
+pub(crate) fn preview(Previewed { preview, verdict, worse, better, caveat }: &Previewed) -> Value {
     json!({
+        "verdict": verdict.severity().name(),
+        "findings": list(&verdict.findings, finding),
         "changes": list(&preview.edits, edit),
         "disruptions": list(&preview.disruptions, disruption),
         "pending": list(&preview.pending, disruption),

@@ -93,7 +93,7 @@ async fn run(arguments: &Arguments) -> Result<u8, String> {
     if !arguments.serve && !arguments.follow {
         let report = watcher::report_once(&upgrader, &arguments.journal).await;
         if arguments.plugin && !arguments.json {
-            sys_os::print(Terminal::plugin_line(&report));
+            sys_os::print(Terminal::plugin_line(&report.verdict));
         }
         sys_os::print(if arguments.json { json::line(&json::state(&report)) } else { terminal.overview(&report) });
         return Ok(if arguments.plugin { report.verdict.severity().code() } else { report.problem.is_some().into() });

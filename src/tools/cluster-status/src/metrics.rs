@@ -76,7 +76,8 @@ pub(crate) fn metrics(
     let collector = Collector::default();
     let is_up = report.problem.is_none();
     add_scrape_metrics(&collector, report, disks);
-    let help = "The verdict on the cluster: 0 is well, 1 a warning, 2 critical, 3 unknown";
+    let help =
+        "The verdict on the cluster: 0 is well, 1 a warning, 2 critical, 3 unknown. It covers only this node's links";
     collector.add_one("verdict", help, f64::from(report.verdict.severity().code()));
     if let Some(checked) = checked.filter(|_| is_up) {
         add_check(&collector, checked);

@@ -6,8 +6,8 @@ use crate::{
     verify::output::{describe_tally, tally},
 };
 use core_diagnosis::{
-    Certainty, Check, Fault, Finding, Outlook, Preview, Readiness, Severity, Surroundings, Trial, admission_refusal,
-    version_refusal, with_configuration,
+    Certainty, Check, Fault, Finding, Outlook, Preview, Readiness, Risks, Severity, Surroundings, Trial, Verdict,
+    admission_refusal, version_refusal, with_configuration,
 };
 use core_scheduler::enumerate;
 use core_status::Input;
@@ -28,6 +28,7 @@ pub(crate) struct Checked {
     pub(crate) survives_any_loss: Option<bool>,
     pub(crate) certainty: Option<Certainty>,
     pub(crate) readiness: Arc<Readiness>,
+    pub(crate) risks: Option<Risks>,
     headline: String,
     /// The number of faults that are still to be simulated.
     pub(crate) left: usize,
@@ -43,6 +44,7 @@ impl Checked {
             survives_any_loss: check.survives_any_loss(),
             certainty: check.certainty(),
             readiness: check.readiness(),
+            risks: check.risks(),
             headline: String::new(),
             left: all - done,
         };
@@ -127,21 +129,33 @@ fn run_together(trials: Vec<Trial>) -> Vec<Outlook> {
     threads.into_iter().flat_map(|thread| thread.join().unwrap_or_else(|payload| resume_unwind(payload))).collect()
 }
 
-/// Runs a whole check. `what` names it for `progress`.
-pub(crate) fn check(input: Input, surroundings: &Surroundings, what: &str, progress: Progress<'_>) -> Checked {
-    let mut check = Check::new(input, surroundings);
+/// Continues a check for as long as `goes_on` says so.
+fn simulate(mut check: Check, mut goes_on: impl FnMut(&Check) -> bool) -> Check {
     let threads = thread::available_parallelism().map_or(1, usize::from).min(THREADS_MAX);
-    while check.step_by(threads, run_together) {
+    while goes_on(&check) && check.step_by(threads, run_together) {}
+    check
+}
+
+/// Runs a whole check. `what` names it for `progress`.
+pub(crate) fn check(input: Input, surroundings: &Surroundings, what: &str, progress: Progress<'_>) -> Check {
+    simulate(Check::new(input, surroundings), |check| {
         let (done, all) = check.progress();
         progress(what, done, all);
-    }
-    Checked::of(&check)
+        true
+    })
+}
+
+/// Runs only as much of a check as the verdict needs.
+pub(crate) fn find_risks(input: Input, surroundings: &Surroundings) -> Option<Risks> {
+    simulate(Check::new(input, surroundings), |check| check.survives_any_loss().is_none()).risks()
 }
 
 /// The result of a preview.
 #[derive(Clone, Debug)]
 pub(crate) struct Previewed {
     pub(crate) preview: Preview,
+    /// The verdict on the change, and on the cluster after it.
+    pub(crate) verdict: Verdict,
     /// The findings of a check that the change adds or makes worse.
     pub(crate) worse: Vec<Finding>,
     /// The findings that it removes.
@@ -197,15 +211,16 @@ pub(crate) fn preview(
 ) -> Previewed {
     let Change { cib: new, caveat } = change;
     let preview = Preview::of(current.clone(), &new, &mut |done, all| progress("Trying changes", done, all));
-    if preview.edits.is_empty() {
-        return Previewed { preview, worse: Vec::new(), better: Vec::new(), caveat };
-    }
     let new = Input::new(new, current.now, current.release);
-    let before = check(current, surroundings, "Checking the current configuration", progress).findings;
-    let after = check(new, surroundings, "Checking the new configuration", progress).findings;
-    let only =
-        |these: &[Finding], those: &[Finding]| these.iter().filter(|own| own.is_worse_than(those)).cloned().collect();
-    Previewed { preview, worse: only(&after, &before), better: only(&before, &after), caveat }
+    let before = check(current, surroundings, "Checking the current configuration", progress).findings();
+    let after = check(new, surroundings, "Checking the new configuration", progress);
+
+    let only = |these: &[Finding], those: &[Finding]| -> Vec<Finding> {
+        these.iter().filter(|own| own.is_worse_than(those)).cloned().collect()
+    };
+    let worse = only(&after.findings(), &before);
+    let better = only(&before, &after.findings());
+    Previewed { verdict: preview.judge(after.verdict_at_rest(), &worse), preview, worse, better, caveat }
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use crate::{cibs::input_of, corosync::Corosync};
 use core_agents::ocf;
-use core_diagnosis::{Reach, Verdict, journal::Observation};
+use core_diagnosis::{Reach, Risks, Verdict, journal::Observation};
 use core_messages::fencer::HistoryEntry;
 use core_scheduler::{Settings, Tense, schedule, with_ticket_losses};
 use core_status::{Input, Markup, Outline, Show, Status, Task, is_probe, without_instance};
@@ -135,7 +135,10 @@ pub(crate) struct Report {
     pub(crate) resources: Vec<Resource>,
     /// Operations that have not ended: what is done, on which resource and node.
     pub(crate) running: Vec<(String, String, String)>,
+    /// What users see: the present state, with the result of the last check.
     pub(crate) verdict: Verdict,
+    /// The part of the verdict that needs no check.
+    pub(crate) present: Verdict,
     pub(crate) failures: Vec<Failure>,
     pub(crate) fail_counts: Vec<FailCount>,
     pub(crate) locations: Vec<Location>,
@@ -149,7 +152,13 @@ pub(crate) struct Report {
 impl Report {
     /// Creates a report with the reason why pacemaker's state is not available.
     pub(crate) fn of_problem(problem: &str, corosync: Option<Corosync>) -> Report {
-        Report { problem: Some(problem.to_owned()), verdict: Verdict::unknown(problem), corosync, ..Report::default() }
+        let present = Verdict::unknown(problem);
+        Report { problem: Some(problem.to_owned()), present, corosync, ..Report::default() }.with_risks(None)
+    }
+
+    /// Completes the verdict with the result of a check, if there is one.
+    pub(crate) fn with_risks(self, risks: Option<&Risks>) -> Report {
+        Report { verdict: self.present.clone().with_risks(risks), ..self }
     }
 
     /// Creates a report from a CIB in the newest schema.
@@ -185,11 +194,14 @@ impl Report {
             fencing: &fencing,
             agent_runs,
             faulty_links: &faulty_links,
+            members: corosync.as_ref().map_or(0, |corosync| corosync.members.len()),
             network_faults,
             is_quorum_device_silent,
         };
+        let present = Verdict::of(&status, reach);
         Report {
-            verdict: Verdict::of(&status, reach),
+            verdict: present.clone().with_risks(None),
+            present,
             problem: None,
             name: status.options.text("cluster-name").unwrap_or("cluster").to_owned(),
             dc: status.dc.map(|dc| status[dc].name.clone()),

@@ -41,6 +41,14 @@ pub(crate) fn read_accepted() -> Result<Accepted, String> {
     accepted.map_err(|reason| format!("{ACCEPTED}: {reason}"))
 }
 
+/// Returns the accepted findings. If their file cannot be used, says so and accepts none.
+pub(crate) fn accepted_or_none() -> Accepted {
+    read_accepted().unwrap_or_else(|error| {
+        sys_os::print_error(format_args!("cluster-status: {}\n", core_status::printable(&error)));
+        Accepted::default()
+    })
+}
+
 /// Returns the surroundings of the running cluster, without any agent.
 pub(crate) async fn of_host(corosync: Option<&Corosync>, disks: &Disks) -> Surroundings {
     let mut sbd = None;
@@ -65,11 +73,20 @@ pub(crate) async fn with_evidence(surroundings: Surroundings) -> Surroundings {
 
 /// Adds the metadata of a CIB's OCF and fence agents that is still missing. An agent that gives none counts as one without advice.
 pub(crate) async fn add_agents(surroundings: &mut Surroundings, cib: &Document) {
+    add_metadata(surroundings, cib, &["ocf", "stonith"]).await;
+}
+
+/// Does the same as [`add_agents`], but runs only fence agents.
+pub(crate) async fn add_fence_agents(surroundings: &mut Surroundings, cib: &Document) {
+    add_metadata(surroundings, cib, &["stonith"]).await;
+}
+
+async fn add_metadata(surroundings: &mut Surroundings, cib: &Document, classes: &[&str]) {
     let configuration = cib.child(cib.root(), Some("configuration"));
     let elements = configuration.into_iter().flat_map(|section| cib.walk(section).nodes());
     let agents = elements.filter_map(|element| {
         let get = |name| cib.attribute(element, name);
-        Surroundings::agent_key(get("class")?, get("provider"), get("type")?)
+        Surroundings::agent_key(get("class").filter(|class| classes.contains(class))?, get("provider"), get("type")?)
     });
     let mut missing: BTreeSet<(String, String)> =
         agents.filter(|agent| !surroundings.agents.contains_key(agent)).collect();

@@ -10,7 +10,7 @@ use crate::{
         output::{describe_nodes, describe_proofs, describe_subject},
     },
 };
-use core_diagnosis::{Certainty, Disruption, Fault, Finding, Readiness, Severity};
+use core_diagnosis::{Certainty, Disruption, Fault, Finding, Readiness, Severity, Verdict};
 use core_status::printable;
 
 /// ANSI codes.
@@ -86,6 +86,17 @@ impl Lines {
         }
     }
 
+    fn add_verdict(&mut self, verdict: &Verdict) {
+        let is_well = verdict.severity() == Severity::Ok;
+        if is_well {
+            self.add_pieces(&[(GREEN, &verdict.summary())]);
+        }
+        self.add_findings(&verdict.findings);
+        if let Some(scope) = verdict.scope().filter(|_| !is_well) {
+            self.add(&scope);
+        }
+    }
+
     /// Adds findings, and for each problem the id by which it can be accepted.
     fn add_findings_with_ids(&mut self, findings: &[Finding]) {
         let with_id = |finding: &Finding| match finding.severity {
@@ -118,14 +129,10 @@ impl Terminal {
         Lines { terminal: self, text: String::new(), heading: None }
     }
 
-    /// Returns the line that a monitoring system shows: the verdict, and the worst finding.
-    pub(crate) fn plugin_line(report: &Report) -> String {
-        let mut problems = report.verdict.findings.iter().filter(|finding| finding.severity > Severity::Ok);
-        let cause = problems.next().map_or("Everything is well", |finding| &finding.text);
-        let more = Some(problems.count()).filter(|more| *more > 0).map(|more| format!(" (and {more} more)"));
+    /// Returns the line that a monitoring system shows.
+    pub(crate) fn plugin_line(verdict: &Verdict) -> String {
         // after a bar, Nagios expects figures
-        let cause = printable(cause).replace('|', "/");
-        format!("{}: {cause}{}\n", report.verdict.severity().name().to_uppercase(), more.unwrap_or_default())
+        format!("{}: {}\n", verdict.severity().name().to_uppercase(), printable(&verdict.summary()).replace('|', "/"))
     }
 
     /// Returns the verdict, nodes, resources, pending actions and failures.
@@ -136,10 +143,7 @@ impl Terminal {
             let summary = format!(": {online} of {all} nodes online, DC {}", report.dc.as_deref().unwrap_or("none"));
             lines.add_pieces(&[(BOLD, &report.name), (PLAIN, &summary)]);
         }
-        if report.verdict.severity() == Severity::Ok {
-            lines.add_pieces(&[(GREEN, "Everything is well")]);
-        }
-        lines.add_findings(&report.verdict.findings);
+        lines.add_verdict(&report.verdict);
         lines.section("Nodes");
         for node in &report.nodes {
             let state = (if node.state == "online" { GREEN } else { RED }, node.state);
@@ -250,6 +254,7 @@ impl Terminal {
         if let Some(limit) = exceeded {
             lines.add_pieces(&[(RED, &format!("That is more than --max-disruptions {limit} allows."))]);
         }
+        lines.add_verdict(&previewed.verdict);
         lines.section("Changes");
         preview.edits.iter().for_each(|edit| lines.add(&format!("  {edit}")));
         lines.section("Disruptions");
@@ -258,8 +263,6 @@ impl Terminal {
         lines.add_disruptions(&preview.pending);
         lines.section("Operations");
         preview.calls.iter().for_each(|call| lines.add(&format!("  {call}")));
-        lines.section("The check gets worse");
-        lines.add_findings(&previewed.worse);
         lines.section("The check no longer finds");
         previewed.better.iter().for_each(|finding| lines.add(&format!("  {}", finding.text)));
         lines.text
@@ -289,7 +292,7 @@ mod tests {
 
     #[test]
     fn the_line_of_the_plugin_has_the_verdict_and_its_cause() {
-        let (report, line) = (report(), Terminal::plugin_line(&report()));
+        let (report, line) = (report(), Terminal::plugin_line(&report().verdict));
         assert!(line.starts_with(&format!("CRITICAL: {} (and ", report.verdict.findings[0].text)), "{line}");
     }
 }

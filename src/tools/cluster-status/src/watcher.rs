@@ -11,14 +11,14 @@ use crate::{
     events::{self, Event, Incidents},
     fence_log::{FenceLog, logged_runs, recorded_runs},
     fencer, journal,
-    questions::Checked,
+    questions::{self, Checked},
     report::Report,
     surroundings,
     verify::exchange,
 };
 use core_cib::Update;
 use core_diagnosis::{
-    Accepted, Check, Surroundings,
+    Check, Surroundings,
     journal::{Moment, Observation, Recorder, Sign, read_agent_runs},
 };
 use core_messages::{
@@ -144,7 +144,16 @@ pub(crate) async fn report_once(upgrader: &Upgrader, journal: &Path) -> Report {
                 runs = recorded_runs(&journal::StoredJournal::read(journal).journal);
                 runs.extend(logged_runs(&fencing, &cib, &corosync::local_name(corosync.as_ref())));
             }
-            Report::of(upgrader.upgrade(cib), sys_cib::now(), fencing, &runs, corosync)
+            let cib = upgrader.upgrade(cib);
+
+            let disks = Disks::default();
+            let (host, reports) = tokio::join!(surroundings::of_host(corosync.as_ref(), &disks), exchange::read());
+            let accepted = surroundings::accepted_or_none();
+            let mut found = Surroundings { reports, accepted, fencing: fencing.clone(), ..host };
+            surroundings::add_fence_agents(&mut found, &cib).await;
+
+            let risks = questions::find_risks(input_of(cib.clone(), sys_cib::now()), &found);
+            Report::of(cib, sys_cib::now(), fencing, &runs, corosync).with_risks(risks.as_ref())
         }
         (Err(problem), _, corosync) => Report::of_problem(&problem, corosync),
     }
@@ -412,10 +421,10 @@ impl Watcher {
     /// Publishes a view with a new report or a new check. The other one stays.
     fn publish_view(&self, report: Option<Report>, checked: Option<Checked>) {
         let old = self.views.borrow().clone();
-        let report = report.map_or_else(|| old.report.clone(), Arc::new);
+        let report = report.unwrap_or_else(|| (*old.report).clone());
         let checked = checked.map(Arc::new).or_else(|| old.checked.clone()).filter(|_| report.problem.is_none());
         self.views.send_replace(Arc::new(View {
-            report,
+            report: Arc::new(report.with_risks(checked.as_ref().and_then(|checked| checked.risks.as_ref()))),
             checked,
             recent: self.known.borrow().recent.clone(),
             journal_problems: self.journal.lock().problems().cloned().collect(),
@@ -452,10 +461,7 @@ impl Watcher {
             let corosync = self.known.borrow().corosync.clone();
             // an agent may have been installed since
             found.agents.retain(|_, description| description.is_some());
-            let accepted = surroundings::read_accepted().unwrap_or_else(|error| {
-                sys_os::print_error(format_args!("cluster-status: {}\n", core_status::printable(&error)));
-                Accepted::default()
-            });
+            let accepted = surroundings::accepted_or_none();
             let host = surroundings::of_host(corosync.as_ref(), &self.disks).await;
             found = Surroundings { agents: found.agents, accepted, ..host };
             found.reports.clone_from(&self.known.borrow().reports);
@@ -470,7 +476,9 @@ impl Watcher {
                     has_losses = true;
                     self.publish_view(None, Some(Checked::of(&check)));
                 }
-                sleep((thread_time() - used) * CHECK_PAUSE_FACTOR).await;
+                // Without any check there is no verdict, so the first one does not pause.
+                let factor = if self.views.borrow().checked.is_some() { CHECK_PAUSE_FACTOR } else { 0 };
+                sleep((thread_time() - used) * factor).await;
                 if is_complete || (has_losses && changes.has_changed().unwrap_or(true)) {
                     break;
                 }

@@ -19,6 +19,14 @@ pub(crate) const QUORUM: &str = "Start the missing nodes, or add a node or a quo
 /// What to do about a quorum device that does not vote.
 pub(crate) const QUORUM_DEVICE: &str = "Repair the quorum device. For its state, run: corosync-qdevice-tool -s";
 
+/// What to do about maintenance mode.
+pub(crate) const MAINTENANCE: &str = "End the maintenance when your work is done";
+
+/// Returns whether the constraint with an id comes from a move, a ban or a fence handler.
+pub(crate) fn is_temporary(id: &str) -> bool {
+    id.starts_with("cli-") || id.starts_with(FENCE_HANDLER)
+}
+
 /// Quotes a name or a path for a command that a user may paste into a shell.
 #[must_use]
 pub fn shell_word(text: &str) -> Cow<'_, str> {

@@ -1,6 +1,6 @@
 //! Judges a cluster for its administrator. The reference has no counterpart.
 //!
-//! - [`Verdict`]: what is wrong now.
+//! - [`Verdict`]: what is wrong now, or would keep a failover from working.
 //! - [`Check`]: what would go wrong after a failure, and mistakes in the configuration.
 //! - [`verify`] and [`Readiness`]: whether each node could take over.
 //! - [`Preview`]: what a new configuration would do.
@@ -29,7 +29,7 @@ mod verdict;
 pub mod verify;
 
 pub use advice::shell_word;
-pub use check::{Accepted, Check, Corosync, DlmProtocol, Down, Fault, Outlook, Sbd, Surroundings, Trial, Votes};
+pub use check::{Accepted, Check, Corosync, DlmProtocol, Down, Fault, Outlook, Risks, Sbd, Surroundings, Trial, Votes};
 pub use finding::{Finding, Severity};
 pub use forecast::{Call, Instance, Services};
 pub use inquiry::{Answer, Awaited, Elsewhere, Inquiry, Tale};

@@ -118,10 +118,10 @@ pub(crate) fn preview(name: &str, previewed: &Previewed) -> Markup {
     let preview = &previewed.preview;
     html! {
         (render_top(&format!("Preview of {name}")))
-        div.headline { (render_banner(&previewed.headline(), Tone::good_if(preview.disruptions.is_empty()))) }
+        div.headline { (render_banner(&previewed.headline(), Tone::of(previewed.verdict.severity()))) }
+        (render_findings(&previewed.verdict.findings))
         (render_disruptions("Disruptions", &preview.disruptions))
         (render_disruptions("Disruptions that happen without the change, too", &preview.pending))
-        @if !previewed.worse.is_empty() { h2 { "The check gets worse" } (render_findings(&previewed.worse)) }
         (render_list("The check no longer finds", "finding", previewed.better.iter().map(|finding| finding.text.clone())))
         (render_list("Changes", "change", preview.edits.iter().map(ToString::to_string)))
         (render_list("Operations", "operation", preview.calls.iter().map(ToString::to_string)))

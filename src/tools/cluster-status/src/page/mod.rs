@@ -92,6 +92,7 @@ fn render_overview(view: &View) -> Markup {
         }
         @if report.problem.is_none() { (render_tiles(view, &grid)) }
         (render_findings(&report.verdict.findings))
+        @if let Some(scope) = report.verdict.scope() { p.note { (render_text(&scope)) } }
         @for problem in &view.journal_problems { (render_banner(problem, Tone::Bad)) }
         @if !report.resources.is_empty() { (grid.render()) }
         div.columns {

@@ -76,17 +76,6 @@ fn configuration_file(options: &str) -> &str {
     named.unwrap_or(paths::COROSYNC_CONFIG)
 }
 
-/// Returns a CIB with only the agents of the fence devices, so that no other agent is run for its metadata.
-fn fence_agents_of(status: &Status) -> Document {
-    let mut cib = Document::new("cib");
-    let configuration = cib.append_element(cib.root(), "configuration");
-    let definitions = status.resources.all_primitives().into_iter().map(|rsc| status.resources.definition(rsc));
-    for agent in definitions.filter(|own| own.is_of_class("stonith")).filter_map(|device| device.agent.as_deref()) {
-        cib.append_element_with(configuration, "primitive", [("class", "stonith"), ("type", agent)]);
-    }
-    cib
-}
-
 impl Start {
     fn read_settings(&mut self, files: &[&str]) -> Variables {
         Variables::parse(files.iter().filter_map(|file| {
@@ -132,7 +121,7 @@ impl Start {
 
         let status = Status::read(Input::new(upgraded, sys_cib::now(), self.release));
         let mut found = Surroundings::default();
-        surroundings::add_agents(&mut found, &fence_agents_of(&status)).await;
+        surroundings::add_fence_agents(&mut found, &status.input.cib).await;
         self.findings.extend(start::judge_configuration(&status, &found));
         self.status = Some(status);
     }

@@ -122,7 +122,7 @@ impl Bench {
             let advice = format!("Add a second device or sbd for {node} as another fencing level");
             cause(format!("nothing else can fence {node}"), advice)
         } else if self.coverage.can_fence(node, survivors, None) {
-            cause(format!("{node} is not fenced during maintenance"), "End the maintenance")
+            cause(format!("{node} is not fenced during maintenance"), advice::MAINTENANCE)
         } else {
             let (obstacles, advice) = self.why_unfenceable(node, survivors);
             cause(format!("no remaining node has a device that can fence {node}{obstacles}"), advice)

@@ -20,7 +20,7 @@ pub use surroundings::{Corosync, DlmProtocol, Sbd, Surroundings, Votes};
 pub(crate) use timeouts::timeout_of;
 
 use crate::{
-    Certainty, Finding, Readiness, Services, Severity,
+    Certainty, Finding, Reach, Readiness, Services, Severity, Verdict,
     forecast::{Forecast, delegates, input_like},
     readiness::subjects::configured,
 };
@@ -80,6 +80,15 @@ impl Trial {
     pub fn run(self) -> Vec<Outlook> {
         self.bench.try_faults(&self.faults, self.loss)
     }
+}
+
+/// The part of a check that belongs to the [`Verdict`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Risks {
+    /// What keeps a failover from working or endangers data, and all that `verify` has found.
+    pub(crate) findings: Vec<Finding>,
+    /// The online nodes without results of `verify`.
+    pub(crate) untested: Vec<String>,
 }
 
 /// Returns the state of a cluster. A CIB without the state of any node stands for a cluster whose nodes have all just started.
@@ -256,6 +265,33 @@ impl Check {
         let mut findings: Vec<Finding> = all.map(|finding| self.accepted.apply(finding)).collect();
         findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
         findings
+    }
+
+    /// Returns what the verdict needs. `None` until all losses were simulated.
+    #[must_use]
+    pub fn risks(&self) -> Option<Risks> {
+        self.survives_any_loss()?;
+        let Bench { status, readiness, .. } = &self.bench;
+        let is_risk = |finding: &Finding| {
+            finding.severity >= Severity::Critical
+                || (finding.severity > Severity::Ok && readiness.findings().contains(finding))
+        };
+        let is_online = |name: &str| status.nodes.find(name).is_some_and(|node| status[node].online);
+        let untested = readiness.nodes().filter(|(name, at)| at.is_none() && is_online(name));
+
+        Some(Risks {
+            findings: self.findings().into_iter().filter(is_risk).collect(),
+            untested: untested.map(|(name, _)| name.to_owned()).collect(),
+        })
+    }
+
+    /// Returns the verdict on the cluster once it has done what it has to do now.
+    #[must_use]
+    pub fn verdict_at_rest(&self) -> Verdict {
+        let mut verdict = Verdict::of(&self.bench.status, Reach::default());
+        // No simulation elects a DC.
+        verdict.findings.retain(|finding| finding.kind != "no-dc");
+        verdict.with_risks(self.risks().as_ref())
     }
 
     /// Returns the worst severity of the findings.

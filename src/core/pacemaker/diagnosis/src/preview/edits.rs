@@ -49,6 +49,14 @@ pub struct Edit {
     next: Option<Element>,
 }
 
+impl Edit {
+    /// Returns whether it removes a resource or a node.
+    pub(super) fn is_deletion(&self) -> bool {
+        let noun = self.description.split(' ').next().unwrap_or_default();
+        self.kind == EditKind::Removed && ["primitive", "group", "clone", "bundle", "node"].contains(&noun)
+    }
+}
+
 impl fmt::Display for Edit {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(to, "{} {}", self.kind.name(), self.description)

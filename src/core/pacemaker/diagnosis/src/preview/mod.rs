@@ -10,14 +10,14 @@ pub use edits::{Edit, EditKind};
 pub use refusal::{admission_refusal, version_refusal};
 
 use crate::{
-    Call,
+    Call, Finding, Severity, Verdict,
     check::started,
     forecast::{Forecast, input_like},
 };
-use core_scheduler::{Happening, Tense};
+use core_scheduler::{Happening, Tense, enumerate};
 use core_status::{Input, Status};
 use core_xml::Document;
-use std::mem::discriminant;
+use std::{collections::BTreeSet, mem::discriminant};
 
 /// Maximum number of edits for which causes are looked for. Each needs up to two simulations.
 const EDITS_MAX: usize = 200;
@@ -106,6 +106,27 @@ fn try_cib(model: &Input, cib: Document) -> (Vec<Disruption>, Vec<Call>) {
 }
 
 impl Preview {
+    /// Returns the verdict on the change. `afterwards` is that on the changed cluster at rest, and `worse` are the findings of
+    /// the check that the change adds.
+    #[must_use]
+    pub fn judge(&self, mut afterwards: Verdict, worse: &[Finding]) -> Verdict {
+        let warn = |kind, verb: &str, names: Vec<&str>| {
+            let text = format!("The change {verb} {}", enumerate(&names));
+            (!names.is_empty()).then(|| Finding::new(Severity::Warning, kind, "", text))
+        };
+        let deleted = self.edits.iter().filter(|edit| edit.is_deletion()).map(|edit| edit.description.as_str());
+        let disrupted: BTreeSet<&str> = self.disruptions.iter().map(|own| own.subject.as_str()).collect();
+        let mut added: Vec<Finding> = warn("deletion", "deletes", deleted.collect()).into_iter().collect();
+        added.extend(warn("disruption", "disrupts", disrupted.into_iter().collect()));
+
+        // What the change causes comes first, and with its full severity.
+        afterwards.findings.retain(|own| worse.iter().all(|new| new.id() != own.id() && new.text != own.text));
+        let earlier = std::mem::take(&mut afterwards.findings);
+        afterwards.add(worse.iter().cloned().chain(added).chain(earlier));
+        // A preview is about the configuration, which no link or test changes.
+        Verdict { gaps: Vec::new(), ..afterwards }
+    }
+
     /// Compares a cluster with the result of [`with_configuration`]. `progress` gets the number of finished experiments and
     /// that of all.
     #[must_use]

@@ -1,8 +1,9 @@
-//! Decides what is wrong with a cluster now. The terminal, the page, the metrics and the exit status all show this verdict.
+//! Decides what is wrong with a cluster now, or would keep a failover from working. The terminal, the plugin, the page,
+//! the metrics and previews all show this verdict.
 
 mod fencing;
 
-use crate::{Finding, Severity, advice, journal::Observation, plan, shell_word};
+use crate::{Finding, Risks, Severity, advice, journal::Observation, plan, shell_word};
 use core_agents::ocf;
 use core_messages::fencer::HistoryEntry;
 use core_scheduler::{Ground, Happening, Plan, Tense, enumerate, with_ticket_losses};
@@ -22,6 +23,8 @@ pub struct Reach<'a> {
     pub agent_runs: &'a [Observation],
     /// The numbers and addresses of corosync's links on which a member does not answer.
     pub faulty_links: &'a [(usize, &'a str)],
+    /// The number of Corosync's members. 0 if it does not answer.
+    pub members: usize,
     /// The faults of the network that corosync works round.
     pub network_faults: &'a [NetworkFault],
     /// Whether a quorum device is configured, but gives no vote.
@@ -69,16 +72,18 @@ pub struct Verdict {
     pub findings: Vec<Finding>,
     /// What the cluster still has to do, as `crm_simulate` shows it.
     pub planned: Vec<String>,
+    /// What the verdict does not cover, as clauses.
+    pub gaps: Vec<String>,
 }
 
 impl Verdict {
     /// Returns the verdict on a cluster whose state is not available.
     #[must_use]
     pub fn unknown(reason: &str) -> Verdict {
-        Verdict { findings: vec![Finding::new(Severity::Unknown, "no-state", "", reason)], planned: Vec::new() }
+        Verdict { findings: vec![Finding::new(Severity::Unknown, "no-state", "", reason)], ..Verdict::default() }
     }
 
-    /// Judges a cluster.
+    /// Judges the present state of a cluster. Users only see it after [`Verdict::with_risks`].
     #[must_use]
     pub fn of(status: &Status, reach: Reach<'_>) -> Verdict {
         let (plan, _) = plan(status.clone());
@@ -117,7 +122,64 @@ impl Verdict {
         findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
         // the lines are aligned for a terminal
         let planned = plan.summary().iter().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
-        Verdict { findings, planned }
+
+        // Between two members, this node's links are all that there are.
+        let gap = match reach.members {
+            0 => Some("Corosync's links are not covered"),
+            1 | 2 => None,
+            _ => Some("only this node's links are covered"),
+        };
+        Verdict { findings, planned, gaps: gap.into_iter().map(str::to_owned).collect() }
+    }
+
+    /// Adds the result of a check. Until there is one, the verdict cannot be that all is well.
+    #[must_use]
+    pub fn with_risks(mut self, risks: Option<&Risks>) -> Verdict {
+        let Some(Risks { findings, untested }) = risks else {
+            if self.severity() == Severity::Ok {
+                self.add([Finding::new(Severity::Unknown, "unchecked", "", "Failover has not been checked yet")]);
+            }
+            return self;
+        };
+
+        let is_known = |risk: &&Finding| {
+            let has_same_remedy = |own: &Finding| !risk.advice.is_empty() && own.advice.starts_with(&risk.advice);
+            self.findings.iter().any(|own| own.kind == risk.kind || has_same_remedy(own))
+        };
+        // The services still run, and that must stay distinguishable from an outage.
+        let soften = |risk: &Finding| Finding { severity: Severity::Warning, ..risk.clone() };
+        // In an outage, further faults that have not happened only distract.
+        if self.severity() < Severity::Critical {
+            self.add(findings.iter().filter(|risk| !is_known(risk)).map(soften).collect::<Vec<_>>());
+        }
+        if !untested.is_empty() {
+            self.gaps.push(format!("verify has not run on {}", enumerate(untested)));
+        }
+        self
+    }
+
+    /// Adds findings behind those that are as bad.
+    pub(crate) fn add(&mut self, findings: impl IntoIterator<Item = Finding>) {
+        self.findings.extend(findings);
+        self.findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
+    }
+
+    /// Returns the worst finding and the number of the others, followed by the [`Verdict::scope`].
+    #[must_use]
+    pub fn summary(&self) -> String {
+        let mut problems = self.findings.iter().filter(|finding| finding.severity > Severity::Ok);
+        let mut text = problems.next().map_or("No problem found", |finding| &finding.text).to_owned();
+        if let more @ 1.. = problems.count() {
+            text += &format!(" (and {more} more)");
+        }
+        text.extend(self.scope().map(|scope| format!(". {scope}")));
+        text
+    }
+
+    /// Returns the gaps as a sentence, if there are any.
+    #[must_use]
+    pub fn scope(&self) -> Option<String> {
+        (!self.gaps.is_empty()).then(|| format!("Note: {}", self.gaps.join("; ")))
     }
 
     /// Returns the worst severity.
@@ -185,7 +247,9 @@ fn of_cluster(status: &Status) -> Vec<Finding> {
     ]
     .into_iter()
     .filter(|(holds, ..)| *holds)
-    .map(|(_, severity, kind, text)| Finding::new(severity, kind, "", text))
+    .map(|(_, severity, kind, text)| {
+        Finding::new(severity, kind, "", text).advise(if kind == "maintenance" { advice::MAINTENANCE } else { "" })
+    })
     .collect()
 }
 
@@ -337,10 +401,10 @@ fn of_failures(status: &Status) -> Vec<Finding> {
     findings
 }
 
-/// Returns the bans as special states. Those of fence devices are usual, and left out.
+/// Returns the bans that a command or a fence handler has left. The others are part of the design.
 fn of_bans(plan: &Plan) -> impl Iterator<Item = Finding> {
     let status = plan.status();
-    let bans = plan.bans().into_iter().filter(|ban| !status[ban.rsc].is(RscFlags::FENCE_DEVICE));
+    let bans = plan.bans().into_iter().filter(|ban| advice::is_temporary(&ban.constraint));
     bans.map(|ban| {
         let nodes: Vec<&str> = ban.nodes.iter().map(|node| status[*node].name.as_str()).collect();
         let role = if ban.role == Role::Promoted { "being promoted" } else { "running" };

@@ -36,13 +36,13 @@ fn a_recovered_failure_stays_a_warning() {
 fn chosen_states_are_shown_but_well() {
     let resources =
         primitive("db", "") + &primitive("web", &meta("web", &[("target-role", "Stopped")])) + &primitive("far", "");
-    let setup = Setup { resources, ..Setup::shop() }.and(&location("never-n3", "db", "n3", "-INFINITY"));
+    let setup = Setup { resources, ..Setup::shop() }.and(&location("cli-ban-db-on-n3", "db", "n3", "-INFINITY"));
     let (severity, texts) = judge(&setup.and("<rsc_ticket id='t' rsc='far' ticket='site'/>").running(), &[]);
     assert_eq!(severity, Severity::Ok);
     for text in [
         "web is disabled (target-role)",
         "far does not run, because the ticket site is not granted, or in standby",
-        "never-n3 keeps db from running on n3",
+        "cli-ban-db-on-n3 keeps db from running on n3",
     ] {
         assert!(texts.iter().any(|own| own == text), "{text}: {texts:?}");
     }
@@ -52,7 +52,7 @@ fn chosen_states_are_shown_but_well() {
 fn a_clone_needs_one_instance_and_one_promoted() {
     let setup = Setup::replicated();
     let (_, texts) = judge(&Setup::replicated().and(&location("no-n3", "dbs", "n3", "-INFINITY")).running(), &[]);
-    assert_eq!(texts, ["no-n3 keeps dbs from running on n3"]);
+    assert_eq!(texts, [""; 0], "a permanent ban is no finding");
     let cib = Setup { node_content: String::new(), constraints: String::new(), ..setup }.running();
     assert_eq!(judge(&cib, &[]), (Severity::Critical, vec!["No instance of db is promoted".to_owned()]));
 }
