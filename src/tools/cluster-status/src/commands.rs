@@ -56,18 +56,23 @@ impl Drop for Meter {
     }
 }
 
-/// Returns the cluster in a file, or else the running one, with its surroundings.
+/// Returns the cluster in a file, or else the running one, with its surroundings. A file of the running cluster has those of that.
 async fn read_cluster(upgrader: &Upgrader, file: Option<&Path>) -> Result<(Input, Surroundings), String> {
-    let (input, mut found) = match file {
-        Some(path) => (recorded_input(upgrader.accept(cibs::read(path)?, path)?), Surroundings::default()),
-        None => {
-            let mut reader = corosync::Reader::default();
-            let (cib, corosync) = tokio::join!(cibs::query(), reader.read());
-            let input = input_of(upgrader.upgrade(cib?), sys_cib::now());
-            let host = surroundings::of_host(corosync.as_ref(), &Default::default()).await;
-            (input, surroundings::with_evidence(host).await)
+    let saved = file.map(|path| upgrader.accept(cibs::read(path)?, path)).transpose()?;
+    let mut reader = corosync::Reader::default();
+    let (live, corosync) = tokio::join!(cibs::query(), reader.read());
+    let (input, is_running_here) = match saved {
+        Some(cib) => {
+            let is_same = live.is_ok_and(|live| Surroundings::are_shared(&live, &cib));
+            (recorded_input(cib), is_same)
         }
+        None => (input_of(upgrader.upgrade(live?), sys_cib::now()), true),
     };
+
+    let mut found = Surroundings::default();
+    if is_running_here {
+        found = surroundings::with_evidence(surroundings::of_host(corosync.as_ref(), &Default::default()).await).await;
+    }
     found.accepted = surroundings::read_accepted()?;
     surroundings::add_agents(&mut found, &input.cib).await;
     Ok((input, found))

@@ -212,14 +212,11 @@ pub(crate) fn preview(
     let Change { cib: new, caveat } = change;
     let preview = Preview::of(current.clone(), &new, &mut |done, all| progress("Trying changes", done, all));
     let new = Input::new(new, current.now, current.release);
-    let before = check(current, surroundings, "Checking the current configuration", progress).findings();
+    let before = check(current, surroundings, "Checking the current configuration", progress);
     let after = check(new, surroundings, "Checking the new configuration", progress);
 
-    let only = |these: &[Finding], those: &[Finding]| -> Vec<Finding> {
-        these.iter().filter(|own| own.is_worse_than(those)).cloned().collect()
-    };
-    let worse = only(&after.findings(), &before);
-    let better = only(&before, &after.findings());
+    let worse = after.worse_than(&before);
+    let better = before.worse_than(&after);
     Previewed { verdict: preview.judge(after.verdict_at_rest(), &worse), preview, worse, better, caveat }
 }
 

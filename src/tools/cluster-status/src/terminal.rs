@@ -181,7 +181,8 @@ impl Terminal {
     pub(crate) fn preflight(self, preflight: &Preflight) -> String {
         let mut lines = self.lines();
         lines.add_pieces(&[(BOLD, preflight.headline())]);
-        for answer in &preflight.answers {
+        // Nobody has to act on the safeguards, so only the JSON lists them.
+        for answer in preflight.answers.iter().filter(|answer| answer.key != "safeguards") {
             lines.section(answer.question);
             lines.add(&answer.summary);
             lines.add_findings(&answer.findings);

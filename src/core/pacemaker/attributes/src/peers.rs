@@ -36,6 +36,11 @@ fn matches_failures(failures: &Failures, name: &str) -> bool {
     }
 }
 
+/// Returns the level at which the values of an attribute are logged. The reports of `cluster-status` are long, and only for programs.
+fn level_for(name: &str) -> Level {
+    if name.starts_with(crate::requests::REPORT_PREFIX) { Level::Debug } else { Level::Notice }
+}
+
 impl Attributes {
     /// Handles a message from a member of the group.
     pub fn handle_peer(&mut self, from: &str, message: &Document, now: Now) {
@@ -217,7 +222,7 @@ impl Attributes {
         };
         let (old, new) = (old.as_deref().unwrap_or("(unset)"), change.value.as_deref().unwrap_or("(unset)"));
         let text = format!("Setting {name}[{host}]: {old} -> {new} | from {from} with {delay} write delay");
-        self.log(Level::Notice, "update_attr_on_host", text);
+        self.log(level_for(name), "update_attr_on_host", text);
         if self.is_local_node(host) {
             self.back_up(name);
         } else if let Some(change) = self.remotes.has(host).then(|| self.table.change(name, host)).flatten() {
@@ -310,7 +315,7 @@ impl Attributes {
         let user = value.and_then(|value| value.user.clone());
         let (local, received) = (current.as_deref().unwrap_or("(unset)"), change.value.as_deref().unwrap_or("(unset)"));
         let text = format!("{name}[{host}]: local value '{local}' takes priority over '{received}' from {from}");
-        self.log(Level::Notice, "update_attr_on_host", text);
+        self.log(level_for(name), "update_attr_on_host", text);
         // the attribute's settings are those of the others
         let own = Change { value: current, user, ..change.clone() };
         self.apply_change(from, &own, now);

@@ -25,7 +25,7 @@ use std::time::Duration;
 /// the cluster's own attributes and removed values.
 const TABLE_MAX: usize = 40 << 20;
 /// Start of the names of the private attributes in which `cluster-status` shares its reports.
-const REPORT_PREFIX: &str = "cluster-status-";
+pub(crate) const REPORT_PREFIX: &str = "cluster-status-";
 
 /// The reply to a client's request.
 #[derive(Clone, Debug)]

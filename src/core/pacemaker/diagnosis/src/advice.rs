@@ -48,17 +48,23 @@ pub(crate) fn fence_command(status: &Status, node: &str) -> String {
     }
 }
 
+/// Returns what [`fence_command`] does to a node, as a verb with its object.
+pub(crate) fn fence_effect(status: &Status, node: &str) -> String {
+    if status.options.fence_action == "reboot" { format!("power-cycle {node}") } else { format!("power {node} off") }
+}
+
 /// Returns what to do about a node whose last fencing has failed.
 pub(crate) fn for_failed_fencing(status: &Status, node: &str) -> String {
     let command = fence_command(status, node);
+    let effect = fence_effect(status, node);
     match status.nodes.find(node) {
         None => for_past_fencing(node),
         Some(id) if !status[id].is_unclean() => {
-            format!("Repair the fence device. To test it once {node} may go down, run: {command}")
+            format!("Repair the fence device. A test will {effect}. Once it may go down, run: {command}")
         }
         // After `stonith-max-attempts`, the cluster only tries again when something else makes it plan.
         Some(id) if status.can_fence(id) && !status.options.maintenance_mode => {
-            format!("Repair the fence device, then run: {command}")
+            format!("Repair the fence device. Then, to {effect}, run: {command}")
         }
         // Without quorum, the command would hit the partition that runs the services.
         Some(_) => "Repair the fence device".to_owned(),
@@ -76,7 +82,7 @@ fn delete_command(name: &str, id: &str) -> String {
 }
 
 /// Returns the command that removes a constraint that a move or a ban has left, and no other.
-pub(crate) fn clear_command(status: &Status, id: &str) -> String {
+fn clear_command(status: &Status, id: &str) -> String {
     let cib = &status.input.cib;
     // The id can be that of its rule.
     let mut owners = std::iter::successors(cib.with_id(id).first().copied(), |own| cib.parent(*own));
@@ -92,6 +98,11 @@ pub(crate) fn clear_command(status: &Status, id: &str) -> String {
     } else {
         delete_command(constraint.and_then(|own| cib.name(own)).unwrap_or("rsc_location"), id)
     }
+}
+
+/// Returns what to do about a constraint that a move or a ban has left.
+pub(crate) fn for_leftover(status: &Status, id: &str) -> String {
+    format!("If {id} is no longer needed, run: {}", clear_command(status, id))
 }
 
 /// Returns what to do about a cluster option with an invalid value.
@@ -113,7 +124,7 @@ pub(crate) fn for_ban(status: &Status, id: &str, resource: &str, nodes: &str) ->
     if id.starts_with(FENCE_HANDLER) {
         format!("Repair the replication to {nodes}. {id} protects the data until then: do not remove it")
     } else if id.starts_with("cli-") {
-        format!("If {id} is no longer needed, run: {}", clear_command(status, id))
+        for_leftover(status, id)
     } else {
         format!("Constraint {id} bans {resource} from {nodes}. Remove it only once {nodes} can run {resource}")
     }

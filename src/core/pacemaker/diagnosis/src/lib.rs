@@ -44,9 +44,23 @@ use core_scheduler::{Plan, Settings, schedule};
 use core_status::Status;
 use core_xml::Document;
 
+/// Number of names that a sentence lists.
+const NAMES_MAX: usize = 5;
+
 /// Plans a transition as the scheduler daemon does, and records the reasons. Returns its graph, too.
 fn plan(status: Status) -> (Plan, Document) {
     let mut plan = schedule(status, Settings { explain: true, ..Settings::default() });
     let graph = plan.write_graph(0);
     (plan, graph)
+}
+
+/// Lists the first names, and counts the others.
+fn abridge(names: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+    let mut names = names.into_iter().map(|name| name.as_ref().to_owned());
+    let mut shown: Vec<String> = names.by_ref().take(NAMES_MAX).collect();
+    let others = names.count();
+    if others > 0 {
+        shown.push(format!("{others} more"));
+    }
+    core_scheduler::enumerate(&shown)
 }

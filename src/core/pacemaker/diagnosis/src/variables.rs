@@ -19,6 +19,20 @@ impl Variables {
         Variables(assignments.filter(|(name, _)| is_name(name)).collect())
     }
 
+    /// Adds what the lines `Environment=` in a unit's drop-ins set. As in systemd, the files read before override that.
+    pub fn add_drop_ins(&mut self, drop_ins: impl IntoIterator<Item = String>) {
+        let mut all = BTreeMap::new();
+        for text in drop_ins {
+            let lists =
+                text.lines().filter_map(|line| line.trim().strip_prefix("Environment")?.trim().strip_prefix('='));
+            for word in lists.filter_map(shlex::split).flatten() {
+                all.extend(word.split_once('=').map(|(name, value)| (name.to_owned(), value.to_owned())));
+            }
+        }
+        all.append(&mut self.0);
+        self.0 = all;
+    }
+
     /// Returns the value of a variable.
     #[must_use]
     pub fn get(&self, name: &str) -> Option<&str> {

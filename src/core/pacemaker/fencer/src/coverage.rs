@@ -3,10 +3,11 @@
 use crate::{
     DeviceQuery, Output, Settings, WATCHDOG_DEVICE,
     configuration::{Configuration, device_of, placed_status},
-    device::{Answer, Device, Task},
+    device::{Answer, Device, Features, Task},
     levels::Levels,
 };
-use core_agents::targets_in;
+use core_agents::{AgentDescription, targets_in};
+use core_messages::fencer::Supports;
 use core_status::Input;
 use core_values::NodeName;
 use std::{
@@ -23,6 +24,8 @@ pub struct Coverage {
     /// All devices, also those that no node may use.
     configured: Vec<Device>,
     levels: Levels,
+    /// The value of `stonith-action`.
+    action: String,
     /// The nodes that fence themselves by their watchdog. An empty list means all nodes, and `None` means no node.
     watchdog_nodes: Option<Vec<NodeName>>,
     /// The ids of the devices that do not work for a target, by the names of the delegate and the target.
@@ -42,7 +45,7 @@ pub struct Means {
     pub is_assumed: bool,
     /// The fixed delay in seconds, with the agent's own.
     pub delay_base: i32,
-    /// The limit of the delay with its random part in seconds; 0 if there is none.
+    /// The limit of the delay with its random part in seconds.
     pub delay_max: i32,
     /// Its own timeout in seconds, if it has one.
     pub timeout: Option<i32>,
@@ -58,7 +61,7 @@ impl Coverage {
         configured.dedup_by_key(|rsc| status[*rsc].definition);
         let read = |rsc| Device::new(device_of(&status, rsc, None), input.release, &mut Vec::new());
         let configured = configured.into_iter().map(read).collect();
-        let mut coverage = Coverage { configured, ..Coverage::default() };
+        let mut coverage = Coverage { configured, action: status.options.fence_action.clone(), ..Coverage::default() };
         for node in status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node)) {
             let (node, sbd_timeout) = (status[node].name.clone(), sbd_timeout.map(str::to_owned));
             let settings = Settings { node: node.into(), sbd_timeout, release: input.release, ..Settings::default() };
@@ -74,6 +77,17 @@ impl Coverage {
             coverage.devices.insert(settings.node.into(), devices.collect());
         }
         coverage
+    }
+
+    /// Gives each device its agent's metadata, as the fencer does before it uses one. Without any, the agent is taken to be a
+    /// usual one, which lists the nodes that it can fence.
+    pub fn describe<'a>(&mut self, metadata_of: impl Fn(&str) -> Option<&'a AgentDescription>) {
+        let usual = Features { supports: Supports::LIST | Supports::REBOOT, ..Features::default() };
+        let devices = self.devices.values_mut().flatten().chain(&mut self.configured);
+        for device in devices.filter(|device| device.definition.id != WATCHDOG_DEVICE) {
+            let description = metadata_of(&device.definition.agent).filter(|own| !own.actions.is_empty());
+            device.features = description.map_or_else(|| usual.clone(), Features::described_by);
+        }
     }
 
     /// Records that a device does not work on a node.
@@ -137,6 +151,20 @@ impl Coverage {
         self.find_means(target, delegates, false)
     }
 
+    /// Returns the devices that fence a target if none fails: those of the first complete level, or else the first by its id.
+    #[must_use]
+    pub fn first_means(&self, target: &str, delegates: &[&str]) -> Vec<Means> {
+        let (levels, mut means) = (self.levels(target), self.means(target, delegates));
+        let is_usable = |id: &String| {
+            means.iter().any(|own| own.device == *id) || (id == WATCHDOG_DEVICE && self.has_watchdog(target))
+        };
+        match levels.iter().find(|level| level.iter().all(is_usable)) {
+            Some(level) => means.retain(|own| level.contains(&own.device)),
+            None => means.truncate(levels.is_empty().into()),
+        }
+        means
+    }
+
     fn find_means(&self, target: &str, delegates: &[&str], allows_self: bool) -> Vec<Means> {
         let levels = self.levels(target);
         let is_used =
@@ -154,10 +182,13 @@ impl Coverage {
                     answer => matches!(answer, Answer::Ask(_)),
                 };
                 let (delay_base, delay_max) = device.delays(Some(target));
+                let delay_base = if delay_max == 0 { delay_base } else { delay_base.min(delay_max) };
                 let of_agent = device.parameters.get("delay").and_then(|seconds| seconds.parse().ok());
-                let delay_base = delay_base.saturating_add(of_agent.unwrap_or(0));
-                let timeout =
-                    ["reboot", "off"].into_iter().filter_map(|action| device.parameters.timeout(action)).max();
+                let [delay_base, delay_max] =
+                    [delay_base, delay_max.max(delay_base)].map(|own| own.saturating_add(of_agent.unwrap_or(0)));
+                // A level with several devices turns them all off first.
+                let is_shared = levels.iter().any(|level| level.len() > 1 && level.contains(&device.definition.id));
+                let timeout = device.timeout(if is_shared { "off" } else { &self.action });
                 let (device, agent) = (device.definition.id.clone(), device.definition.agent.clone());
                 found.push(Means { device, agent, is_assumed, delay_base, delay_max, timeout });
             }

@@ -40,4 +40,4 @@ pub use query::{DeviceQuery, READ_ONLY_ACTIONS};
 /// Maximum length of a stored text in bytes. Requests and messages with longer names are refused; reasons are cut.
 const TEXT_MAX: usize = 1_024;
 /// Id of the device with which nodes fence themselves by their watchdog.
-const WATCHDOG_DEVICE: &str = "watchdog";
+pub const WATCHDOG_DEVICE: &str = "watchdog";

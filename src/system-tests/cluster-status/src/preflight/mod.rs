@@ -43,11 +43,12 @@ const HISTORY: [&str; 8] = [
 ];
 
 /// The severity and a part of the text of each finding for `obstacles.sh`.
-const OBSTACLES: [(&str, &str); 14] = [
+const OBSTACLES: [(&str, &str); 15] = [
     ("warning", "section nozzle"),
     ("warning", "logging.fileline"),
     ("warning", "PCMK_dh_max_bits=1024"),
     ("warning", "PCMK_ipc_type=posix"),
+    ("warning", "PCMK_panic_action=off"),
     ("warning", "/opt/internal would not run with the standalone packages: Systole does not export pcmk__strcmp"),
     ("warning", "/opt/variable would not run"),
     ("warning", "/run/deleted (running) would not run"),

@@ -1,6 +1,6 @@
 # Plants what upstream accepts, and Systole ignores or reads differently. The current directory has the compiled programs.
 printf 'nozzle {\nname: noz0\n}\nlogging {\nfileline: on\n}\n' >>/etc/corosync/corosync.conf
-printf '%s\n' "PCMK_dh_max_bits=\\" 1024 'HA_ipc_type = "posix"' 'export API_TOKEN=hunter2' >/etc/default/pacemaker
+printf '%s\n' "PCMK_dh_max_bits=\\" 1024 'HA_ipc_type = "posix"' PCMK_panic_action=off 'export API_TOKEN=hunter2' >/etc/default/pacemaker
 
 cp internal variable /opt
 cp internal /run/deleted

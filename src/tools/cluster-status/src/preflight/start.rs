@@ -14,7 +14,7 @@ use core_diagnosis::{
 use core_status::{Input, Status};
 use core_types::{Release, paths};
 use core_xml::Document;
-use std::{fs, path::Path};
+use std::{collections::BTreeSet, fs, path::Path};
 use sys_pacemaker_daemon::{Environment, RELEASE_VARIABLE, nearest_release};
 use tokio::{task::spawn_blocking, time::timeout};
 
@@ -34,7 +34,8 @@ pub(super) async fn examine(upgrader: &Upgrader) -> Start {
     let mut start = Start { release: nearest_release(), status: None, findings: Vec::new() };
 
     // Pacemaker's unit reads sbd's files, too.
-    let settings = start.read_settings(&[PACEMAKER_SETTINGS, paths::SBD_CONFIGS].concat());
+    let mut settings = start.read_settings(&[PACEMAKER_SETTINGS, paths::SBD_CONFIGS].concat());
+    settings.add_drop_ins(read_drop_ins());
     let environment = Environment::from_options("pacemakerd", &|name| settings.option(name).map(str::to_owned));
     start.findings.extend(environment.unknown.iter().map(|warning| start::judge_setting(warning)));
 
@@ -43,6 +44,7 @@ pub(super) async fn examine(upgrader: &Upgrader) -> Start {
     let installed = features.as_deref().map_or(Ok(start.release), Release::from_features);
     start.findings.extend(start::judge_release(&installed, &settings, RELEASE_VARIABLE));
     start.release = installed.unwrap_or(start.release);
+    start.findings.extend(start::judge_panic_action(&settings, start.release));
 
     let is_remote = Path::new(paths::REMOTE_EXECUTOR).exists() && !Path::new(paths::COROSYNC_CONFIG).exists();
     if !is_remote {
@@ -53,6 +55,15 @@ pub(super) async fn examine(upgrader: &Upgrader) -> Start {
         Err(text) => start.findings.push(unexamined(Severity::Unknown, "cib", text, "Start Pacemaker on this node")),
     }
     start
+}
+
+/// Returns the administrator's drop-ins for Pacemaker's units, in the order in which systemd applies them.
+fn read_drop_ins() -> impl Iterator<Item = String> {
+    let directories = ["pacemaker", "pacemaker_remote"].map(|unit| format!("/etc/systemd/system/{unit}.service.d"));
+    let entries = directories.iter().filter_map(|directory| fs::read_dir(directory).ok()).flatten().flatten();
+    let files: BTreeSet<_> =
+        entries.map(|entry| entry.path()).filter(|path| path.extension().is_some_and(|own| own == "conf")).collect();
+    files.into_iter().filter_map(|path| fs::read_to_string(path).ok())
 }
 
 /// Returns the running cluster's CIB, or else the one that the node would start with.

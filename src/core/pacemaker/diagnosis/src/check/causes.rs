@@ -119,7 +119,7 @@ impl Bench {
         } else if !outlook.has_quorum {
             cause(format!("the other nodes have no quorum, and {node} is never fenced"), advice::QUORUM)
         } else if matches!(outlook.fault, Fault::LossWithoutDevice { .. }) {
-            let advice = format!("Add a second device or sbd for {node} as another fencing level");
+            let advice = "Add a second device or sbd as another fencing level";
             cause(format!("nothing else can fence {node}"), advice)
         } else if self.coverage.can_fence(node, survivors, None) {
             cause(format!("{node} is not fenced during maintenance"), advice::MAINTENANCE)
@@ -182,7 +182,13 @@ impl Bench {
         let (obstacles, advice): (Vec<_>, Vec<_>) =
             self.coverage.unusable(node, delegates).into_iter().filter_map(explain).unzip();
         if obstacles.is_empty() {
-            let advice = format!("Add {node} to the pcmk_host_list of a device, and check its fencing levels");
+            let advice = if self.coverage.levels(node).is_empty() {
+                format!("Add a fence device for {node}, or list it in the pcmk_host_map of one that can switch it")
+            } else {
+                format!(
+                    "Correct the fencing levels of {node}: each names a device that is missing or not for that node"
+                )
+            };
             return (String::new(), advice);
         }
         (format!(" ({})", obstacles.join("; ")), advice.join(". Or: "))

@@ -3,7 +3,7 @@
 //! A simulation costs time in proportion to the whole cluster, so one for each resource would be quadratic.
 
 use super::Fault;
-use crate::ties::{Graph, all_ties, outermost};
+use crate::ties::{Graph, outermost, read_ties};
 use core_status::{PlacementStrategy, RscFlags, RscId, Status};
 use core_values::INFINITY;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -16,23 +16,38 @@ const SEPARATE_MAX: usize = 50;
 pub(super) struct Families {
     /// The family for each id and service name.
     by_name: HashMap<String, RscId>,
-    /// The families with a plain clone that others depend on. It runs everywhere, and so does not connect its dependents.
+    /// The ids and service names in each family.
+    names: BTreeMap<RscId, Vec<String>>,
+    /// The families with a clone that others share. It runs everywhere or is promotable, and does not connect its dependents.
     bases: BTreeSet<RscId>,
+    /// For each family, the bases with whose promoted instance it must run.
+    leaders: BTreeMap<RscId, BTreeSet<RscId>>,
+}
+
+fn must_move(status: &Status, rsc: RscId) -> bool {
+    (1..INFINITY).contains(&status[rsc].migration_threshold)
 }
 
 impl Families {
     pub(super) fn find(status: &Status) -> Families {
         let members = status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node)).count();
-        let (mut graph, mut bases) = (Graph::default(), Vec::new());
-        for tie in all_ties(status) {
-            let primary = &status[tie.primary];
-            if primary.clone_kind().is_some_and(|clone| clone.max as usize >= members)
-                && !primary.is(RscFlags::PROMOTABLE)
-            {
-                bases.push(tie.primary);
-            } else {
-                graph.add(tie.dependent, tie.primary);
-                graph.add(tie.primary, tie.dependent);
+        let is_promotable = |rsc: RscId| status[rsc].is(RscFlags::PROMOTABLE);
+        let is_shared = |rsc: &RscId| {
+            status[*rsc].clone_kind().is_some_and(|clone| clone.max as usize >= members || is_promotable(*rsc))
+        };
+        let (mut graph, mut bases, mut followers) = (Graph::default(), Vec::new(), Vec::new());
+        for is_order in [false, true] {
+            for tie in read_ties(status, is_order) {
+                // Sets tie their members both ways.
+                if let Some(base) = [tie.primary, tie.dependent].into_iter().find(is_shared) {
+                    bases.push(base);
+                } else {
+                    graph.add(tie.dependent, tie.primary);
+                    graph.add(tie.primary, tie.dependent);
+                }
+                if !is_order && tie.is_mandatory && tie.is_on_promoted && is_promotable(tie.primary) {
+                    followers.push((tie.dependent, tie.primary));
+                }
             }
         }
 
@@ -47,7 +62,15 @@ impl Families {
                 by_name.insert(name.to_owned(), families[&top]);
             }
         }
-        Families { by_name, bases: bases.iter().map(|top| families[top]).collect() }
+
+        let (mut names, mut leaders) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, BTreeSet<_>>::new());
+        for (name, family) in &by_name {
+            names.entry(*family).or_default().push(name.clone());
+        }
+        for (follower, leader) in followers {
+            leaders.entry(families[&follower]).or_default().insert(families[&leader]);
+        }
+        Families { by_name, names, bases: bases.iter().map(|top| families[top]).collect(), leaders }
     }
 
     /// Returns the family of a resource or a service.
@@ -55,10 +78,16 @@ impl Families {
         self.by_name.get(name).copied()
     }
 
-    /// Returns the ids and service names in the family of a resource.
-    pub(super) fn members(&self, name: &str) -> BTreeSet<&str> {
-        let wanted = self.of(name);
-        self.by_name.iter().filter(|(_, family)| Some(**family) == wanted).map(|(name, _)| name.as_str()).collect()
+    /// Returns the bases whose promotion a failing resource takes along when it must leave its node.
+    pub(super) fn dragged_by(&self, status: &Status, name: &str) -> Option<&BTreeSet<RscId>> {
+        status.resources.find(name).filter(|rsc| must_move(status, *rsc))?;
+        self.leaders.get(&self.of(name)?)
+    }
+
+    /// Returns the ids and service names in the family of a resource, and in those that it drags along.
+    pub(super) fn members(&self, status: &Status, name: &str) -> BTreeSet<&str> {
+        let families = self.dragged_by(status, name).into_iter().flatten().copied().chain(self.of(name));
+        families.filter_map(|family| self.names.get(&family)).flatten().map(String::as_str).collect()
     }
 
     /// Returns whether other families depend on that of a resource.
@@ -72,11 +101,11 @@ impl Families {
         let is_large = faults.iter().filter(|fault| is_failure(fault)).count() > SEPARATE_MAX;
         let reaches_others = |rsc: RscId| {
             // Resources that must move would compete for capacity, or free it for each other.
-            let must_move = (1..INFINITY).contains(&status[rsc].migration_threshold);
-            (must_move && status.options.placement != PlacementStrategy::Default) || !status[rsc].fillers.is_empty()
+            (must_move(status, rsc) && status.options.placement != PlacementStrategy::Default)
+                || !status[rsc].fillers.is_empty()
         };
 
-        let (mut single, mut shared) = (Vec::new(), Vec::<Vec<Fault>>::new());
+        let (mut single, mut shared) = (Vec::new(), BTreeMap::<_, Vec<Fault>>::new());
         let mut counts: BTreeMap<Option<RscId>, usize> = BTreeMap::new();
         for fault in faults {
             let name = fault.subject();
@@ -90,13 +119,12 @@ impl Families {
             }
 
             let round = counts.entry(self.of(name)).or_default();
-            match shared.get_mut(*round) {
-                Some(batch) => batch.push(fault),
-                None => shared.push(vec![fault]),
-            }
+            // Those that move the same promotion away from the same node do so together as they would alone.
+            let moved = self.dragged_by(status, name).map(|bases| (bases, fault.node().to_owned()));
+            shared.entry((*round, moved)).or_default().push(fault);
             *round += 1;
         }
-        single.extend(shared);
+        single.extend(shared.into_values());
         single
     }
 }

@@ -276,7 +276,7 @@ impl Bench {
 
         let [if_ready, whole] = [&hoped, actual].map(|forecast| self.compare(first.clone(), forecast));
         let judge = |fault: &Fault| {
-            let family = self.families.members(fault.subject());
+            let family = self.families.members(&self.status, fault.subject());
             let is_own = |name: &str| faults.len() == 1 || family.contains(name);
             let calls: Vec<Call> = actual.calls.iter().filter(|call| is_own(&call.resource)).cloned().collect();
             let failed: FailedStarts = failed.iter().filter(|(resource, _)| is_own(resource)).cloned().collect();
@@ -339,10 +339,22 @@ impl Bench {
         let is_victim =
             |name: &String| !forecast.services.contains_key(name) && !failing.contains(&self.families.of(name));
 
+        // A promotion may move if all these failures would move it, and it arrives somewhere.
+        let dragged = self.families.dragged_by(&self.status, faults[0].subject());
+        let has_arrived = |name: &str| {
+            let is_dragged = dragged.zip(self.families.of(name)).is_some_and(|(all, own)| all.contains(&own));
+            is_dragged && forecast.services.get(name).is_some_and(|all| all.iter().any(|own| own.is_promoted))
+        };
+        let disturbs_base = |call: &Call| {
+            ["stop", "demote"].contains(&call.task.as_str())
+                && self.families.is_base(&call.resource)
+                && !has_arrived(&call.resource)
+        };
+
         !forecast.fenced.is_empty()
             || usable(forecast.last.status()) != usable(&self.status)
             || self.services.keys().any(is_victim)
-            || forecast.calls.iter().any(|call| call.task == "stop" && self.families.is_base(&call.resource))
+            || forecast.calls.iter().any(disturbs_base)
     }
 
     /// Returns what differs after a simulation, without any reasons.

@@ -18,11 +18,12 @@ pub(super) fn find(bench: &Bench, surroundings: &Surroundings, plan: &Plan) -> V
     let mut findings = of_fencing(bench, &members);
     findings.extend(of_fence_race(bench, &members));
     findings.extend(timeouts::of_fencing(bench, &members, surroundings));
+    findings.extend(timeouts::find_unreadable(status, surroundings));
     findings.extend(of_options(status, members.len()));
     findings.extend(of_leftovers(status));
     findings.extend(disks::find(status));
     findings.extend(hazards::find(bench, &members));
-    findings.extend(plugs::find(bench, surroundings));
+    findings.extend(plugs::find(bench, &members, surroundings));
     findings.extend(spelling::find(status));
     findings.extend_from_slice(bench.readiness.findings());
     findings.extend(evidence::find_untested(bench));
@@ -87,8 +88,8 @@ fn of_fencing(bench: &Bench, members: &[&str]) -> Vec<Finding> {
 fn of_fence_race(bench: &Bench, members: &[&str]) -> Option<Finding> {
     let options = &bench.status.options;
     let [one, other] = *members else { return None };
-    let [first, second] = [one, other].map(|node| bench.coverage.means(node, members));
-    let delay = |all: &[Means]| all.iter().map(|means| means.delay_base).min();
+    let [first, second] = [one, other].map(|node| bench.coverage.first_means(node, members));
+    let delay = |all: &[Means]| all.iter().map(|means| means.delay_base).reduce(i32::saturating_add);
     let is_random = first.iter().chain(&second).any(|means| means.delay_max > means.delay_base);
     let has_priorities =
         options.priority_fencing_delay > 0 && bench.status.nodes.ids().any(|node| bench.status[node].priority > 0);
@@ -158,10 +159,7 @@ fn of_leftovers(status: &Status) -> impl Iterator<Item = Finding> {
     constraints.filter_map(|element| {
         let (id, rsc) = (cib.id(element).filter(|id| id.starts_with("cli-"))?, cib.attribute(element, "rsc")?);
         let text = format!("The constraint {id} is left over from moving {rsc}");
-        Some(
-            Finding::new(Severity::Warning, "leftover", id, text)
-                .advise(format!("Run: {}", advice::clear_command(status, id))),
-        )
+        Some(Finding::new(Severity::Warning, "leftover", id, text).advise(advice::for_leftover(status, id)))
     })
 }
 

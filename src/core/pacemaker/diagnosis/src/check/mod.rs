@@ -8,6 +8,7 @@ mod families;
 mod fault;
 mod hazards;
 mod links;
+mod merge;
 mod mistakes;
 mod plugs;
 mod spelling;
@@ -30,6 +31,7 @@ use core_status::{Input, RscFlags, Status};
 use families::Families;
 use std::{
     collections::{BTreeMap, VecDeque},
+    iter::repeat,
     sync::Arc,
 };
 
@@ -158,7 +160,7 @@ impl Check {
     #[must_use]
     pub fn new(input: Input, surroundings: &Surroundings) -> Check {
         let status = started(input);
-        let mut coverage = Coverage::read(&status.input, surroundings.sbd_timeout());
+        let mut coverage = surroundings.coverage(&status.input);
         let readiness = Arc::new(Readiness::new(&status, &coverage, &surroundings.reports));
         let failed_fencings = evidence::failed_fencings(&status, &surroundings.fencing);
         evidence::restrict(&mut coverage, &readiness, &failed_fencings);
@@ -261,10 +263,27 @@ impl Check {
     /// Returns the mistakes and the faults that the cluster does not survive, the worst ones first.
     #[must_use]
     pub fn findings(&self) -> Vec<Finding> {
-        let all = self.outlooks.iter().flat_map(Outlook::findings).chain(self.mistakes.iter().cloned());
-        let mut findings: Vec<Finding> = all.map(|finding| self.accepted.apply(finding)).collect();
-        findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
-        findings
+        self.select(|_| true)
+    }
+
+    /// Returns the findings that another check lacks, or that are less bad there.
+    #[must_use]
+    pub fn worse_than(&self, other: &Check) -> Vec<Finding> {
+        let known: Vec<Finding> = other.unmerged().map(|(finding, _)| finding).collect();
+        self.select(|finding| finding.is_worse_than(&known))
+    }
+
+    fn unmerged(&self) -> impl Iterator<Item = (Finding, Option<&Fault>)> {
+        let simulated = self.outlooks.iter().flat_map(|own| own.findings().into_iter().zip(repeat(Some(&own.fault))));
+        let all = simulated.chain(self.mistakes.iter().cloned().zip(repeat(None)));
+        all.map(|(finding, fault)| (self.accepted.apply(finding), fault))
+    }
+
+    /// Returns one finding for each cause of those that are wanted.
+    fn select(&self, is_wanted: impl Fn(&Finding) -> bool) -> Vec<Finding> {
+        let mut wanted: Vec<_> = self.unmerged().filter(|(finding, _)| is_wanted(finding)).collect();
+        wanted.sort_by_key(|(finding, _)| std::cmp::Reverse(finding.severity));
+        merge::by_cause(wanted)
     }
 
     /// Returns what the verdict needs. `None` until all losses were simulated.
@@ -279,10 +298,7 @@ impl Check {
         let is_online = |name: &str| status.nodes.find(name).is_some_and(|node| status[node].online);
         let untested = readiness.nodes().filter(|(name, at)| at.is_none() && is_online(name));
 
-        Some(Risks {
-            findings: self.findings().into_iter().filter(is_risk).collect(),
-            untested: untested.map(|(name, _)| name.to_owned()).collect(),
-        })
+        Some(Risks { findings: self.select(is_risk), untested: untested.map(|(name, _)| name.to_owned()).collect() })
     }
 
     /// Returns the verdict on the cluster once it has done what it has to do now.

@@ -35,8 +35,10 @@ fn machine_in(input: Vec<(String, String)>, is_board: bool) -> Option<BTreeMap<S
 }
 
 /// Returns a finding for each device that shares a machine between nodes, alone or with a copy of itself.
-pub(super) fn find(bench: &Bench, surroundings: &Surroundings) -> Vec<Finding> {
+pub(super) fn find(bench: &Bench, members: &[&str], surroundings: &Surroundings) -> Vec<Finding> {
     let status = &bench.status;
+    let names = status.nodes.ids().filter(|node| !status.is_guest(*node)).map(|node| status[node].name.as_str());
+    let served: Vec<_> = names.map(|name| (name, bench.coverage.means(name, members))).collect();
     let mut machines: BTreeMap<_, BTreeSet<(&str, &str)>> = BTreeMap::new();
     for (id, rsc) in devices(status).into_iter().filter(|_| status.options.fencing_enabled) {
         let Some(query) = bench.coverage.definition(id) else { continue };
@@ -45,8 +47,7 @@ pub(super) fn find(bench: &Bench, surroundings: &Surroundings) -> Vec<Finding> {
         let description = surroundings.agents.get(&(String::new(), agent.to_owned())).and_then(Option::as_ref);
         let is_board = BOARD_AGENTS.contains(&agent) || description.is_some_and(|own| own.has_parameter("port_as_ip"));
 
-        let names = status.nodes.ids().map(|node| status[node].name.as_str());
-        for target in names.filter(|name| query.serves(name) == Some(true)) {
+        for &(target, _) in served.iter().filter(|(_, means)| means.iter().any(|own| own.device == id)) {
             // For a Linux-HA plugin, `port` is a TCP port.
             let machine = if query.is_plugin() { None } else { machine_in(query.input_for(target), is_board) };
             let key =

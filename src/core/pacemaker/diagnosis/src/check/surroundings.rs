@@ -3,9 +3,11 @@
 use super::Accepted;
 use crate::NodeReport;
 use core_agents::{AgentDescription, FENCE_PREFIX};
+use core_fencer::Coverage;
 use core_messages::fencer::HistoryEntry;
-use core_status::{Definition, Status};
-use std::collections::BTreeMap;
+use core_status::{Definition, Input, Status};
+use core_xml::Document;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The votes of a partition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -122,6 +124,24 @@ impl Surroundings {
             "stonith" if is_program => Some((String::new(), name.to_owned())),
             _ => None,
         }
+    }
+
+    /// Returns whether two CIBs have the same nodes, and so describe the same cluster.
+    #[must_use]
+    pub fn are_shared(one: &Document, other: &Document) -> bool {
+        fn nodes(cib: &Document) -> BTreeSet<[Option<&str>; 2]> {
+            let section = cib.child(cib.root(), Some("configuration")).and_then(|all| cib.child(all, Some("nodes")));
+            let nodes = section.into_iter().flat_map(|section| cib.elements(section));
+            nodes.map(|node| [cib.id(node), cib.attribute(node, "uname")]).collect()
+        }
+        nodes(one) == nodes(other)
+    }
+
+    /// Returns what the fencers of a cluster would know about their devices.
+    pub(crate) fn coverage(&self, input: &Input) -> Coverage {
+        let mut coverage = Coverage::read(input, self.sbd_timeout());
+        coverage.describe(|agent| self.agents.get(&(String::new(), agent.to_owned()))?.as_ref());
+        coverage
     }
 
     pub(crate) fn sbd_timeout(&self) -> Option<&str> {

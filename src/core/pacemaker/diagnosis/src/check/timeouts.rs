@@ -1,10 +1,13 @@
 //! Finds timeouts that do not fit together, or that are below an agent's advice. All times are in milliseconds.
 
 use super::{Bench, Corosync, Surroundings};
-use crate::{Finding, Severity, readiness::subjects::is_sbd_agent};
+use crate::{
+    Finding, Severity,
+    readiness::subjects::{devices, is_sbd_agent},
+};
 use core_scheduler::enumerate;
 use core_status::{RscFlags, RscId, Status, Task};
-use core_values::{parse_millis, watchdog_timeout};
+use core_values::{parse_interval, parse_millis, watchdog_timeout};
 
 /// The longest time for `token` and `consensus` that leaves room below a watchdog of 60 s, in seconds.
 const DETECTION_MAX: i64 = 40;
@@ -53,8 +56,8 @@ pub(super) fn of_fencing(bench: &Bench, members: &[&str], surroundings: &Surroun
     // a fifth more, as sbd's manual advises, and the time for which corosync may hold back the result
     let with_margin = |wait: i64| wait.saturating_add(wait / 5).saturating_add(corosync.detection);
     let means: Vec<_> = members.iter().flat_map(|node| bench.coverage.means(node, members)).collect();
-    let devices = surroundings.sbd.iter().flat_map(|sbd| &sbd.devices);
-    let disks: Vec<(&String, [i64; 2])> = devices
+    let headers = surroundings.sbd.iter().flat_map(|sbd| &sbd.devices);
+    let disks: Vec<(&String, [i64; 2])> = headers
         .filter_map(|(path, timeouts)| Some((path, timeouts.as_ref()?.map(|time| i64::from(time) * 1000))))
         .collect();
     let mut rules = Vec::new();
@@ -99,11 +102,9 @@ pub(super) fn of_fencing(bench: &Bench, members: &[&str], surroundings: &Surroun
             "stonith-watchdog-timeout with a margin for corosync: fencing can time out",
         );
     }
-    if self_fencing > 0 && surroundings.sbd.is_some() {
-        let watchdog = disks.first().map_or_else(
-            || surroundings.sbd_timeout().and_then(parse_millis).unwrap_or(0),
-            |(_, [watchdog, _])| *watchdog,
-        );
+    let of_disk = disks.first().map(|(_, [watchdog, _])| *watchdog);
+    let watchdog = of_disk.or_else(|| surroundings.sbd_timeout().and_then(parse_millis));
+    if let Some(watchdog) = watchdog.filter(|_| self_fencing > 0 && surroundings.sbd.is_some()) {
         let severity = if self_fencing <= watchdog { Severity::Critical } else { Severity::Warning };
         let reason = "twice sbd's watchdog timeout: a node may still run when it counts as fenced";
         add(severity, "stonith-watchdog-timeout", self_fencing, watchdog.saturating_mul(2), reason);
@@ -114,7 +115,7 @@ pub(super) fn of_fencing(bench: &Bench, members: &[&str], surroundings: &Surroun
         }
     }
     if options.priority_fencing_delay > 0 {
-        let longest = means.iter().map(|means| i64::from(means.delay_base.max(means.delay_max))).max().unwrap_or(0);
+        let longest = means.iter().map(|means| i64::from(means.delay_max)).max().unwrap_or(0);
         let reason = "twice the devices' delay: the node with the more important resources can lose";
         add(
             Severity::Warning,
@@ -127,6 +128,37 @@ pub(super) fn of_fencing(bench: &Bench, members: &[&str], surroundings: &Surroun
     let mut findings: Vec<Finding> =
         rules.iter().filter(|_| options.fencing_enabled).filter_map(Rule::finding).collect();
     findings.dedup();
+    findings
+}
+
+/// Returns whether the fencer can read a device's parameter, if that is a time.
+fn is_readable(name: &str, value: &str) -> bool {
+    let is_time = |text: &str| parse_interval(text).is_some();
+    match name.strip_prefix("pcmk_") {
+        Some("delay_base") if value.contains(':') => {
+            let mut entries = value.split([';', ' ', '\t']).filter(|entry| !entry.is_empty());
+            entries.all(|entry| is_time(entry.split_once(':').map_or(entry, |(_, delay)| delay)))
+        }
+        Some(rest) if rest.starts_with("delay_") || rest.ends_with("_timeout") => value.is_empty() || is_time(value),
+        _ => true,
+    }
+}
+
+/// Finds the times in the settings of sbd and of fence devices that Pacemaker cannot read.
+pub(super) fn find_unreadable(status: &Status, surroundings: &Surroundings) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    if let Some(value) = surroundings.sbd_timeout().filter(|value| parse_millis(value).is_none()) {
+        let text = format!("Pacemaker cannot read SBD_WATCHDOG_TIMEOUT='{value}', so nothing is compared with it");
+        let advice = "Write only the seconds. A comment needs a line of its own";
+        findings.push(Finding::new(Severity::Warning, "invalid-option", "SBD_WATCHDOG_TIMEOUT", text).advise(advice));
+    }
+    for (id, rsc) in devices(status) {
+        let parameters = status.parameters(rsc, None);
+        for (name, _) in parameters.iter().filter(|(name, value)| !is_readable(name, value)) {
+            let text = format!("The fencer cannot read {name} of {id} as a time");
+            findings.push(Finding::new(Severity::Warning, "invalid-option", id, text).advise("Write it like 10s"));
+        }
+    }
     findings
 }
 

@@ -16,23 +16,9 @@ pub mod replay;
 pub mod safeguards;
 pub mod start;
 
-use crate::{Finding, Severity};
-
-/// Number of names that a sentence lists.
-const NAMES_MAX: usize = 5;
+use crate::{Finding, Severity, abridge};
 
 /// Returns the finding for something that could not be examined. `severity` says how much the answer suffers from that.
 pub fn unexamined(severity: Severity, subject: &str, text: impl Into<String>, advice: &str) -> Finding {
     Finding::new(severity, "unexamined", subject, text).advise(advice)
-}
-
-/// Lists the first names, and counts the others.
-fn abridge(names: impl IntoIterator<Item = impl AsRef<str>>) -> String {
-    let mut names = names.into_iter().map(|name| name.as_ref().to_owned());
-    let mut shown: Vec<String> = names.by_ref().take(NAMES_MAX).collect();
-    let others = names.count();
-    if others > 0 {
-        shown.push(format!("{others} more"));
-    }
-    core_scheduler::enumerate(&shown)
 }

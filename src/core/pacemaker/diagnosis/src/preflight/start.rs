@@ -5,11 +5,12 @@ use crate::{
     Finding,
     Severity::{self, Critical, Warning},
     Surroundings, Variables,
+    readiness::subjects::read_locations,
     secrets::cut_at_corosync_key,
 };
-use core_agents::Class;
+use core_agents::{Class, SECRET};
 use core_cib::Cib;
-use core_fencer::{Coverage, changed_parameters};
+use core_fencer::{Coverage, WATCHDOG_DEVICE, changed_parameters};
 use core_messages::departure::Safeguards;
 use core_rules::limits;
 use core_scheduler::{Settings, schedule};
@@ -21,6 +22,8 @@ use std::collections::BTreeSet;
 
 /// How the daemons' warnings about a setting without effect begin.
 const IGNORING: &str = "Ignoring";
+/// The first release that powers a node off if `PCMK_panic_action` says so.
+const FIRST_WITH_PANIC_OFF: &str = "2.1.8";
 
 /// Judges the installed release of Pacemaker, and the one that the variable `name` of the daemons chooses instead.
 #[must_use]
@@ -76,6 +79,18 @@ pub fn judge_setting(warning: &str) -> Finding {
     Finding::new(Warning, "ignored-setting", name, warning).advise("Remove it from Pacemaker's settings")
 }
 
+/// Finds that a panic would power the node off, where the installed release reboots it.
+#[must_use]
+pub fn judge_panic_action(settings: &Variables, release: Release) -> Option<Finding> {
+    let action = settings.option("panic_action")?.to_ascii_lowercase();
+    let is_ignored = compare_versions(&release.version().to_string(), FIRST_WITH_PANIC_OFF).is_lt();
+    (is_ignored && ["off", "sync-off"].contains(&action.as_str())).then(|| {
+        let text = format!("With PCMK_panic_action={action}, Systole powers the node off, but upstream reboots it");
+        Finding::new(Warning, "changed-setting", "PCMK_panic_action", text)
+            .advise("To keep the reboot, remove the setting")
+    })
+}
+
 /// Remarks on the settings in a file that reach neither stack.
 #[must_use]
 pub fn judge_settings_file(file: &str, content: &[u8]) -> Vec<Finding> {
@@ -111,7 +126,7 @@ pub fn judge_configuration(status: &Status, surroundings: &Surroundings) -> Vec<
     let mut findings: Vec<Finding> = excesses.into_iter().map(refuse).collect();
     judge_options(status, &mut findings);
     judge_resources(status, surroundings, &mut findings);
-    findings.extend(judge_device_order(status));
+    findings.extend(judge_devices(status));
     findings
 }
 
@@ -136,6 +151,7 @@ fn judge_options(status: &Status, findings: &mut Vec<Finding>) {
 
 fn judge_resources(status: &Status, surroundings: &Surroundings, findings: &mut Vec<Finding>) {
     let mut seen = BTreeSet::new();
+    let mut with_secrets = Vec::new();
     for rsc in status.resources.all_primitives() {
         let definition = status.resources.definition(rsc);
         let id = &definition.id;
@@ -157,22 +173,54 @@ fn judge_resources(status: &Status, surroundings: &Surroundings, findings: &mut 
             }
             _ => {}
         }
+        if status.parameters(rsc, None).values().any(|value| value == SECRET) {
+            with_secrets.push(id);
+        }
+    }
+
+    if !with_secrets.is_empty() {
+        let text = format!("Systole's cibsecret copies the secrets of {} with ssh", abridge(with_secrets));
+        findings
+            .push(Finding::new(Severity::Ok, "secrets", "", text).advise("Check that root knows all nodes' host keys"));
     }
 }
 
-/// Remarks on nodes for which only the order of devices decides which one is used.
-fn judge_device_order(status: &Status) -> Option<Finding> {
-    let input = &status.input;
-    if input.section("fencing-topology").is_some_and(|levels| input.cib.elements(levels).next().is_some()) {
-        return None;
+/// Finds the nodes for which the fencer would choose other devices than upstream's.
+fn judge_devices(status: &Status) -> Vec<Finding> {
+    let coverage = Coverage::read(&status.input, Some("5"));
+    let nodes: Vec<&str> = status.nodes.ids().map(|node| status[node].name.as_str()).collect();
+    let mut findings = Vec::new();
+
+    let has_choice = |target: &&&str| coverage.levels(target).is_empty() && coverage.means(target, &nodes).len() > 1;
+    let targets = abridge(nodes.iter().filter(has_choice));
+    if !targets.is_empty() {
+        let text = format!("Several devices may fence {targets}. Systole tries them in the order of their ids");
+        findings.push(
+            Finding::new(Severity::Ok, "fence-order", "", text).advise("If the order matters, add fencing levels"),
+        );
     }
 
-    let coverage = Coverage::read(input, None);
-    let nodes: Vec<&str> = status.nodes.ids().map(|node| status[node].name.as_str()).collect();
-    let targets = abridge(nodes.iter().filter(|target| coverage.means(target, &nodes).len() > 1));
-    if targets.is_empty() {
-        return None;
+    let (listed, others): (Vec<&str>, Vec<&str>) = nodes.iter().partition(|node| coverage.has_watchdog(node));
+    if !listed.is_empty() && !others.is_empty() && is_watchdog_banned(status) {
+        let text = format!(
+            "Where the resource watchdog is banned, upstream takes {} for self-fencing, but Systole does not",
+            abridge(others)
+        );
+        let advice = "Give these nodes a fence device, or add them to its pcmk_host_list if they run sbd";
+        findings.push(Finding::new(Warning, "fence-parameter", WATCHDOG_DEVICE, text).advise(advice));
     }
-    let text = format!("Several devices may fence {targets}. Systole tries them in the order of their ids");
-    Some(Finding::new(Severity::Ok, "fence-order", "", text).advise("If the order matters, add fencing levels"))
+    findings
+}
+
+/// Returns whether the resource `watchdog` may not run on some cluster node.
+fn is_watchdog_banned(status: &Status) -> bool {
+    let Some(watchdog) = status.resources.find_for_user(WATCHDOG_DEVICE) else { return false };
+    let locations = read_locations(status);
+    let own = locations.all().filter(|own| [watchdog, status.resources.top_level(watchdog)].contains(&own.rsc));
+    let scores: Vec<_> = own.flat_map(|own| own.nodes.iter().copied()).collect();
+
+    status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node)).any(|node| {
+        let own = scores.iter().filter(|(scored, _)| *scored == node).map(|(_, score)| *score);
+        own.min().map_or(!status.options.is_symmetric, |score| score < 0)
+    })
 }

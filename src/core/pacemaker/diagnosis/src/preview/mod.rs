@@ -10,11 +10,11 @@ pub use edits::{Edit, EditKind};
 pub use refusal::{admission_refusal, version_refusal};
 
 use crate::{
-    Call, Finding, Severity, Verdict,
+    Call, Finding, Severity, Verdict, abridge,
     check::started,
     forecast::{Forecast, input_like},
 };
-use core_scheduler::{Happening, Tense, enumerate};
+use core_scheduler::{Happening, Tense};
 use core_status::{Input, Status};
 use core_xml::Document;
 use std::{collections::BTreeSet, mem::discriminant};
@@ -111,7 +111,7 @@ impl Preview {
     #[must_use]
     pub fn judge(&self, mut afterwards: Verdict, worse: &[Finding]) -> Verdict {
         let warn = |kind, verb: &str, names: Vec<&str>| {
-            let text = format!("The change {verb} {}", enumerate(&names));
+            let text = format!("The change {verb} {}", abridge(&names));
             (!names.is_empty()).then(|| Finding::new(Severity::Warning, kind, "", text))
         };
         let deleted = self.edits.iter().filter(|edit| edit.is_deletion()).map(|edit| edit.description.as_str());
@@ -120,7 +120,9 @@ impl Preview {
         added.extend(warn("disruption", "disrupts", disrupted.into_iter().collect()));
 
         // What the change causes comes first, and with its full severity.
-        afterwards.findings.retain(|own| worse.iter().all(|new| new.id() != own.id() && new.text != own.text));
+        afterwards.findings.retain(|own| {
+            worse.iter().all(|new| new.kind != own.kind || (new.subject != own.subject && !own.subject.is_empty()))
+        });
         let earlier = std::mem::take(&mut afterwards.findings);
         afterwards.add(worse.iter().cloned().chain(added).chain(earlier));
         // A preview is about the configuration, which no link or test changes.

@@ -7,12 +7,12 @@ pub(crate) mod proofs;
 pub(crate) mod report;
 pub(crate) mod subjects;
 
-use crate::{Finding, Severity, Surroundings, secrets::is_sensitive, shell_word};
+use crate::{Finding, Severity, Surroundings, secrets::is_sensitive};
 use core_fencer::Coverage;
 use core_scheduler::enumerate;
 use core_status::{NodeIndex, Role, RscFlags, RscId, Status};
 use proofs::{Fencing, FencingSetup, LastRun, has_only_watchdog, run_key};
-use report::{ALSO_WHERE_ACTIVE, CHECKSUM_MARK, INVALID, NodeReport, Tested};
+use report::{ALSO_WHERE_ACTIVE, CHECKSUM_MARK, NodeReport, Tested};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use subjects::{SBD_KEY, agent_name, candidates, devices, epoch_of, is_sbd_agent, key_of, targets_of};
@@ -235,7 +235,7 @@ impl Readiness {
     /// Matches the reports in `surroundings` with a cluster.
     #[must_use]
     pub fn read(status: &Status, surroundings: &Surroundings) -> Readiness {
-        Readiness::new(status, &Coverage::read(&status.input, surroundings.sbd_timeout()), &surroundings.reports)
+        Readiness::new(status, &surroundings.coverage(&status.input), &surroundings.reports)
     }
 
     pub(crate) fn new(status: &Status, coverage: &Coverage, reports: &BTreeMap<String, NodeReport>) -> Readiness {
@@ -419,11 +419,7 @@ impl Readiness {
             };
             let verb = if nodes.len() == 1 { "is" } else { "are" };
             let nodes = enumerate(&nodes);
-            let mut advice = repair_advice(id, &nodes);
-            if reason.starts_with(INVALID) {
-                advice +=
-                    &format!(". For the agent's output, run: crm_resource --validate=10 --resource {}", shell_word(id));
-            }
+            let advice = repair_advice(id, &nodes);
             Finding::new(severity, "not-ready", id, format!("{nodes} {verb} not ready for {subject}: {reason}"))
                 .advise(advice)
         };

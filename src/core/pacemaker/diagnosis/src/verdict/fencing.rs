@@ -32,7 +32,8 @@ pub(super) fn advice_for_node(plan: &Plan, node: NodeIndex, history: &[HistoryEn
         return String::new();
     }
     format!(
-        "If the cluster has given up fencing it, repair the device, then run: {}",
+        "If the cluster has given up fencing it, repair the device. Then, to {}, run: {}",
+        advice::fence_effect(status, name),
         advice::fence_command(status, name)
     )
 }

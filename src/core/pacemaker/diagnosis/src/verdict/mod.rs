@@ -3,16 +3,13 @@
 
 mod fencing;
 
-use crate::{Finding, Risks, Severity, advice, journal::Observation, plan, shell_word};
+use crate::{Finding, Risks, Severity, abridge, advice, journal::Observation, plan, shell_word};
 use core_agents::ocf;
 use core_messages::fencer::HistoryEntry;
 use core_scheduler::{Ground, Happening, Plan, Tense, enumerate, with_ticket_losses};
 use core_status::{NodeIndex, Role, RscFlags, RscId, Status};
 use core_values::format_score;
 use std::collections::{HashMap, HashSet};
-
-/// Maximum number of further resources that a finding names in its text.
-const NAMES_MAX: usize = 10;
 
 /// What is known about a cluster beside its CIB.
 #[derive(Clone, Copy, Debug, Default)]
@@ -98,7 +95,8 @@ impl Verdict {
             Finding::new(Severity::Warning, "quorum-device", "", "The quorum device does not vote")
                 .advise(advice::QUORUM_DEVICE)
         }));
-        findings.extend(of_failures(status));
+        let failures = of_failures(status, &findings);
+        findings.extend(failures);
         findings.extend(of_bans(&plan));
         findings.extend(status.tickets.iter().map(|(name, ticket)| {
             let state = if ticket.is_granted { "granted" } else { "not granted" };
@@ -214,11 +212,10 @@ fn merge(symptoms: impl Iterator<Item = Symptom>) -> impl Iterator<Item = Findin
         let mut seen = HashSet::new();
         let names = group.iter().map(|symptom| symptom.finding.subject.clone());
         let resources: Vec<String> = names.filter(|name| seen.insert(name.clone())).collect();
-        let mut others: Vec<String> = resources.iter().skip(1).take(NAMES_MAX).cloned().collect();
-        others.extend(resources.get(NAMES_MAX + 1).map(|_| format!("{} more", resources.len() - NAMES_MAX - 1)));
+        let others = abridge(resources.iter().skip(1));
         let mut finding = Finding { resources, ..group.swap_remove(0).finding };
         if !others.is_empty() {
-            finding.text += &format!(". This also affects {}", enumerate(&others));
+            finding.text += &format!(". This also affects {others}");
         }
         finding
     })
@@ -370,8 +367,9 @@ fn of_stopped(plan: &Plan, rsc: RscId) -> Symptom {
     }
 }
 
-/// Returns a finding for each resource and node with a fail count or a failed operation.
-fn of_failures(status: &Status) -> Vec<Finding> {
+/// Returns a finding for each resource with fail counts, and for each other failed operation. Leaves out the resources that
+/// one of the `known` findings already says to clean up.
+fn of_failures(status: &Status, known: &[Finding]) -> Vec<Finding> {
     let resources = &status.resources;
     let finding = |rsc: RscId, text: String| {
         let name = resources.printable_id(rsc);
@@ -379,15 +377,16 @@ fn of_failures(status: &Status) -> Vec<Finding> {
         Finding::new(Severity::Warning, "failure", name, format!("{name} {text}")).advise(advice)
     };
     let mut findings = Vec::new();
-    for node in status.nodes.ids().filter(|node| status[*node].online && status[*node].has_fail_counts()) {
-        for rsc in resources.all_primitives() {
-            let count = status.recorded_failures(node, rsc).count;
-            if count > 0 {
-                findings.push(finding(
-                    rsc,
-                    format!("has a fail count of {} on {}", format_score(count), status[node].name),
-                ));
-            }
+    let nodes: Vec<_> =
+        status.nodes.ids().filter(|node| status[*node].online && status[*node].has_fail_counts()).collect();
+    for rsc in resources.all_primitives() {
+        let counts = nodes.iter().map(|node| (status.recorded_failures(*node, rsc).count, &status[*node].name));
+        let counts: Vec<String> = counts
+            .filter(|(count, _)| *count > 0)
+            .map(|(count, node)| format!("{} on {node}", format_score(count)))
+            .collect();
+        if !counts.is_empty() {
+            findings.push(finding(rsc, format!("has a fail count of {}", enumerate(&counts))));
         }
     }
     let shown = status.failures.iter().filter(|failure| !failure.entry.is_impossible_probe());
@@ -398,6 +397,10 @@ fn of_failures(status: &Status) -> Vec<Finding> {
             format!("has a failed {} on {node}: {}", entry.task, ocf::describe(entry.code)),
         ));
     }
+    let is_cause_of = |own: &Finding, down: &Finding| {
+        down.kind == "down" && down.subject == own.subject && down.advice.contains("--cleanup")
+    };
+    findings.retain(|own| !known.iter().any(|down| is_cause_of(own, down)));
     findings
 }
 

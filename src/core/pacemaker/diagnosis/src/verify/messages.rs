@@ -35,6 +35,14 @@ pub(super) fn complaint(reply: &Reply) -> &str {
     reason_in(&reply.stderr).or_else(logged).or_else(|| lines().next()).unwrap_or_default().trim()
 }
 
+/// Returns the module or library that Python, Perl or the dynamic linker has not found. Unlike other output, that is no secret.
+fn missing_module(stderr: &str) -> Option<&str> {
+    let leads = ["No module named '", "Can't locate ", "error while loading shared libraries: "];
+    let (_, rest) = leads.iter().find_map(|lead| stderr.split_once(lead))?;
+    let (name, end) = rest.split_at(rest.find(['\'', ' ', ':'])?);
+    ["'", " in @INC", ": cannot open"].iter().any(|own| end.starts_with(own)).then_some(name)
+}
+
 /// Returns `summary` with the agent's complaint, in which the names of parameters replace their values.
 ///
 /// An agent that has got a secret is never quoted, because it could print the secret in any encoding.
@@ -44,6 +52,10 @@ pub(super) fn explain(
     parameters: &BTreeMap<String, String>,
     description: Option<&AgentDescription>,
 ) -> String {
+    if let Some(module) = missing_module(&reply.stderr) {
+        return format!("{summary}: the agent needs {module}, which is not installed");
+    }
+
     let mut declared = description.into_iter().flat_map(|description| &description.parameters);
     let has_secret = parameters.iter().any(|(name, value)| is_sensitive(name, value))
         || declared.any(|parameter| parameter.is_private && parameters.contains_key(&parameter.name));

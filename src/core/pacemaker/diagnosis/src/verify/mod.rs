@@ -22,7 +22,6 @@ use crate::{
     NodeReport, Surroundings,
     readiness::{report::Warning, subjects::epoch_of},
 };
-use core_fencer::Coverage;
 use core_status::{NodeIndex, Status};
 use mounts::Mounts;
 use std::{rc::Rc, time::Duration};
@@ -188,7 +187,7 @@ pub fn verify(
     let mounts = Mounts::sort(&site.read_text("/proc/self/mountinfo"), &site.read_text("/etc/fstab"), &managed);
     let site = Site { mounts: &mounts, network: &network::describe(site), ..site };
 
-    let coverage = Coverage::read(&status.input, surroundings.sbd_timeout());
+    let coverage = surroundings.coverage(&status.input);
     let mut report = NodeReport { at: status.input.now.timestamp(), epoch: epoch_of(status), ..NodeReport::default() };
     report.addresses = network::addresses(site);
     memory.update(site, &coverage, &mut report);

@@ -10,7 +10,7 @@ fn check_with(setup: &Setup, surroundings: &Surroundings) -> Check {
 
 pub(crate) fn check_cib(cib: &Document, surroundings: &Surroundings) -> Check {
     let mut check = Check::new(input(cib), surroundings);
-    assert_eq!(check.survives_any_loss(), None);
+    assert_eq!(check.survives_any_loss().is_none(), check.progress().1 > 0);
     while check.step() {}
     check
 }
@@ -41,10 +41,10 @@ fn a_sound_cluster_only_depends_on_its_fence_device() {
     let check = check(&Setup::shop());
     assert_eq!((check.survives_any_loss(), check.severity()), (Some(true), Severity::Ok));
     let kinds: Vec<&str> = check.findings().iter().map(|finding| finding.kind).collect();
-    assert_eq!(kinds, ["device-failure", "device-failure", "device-failure", "unverified", "assumption"]);
+    assert_eq!(kinds, ["device-failure", "unverified", "assumption"]);
     assert_eq!(
         found(&check, "device-failure")[0],
-        "If n1 is lost while power does not work, db and web stay down: nothing else can fence n1"
+        "If n1 is lost while power does not work, db and web stay down: nothing else can fence n1. The same cause matters if n2 or n3 should fail"
     );
     let loss = &check.outlooks()[0];
     assert_eq!((&loss.fenced[..], loss.changed["web"][0].node.as_str()), (&["n1".to_owned()][..], "n2"));
@@ -56,7 +56,7 @@ fn a_second_level_or_a_watchdog_replaces_a_broken_device() {
                   <fencing-level id='b' target='n1' index='1' devices='power,disk'/><fencing-level id='c' target-pattern='.*' index='2' devices='disk'/></fencing-topology>";
     let devices = Setup::shop().devices + &device("disk", &[("pcmk_host_list", "n1 n2 n3")]);
     let texts = found(&check(&Setup { devices, more: levels.to_owned(), ..Setup::shop() }), "device-failure");
-    assert!(texts.len() == 2 && texts.iter().all(|text| text.starts_with("If n1 ")), "{texts:?}");
+    assert!(texts.len() == 1 && texts[0].starts_with("If n1 ") && !texts[0].contains("same cause"), "{texts:?}");
     let options = vec![("have-watchdog", "true"), ("stonith-watchdog-timeout", "10s")];
     assert!(found(&check(&Setup { options, ..Setup::shop() }), "device-failure").is_empty());
 }
@@ -67,8 +67,11 @@ fn the_constraint_that_keeps_a_service_down_is_named() {
     let check = check(&Setup::shop().and(rule));
     assert_eq!(check.survives_any_loss(), Some(false));
     let reason = "db and web stay down: db cannot start, because location only-n1 keeps it from n2 and n3";
-    assert_eq!(found(&check, "node-loss"), [format!("If n1 is lost, {reason}")]);
-    assert_eq!(found(&check, "resource-failure")[0], format!("If db keeps failing on n1, {reason}"));
+    assert_eq!(
+        found(&check, "node-loss"),
+        [format!("If n1 is lost, {reason}. The same cause matters if db should fail")]
+    );
+    assert_eq!(found(&check, "resource-failure"), [""; 0]);
 }
 
 #[test]
@@ -90,7 +93,8 @@ fn the_votes_decide_about_the_quorum() {
     let setup = Setup { nodes: 2, ..Setup::shop() };
     assert_eq!(check_with(&setup, &with(corosync(2, 1))).survives_any_loss(), Some(true));
     let texts = found(&check_with(&setup, &with(corosync(2, 2))), "node-loss");
-    assert_eq!(texts[1], "If n2 is lost, db and web stay down: the other nodes have no quorum, and n2 is never fenced");
+    let reason = "the other nodes have no quorum, and n1 is never fenced. The same cause matters if n2 should fail";
+    assert_eq!(texts, [format!("If n1 is lost, db and web stay down: {reason}")]);
     let mut tied = corosync(2, 2);
     tied.votes.tie_breaker = Some("1".to_owned());
     let texts = found(&check_with(&setup, &with(tied)), "node-loss");
@@ -103,10 +107,7 @@ fn a_device_that_only_its_target_may_use_fences_nothing() {
     let setup =
         Setup { devices, ..Setup::shop() }.and(&(location("a", "own", "n2", "-1") + &location("b", "own", "n3", "-1")));
     let check = check(&setup);
-    assert_eq!(
-        found(&check, "unfenceable"),
-        ["No device can fence n1 (own is banned from n2 by location a and from n3 by location b)"]
-    );
+    assert_eq!(found(&check, "unfenceable"), [""; 0]);
     assert_eq!(
         found(&check, "node-loss"),
         [
@@ -248,10 +249,7 @@ fn a_device_that_has_failed_or_is_disabled_fences_nothing() {
     );
     let devices =
         Setup::shop().devices.replace("<operations>", &(meta("power", &[("target-role", "Stopped")]) + "<operations>"));
-    assert_eq!(
-        found(&check(&Setup { devices, ..Setup::shop() }), "unfenceable")[0],
-        "No device can fence n1 (power is disabled)"
-    );
+    assert!(found(&check(&Setup { devices, ..Setup::shop() }), "node-loss")[0].contains("n1 (power is disabled)"));
 }
 
 #[test]
@@ -262,11 +260,11 @@ fn maintenance_and_a_silent_quorum_device_are_named() {
         "\"yes\"",
     );
     let texts = found(&check_cib(&running, &Surroundings::default()), "node-loss");
-    assert_eq!(texts[0], "If n1 is lost, db and web stay down: n1 is not fenced during maintenance");
+    assert!(texts[0].starts_with("If n1 is lost, db and web stay down: n1 is not fenced during maintenance."));
     let mut silent = corosync(2, 2);
     silent.votes.is_device_silent = true;
     let advice = advice_on_losses(&check_with(&Setup { nodes: 2, ..Setup::shop() }, &with(silent)));
-    assert!(advice.len() == 2 && advice[0].starts_with("Repair the quorum device"), "{advice:?}");
+    assert!(advice.len() == 1 && advice[0].starts_with("Repair the quorum device"), "{advice:?}");
 }
 
 #[test]
@@ -374,7 +372,7 @@ fn a_backup_is_judged_as_if_its_clones_were_promoted() {
 #[test]
 fn names_in_suggested_commands_are_quoted() {
     let check = check(&Setup::shop().and(&location("cli-prefer-a $(b)", "a $(b)", "n1", "1")));
-    assert_eq!(check.findings()[0].advice, "Run: crm_resource --clear --resource 'a $(b)'");
+    assert!(check.findings()[0].advice.ends_with("run: crm_resource --clear --resource 'a $(b)'"));
 }
 
 #[test]
@@ -423,4 +421,74 @@ fn a_second_link_is_not_advised_while_dlm_may_use_tcp() {
     assert_eq!(judge(&locking, 1, None), Some((Severity::Ok, false)));
     assert_eq!(judge(&locking, 2, Some(DlmProtocol::Tcp)), Some((Severity::Warning, false)));
     assert_eq!(judge(&locking, 2, Some(DlmProtocol::Sctp)), None);
+}
+
+#[test]
+fn a_device_without_a_host_list_serves_where_it_may_run() {
+    let pair = |devices: String| Setup { nodes: 2, devices, ..Setup::shop() };
+    let findings = check(&pair(device("only", &[("pcmk_delay_max", "5")]))).findings();
+    assert!(findings.iter().any(|finding| finding.text.starts_with("Only its agent knows")));
+
+    let own = pair(device("f1", &[("port", "n1"), ("pcmk_delay_max", "30")]) + &device("f2", &[("port", "n2")]));
+    assert_eq!(check(&own).severity(), Severity::Critical, "f1 would be used for n2");
+    let banned = own.and(&(location("a", "f1", "n1", "-INFINITY") + &location("b", "f2", "n2", "-INFINITY")));
+    assert_eq!(check(&banned).severity(), Severity::Ok);
+}
+
+#[test]
+fn only_the_delays_of_the_devices_that_are_used_first_count() {
+    let races = |first: &[(&str, &str)], second: &[(&str, &str)], levels: [&str; 2]| {
+        let own = |id, more: &[(&str, &str)]| device(id, &[&[("pcmk_host_list", "n1 n2")], more].concat());
+        let level = |(index, ids)| {
+            format!("<fencing-level id='l{index}' target-pattern='.*' index='{index}' devices='{ids}'/>")
+        };
+        let levels: String = (1..).zip(levels).filter(|(_, ids)| !ids.is_empty()).map(level).collect();
+        let more = format!("<fencing-topology>{levels}</fencing-topology>");
+        let setup = Setup { nodes: 2, devices: own("a", first) + &own("b", second), more, ..Setup::shop() };
+        !found(&check(&setup), "fence-race").is_empty()
+    };
+
+    for delay in [[("pcmk_delay_base", "n1:9")], [("pcmk_delay_max", "9")]] {
+        assert!(!races(&delay, &[], ["", ""]));
+        assert!(races(&[], &delay, ["", ""]));
+        assert!(!races(&[], &delay, ["b", "a"]));
+        assert!(races(&[], &delay, ["a", "b"]));
+        assert!(!races(&[], &delay, ["a,b", ""]));
+    }
+    assert!(races(&[("pcmk_delay_base", "n1:9;n2:7"), ("pcmk_delay_max", "5")], &[], ["", ""]));
+}
+
+#[test]
+fn a_time_that_cannot_be_read_is_a_finding_and_no_zero() {
+    let devices = device("power", &[("pcmk_host_list", "n1 n2 n3"), ("pcmk_delay_base", "n1:soon")]);
+    let setup = Setup { devices, options: vec![("stonith-watchdog-timeout", "30s")], ..Setup::shop() };
+    let sbd = Some(Sbd { watchdog_timeout: Some("15 # note".to_owned()), devices: Vec::new() });
+
+    let check =
+        check_with(&setup, &Surroundings { sbd, ..with(Corosync { device_sync: Some(9000), ..corosync(3, 2) }) });
+
+    assert_eq!(found(&check, "invalid-option").len(), 2);
+    assert_eq!(found(&check, "timeouts"), [""; 0]);
+}
+
+#[test]
+fn resources_on_one_promoted_clone_share_their_simulations() {
+    for threshold in ["INFINITY", "3"] {
+        let mut setup = Setup::replicated();
+        for id in (0..60).map(|index| format!("r{index}")) {
+            setup.resources += &primitive(&id, &meta(&id, &[("migration-threshold", threshold)]));
+            setup.constraints += &format!(
+                "<rsc_colocation id='{id}-with' rsc='{id}' with-rsc='dbs' with-rsc-role='Promoted' score='INFINITY'/>\
+                 <rsc_order id='{id}-after' first='dbs' first-action='promote' then='{id}' then-action='start'/>"
+            );
+        }
+
+        let mut check = Check::new(input(&setup.cib()), &Surroundings::default());
+        assert_eq!(std::iter::from_fn(|| check.step().then_some(())).count(), 8);
+
+        let outlook = check.outlooks().iter().find(|own| own.fault.subject() == "r7").expect("a fault");
+        assert!(outlook.is_survived(), "{outlook:?}");
+        let moved: &[&str] = if threshold == "3" { &["db", "r7"] } else { &[] };
+        assert_eq!(Vec::from_iter(outlook.changed.keys()), moved);
+    }
 }

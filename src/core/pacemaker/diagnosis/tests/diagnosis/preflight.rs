@@ -111,3 +111,31 @@ fn an_error_of_corosyncs_parser_does_not_show_the_key() {
         assert!(shown.contains("f:3") && shown.contains("totem.key") && !shown.contains("s3cret"), "{shown}");
     }
 }
+
+#[test]
+fn a_panic_action_that_upstream_ignores_is_found() {
+    let is_found = |file: &str, drop_in: &str, release: &str| {
+        let mut settings = core_diagnosis::Variables::parse([file]);
+        settings.add_drop_ins([format!("[Service]\nEnvironment=A=b \"{drop_in}\"")]);
+        start::judge_panic_action(&settings, release.parse().unwrap()).is_some()
+    };
+
+    assert!(is_found("PCMK_panic_action=off", "", "2.1.5"));
+    assert!(is_found("", "PCMK_panic_action=Sync-Off", "2.1.5"));
+    assert!(!is_found("PCMK_panic_action=crash", "PCMK_panic_action=off", "2.1.5"));
+    assert!(!is_found("PCMK_panic_action=off", "", "3.0.0"));
+}
+
+#[test]
+fn the_host_list_of_a_banned_watchdog_is_found() {
+    let ids = |score| {
+        let devices = device("watchdog", &[("pcmk_host_list", "n1 n2")]);
+        let setup = Setup { devices, options: vec![("stonith-watchdog-timeout", "10s")], ..Setup::shop() };
+        let status = Status::read(input(setup.and(&crate::location("l", "watchdog", "n3", score)).cib()));
+        let findings = start::judge_configuration(&status, &Surroundings::default());
+        findings.iter().map(core_diagnosis::Finding::id).collect::<Vec<_>>()
+    };
+
+    assert_eq!(ids("-INFINITY"), ["fence-parameter:watchdog"]);
+    assert_eq!(ids("5"), [""; 0]);
+}

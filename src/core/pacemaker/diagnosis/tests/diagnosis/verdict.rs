@@ -1,5 +1,5 @@
-use crate::{Setup, after, edited, input, location, meta, primitive, transit, with_result};
-use core_diagnosis::{NetworkFault, Reach, Severity, Verdict};
+use crate::{Setup, after, check::check_cib, edited, input, location, meta, primitive, transit, with_result};
+use core_diagnosis::{NetworkFault, Preview, Reach, Severity, Surroundings, Verdict, with_configuration};
 use core_messages::fencer::{FenceResult, HistoryEntry, State};
 use core_scheduler::Events;
 use core_status::Status;
@@ -17,13 +17,7 @@ fn a_resource_that_can_start_nowhere_is_critical() {
     let exhausted = ["n1", "n2", "n3"].map(|node| ("db".to_owned(), node.to_owned())).into();
     let (severity, texts) = judge(&transit(&after(&cib, &Events { exhausted, ..Events::default() })), &[]);
     assert_eq!(severity, Severity::Critical);
-    assert_eq!(
-        texts[..2],
-        [
-            "db does not run, because it failed on n1, n2 and n3. This also affects web",
-            "db has a fail count of INFINITY on n1",
-        ]
-    );
+    assert_eq!(texts, ["db does not run, because it failed on n1, n2 and n3. This also affects web"]);
 }
 
 #[test]
@@ -77,7 +71,7 @@ fn only_a_partition_that_may_fence_is_told_to() {
         let events = Events { failed: vec!["n3".to_owned()], quorum: Some(quorum.to_owned()), ..Events::default() };
         let status = Status::read(input(&after(&Setup::shop().running(), &events)));
         let findings = Verdict::of(&status, Reach { fencing, ..Reach::default() }).findings;
-        findings.iter().any(|finding| finding.advice.ends_with("stonith_admin --reboot n3"))
+        findings.iter().any(|finding| finding.advice.ends_with("to power-cycle n3, run: stonith_admin --reboot n3"))
     };
 
     let failed = [entry(State::Failed)];
@@ -138,4 +132,53 @@ fn a_silent_quorum_device_is_a_warning() {
         Verdict::of(&status, Reach { is_quorum_device_silent: true, ..Reach::default() }).severity(),
         Severity::Warning
     );
+}
+
+fn with_check(cib: &Document, members: usize) -> Verdict {
+    let risks = check_cib(cib, &Surroundings::default()).risks();
+    Verdict::of(&Status::read(input(cib)), Reach { members, ..Reach::default() }).with_risks(risks.as_ref())
+}
+
+#[test]
+fn a_disabled_fence_device_is_one_warning() {
+    let stopped = meta("power", &[("target-role", "Stopped")]) + "<operations>";
+    let setup = Setup { devices: Setup::shop().devices.replace("<operations>", &stopped), ..Setup::shop() };
+
+    let verdict = with_check(&setup.running(), 3);
+
+    assert_eq!(verdict.severity(), Severity::Warning);
+    let end = "(power is disabled). The same cause matters if n2 or n3 should fail. Note: only this node's links";
+    assert!(verdict.summary().contains(end), "{verdict:?}");
+}
+
+#[test]
+fn all_is_only_well_after_a_check_and_with_its_gaps() {
+    let cib = Setup::shop().running();
+    assert_eq!(
+        Verdict::of(&Status::read(input(&cib)), Reach::default()).with_risks(None).severity(),
+        Severity::Unknown
+    );
+    assert_eq!(with_check(&cib, 2).summary(), "No problem found. Note: verify has not run on n1, n2 and n3");
+}
+
+#[test]
+fn a_harmful_change_without_disruptions_is_not_well() {
+    let old = Setup::shop().running();
+    let judge = |setup: Setup| {
+        let new = with_configuration(&old, &setup.cib()).expect("a configuration");
+        let [before, after] = [&old, &new].map(|cib| check_cib(cib, &Surroundings::default()));
+        let preview = Preview::of(input(&old), &new, &mut |_, _| ());
+        preview.judge(after.verdict_at_rest(), &after.worse_than(&before))
+    };
+
+    assert_eq!(judge(Setup::shop()).severity(), Severity::Ok);
+    let unfenced = judge(Setup { options: vec![("stonith-enabled", "false")], ..Setup::shop() });
+    assert_eq!(unfenced.severity(), Severity::Critical);
+    assert_eq!(unfenced.findings.len(), 1, "{unfenced:?}");
+
+    let nothing = String::new;
+    let empty =
+        judge(Setup { nodes: 0, devices: nothing(), resources: nothing(), constraints: nothing(), ..Setup::shop() });
+    assert_eq!(empty.severity(), Severity::Critical);
+    assert!(empty.findings.iter().any(|finding| finding.kind == "deletion"), "{empty:?}");
 }

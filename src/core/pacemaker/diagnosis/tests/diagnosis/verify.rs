@@ -224,7 +224,7 @@ fn one_peer_must_reach_the_device_and_find_the_target_on() {
     );
 
     let wrong_plug = check(&setup, &[(&["nodename=n3", "action=status"], 2, "")]);
-    assert!(found(&wrong_plug, "unfenceable")[0].contains("reports that n3 is off"));
+    assert!(found(&wrong_plug, "node-loss")[0].contains("reports that n3 is off"));
     assert_eq!(check(&setup, &[(&["action=metadata"], 0, "<resource-agent/>")]).certainty(), Some(NotTested));
 }
 
@@ -293,7 +293,7 @@ fn a_unit_must_be_installed_and_not_enabled() {
         ],
     );
     assert_eq!(found(&check, "host-setting"), ["On n1, systemd starts Agent.service at boot, so app can run twice"]);
-    assert_eq!(found(&check, "not-ready").len(), 2);
+    assert_eq!(check.readiness().findings().iter().filter(|finding| finding.kind == "not-ready").count(), 2);
 }
 
 #[test]

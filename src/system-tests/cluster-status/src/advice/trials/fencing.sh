@@ -47,7 +47,7 @@ on_n2_the_cluster_has_given_up() {
   says 'Device power reported' with_moved_log cluster-status
   eventually says 'title="[^"]*the account is read-only[^"]*">.\{0,250\}Not ready' page /
 
-  follow 'Repair the fence device, then run: ' 'stonith_admin --reboot *' cluster-status
+  follow 'Repair the fence device. Then, to *, run: ' 'stonith_admin --reboot *' cluster-status
   eventually runs_here db
   not says '^! Fencing' cluster-status
 }
@@ -58,7 +58,7 @@ on_n2_the_history_was_cleaned_up() {
   stonith_admin --cleanup --history n1
 
   says 'n1 --timeout 150' cluster-status
-  follow 'repair the device, then run: ' 'stonith_admin --fence *' cluster-status
+  follow 'repair the device. Then, to *, run: ' 'stonith_admin --fence *' cluster-status
   eventually runs_here db
   configure 'property stonith-action=reboot'
 }
@@ -75,7 +75,7 @@ on_n2_a_test_has_failed() {
   not says 'Fencing of' cluster-status
 
   fail_by_hand
-  follow 'To test it once * may go down, run: ' 'stonith_admin --reboot *' cluster-status check
+  follow 'Once it may go down, run: ' 'stonith_admin --reboot *' cluster-status check
   not says '^! Fencing.*failed' cluster-status
   not says 'last fencing failed' cluster-status check
   eventually runs_here db

@@ -12,7 +12,7 @@ on_n1_nothing_was_tested() {
 
 on_n2_a_program_is_missing() {
   not cluster-status verify
-  follow 'output, run: ' 'crm_resource --validate=10 --resource *' cluster-status check 2>&1 | grep /run/program
+  says 'validation fails.*<binfile>' cluster-status check
 
   cp /bin/true /run/program
   follow 'Repair * on *, then run there: ' 'cluster-status verify' cluster-status check || [ $? -lt 3 ]

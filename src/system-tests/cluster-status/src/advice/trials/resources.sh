@@ -42,10 +42,10 @@ on_n2_bans_are_left() {
   ban shop n3
   follow 'n2 is no longer needed, run: ' 'cibadmin --delete --xml-text *' cluster-status
   eventually runs_here db
-  follow 'Run: ' 'crm_resource --clear --resource *' cluster-status check
+  follow 'is no longer needed, run: ' 'crm_resource --clear --resource *' cluster-status check
 
   configure 'location cli-standby-shop shop -inf: n1'
-  follow 'Run: ' 'cibadmin --delete --xml-text *' cluster-status check
+  follow 'is no longer needed, run: ' 'cibadmin --delete --xml-text *' cluster-status check
   not says cli- cibadmin --query
 }
 
