@@ -92,7 +92,7 @@ pub(crate) const LINT: [Requirement; 3] =
     [require("shellcheck", "shellcheck"), require("pyflakes3", "pyflakes3"), require("mypy", "mypy")];
 
 /// Other software that runs on clusters.
-pub(crate) const CLUSTER_SOFTWARE: [Requirement; 19] = [
+pub(crate) const CLUSTER_SOFTWARE: [Requirement; 22] = [
     require("sos", "sosreport"),
     require("gdb", "gdb"),
     require("/usr/lib/ocf/resource.d/pacemaker/Stateful", "pacemaker-resource-agents"),
@@ -111,6 +111,9 @@ pub(crate) const CLUSTER_SOFTWARE: [Requirement; 19] = [
     require("nginx", "nginx-light"),
     require("/usr/lib/postgresql/15/bin/postgres", "postgresql-15"),
     require("/usr/lib/ocf/resource.d/heartbeat/pgsqlms", "resource-agents-paf"),
+    require("mariadbd", "mariadb-server"),
+    require("bc", "bc"),
+    require("redis-server", "redis-server"),
     require("/usr/lib/ocf/resource.d/pacemaker/booth-site", "booth-pacemaker"),
 ];
 

@@ -1,6 +1,6 @@
 //! Breaks the failover of healthy three-node clusters, runs `verify` and `check`, and then cuts
 //! the power of n1. The check must have named the cause, and the failover must really fail.
-//! It also shows what makes a failover verified, and that validations are harmless.
+//! It also shows that the dates of a failover are kept, and that validations are harmless.
 
 use super::{Lab, TIMEOUT, items};
 use harness::Test;
@@ -204,26 +204,23 @@ fn start_healthy(name: &str, member: Member, services: &[Service], stage: &Stage
         return Err(format!("the services do not start: {}", lab.shell(0, "crm_mon -1")?));
     }
 
-    // Nothing has been fenced or moved yet.
-    expect_loss(&lab, "a new cluster", "assumed")?;
+    expect_no_alarm(&lab, "a new cluster")?;
     Ok(lab)
 }
 
-/// Requires a certainty for the loss of n1, and that the check raises no alarm.
-fn expect_loss(lab: &Lab, situation: &str, expected: &str) -> Result<()> {
+/// Requires that the check raises no alarm, and returns it.
+fn expect_no_alarm(lab: &Lab, situation: &str) -> Result<Value> {
     let check = verify_and_check(lab)?;
-    if check["verdict"] != "ok" || loss_of_n1(&check)["certainty"] != expected {
-        return Err(format!("{situation} is not {expected}: {} {}", loss_of_n1(&check), check["findings"]));
+    if check["verdict"] != "ok" || loss_of_n1(&check)["certainty"] == "broken" {
+        return Err(format!("{situation} raises an alarm: {} {}", loss_of_n1(&check), check["findings"]));
     }
-    Ok(())
+    Ok(check)
 }
 
-/// Shows that the test which the check advises verifies a failover, until something changes that no validation notices.
+/// Shows that the dates of a failover outlast Pacemaker's history.
 fn drill(member: Member, stage: &Stage) -> Result<()> {
     let mut lab = start_healthy(&format!("drill {member}"), member, &[FILES, ADDRESS, SITE, SHOP], stage)?;
-    let check = lab.ask(1, "check")?;
-    let advice = items(&loss_of_n1(&check)["assumptions"]).iter().find_map(|text| text.as_str()?.split_once("run: "));
-    lab.shell(1, advice.ok_or("the check advises no test")?.1)?;
+    lab.shell(1, "stonith_admin --reboot n1")?;
     lab.settle(1)?;
 
     lab.cluster.restore_power(0)?;
@@ -232,30 +229,19 @@ fn drill(member: Member, stage: &Stage) -> Result<()> {
     lab.cluster.start_pacemaker(0)?;
     lab.cluster.await_online(&[0, 1, 2])?;
     lab.settle(1)?;
-    expect_loss(&lab, "a tested failover", "verified")?;
+    expect_no_alarm(&lab, "a tested failover")?;
 
     lab.shell(1, "stonith_admin --cleanup --history '*'; crm_resource --refresh --node n2")?;
     lab.settle(1)?;
-    expect_loss(&lab, "a failover that Pacemaker has forgotten", "verified")?;
-
-    lab.shell(1, "cp /bin/false /run/shopd")?;
-    expect_loss(&lab, "a replaced program", "assumed")?;
-    lab.shell(1, "cp /bin/sleep /run/shopd")?;
-    expect_loss(&lab, "a restored program", "verified")?;
-    lab.shell(1, "crm_resource --resource power --set-parameter pcmk_host_map --parameter-value 'n1:n3;n3:n1'")?;
-    lab.settle(1)?;
-    expect_loss(&lab, "a device with swapped plugs", "assumed")
+    let check = expect_no_alarm(&lab, "a failover that Pacemaker has forgotten")?;
+    let dated = items(&check["readiness"][1]["tests"]).iter().filter(|test| test["last_worked"].is_i64());
+    // These are the four services, and the fencing of n1.
+    if dated.count() == 5 { Ok(()) } else { Err(format!("n2 has lost dates: {}", check["readiness"][1])) }
 }
 
 /// Shows that the validations of Debian's agents change nothing on a node.
 fn validate_agents(member: Member, stage: &Stage) -> Result<()> {
     let lab = Lab::start(&format!("agents {member}"), (&[member], ""), "property stonith-enabled=false", stage)?;
-    // Without resources, the node has no test to fail. But the check objects.
-    let said = lab.shell(0, &format!("'{}' verify", lab.viewer))?;
-    if said.contains("is ready") {
-        return Err(format!("verify contradicts the check: {said}"));
-    }
-
     let command = ["unshare", "--mount", "sh", "-c", include_str!("validations.sh"), &lab.viewer];
     lab.cluster.run_checked(0, 4 * TIMEOUT, &command).map(drop)
 }

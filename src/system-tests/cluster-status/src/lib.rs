@@ -4,6 +4,7 @@ mod advice;
 mod breakages;
 mod causes;
 mod changes;
+mod databases;
 mod exports;
 mod incidents;
 mod losses;
@@ -107,5 +108,5 @@ pub fn tests() -> Vec<Test> {
         }));
         tests.push(Test::new(format!("journal/incidents-{member}"), move |stage| incidents::compare(&members, stage)));
     }
-    [tests, breakages::tests(), advice::tests(), preflight::tests()].into_iter().flatten().collect()
+    [tests, breakages::tests(), databases::tests(), advice::tests(), preflight::tests()].into_iter().flatten().collect()
 }

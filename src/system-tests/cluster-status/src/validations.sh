@@ -83,9 +83,9 @@ echo "$said" >&2
 differences >&2
 
 # The validations have really run.
-passed=$(echo "$said" | grep 'verify has not seen it started')
+passed=$(echo "$said" | grep '^  no defect found')
 for agent in pgsql nginx slapd anything; do echo "$passed" | grep -qw $agent; done
-[ "$(echo "$said" | grep -cE '^  (assumed|broken) .*(not seen it started|validation fails|sandbox withholds)')" -ge 30 ]
+[ "$(echo "$said" | grep -cE '^  no defect found|validation fails|sandbox withholds')" -ge 30 ]
 
 # Without the sandbox, each of these four changes the node.
 for agent in pgsql nginx slapd anything; do

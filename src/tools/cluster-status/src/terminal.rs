@@ -7,7 +7,7 @@ use crate::{
     text::{count, time},
     verify::{
         Verified,
-        output::{describe_nodes, describe_proofs, describe_subject},
+        output::{describe_dates, describe_nodes, describe_subject},
     },
 };
 use core_diagnosis::{Certainty, Disruption, Fault, Finding, Readiness, Severity, Verdict};
@@ -216,9 +216,7 @@ impl Terminal {
 
         lines.section("Last runs and fencings");
         for (node, _) in checked.readiness.nodes() {
-            describe_proofs(&checked.readiness, node)
-                .iter()
-                .for_each(|proof| lines.add(&format!("  on {node}: {proof}")));
+            describe_dates(&checked.readiness, node).iter().for_each(|date| lines.add(&format!("  on {node}: {date}")));
         }
 
         lines.section("Failures that affect other resources");

@@ -91,6 +91,12 @@ impl DeviceQuery {
         self.device.timeout(action)
     }
 
+    /// Returns how often the fencer tries an action.
+    #[must_use]
+    pub fn attempts(&self, action: &str) -> u32 {
+        self.device.parameters.attempts(action)
+    }
+
     /// Returns a node's port in `pcmk_host_map`.
     #[must_use]
     pub fn port(&self, target: &str) -> Option<&str> {

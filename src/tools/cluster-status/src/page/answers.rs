@@ -10,7 +10,7 @@ use super::{
 use crate::{
     questions::{Checked, Previewed, describe_outlook},
     text::time,
-    verify::output::{describe_proofs, tally_node},
+    verify::output::{describe_dates, tally_node},
 };
 use core_diagnosis::{Certainty, Disruption, Readiness};
 use core_status::printable;
@@ -26,7 +26,7 @@ pub(crate) fn refusal(reason: &str) -> Markup {
     html! { (render_top("No answer")) (render_banner(reason, Tone::Neutral)) }
 }
 
-/// Renders why something is not verified. All but the first reasons are folded.
+/// Renders why something is not tested. All but the first reasons are folded.
 fn render_reasons(reasons: &[String]) -> Markup {
     let (shown, folded) = reasons.split_at(reasons.len().min(2));
     html! {
@@ -50,7 +50,7 @@ fn render_readiness(readiness: &Readiness) -> Markup {
                 @if number > 0 { (render_badge(&format!("{number} {}", certainty.name()), Tone::of_certainty(certainty))) " " }
             }
             (render_reasons(&reasons))
-            (render_reasons(&describe_proofs(readiness, node)))
+            (render_reasons(&describe_dates(readiness, node)))
         }
     };
 

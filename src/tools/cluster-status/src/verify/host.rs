@@ -46,6 +46,8 @@ const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 pub(super) struct LocalHost {
     /// The changes that turn this process's environment into that of Pacemaker's daemons. `None` removes a variable.
     environment: BTreeMap<OsString, Option<OsString>>,
+    /// The same for the environment in which the fencer runs its agents.
+    fencer_environment: BTreeMap<OsString, Option<OsString>>,
     deadline: Instant,
     is_interrupted: Arc<AtomicBool>,
     runtime: Handle,
@@ -58,18 +60,36 @@ impl LocalHost {
     /// Begins a run. Setting `is_interrupted` kills the current program, and starts no other.
     pub(super) fn new(is_interrupted: Arc<AtomicBool>, upgrader: Upgrader) -> LocalHost {
         // What works only with the administrator's search path or proxy would fail in the cluster.
-        let mut environment: BTreeMap<_, _> = env::vars_os().map(|(name, _)| (name, None)).collect();
+        let cleared: BTreeMap<_, _> = env::vars_os().map(|(name, _)| (name, None)).collect();
         let settings = pacemaker_settings();
         let defaults = [("PATH", PATH), ("HA_cluster_type", "corosync"), ("HA_quorum_type", "corosync")];
-        // Agents then log to standard error, and an expected failure alarms nobody who watches the logs.
-        let overrides = [("HA_LOGFACILITY", "none"), ("HA_LOGFILE", ""), ("HA_debug", "0"), ("LC_ALL", "C")];
-        // Fence agents and findfs run outside the sandbox, and would write caches.
-        let overrides = overrides.into_iter().chain([("PYTHONDONTWRITEBYTECODE", "1"), ("BLKID_FILE", "/dev/null")]);
-        for (name, value) in defaults.into_iter().chain(settings.iter()).chain(overrides) {
-            environment.insert(name.into(), Some(value.into()));
-        }
+        let mut environment = cleared.clone();
+        environment
+            .extend(defaults.into_iter().chain(settings.iter()).map(|(name, value)| (name.into(), Some(value.into()))));
+
+        // Only the running fencer has what its unit and pacemakerd add, such as a proxy.
+        let mut fencer_environment = match files::fencer_environment() {
+            Some(own) => cleared.into_iter().chain(own.into_iter().map(|(name, value)| (name, Some(value)))).collect(),
+            None => environment.clone(),
+        };
+        let get = |name: String| fencer_environment.get(OsStr::new(&name))?.as_ref()?.to_str().map(str::to_owned);
+        let option = |name: &str| get(format!("PCMK_{name}")).or_else(|| get(format!("HA_{name}")));
+        let added = sys_pacemaker_daemon::log_variables("pacemaker-fenced", &option);
+        fencer_environment.extend(added.into_iter().map(|(name, value)| (name.into(), value.map(OsString::from))));
+
+        // Resource agents then log to standard error, and an expected failure alarms nobody who watches the logs.
+        // findfs runs outside the sandbox, and would write its cache.
+        let overrides = [
+            ("HA_LOGFACILITY", "none"),
+            ("HA_LOGFILE", ""),
+            ("HA_debug", "0"),
+            ("LC_ALL", "C"),
+            ("BLKID_FILE", "/dev/null"),
+        ];
+        environment.extend(overrides.map(|(name, value)| (name.into(), Some(value.into()))));
         LocalHost {
             environment,
+            fencer_environment,
             deadline: Instant::now() + RUN_TIMEOUT,
             is_interrupted,
             runtime: Handle::current(),
@@ -96,8 +116,9 @@ impl Host for LocalHost {
         // An absolute path replaces the directory.
         let mut paths = PATH.split(':').map(|directory| Path::new(directory).join(&query.program));
         let path = paths.find(|path| path.exists()).ok_or(NoReply::Missing)?;
+        let base = if query.is_fence_agent { &self.fencer_environment } else { &self.environment };
         let mut environment: BTreeMap<&OsStr, Option<&OsStr>> =
-            self.environment.iter().map(|(name, value)| (name.as_os_str(), value.as_deref())).collect();
+            base.iter().map(|(name, value)| (name.as_os_str(), value.as_deref())).collect();
         environment.extend(
             query.variables.iter().map(|(name, value)| (OsStr::from_bytes(name), Some(OsStr::from_bytes(value)))),
         );
@@ -148,8 +169,10 @@ impl Host for LocalHost {
         access_storage(move || files::inspect(&path).ok())
     }
 
-    fn boot_time(&self) -> Option<i64> {
-        files::boot_time()
+    fn shipped_tests(&self) -> String {
+        let program = env::current_exe().unwrap_or_default();
+        let prefix = program.ancestors().nth(2).unwrap_or(Path::new("/usr"));
+        prefix.join("libexec/cluster-status").display().to_string()
     }
 
     fn configuration_at(&self, time: Duration) -> Option<Rc<Status>> {

@@ -11,7 +11,7 @@ use crate::{
     corosync,
 };
 use core_diagnosis::{
-    Certainty, Check, Finding, Readiness, Severity, Surroundings,
+    Certainty, Finding, Readiness, Severity, Surroundings,
     verify::{Host, Query, verify},
 };
 use core_status::{Input, Status};
@@ -39,15 +39,12 @@ pub(crate) struct Verified {
     pub(crate) readiness: Readiness,
     /// The findings about all nodes.
     pub(crate) findings: Vec<Finding>,
-    /// Why the node is not ready although all its own tests are verified, as a clause.
-    objection: Option<&'static str>,
 }
 
 impl Verified {
-    /// Returns the worst certainty of this node's tests. It is only verified if `check` agrees.
+    /// Returns the worst certainty of this node's tests.
     pub(crate) fn certainty(&self) -> Certainty {
-        let best = if self.objection.is_some() { Certainty::NotTested } else { Certainty::NoDefect };
-        self.readiness.tests(&self.node).map(|(_, evidence)| evidence.certainty).fold(best, Certainty::max)
+        self.readiness.tests(&self.node).map(|(_, evidence)| evidence.certainty).max().unwrap_or(Certainty::NotTested)
     }
 
     /// Returns critical if this node is not ready, and a warning for other findings.
@@ -102,17 +99,6 @@ fn ask_name(host: &LocalHost) -> Option<String> {
     host.run(&query).ok().filter(|reply| reply.code == 0).map(|reply| reply.stdout.trim().to_owned())
 }
 
-/// Returns what `check` has against a takeover, as a clause. Constraints, quorum and the other nodes matter, too.
-fn ask_check(input: Input, surroundings: &Surroundings) -> Option<&'static str> {
-    let mut check = Check::new(input, surroundings);
-    while check.certainty().is_none() && check.step() {}
-    match check.certainty() {
-        Some(Certainty::NoDefect) => None,
-        Some(Certainty::Broken) => Some("`cluster-status check` finds that a failover is broken"),
-        _ => Some("`cluster-status check` cannot verify every failover"),
-    }
-}
-
 /// Tests this node and publishes the results. The error is a text for users.
 pub(crate) async fn run(input: Input, mut surroundings: Surroundings) -> Result<Verified, String> {
     let listed = corosync::Reader::default().read().await.map(|state| corosync::local_name(Some(&state)));
@@ -122,7 +108,7 @@ pub(crate) async fn run(input: Input, mut surroundings: Surroundings) -> Result<
     let known = surroundings.clone();
     let flag = is_interrupted.clone();
     let mut memory = stored.clone().unwrap_or_default();
-    let status = Status::read(input.clone());
+    let status = Status::read(input);
     let test = move || {
         let host = LocalHost::new(flag, Upgrader::open()?);
         let name = listed.or_else(|| ask_name(&host)).unwrap_or_else(|| corosync::local_name(None));
@@ -156,12 +142,5 @@ pub(crate) async fn run(input: Input, mut surroundings: Surroundings) -> Result<
     }
 
     let findings = findings.into_iter().map(|finding| surroundings.accepted.apply(finding)).collect();
-    let mut verified = Verified { node: name, readiness, findings, objection: None };
-    if verified.certainty() == Certainty::NoDefect {
-        verified.objection = match status[node].is_standby() {
-            true => Some("it is in standby"),
-            false => ask_check(input, &surroundings),
-        };
-    }
-    Ok(verified)
+    Ok(Verified { node: name, readiness, findings })
 }

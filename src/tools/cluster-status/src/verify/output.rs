@@ -16,7 +16,7 @@ pub(crate) fn tally_node(readiness: &Readiness, node: &str) -> [(Certainty, usiz
     tally(readiness.tests(node).map(|(_, evidence)| evidence.certainty))
 }
 
-/// Formats a tally as `2 verified, 1 assumed, 0 broken`.
+/// Formats a tally as `2 no defect found, 1 not tested, 0 broken`.
 pub(crate) fn describe_tally(tally: [(Certainty, usize); 3]) -> String {
     tally.map(|(certainty, number)| format!("{number} {}", certainty.name())).join(", ")
 }
@@ -37,9 +37,9 @@ pub(crate) fn describe_subject(subject: &Subject, evidence: &Evidence) -> String
 }
 
 /// Names all that has really worked on a node, with the times.
-pub(crate) fn describe_proofs(readiness: &Readiness, node: &str) -> Vec<String> {
-    let proven = readiness.tests(node).filter(|(_, evidence)| evidence.worked_at.is_some());
-    proven.map(|(subject, evidence)| describe_subject(subject, evidence)).collect()
+pub(crate) fn describe_dates(readiness: &Readiness, node: &str) -> Vec<String> {
+    let dated = readiness.tests(node).filter(|(_, evidence)| evidence.worked_at.is_some());
+    dated.map(|(subject, evidence)| describe_subject(subject, evidence)).collect()
 }
 
 /// Returns a line for each node, with the age of its results.
@@ -85,13 +85,9 @@ impl Verified {
     /// Returns the result in a sentence.
     pub(crate) fn headline(&self) -> String {
         let tally = describe_tally(tally_node(&self.readiness, &self.node));
-        if let Some(objection) = self.objection {
-            return format!("{} has passed its own tests, but {objection}: {tally}.", self.node);
-        }
-
         let state = match self.certainty() {
-            Certainty::NoDefect => "is ready to take over",
-            Certainty::NotTested => "has failed no test, but not everything could be verified",
+            Certainty::NoDefect => "has passed its tests",
+            Certainty::NotTested => "has failed no test, but not everything was tested",
             Certainty::Broken => "is not ready to take over",
         };
         format!("{} {state}: {tally}.", self.node)

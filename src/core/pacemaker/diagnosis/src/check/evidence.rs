@@ -15,7 +15,7 @@ use core_status::{Status, without_instance};
 use core_values::INFINITY;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Age in seconds up to which a failed fencing predicts the next one. An older one only keeps it from being verified.
+/// Age in seconds up to which a failed fencing predicts the next one. An older one only casts doubt on it.
 const RECENT: i64 = 7 * 86_400;
 
 /// The starts that would fail: the resource, and the node.
@@ -113,6 +113,22 @@ pub(super) fn blame(bench: &Bench, service: &str, failed: &FailedStarts) -> Down
     Down { resources: Vec::new(), reason: reasons.join("; "), advice: advice.join(". ") }
 }
 
+/// Returns the promotions among some calls that `verify` has found a defect in. The agent need not notice it, so the cluster
+/// would not try another node.
+pub(super) fn unfit_promotions(bench: &Bench, calls: &[Call]) -> Vec<Down> {
+    let describe = |call: &Call| {
+        let (id, node) = (tested_id(call), &call.node);
+        let evidence = bench.readiness.get(&Subject::Promotion(id.to_owned()), node)?;
+        let reason = format!("{id} is promoted on {node}, although {}", evidence.reason);
+        (evidence.certainty == Certainty::Broken).then(|| Down {
+            resources: Vec::new(),
+            reason,
+            advice: repair_advice(id, node),
+        })
+    };
+    calls.iter().filter(|call| call.task == "promote").filter_map(describe).collect()
+}
+
 /// Returns what `verify` has found against fencing a target with a device, and what to do.
 pub(super) fn fencing_obstacle(
     bench: &Bench,
@@ -131,27 +147,26 @@ pub(super) fn fencing_obstacle(
         .then(|| (format!("{device} on {nodes}: {}", reasons.join("; ")), repair_advice(device, &nodes)))
 }
 
-/// Returns what is not verified about the fencing of a node. One verified way to fence it is enough.
+/// Returns what is not tested about the fencing of a node. One tested way to fence it is enough.
 fn fencing_doubts(bench: &Bench, target: &str, delegates: &[&str], broken: Option<&str>) -> Vec<String> {
     if bench.failed_fencings.contains_key(target) {
         return vec![format!("the last fencing of {target} failed")];
     }
     let sbd = bench.readiness.doubt(&Subject::Sbd, target);
-    let (mut verified, mut doubts) = (Vec::new(), Vec::new());
+    let (mut tested, mut doubts) = (Vec::new(), Vec::new());
     for delegate in delegates {
         for means in bench.coverage.means(target, &[delegate]).into_iter().filter(|own| Some(&*own.device) != broken) {
             let subject = Subject::Fencing { device: means.device.clone(), target: target.to_owned() };
             let of_sbd = if is_sbd_agent(&means.agent) { sbd.clone() } else { None };
             match bench.readiness.doubt(&subject, delegate).or(of_sbd).or_else(|| warning_about(bench, &means.device)) {
                 Some(doubt) => doubts.push(doubt),
-                None => verified.push(means.device),
+                None => tested.push(means.device),
             }
         }
     }
 
     let has_watchdog = bench.coverage.has_watchdog(target);
-    let has_reset = bench.readiness.get(&Subject::Sbd, target).is_some_and(|own| own.worked_at.is_some());
-    if bench.coverage.are_enough(target, verified, has_watchdog && has_reset && sbd.is_none()) {
+    if bench.coverage.are_enough(target, tested, has_watchdog && sbd.is_none()) {
         return Vec::new();
     }
     if has_watchdog {
@@ -179,7 +194,7 @@ fn warning_about(bench: &Bench, id: &str) -> Option<String> {
     bench.problems.iter().find(concerns).map(unresolved)
 }
 
-/// Returns what the recovery from a fault relies on, but is not verified.
+/// Returns what the recovery from a fault relies on, but is not tested.
 pub(super) fn assumptions(
     bench: &Bench,
     outlook: &Outlook,

@@ -4,6 +4,7 @@ use super::{
     Bench, after,
     causes::add_down,
     evidence::{self, FailedStarts},
+    with_elections,
 };
 use crate::{
     Call, Certainty, Finding, Services, Severity,
@@ -109,7 +110,7 @@ pub struct Outlook {
     pub restarted: Vec<String>,
     /// The services whose instances differ afterwards, with those that work then.
     pub changed: Services,
-    /// What the recovery relies on, but is not verified, as clauses.
+    /// What the recovery relies on, but is not tested, as clauses.
     pub assumptions: Vec<String>,
     /// Whether only the broken device makes it worse than the plain loss.
     is_due_to_device: bool,
@@ -266,7 +267,7 @@ impl Bench {
             events.results.extend(more.results);
             events.exhausted.extend(more.exhausted);
         }
-        let hoped = Forecast::of(after(&self.status, &events), &can_fence);
+        let hoped = Forecast::of(with_elections(after(&self.status, &events)), &can_fence);
         let (corrected, failed) = self.fail_starts(&hoped, events, &can_fence);
         let actual = corrected.as_ref().unwrap_or(&hoped);
 
@@ -285,6 +286,7 @@ impl Bench {
             let mut outlook = whole.part(fault, is_own);
             outlook.down = self.explain_down(&if_ready.part(fault, is_own), &hoped.last, &survivors);
             self.add_unready(&mut outlook, &calls, &failed);
+            outlook.down.extend(evidence::unfit_promotions(self, &calls));
             outlook.assumptions = evidence::assumptions(self, &outlook, &calls, &failed, &survivors);
             outlook
         };
@@ -307,7 +309,7 @@ impl Bench {
 
             events.exhausted.extend(new.iter().flat_map(|(resource, node)| evidence::given_up(self, resource, node)));
             failed.extend(new);
-            last = Some(Forecast::of(after(&self.status, &events), can_fence));
+            last = Some(Forecast::of(with_elections(after(&self.status, &events)), can_fence));
         }
     }
 

@@ -23,11 +23,11 @@ pub(crate) use timeouts::timeout_of;
 use crate::{
     Certainty, Finding, Reach, Readiness, Services, Severity, Verdict,
     forecast::{Forecast, delegates, input_like},
-    readiness::subjects::configured,
+    readiness::subjects::{agent_name, configured, instance_on},
 };
 use core_fencer::Coverage;
 use core_scheduler::{Events, inject};
-use core_status::{Input, RscFlags, Status};
+use core_status::{Input, Role, RscFlags, RscId, Status};
 use families::Families;
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -116,6 +116,25 @@ fn with_promotion_scores(status: Status) -> Status {
     let mut names: Vec<String> =
         promotable.map(|rsc| format!("master-{}", status.resources.definition(rsc).id)).collect();
     names.retain(|name| status.nodes.ids().all(|node| status[node].attribute(name).is_none()));
+    with_scores(status, &names)
+}
+
+/// Gives the replicas of a lost primary of the agent `mariadb` a score. That agent only sets one when it has no primary.
+fn with_elections(status: Status) -> Status {
+    let has_primary = |rsc: RscId| {
+        let nodes = status.nodes.ids().filter(|node| status[*node].online && !status[*node].is_unclean());
+        let mut instances = nodes.filter_map(|node| instance_on(&status, rsc, node));
+        instances.any(|own| status[own].role == Role::Promoted && !status[own].is(RscFlags::FAILED))
+    };
+    let mut electing = status.resources.all_primitives();
+    electing.retain(|rsc| agent_name(&status, *rsc) == "mariadb" && !has_primary(*rsc));
+    let names: Vec<String> =
+        electing.iter().map(|rsc| format!("master-{}", status.resources.definition(*rsc).id)).collect();
+    with_scores(status, &names)
+}
+
+/// Sets the promotion scores with some names on all nodes.
+fn with_scores(status: Status, names: &[String]) -> Status {
     if names.is_empty() {
         return status;
     }
@@ -125,7 +144,7 @@ fn with_promotion_scores(status: Status) -> Status {
         let set = ["transient_attributes", "instance_attributes"].into_iter().fold(state, |parent, name| {
             cib.child(parent, Some(name)).unwrap_or_else(|| cib.append_element(parent, name))
         });
-        for name in &names {
+        for name in names {
             let pair = cib.append_element(set, "nvpair");
             cib.set_attribute(pair, "name", name);
             cib.set_attribute(pair, "value", ASSUMED_PROMOTION_SCORE);

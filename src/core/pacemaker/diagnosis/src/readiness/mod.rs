@@ -1,21 +1,21 @@
-//! Matches the reports of `verify` with today's configuration: what is verified, assumed or broken on each node.
+//! Matches the reports of `verify` with today's configuration: what is broken or not tested on each node.
 //!
-//! Nothing is verified without a recent test of the same agent with the same parameters, and a proof that it has really worked.
+//! A passed test only counts if it is recent, and was about the same agent with the same parameters.
 //! What is broken stays so until it is tested again or its parameters change.
 
-pub(crate) mod proofs;
+pub(crate) mod dates;
 pub(crate) mod report;
 pub(crate) mod subjects;
 
 use crate::{Finding, Severity, Surroundings, secrets::is_sensitive};
 use core_fencer::Coverage;
 use core_scheduler::enumerate;
-use core_status::{NodeIndex, Role, RscFlags, RscId, Status};
-use proofs::{Fencing, FencingSetup, LastRun, has_only_watchdog, run_key};
+use core_status::{NodeIndex, Role, RscId, Status};
+use dates::{LastRun, fencing_key, run_key};
 use report::{ALSO_WHERE_ACTIVE, CHECKSUM_MARK, NodeReport, Tested};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use subjects::{SBD_KEY, agent_name, candidates, devices, epoch_of, is_sbd_agent, key_of, targets_of};
+use subjects::{SBD_KEY, candidates, devices, epoch_of, is_promotable, key_of, promotion_key, targets_of};
 
 /// What the tests have found, from the best to the worst. None of these promises that a failover works.
 ///
@@ -49,7 +49,7 @@ impl Certainty {
 pub struct Evidence {
     /// See [`Certainty`].
     pub certainty: Certainty,
-    /// Why it is not verified, as a clause.
+    /// Why it is broken or not tested, as a clause.
     pub reason: String,
     /// When it was tested, in seconds since 1970. `None` if it was not.
     pub at: Option<i64>,
@@ -57,16 +57,6 @@ pub struct Evidence {
     pub worked_at: Option<i64>,
     /// Whether a start that fails like this stops the resource on all nodes.
     pub(crate) is_fatal: bool,
-}
-
-impl Evidence {
-    /// Makes it assumed if it is verified.
-    fn weaken(&mut self, reason: String) {
-        if self.certainty == Certainty::NoDefect {
-            self.certainty = Certainty::NotTested;
-            self.reason = reason;
-        }
-    }
 }
 
 /// Something that a node must be ready for.
@@ -117,7 +107,7 @@ pub struct Readiness {
 fn look_up(status: &Status, report: &NodeReport, key: &str, has_secret: bool) -> Evidence {
     let found = report.results.get(key);
     let Tested { certainty, reason, is_fatal } = match found {
-        None => Tested::untested("verify has not tested its current configuration"),
+        None => Tested::untested("verify has not tested its current configuration and role"),
         Some(tested) if tested.certainty != Certainty::NoDefect => tested.clone(),
         Some(_) if report.is_expired(status.input.now.timestamp()) => {
             Tested::untested("its test is more than a day old")
@@ -137,40 +127,33 @@ struct Reports<'a> {
 }
 
 impl Reports<'_> {
-    /// Returns the result of the tests of a primitive, or of a fence device for a target.
-    fn tested(&self, rsc: RscId, node: NodeIndex, target: Option<&str>) -> Evidence {
+    /// Returns the result of a test of a primitive or a fence device.
+    fn tested(&self, rsc: RscId, node: NodeIndex, key: &str) -> Evidence {
         let status = self.status;
         let Some(report) = self.by_node.get(&node) else {
             let reason = not_run_on(&status[node].name);
             return Evidence { certainty: Certainty::NotTested, reason, at: None, worked_at: None, is_fatal: false };
         };
         let has_secret = status.parameters(rsc, Some(node)).iter().any(|(name, value)| is_sensitive(name, value));
-        look_up(status, report, &key_of(status, rsc, node, target), has_secret)
+        look_up(status, report, key, has_secret)
     }
 
     /// Returns what is known about a primitive in a role.
     fn of_role(&self, rsc: RscId, node: NodeIndex, role: Role) -> Evidence {
         let status = self.status;
-        let mut evidence = self.tested(rsc, node, None);
+        let key =
+            if role == Role::Promoted { promotion_key(status, rsc, node) } else { key_of(status, rsc, node, None) };
+        let mut evidence = self.tested(rsc, node, &key);
         let Some(report) = self.by_node.get(&node) else { return evidence };
-        let proof = report.proofs.get(&run_key(status, rsc, node, role)).copied();
 
         let last = LastRun::read(status, rsc, node);
-        if matches!(last, LastRun::Failed) {
-            evidence.weaken("its last run on that node failed".to_owned());
-        } else if proof.is_none() {
-            let verb = if role == Role::Promoted { "promoted" } else { "started" };
-            evidence.weaken(format!("verify has not seen it {verb} on that node with today's settings"));
+        if matches!(last, LastRun::Failed) && evidence.certainty == Certainty::NoDefect {
+            evidence.certainty = Certainty::NotTested;
+            "its last run on that node failed, and no test shows why".clone_into(&mut evidence.reason);
         }
 
-        // An upgrade or a new setting on the active node can make the data need what this node lacks.
-        for (other, report) in self.by_node.iter().filter(|(_, report)| proof.is_some() && !report.changes.is_empty()) {
-            if report.changes.get(&key_of(status, rsc, *other, None)).copied() > proof {
-                evidence.weaken(format!("its files on {} have changed since it last worked", status[*other].name));
-            }
-        }
-
-        evidence.worked_at = if role == Role::Promoted { proof } else { proof.max(last.until(status)) };
+        let date = report.dates.get(&run_key(&status.resources.definition(rsc).id, role)).copied();
+        evidence.worked_at = if role == Role::Promoted { date } else { date.max(last.until(status)) };
         evidence
     }
 
@@ -180,45 +163,18 @@ impl Reports<'_> {
         hop.zip(self.by_node.get(&target)).is_some_and(|(hop, report)| report.addresses.contains(hop))
     }
 
-    /// Adds the time of a real fencing to the evidence that a device, or else the watchdog, can fence a target.
-    fn add_fencing(&self, evidence: &mut Evidence, proof: Option<i64>, device: Option<RscId>, target: NodeIndex) {
-        let name = &self.status[target].name;
-        evidence.worked_at = proof;
-
-        // With a wrong plug, a device reports success, too.
-        let doubt = match (proof, self.by_node.get(&target)) {
-            (None, _) => format!("verify has not seen it fence {name} with today's settings"),
-            (Some(_), None) => {
-                evidence.weaken(not_run_on(name));
-                return;
-            }
-            (Some(at), Some(report)) if Fencing::new(self.status, device, at, &report.boots).restart().is_some() => {
-                return;
-            }
-            (Some(_), Some(_)) => format!("{name} is not known to have restarted when it was fenced"),
-        };
-        evidence.weaken(with_test(self.status, &doubt, name));
+    /// Returns when a device, or else the watchdog, last fenced a target.
+    fn fenced_at(&self, target: &str, device: Option<&str>) -> Option<i64> {
+        let key = fencing_key(target, device);
+        self.by_node.values().filter_map(|report| report.dates.get(&key).copied()).max()
     }
 
     /// Returns what is known about a node's sbd. `None` if its fencing does not rely on that.
-    fn of_sbd(&self, coverage: &Coverage, setup: &FencingSetup, node: NodeIndex) -> Option<Evidence> {
-        let status = self.status;
+    fn of_sbd(&self, node: NodeIndex) -> Option<Evidence> {
         let report = self.by_node.get(&node).filter(|report| report.results.contains_key(SBD_KEY))?;
-        let mut evidence = look_up(status, report, SBD_KEY, false);
-
-        // A device has its own proof.
-        if has_only_watchdog(status, coverage, &status[node].name) {
-            let key = setup.watchdog_key();
-            let proof = self.by_node.values().filter_map(|peer| peer.proofs.get(&key).copied()).max();
-            self.add_fencing(&mut evidence, proof, None, node);
-        }
-        Some(evidence)
+        let worked_at = self.fenced_at(&self.status[node].name, None);
+        Some(Evidence { worked_at, ..look_up(self.status, report, SBD_KEY, false) })
     }
-}
-
-/// Returns a doubt about the fencing of a node, with the command that settles it.
-fn with_test(status: &Status, doubt: &str, target: &str) -> String {
-    format!("{doubt}. To test that, run: {}", crate::advice::fence_command(status, target))
 }
 
 /// Returns the clause for a node without a report.
@@ -242,8 +198,6 @@ impl Readiness {
         // The attribute daemons ignore the case of names, and can remember a node that the CIB no longer has.
         let by_node = reports.iter().filter_map(|(name, report)| Some((status.nodes.find(name)?, report))).collect();
         let reports = Reports { status, by_node };
-        let setups: BTreeMap<NodeIndex, FencingSetup> =
-            status.nodes.ids().map(|node| (node, FencingSetup::read(status, coverage, node))).collect();
 
         let (candidates, devices) = (candidates(status), devices(status));
         let mut readiness = Readiness::default();
@@ -254,11 +208,8 @@ impl Readiness {
             for (rsc, _) in candidates.iter().filter(|(_, nodes)| nodes.contains(&node)) {
                 let id = &status.resources.definition(*rsc).id;
                 tests.insert(Subject::Resource(id.clone()), reports.of_role(*rsc, node, Role::Started));
-                if status[status.resources.top_level(*rsc)].is(RscFlags::PROMOTABLE) {
-                    // What is broken is reported once, for the start.
-                    let mut promotion = reports.of_role(*rsc, node, Role::Promoted);
-                    promotion.certainty = promotion.certainty.min(Certainty::NotTested);
-                    tests.insert(Subject::Promotion(id.clone()), promotion);
+                if is_promotable(status, *rsc) {
+                    tests.insert(Subject::Promotion(id.clone()), reports.of_role(*rsc, node, Role::Promoted));
                 }
             }
 
@@ -268,11 +219,10 @@ impl Readiness {
                     let target = &status[index].name;
                     let whole = tests
                         .entry(Subject::Resource(query.id().to_owned()))
-                        .or_insert_with(|| reports.tested(rsc, node, None));
+                        .or_insert_with(|| reports.tested(rsc, node, &key_of(status, rsc, node, None)));
                     let subject = Subject::Fencing { device: query.id().to_owned(), target: target.clone() };
-                    let mut own = reports.tested(rsc, node, Some(target));
-                    let proof = report.and_then(|own| own.proofs.get(&setups[&index].device_key(status, rsc, node)));
-                    reports.add_fencing(&mut own, proof.copied(), Some(rsc), index);
+                    let mut own = reports.tested(rsc, node, &key_of(status, rsc, node, Some(target)));
+                    own.worked_at = reports.fenced_at(target, Some(query.id()));
                     if reports.is_behind_target(rsc, node, index) {
                         own.certainty = Certainty::Broken;
                         own.reason = format!("the route to the device leads through {target}");
@@ -289,11 +239,10 @@ impl Readiness {
                 }
             }
 
-            tests.extend(reports.of_sbd(coverage, &setups[&node], node).map(|own| (Subject::Sbd, own)));
+            tests.extend(reports.of_sbd(node).map(|own| (Subject::Sbd, own)));
             readiness.nodes.insert(name.clone(), NodeReadiness { at: report.map(|report| report.at), tests });
         }
 
-        readiness.doubt_plugs(&reports, &devices);
         readiness.excuse_strict_validations();
         readiness.findings = readiness.find_defects();
         readiness.findings.extend(compare_hosts(status, &reports.by_node));
@@ -341,7 +290,7 @@ impl Readiness {
         self.defects().chain(foreign)
     }
 
-    /// Returns why something is not verified on a node, as a clause. `None` if it is verified.
+    /// Returns why something is broken or not tested on a node, as a clause. `None` if no defect was found.
     pub(crate) fn doubt(&self, subject: &Subject, node: &str) -> Option<String> {
         if self.nodes.get(node).is_some_and(|node| node.at.is_none()) {
             return Some(not_run_on(node));
@@ -350,35 +299,6 @@ impl Readiness {
             Some(Evidence { certainty: Certainty::NoDefect, .. }) => None,
             Some(evidence) => Some(format!("{subject} on {node}: {}", evidence.reason)),
             None => Some(format!("{subject} was not tested on {node}")),
-        }
-    }
-
-    /// Takes back the proofs of nodes that were down together. If their plugs are swapped, the fencing of one hits the other.
-    /// The cluster then fences that one, too, so that both have restarted.
-    fn doubt_plugs(&mut self, reports: &Reports<'_>, devices: &BTreeMap<&str, RscId>) {
-        let status = reports.status;
-        let read = |subject: &Subject, evidence: &Evidence| {
-            let Subject::Fencing { device, target } = subject else { return None };
-            // sbd has no plugs.
-            let device = *devices.get(device.as_str()).filter(|rsc| !is_sbd_agent(agent_name(status, **rsc)))?;
-            let (target, at) = status.nodes.find(target).zip(evidence.worked_at)?;
-            let boots = reports.by_node.get(&target).map_or(&[][..], |report| &report.boots);
-            Some(((target, at), Fencing::new(status, Some(device), at, boots)))
-        };
-        let tests = self.nodes.values().flat_map(|node| &node.tests);
-        let all: BTreeMap<_, _> = tests.filter_map(|(subject, evidence)| read(subject, evidence)).collect();
-
-        for (subject, evidence) in self.nodes.values_mut().flat_map(|node| &mut node.tests) {
-            let Some(((target, _), own)) = read(subject, evidence) else { continue };
-            let rival = all.iter().find(|((node, _), other)| *node != target && own.may_be_swapped_with(other));
-            if let Some(((node, _), _)) = rival {
-                let name = &status[target].name;
-                let doubt = format!(
-                    "the fencing of {} may have restarted {name}, if their plugs are swapped",
-                    status[*node].name
-                );
-                evidence.weaken(with_test(status, &doubt, name));
-            }
         }
     }
 

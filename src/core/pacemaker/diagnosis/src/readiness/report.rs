@@ -2,7 +2,7 @@
 //!
 //! The daemons log the value, and each member of `haclient` can read it. It has no value of a parameter.
 
-use super::{Certainty, proofs::Boot};
+use super::Certainty;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -14,10 +14,8 @@ const REASON_MAX: usize = 500;
 const GROUP_OVERHEAD: usize = 80;
 /// Maximum number of warnings, and of facts.
 const ENTRIES_MAX: usize = 100;
-/// Maximum number of proofs, of changes, of addresses and of first hops. What has no proof counts as assumed.
-const PROOFS_MAX: usize = 1000;
-/// Maximum number of boot times.
-pub(crate) const BOOTS_MAX: usize = 100;
+/// Maximum number of dates, of addresses and of first hops.
+const DATES_MAX: usize = 1000;
 /// Age in seconds after which a passed test no longer counts.
 const AGE_MAX: u64 = 24 * 3600;
 
@@ -71,15 +69,9 @@ pub struct NodeReport {
     /// What should be equal on all nodes, by its description: a version or a short checksum.
     pub(crate) facts: BTreeMap<String, String>,
     pub(crate) warnings: Vec<Warning>,
-    /// When something has last really worked, in seconds since 1970, by the keys of the module `proofs`.
+    /// When something has last really worked, in seconds since 1970, by the keys of the module `dates`.
     #[serde(default)]
-    pub(crate) proofs: BTreeMap<String, i64>,
-    /// The node's boots, which show whether a fencing has hit it.
-    #[serde(default)]
-    pub(crate) boots: Vec<Boot>,
-    /// When the programs or settings of each active resource have last changed, by the key of its test.
-    #[serde(default)]
-    pub(crate) changes: BTreeMap<String, i64>,
+    pub(crate) dates: BTreeMap<String, i64>,
     /// The checksums of the node's addresses.
     #[serde(default)]
     pub(crate) addresses: Vec<String>,
@@ -130,10 +122,9 @@ impl NodeReport {
         let mut report = self.clone();
         report.warnings.truncate(ENTRIES_MAX);
         report.facts = report.facts.into_iter().take(ENTRIES_MAX).collect();
-        report.proofs = report.proofs.into_iter().take(PROOFS_MAX).collect();
-        report.changes = report.changes.into_iter().take(PROOFS_MAX).collect();
-        report.first_hops = report.first_hops.into_iter().take(PROOFS_MAX).collect();
-        report.addresses.truncate(PROOFS_MAX);
+        report.dates = report.dates.into_iter().take(DATES_MAX).collect();
+        report.first_hops = report.first_hops.into_iter().take(DATES_MAX).collect();
+        report.addresses.truncate(DATES_MAX);
         let json = serde_json::to_string(&Encoded { report, groups: groups.into_iter().collect() }).unwrap_or_default();
 
         // Only printable ASCII passes through the XML of all releases unchanged.
@@ -153,8 +144,8 @@ impl NodeReport {
         if has_long_reason || size > RESULTS_MAX || report.warnings.len().max(report.facts.len()) > ENTRIES_MAX {
             return None;
         }
-        let lengths = [report.proofs.len(), report.changes.len(), report.addresses.len(), report.first_hops.len()];
-        if lengths.iter().any(|length| *length > PROOFS_MAX) || report.boots.len() > BOOTS_MAX {
+        let lengths = [report.dates.len(), report.addresses.len(), report.first_hops.len()];
+        if lengths.iter().any(|length| *length > DATES_MAX) {
             return None;
         }
 

@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 /// The key of the test of a node's sbd.
 pub(crate) const SBD_KEY: &str = "sbd";
 /// Length of other keys in bytes.
-pub(super) const KEY_LENGTH: usize = 5;
+pub(crate) const KEY_LENGTH: usize = 5;
 /// The delegate of a fencing that `stonith_admin --confirm` has ended. It says nothing about a device.
 const MANUAL: &str = "a human";
 
@@ -37,6 +37,31 @@ pub(crate) fn key_of(status: &Status, rsc: RscId, node: NodeIndex, target: Optio
         parts.extend([name.as_str(), if is_sensitive(name, value) { "" } else { value }]);
     }
     checksum(parts.join("\0").as_bytes(), KEY_LENGTH)
+}
+
+/// Returns the name of the role that a primitive has on a node.
+pub(crate) fn role_on(status: &Status, rsc: RscId, node: NodeIndex) -> &'static str {
+    match instance_on(status, rsc, node) {
+        None => "Stopped",
+        Some(own) if status[own].role == Role::Promoted => "Promoted",
+        Some(_) if is_promotable(status, rsc) => "Unpromoted",
+        Some(_) => "Started",
+    }
+}
+
+/// Returns the instance of a primitive that is active on a node.
+pub(crate) fn instance_on(status: &Status, rsc: RscId, node: NodeIndex) -> Option<RscId> {
+    let is_same = |other: &RscId| status.resources.definition(*other).id == status.resources.definition(rsc).id;
+    status[node].running.iter().copied().find(is_same)
+}
+
+pub(crate) fn is_promotable(status: &Status, rsc: RscId) -> bool {
+    status[status.resources.top_level(rsc)].is(RscFlags::PROMOTABLE)
+}
+
+/// Returns the key for the promotion of a primitive on a node. What was found in one role says nothing about another.
+pub(crate) fn promotion_key(status: &Status, rsc: RscId, node: NodeIndex) -> String {
+    key_of(status, rsc, node, Some(role_on(status, rsc, node)))
 }
 
 /// Returns the version of the configuration.

@@ -1,8 +1,7 @@
 //! Queries the fence devices that a node would use, about each node that it would fence with them.
 
 use super::{
-    Memory, Query, Reply, Site, agent_timeout,
-    footprint::Footprint,
+    Query, Reply, Site, agent_timeout,
     messages::{NO_SECRET, explain, without_reply},
     network,
     node::fingerprint,
@@ -10,7 +9,6 @@ use super::{
 use crate::{
     Certainty, NodeReport,
     readiness::{
-        proofs::FencingSetup,
         report::Tested,
         subjects::{agent_name, devices, key_of, targets_of},
     },
@@ -31,7 +29,7 @@ const KNOWN_ERRORS: [(&str, &str); 3] = [
 ];
 
 /// Adds the results for all devices of a node.
-pub(super) fn test(site: Site<'_>, coverage: &Coverage, memory: &mut Memory, report: &mut NodeReport) {
+pub(super) fn test(site: Site<'_>, coverage: &Coverage, report: &mut NodeReport) {
     let Site { status, node, .. } = site;
     let configured = devices(status);
     for query in coverage.queries(&status[node].name) {
@@ -42,18 +40,12 @@ pub(super) fn test(site: Site<'_>, coverage: &Coverage, memory: &mut Memory, rep
         }
 
         report.first_hops.extend(network::first_hop(site, rsc).map(|hop| (key_of(status, rsc, node, None), hop)));
-        let footprint = Footprint::read(site, rsc, &query.metadata().path, &[]);
         let mut device = Device { site, rsc, query, description: AgentDescription::default(), list: OnceCell::new() };
         let whole = device.test_access().err().unwrap_or(Tested::PASSED);
         for target in targets {
-            let key = FencingSetup::read(status, coverage, target).device_key(status, rsc, node);
             let tested = match whole.certainty {
                 Certainty::Broken => whole.clone(),
-                _ => device
-                    .test_target(target)
-                    .and_then(|()| memory.test_files(&key, &footprint))
-                    .err()
-                    .unwrap_or(Tested::PASSED),
+                _ => device.test_target(target).err().unwrap_or(Tested::PASSED),
             };
             report.results.insert(key_of(status, rsc, node, Some(&status[target].name)), tested);
         }
@@ -85,17 +77,16 @@ impl Device<'_> {
 
         let input = agent.input(|name| host.secret(&agent.device, name)).map_err(|_| Tested::broken(NO_SECRET))?;
         // A query that needs longer than fencing may take shows that fencing would time out.
-        let own = self
-            .query
-            .timeout(&status.options.fence_action)
-            .or(self.query.timeout(action))
-            .map(|seconds| i64::from(seconds) * 1000);
-        let timeout = agent_timeout(own.or_else(|| status.options.text("stonith-timeout").and_then(parse_millis)));
-        let query = Query { program: agent.path.clone(), input, timeout, ..Query::default() };
+        // A longer timeout for the query itself applies, too.
+        let own = |action| self.query.timeout(action).map(|seconds| i64::from(seconds) * 1000);
+        let fencing =
+            own(&status.options.fence_action).or_else(|| status.options.text("stonith-timeout").and_then(parse_millis));
+        let timeout = agent_timeout(fencing.max(own(action)));
+        let query = Query { program: agent.path.clone(), input, timeout, is_fence_agent: true, ..Query::default() };
         host.run(&query).map_err(|cause| without_reply(cause, &query))
     }
 
-    /// Runs an action, and once more if it fails, as the fencer does.
+    /// Runs an action, and repeats it after a failure as often and as soon as the fencer does.
     fn ask(&self, action: &str, target: Option<NodeIndex>) -> Result<Reply, Tested> {
         let target = target.map(|node| &self.site.status[node]);
         let agent =
@@ -108,8 +99,15 @@ impl Device<'_> {
             )));
         };
 
-        let first = self.run(&agent, action)?;
-        if first.code == 0 { Ok(first) } else { self.run(&agent, action) }
+        let mut reply = self.run(&agent, action)?;
+        for _ in 1..self.query.attempts(action) {
+            if reply.code == 0 {
+                break;
+            }
+            self.site.run_tool("sleep", &["1"]);
+            reply = self.run(&agent, action)?;
+        }
+        Ok(reply)
     }
 
     fn failure(&self, summary: &str, reply: &Reply) -> Tested {

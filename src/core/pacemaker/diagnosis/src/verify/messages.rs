@@ -1,6 +1,6 @@
 //! Turns the output of agents into reasons that every local user may read.
 
-use super::{NoReply, Query, Reply};
+use super::{AGENT_TIMEOUT_MAX, NoReply, Query, Reply};
 use crate::{
     readiness::report::Tested,
     secrets::{is_sensitive, mask},
@@ -11,7 +11,8 @@ use std::collections::BTreeMap;
 /// The reason for a secret that the node lacks.
 pub(super) const NO_SECRET: &str = "a secret of cibsecret is missing or damaged";
 /// The reason for a failure that the sandbox can have caused.
-pub(super) const CONFINED: &str = "its validation needs a daemon, a device or a privilege that the sandbox withholds";
+pub(super) const CONFINED: &str =
+    "its validation needs a daemon, a device, a privilege or space that the sandbox withholds";
 
 /// Returns the result for an agent that has not answered.
 pub(super) fn without_reply(cause: NoReply, query: &Query) -> Tested {
@@ -19,6 +20,9 @@ pub(super) fn without_reply(cause: NoReply, query: &Query) -> Tested {
     match cause {
         NoReply::Missing => Tested::broken(format!("the agent {agent} is not installed")),
         NoReply::NotExecutable => Tested::broken(format!("the agent {agent} cannot be executed")),
+        NoReply::Timeout if query.timeout == AGENT_TIMEOUT_MAX => {
+            Tested::untested(format!("the agent {agent} needs longer than verify waits"))
+        }
         NoReply::Timeout => Tested::broken(format!("the agent {agent} timed out after {} s", query.timeout.as_secs())),
         NoReply::NoSandbox => Tested::untested("it was not validated, because this host cannot provide a sandbox"),
         NoReply::Refused => Tested::untested(CONFINED),

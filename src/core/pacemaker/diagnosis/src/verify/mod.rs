@@ -2,16 +2,17 @@
 //!
 //! Only queries run, one at a time: `meta-data` and `validate-all` of resource agents, the read-only actions of fence agents, and
 //! tools that print a state. Resources that are disabled or unmanaged are left alone, because somebody may be working on them.
-//! Many validations write files or set attributes, so they only run in a sandbox.
+//! Many validations write files or set attributes, so they only run in a sandbox. Tests for single resources run outside it.
 
 mod devices;
-mod footprint;
+mod files;
 mod memory;
 mod messages;
 mod mounts;
 mod needs;
 mod network;
 mod node;
+mod plugin;
 mod resources;
 mod storage;
 
@@ -28,8 +29,8 @@ use std::{rc::Rc, time::Duration};
 
 /// Timeout for a tool that prints a state, and for metadata.
 const TOOL_TIMEOUT: Duration = Duration::from_secs(20);
-/// Longest timeout for an agent, in milliseconds.
-const AGENT_TIMEOUT_MAX: i64 = 120_000;
+/// Time after which an agent is killed although its own timeout is longer. It is just above the common setting of 120 s.
+const AGENT_TIMEOUT_MAX: Duration = Duration::from_secs(121);
 
 /// A program to run. It has no `Debug`, because it can contain secrets.
 #[derive(Clone, Default)]
@@ -46,6 +47,8 @@ pub struct Query {
     pub timeout: Duration,
     /// If it must run in a sandbox, the mount points that it sees there, parents first.
     pub sandbox: Option<Vec<String>>,
+    /// Whether it gets the fencer's environment.
+    pub is_fence_agent: bool,
 }
 
 /// What a program has returned.
@@ -83,20 +86,14 @@ pub enum NoReply {
 pub struct FileState {
     /// Its path without links.
     pub real_path: String,
-    /// Its type and permissions. Those to execute it are missing if its file system forbids that.
-    pub mode: u32,
-    /// The ID of its owner.
-    pub user: u32,
-    /// The ID of its group.
-    pub group: u32,
-    /// Its size in bytes.
-    pub size: u64,
-    /// When anything about it has last changed, in seconds since 1970.
-    pub changed: i64,
-    /// When it was created, moved, or last got another owner or mode, as far as its times show.
-    pub replaced: i64,
-    /// Whether its file system takes new files.
-    pub has_room: bool,
+    /// Whether it is an executable file.
+    pub is_program: bool,
+    /// Whether its owner cannot write to it.
+    pub is_read_only: bool,
+    /// Whether its file system has next to no space or inodes left.
+    pub is_full: bool,
+    /// Whether only root can change it, or what its path leads to.
+    pub is_root_only: bool,
     /// For a directory, the paths in it. A long list is cut.
     pub entries: Option<Vec<String>>,
 }
@@ -112,8 +109,8 @@ pub trait Host {
     fn read(&self, path: &str) -> Option<Vec<u8>>;
     /// Returns the state of a path. `None` if it does not exist or does not answer.
     fn inspect(&self, path: &str) -> Option<FileState>;
-    /// Returns when the host has booted, in seconds since 1970.
-    fn boot_time(&self) -> Option<i64>;
+    /// Returns the directory of the tests that are installed with this program.
+    fn shipped_tests(&self) -> String;
     /// Returns the cluster's configuration at a time since 1970. `None` if the host no longer has it.
     fn configuration_at(&self, time: Duration) -> Option<Rc<Status>>;
     /// Returns the end of Pacemaker's log.
@@ -134,8 +131,6 @@ struct Site<'a> {
     surroundings: &'a Surroundings,
     host: &'a dyn Host,
     mounts: &'a Mounts,
-    /// See [`network::describe`].
-    network: &'a str,
 }
 
 impl Site<'_> {
@@ -166,7 +161,7 @@ fn tool(program: &str, arguments: &[&str]) -> Query {
 /// Returns the timeout of an agent for a configured one in milliseconds.
 fn agent_timeout(millis: Option<i64>) -> Duration {
     let positive = millis.filter(|millis| *millis > 0);
-    positive.map_or(TOOL_TIMEOUT, |millis| Duration::from_millis(millis.min(AGENT_TIMEOUT_MAX).unsigned_abs()))
+    positive.map_or(TOOL_TIMEOUT, |millis| Duration::from_millis(millis.unsigned_abs()).min(AGENT_TIMEOUT_MAX))
 }
 
 fn warning(subject: &str, text: impl Into<String>, advice: impl Into<String>) -> Warning {
@@ -182,10 +177,10 @@ pub fn verify(
     host: &dyn Host,
     memory: &mut Memory,
 ) -> NodeReport {
-    let site = Site { status, node, surroundings, host, mounts: &Mounts::default(), network: "" };
+    let site = Site { status, node, surroundings, host, mounts: &Mounts::default() };
     let managed = storage::managed_directories(site);
     let mounts = Mounts::sort(&site.read_text("/proc/self/mountinfo"), &site.read_text("/etc/fstab"), &managed);
-    let site = Site { mounts: &mounts, network: &network::describe(site), ..site };
+    let site = Site { mounts: &mounts, ..site };
 
     let coverage = surroundings.coverage(&status.input);
     let mut report = NodeReport { at: status.input.now.timestamp(), epoch: epoch_of(status), ..NodeReport::default() };
@@ -194,7 +189,7 @@ pub fn verify(
 
     // If the time runs out, what all resources depend on has been tested.
     node::test(site, &coverage, &mut report);
-    devices::test(site, &coverage, memory, &mut report);
+    devices::test(site, &coverage, &mut report);
     resources::test(site, memory, &mut report);
     report
 }

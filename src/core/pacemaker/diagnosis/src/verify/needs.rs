@@ -18,6 +18,8 @@ use std::path::Path;
 
 /// The exit status of `blkid` for a device without a known signature.
 const NO_SIGNATURE: i32 = 2;
+/// The types of file systems whose names are the same for `mount` and for `blkid`.
+const PLAIN_TYPES: [&str; 7] = ["btrfs", "ext2", "ext3", "ext4", "gfs2", "ocfs2", "xfs"];
 /// The state of a listening socket in `/proc/net/tcp`.
 const LISTENING: &str = "0A";
 const PORT_IN_USE: &str = "another process listens on its port";
@@ -32,7 +34,14 @@ pub(super) fn test(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut
     let configuration = get("configfile", default_configuration(agent).unwrap_or_default());
 
     match agent {
-        "IPaddr" | "IPaddr2" => test_carrier(site, get("ip", ""), get("nic", "")),
+        "IPaddr" | "IPaddr2" => {
+            // Without it, the address starts, but answers only its own network.
+            if let Some(routes) = site.run_tool("ip", &["-4", "route", "list", "table", "all", "default"]) {
+                let fact = if routes.stdout.trim().is_empty() { "missing" } else { "present" };
+                report.facts.insert("default route".to_owned(), fact.to_owned());
+            }
+            test_carrier(site, get("ip", ""), get("nic", ""))
+        }
         "IPv6addr" => test_carrier(site, get("ipv6addr", ""), get("nic", "")),
         "symlink" if !is_active && get("backup_suffix", "").is_empty() => match site.host.inspect(get("link", "")) {
             Some(_) if site.fails("test", &["-L", get("link", "")]) => {
@@ -56,7 +65,9 @@ pub(super) fn test(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut
             }
             test_driver(site, get("fstype", ""))?;
             let device = get("device", "");
-            test_device(site, device, get("fstype", "")).map_err(|failure| absent.judge(rsc, failure, device, device))
+            let is_written = !get("options", "").split(',').any(|option| option == "ro");
+            test_device(site, device, get("fstype", ""), is_written)
+                .map_err(|failure| absent.judge(rsc, failure, device, device))
         }
         "pgsql" => {
             test_owner(site, rsc, get("pgdba", "postgres"), report)?;
@@ -157,7 +168,7 @@ fn test_driver(site: Site<'_>, kind: &str) -> Result<(), Tested> {
 }
 
 /// Tests that a device exists and has the right file system. It only reads the signature.
-fn test_device(site: Site<'_>, device: &str, kind: &str) -> Result<(), Tested> {
+fn test_device(site: Site<'_>, device: &str, kind: &str, is_written: bool) -> Result<(), Tested> {
     const TAGS: [(&str, &str); 6] = [
         ("UUID=", "UUID"),
         ("LABEL=", "LABEL"),
@@ -173,7 +184,12 @@ fn test_device(site: Site<'_>, device: &str, kind: &str) -> Result<(), Tested> {
 
     if let Some((tag, name)) = TAGS.iter().find_map(|(prefix, tag)| Some((tag, device.strip_prefix(prefix)?))) {
         let found = ask("findfs", &[&format!("{tag}={}", name.trim_start_matches(['=', ' ']))])?;
-        return if found.code == 0 { Ok(()) } else { Err(missing()) };
+        let path = found.stdout.trim();
+        return if found.code == 0 && path.starts_with('/') {
+            test_device(site, path, kind, is_written)
+        } else {
+            Err(missing())
+        };
     }
     if kind == "tmpfs" {
         return Ok(());
@@ -186,21 +202,26 @@ fn test_device(site: Site<'_>, device: &str, kind: &str) -> Result<(), Tested> {
     }
     // While a secondary is open, DRBD refuses to promote its peer.
     if ask("realpath", &[device])?.stdout.starts_with("/dev/drbd") {
-        return Err(Tested::untested("it cannot be verified while DRBD is not promoted on that node"));
+        return Err(Tested::untested("it cannot be tested while DRBD is not promoted on that node"));
     }
     if kind == "none" || ask("test", &["-d", device])?.code == 0 {
         return Ok(());
     }
 
-    if ask("blockdev", &["--getro", device])?.stdout.trim() == "1" {
-        return Err(Tested::untested("its device is read-only"));
+    if is_written && ask("blockdev", &["--getro", device])?.stdout.trim() == "1" {
+        return Err(Tested::broken("its device is read-only"));
     }
 
     let signature = ask("blkid", &["--probe", "--output", "value", "--match-tag", "TYPE", device])?;
     let found = signature.stdout.trim();
+    let is_ext = kind.starts_with("ext") && found.starts_with("ext") && (kind == "ext4" || !found.starts_with("ext4"));
     match signature.code {
-        0 if ["", "auto", found].contains(&kind) || (kind == "ext4" && found.starts_with("ext")) => Ok(()),
-        0 | NO_SIGNATURE => Err(Tested::broken("its device has no readable file system of its fstype")),
+        0 if ["", "auto", found].contains(&kind) || is_ext => Ok(()),
+        0 | NO_SIGNATURE if PLAIN_TYPES.contains(&kind) || ["", "auto"].contains(&kind) => {
+            Err(Tested::broken("its device has no readable file system of its fstype"))
+        }
+        // Other types have several names, such as ntfs3 and ntfs, or are unknown to blkid.
+        0 | NO_SIGNATURE => Err(Tested::untested("blkid does not name its fstype for its device")),
         _ => Err(Tested::untested("its device could not be read")),
     }
 }
@@ -245,7 +266,7 @@ fn test_web_server(site: Site<'_>, text: &str) -> Result<(), Tested> {
 }
 
 /// Tests that no process listens on some TCP ports. It binds none, which could disturb a real start.
-pub(super) fn test_ports(site: Site<'_>, ports: &[&str]) -> Result<(), Tested> {
+fn test_ports(site: Site<'_>, ports: &[&str]) -> Result<(), Tested> {
     let sockets = site.read_text("/proc/net/tcp") + &site.read_text("/proc/net/tcp6");
     let mut result = Ok(());
     for line in sockets.lines() {

@@ -1,4 +1,4 @@
-//! Reads the parts of a node's network configuration that can break a failover without failing any test.
+//! Reads what shows whether a node reaches a fence device only through its target.
 
 use super::Site;
 use crate::readiness::subjects::checksum;
@@ -6,25 +6,9 @@ use core_status::RscId;
 
 /// Length of the checksum of an address in bytes. An address can be the value of a parameter.
 const ADDRESS_LENGTH: usize = 3;
-/// The kernel's settings that services commonly rely on, below `/proc/sys/net`.
-const SETTINGS: [&str; 4] =
-    ["ipv4/ip_forward", "ipv4/ip_nonlocal_bind", "ipv6/ip_nonlocal_bind", "ipv6/conf/all/disable_ipv6"];
 
 fn output(site: Site<'_>, program: &str, arguments: &[&str]) -> String {
     site.run_tool(program, arguments).unwrap_or_default().stdout
-}
-
-/// Returns what decides whether clients reach a service: the firewall, the routes and some settings, without counters and dates.
-pub(super) fn describe(site: Site<'_>) -> String {
-    let mut text = output(site, "nft", &["--stateless", "--terse", "list", "ruleset"]);
-    for program in ["iptables-save", "ip6tables-save"] {
-        text.extend(output(site, program, &[]).lines().filter_map(|line| line.split(['#', '[']).next()));
-    }
-
-    text += &output(site, "ip", &["-4", "route", "list"]);
-    text += &output(site, "ip", &["-4", "rule", "list"]);
-    text.extend(SETTINGS.map(|name| site.read_text(&format!("/proc/sys/net/{name}"))));
-    text
 }
 
 /// Returns the checksums of the node's addresses.

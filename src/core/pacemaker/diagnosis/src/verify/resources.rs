@@ -1,11 +1,11 @@
 //! Tests the resources that could move to a node.
 
 use super::{
-    Memory, NoReply, Query, Site, agent_timeout,
-    footprint::Footprint,
+    Memory, NoReply, Query, Site, agent_timeout, files,
     messages::{CONFINED, NO_SECRET, complaint, explain, without_reply},
     needs,
     node::fingerprint,
+    plugin,
     storage::{Absent, is_due_to_sandbox, local_instance},
     warning,
 };
@@ -13,19 +13,21 @@ use crate::{
     Certainty, NodeReport, Surroundings,
     check::timeout_of,
     readiness::{
-        proofs::{LastRun, run_key},
+        dates::LastRun,
         repair_advice,
         report::{ALSO_WHERE_ACTIVE, INVALID, Tested},
-        subjects::{agent_name, candidates, key_of},
+        subjects::{agent_name, candidates, is_promotable, key_of, promotion_key},
     },
     shell_word,
 };
 use core_agents::{Agent, AgentDescription, Backend, Class, ocf, unit_file};
-use core_status::{Role, RscFlags, RscId, Task};
+use core_status::{RscFlags, RscId, Task};
 use core_values::meta_parameter;
 use std::{collections::BTreeMap, time::Duration};
 
 const VALIDATE: &str = "validate-all";
+const NO_VALIDATION: &str = "its agent is installed, but has no validation";
+const NO_UNIT_VALIDATION: &str = "its unit is installed, but systemd cannot validate the service";
 /// What the agent of nginx says if `nginx -t` fails.
 const NGINX_ERROR: &str = "reported a configuration error";
 
@@ -34,20 +36,58 @@ pub(super) fn test(site: Site<'_>, memory: &mut Memory, report: &mut NodeReport)
     let Site { status, node, .. } = site;
     let absent = Absent::find(site);
     for (rsc, _) in candidates(status).into_iter().filter(|(_, nodes)| nodes.contains(&node)) {
-        let tested = if status.resources.is_disabled(rsc) {
-            Tested::untested("it was disabled, and therefore not tested")
-        } else if !status[rsc].is(RscFlags::MANAGED) || status[node].maintenance {
-            Tested::untested("it was unmanaged or in maintenance, and therefore not tested")
-        } else if local_instance(site, rsc).is_some_and(|own| status[own].pending.is_some()) {
-            Tested::untested("it had a pending operation, and was therefore not tested")
-        } else if status[rsc].is_connection {
-            Tested::untested("a test would disturb the connection to the remote node")
-        } else {
-            let tested = test_primitive(site, rsc, &absent, memory, report);
-            excuse_if_active(site, rsc, tested, memory, report)
+        let [start, promotion] = match reason_to_skip(site, rsc) {
+            Some(reason) => [reason; 2].map(Tested::untested),
+            None => test_roles(site, rsc, &absent, memory, report),
         };
-        report.results.insert(key_of(status, rsc, node, None), tested);
+        report.results.insert(key_of(status, rsc, node, None), start);
+        if is_promotable(status, rsc) {
+            report.results.insert(promotion_key(status, rsc, node), promotion);
+        }
     }
+}
+
+fn reason_to_skip(site: Site<'_>, rsc: RscId) -> Option<&'static str> {
+    let Site { status, node, .. } = site;
+    if status.resources.is_disabled(rsc) {
+        Some("it was disabled")
+    } else if !status[rsc].is(RscFlags::MANAGED) || status[node].maintenance {
+        Some("it was unmanaged or in maintenance")
+    } else if local_instance(site, rsc).is_some_and(|own| status[own].pending.is_some()) {
+        Some("it had a pending operation")
+    } else if status[rsc].is_connection {
+        Some("a test would disturb the connection to the remote node")
+    } else {
+        None
+    }
+}
+
+/// Returns the results for the start of a primitive, and for its promotion. Each defect is in only one of them.
+fn test_roles(
+    site: Site<'_>,
+    rsc: RscId,
+    absent: &Absent<'_>,
+    memory: &mut Memory,
+    report: &mut NodeReport,
+) -> [Tested; 2] {
+    let worse = |first: Tested, second: Tested| if second.certainty > first.certainty { second } else { first };
+    let own = plugin::test(site, rsc, report);
+    let files = files::test(site, rsc, absent).err().unwrap_or(Tested::PASSED);
+    let mut start = test_primitive(site, rsc, absent, memory, report);
+    if own == Some(Tested::PASSED) && [NO_VALIDATION, NO_UNIT_VALIDATION, CONFINED].contains(&start.reason.as_str()) {
+        start = Tested::PASSED;
+    }
+
+    let without_test = || plugin::without_test(&site.status.resources.definition(rsc).id);
+    let (start, promotion) = if !is_promotable(site.status, rsc) {
+        (worse(worse(files, own.unwrap_or(Tested::PASSED)), start), Tested::PASSED)
+    } else if local_instance(site, rsc).is_some() {
+        // That a replica runs does not show that it could take over.
+        (start, worse(files, own.unwrap_or_else(without_test)))
+    } else {
+        (worse(files, start), own.unwrap_or_else(without_test))
+    };
+    [excuse_if_active(site, rsc, start, memory, report), promotion]
 }
 
 /// Takes back a failure if the resource works on this node. It is a warning if the tests have passed before.
@@ -95,7 +135,7 @@ fn test_primitive(
     if class != Class::Ocf {
         return match site.fails("test", &["-x", &path]) {
             true => Tested::broken(format!("the agent {agent} cannot be executed")),
-            false => Tested::untested("its agent is installed, but has no validation"),
+            false => Tested::untested(NO_VALIDATION),
         };
     }
     let validated = validate(site, rsc, absent);
@@ -104,37 +144,8 @@ fn test_primitive(
     }
     match needs::test(site, rsc, absent, report) {
         Err(unmet) if unmet.certainty > validated.certainty => unmet,
-        _ if validated == Tested::PASSED => {
-            test_files(site, rsc, &path, absent, memory, report).err().unwrap_or(validated)
-        }
         _ => validated,
     }
-}
-
-/// Tests that a resource which has run on this node would find it as it has left it. Validations look at very little.
-/// For an active one, reports when its files have changed.
-fn test_files(
-    site: Site<'_>,
-    rsc: RscId,
-    agent: &str,
-    absent: &Absent<'_>,
-    memory: &mut Memory,
-    report: &mut NodeReport,
-) -> Result<(), Tested> {
-    let key = run_key(site.status, rsc, site.node, Role::Started);
-    let is_active = local_instance(site, rsc).is_some();
-    if !is_active && !memory.has_proof(&key) {
-        return Ok(());
-    }
-
-    let footprint = Footprint::read(site, rsc, agent, &absent.directories(rsc));
-    if is_active {
-        report.changes.extend(footprint.last_edit().map(|at| (key_of(site.status, rsc, site.node, None), at)));
-        return Ok(());
-    }
-    memory.test_files(&key, &footprint)?;
-    memory.test_network(&key, site.network)?;
-    footprint.test(site)
 }
 
 /// Returns the parameters and meta-attributes that a start would have. Agents of clones validate the latter, too.
@@ -175,36 +186,34 @@ fn start_parameters(site: Site<'_>, rsc: RscId, timeout: Duration) -> BTreeMap<S
     parameters
 }
 
-/// Runs the validation of an OCF agent.
-fn validate(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Tested {
-    let Site { status, node, host, surroundings, mounts, .. } = site;
+/// Returns the query that validates a primitive, with the environment of an OCF agent whatever its class.
+pub(super) fn agent_query(site: Site<'_>, rsc: RscId, timeout: Duration) -> Result<Query, Tested> {
+    let Site { status, host, .. } = site;
     let definition = status.resources.definition(rsc);
-    let timeout = agent_timeout(timeout_of(status, rsc, &Task::Start, 0));
     let resource = if status[rsc].is(RscFlags::UNIQUE) { &status[rsc].id } else { &definition.id };
-    let agent = Agent {
-        resource,
-        class: Some("ocf"),
-        provider: definition.provider.as_deref(),
-        kind: definition.agent.as_deref(),
-    };
+    let provider = if definition.is_of_class("ocf") { &definition.provider } else { &definition.class };
+    let agent =
+        Agent { resource, class: Some("ocf"), provider: provider.as_deref(), kind: definition.agent.as_deref() };
     let Ok(Backend::Process(_, invocation)) =
         agent.select_backend(VALIDATE, false, &start_parameters(site, rsc, timeout))
     else {
-        return Tested::broken("the name of its agent is incomplete");
+        return Err(Tested::broken("the name of its agent is incomplete"));
     };
     let Some(environment) = invocation.with_secrets(|resource, name| host.secret(resource, name)) else {
-        return Tested { is_fatal: true, ..Tested::broken(NO_SECRET) };
+        return Err(Tested { is_fatal: true, ..Tested::broken(NO_SECRET) });
     };
 
     let variables = environment.variables.iter().map(|(name, value)| (name.to_vec(), value.to_vec())).collect();
-    let sandbox = Some(mounts.visible.clone());
-    let query = Query {
-        program: invocation.path,
-        arguments: invocation.arguments,
-        variables,
-        input: Vec::new(),
-        timeout,
-        sandbox,
+    Ok(Query { program: invocation.path, arguments: invocation.arguments, variables, timeout, ..Query::default() })
+}
+
+/// Runs the validation of an OCF agent.
+fn validate(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Tested {
+    let Site { status, node, host, surroundings, mounts } = site;
+    let definition = status.resources.definition(rsc);
+    let query = match agent_query(site, rsc, agent_timeout(timeout_of(status, rsc, &Task::Start, 0))) {
+        Ok(query) => Query { sandbox: Some(mounts.visible.clone()), ..query },
+        Err(failure) => return failure,
     };
     let reply = match host.run(&query) {
         Ok(reply) => reply,
@@ -219,7 +228,7 @@ fn validate(site: Site<'_>, rsc: RscId, absent: &Absent<'_>) -> Tested {
     let is_unspecific = [ocf::OK, ocf::UNKNOWN_ERROR, ocf::INVALID_PARAMETER].contains(&reply.code);
     let is_damaged = reply.code != ocf::OK && description == Some(&AgentDescription::default());
     if reply.code == ocf::UNIMPLEMENTED || (!is_offered && is_unspecific && !is_damaged) {
-        return Tested::untested("its agent is installed, but has no validation");
+        return Tested::untested(NO_VALIDATION);
     }
     if reply.code == ocf::OK {
         return Tested::PASSED;
@@ -277,5 +286,5 @@ fn test_unit(site: Site<'_>, rsc: RscId, absent: &Absent<'_>, report: &mut NodeR
             program,
         );
     }
-    Tested::untested("its unit is installed, but systemd cannot validate the service")
+    Tested::untested(NO_UNIT_VALIDATION)
 }

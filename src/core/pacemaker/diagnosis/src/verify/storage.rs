@@ -4,11 +4,11 @@ use super::{Reply, Site, messages::complaint, mounts::is_below};
 use crate::{
     readiness::{
         report::Tested,
-        subjects::{agent_name, configured},
+        subjects::{agent_name, configured, instance_on, is_promotable},
     },
     ties::{Graph, all_ties, outermost},
 };
-use core_status::{Role, RscFlags, RscId};
+use core_status::{Role, RscId};
 use std::path::Path;
 
 /// Agents that provide block devices or network interfaces.
@@ -32,13 +32,19 @@ const DEVICE_AGENTS: [&str; 17] = [
     "iface-macvlan",
 ];
 /// Parameters that name the place at which a resource makes files appear.
-pub(super) const MOUNT_PARAMETERS: [&str; 4] = ["directory", "mountpoint", "mount_point", "link"];
+const MOUNT_PARAMETERS: [&str; 4] = ["directory", "mountpoint", "mount_point", "link"];
 /// How agents say that a program is not installed.
 const MISSING_PROGRAM: [&str; 3] = ["couldn't find command", "program not found", "binary not found"];
 /// Further agents whose validation opens a device.
 const DEVICE_USERS: [&str; 5] = ["ZFS", "sfex", "storage-mon", "HealthSMART", "iSCSILogicalUnit"];
-/// The errors that the sandbox causes.
-const DENIALS: [&str; 3] = ["Operation not permitted", "Read-only file system", "must be root"];
+/// The errors that the sandbox causes. It copies each file that is opened for writing, so a large log exhausts its space.
+const DENIALS: [&str; 5] = [
+    "Operation not permitted",
+    "Read-only file system",
+    "must be root",
+    "No space left on device",
+    "Invalid cross-device link",
+];
 /// Maximum number of paths in an agent's output whose links are resolved.
 const PATHS_MAX: usize = 50;
 
@@ -67,9 +73,7 @@ pub(super) struct Absent<'a> {
 
 /// Returns the instance of a primitive that is active on the tested node.
 pub(super) fn local_instance(site: Site<'_>, rsc: RscId) -> Option<RscId> {
-    let resources = &site.status.resources;
-    let is_same = |other: &RscId| resources.definition(*other).id == resources.definition(rsc).id;
-    site.status[site.node].running.iter().copied().find(is_same)
+    instance_on(site.status, rsc, site.node)
 }
 
 pub(super) fn paths_in(text: &str) -> impl Iterator<Item = &str> {
@@ -107,7 +111,8 @@ pub(super) fn is_due_to_sandbox(agent: &str, reply: &Reply) -> bool {
     };
     let opens_devices =
         DEVICE_USERS.contains(&agent) || (DEVICE_AGENTS.contains(&agent) && !agent.starts_with("iface-"));
-    !lacks_program(complaint(reply)) && (reply.was_refused || opens_devices || reply.stderr.lines().any(is_denial))
+    let is_denied = reply.stderr.lines().chain(reply.stdout.lines()).any(is_denial);
+    !lacks_program(complaint(reply)) && (reply.was_refused || opens_devices || is_denied)
 }
 
 impl<'a> Absent<'a> {
@@ -117,8 +122,8 @@ impl<'a> Absent<'a> {
             matches!(supply, Supply::Files) || supply.directory().is_some_and(|own| is_below(own, &site.mounts.hidden))
         };
         let is_present = |rsc: RscId| {
-            let is_promotable = status[status.resources.top_level(rsc)].is(RscFlags::PROMOTABLE);
-            local_instance(site, rsc).is_some_and(|own| !is_promotable || status[own].role == Role::Promoted)
+            local_instance(site, rsc)
+                .is_some_and(|own| !is_promotable(status, rsc) || status[own].role == Role::Promoted)
         };
 
         let providers = configured(status).into_iter().filter_map(|rsc| Some((rsc, supply_of(site, rsc)?)));

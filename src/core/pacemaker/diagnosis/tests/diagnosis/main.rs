@@ -2,6 +2,7 @@
 //! with real clusters.
 
 mod check;
+mod dates;
 mod evidence;
 mod inquiry;
 mod journal;
@@ -9,7 +10,6 @@ mod limits;
 mod mistakes;
 mod preflight;
 mod preview;
-mod proofs;
 mod secrets;
 mod variables;
 mod verdict;

@@ -1,9 +1,9 @@
 //! `verify` on scripted hosts, and what the check makes of it. `make pacemaker ONLY=breakages` uses real ones.
 
 use crate::{
-    Setup, after,
+    Setup,
     check::{check_cib, found},
-    device, edited, input, input_at, location, primitive, transit, with_agent,
+    device, edited, input, input_at, location, primitive, with_agent,
 };
 use core_agents::{AgentDescription, ExecStatus, Outcome};
 use core_diagnosis::{
@@ -12,7 +12,6 @@ use core_diagnosis::{
     verify::{FileState, Host, Memory, NoReply, Query, Reply, verify},
 };
 use core_messages::fencer::{HistoryEntry, State};
-use core_scheduler::Events;
 use core_status::Status;
 use core_xml::Document;
 use std::{cell::RefCell, collections::BTreeMap, rc::Rc, time::Duration};
@@ -46,30 +45,29 @@ impl Host for Scripted<'_> {
         let variables = query.variables.iter().flat_map(|(name, value)| [name, &b"="[..], value, b"\n"].concat());
         let given = String::from_utf8(variables.chain(query.input.clone()).collect()).expect("text");
         let usual = if given == "action=metadata\n" { METADATA } else { "" };
-        let place = query.sandbox.as_ref().map_or("on the host".to_owned(), |visible| format!("in {visible:?}"));
+        let host = if query.is_fence_agent { "like the fencer" } else { "on the host" };
+        let place = query.sandbox.as_ref().map_or(host.to_owned(), |visible| format!("in {visible:?}"));
         let call = format!("{} {} {given} {place}", query.program, query.arguments.join(" "));
         let (code, text) = self.answer(&call).unwrap_or((0, usual));
         Ok(Reply { code, stdout: text.to_owned(), stderr: text.to_owned(), was_refused: false })
     }
 
-    /// A rule's number is the time of the last change.
+    /// Everything exists except the administrator's tests.
     fn inspect(&self, path: &str) -> Option<FileState> {
-        let (changed, text) = self.answer(&format!("inspect {path}.")).unwrap_or_default();
+        let usual = if path.contains(".tests/") { "missing" } else { "" };
+        let text = self.answer(&format!("inspect {path}.")).map_or(usual, |(_, text)| text);
         (text != "missing").then(|| FileState {
-            changed: changed.into(),
-            has_room: text != "full",
+            real_path: path.to_owned(),
+            is_program: false,
+            is_full: text == "full",
+            is_read_only: text == "read-only",
+            is_root_only: text != "open",
             entries: text.strip_prefix("contains ").map(|path| vec![path.to_owned()]),
-            ..FileState::default()
         })
     }
 
-    fn boot_time(&self) -> Option<i64> {
-        let usual = match self.node {
-            "n1" => 960,
-            "n2" => 970,
-            _ => 980,
-        };
-        Some(self.answer("boot time").map_or(usual, |(at, _)| at.into()))
+    fn shipped_tests(&self) -> String {
+        "/shipped".to_owned()
     }
 
     fn configuration_at(&self, _: Duration) -> Option<Rc<Status>> {
@@ -119,26 +117,13 @@ pub(crate) fn fencing(target: &str, state: State, time: i64, delegate: &str) -> 
 /// The hosts of a cluster, with what they remember.
 #[derive(Clone, Default)]
 pub(crate) struct Hosts {
-    memories: BTreeMap<String, Vec<u8>>,
+    pub(crate) memories: BTreeMap<String, Vec<u8>>,
     pub(crate) fencing: Vec<HistoryEntry>,
     /// The earlier configuration, if it differs from the current one.
     pub(crate) past: Option<Document>,
 }
 
 impl Hosts {
-    /// Returns three hosts that have each been fenced and run all resources. Pacemaker has forgotten that.
-    pub(crate) fn drilled(cib: &Document) -> Hosts {
-        let history = [("n1", 950, "n2"), ("n2", 965, "n3"), ("n3", 975, "n1")]
-            .map(|(target, at, by)| fencing(target, State::Done, at, by));
-        let mut hosts = Hosts { fencing: history.into(), ..Hosts::default() };
-        for others in [["n2", "n3"], ["n1", "n3"], ["n1", "n2"]] {
-            let alone = after(cib, &Events { failed: others.map(str::to_owned).into(), ..Events::default() });
-            // A validation that does not exist has never passed.
-            hosts.verify(&transit(&transit(&alone)), &[(&["validate-all"], 3, "")]);
-        }
-        Hosts { fencing: Vec::new(), ..hosts }
-    }
-
     /// Runs `verify` on all nodes. Returns the reports as other nodes get them, and all calls.
     pub(crate) fn verify(&mut self, cib: &Document, rules: &[Rule<'_>]) -> (Surroundings, Vec<String>) {
         let (status, calls) = (Status::read(input(cib)), RefCell::default());
@@ -168,16 +153,16 @@ impl Hosts {
 }
 
 fn verify_all(cib: &Document, rules: &[Rule<'_>]) -> (Surroundings, Vec<String>) {
-    Hosts::drilled(cib).verify(cib, rules)
+    Hosts::default().verify(cib, rules)
 }
 
 fn check(setup: &Setup, rules: &[Rule<'_>]) -> Check {
     let cib = setup.running();
-    Hosts::drilled(&cib).check(&cib, rules)
+    Hosts::default().check(&cib, rules)
 }
 
 #[test]
-fn only_recent_tests_of_the_same_parameters_verify_a_loss() {
+fn only_recent_tests_of_the_same_parameters_count() {
     let cib = shop_with(&[("ip", "board")]).running();
     let (mut surroundings, _) = verify_all(&cib, &[]);
     let certainty = |cib: &Document| check_cib(cib, &surroundings).certainty();
@@ -237,7 +222,8 @@ fn nothing_runs_that_could_switch_a_node_or_disturb_work() {
         assert_eq!(count(&shop_with(&[(name, "reboot")]), &[], "=reboot"), 0, "{name}");
     }
     let setup = shop_with(&[]);
-    assert_eq!(count(&setup, &[], "action=status"), 6);
+    assert_eq!(count(&setup, &[], "action=status\n like the fencer"), 6);
+    assert_eq!(count(&shop_with(&[("pcmk_monitor_retries", "3")]), &[(&["=monitor"], 1, "")], "=monitor"), 9);
     assert_eq!(count(&setup, &[(&["busy fencer"], 0, "")], "action="), 0);
 
     assert_eq!(count(&setup, &[], "validate-all"), 6);
@@ -368,7 +354,7 @@ fn a_report_beyond_its_limit_keeps_what_is_broken() {
 #[test]
 fn a_running_resource_is_not_broken_but_a_new_failure_is_a_warning() {
     let cib = shop_with(&[]).running();
-    let mut hosts = Hosts::drilled(&cib);
+    let mut hosts = Hosts::default();
     let failing: [Rule<'_>; 1] = [(&["INSTANCE=db"], 6, "")];
     assert_eq!(hosts.check(&cib, &failing).severity(), Severity::Ok);
 
@@ -412,4 +398,120 @@ fn a_sandbox_holds_no_file_system_that_could_move() {
     calls.retain(|call| call.contains("validate-all") || call.contains("nginx -T"));
     assert_eq!(calls.len(), 8);
     assert!(calls.iter().all(|call| call.ends_with(r#"in ["/", "/my apps", "/run/lock"]"#)), "{calls:?}");
+}
+
+/// Returns the result for a resource that runs on n1, on the standby n2.
+fn on_standby(agent: &str, parameters: &[(&str, &str)], rules: &[Rule<'_>]) -> core_diagnosis::Certainty {
+    let resources = with_agent("app", agent, parameters);
+    let setup = Setup { resources, constraints: location("home", "app", "n1", "9"), ..shop_with(&[]) };
+    check(&setup, rules).readiness().of("app", "n2").expect("a candidate").certainty
+}
+
+#[test]
+fn a_place_that_a_service_writes_must_be_writable_and_have_room() {
+    let files: [Rule<'_>; 3] = [
+        (&["read /etc/app/main"], 0, "basedir = /usr/app\ninclude sites/*.conf;"),
+        (&["inspect /etc/app/sites."], 0, "contains /etc/app/sites/a.conf"),
+        (&["read /etc/app/sites/a.conf"], 0, "server { access_log /var/app/log; }"),
+    ];
+    for (path, state, expected) in [
+        ("inspect /var/app.", "read-only", Broken),
+        ("inspect /srv/db.", "full", Broken),
+        ("inspect /usr", "read-only", NoDefect),
+        ("inspect /etc/app/main.", "read-only", NoDefect),
+    ] {
+        let parts = [path];
+        let rules = [&files[..], &[(&parts[..], 0, state)]].concat();
+        let parameters = [("config", "/etc/app/main"), ("datadir", "/srv/db"), ("bindir", "/usr/app")];
+        assert_eq!(on_standby("Agent", &parameters, &rules), expected, "{path}");
+    }
+}
+
+#[test]
+fn a_device_must_be_writable_but_its_type_may_have_another_name() {
+    let result = |kind, options, rule: Rule<'_>| {
+        let parameters = [("device", "/dev/b"), ("directory", "/srv"), ("fstype", kind), ("options", options)];
+        on_standby("Filesystem", &parameters, &[rule, (&["test -d /dev/b"], 1, ""), (&["blkid"], 0, "xfs")])
+    };
+    assert_eq!(result("xfs", "noatime", (&["--getro"], 0, "1")), Broken);
+    assert_ne!(result("xfs", "noatime,ro", (&["--getro"], 0, "1")), Broken);
+    assert_eq!(result("xfs", "", (&["blkid"], 0, "ext4")), Broken);
+    for (kind, found) in [("ntfs-3g", "ntfs"), ("msdos", "vfat"), ("ext2", "ext3"), ("lustre", "ext4")] {
+        assert_ne!(result(kind, "", (&["blkid"], 0, found)), Broken, "{kind}");
+    }
+}
+
+#[test]
+fn a_limit_of_the_sandbox_is_no_defect() {
+    let output = "open() failed (28: No space left on device)\nocf-exit-reason:wrong configuration";
+    assert_eq!(on_standby("Agent", &[], &[(&["n2:", "validate-all"], 6, output)]), NotTested);
+}
+
+const HAS_TEST: Rule<'_> = (&["inspect /etc/cluster-status.tests/"], 0, "");
+
+#[test]
+fn the_test_of_a_replica_decides_about_its_promotion() {
+    let cib = crate::transit(&Setup { devices: shop_with(&[]).devices, ..Setup::replicated() }.running());
+    let check = |rules: &[Rule<'_>]| Hosts::default().check(&cib, rules);
+    let with_status = |code| {
+        check(&[
+            HAS_TEST,
+            (&["tests/db ", "ROLE=Unpromoted\nRESOURCE_INSTANCES=3\n on the host"], code, "it lags | lag=9\nmore"),
+        ])
+    };
+
+    assert!(check(&[]).outlooks()[0].assumptions[0].contains("replication is not tested"));
+    for (code, expected) in [
+        (0, (NoDefect, Severity::Ok)),
+        (1, (NotTested, Severity::Warning)),
+        (2, (Broken, Severity::Critical)),
+        (3, (NotTested, Severity::Ok)),
+        (127, (NotTested, Severity::Warning)),
+    ] {
+        let check = with_status(code);
+        assert_eq!((check.outlooks()[0].certainty(), check.severity()), expected, "{code}");
+    }
+    assert!(found(&with_status(2), "node-loss")[0].ends_with(", although it lags"));
+
+    let (_, calls) = verify_all(&cib, &[(HAS_TEST.0, 0, "open")]);
+    assert!(!calls.iter().any(|call| call.contains(": /etc/cluster-status.tests/")));
+}
+
+#[test]
+fn a_running_replica_needs_room_too() {
+    let resources = format!(
+        "<clone id='dbs'>{}{}</clone>",
+        crate::meta("dbs", &[("promotable", "true")]),
+        with_agent("db", "redis", &[("datadir", "/srv/db")])
+    );
+    let cib = crate::transit(&Setup { resources, devices: shop_with(&[]).devices, ..Setup::replicated() }.running());
+    let certainty = |rule| Hosts::default().check(&cib, &[rule]).outlooks()[0].certainty();
+    assert_eq!(certainty((&["inspect /srv/db."], 0, "")), NoDefect);
+    assert_eq!(certainty((&["inspect /srv/db."], 0, "full")), Broken);
+    assert_eq!(certainty((&[": /shipped/redis"], 2, "")), Broken);
+}
+
+#[test]
+fn a_test_cannot_publish_a_secret() {
+    let resources = with_agent("app", "Agent", &[("pin", "lrm://")]);
+    let cib = Setup { resources, constraints: String::new(), ..shop_with(&[]) }.running();
+    let (surroundings, _) = verify_all(&cib, &[HAS_TEST, (&["tests/app ", "pin=hunter2"], 2, "hunter2 was refused")]);
+    assert!(surroundings.reports["n2"].encode().contains("<pin> was refused"));
+}
+
+#[test]
+fn a_replica_of_mariadb_needs_no_score_while_its_primary_works() {
+    let survives = |agent| {
+        let clone = crate::meta("dbs", &[("promotable", "true")]) + &with_agent("db", agent, &[]);
+        let cib = Setup { resources: format!("<clone id='dbs'>{clone}</clone>"), ..Setup::replicated() }.running();
+        let cib = ["n2", "n3"].iter().fold(crate::transit(&cib), |mut cib, node| {
+            let is_own = |id: &_| cib.is_named(*id, "node") && cib.attribute(*id, "uname") == Some(*node);
+            let own = cib.walk(cib.root()).nodes().find(is_own).expect("a node");
+            let pair = cib.walk(own).nodes().find(|id| cib.is_named(*id, "nvpair")).expect("a score");
+            cib.set_attribute(pair, "name", "other");
+            cib
+        });
+        check_cib(&cib, &Surroundings::default()).outlooks()[0].is_survived()
+    };
+    assert_eq!(["mariadb", "redis"].map(survives), [true, false]);
 }

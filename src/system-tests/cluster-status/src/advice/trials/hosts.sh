@@ -22,7 +22,7 @@ on_n2_a_program_is_missing() {
 on_n2_the_user_is_not_root() {
   # That user may not reach the directory of the build.
   cp "${viewer:?}" copy
-  follow 'For its last results, run: ' 'cluster-status check' runuser -u hacluster ./copy verify | grep 'n2: .*verified'
+  follow 'For its last results, run: ' 'cluster-status check' runuser -u hacluster ./copy verify | grep 'n2: .*no defect found'
   rm copy
 }
 

@@ -42,13 +42,37 @@ describe_host() {
   pgrep --full '^sleep (600|777)'
 }
 describe_host > /run/before
-"$0" verify | grep 'assumed *busy: verify has not seen it started'
+"$0" verify | grep 'no defect found *busy'
 describe_host | diff /run/before -
 
 # Without the right to create namespaces, nothing is validated.
-setpriv --bounding-set -sys_admin "$0" verify | grep 'assumed *busy: .*cannot provide a sandbox'
+setpriv --bounding-set -sys_admin "$0" verify | grep 'not tested *busy: .*cannot provide a sandbox'
 describe_host | diff /run/before -
 
-# A failure that the sandbox has caused is no alarm.
+# A failure that the sandbox has caused is no alarm. It has no room for a copy of a large log.
+yes | head --bytes 80M > /run/site/large
+cp /usr/lib/ocf/resource.d/test/Busy /run/Busy
+sed -i '3,$c echo >> /run/site/large' /usr/lib/ocf/resource.d/test/Busy
+"$0" verify | grep 'not tested *busy: .*sandbox withholds'
+rm /run/site/large
+cp /run/Busy /usr/lib/ocf/resource.d/test/Busy
 echo 'cibadmin --query' >> /usr/lib/ocf/resource.d/test/Busy
-"$0" verify | grep 'assumed *busy: .*sandbox withholds'
+"$0" verify | grep 'not tested *busy: .*sandbox withholds'
+
+# The administrator's test runs only if nobody else can change it, also by way of a link.
+mkdir /run/upper /run/overlay /run/own /run/open
+mount -t overlay overlay -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/overlay /etc
+mkdir -p /etc/cluster-status.tests
+printf '#!/bin/sh\necho "$OCF_RESOURCE_INSTANCE is $RESOURCE_ROLE"; exit 2\n' > /run/own/test
+chmod 755 /run /run/own/test
+ln -s /run/own/test /run/open/link
+ln -s /run/open/link /etc/cluster-status.tests/busy
+"$0" verify | grep 'broken *busy: busy is Stopped'
+for path in /run/own/test /run/own /run/open /etc/cluster-status.tests; do
+  for change in 'chmod g+w' 'chown nobody'; do
+    $change $path
+    "$0" verify | grep 'not tested *busy: .*other than root'
+    chmod g-w $path
+    chown root $path
+  done
+done

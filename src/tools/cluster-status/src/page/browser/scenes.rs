@@ -50,8 +50,8 @@ impl Host for Stub {
         None
     }
 
-    fn boot_time(&self) -> Option<i64> {
-        Some(self.status.input.now.timestamp())
+    fn shipped_tests(&self) -> String {
+        String::new()
     }
 
     fn configuration_at(&self, _: Duration) -> Option<Rc<Status>> {
