@@ -82,5 +82,12 @@ fn describe_path(own: NodeId, fault: HiddenFault) -> (String, String) {
                  Check its cables, ports and load, or add a link on another network"
             ),
         ),
+        HiddenFault::WrongKey { node } => (
+            format!("runtime.faults.key.{node}"),
+            format!(
+                "Node {own} cannot decrypt the packets of node {node}. \
+                 Give both the same authkey, crypto_cipher and crypto_hash, and restart Corosync where they were wrong"
+            ),
+        ),
     }
 }

@@ -67,6 +67,11 @@ pub enum HiddenFault {
         /// Its number.
         link: u8,
     },
+    /// No link to a node is up, and the packets from its address cannot be decrypted.
+    WrongKey {
+        /// The node.
+        node: NodeId,
+    },
 }
 
 /// All links to all nodes.
@@ -374,6 +379,11 @@ impl Knet {
             faults.extend(route.map(|route| HiddenFault::Relayed { node: id, via: route.via }));
             let lossy = node.links.iter().filter(|(_, link)| link.connected && link.pinger.is_lossy(now));
             faults.extend(lossy.map(|(&link, _)| HiddenFault::Lossy { node: id, link }));
+
+            let mut failures = node.links.values().filter_map(|link| link.undecrypted_at);
+            if !node.has_usable_link() && failures.any(|at| now.saturating_sub(at) <= time_to_come_up) {
+                faults.push(HiddenFault::WrongKey { node: id });
+            }
         }
         faults
     }

@@ -78,6 +78,8 @@ pub(crate) struct Link {
     pub(crate) is_peer_upstream: bool,
     /// Whether that holds for any link to any node; see [`crate::Knet::apply_link_changes`].
     pub(crate) is_mixed: bool,
+    /// When a packet from its address last failed to decrypt.
+    pub(crate) undecrypted_at: Option<Nanos>,
     pub(crate) stats: LinkStatistics,
 }
 
@@ -99,6 +101,7 @@ impl Link {
             path: Path::default(),
             is_peer_upstream: false,
             is_mixed: false,
+            undecrypted_at: None,
             stats: LinkStatistics { latency_min: u32::MAX, ..Default::default() },
         }
     }

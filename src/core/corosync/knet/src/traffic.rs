@@ -170,6 +170,11 @@ impl Knet {
                 None => false,
             },
             None => {
+                let links = self.nodes.values_mut().flat_map(|node| node.links.values_mut());
+                for link in links.filter(|link| !link.connected && link.endpoints.remote == from) {
+                    link.undecrypted_at = Some(now);
+                }
+
                 let line = format_args!("Unable to decrypt packet from {from} (size {})!", packet.len());
                 self.log_packet_error(now, "rx", line, shell);
                 false

@@ -63,6 +63,26 @@ fn sealed_and_compressed_frames_arrive_unchanged() {
 }
 
 #[test]
+fn a_node_with_another_key_is_a_fault_until_the_keys_agree() {
+    let mut network = SimulatedNetwork::new(2, 1, Policy::Passive);
+    for (key, expected) in [(8, vec![HiddenFault::WrongKey { node: NodeId(2) }]), (7, vec![])] {
+        for (node, key) in [(0, 7), (1, key)] {
+            network.with_node(node, |knet, shell| {
+                knet.use_keys(0, shell).unwrap();
+                knet.set_keys(1, None).unwrap();
+                knet.set_keys(1, Some(Keys::new("aes256", "sha256", &[key; 128]).unwrap())).unwrap();
+                knet.use_keys(1, shell).unwrap();
+            });
+        }
+        network.run(30_000 * MILLIS);
+
+        let mut faults = network.with_node(0, |knet, shell| knet.hidden_faults(shell.clock()));
+        faults.retain(|fault| !matches!(fault, HiddenFault::Lossy { .. }));
+        assert_eq!(faults, expected);
+    }
+}
+
+#[test]
 fn a_link_that_is_cut_in_one_direction_is_down_for_both_nodes() {
     let mut network = SimulatedNetwork::new(2, 2, Policy::Passive);
     network.with_node(0, |knet, shell| knet.set_priority(NodeId(2), 0, 9, shell).unwrap());
