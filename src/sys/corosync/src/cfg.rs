@@ -33,7 +33,12 @@ pub struct Interface {
 impl Cfg {
     /// Connects to the local daemon.
     pub fn connect() -> Result<Self, CsError> {
-        let connection = Connection::open(wire::SERVICE)?;
+        Self::connect_with_buffer(crate::REQUEST_MAX)
+    }
+
+    /// Connects for messages of up to `buffer` bytes.
+    pub fn connect_with_buffer(buffer: usize) -> Result<Self, CsError> {
+        let connection = Connection::open(wire::SERVICE, buffer)?;
         Ok(Cfg { connection })
     }
 

@@ -86,7 +86,12 @@ fn encode_key(key: &[u8]) -> Result<MarName, CsError> {
 impl<T: Clone> Cmap<T> {
     /// Connects to the local daemon.
     pub fn connect() -> Result<Self, CsError> {
-        let connection = Connection::open(wire::SERVICE)?;
+        Self::connect_with_buffer(crate::REQUEST_MAX)
+    }
+
+    /// Connects for messages of up to `buffer` bytes.
+    pub fn connect_with_buffer(buffer: usize) -> Result<Self, CsError> {
+        let connection = Connection::open(wire::SERVICE, buffer)?;
         let trackers = Lock::new(Trackers { last_instance: 0, live: BTreeMap::new() });
         Ok(Cmap { connection, trackers })
     }

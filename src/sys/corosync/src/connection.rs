@@ -29,8 +29,9 @@ impl AsFd for Connection {
 }
 
 impl Connection {
-    pub(crate) fn open(service: &str) -> Result<Connection, CsError> {
-        let client = Client::connect(service, REQUEST_MAX).map_err(|errno| CsError::from_errno(errno as i32))?;
+    /// Connects for messages of up to `buffer` bytes. The daemon reserves three times as much in `/dev/shm`.
+    pub(crate) fn open(service: &str, buffer: usize) -> Result<Connection, CsError> {
+        let client = Client::connect(service, buffer).map_err(|errno| CsError::from_errno(errno as i32))?;
         Ok(Connection { client, buffer: Lock::default() })
     }
 

@@ -96,7 +96,7 @@ pub enum Event<'a> {
 impl Cpg {
     /// Connects to the local daemon. `flags` are sent with each join ([`FLAG_INITIAL_TOTEM_CONF`]).
     pub fn connect(flags: u32) -> Result<Self, CsError> {
-        let connection = Connection::open(SERVICE)?;
+        let connection = Connection::open(SERVICE, crate::REQUEST_MAX)?;
         Ok(Cpg { connection, flags, assemblies: Lock::default() })
     }
 

@@ -81,7 +81,12 @@ fn header_only(id: u32) -> RequestHeader {
 impl Quorum {
     /// Connects to the local daemon. Also returns its type of quorum: 1 with a provider, 0 without.
     pub fn connect(model: Model) -> Result<(Self, u32), CsError> {
-        let connection = Connection::open(wire::SERVICE)?;
+        Self::connect_with_buffer(model, crate::REQUEST_MAX)
+    }
+
+    /// Connects for messages of up to `buffer` bytes.
+    pub fn connect_with_buffer(model: Model, buffer: usize) -> Result<(Self, u32), CsError> {
+        let connection = Connection::open(wire::SERVICE, buffer)?;
         let quorum = Quorum { connection, model };
         let kind = match model {
             Model::V0 => quorum.request_number(header_only(request::GET_TYPE).as_bytes())?,

@@ -59,7 +59,12 @@ pub fn device_name(name: &[u8]) -> Result<NameField, CsError> {
 impl Votequorum {
     /// Connects to the local daemon.
     pub fn connect() -> Result<Self, CsError> {
-        let connection = Connection::open(wire::SERVICE)?;
+        Self::connect_with_buffer(crate::REQUEST_MAX)
+    }
+
+    /// Connects for messages of up to `buffer` bytes.
+    pub fn connect_with_buffer(buffer: usize) -> Result<Self, CsError> {
+        let connection = Connection::open(wire::SERVICE, buffer)?;
         Ok(Votequorum { connection })
     }
 
