@@ -52,10 +52,14 @@ pub(crate) enum Question {
     ///
     /// It starts, stops and fences nothing. Run it as root on each node; `check` then uses the results.
     Verify,
-    /// What will this change do? Shows what a new configuration would stop, restart, move or fence.
+    /// What will this change do? Shows what a new configuration or a standby would stop, restart, move or fence.
     Preview {
         /// The new configuration: a CIB, or its element `configuration`.
-        file: PathBuf,
+        #[arg(required_unless_present = "standby")]
+        file: Option<PathBuf>,
+        /// Put this node in standby instead. May be repeated.
+        #[arg(long, value_name = "NODE", conflicts_with = "file")]
+        standby: Vec<String>,
         /// Exit with status 1 if there are more disruptions than this.
         #[arg(long, value_name = "N")]
         max_disruptions: Option<usize>,

@@ -14,7 +14,7 @@ use tokio::time::sleep;
 /// The name of the attribute.
 const ATTRIBUTE: &str = "cluster-status-observations";
 /// Interval between exchanges.
-const INTERVAL: Duration = Duration::from_secs(2);
+const INTERVAL: Duration = Duration::from_secs(4);
 
 /// Publishes this node's bulletin and reads those of its peers, for ever. `local_name` returns the node's name once it is known.
 pub(crate) async fn exchange(journal: &journal::Shared, local_name: impl Fn() -> Option<String>) {

@@ -59,8 +59,7 @@ impl Drop for Meter {
 /// Returns the cluster in a file, or else the running one, with its surroundings. A file of the running cluster has those of that.
 async fn read_cluster(upgrader: &Upgrader, file: Option<&Path>) -> Result<(Input, Surroundings), String> {
     let saved = file.map(|path| upgrader.accept(cibs::read(path)?, path)).transpose()?;
-    let mut reader = corosync::Reader::default();
-    let (live, corosync) = tokio::join!(cibs::query(), reader.read());
+    let (live, corosync) = tokio::join!(cibs::query(), corosync::read());
     let (input, is_running_here) = match saved {
         Some(cib) => {
             let is_same = live.is_ok_and(|live| Surroundings::are_shared(&live, &cib));
@@ -88,11 +87,10 @@ async fn ask_node(
     if let Some(explanation) = why.answer_from_journal(stored) {
         return Ok(explanation);
     }
-    let mut reader = corosync::Reader::default();
-    let (cib, corosync, fencing) = tokio::join!(cibs::query(), reader.read(), fencer::read_history());
+    let (cib, corosync, fencing) = tokio::join!(cibs::query(), corosync::read(), fencer::read_history());
     let name = corosync::local_name(corosync.as_ref());
     let live = cib.ok().map(|cib| (input_of(upgrader.upgrade(cib), sys_cib::now()), name.as_str()));
-    Why { fencing, ..why }.answer(|| Some(stored), live, progress)
+    Why { fencing, corosync, ..why }.answer(|| Some(stored), live, progress)
 }
 
 /// Answers a question. Returns the text and the exit status.
@@ -118,9 +116,12 @@ pub(crate) async fn answer(
             let text = if is_json { json::line(&json::verify(&verified)) } else { terminal.verify(&verified) };
             Ok((text, verified.severity().code()))
         }
-        Question::Preview { file, max_disruptions, current } => {
+        Question::Preview { file, standby, max_disruptions, current } => {
             let (input, mut surroundings) = read_cluster(upgrader, current.as_deref()).await?;
-            let new = questions::read_change(upgrader, &input.cib, file)?;
+            let new = match file {
+                Some(path) => questions::read_change(upgrader, &input.cib, path)?,
+                None => questions::put_in_standby(&input, standby)?,
+            };
             surroundings::add_agents(&mut surroundings, &new.cib).await;
             let previewed = questions::preview(input, new, &surroundings, progress);
             let exceeded = max_disruptions.filter(|limit| previewed.preview.disruptions.len() > *limit);
@@ -130,7 +131,7 @@ pub(crate) async fn answer(
         }
         Question::Why { resource, at, inputs } => {
             let folder = inputs.clone().unwrap_or_else(|| paths::SCHEDULER_INPUTS.into());
-            let why = Why { resource: resource.clone(), until: *at, folder, fencing: Vec::new() };
+            let why = Why { resource: resource.clone(), until: *at, folder, fencing: Vec::new(), corosync: None };
             let explanation = match inputs {
                 Some(_) => why.answer(|| None::<&StoredJournal>, None, progress)?,
                 None => ask_node(why, &StoredJournal::read(&arguments.journal), upgrader, progress).await?,

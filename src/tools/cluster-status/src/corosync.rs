@@ -1,28 +1,29 @@
 //! Reads the state of this node's corosync: membership, votes, and links.
 
 use core_diagnosis::{NetworkFault, Votes};
-use core_types::{INTERFACE_MAX, mar::track};
+use core_icmap::Value;
+use core_types::{CsError, INTERFACE_MAX, mar::track};
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     time::{Duration, Instant},
 };
 use sys_corosync::{
+    Dispatch, EventSource,
     cfg::Cfg,
     cmap::Cmap,
-    quorum::{Membership, Model, Quorum},
+    quorum::{Event, Membership, Model, Quorum},
     votequorum::Votequorum,
 };
-use tokio::{
-    task::{JoinHandle, spawn_blocking},
-    time::timeout,
-};
+use tokio::{task::spawn_blocking, time::timeout};
 
 /// Time limit for corosync's answers. It gives none while a new membership is being synchronised.
-const TIMEOUT: Duration = Duration::from_secs(10);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(10);
 /// Default of a quorum device's `sync_timeout`, in milliseconds.
 const DEVICE_SYNC_TIMEOUT: i64 = 30_000;
 /// The cmap map with statistics (`CMAP_MAP_STATS`).
-pub(crate) const STATISTICS: i32 = 1;
+const STATISTICS: i32 = 1;
+/// Size of the IPC buffers in bytes. With the libraries' 1 MiB, the connections would take 15 of a container's 64 MiB of `/dev/shm`.
+const BUFFER: usize = 64 << 10;
 
 /// A member of the ring.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -78,6 +79,13 @@ impl Corosync {
             |state: &Corosync| Corosync { latencies: Vec::new(), took: Duration::ZERO, ..state.clone() };
         without_times(self) != without_times(other)
     }
+
+    /// Returns the other nodes whose packets this one cannot decrypt.
+    pub(crate) fn peers_with_other_key(&self) -> Vec<&str> {
+        let has_fault =
+            |peer: &&Peer| self.faults.iter().any(|own| own.kind == "key" && own.node.parse() == Ok(peer.id));
+        self.peers.iter().filter(has_fault).map(|peer| peer.name.as_str()).collect()
+    }
 }
 
 /// Returns the text before the first NUL. Invalid UTF-8 is replaced.
@@ -111,101 +119,151 @@ fn read_facts(map: &Cmap<()>, votes: Votes) -> core_diagnosis::Corosync {
     }
 }
 
-/// Reads corosync's state on another thread, so that a corosync that hangs stops nothing else.
-#[derive(Debug, Default)]
-pub(crate) struct Reader {
-    /// The query that has not ended in time. No other one begins before it ends.
-    hanging: Option<JoinHandle<Option<Corosync>>>,
+/// Reads the state once. Returns `None` if Corosync does not answer within [`TIMEOUT`], or if this user may not use it.
+pub(crate) async fn read() -> Option<Corosync> {
+    timeout(TIMEOUT, spawn_blocking(|| Session::connect()?.read())).await.ok()?.ok()?.ok()
 }
 
-impl Reader {
-    /// Returns the state, or `None` if corosync does not answer within [`TIMEOUT`].
-    pub(crate) async fn read(&mut self) -> Option<Corosync> {
-        let mut query =
-            self.hanging.take().filter(|query| !query.is_finished()).unwrap_or_else(|| spawn_blocking(read));
-        let answer = timeout(TIMEOUT, &mut query).await;
-        self.hanging = answer.is_err().then_some(query);
-        answer.ok()?.ok()?
+/// The connections to Corosync. All calls block.
+pub(crate) struct Session {
+    quorum: Quorum,
+    votes: Votequorum,
+    settings: Cmap<()>,
+    statistics: Cmap<()>,
+    cfg: Cfg,
+    membership: Membership,
+}
+
+impl Session {
+    pub(crate) fn connect() -> Result<Session, CsError> {
+        let (quorum, _) = Quorum::connect_with_buffer(Model::V1, BUFFER)?;
+        quorum.track_start(track::CURRENT | track::CHANGES)?;
+        let statistics = Cmap::connect_with_buffer(BUFFER)?;
+        statistics.set_map(STATISTICS)?;
+
+        Ok(Session {
+            membership: quorum.next_membership()?,
+            quorum,
+            votes: Votequorum::connect_with_buffer(BUFFER)?,
+            settings: Cmap::connect_with_buffer(BUFFER)?,
+            statistics,
+            cfg: Cfg::connect_with_buffer(BUFFER)?,
+        })
     }
-}
 
-/// Reads the state. Returns `None` if corosync does not run, or if this user may not use it.
-fn read() -> Option<Corosync> {
-    let begin = Instant::now();
-    let (quorum, _) = Quorum::connect(Model::V1).ok()?;
-    quorum.track_start(track::CURRENT).ok()?;
-    let Membership { is_quorate, ring, members: ids } = quorum.next_membership().ok()?;
-    let votes = Votequorum::connect().ok()?;
-    let own = votes.info(0).ok()?;
-    let map: Cmap<()> = Cmap::connect().ok()?;
-    let names = map.nodes().ok()?;
-    let name = |id: u32| names.get(&id).cloned().flatten().unwrap_or_else(|| id.to_string());
-    let member = |id: &u32| {
-        let votes = votes.info(*id).map_or(0, |info| info.votes);
-        Member { id: *id, name: name(*id), votes }
-    };
-    let members: Vec<Member> = ids.iter().map(member).collect();
-    let of_members: u64 = members.iter().map(|member| u64::from(member.votes)).sum();
-    let tally = Votes {
-        is_device_silent: map.text("quorum.device.model").is_some() && u64::from(own.total_votes) <= of_members,
-        members: members.iter().map(|member| (member.id.to_string(), member.votes)).collect(),
-        total: own.total_votes,
-        expected: own.highest_expected,
-        needed: own.quorum,
-        tie_breaker: read_tie_breaker(&map, &ids).map(|id| id.to_string()),
-    };
-    let facts = read_facts(&map, tally);
-    let keys = map.keys(NetworkFault::PREFIX).unwrap_or_default();
-    let faults = keys.iter().filter_map(|key| NetworkFault::read(key, &map.text(key)?)).collect();
-    let others: BTreeSet<u32> = names.keys().chain(&ids).copied().filter(|id| *id != own.nodeid).collect();
-    let mut peers: Vec<Peer> = others.into_iter().map(|id| Peer { id, name: name(id), links: Vec::new() }).collect();
-    let (links, latencies) = read_links(&map, &mut peers, &ids);
-    Some(Corosync {
-        is_quorate,
-        ring: ring.to_string(),
-        node: own.nodeid,
-        votes: [
-            ("expected_votes", own.expected_votes),
-            ("highest_expected", own.highest_expected),
-            ("total_votes", own.total_votes),
-            ("quorum", own.quorum),
-        ],
-        members,
-        peers,
-        links,
-        faults,
-        latencies,
-        facts,
-        took: begin.elapsed(),
-    })
-}
+    /// Takes the events that have arrived. Returns whether the membership or the quorum has changed.
+    pub(crate) fn follow_membership(&mut self) -> Result<bool, CsError> {
+        let mut has_changed = false;
+        self.quorum.dispatch(Dispatch::All, |event| {
+            if let Event::Quorum { quorate, ring, members } = event {
+                self.membership = Membership { is_quorate: quorate != 0, ring, members };
+                has_changed = true;
+            }
+        })?;
+        Ok(has_changed)
+    }
 
-/// Returns the local links, and the latencies of the links to other members. Fills in the links of all peers.
-fn read_links(map: &Cmap<()>, peers: &mut [Peer], members: &[u32]) -> (Vec<Link>, Vec<(u32, usize, u64)>) {
-    let (mut links, mut latencies): (Vec<Link>, _) = (Vec::new(), Vec::new());
-    let Ok(cfg) = Cfg::connect() else { return (links, latencies) };
-    let has_statistics = map.set_map(STATISTICS).is_ok();
-    for peer in peers {
-        let node = peer.id;
-        let Ok(status) = cfg.node_status(node) else { continue };
-        for (number_of_link, link) in status.links.iter().enumerate().filter(|(_, link)| link.enabled != 0) {
-            let is_faulty = link.connected == 0;
-            peer.links.push((number_of_link, !is_faulty));
-            if !members.contains(&node) {
-                continue;
-            }
-            match links.iter_mut().find(|known| known.number == number_of_link) {
-                Some(known) => known.is_faulty |= is_faulty,
-                None => links.push(Link { number: number_of_link, address: text_before_nul(&link.source), is_faulty }),
-            }
-            let key = format!("stats.knet.node{node}.link{number_of_link}.latency_ave");
-            if let Some(latency) = map.number(&key).filter(|_| has_statistics) {
-                latencies.push((node, number_of_link, latency));
+    /// Returns the number of each link to a node, whether it is connected, and its local address.
+    fn read_links_to(&self, node: u32) -> Result<Vec<(usize, bool, String)>, CsError> {
+        let status = match self.cfg.node_status(node) {
+            Ok(status) => status,
+            Err(error @ (CsError::TryAgain | CsError::Library)) => return Err(error),
+            // The node has been removed, or the transport knows no links.
+            Err(_) => return Ok(Vec::new()),
+        };
+        let enabled = status.links.iter().enumerate().filter(|(_, link)| link.enabled != 0);
+        Ok(enabled.map(|(number, link)| (number, link.connected != 0, text_before_nul(&link.source))).collect())
+    }
+
+    /// Returns whether each link is up, by its peer's name and its number.
+    pub(crate) fn sample_links(&self, peers: &[Peer]) -> Result<BTreeMap<(String, usize), bool>, CsError> {
+        let mut links = BTreeMap::new();
+        for peer in peers {
+            for (number, is_up, _) in self.read_links_to(peer.id)? {
+                links.insert((peer.name.clone(), number), is_up);
             }
         }
+        Ok(links)
     }
-    links.sort_by_key(|link| link.number);
-    (links, latencies)
+
+    /// Returns the timestamp of the last scheduling pause, and its length in milliseconds.
+    #[expect(clippy::cast_possible_truncation, reason = "whole milliseconds are enough, and the cast saturates")]
+    pub(crate) fn read_pause(&self) -> Result<Option<(u64, i64)>, CsError> {
+        match self.statistics.value("stats.schedmiss.0.delay") {
+            Ok(Value::Float(delay)) => {
+                Ok(self.statistics.number("stats.schedmiss.0.timestamp").map(|at| (at, delay as i64)))
+            }
+            Err(error @ (CsError::TryAgain | CsError::Library)) => Err(error),
+            _ => Ok(None),
+        }
+    }
+
+    /// Reads the whole state, which takes dozens of calls.
+    pub(crate) fn read(&self) -> Result<Corosync, CsError> {
+        let begin = Instant::now();
+        let (map, ids) = (&self.settings, &self.membership.members);
+        let own = self.votes.info(0)?;
+        let names = map.nodes()?;
+        let name = |id: u32| names.get(&id).cloned().flatten().unwrap_or_else(|| id.to_string());
+        let member = |id: &u32| {
+            let votes = self.votes.info(*id).map_or(0, |info| info.votes);
+            Member { id: *id, name: name(*id), votes }
+        };
+        let members: Vec<Member> = ids.iter().map(member).collect();
+        let of_members: u64 = members.iter().map(|member| u64::from(member.votes)).sum();
+        let tally = Votes {
+            is_device_silent: map.text("quorum.device.model").is_some() && u64::from(own.total_votes) <= of_members,
+            members: members.iter().map(|member| (member.id.to_string(), member.votes)).collect(),
+            total: own.total_votes,
+            expected: own.highest_expected,
+            needed: own.quorum,
+            tie_breaker: read_tie_breaker(map, ids).map(|id| id.to_string()),
+        };
+
+        let keys = map.keys(NetworkFault::PREFIX).unwrap_or_default();
+        let mut state = Corosync {
+            is_quorate: self.membership.is_quorate,
+            ring: self.membership.ring.to_string(),
+            node: own.nodeid,
+            votes: [
+                ("expected_votes", own.expected_votes),
+                ("highest_expected", own.highest_expected),
+                ("total_votes", own.total_votes),
+                ("quorum", own.quorum),
+            ],
+            members,
+            faults: keys.iter().filter_map(|key| NetworkFault::read(key, &map.text(key)?)).collect(),
+            facts: read_facts(map, tally),
+            ..Corosync::default()
+        };
+
+        let others: BTreeSet<u32> = names.keys().chain(ids).copied().filter(|id| *id != own.nodeid).collect();
+        for id in others {
+            self.add_peer(&mut state, Peer { id, name: name(id), links: Vec::new() })?;
+        }
+        state.links.sort_by_key(|link| link.number);
+        Ok(Corosync { took: begin.elapsed(), ..state })
+    }
+
+    /// Adds a peer with its links. Only members count for the local links and the latencies.
+    fn add_peer(&self, state: &mut Corosync, mut peer: Peer) -> Result<(), CsError> {
+        let node = peer.id;
+        for (number, is_up, address) in self.read_links_to(node)? {
+            peer.links.push((number, is_up));
+            if !self.membership.members.contains(&node) {
+                continue;
+            }
+
+            match state.links.iter_mut().find(|known| known.number == number) {
+                Some(known) => known.is_faulty |= !is_up,
+                None => state.links.push(Link { number, address, is_faulty: !is_up }),
+            }
+            let latency = self.statistics.number(&format!("stats.knet.node{node}.link{number}.latency_ave"));
+            state.latencies.extend(latency.map(|latency| (node, number, latency)));
+        }
+        state.peers.push(peer);
+        Ok(())
+    }
 }
 
 /// Returns this node's name in the cluster: that in corosync's list of nodes, or else the host's.

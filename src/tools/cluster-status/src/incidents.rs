@@ -5,7 +5,7 @@ use crate::{
     text::{clock, count, seconds, time},
 };
 use core_diagnosis::journal::{Fact, Incident, Millis, format_duration, format_upper_bound};
-use std::cmp::Reverse;
+use std::{cmp::Reverse, collections::BTreeMap};
 
 /// Maximum number of resources whose downtime a line names.
 const NAMED_MAX: usize = 3;
@@ -61,19 +61,29 @@ impl<'a> Listing<'a> {
         rows.into_iter().map(|(at, row)| (time(at / 1000), row)).collect()
     }
 
-    /// Returns the longest downtimes of an incident, such as `web 12 s, db 11 s`.
+    /// Returns the longest downtimes of an incident, such as `web up to 8.4 s (at least 0.7 s), db 3.1 s`.
     pub(crate) fn describe_downtime(&self, incident: &Incident<'_>) -> String {
+        // The users' outage began with the fault, not when the cluster noticed it.
+        let mut unnoticed = BTreeMap::new();
+        for own in incident.interruptions.iter().filter(|own| own.fall.is_outage()) {
+            let sum = unnoticed.entry(own.fall.place.resource.as_str()).or_insert(Some(0));
+            *sum = sum.zip(own.unnoticed()).map(|(sum, more): (Millis, _)| sum.saturating_add(more));
+        }
+        let longest = |resource, least: Millis| Some(least.saturating_add((*unnoticed.get(resource)?)?));
+
         let mut all: Vec<(&str, Millis)> = incident.downtime(self.now).into_iter().collect();
-        all.sort_by_key(|(_, time)| Reverse(*time));
-        let named = all.iter().take(NAMED_MAX).map(|(resource, time)| format!("{resource} {}", format_duration(*time)));
+        all.sort_by_key(|(resource, least)| Reverse(longest(*resource, *least).unwrap_or(Millis::MAX)));
+        let named = all.iter().take(NAMED_MAX).map(|(resource, least)| {
+            let certain = format_duration(*least);
+            match longest(*resource, *least) {
+                None => format!("{resource} unknown (at least {certain})"),
+                Some(most) if most - least < 100 => format!("{resource} {certain}"),
+                Some(most) => format!("{resource} up to {} (at least {certain})", format_upper_bound(most)),
+            }
+        });
         let others = (all.len() > NAMED_MAX).then(|| count(all.len() - NAMED_MAX, "other resource"));
         let open = incident.is_open().then(|| "not ended".to_owned());
-        let unnoticed = match incident.unnoticed() {
-            _ if incident.is_unbounded() => Some("plus an unknown time unnoticed".to_owned()),
-            ..100 => None,
-            time => Some(format!("plus up to {} unnoticed", format_upper_bound(time))),
-        };
-        let parts: Vec<String> = named.chain(others).chain(unnoticed).chain(open).collect();
+        let parts: Vec<String> = named.chain(others).chain(open).collect();
         if parts.is_empty() { "none".to_owned() } else { parts.join(", ") }
     }
 

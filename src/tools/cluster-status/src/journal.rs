@@ -10,7 +10,7 @@ use std::{
     os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt},
     path::{Path, PathBuf},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
-    thread,
+    thread::{self, Thread},
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
@@ -18,7 +18,9 @@ use std::{
 const FILES: [&str; 2] = ["journal.old", "journal"];
 /// Size in bytes from which a file is full. As much may wait for a disk that fails.
 const FILE_MAX: usize = 4 << 20;
-/// Time between two writes.
+/// Time after which a failed write is repeated without new entries.
+const RETRY_INTERVAL: Duration = Duration::from_secs(4);
+/// Minimum time between two writes.
 const WRITE_INTERVAL: Duration = Duration::from_millis(250);
 /// Age from which a journal no longer tells the present.
 const CURRENT_MAX: Millis = 10_000;
@@ -46,6 +48,8 @@ pub(crate) struct StoredJournal {
     is_foreign: bool,
     /// The lines that are not on the disk yet.
     unsaved: String,
+    /// The thread that writes them.
+    writer: Option<Thread>,
 }
 
 impl StoredJournal {
@@ -107,6 +111,8 @@ impl StoredJournal {
 
     /// Adds entries. If too many wait for the disk, the file gets a gap in their place.
     pub(crate) fn add(&mut self, entries: Vec<Entry>) {
+        // Even without entries, `last_seen` may be about to change.
+        self.writer.iter().for_each(Thread::unpark);
         for entry in entries {
             if self.unsaved.len() > FILE_MAX {
                 let mut dropped = Journal::default();
@@ -140,9 +146,11 @@ impl Shared {
         shared.lock().problems().for_each(|problem| report(problem));
         let (own, mut writer) = (shared.clone(), Writer { folder: folder.to_owned(), lock: None, marked: None });
         thread::spawn(move || {
+            own.lock().writer = Some(thread::current());
             loop {
                 own.save(&mut writer);
                 thread::sleep(WRITE_INTERVAL);
+                thread::park_timeout(RETRY_INTERVAL);
             }
         });
         shared

@@ -221,7 +221,7 @@ fn disruption(own: &Disruption) -> Value {
     let effect = own.happening.as_ref().map_or_else(|| json!({ "effect": "fence" }), happening);
     merged(
         effect,
-        json!({ "subject": own.subject, "reason": optional(&own.reason), "causes": list(&own.causes, edit) }),
+        json!({ "subject": own.subject, "reason": optional(&own.reason), "causes": list(&own.causes, edit), "successors": own.successors }),
     )
 }
 
@@ -299,7 +299,7 @@ pub(crate) fn timeline(own: &Incident<'_>, now: Millis) -> Value {
         Lane::Node(node) => json!({ "node": node, "spans": list(spans, span) }),
         Lane::Resource(resource) => json!({ "resource": resource, "spans": list(spans, span) }),
     });
-    let facts = list(own.entries, |entry| json!({ "time": seconds(entry.at), "text": entry.fact.to_string() }));
+    let facts = list(&own.entries, |entry| json!({ "time": seconds(entry.at), "text": entry.fact.to_string() }));
     merged(incident(own, now), json!({ "facts": facts, "lanes": lanes }))
 }
 

@@ -101,7 +101,6 @@ async fn run(arguments: &Arguments) -> Result<u8, String> {
     let journal = if arguments.serve { journal::Shared::open(&arguments.journal) } else { journal::Shared::default() };
     let (watcher, viewer) = Watcher::new(upgrader, journal.clone());
     if arguments.serve {
-        sentry::start(journal.clone());
         let result = serve(arguments, &watcher, viewer).await;
         journal.close();
         result.map_err(|error| error.to_string())?;
@@ -137,6 +136,7 @@ async fn print_events(viewer: &Viewer, is_json: bool) {
 async fn serve(arguments: &Arguments, watcher: &Watcher, viewer: Viewer) -> io::Result<()> {
     let context = |name: String| move |error: io::Error| io::Error::new(error.kind(), format!("{name}: {error}"));
     let metrics = TcpListener::bind(arguments.metrics).await.map_err(context(arguments.metrics.to_string()))?;
+    let corosync = sentry::start(viewer.journal.clone());
     let pages = server::pages(viewer.clone());
     let page = async {
         match &arguments.socket {
@@ -156,7 +156,7 @@ async fn serve(arguments: &Arguments, watcher: &Watcher, viewer: Viewer) -> io::
     tokio::select! {
         result = page => result,
         () = metrics => Ok(()),
-        () = watcher.publish() => Ok(()),
+        () = watcher.publish(corosync) => Ok(()),
         _ = terminated.recv() => Ok(()),
         _ = interrupted.recv() => Ok(()),
     }

@@ -328,7 +328,7 @@ fn add_corosync(collector: &Collector, report: &Report) {
     let faulty = number_value(i64::try_from(faulty).unwrap_or(i64::MAX));
     collector.add_one("corosync_ring_errors", "The total number of faulty corosync rings", faulty);
     let faults = corosync.faults.iter().map(|fault| ([&fault.kind, &fault.node, &fault.link].map(Clone::clone), 1.0));
-    let help = "Faults of the network that corosync works round; the kinds are relayed, backoff and lossy";
+    let help = "Faults of the network that corosync works round; the kinds are relayed, backoff, lossy and key";
     collector.add("corosync_network_faults", help, ["kind", "node_id", "number"], faults);
     let latencies = corosync.latencies.iter().map(|(node, link, latency)| {
         ([node.to_string(), link.to_string()], number_value(i64::try_from(*latency).unwrap_or(i64::MAX)) / 1e6)

@@ -7,7 +7,7 @@ use crate::{
 };
 use core_diagnosis::{
     Certainty, Check, Fault, Finding, Outlook, Preview, Readiness, Risks, Severity, Surroundings, Trial, Verdict,
-    admission_refusal, version_refusal, with_configuration,
+    admission_refusal, version_refusal, with_configuration, with_standby,
 };
 use core_scheduler::enumerate;
 use core_status::Input;
@@ -202,7 +202,17 @@ pub(crate) fn read_change(upgrader: &Upgrader, current: &Document, path: &Path) 
     Ok(Change { cib, caveat })
 }
 
-/// Shows the effects of the result of [`read_change`].
+/// Returns the change that puts nodes in standby.
+pub(crate) fn put_in_standby(current: &Input, nodes: &[String]) -> Result<Change, String> {
+    let mut cib = current.cib.clone();
+    for node in nodes {
+        let cluster = Input::new(cib, current.now, current.release);
+        cib = with_standby(cluster, node).ok_or_else(|| format!("The cluster has no node {node}."))?;
+    }
+    Ok(Change { cib, caveat: None })
+}
+
+/// Shows the effects of a change.
 pub(crate) fn preview(
     current: Input,
     change: Change,

@@ -30,6 +30,7 @@ use serde_json::Value;
 use std::{
     cell::RefCell,
     collections::VecDeque,
+    hash::{BuildHasher, RandomState},
     path::Path,
     sync::{Arc, OnceLock},
     time::{Duration, Instant},
@@ -43,8 +44,8 @@ use tokio::{
 
 /// Delay before the next attempt to connect.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
-/// Interval at which corosync's state is read, and the CIB manager must answer.
-const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// Interval at which the CIB manager must answer.
+const POLL_INTERVAL: Duration = Duration::from_secs(3);
 /// Ratios of a pause to the CPU time of the work before it, for reports and for checks. Together they use 4 % of a core at most.
 const REPORT_PAUSE_FACTOR: u32 = 60;
 const CHECK_PAUSE_FACTOR: u32 = 45;
@@ -67,8 +68,19 @@ pub(crate) struct View {
     pub(crate) recent: VecDeque<(i64, String)>,
     /// What is wrong with the journal's files.
     pub(crate) journal_problems: Vec<String>,
+    pub(crate) tag: Tag,
     /// The content of the page, once a viewer has needed it.
     pub(crate) html: OnceLock<String>,
+}
+
+/// A random number by which a page asks whether it has the newest view, also after a restart of the service.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Tag(pub(crate) u64);
+
+impl Default for Tag {
+    fn default() -> Tag {
+        Tag(RandomState::new().hash_one(()))
+    }
 }
 
 /// What viewers use. Clones share the same cluster.
@@ -136,8 +148,7 @@ pub(crate) struct Watcher {
 
 /// Returns a report of the cluster as it is now. `journal` is the directory of the service's journal.
 pub(crate) async fn report_once(upgrader: &Upgrader, journal: &Path) -> Report {
-    let mut reader = corosync::Reader::default();
-    match tokio::join!(cibs::query(), fencer::read_history(), reader.read()) {
+    match tokio::join!(cibs::query(), fencer::read_history(), corosync::read()) {
         (Ok(cib), fencing, corosync) => {
             let mut runs = Vec::new();
             if fencing.iter().any(|entry| entry.state == State::Failed) {
@@ -198,14 +209,14 @@ impl Watcher {
         tokio::join!(self.follow_cib(), self.follow_fencing());
     }
 
-    /// Sends events and publishes views for ever.
-    pub(crate) async fn publish(&self) {
+    /// Sends events and publishes views for ever. `corosync` has the state of Corosync.
+    pub(crate) async fn publish(&self, corosync: watch::Receiver<Option<Corosync>>) {
         tokio::join!(
             self.publish_reports(),
             self.publish_checks(),
             self.follow(),
             self.gather_evidence(),
-            self.poll_corosync(),
+            self.follow_corosync(corosync),
             exchange::follow(|reports| self.update(|known| known.reports = reports)),
             self.answer_cib_requests()
         );
@@ -386,7 +397,8 @@ impl Watcher {
         let show_runs = async {
             loop {
                 let runs = recorded_runs(&self.journal.lock().journal);
-                if runs != self.known.borrow().agent_runs {
+                let is_shown = self.journal.lock().problems().eq(&self.views.borrow().journal_problems);
+                if runs != self.known.borrow().agent_runs || !is_shown {
                     self.update(|known| known.agent_runs = runs);
                 }
                 sleep(POLL_INTERVAL).await;
@@ -395,21 +407,18 @@ impl Watcher {
         tokio::join!(read_log, show_runs, bulletins::exchange(&self.journal, local_name));
     }
 
-    /// Reads corosync's state again and again, and reports each change.
-    async fn poll_corosync(&self) {
-        let mut reader = corosync::Reader::default();
-        loop {
-            let new = reader.read().await;
+    /// Takes each new state of Corosync.
+    async fn follow_corosync(&self, mut states: watch::Receiver<Option<Corosync>>) {
+        while states.changed().await.is_ok() {
+            let new = states.borrow_and_update().clone();
             let old = std::mem::replace(&mut self.known.borrow_mut().corosync, new.clone());
-            let has_changed = match (&old, &new) {
-                (Some(old), Some(new)) => new.differs_from(old),
-                (old, new) => old.is_some() != new.is_some(),
-            };
-            let is_shown = self.journal.lock().problems().eq(&self.views.borrow().journal_problems);
-            if has_changed || !is_shown {
+            if old.zip(new.as_ref()).is_none_or(|(old, new)| new.differs_from(&old)) {
                 self.changes.send_replace(());
+            } else {
+                // New latencies need neither a new verdict nor a new check.
+                let report = Report::clone(&self.views.borrow().report);
+                self.publish_view(Some(Report { corosync: new, ..report }), None);
             }
-            sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -428,7 +437,7 @@ impl Watcher {
             checked,
             recent: self.known.borrow().recent.clone(),
             journal_problems: self.journal.lock().problems().cloned().collect(),
-            html: OnceLock::new(),
+            ..View::default()
         }));
     }
 

@@ -2,9 +2,11 @@
 
 use crate::{
     cibs::{self, Upgrader, recorded_input},
+    corosync::Corosync,
     journal::{self, StoredJournal},
     questions::Progress,
     text::{at_time, clock, count, seconds},
+    why_node::find_witnesses,
 };
 use core_diagnosis::{
     Answer, Awaited, Inquiry, Trigger,
@@ -46,6 +48,7 @@ pub(crate) struct Why {
     pub(crate) folder: PathBuf,
     /// The fencer's history, the newest first.
     pub(crate) fencing: Vec<HistoryEntry>,
+    pub(crate) corosync: Option<Corosync>,
 }
 
 /// An answer.
@@ -67,7 +70,7 @@ pub(crate) struct Explanation {
     pub(crate) recorded: Option<(Origin, f64)>,
     /// From the inputs: the one with the decision.
     pub(crate) input: Option<String>,
-    /// From the inputs: the nodes that may have later ones.
+    /// The nodes that know more: those that saw the cause, or may have later inputs.
     pub(crate) ask: Option<Vec<String>>,
     pub(crate) trigger: Option<Trigger>,
     /// From the journal: whether an administrator has asked for the interruption.
@@ -116,8 +119,16 @@ impl Why {
         let stored = open();
         let cluster = live.as_ref().map(|(input, name)| (input, *name));
         let of_node = stored.as_ref().and_then(|stored| self.answer_for_node(stored, cluster));
-        let (recorded, remarks) =
-            stored.map(|stored| self.ask_journal(&stored, present.as_ref(), live.is_some())).unwrap_or_default();
+        let ask_journal = |stored: K| {
+            let (mut recorded, remarks) = self.ask_journal(&stored, present.as_ref(), live.is_some());
+            if let Some(unseen) = recorded.as_mut().filter(|own| !own.is_complete)
+                && let Some(at) = unseen.at.map(|at| at * 1000)
+            {
+                unseen.refer_to(find_witnesses(&stored.journal, &(at - unseen.unnoticed.unwrap_or(0)..at), cluster));
+            }
+            (recorded, remarks)
+        };
+        let (recorded, remarks) = stored.map(ask_journal).unwrap_or_default();
 
         match (of_node, recorded) {
             (Some(of_node), None) if present.is_none() || of_node.node.is_some() => Ok(self.add_decision(of_node)),

@@ -3,17 +3,24 @@
 
 use crate::{
     cibs::{self, Upgrader, recorded_input},
+    corosync::local_name,
     fence_log::FenceLog,
     journal::{self, StoredJournal},
     text::{at_time, clock, seconds},
     why::{Explanation, Why, saved_inputs},
 };
-use core_diagnosis::journal::{Absence, Fact, Millis, Presence, Reason, Sign, read_agent_runs, scheduler_reason};
+use core_diagnosis::journal::{
+    Absence, Fact, Journal, Millis, Presence, Reason, Sign, read_agent_runs, scheduler_reason,
+};
+use core_scheduler::enumerate;
 use core_status::{Input, Status};
 use serde_json::{Value, json};
+use std::ops::Range;
 
 /// Time before a fencing in which the scheduler's decision is looked for, in seconds.
 const DECISION_AGE_MAX: i64 = 600;
+/// Time after a loss or fencing in which the CIB records the node as stopped because of that.
+const AFTERMATH: Millis = 10_000;
 /// Maximum number of saved inputs that are searched for it.
 const INPUTS_MAX: usize = 500;
 
@@ -42,7 +49,24 @@ fn to_json(absence: &Absence<'_>) -> Value {
     })
 }
 
+/// Returns the other online members, apart from those that have reported an outage of their own within a period.
+pub(crate) fn find_witnesses(journal: &Journal, period: &Range<Millis>, live: Option<(&Input, &str)>) -> Vec<String> {
+    let Some((input, local)) = live else { return Vec::new() };
+    let status = Status::read(input.clone());
+    let members = status.nodes.ids().filter(|node| status[*node].online && !status.is_guest_or_remote(*node));
+    let names = members.map(|node| status[node].name.clone());
+    names.filter(|name| !name.eq_ignore_ascii_case(local) && journal.was_watching(name, period)).collect()
+}
+
 impl Explanation {
+    /// Names the nodes to ask about what this one has missed, after the first paragraph.
+    pub(crate) fn refer_to(&mut self, nodes: Vec<String>) {
+        if let Some(first) = self.paragraphs.first_mut().filter(|_| !nodes.is_empty()) {
+            *first += &format!(" This node missed it: ask on {}.", nodes.join(" or "));
+            self.ask = Some(nodes);
+        }
+    }
+
     /// Adds the facts about a lost or fenced node.
     pub(crate) fn with_absence(self, absence: Option<&Absence<'_>>) -> Explanation {
         Explanation { node: absence.map(to_json), ..self }
@@ -50,34 +74,112 @@ impl Explanation {
 }
 
 impl Why {
-    /// Answers from the journal and the fencer's history. Returns `None` if neither they nor the cluster have such a node.
+    /// Tells that a node cannot join because its key differs, if that is so now.
+    fn tell_wrong_key(&self) -> Option<String> {
+        let (name, corosync) = (&self.resource, self.corosync.as_ref().filter(|_| self.until.is_none())?);
+        let (local, mut others) = (local_name(Some(corosync)), corosync.peers_with_other_key());
+        others.retain(|peer| name.eq_ignore_ascii_case(&local) || name.eq_ignore_ascii_case(peer));
+        (!others.is_empty()).then(|| {
+            format!(
+                "{name} is cut off because {local} cannot decrypt the packets of {}: their authkey, crypto_cipher or \
+                 crypto_hash differs. Make /etc/corosync the same, and restart Corosync where it was wrong.",
+                enumerate(&others)
+            )
+        })
+    }
+
+    /// Answers from the journal and the fencer's history, the latest event first. Returns `None` if neither they nor the cluster have
+    /// such a node.
     pub(crate) fn answer_for_node(&self, stored: &StoredJournal, live: Option<(&Input, &str)>) -> Option<Explanation> {
-        let name = &self.resource;
+        let (name, journal) = (&self.resource, &stored.journal);
         let until = self.until_millis();
-        let absence = stored.journal.last_absence(name, until, &self.fencing, live);
-        let mut states = stored.journal.entries().iter().filter_map(|entry| match &entry.fact {
-            Fact::Node { node, state, .. } if node.eq_ignore_ascii_case(name) && entry.at <= until => {
-                Some((entry.at, *state))
-            }
-            _ => None,
-        });
+        let absence = journal.last_absence(name, until, &self.fencing, live);
         let status =
             live.map(|(input, _)| Status::read(input.clone())).filter(|status| status.nodes.find(name).is_some());
-        if absence.is_none() && status.is_none() && states.clone().next().is_none() {
+        let wrong_key = self.tell_wrong_key();
+
+        // Later departures: a shutdown, and a loss or a restart that this node has not seen.
+        let mut later: Vec<(Millis, Explanation)> = Vec::new();
+        let tell = |text, is_complete| Explanation { paragraphs: vec![text], is_complete, ..Explanation::default() };
+        let witnesses = |period: Range<Millis>| {
+            let mut nodes = find_witnesses(journal, &period, live);
+            nodes.retain(|node| !node.eq_ignore_ascii_case(name));
+            nodes
+        };
+        let is_local = live.is_some_and(|(_, local)| local.eq_ignore_ascii_case(name));
+        let is_offline = status.as_ref().is_some_and(|own| own.nodes.find(name).is_some_and(|node| !own[node].online));
+        let since = absence.as_ref().map_or(0, |own| own.returned_at.unwrap_or(own.last_event_at() + AFTERMATH));
+        let mut presence = None;
+        for entry in journal.entries().iter().take_while(|entry| entry.at <= until) {
+            match &entry.fact {
+                Fact::Node { node, state, .. } if node.eq_ignore_ascii_case(name) => {
+                    // The CIB also records a lost node as stopped once it is fenced.
+                    if presence.replace(*state) != Some(Presence::Lost) && *state == Presence::Stopped {
+                        later.push((entry.at, tell(format!("{name} shut down cleanly at {}.", clock(entry.at)), true)));
+                    } else if let (Presence::Online, Some((_, last))) = (state, later.last_mut()) {
+                        last.paragraphs.truncate(1);
+                        last.paragraphs.push(format!("{name} rejoined the cluster at {}.", clock(entry.at)));
+                    }
+                }
+                Fact::Observation(own) if matches!(&own.sign, Sign::Lost(node) if node.eq_ignore_ascii_case(name)) => {
+                    let mut seen = tell(format!("{own} at {}.", clock(own.at)), false);
+                    seen.refer_to(Vec::from_iter(own.node.clone()));
+                    later.extend((!journal.has_seen_loss(name, own.at)).then_some((own.at, seen)));
+                }
+                Fact::Gap(Some(begin)) if is_local && presence == Some(Presence::Stopped) => {
+                    presence = Some(Presence::Online);
+                }
+                Fact::Gap(Some(begin)) if !matches!(presence, Some(Presence::Stopped | Presence::Lost)) => {
+                    // No node restarts so quickly.
+                    if entry.at.saturating_sub(*begin) < AFTERMATH {
+                        continue;
+                    }
+                    let period = format!("from {} to {}", clock(*begin), clock(entry.at));
+                    let mut gap = match (is_local, is_offline) {
+                        (true, _) => tell(format!("{name} or its cluster-status service was down {period}."), false),
+                        (_, true) => tell(format!("{name} is offline, and may have left in the time {period}."), false),
+                        _ => continue,
+                    };
+                    gap.refer_to(witnesses(*begin..entry.at));
+                    later.push((*begin, gap));
+                }
+                _ => {}
+            }
+        }
+        if absence.is_none() && status.is_none() && presence.is_none() && wrong_key.is_none() {
             return None;
         }
 
-        let mut paragraphs = match &absence {
-            Some(absence) => absence.tell(&clock),
-            None => vec![format!("Neither the journal nor the fencing history has a loss or a fencing of {name}.")],
-        };
-        let pending = status.filter(|_| self.until.is_none()).and_then(|status| scheduler_reason(status, name));
-        paragraphs.extend(pending.iter().map(|reason| format!("The scheduler now wants {name} fenced: '{reason}'.")));
+        later.retain(|(at, _)| *at > since);
+        let latest =
+            later.into_iter().max_by_key(|(at, _)| *at).map(|(at, own)| Explanation { at: Some(at / 1000), ..own });
+        let last_absence = absence.as_ref().map(|own| {
+            let mut told = Explanation {
+                paragraphs: own.tell(&clock),
+                is_complete: own.reason() != Reason::Unknown,
+                at: Some(own.at / 1000),
+                ..Explanation::default()
+            };
+            if !told.is_complete && !own.lost_at.is_some_and(|at| journal.has_seen_loss(&own.node, at)) {
+                told.refer_to(witnesses(own.lost_at.unwrap_or(own.at)..own.last_event_at()));
+            }
+            told
+        });
 
-        // The CIB also records a fenced node as stopped, so only a stop after its return is a shutdown.
-        let since = absence.as_ref().map_or(0, |own| own.returned_at.unwrap_or(Millis::MAX));
-        let shutdown = states.rfind(|(at, state)| *state == Presence::Stopped && *at > since);
-        paragraphs.extend(shutdown.map(|(at, _)| format!("{name} shut down cleanly at {}.", clock(at))));
+        let pending = status.filter(|_| self.until.is_none()).and_then(|status| scheduler_reason(status, name));
+        let mut explanation = match (latest, last_absence) {
+            (Some(mut latest), Some(earlier)) => {
+                latest.paragraphs.push(format!("Before that: {}", earlier.paragraphs.join(" ")));
+                latest
+            }
+            (latest, earlier) => latest.or(earlier).unwrap_or_else(|| {
+                tell(format!("Neither the journal nor the fencing history has a loss or a fencing of {name}."), false)
+            }),
+        };
+        explanation.is_complete |= wrong_key.is_some();
+        let paragraphs = &mut explanation.paragraphs;
+        paragraphs.extend(pending.iter().map(|reason| format!("The scheduler now wants {name} fenced: '{reason}'.")));
+        paragraphs.splice(0..0, wrong_key);
 
         if let Some((input, _)) =
             live.filter(|_| absence.is_some() && self.until.is_none() && !stored.covers(journal::now()))
@@ -86,13 +188,7 @@ impl Why {
         }
         paragraphs.extend(stored.remarks(until));
 
-        let explanation = Explanation {
-            paragraphs,
-            is_complete: absence.as_ref().map_or(shutdown.is_some(), |own| own.reason() != Reason::Unknown),
-            at: absence.as_ref().map(|own| own.at / 1000),
-            awaits_fencing_of: pending.map(|_| name.clone()),
-            ..Explanation::default()
-        };
+        explanation.awaits_fencing_of = pending.map(|_| name.clone());
         Some(explanation.with_absence(absence.as_ref()))
     }
 
@@ -139,4 +235,49 @@ fn tell_last_run(node: &str, input: &Input) -> Option<String> {
         .into_iter()
         .rfind(|run| matches!(run, Sign::FenceAgent { target, .. } if target.eq_ignore_ascii_case(node)))?;
     Some(format!("The last attempt in this node's Pacemaker log: {}.", last.noticed_at(0).fact))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::corosync::{Corosync, Peer};
+    use core_diagnosis::NetworkFault;
+
+    /// The loss of n1, its fencing, and its return.
+    const FENCED: &str = r#"{"at":100000,"fact":{"node":{"node":"n1","state":"lost","unnoticed":6000}}}
+        {"at":102000,"fact":{"fencing":{"node":"n1"}}}
+        {"at":102100,"fact":{"node":{"node":"n1","state":"stopped"}}}
+        {"at":200000,"fact":{"node":{"node":"n1","state":"online"}}}
+        "#;
+
+    fn ask(later: &str, bulletin: &str, corosync: Option<Corosync>) -> Explanation {
+        let mut stored = StoredJournal::default();
+        assert_eq!(stored.journal.read([FENCED, later].concat().as_bytes()), None);
+        stored.add(stored.journal.read_bulletin("n3", "n2", bulletin, 400_000));
+        let why = Why { resource: "n1".to_owned(), until: None, folder: "".into(), fencing: Vec::new(), corosync };
+        why.answer_for_node(&stored, None).expect("a known node")
+    }
+
+    #[test]
+    fn the_latest_event_comes_first() {
+        assert!(ask("", r#"[[100100,{"lost":"n1"}]]"#, None).paragraphs[0].starts_with("n1 was lost at"));
+
+        let told = ask(r#"{"at":300000,"fact":{"node":{"node":"n1","state":"stopped"}}}"#, "", None).paragraphs;
+        assert!(told[0].starts_with("n1 shut down cleanly"), "{told:?}");
+        assert!(told[1].starts_with("Before that: n1 was lost"), "{told:?}");
+    }
+
+    #[test]
+    fn a_missed_loss_names_the_node_that_saw_it() {
+        let answer = ask("", r#"[[300000,{"lost":"n1"}]]"#, None);
+        assert!(answer.paragraphs[0].starts_with("n3 saw n1 leave"), "{answer:?}");
+        assert_eq!(answer.ask, Some(vec!["n3".to_owned()]));
+    }
+
+    #[test]
+    fn a_wrong_key_comes_before_all_events() {
+        let peers = vec![Peer { id: 1, name: "n1".to_owned(), links: Vec::new() }];
+        let faults = Vec::from_iter(NetworkFault::read("runtime.faults.key.1", ""));
+        assert!(ask("", "", Some(Corosync { peers, faults, ..Corosync::default() })).paragraphs[0].contains("authkey"));
+    }
 }

@@ -57,7 +57,7 @@ pub(crate) fn service_of(status: &Status, rsc: RscId) -> Option<&str> {
 }
 
 /// Returns the services that work: they have not failed, and run on a node that is neither lost nor about to be fenced.
-fn services(status: &Status) -> Services {
+pub(crate) fn services(status: &Status) -> Services {
     let mut found = Services::new();
     for rsc in status.resources.ids().filter(|rsc| status[*rsc].is_primitive() && !status[*rsc].is(RscFlags::FAILED)) {
         let Some(name) = service_of(status, rsc) else { continue };

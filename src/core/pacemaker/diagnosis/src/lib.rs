@@ -33,7 +33,9 @@ pub use check::{Accepted, Check, Corosync, DlmProtocol, Down, Fault, Outlook, Ri
 pub use finding::{Finding, Severity};
 pub use forecast::{Call, Instance, Services};
 pub use inquiry::{Answer, Awaited, Elsewhere, Inquiry, Tale};
-pub use preview::{Disruption, Edit, EditKind, Preview, admission_refusal, version_refusal, with_configuration};
+pub use preview::{
+    Disruption, Edit, EditKind, Preview, admission_refusal, version_refusal, with_configuration, with_standby,
+};
 pub use readiness::{Certainty, Evidence, Readiness, Subject, report::NodeReport};
 pub use secrets::Redactor;
 pub use trigger::{Author, Trigger, TriggerKind};

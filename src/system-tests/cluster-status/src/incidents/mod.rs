@@ -207,7 +207,7 @@ pub(super) fn compare(members: &[Member], stage: &Stage) -> Result<()> {
                 )?;
             }
         }
-        // incidents that follow each other more closely are one
+        // a resource that fails again sooner stays in the same incident
         lab.shell(0, "sleep 11")?;
         let (here, begin) = (lab.host_of(resource)?, now());
         let there = (here + 1) % 3;

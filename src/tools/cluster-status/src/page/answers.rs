@@ -9,6 +9,7 @@ use super::{
 };
 use crate::{
     questions::{Checked, Previewed, describe_outlook},
+    report::Report,
     text::time,
     verify::output::{describe_dates, tally_node},
 };
@@ -90,11 +91,25 @@ pub(crate) fn check(checked: &Checked) -> Markup {
     }
 }
 
-/// Returns the page that lists the shadow CIBs with these names.
-pub(crate) fn shadows(names: &[String]) -> Markup {
+/// Renders a link to the preview of a node's standby.
+pub(super) fn render_standby_link(node: &str, text: &str) -> Markup {
+    html! { a href={ "/standby/" (percent_encode(node)) } { (render_text(text)) } }
+}
+
+/// Returns the page that offers previews of each node's standby, and of the shadow CIBs with these names.
+pub(crate) fn shadows(report: &Report, names: &[String]) -> Markup {
     html! {
         (render_top("What will this change do?"))
-        p { "Prepare a change in a shadow CIB on this node, with " code { "crm_shadow --create NAME" } " or " code { "crm cib new NAME" } "." }
+        ul.plain {
+            @for node in report.nodes.iter().filter(|node| node.state == "online") {
+                li { (render_standby_link(&node.name, &format!("What if I put {} in standby?", node.name))) }
+            }
+        }
+        p {
+            "For other changes, copy the CIB on this node with " code { (render_text("crm_shadow --batch --create NAME")) } ". Put "
+            code { "CIB_shadow=NAME" } " before each " code { "crm_resource" } " or " code { "cibadmin" }
+            " command: without it, the command changes the live cluster."
+        }
         @if names.is_empty() { p.note { "There is no shadow CIB." } }
         ul.plain { @for name in names { li { (render_link("preview", name)) } } }
     }
@@ -113,7 +128,7 @@ fn render_disruptions(title: &str, disruptions: &[Disruption]) -> Markup {
     html! { @if !disruptions.is_empty() { (render_table(title, &["What", "Because", "Caused by"], &rows)) } }
 }
 
-/// Returns the page with the effects of the shadow CIB `name`.
+/// Returns the page with the effects of a change.
 pub(crate) fn preview(name: &str, previewed: &Previewed) -> Markup {
     let preview = &previewed.preview;
     html! {

@@ -108,7 +108,9 @@ impl Cell {
     }
 
     fn render(&self) -> Markup {
-        html! { td title=(printable(&self.details.join("; "))) { @for mark in self.shown() { (mark.render()) } } }
+        // The focus shows the title. The Tab key skips the cells that need no explanation.
+        let is_plain = self.shown().all(Mark::is_running);
+        html! { td title=(printable(&self.details.join("; "))) tabindex=(if is_plain { "-1" } else { "0" }) { @for mark in self.shown() { (mark.render()) } } }
     }
 }
 
@@ -160,7 +162,7 @@ impl Line<'_> {
 
         html! {
             tr.down[self.urgency() == Tone::Bad] {
-                th scope="row" title=(printable(&format!("{id}: {} ({about})", self.row.describe()))) {
+                th scope="row" tabindex="-1" title=(printable(&format!("{id}: {} ({about})", self.row.describe()))) {
                     div {
                         (render_link("resource", id)) " "
                         @if let Some((text, tone)) = self.state() { (render_badge(text, tone)) }

@@ -32,10 +32,10 @@ const FENCING_MAX: usize = 20;
 const NAVIGATION: [(&str, &str); 4] =
     [("/", "Overview"), ("/check", "Check"), ("/incidents", "Incidents"), ("/preview", "Preview")];
 
-/// Returns a whole HTML page around `content`. `section` is the route that the navigation highlights, if any. The overview also loads
-/// the script that updates it.
+/// Returns a whole HTML page around `content`. `section` is the route that the navigation highlights, if any. The script keeps the
+/// overview and the check current; other pages show their time.
 pub(crate) fn page(section: Option<&str>, title: &str, content: &Markup) -> String {
-    let is_live = section == Some("/");
+    let is_live = matches!(section, Some("/" | "/check"));
     html! {
         (DOCTYPE)
         html lang="en" {
@@ -54,25 +54,19 @@ pub(crate) fn page(section: Option<&str>, title: &str, content: &Markup) -> Stri
                             a href=(route) aria-current=[(section == Some(route)).then_some("page")] { (label) }
                         }
                     }
-                    @if is_live { span #connection role="status" { "Reload to see changes" } }
+                    span #connection role="status" { "As of " (time(sys_cib::now().timestamp())) }
                 }
-                main #content { (content) }
-                @if is_live { script src="/script.js" defer {} }
+                main #content data-live[is_live] { (content) }
+                script src="/script.js" defer {}
             }
         }
     }
     .into_string()
 }
 
-/// Returns the overview as a server-sent event. It is rendered once per view and shared by all viewers. One line of data is enough,
-/// because [`printable`] leaves no line breaks.
-pub(crate) fn update(view: &View) -> &str {
-    view.html.get_or_init(|| format!("data: {}\n\n", render_overview(view).into_string()))
-}
-
-/// Returns the overview as HTML.
+/// Returns the overview as HTML. It is rendered once per view, and shared by all viewers.
 pub(crate) fn content(view: &View) -> &str {
-    update(view).trim_start_matches("data: ")
+    view.html.get_or_init(|| render_overview(view).into_string())
 }
 
 /// Renders the verdict and the state of the cluster. Empty sections are left out.
@@ -180,6 +174,7 @@ fn render_nodes(report: &Report) -> Markup {
                 td {
                     (render_badge(node.state, node_tone(node)))
                     @if node.flags["unclean"] || !node.flags["online"] { " " a href={ "/why/" (percent_encode(&node.name)) } { "Why?" } }
+                    @if node.state == "online" { " " (answers::render_standby_link(&node.name, "What if in standby?")) }
                 }
                 td data-label="resources:" { (node.resource_count) }
             }

@@ -161,7 +161,7 @@ pub(crate) fn incident(listing: &Listing<'_>, incident: &Incident<'_>) -> Markup
     let axis = Axis::new(incident, &lanes);
     let is_used = |phase: &Phase| lanes.iter().flat_map(|(_, spans)| spans).any(|span| span.phase == *phase);
     let facts = html! {
-        @for entry in incident.entries { tr { td.time { (offset(incident, entry.at)) } td { (render_text(&entry.fact.to_string())) } } }
+        @for entry in &incident.entries { tr { td.time { (offset(incident, entry.at)) } td { (render_text(&entry.fact.to_string())) } } }
     };
 
     let timeline = html! {

@@ -1,6 +1,6 @@
 //! Serves the answers to questions, as pages or with `?json` as JSON.
 //!
-//! The page has no login. It therefore previews only shadow CIBs and accepts no configuration: with that, any local user could
+//! The page has no login. It therefore previews only standbys and shadow CIBs, and accepts no configuration: with that, any local user could
 //! test guesses for a password.
 
 use super::Shared;
@@ -10,18 +10,20 @@ use crate::{
     incidents::Listing,
     json,
     page::{self, answers, timeline},
-    questions, report, surroundings,
+    questions::{self, Change},
+    report, surroundings,
+    watcher::View,
     why::Why,
 };
 use axum::{
     Router,
     extract::{Path, RawQuery, Request, State},
-    http::{StatusCode, header},
-    middleware::{self, Next},
+    http::{HeaderMap, StatusCode, header},
+    middleware::Next,
     response::{Html, IntoResponse, Response},
     routing::get,
 };
-use core_status::printable;
+use core_status::{Input, printable};
 use core_types::paths;
 use core_xml::Document;
 use maud::Markup;
@@ -41,25 +43,36 @@ pub(super) fn routes() -> Router<Shared> {
         .route("/check", get(serve_check))
         .route("/preview", get(serve_shadows))
         .route("/preview/{name}", get(serve_preview))
+        .route("/standby/{node}", get(serve_standby))
         .route("/why/{id}", get(serve_why))
         .route("/incidents", get(serve_incidents))
         .route("/incidents/{id}", get(serve_incident))
-        .route_layer(middleware::from_fn(frame_refusal))
 }
 
 /// Gives a browser the reason for a refusal as a page, so that the navigation stays. Other clients get plain text.
-async fn frame_refusal(request: Request, next: Next) -> Response {
+pub(super) async fn frame_refusal(request: Request, next: Next) -> Response {
     let accepted = request.headers().get(header::ACCEPT);
     let is_browser = accepted.is_some_and(|types| types.as_bytes().starts_with(b"text/html"));
+    // The check's page keeps asking until there is a result.
+    let section = (request.uri().path() == "/check").then_some("/check");
     let response = next.run(request).await;
     let status = response.status();
-    if status.is_success() || !is_browser {
+    if status < StatusCode::BAD_REQUEST || !is_browser {
         return response;
     }
 
     let reason = axum::body::to_bytes(response.into_body(), usize::MAX).await.unwrap_or_default();
-    let content = answers::refusal(String::from_utf8_lossy(&reason).trim_end());
-    (status, page_response(None, "No answer", &content)).into_response()
+    let reason = if reason.is_empty() { status.to_string().into() } else { String::from_utf8_lossy(&reason) };
+    (status, page_response(section, "No answer", &answers::refusal(reason.trim_end()))).into_response()
+}
+
+/// Responds with the page of a view, or with status 304 if the browser has it already.
+pub(super) fn live_response(request: &HeaderMap, view: &View, render: impl FnOnce() -> Response) -> Response {
+    let tag = format!("\"{:x}\"", view.tag.0);
+    if request.get(header::IF_NONE_MATCH).is_some_and(|known| *known == tag) {
+        return StatusCode::NOT_MODIFIED.into_response();
+    }
+    ([(header::ETAG, tag)], render()).into_response()
 }
 
 /// Returns whether a request asks for JSON.
@@ -115,14 +128,14 @@ async fn serve_resource(State(shared): State<Shared>, Path(id): Path<String>) ->
     Ok(page_response(None, &id, &answers::resource(&id, &work(turn, explain).await?)))
 }
 
-async fn serve_check(State(shared): State<Shared>, query: RawQuery) -> Reply {
+async fn serve_check(State(shared): State<Shared>, query: RawQuery, request: HeaderMap) -> Reply {
     let view = shared.viewer.view();
     let reason = view.report.problem.as_deref().unwrap_or("The first check is still running. Try again soon.");
     let checked = view.checked.as_ref().ok_or_else(|| unavailable(reason))?;
     Ok(if wants_json(&query) {
         json_response(&json::check(checked))
     } else {
-        page_response(Some("/check"), "Check", &answers::check(checked))
+        live_response(&request, &view, || page_response(Some("/check"), "Check", &answers::check(checked)))
     })
 }
 
@@ -138,12 +151,12 @@ fn shadow_names() -> Vec<String> {
     names
 }
 
-async fn serve_shadows(query: RawQuery) -> Response {
+async fn serve_shadows(State(shared): State<Shared>, query: RawQuery) -> Response {
     let names = shadow_names();
     if wants_json(&query) {
         json_response(&names.into())
     } else {
-        page_response(Some("/preview"), "Preview", &answers::shadows(&names))
+        page_response(Some("/preview"), "Preview", &answers::shadows(&shared.viewer.view().report, &names))
     }
 }
 
@@ -151,8 +164,6 @@ async fn serve_preview(State(shared): State<Shared>, Path(name): Path<String>, q
     if !shadow_names().contains(&name) {
         return Err(not_found("There is no such shadow CIB."));
     }
-    let (turn, cib) = shared.take_turn().await?;
-    let cib = cib.ok_or_else(|| unavailable("The cluster's state is not available."))?;
     let path = std::path::Path::new(paths::CIB).join(format!("{SHADOW}{name}"));
     // the messages of the schema can quote values
     let refusal = |_| {
@@ -161,20 +172,40 @@ async fn serve_preview(State(shared): State<Shared>, Path(name): Path<String>, q
             core_diagnosis::shell_word(&path.to_string_lossy())
         ))
     };
-    let new = Upgrader::open().and_then(|upgrader| questions::read_change(&upgrader, &cib, &path)).map_err(refusal)?;
+    let read = |current: &Input| {
+        Upgrader::open().and_then(|upgrader| questions::read_change(&upgrader, &current.cib, &path)).map_err(refusal)
+    };
+    answer_preview(&shared, &name, &query, read).await
+}
+
+async fn serve_standby(State(shared): State<Shared>, Path(node): Path<String>, query: RawQuery) -> Reply {
+    let name = format!("{node} in standby");
+    let change = |current: &Input| questions::put_in_standby(current, &[node]).map_err(|reason| not_found(&reason));
+    answer_preview(&shared, &name, &query, change).await
+}
+
+/// Previews what `change` makes of the running cluster.
+async fn answer_preview(
+    shared: &Shared,
+    name: &str,
+    query: &RawQuery,
+    change: impl FnOnce(&Input) -> Result<Change, (StatusCode, String)>,
+) -> Reply {
+    let (turn, cib) = shared.take_turn().await?;
+    let current = input_of(cib.ok_or_else(|| unavailable("The cluster's state is not available."))?, sys_cib::now());
+    let new = change(&current)?;
+
     let mut found = surroundings::of_host(shared.viewer.view().report.corosync.as_ref(), &shared.viewer.disks).await;
     found = surroundings::with_evidence(found).await;
     found.accepted = surroundings::read_accepted().map_err(|reason| unavailable(&reason))?;
-    for document in [&cib, &new.cib] {
+    for document in [&current.cib, &new.cib] {
         surroundings::add_agents(&mut found, document).await;
     }
-    let previewed =
-        work(turn, move || Ok(questions::preview(input_of(cib, sys_cib::now()), new, &found, &mut |_, _, _| ())))
-            .await?;
-    Ok(if wants_json(&query) {
+    let previewed = work(turn, move || Ok(questions::preview(current, new, &found, &mut |_, _, _| ()))).await?;
+    Ok(if wants_json(query) {
         json_response(&json::preview(&previewed))
     } else {
-        page_response(Some("/preview"), &name, &answers::preview(&name, &previewed))
+        page_response(Some("/preview"), name, &answers::preview(name, &previewed))
     })
 }
 
@@ -182,7 +213,13 @@ async fn serve_why(State(shared): State<Shared>, Path(id): Path<String>, query: 
     let (turn, cib) = shared.take_turn().await?;
     let report = shared.viewer.view().report.clone();
     let (node, fencing) = (corosync::local_name(report.corosync.as_ref()), report.fencing.clone());
-    let why = Why { resource: id.clone(), until: None, folder: paths::SCHEDULER_INPUTS.into(), fencing };
+    let why = Why {
+        resource: id.clone(),
+        until: None,
+        folder: paths::SCHEDULER_INPUTS.into(),
+        fencing,
+        corosync: report.corosync.clone(),
+    };
     let journal = shared.viewer.journal.clone();
     let explanation = work(turn, move || {
         let live = cib.map(|cib| (input_of(cib, sys_cib::now()), node.as_str()));

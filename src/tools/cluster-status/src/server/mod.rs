@@ -5,17 +5,12 @@ pub(crate) mod listener;
 
 pub(crate) use listener::{Limits, serve};
 
-use crate::{
-    json,
-    metrics::metrics,
-    page,
-    watcher::{View, Viewer},
-};
+use crate::{json, metrics::metrics, page, watcher::Viewer};
 use axum::{
     Router,
     body::{Body, Bytes},
     extract::{RawQuery, Request, State},
-    http::{HeaderValue, StatusCode, header},
+    http::{HeaderMap, HeaderValue, StatusCode, header},
     middleware::{self, Next},
     response::{Html, IntoResponse, Response},
     routing::get,
@@ -29,19 +24,14 @@ use std::{
     sync::Arc,
     time::Duration,
 };
-use tokio::{
-    net::UnixListener,
-    sync::{OwnedSemaphorePermit, Semaphore},
-};
+use tokio::{net::UnixListener, sync::Semaphore};
 use tokio_stream::{
     StreamExt,
-    wrappers::{BroadcastStream, WatchStream, errors::BroadcastStreamRecvError},
+    wrappers::{BroadcastStream, errors::BroadcastStreamRecvError},
 };
 
-/// Maximum number of viewers that get updates or events.
+/// Maximum number of viewers that get events.
 const VIEWERS_MAX: usize = 500;
-/// Interval of the comments that keep a proxy from closing the stream of updates.
-const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(15);
 /// Time for which a question waits for the earlier ones.
 const QUEUE_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -64,13 +54,6 @@ impl Shared {
         let slots = Arc::new(Semaphore::new(VIEWERS_MAX));
         Shared { viewer, slots, turn: Arc::new(Semaphore::new(1)), queue_timeout: QUEUE_TIMEOUT }
     }
-
-    /// Reserves one of [`VIEWERS_MAX`] slots for a viewer that stays connected. Returns the response 503 if all are in
-    /// use.
-    fn reserve_slot(&self) -> Result<OwnedSemaphorePermit, (StatusCode, &'static str)> {
-        let slot = self.slots.clone().try_acquire_owned();
-        slot.map_err(|_| (StatusCode::SERVICE_UNAVAILABLE, "Too many viewers. Close other pages of this cluster.\n"))
-    }
 }
 
 /// Returns the routes for the page, events and metrics. They accept only requests that name the local host.
@@ -79,7 +62,6 @@ pub(crate) fn pages(viewer: Viewer) -> Router {
     Router::new()
         .route("/", get(serve_overview))
         .merge(answers::routes())
-        .route("/updates", get(stream_updates))
         .route("/events", get(stream_events))
         .route(
             "/style.css",
@@ -91,6 +73,8 @@ pub(crate) fn pages(viewer: Viewer) -> Router {
         )
         .with_state(shared)
         .merge(only_metrics(viewer))
+        .fallback(|| async { (StatusCode::NOT_FOUND, "There is no such page.\n") })
+        .layer(middleware::from_fn(answers::frame_refusal))
         .layer(middleware::from_fn(check_host))
 }
 
@@ -119,6 +103,8 @@ async fn check_host(request: Request, next: Next) -> Response {
     }
     let mut response = next.run(request).await;
     response.headers_mut().insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(POLICY));
+    // A copy from the browser's cache would look new.
+    response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
     response
 }
 
@@ -133,48 +119,20 @@ fn is_local(host: &str) -> bool {
 }
 
 /// Responds with the main page, or with the state as JSON.
-async fn serve_overview(State(shared): State<Shared>, query: RawQuery) -> Response {
+async fn serve_overview(State(shared): State<Shared>, query: RawQuery, request: HeaderMap) -> Response {
     let view = shared.viewer.view();
     if answers::wants_json(&query) {
         return answers::json_response(&json::state(&view.report));
     }
     let title = if view.report.name.is_empty() { "Cluster" } else { &view.report.name };
-    Html(page::page(Some("/"), title, &PreEscaped(page::content(&view).to_owned()))).into_response()
-}
-
-/// Sends the content of the page after each change. A slow viewer gets only the newest one.
-async fn stream_updates(State(shared): State<Shared>) -> Response {
-    let slot = match shared.reserve_slot() {
-        Ok(slot) => slot,
-        Err(refusal) => return refusal.into_response(),
-    };
-    let views = WatchStream::new(shared.viewer.views).map(move |view| {
-        let _held = &slot;
-        Bytes::from_owner(Update(view))
-    });
-    let comments = tokio_stream::iter(std::iter::repeat(())).then(|()| async {
-        tokio::time::sleep(KEEP_ALIVE_INTERVAL).await;
-        Bytes::from_static(b":\n\n")
-    });
-
-    let headers = [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-cache")];
-    (headers, Body::from_stream(views.merge(comments).map(Ok::<_, Infallible>))).into_response()
-}
-
-/// A view as a server-sent event. The grid of a large cluster has a megabyte, which axum's own events would copy for each viewer.
-struct Update(Arc<View>);
-
-impl AsRef<[u8]> for Update {
-    fn as_ref(&self) -> &[u8] {
-        page::update(&self.0).as_bytes()
-    }
+    let render = || Html(page::page(Some("/"), title, &PreEscaped(page::content(&view).to_owned()))).into_response();
+    answers::live_response(&request, &view, render)
 }
 
 /// Sends each event as a line of JSON.
 async fn stream_events(State(shared): State<Shared>) -> Response {
-    let slot = match shared.reserve_slot() {
-        Ok(slot) => slot,
-        Err(refusal) => return refusal.into_response(),
+    let Ok(slot) = shared.slots.clone().try_acquire_owned() else {
+        return (StatusCode::SERVICE_UNAVAILABLE, "Too many programs read the events.\n").into_response();
     };
     let lines = BroadcastStream::new(shared.viewer.events()).map(move |event| {
         let _held = &slot;
@@ -222,16 +180,14 @@ mod tests {
     async fn a_viewer_beyond_the_limit_is_refused_until_another_leaves() {
         let shared = State(watch().1);
         let mut viewers = Vec::new();
-        for _ in 0..VIEWERS_MAX / 2 {
-            viewers.push(stream_updates(shared.clone()).await);
+        for _ in 0..VIEWERS_MAX {
             viewers.push(stream_events(shared.clone()).await);
         }
         assert!(viewers.iter().all(|viewer| viewer.status() == StatusCode::OK));
-        assert_eq!(stream_updates(shared.clone()).await.status(), StatusCode::SERVICE_UNAVAILABLE);
         assert_eq!(stream_events(shared.clone()).await.status(), StatusCode::SERVICE_UNAVAILABLE);
 
         viewers.pop();
-        assert_eq!(stream_updates(shared).await.status(), StatusCode::OK);
+        assert_eq!(stream_events(shared).await.status(), StatusCode::OK);
     }
 
     #[tokio::test]

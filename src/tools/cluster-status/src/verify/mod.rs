@@ -101,7 +101,7 @@ fn ask_name(host: &LocalHost) -> Option<String> {
 
 /// Tests this node and publishes the results. The error is a text for users.
 pub(crate) async fn run(input: Input, mut surroundings: Surroundings) -> Result<Verified, String> {
-    let listed = corosync::Reader::default().read().await.map(|state| corosync::local_name(Some(&state)));
+    let listed = corosync::read().await.map(|state| corosync::local_name(Some(&state)));
     let is_interrupted = watch_signals()?;
     let stored = files::read_memory();
 

@@ -2,7 +2,7 @@
 
 use super::{
     Absence, Entry, Fact, Interruption, Journal, Level, Link, Millis, Observation, Origin, Presence, Sign,
-    incident::{CALM, within},
+    incident::{CALM, Incident, within},
 };
 use core_scheduler::{Happening, Tense, enumerate};
 use core_status::{Input, RscId, Status};
@@ -81,8 +81,8 @@ impl Journal {
             let name = &own.fall.place.resource;
             own.at <= until && present.map_or(name == id, |present| present.names.contains(name))
         };
-        let mut incidents = self.incidents(0).into_iter().rev();
-        let incident = incidents.find(|incident| incident.interruptions.iter().any(|own| is_own(&own)))?;
+        let last_in = |incident: &Incident<'_>| incident.interruptions.iter().rfind(is_own).map(|own| own.at);
+        let incident = self.incidents(0).into_iter().max_by_key(last_in)?;
         let others = incident.interruptions;
         let own: Vec<&Interruption<'_>> = others.iter().filter(is_own).collect();
         let last = **own.iter().rfind(|own| own.fall.is_outage()).or(own.last())?;
@@ -330,7 +330,7 @@ impl<'a> Account<'a> {
         Some(format!("{name} {verb} on {node} at {time}{reason}."))
     }
 
-    /// Tells the resource's first outage in the same incident, if that had ended before this one began.
+    /// Tells the resource's first outage in the same incident or just before, if that had ended before this one began.
     fn tell_earlier(&self, clock: &dyn Fn(Millis) -> String) -> Option<String> {
         let Interruption { at, fall, .. } = self.interruption;
         let is_earlier = |own: &&Interruption<'_>| {
@@ -338,7 +338,9 @@ impl<'a> Account<'a> {
                 && own.fall.is_outage()
                 && own.end.is_some_and(|end| end.at < at)
         };
-        let first = self.others.iter().find(is_earlier)?;
+        let mut recent = self.journal.interruptions();
+        recent.retain(|own| own.end.is_some_and(|end| at - end.at < CALM));
+        let first = self.others.iter().chain(&recent).find(is_earlier)?;
         Some(format!(
             "It had already been down shortly before, from {} ({}).",
             clock(first.at),

@@ -1,12 +1,15 @@
 //! Groups the facts into incidents, and lays each one out as a timeline.
 
 use super::{
-    Absence, Entry, Fact, Interruption, Journal, Millis, Observation, Origin, Place, Presence, Sign, downtime,
+    Absence, Cause, Entry, Fact, Interruption, Journal, Millis, Observation, Origin, Place, Presence, Sign, downtime,
 };
-use std::{collections::BTreeMap, ops::Range};
+use crate::TriggerKind;
+use std::{collections::BTreeMap, ops::Range, ptr};
 
-/// Time in which nothing happens or is awaited, after which the next fact belongs to another incident.
+/// Time for which an incident can still have consequences once its resources are back, or down as planned.
 pub(super) const CALM: Millis = 10_000;
+/// Time within which nodes count as lost in the same change of the membership.
+const TOGETHER: Millis = 500;
 
 /// What time was spent on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -66,26 +69,27 @@ pub struct Span<'a> {
     pub text: String,
 }
 
-/// A disturbance, and all that followed from it without a pause.
-#[derive(Clone, Debug)]
+/// A cause and its consequences. Incidents can overlap.
+#[derive(Clone, Debug, Default)]
 pub struct Incident<'a> {
+    id: i64,
     /// From its first fact to its last one.
     pub time: Range<Millis>,
     /// The first cause.
     pub cause: String,
-    /// Its facts.
-    pub entries: &'a [Entry],
-    /// The interruptions that began in it.
+    /// Its facts, and those about the whole cluster during it.
+    pub entries: Vec<&'a Entry>,
+    /// The interruptions that it has caused.
     pub interruptions: Vec<Interruption<'a>>,
     /// Its timeline, without the times in which resources were down.
     spans: Vec<Span<'a>>,
 }
 
 impl<'a> Incident<'a> {
-    /// Returns its number in the journal of this node: its begin in seconds since 1970.
+    /// Returns its number in the journal of this node: its begin in seconds since 1970, or the next free number.
     #[must_use]
     pub fn id(&self) -> i64 {
-        self.time.start / 1000
+        self.id
     }
 
     /// Returns the time for which each resource was down because of it.
@@ -202,8 +206,8 @@ impl<'a> Pending<'a> {
     }
 }
 
-/// Returns the first cause of a period, or `None` if nothing went wrong in it and nothing was interrupted.
-fn first_cause(entries: &[Entry], interruptions: &[Interruption<'_>], absences: &[Absence<'_>]) -> Option<String> {
+/// Returns the first cause of an incident, or `None` if nothing went wrong in it and nothing was interrupted.
+fn first_cause(entries: &[&Entry], interruptions: &[Interruption<'_>], absences: &[Absence<'_>]) -> Option<String> {
     let describe_loss = |node: &str, at| {
         let absence = absences.iter().rfind(|own| own.node == node && own.covers(at));
         let cause = absence.and_then(Absence::describe_cause).map(|cause| format!(": {cause}"));
@@ -233,37 +237,212 @@ fn first_cause(entries: &[Entry], interruptions: &[Interruption<'_>], absences: 
     })
 }
 
+/// What a fact can be traced back to.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Root<'a> {
+    /// The absence of a node that began at a time.
+    Absence(&'a str, Millis),
+    /// The latest loss of any node.
+    Loss,
+    /// The latest failure of a resource.
+    Failure(&'a str),
+    /// The latest failure on a node.
+    FailureOn(&'a str),
+    /// A change at a time.
+    Trigger(Millis, &'a str),
+    /// A cause without a known trigger, with its node if that has shut down.
+    Other(Origin, Option<&'a str>),
+}
+
+/// The incidents so far, while a journal is read from its beginning. Numbers are positions in `all`.
+#[derive(Default)]
+struct Tracer<'a> {
+    all: Vec<Incident<'a>>,
+    absences: Vec<Absence<'a>>,
+    roots: BTreeMap<Root<'a>, usize>,
+    /// The last incident of each resource, and until when that keeps it down against the administrator's will.
+    resources: BTreeMap<&'a str, (usize, Millis)>,
+    quorum_lost_at: Millis,
+}
+
+impl<'a> Tracer<'a> {
+    fn is_active(&self, index: usize, at: Millis) -> bool {
+        at < self.all[index].time.end + CALM
+    }
+
+    fn find_active(&self, root: Root<'a>, at: Millis) -> Option<usize> {
+        self.roots.get(&root).copied().filter(|index| self.is_active(*index, at))
+    }
+
+    /// Returns the incident from which a resource is still recovering.
+    fn find_recovery(&self, resource: &str, at: Millis) -> Option<usize> {
+        let (index, down_until) = *self.resources.get(resource)?;
+        (at <= down_until || self.is_active(index, at)).then_some(index)
+    }
+
+    /// Returns the incident that keeps a resource down.
+    fn find_outage(&self, resource: &str, at: Millis) -> Option<usize> {
+        self.resources.get(resource).filter(|(_, down_until)| at < *down_until).map(|(index, _)| *index)
+    }
+
+    /// Ties a root to the incident that was found, or else to a new one.
+    fn tie(&mut self, root: Root<'a>, found: Option<usize>, at: Millis) -> usize {
+        let index = found.unwrap_or_else(|| {
+            let id = self.all.last().map_or(0, |last| last.id + 1).max(at / 1000);
+            self.all.push(Incident { id, time: at..at, ..Incident::default() });
+            self.all.len() - 1
+        });
+        self.roots.insert(root, index);
+        index
+    }
+
+    /// Returns the incident of a node's loss or fencing.
+    fn trace_absence(&mut self, node: &'a str, at: Millis) -> usize {
+        let absence = self.absences.iter().rfind(|own| own.node == node && own.covers(at));
+        let root = Root::Absence(node, absence.map_or(at, |own| own.at));
+        let condemned_at = absence.and_then(Absence::condemned_at);
+
+        let is_simultaneous = |index: &usize| at - self.all[*index].time.start <= TOGETHER;
+        let found = (self.roots.get(&root).copied())
+            .or_else(|| self.find_active(Root::FailureOn(node), condemned_at?))
+            // A remote node has the name of its connection.
+            .or_else(|| self.find_outage(node, at))
+            .or_else(|| self.roots.get(&Root::Loss).copied().filter(is_simultaneous));
+        let index = self.tie(root, found, at);
+        self.tie(Root::Loss, Some(index), at)
+    }
+
+    /// Returns the incident of a resource's failure. One that fails again right after its recovery stays in the same incident.
+    fn trace_failure(&mut self, resource: &'a str, found: Option<usize>, at: Millis) -> usize {
+        let root = Root::Failure(resource);
+        let found = found.or_else(|| self.find_outage(resource, at)).or_else(|| self.find_active(root, at));
+        self.tie(root, found, at)
+    }
+
+    fn trace_cause(&mut self, cause: &'a Cause, at: Millis) -> usize {
+        let node = cause.node.as_deref();
+        let first = cause.chain.first().map_or("", |link| link.resource.as_str());
+        if let Some(trigger) = cause.trigger.as_deref().filter(|trigger| trigger.kind != TriggerKind::Unknown) {
+            let root = Root::Trigger(trigger.at, &trigger.change);
+            let earlier = match trigger.kind {
+                TriggerKind::NodeLeft => self.find_active(Root::Loss, trigger.at),
+                TriggerKind::Failure => self.find_active(Root::Failure(first), trigger.at),
+                _ => None,
+            };
+            return self.tie(root, self.roots.get(&root).copied().or(earlier), at);
+        }
+
+        match (cause.origin, node) {
+            (Origin::Loss | Origin::Fencing, Some(node)) => self.trace_absence(node, at),
+            // With `on-fail=standby`, a failure drives other resources off its node.
+            (Origin::Failure, _) => {
+                let own = self.find_active(Root::Failure(first), at).or_else(|| self.find_outage(first, at));
+                self.trace_failure(first, own.or_else(|| self.find_active(Root::FailureOn(node?), at)), at)
+            }
+            (origin, _) => {
+                let root = Root::Other(origin, node.filter(|_| origin == Origin::Shutdown));
+                let loss = self.find_active(Root::Loss, self.quorum_lost_at).filter(|_| origin == Origin::Quorum);
+                self.tie(root, loss.or_else(|| self.find_active(root, at)), at)
+            }
+        }
+    }
+
+    /// Returns the incident to which an entry belongs, if there is one. `since` is the begin of the action that it ends.
+    fn trace(&mut self, Entry { at, fact }: &'a Entry, since: Millis) -> Option<usize> {
+        let at = *at;
+        let (resource, index) = match fact {
+            Fact::Node { node, state: Presence::Lost, .. } | Fact::Fencing { node, .. } => {
+                return Some(self.trace_absence(node, at));
+            }
+            Fact::Fall(fall) => {
+                let resource = &fall.place.resource;
+                let outage = self.find_outage(resource, at).filter(|_| fall.is_outage());
+                (resource, outage.unwrap_or_else(|| self.trace_cause(&fall.cause, at)))
+            }
+            Fact::End { place, task, failure: Some(_), .. } => {
+                let recovery = self.find_recovery(&place.resource, since).filter(|_| task != "monitor");
+                let index = self.trace_failure(&place.resource, recovery, at);
+                (&place.resource, self.tie(Root::FailureOn(&place.node), Some(index), at))
+            }
+            Fact::Observation(Observation { sign: Sign::DoubleRun { resource, .. }, .. }) => {
+                (resource, self.trace_failure(resource, None, at))
+            }
+            Fact::Quorum(false) => {
+                self.quorum_lost_at = at;
+                return None;
+            }
+            _ => return self.find_recovery(resource_of(fact)?, since),
+        };
+
+        // The failure of another instance does not take over an outage.
+        if self.find_outage(resource, at).is_none() {
+            self.resources.insert(resource, (index, at));
+        }
+        Some(index)
+    }
+
+    fn add_interruption(&mut self, index: usize, own: Interruption<'a>) {
+        self.all[index].interruptions.push(own);
+        if own.fall.is_outage() && !own.is_planned() && own.fall.cause.origin != Origin::Unseen {
+            self.resources.insert(&own.fall.place.resource, (index, own.downtime(Millis::MAX).end));
+        }
+    }
+}
+
+/// Returns the resource whose action or return a fact is.
+fn resource_of(fact: &Fact) -> Option<&str> {
+    match fact {
+        Fact::Begin { place, .. } | Fact::End { place, .. } | Fact::Rise { place, .. } | Fact::Survival(place) => {
+            Some(&place.resource)
+        }
+        Fact::Removal(resource) => Some(resource),
+        _ => None,
+    }
+}
+
 impl Journal {
     /// Returns the incidents, the oldest first. Actions that have not ended last until `now`.
     #[must_use]
     pub fn incidents(&self, now: Millis) -> Vec<Incident<'_>> {
-        let (mut pending, mut spans) = (Pending::default(), Vec::new());
-        self.entries.iter().for_each(|entry| pending.follow(entry, &mut spans));
-        spans.extend(
-            pending.actions.into_iter().map(|(place, (begin, task))| action(place, task, begin..now.max(begin), None)),
-        );
-        spans.sort_by_key(|span| span.time.end);
-        let waits = spans.iter().filter(|span| span.phase != Phase::Detection).map(|span| span.time.clone());
-        // The fencing is still awaited if a node has rejoined in the meantime.
-        let absences = self.absences();
-        let waits = waits.chain(absences.iter().filter_map(|own| Some(own.at..own.fencing()?.at)));
-        let events = self.entries.iter().filter(|entry| !entry.fact.is_background());
-        let mut times: Vec<Range<Millis>> = events.map(|entry| entry.at..entry.at).chain(waits).collect();
-        times.sort_by_key(|time| time.start);
-        times.dedup_by(|next, period| {
-            let is_near = next.start < period.end + CALM;
-            period.end = if is_near { period.end.max(next.end) } else { period.end };
-            is_near
+        let mut tracer = Tracer { absences: self.absences(), ..Tracer::default() };
+        let mut interruptions = self.interruptions().into_iter().peekable();
+        let mut pending = Pending::default();
+        let mut general: Vec<&Entry> = Vec::new();
+
+        for entry in &self.entries {
+            let mut spans = Vec::new();
+            pending.follow(entry, &mut spans);
+            let Some(index) = tracer.trace(entry, spans.first().map_or(entry.at, |span| span.time.start)) else {
+                general.extend(resource_of(&entry.fact).is_none().then_some(entry));
+                continue;
+            };
+
+            let incident = &mut tracer.all[index];
+            incident.time.end = entry.at;
+            incident.entries.push(entry);
+            incident.spans.extend(spans);
+            let is_own = |own: &Interruption<'_>| matches!(&entry.fact, Fact::Fall(fall) if ptr::eq(fall, own.fall));
+            if let Some(own) = interruptions.next_if(is_own) {
+                tracer.add_interruption(index, own);
+            }
+        }
+
+        for (place, (begin, task)) in pending.actions {
+            if let Some(index) = tracer.find_recovery(&place.resource, begin) {
+                let incident = &mut tracer.all[index];
+                incident.time.end = incident.time.end.max(now);
+                incident.spans.push(action(place, task, begin..now.max(begin), None));
+            }
+        }
+
+        tracer.all.retain_mut(|incident| {
+            let cause = first_cause(&incident.entries, &incident.interruptions, &tracer.absences);
+            incident.entries.extend(within(&general, &incident.time, |entry| entry.at));
+            // The addresses of the entries have the journal's order.
+            incident.entries.sort_by_key(|entry| ptr::from_ref(*entry));
+            cause.map(|cause| incident.cause = cause).is_some()
         });
-        let interruptions = self.interruptions();
-        let incident = |time: Range<Millis>| {
-            let entries = within(&self.entries, &time, |entry| entry.at);
-            let interruptions = within(&interruptions, &time, |own| own.at).to_vec();
-            let cause = first_cause(entries, &interruptions, &absences)?;
-            let spans = within(&spans, &time, |span| span.time.end).to_vec();
-            Some(Incident { time, cause, entries, interruptions, spans })
-        };
-        times.into_iter().filter_map(incident).collect()
+        tracer.all
     }
 }
 

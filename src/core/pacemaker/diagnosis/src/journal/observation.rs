@@ -4,10 +4,10 @@
 //! more, and only the delegate of a fencing knows the device and the agent's error. Each node therefore publishes its latest
 //! observations as a *bulletin*, and the others copy what concerns them into their journals.
 
-use super::{Entry, Fact, Journal, Millis, Presence, format_duration};
+use super::{Entry, Fact, Journal, Millis, Presence, absence::SLACK, format_duration, incident::within};
 use core_scheduler::enumerate;
 use serde::{Deserialize, Serialize};
-use std::fmt;
+use std::{fmt, ops::Range};
 
 /// Maximum number of observations in a bulletin, and its maximum length in bytes.
 const BULLETIN_ITEMS_MAX: usize = 20;
@@ -44,7 +44,7 @@ pub enum Sign {
     },
     /// The last link to each of these nodes went down.
     Unreachable(Vec<String>),
-    /// This other node was lost. Only bulletins have it, for a node that cannot have seen its own loss.
+    /// This other node was lost. Only bulletins have it, for nodes that have missed the loss, such as that one.
     Lost(String),
     /// The fencer has accepted a request.
     FenceRequest {
@@ -124,6 +124,23 @@ impl Journal {
         })
     }
 
+    /// Returns whether the journal's node has seen a node's loss at about a time.
+    #[must_use]
+    pub fn has_seen_loss(&self, name: &str, at: Millis) -> bool {
+        let near = within(&self.entries, &(at.saturating_sub(SLACK)..at.saturating_add(SLACK)), |entry| entry.at);
+        near.iter().any(|own| matches!(&own.fact, Fact::Node { node, state: Presence::Lost, .. } if node == name))
+    }
+
+    /// Returns whether a peer has reported nothing that kept it from watching the cluster during a period.
+    #[must_use]
+    pub fn was_watching(&self, peer: &str, period: &Range<Millis>) -> bool {
+        let mut reported =
+            self.observations().filter(|own| own.node.as_deref() == Some(peer) && period.contains(&own.at));
+        !reported.any(|own| {
+            matches!(own.sign, Sign::ServiceStopped | Sign::Halted | Sign::CorosyncExited | Sign::PacemakerExited)
+        })
+    }
+
     /// Returns whether the last service that watched Corosync for this journal has ended without being stopped.
     #[must_use]
     pub fn has_ended_abruptly(&self) -> bool {
@@ -162,8 +179,9 @@ impl Journal {
         }
         let is_local = |node: &String| node.eq_ignore_ascii_case(local);
         let is_relevant = |sign: &Sign| match sign {
+            Sign::Lost(_) => true,
             // This node has seen these for all targets but itself.
-            Sign::Lost(target) | Sign::Condemned { target, .. } | Sign::FenceRequest { target, .. } => is_local(target),
+            Sign::Condemned { target, .. } | Sign::FenceRequest { target, .. } => is_local(target),
             Sign::Unreachable(nodes) => nodes.iter().any(is_local),
             Sign::Watching(_) | Sign::Link { .. } | Sign::DoubleRun { .. } => false,
             _ => true,
@@ -174,6 +192,7 @@ impl Journal {
             items.into_iter().take(BULLETIN_ITEMS_MAX).rev().filter_map(|item| serde_json::from_value(item).ok());
         items
             .map(|(at, sign)| Observation { node: Some(peer.to_owned()), at, sign })
+            .filter(|new| !matches!(&new.sign, Sign::Lost(node) if !is_local(node) && self.has_seen_loss(node, new.at)))
             .filter(|new| is_relevant(&new.sign) && !self.observations().rev().any(|known| known == new))
             .map(|new| Entry { at: now, fact: Fact::Observation(new) })
             .collect()

@@ -27,7 +27,7 @@ pub enum Sample {
     },
 }
 
-/// The observer of the local Corosync. Call [`Sentry::tick`] at least twice a second.
+/// The observer of the local Corosync. Call [`Sentry::tick`] more than once a second.
 #[derive(Clone, Debug, Default)]
 pub struct Sentry {
     /// The last states of the links. `None` while Corosync does not run.

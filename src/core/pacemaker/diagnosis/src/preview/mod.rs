@@ -12,9 +12,9 @@ pub use refusal::{admission_refusal, version_refusal};
 use crate::{
     Call, Finding, Severity, Verdict, abridge,
     check::started,
-    forecast::{Forecast, input_like},
+    forecast::{Forecast, Services, input_like, services},
 };
-use core_scheduler::{Happening, Tense};
+use core_scheduler::{Happening, Tense, enumerate};
 use core_status::{Input, Status};
 use core_xml::Document;
 use std::{collections::BTreeSet, mem::discriminant};
@@ -23,7 +23,7 @@ use std::{collections::BTreeSet, mem::discriminant};
 const EDITS_MAX: usize = 200;
 
 /// An interruption of a resource, or the fencing of a node.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Disruption {
     /// The resource or the node.
     pub subject: String,
@@ -33,6 +33,8 @@ pub struct Disruption {
     pub reason: String,
     /// The edits that cause it. There are none if there are too many edits, or if only several together suffice.
     pub causes: Vec<Edit>,
+    /// If a promoted instance is interrupted: the nodes that are promoted in its place, which may be none or its own.
+    pub successors: Option<Vec<String>>,
 }
 
 impl Disruption {
@@ -40,7 +42,14 @@ impl Disruption {
     #[must_use]
     pub fn describe(&self) -> String {
         let what = self.happening.as_ref().map_or_else(|| "is fenced".to_owned(), |own| own.describe(Tense::Present));
-        format!("{} {what}", self.subject)
+        let from = self.happening.as_ref().and_then(Happening::interrupted_on).unwrap_or_default();
+        let primary = match self.successors.as_deref() {
+            None => String::new(),
+            Some([]) => format!("No primary replaces {from}: "),
+            Some([same]) if same == from => format!("The primary on {from} is interrupted: "),
+            Some(nodes) => format!("The primary changes from {from} to {}: ", enumerate(nodes)),
+        };
+        format!("{primary}{} {what}", self.subject)
     }
 
     /// Returns whether the same kind of thing happens to the same subject at the same place.
@@ -57,7 +66,7 @@ impl Disruption {
 pub struct Preview {
     /// The differences from the current configuration.
     pub edits: Vec<Edit>,
-    /// What the change stops, restarts, moves, demotes or fences.
+    /// What the change stops, restarts, moves, demotes or fences. Interruptions of primaries come first.
     pub disruptions: Vec<Disruption>,
     /// The disruptions that happen without the change, too.
     pub pending: Vec<Disruption>,
@@ -83,11 +92,56 @@ pub fn with_configuration(cib: &Document, new: &Document) -> Option<Document> {
     Some(changed)
 }
 
+/// Returns a cluster's CIB with a node in standby. Returns `None` if there is no such node.
+#[must_use]
+pub fn with_standby(cluster: Input, name: &str) -> Option<Document> {
+    let status = Status::read(cluster);
+    let node = &status[status.nodes.find(name)?];
+    let mut cib = status.input.cib.clone();
+    let nodes = cib.child(cib.child(cib.root(), Some("configuration"))?, Some("nodes"))?;
+
+    // Remote nodes and guests need no entry until they get an attribute.
+    let known = cib.elements(nodes).find(|entry| cib.id(*entry) == Some(&node.id));
+    let entry = known.unwrap_or_else(|| {
+        let entry = cib.append_element(nodes, "node");
+        for (name, value) in [("id", node.id.as_str()), ("uname", &node.name), ("type", "remote")] {
+            cib.set_attribute(entry, name, value);
+        }
+        entry
+    });
+
+    let mut pairs = cib.elements(entry).flat_map(|set| cib.elements(set));
+    let known = pairs.find(|pair| cib.attribute(*pair, "name") == Some("standby"));
+    drop(pairs);
+    let pair = known.unwrap_or_else(|| {
+        let set = cib.append_element(entry, "instance_attributes");
+        cib.set_attribute(set, "id", &format!("preview-{}", node.id));
+        let pair = cib.append_element(set, "nvpair");
+        cib.set_attribute(pair, "id", &format!("preview-{}-standby", node.id));
+        cib.set_attribute(pair, "name", "standby");
+        pair
+    });
+    cib.set_attribute(pair, "value", "on");
+    Some(cib)
+}
+
+/// Returns the nodes that are promoted in the place of a service's instance on a node. Returns `None` if that was not promoted.
+fn find_successors(service: &str, node: &str, before: &Services, after: &Services) -> Option<Vec<String>> {
+    let promoted = |services: &Services| -> Vec<String> {
+        let instances = services.get(service).into_iter().flatten();
+        instances.filter(|own| own.is_promoted).map(|own| own.node.clone()).collect()
+    };
+    let (old, mut new) = (promoted(before), promoted(after));
+    new.retain(|own| own == node || !old.contains(own));
+    old.iter().any(|own| own == node).then_some(new)
+}
+
 /// Simulates a cluster in which fencing works. Returns its disruptions and its calls of agents.
 fn try_cib(model: &Input, cib: Document) -> (Vec<Disruption>, Vec<Call>) {
-    let forecast = Forecast::of(Status::read(input_like(model, cib)), &|_| true);
-    let fencing =
-        |node: String| Disruption { subject: node, happening: None, reason: String::new(), causes: Vec::new() };
+    let status = Status::read(input_like(model, cib));
+    let before = services(&status);
+    let forecast = Forecast::of(status, &|_| true);
+    let fencing = |node: String| Disruption { subject: node, ..Disruption::default() };
     let mut disruptions: Vec<Disruption> = forecast.fenced.into_iter().map(fencing).collect();
     for plan in &forecast.plans {
         let is_interrupted =
@@ -95,13 +149,21 @@ fn try_cib(model: &Input, cib: Document) -> (Vec<Disruption>, Vec<Call>) {
         for rsc in
             plan.status().resources.all_primitives().into_iter().filter(|rsc| is_interrupted(&plan.happening(*rsc)))
         {
-            let story = plan.story(rsc);
-            let (end, causes) = (story.end(), Vec::new());
-            let happening = Some(plan.happening(rsc));
+            let happening = plan.happening(rsc);
             let subject = plan.status().resources.printable_id(rsc).to_owned();
-            disruptions.push(Disruption { subject, happening, reason: end.reasons(Tense::Present), causes });
+            let node = happening.interrupted_on().unwrap_or_default();
+            let successors = find_successors(&subject, node, &before, &forecast.services);
+            let reason = plan.story(rsc).end().reasons(Tense::Present);
+            disruptions.push(Disruption {
+                subject,
+                happening: Some(happening),
+                reason,
+                causes: Vec::new(),
+                successors,
+            });
         }
     }
+    disruptions.sort_by_key(|own| own.successors.is_none());
     (disruptions, forecast.calls)
 }
 

@@ -31,7 +31,7 @@ pub struct Reach<'a> {
 /// A fault of the network that Systole's corosync works round, and publishes in its map.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NetworkFault {
-    /// `relayed`, `backoff` or `lossy`.
+    /// `relayed`, `backoff`, `lossy` or `key`.
     pub kind: String,
     /// The id of the other node.
     pub node: String,

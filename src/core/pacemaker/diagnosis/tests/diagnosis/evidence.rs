@@ -2,8 +2,8 @@
 
 use crate::{Setup, after, device, edited, input, transit};
 use core_diagnosis::journal::{
-    Cause, Entry, Fact, Fall, Journal, Level, Millis, Observation, Origin, Place, Presence, Reason, Sample, Sentry,
-    Sign, downtime_of_kind, read_agent_runs, scheduler_reason,
+    Cause, Entry, Fact, Fall, Journal, Level, Link, Millis, Observation, Origin, Place, Presence, Reason, Sample,
+    Sentry, Sign, downtime_of_kind, read_agent_runs, scheduler_reason,
 };
 use core_messages::fencer::{FenceResult, HistoryEntry, State};
 use core_scheduler::Events;
@@ -295,4 +295,43 @@ fn reasons_to_fence_that_arise_in_planning_are_known() {
 
     let unseen = edited(&cib, "</nodes>", "<node id='4' uname='n4'/></nodes>");
     assert_eq!(reason(&unseen, "n4").as_deref(), Some("node is unclean, as it was never seen (startup-fencing)"));
+}
+
+/// Returns the failure of a monitor on n3, and the fall that goes with it.
+fn failed(resource: &str, at: Millis) -> [Entry; 2] {
+    let place = Place { resource: resource.to_owned(), node: "n3".to_owned() };
+    let end = Fact::End { place: place.clone(), task: "monitor".to_owned(), took: 0, failure: Some("gone".to_owned()) };
+    [Entry { at, fact: end }, followed(resource, resource, at)]
+}
+
+/// Returns the fall of a resource on n3 that the failure of `first` has caused.
+fn followed(resource: &str, first: &str, at: Millis) -> Entry {
+    let Fact::Fall(fall) = vanished(at, Some(0)).fact else { unreachable!() };
+    let chain = vec![Link { resource: first.to_owned(), reason: "it failed".to_owned() }];
+    let cause = Cause { origin: Origin::Failure, node: Some("n3".to_owned()), chain, trigger: None };
+    let place = Place { resource: resource.to_owned(), node: "n3".to_owned() };
+    Entry { at, fact: Fact::Fall(Fall { place, cause, is_presumed: false, ..fall }) }
+}
+
+#[test]
+fn an_incident_has_the_consequences_of_its_cause_however_late_and_nothing_else() {
+    let loss = [state(Presence::Lost, 100_000), vanished(100_000, Some(6600))];
+    let later = [fenced(None, 102_000), followed("list", "mail", 150_000), recovered(170_000, false)];
+    let journal = journal_of(loss.into_iter().chain(failed("mail", 100_500)).chain(later));
+
+    let incidents = journal.incidents(200_000);
+    let found: Vec<_> = incidents
+        .iter()
+        .map(|own| (own.id(), own.cause.as_str(), own.downtime(200_000).into_keys().collect(), own.entries.len()))
+        .collect();
+    assert_eq!(found, [(100, "n1 was lost", vec!["db"], 4), (101, "mail: it failed", vec!["list", "mail"], 3)]);
+}
+
+#[test]
+fn the_fencing_after_a_failure_belongs_to_that_failure() {
+    let condemned = Sign::Condemned { target: "n3".to_owned(), reason: "it failed".to_owned() }.noticed_at(100_000);
+    let fencing = Fact::Fencing { node: "n3".to_owned(), failure: None, client: None, execution: None };
+    let journal =
+        journal_of(failed("mail", 100_000).into_iter().chain([condemned, Entry { at: 130_000, fact: fencing }]));
+    assert_eq!(Vec::from_iter(journal.incidents(200_000).into_iter().map(|own| own.time)), vec![100_000..130_000; 1]);
 }

@@ -1,5 +1,5 @@
 use crate::{Setup, edited, input, location, meta, primitive};
-use core_diagnosis::Preview;
+use core_diagnosis::{Preview, with_standby};
 use core_xml::Document;
 
 fn preview(old: &Document, new: &Document) -> Preview {
@@ -79,4 +79,21 @@ fn a_changed_device_that_unfences_restarts_a_resource_once() {
     let cib = setup.running();
     let calls = preview(&cib, &edited(&cib, "n1 n2 n3", "n3 n2 n1")).calls;
     assert_eq!(calls.iter().filter(|call| call.to_string() == "stop db on n1").count(), 1, "{calls:?}");
+}
+
+#[test]
+fn a_standby_is_previewed_without_a_file_and_a_change_of_primary_leads() {
+    let mut setup = Setup::replicated().and(&location("mail-on-n1", "mail", "n1", "100"));
+    setup.resources.insert_str(0, &primitive("mail", ""));
+    let cib = setup.running();
+    let standby = |cib: &Document, node| disruptions(&preview(cib, &with_standby(input(cib), node).expect("a node")));
+
+    let found = standby(&cib, "n1");
+    assert_eq!(found[0], "The primary changes from n1 to n2: db stops on n1: added attribute standby of n1");
+    assert!(found.iter().any(|own| own.starts_with("mail moves from n1")), "{found:?}");
+    assert!(standby(&cib, "n3").iter().all(|own| !own.contains("primary")));
+    assert!(with_standby(input(&cib), "n9").is_none());
+
+    let was_in_standby = edited(&cib, "<nvpair", "<nvpair id='old' name='standby' value='off'/><nvpair");
+    assert!(standby(&was_in_standby, "n1")[0].ends_with("changed attribute standby of n1"));
 }

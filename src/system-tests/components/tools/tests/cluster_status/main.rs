@@ -172,6 +172,22 @@ fn more_idle_connections_than_descriptors_stop_neither_metrics_nor_page() {
 }
 
 #[test]
+fn the_idle_service_keeps_a_few_small_connections_to_corosync() {
+    let Some(host) = pacemaker::host("idle-service", &[COROSYNC, "/usr/bin/curl"], &[]) else { return };
+    let _corosync = pacemaker::corosync(&host, COROSYNC).expect("corosync starts");
+    let _server = Running::start(&host, our_program(), &["--serve", JOURNAL]);
+    until(&host, "curl -s http://127.0.0.1:9664/metrics", "ha_cluster_corosync_quorate 1");
+
+    let kibibytes: usize = shell(&host, "du -sk /dev/shm | cut -f1").stdout.trim().parse().expect("a size");
+    assert!(kibibytes < 2048, "{kibibytes}");
+
+    // Of the connections that end meanwhile, one is that of the first query.
+    let closed = "corosync-cmapctl -m stats -g stats.ipcs.global.closed | cut -d= -f2";
+    let script = format!("before=$({closed}); sleep 5; expr $({closed}) - $before");
+    assert_eq!(shell(&host, &script).stdout.trim(), "1");
+}
+
+#[test]
 fn no_output_has_control_characters_of_the_cluster() {
     let needed = [COROSYNC, MANAGER, "/usr/sbin/cibadmin", "/usr/bin/curl"];
     let Some(host) = pacemaker::host("control-characters", &needed, &[]) else { return };

@@ -21,7 +21,7 @@ const START: &str = "exec chromium --headless --disable-gpu --disable-quic --no-
     --disable-component-update --disable-sync --host-resolver-rules='MAP * ~NOTFOUND, EXCLUDE 127.0.0.1' --no-proxy-server \
     --hide-scrollbars --remote-debugging-pipe \"$@\" about:blank 3<&0 4>&1 </dev/null >/dev/null 2>&1";
 
-/// A browser with one tab.
+/// A browser.
 pub(super) struct Chromium {
     process: Child,
     messages: mpsc::Receiver<Value>,
@@ -44,10 +44,16 @@ impl Chromium {
         thread::spawn(move || output.try_for_each(|message| sender.send(serde_json::from_slice(&message).unwrap())));
 
         let mut browser = Chromium { process, messages, session: None, _profile: profile };
-        let tab = browser.call("Target.createTarget", &json!({ "url": "about:blank" }));
-        let attached = browser.call("Target.attachToTarget", &json!({ "targetId": tab["targetId"], "flatten": true }));
-        browser.session = Some(attached["sessionId"].clone());
+        browser.add_tab();
         browser
+    }
+
+    /// Opens another tab, which gets all further commands.
+    pub(super) fn add_tab(&mut self) {
+        self.session = None;
+        let tab = self.call("Target.createTarget", &json!({ "url": "about:blank" }));
+        let attached = self.call("Target.attachToTarget", &json!({ "targetId": tab["targetId"], "flatten": true }));
+        self.session = Some(attached["sessionId"].clone());
     }
 
     fn call(&mut self, method: &str, parameters: &Value) -> Value {
@@ -86,10 +92,10 @@ impl Chromium {
         serde_json::from_value(self.evaluate(&script)).unwrap()
     }
 
-    /// Loads a page, and waits for its first update if it gets any.
+    /// Loads a page.
     pub(super) fn open(&mut self, url: &str) {
         self.call("Page.navigate", &json!({ "url": url }));
-        self.wait_until("document.readyState == 'complete' && !document.querySelector('#connection:not(.live)')");
+        self.wait_until("document.readyState == 'complete'");
     }
 
     /// Sets the width of the window in pixels, and the colour scheme: `light` or `dark`.

@@ -12,7 +12,7 @@ use core_status::Input;
 use std::collections::BTreeMap;
 
 /// Time by which the clocks of nodes may differ, and by which the CIB may lag behind Corosync.
-const SLACK: Millis = 5000;
+pub(super) const SLACK: Millis = 5000;
 /// Time before a loss in which its cause is looked for, if Corosync's timeouts are not known.
 const DETECTION_DEFAULT: Millis = 70_000;
 /// Time for which a fencing request is expected to be under way at most: the default `stonith-timeout`.
@@ -140,6 +140,17 @@ impl<'a> Absence<'a> {
     #[must_use]
     pub fn reason(&self) -> Reason {
         self.weigh().0
+    }
+
+    /// Returns when the scheduler decided to fence the node, if that is the cause.
+    pub(super) fn condemned_at(&self) -> Option<Millis> {
+        self.weigh().1.filter(|proof| matches!(proof.sign, Sign::Condemned { .. })).map(|proof| proof.at)
+    }
+
+    /// Returns the time of the last thing that is known about it.
+    #[must_use]
+    pub fn last_event_at(&self) -> Millis {
+        self.attempts.last().map_or(self.at, |attempt| attempt.at).max(self.returned_at.unwrap_or(0))
     }
 
     /// Returns since when the whole host has not run, if its own journal tells.
