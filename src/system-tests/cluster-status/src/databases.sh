@@ -36,7 +36,7 @@ postgresql_connect() {
   pg psql -c 'select pg_reload_conf()'
   await_score forever
 }
-postgresql_break_replication() { pg_set "set primary_conninfo = ''"; }
+postgresql_break_replication() { pg_set "set primary_conninfo = 'host=/run/db application_name=n2'"; }
 postgresql_repair_replication() { pg_set 'reset primary_conninfo'; }
 postgresql_break_lag() {
   pg_set "set recovery_min_apply_delay = '1h'"
