@@ -268,6 +268,10 @@ impl Breakage {
             return Err(format!("the cause is `{}`, but the check predicts {loss}", self.cause));
         }
 
+        for host in 0..3 {
+            lab.shell(host, &format!("'{}' --plugin; case $? in 1 | 2) ;; *) exit 1 ;; esac", lab.viewer))?;
+        }
+
         // Only a failure after the loss counts.
         lab.shell(1, "stonith_admin --cleanup --history '*'")?;
         lab.cluster.power_off(0);

@@ -239,6 +239,7 @@ fn a_report_neither_shows_a_value_nor_depends_on_a_secret() {
     };
     assert!(report("ip", "board", "no route to board:623").contains("no route to <ip>:623"));
     assert!(!report("ip", "board", "ipmitool -Phunter2 has failed").contains("hunter2"));
+    assert!(report("password", "one", "ModuleNotFoundError: No module named 'boto3'").contains("needs boto3"));
     assert!(!report("pin", "lrm://", "hunter2 was refused").contains("hunter2"));
     assert_eq!(report("password", "one", "b25l was refused"), report("password", "two", "dHdv was refused"));
 }
