@@ -431,7 +431,9 @@ impl Watcher {
     fn publish_view(&self, report: Option<Report>, checked: Option<Checked>) {
         let old = self.views.borrow().clone();
         let report = report.unwrap_or_else(|| (*old.report).clone());
-        let checked = checked.map(Arc::new).or_else(|| old.checked.clone()).filter(|_| report.problem.is_none());
+        // After a reconnection, the check can end before the next report is due.
+        let is_connected = self.known.borrow().problem.is_none();
+        let checked = checked.map(Arc::new).or_else(|| old.checked.clone()).filter(|_| is_connected);
         self.views.send_replace(Arc::new(View {
             report: Arc::new(report.with_risks(checked.as_ref().and_then(|checked| checked.risks.as_ref()))),
             checked,
