@@ -158,6 +158,10 @@ fn after(status: &Status, events: &Events) -> Status {
     let input = &status.input;
     match inject(status, input.cib.clone(), events, input.now.timestamp()) {
         Ok((mut cib, _)) => {
+            // as the CIB manager does: without it, the scheduler would ignore today's fail counts
+            if cib.attribute(cib.root(), "crm_feature_set").is_none() {
+                cib.set_attribute(cib.root(), "crm_feature_set", &input.release.feature_set().to_string());
+            }
             // as the controller does: `no-quorum-policy=suicide` only holds for a partition that has had quorum
             if status.options.has_quorum {
                 cib.set_attribute(cib.root(), "no-quorum-panic", "1");

@@ -262,8 +262,18 @@ fn of_node(status: &Status, id: NodeIndex) -> Option<Finding> {
         "online" => return None,
         state => state,
     };
-    let severity = if node.is_unclean() { Severity::Critical } else { Severity::Warning };
-    Some(Finding::new(severity, "node", &node.name, format!("{} is {state}", node.name)))
+    let finding = Finding::new(Severity::Warning, "node", &node.name, format!("{} is {state}", node.name));
+    if !node.is_unclean() {
+        return Some(finding);
+    }
+
+    let lost = status.resources.all_primitives().into_iter().filter(|rsc| status[*rsc].running_on.contains(&id));
+    let resources: Vec<String> = lost.map(|rsc| status.resources.printable_id(rsc).to_owned()).collect();
+    let mut text = finding.text.clone();
+    if !resources.is_empty() {
+        text += &format!(", which leaves {} in an unknown state", abridge(&resources));
+    }
+    Some(Finding { severity: Severity::Critical, text, resources, ..finding })
 }
 
 /// Judges an outermost resource and everything inside it.
@@ -309,13 +319,11 @@ fn of_state(status: &Status, rsc: RscId) -> Option<Symptom> {
     let (resource, name) = (&status[rsc], status.resources.printable_id(rsc));
     let nodes: Vec<&str> = resource.running_on.iter().map(|node| status[*node].name.as_str()).collect();
     let place = if nodes.is_empty() { String::new() } else { format!(" on {}", enumerate(&nodes)) };
-    let is_lost = resource.running_on.iter().any(|node| status[*node].is_unclean());
     let is_unmanaged = !resource.is(RscFlags::MANAGED) && !status.options.maintenance_mode;
     let cause = if resource.is(RscFlags::FAILED) { " after a failure" } else { "" };
     [
         (resource.is(RscFlags::BLOCKED), Severity::Critical, "blocked", format!("is blocked{cause}{place}")),
         (resource.is(RscFlags::FAILED), Severity::Critical, "failed", format!("is failed{place}")),
-        (is_lost, Severity::Critical, "unclean", format!("is in an unknown state{place}")),
         (status.is_multiply_active(rsc), Severity::Critical, "multiply-active", format!("is active{place}")),
         (resource.is(RscFlags::ORPHAN), Severity::Warning, "orphan", format!("is not configured, but active{place}")),
         (is_unmanaged, Severity::Warning, "unmanaged", "is not managed".to_owned()),
@@ -331,8 +339,7 @@ fn of_state(status: &Status, rsc: RscId) -> Option<Symptom> {
     .find(|(holds, ..)| *holds)
     .map(|(_, severity, kind, text)| {
         let finding = Finding::new(severity, kind, name, format!("{name} {text}"));
-        // only a lost node is a common cause
-        Symptom { cause: if kind == "unclean" { text } else { finding.text.clone() }, finding, is_secondary: false }
+        Symptom { cause: finding.text.clone(), finding, is_secondary: false }
     })
 }
 

@@ -489,6 +489,13 @@ fn resources_on_one_promoted_clone_share_their_simulations() {
         let outlook = check.outlooks().iter().find(|own| own.fault.subject() == "r7").expect("a fault");
         assert!(outlook.is_survived(), "{outlook:?}");
         let moved: &[&str] = if threshold == "3" { &["db", "r7"] } else { &[] };
-        assert_eq!(Vec::from_iter(outlook.changed.keys()), moved);
+        assert_eq!(outlook.changed.keys().collect::<Vec<_>>(), moved);
     }
+}
+
+#[test]
+fn a_bare_configuration_has_the_outlooks_of_its_running_cluster() {
+    let bare = crate::edited(&Setup::shop().cib(), "crm_feature_set=\"3.16.1\"", "");
+    let [file, running] = [bare, Setup::shop().running()].map(|cib| check_cib(&cib, &Surroundings::default()));
+    assert_eq!(file.outlooks(), running.outlooks());
 }

@@ -117,12 +117,9 @@ fn a_fault_that_corosync_works_round_is_a_warning_with_advice() {
 #[test]
 fn the_resources_of_a_lost_node_share_one_finding() {
     let cib = after(&Setup::shop().running(), &Events { failed: vec!["n1".to_owned()], ..Events::default() });
-    let mut texts = judge(&cib, &[]).1;
-    texts.retain(|text| text.contains("unknown state"));
-    assert!(
-        texts.len() == 1 && texts[0].contains(" on n1. This also affects ") && texts[0].ends_with("web"),
-        "{texts:?}"
-    );
+    let texts = judge(&cib, &[]).1;
+    assert_eq!(texts.len(), 1, "{texts:?}");
+    assert!(texts[0].starts_with("n1 is UNCLEAN") && texts[0].ends_with("db and web in an unknown state"), "{texts:?}");
 }
 
 #[test]
