@@ -14,7 +14,7 @@ on_n2_resources_have_failed() {
     eventually not says 'fail' cluster-status
 
     touch /run/broken-$id /run/sick-$id
-    eventually says INFINITY cluster-status
+    eventually says "fail-count-$id.*INFINITY" cibadmin --query
     settle
     rm /run/broken-$id
     follow 'For the reasons, run: ' 'cluster-status' cluster-status check | grep "$id.* does not run, because"
