@@ -69,7 +69,7 @@ fn a_node_with_another_key_is_a_fault_until_the_keys_agree() {
         for (node, key) in [(0, 7), (1, key)] {
             network.with_node(node, |knet, shell| {
                 knet.use_keys(0, shell).unwrap();
-                knet.set_keys(1, None).unwrap();
+                knet.allow_clear(false, shell);
                 knet.set_keys(1, Some(Keys::new("aes256", "sha256", &[key; 128]).unwrap())).unwrap();
                 knet.use_keys(1, shell).unwrap();
             });

@@ -175,10 +175,12 @@ fn more_idle_connections_than_descriptors_stop_neither_metrics_nor_page() {
 fn the_idle_service_keeps_a_few_small_connections_to_corosync() {
     let Some(host) = pacemaker::host("idle-service", &[COROSYNC, "/usr/bin/curl"], &[]) else { return };
     let _corosync = pacemaker::corosync(&host, COROSYNC).expect("corosync starts");
+    let measure = || shell(&host, "du -sk /dev/shm | cut -f1").stdout.trim().parse::<i64>().expect("a size");
+    let before = measure();
     let _server = Running::start(&host, our_program(), &["--serve", JOURNAL]);
     until(&host, "curl -s http://127.0.0.1:9664/metrics", "ha_cluster_corosync_quorate 1");
 
-    let kibibytes: usize = shell(&host, "du -sk /dev/shm | cut -f1").stdout.trim().parse().expect("a size");
+    let kibibytes = measure() - before;
     assert!(kibibytes < 2048, "{kibibytes}");
 
     // Of the connections that end meanwhile, one is that of the first query.
