@@ -98,10 +98,8 @@ on_n2_files_are_wrong() {
 
   serve
   export CIB_shadow_dir=/var/lib/pacemaker/cib SHELL=/bin/sh
-  follow 'with <code>' 'crm_shadow --create NAME' page /preview
-  says 'no changed element' page /preview/NAME
-  rm $CIB_shadow_dir/shadow.NAME
-  follow 'or <code>' 'crm cib new NAME' page /preview
+  page /preview | sed 's/<[^>]*>//g' > hint
+  follow 'on this node with ' 'crm_shadow --batch --create NAME' cat hint
   says 'no changed element' page /preview/NAME
 
   cp part.xml $CIB_shadow_dir/shadow.NAME
