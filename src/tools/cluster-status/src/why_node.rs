@@ -62,7 +62,7 @@ impl Explanation {
     /// Names the nodes to ask about what this one has missed, after the first paragraph.
     pub(crate) fn refer_to(&mut self, nodes: Vec<String>) {
         if let Some(first) = self.paragraphs.first_mut().filter(|_| !nodes.is_empty()) {
-            *first += &format!(" This node missed it: ask on {}.", nodes.join(" or "));
+            *first += &format!(" For the cause, ask on {}.", nodes.join(" or "));
             self.ask = Some(nodes);
         }
     }

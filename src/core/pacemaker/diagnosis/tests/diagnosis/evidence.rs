@@ -300,7 +300,7 @@ fn reasons_to_fence_that_arise_in_planning_are_known() {
 /// Returns the failure of a monitor on n3, and the fall that goes with it.
 fn failed(resource: &str, at: Millis) -> [Entry; 2] {
     let place = Place { resource: resource.to_owned(), node: "n3".to_owned() };
-    let end = Fact::End { place: place.clone(), task: "monitor".to_owned(), took: 0, failure: Some("gone".to_owned()) };
+    let end = Fact::End { place, task: "monitor".to_owned(), took: 0, failure: Some("gone".to_owned()) };
     [Entry { at, fact: end }, followed(resource, resource, at)]
 }
 
@@ -333,5 +333,7 @@ fn the_fencing_after_a_failure_belongs_to_that_failure() {
     let fencing = Fact::Fencing { node: "n3".to_owned(), failure: None, client: None, execution: None };
     let journal =
         journal_of(failed("mail", 100_000).into_iter().chain([condemned, Entry { at: 130_000, fact: fencing }]));
-    assert_eq!(Vec::from_iter(journal.incidents(200_000).into_iter().map(|own| own.time)), vec![100_000..130_000; 1]);
+    let incidents = journal.incidents(200_000);
+    assert_eq!(incidents.len(), 1);
+    assert_eq!(incidents[0].time, 100_000..130_000);
 }
