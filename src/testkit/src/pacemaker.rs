@@ -198,6 +198,13 @@ impl Running {
         if is_served == Some(true) { Ok(()) } else { Err(io::Error::other(format!("{name} is not served: {reason}"))) }
     }
 
+    /// Continues nsenter after a program on the host has paused the daemon. nsenter stops with its child, but does not go on
+    /// with it, and the host could then never end.
+    pub(crate) fn resume(&self) {
+        let nsenter = nix::unistd::Pid::from_raw(self.0.id().cast_signed());
+        let _ignored = nix::sys::signal::kill(nsenter, nix::sys::signal::Signal::SIGCONT); // it may have ended
+    }
+
     /// Returns whether the daemon runs.
     #[must_use]
     pub fn is_running(&mut self) -> bool {

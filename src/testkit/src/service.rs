@@ -85,11 +85,14 @@ impl Service {
         }
     }
 
-    /// Returns whether all daemons run.
+    /// Returns whether all daemons run. Call it after each program, which may have paused one.
     pub fn alive(&mut self) -> bool {
         match self {
             Service::Corosync(daemon) => daemon.alive(),
-            Service::Pacemaker(_, daemons) => daemons.iter_mut().all(Running::is_running),
+            Service::Pacemaker(_, daemons) => {
+                daemons.iter().for_each(Running::resume);
+                daemons.iter_mut().all(Running::is_running)
+            }
         }
     }
 }
