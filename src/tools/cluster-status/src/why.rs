@@ -6,21 +6,20 @@ use crate::{
     journal::{self, StoredJournal},
     questions::Progress,
     text::{at_time, clock, count, seconds},
-    why_node::find_witnesses,
 };
 use core_diagnosis::{
     Answer, Awaited, Inquiry, Trigger,
-    journal::{Account, Fact, Millis, Origin, Present, Sign, describe_fence_failure},
+    journal::{Account, Fact, Journal, Millis, Origin, Present, Sign, describe_fence_failure},
     shell_word,
 };
 use core_messages::fencer::{HistoryEntry, State};
 use core_scheduler::{Happening, Tense};
-use core_status::Input;
+use core_status::{Input, Status};
 use core_types::paths;
 use std::{
     cmp::Reverse,
     fs,
-    ops::Deref,
+    ops::{Deref, Range},
     path::{Path, PathBuf},
 };
 
@@ -330,4 +329,13 @@ impl Why {
         }
         paragraphs
     }
+}
+
+/// Returns the other online members, apart from those that have reported an outage of their own within a period.
+pub(crate) fn find_witnesses(journal: &Journal, period: &Range<Millis>, live: Option<(&Input, &str)>) -> Vec<String> {
+    let Some((input, local)) = live else { return Vec::new() };
+    let status = Status::read(input.clone());
+    let members = status.nodes.ids().filter(|node| status[*node].online && !status.is_guest_or_remote(*node));
+    let names = members.map(|node| status[node].name.clone());
+    names.filter(|name| !name.eq_ignore_ascii_case(local) && journal.was_watching(name, period)).collect()
 }

@@ -7,7 +7,7 @@ use crate::{
     fence_log::FenceLog,
     journal::{self, StoredJournal},
     text::{at_time, clock, seconds},
-    why::{Explanation, Why, saved_inputs},
+    why::{Explanation, Why, find_witnesses, saved_inputs},
 };
 use core_diagnosis::journal::{
     Absence, Fact, Journal, Millis, Presence, Reason, Sign, read_agent_runs, scheduler_reason,
@@ -47,15 +47,6 @@ fn to_json(absence: &Absence<'_>) -> Value {
         "attempts": attempts.collect::<Vec<_>>(),
         "evidence": evidence.collect::<Vec<_>>(),
     })
-}
-
-/// Returns the other online members, apart from those that have reported an outage of their own within a period.
-pub(crate) fn find_witnesses(journal: &Journal, period: &Range<Millis>, live: Option<(&Input, &str)>) -> Vec<String> {
-    let Some((input, local)) = live else { return Vec::new() };
-    let status = Status::read(input.clone());
-    let members = status.nodes.ids().filter(|node| status[*node].online && !status.is_guest_or_remote(*node));
-    let names = members.map(|node| status[node].name.clone());
-    names.filter(|name| !name.eq_ignore_ascii_case(local) && journal.was_watching(name, period)).collect()
 }
 
 impl Explanation {

@@ -1,12 +1,12 @@
 //! What the parts decide. The controller carries it out, or passes it to the part that it concerns.
 
 use crate::{
+    cause::AttributeChange,
     cib::Call,
     graph::{FencingOrder, Maintenance},
     interface::Action,
     message::Message,
     operation::Operation,
-    plan::AttributeChange,
     remote_nodes::RemoteState,
     report::Report,
     state::State,

@@ -20,6 +20,7 @@
 #![forbid(unsafe_code)]
 
 mod attributes;
+mod cause;
 mod cib;
 mod context;
 mod controller;

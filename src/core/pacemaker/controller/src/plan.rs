@@ -5,6 +5,7 @@
 
 use crate::{
     attributes::Awaited,
+    cause::AttributeChange,
     cib::{Call, Calls, query},
     context::Context,
     decision::Decision,
@@ -19,7 +20,7 @@ use crate::{
     stop,
     term::Term,
     timers::Timer,
-    transition::{Cause, Run},
+    transition::Run,
 };
 use core_messages::{cib::CallOptions, exit, scheduler};
 use core_status::{Doubt, ReadAttributes, set_cluster_option};
@@ -37,13 +38,6 @@ const SCHEDULER_LOSS_TIMEOUT: Duration = Duration::from_secs(10);
 const CORRECTIONS_MAX: u8 = 3;
 /// Time for which changed attributes may make the DC discard one plan after the other.
 const DISCARD_TIME: Duration = Duration::from_secs(1);
-
-/// A transient attribute that was set.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct AttributeChange {
-    pub(crate) name: String,
-    pub(crate) cause: Cause,
-}
 
 /// A graph that the DC is to run.
 #[derive(Debug)]

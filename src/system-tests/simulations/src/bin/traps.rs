@@ -123,8 +123,8 @@ const ADMINISTRATION_TRAPS: [Trap; 5] = [
     Trap {
         name: "the second refresh in a second starts no transition",
         file: "controller/src/diff.rs",
-        place: "«found.push(finding_for_deletion(path))»",
-        wrong: "if !path.contains(\"/lrm_resource[\") || path.contains(\"_op[\") { found.push(finding_for_deletion(path)) }",
+        place: "        «finding_for_deletion(path)»\n",
+        wrong: "if !path.contains(\"/lrm_resource[\") || path.contains(\"_op[\") { finding_for_deletion(path) } else { return Vec::new() }",
     },
     Trap {
         name: "the former id of a rebuilt node stays in the CIB",

@@ -1,14 +1,14 @@
 //! Results of operations, and other events that a transition expects or not (`controld_te_events.c`, 2.1.5).
 
-use super::{cause::Cause, run::Run};
+use super::run::Run;
 use crate::{
+    cause::{AttributeChange, Cause},
     context::{Context, INCREMENT},
     decision::{Decision, JoinDecision, Next},
     diff::{ATTRIBUTES, Finding, Found},
     history::{HistoryEntry, Origin},
     in_flight::InFlight,
     peers::Progress,
-    plan::AttributeChange,
     state::State,
     timers::Timer,
 };

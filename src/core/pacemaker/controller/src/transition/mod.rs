@@ -1,10 +1,8 @@
 //! The transition that the DC runs: a graph of actions on all nodes (`controld_te_*.c`, 2.1.5).
 
 mod actions;
-mod cause;
 mod events;
 mod order;
 mod run;
 
-pub(crate) use cause::Cause;
 pub(crate) use run::{Loss, Run};

@@ -1,7 +1,8 @@
 //! The progress of a transition, and what follows it.
 
-use super::{cause::Cause, order::Order};
+use super::order::Order;
 use crate::{
+    cause::Cause,
     context::Context,
     decision::{Decision, JoinDecision, Next},
     graph::{Graph, Step},

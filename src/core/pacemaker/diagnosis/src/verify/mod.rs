@@ -4,6 +4,7 @@
 //! tools that print a state. Resources that are disabled or unmanaged are left alone, because somebody may be working on them.
 //! Many validations write files or set attributes, so they only run in a sandbox. Tests for single resources run outside it.
 
+mod agent;
 mod devices;
 mod files;
 mod memory;

@@ -2,7 +2,7 @@
 //!
 //! A test answers like a Nagios plugin. It must reach the service, so it runs as root outside the sandbox.
 
-use super::{NoReply, Query, Site, messages::without_reply, resources::agent_query, warning};
+use super::{NoReply, Query, Site, agent::agent_query, messages::without_reply, warning};
 use crate::{
     NodeReport,
     readiness::{

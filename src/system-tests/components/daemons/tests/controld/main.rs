@@ -57,5 +57,5 @@ fn a_remote_node_without_a_handshake_causes_a_timeout_and_not_a_wrong_key() {
     let node = Node::start_on(host, "pacemaker-controld");
     let (entry, log) = (shell(&node.host, SILENT_REMOTE).stdout, node.log());
     assert!(entry.contains("rc-code=\"1\"") && entry.contains("op-status=\"2\""), "{entry}\n{log}");
-    assert!(log.matches(": no answer").count() > 1, "{log}");
+    assert!(log.contains("Timed Out after 15s (no answer"), "{log}");
 }

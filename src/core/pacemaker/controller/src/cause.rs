@@ -4,13 +4,20 @@ use crate::{cib::NODE_STATE, diff::changed_element, peers::Peers};
 use core_xml::{Document, Element, Version};
 use std::iter::successors;
 
+/// A transient attribute that was set.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct AttributeChange {
+    pub(crate) name: String,
+    pub(crate) cause: Cause,
+}
+
 /// What has caused an abort.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Cause {
     /// The words that follow "aborted by".
-    pub(super) subject: String,
+    pub(crate) subject: String,
     /// Fields for the detail log: the CIB's version, and the element's path or the result's key.
-    pub(super) details: String,
+    pub(crate) details: String,
 }
 
 impl Cause {
