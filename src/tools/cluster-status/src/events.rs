@@ -1,14 +1,20 @@
 //! Events of the cluster. Each is one line of JSON.
 
 use core_agents::ocf;
-use core_diagnosis::journal;
+use core_diagnosis::journal::{self, Entry, Incident, Journal, Millis};
 use core_messages::fencer::Details;
 use core_xml::{Document, Version};
 use serde_json::{Map, Value, json};
-use std::time::{Duration, Instant};
+use std::{
+    collections::BTreeMap,
+    time::{Duration, Instant},
+};
 
-/// Time without events after which the next one belongs to another incident.
+/// Time without events after which one that has no known cause gets a new id.
 const INCIDENT_GAP: Duration = Duration::from_secs(10);
+/// Number of facts from which they are forgotten after the next pause. Each new fact is traced through all of them.
+const FACTS_MAX: usize = 2000;
+const PAUSE: Millis = 60_000;
 
 /// An event: its kind and what is known about it.
 pub(crate) type Event = Map<String, Value>;
@@ -24,18 +30,46 @@ fn new_event(kind: &str, details: Value) -> Event {
 
 /// The id that all events of an incident, such as a failover, share. It is the version of the CIB with the first of
 /// these events. All nodes see the same versions, and therefore use the same id.
+///
+/// The journal says which incident an event belongs to. Events without a cause, such as attributes, join their neighbours.
 #[derive(Debug, Default)]
-pub(crate) struct Incidents(Option<(String, Instant)>);
+pub(crate) struct Incidents {
+    facts: Journal,
+    /// The ids by the journal's numbers, which differ between nodes.
+    ids: BTreeMap<i64, String>,
+    /// The number of the incident to which the latest facts belong.
+    traced: Option<i64>,
+    /// The id and the time of the last event.
+    last: Option<(String, Instant)>,
+}
 
 impl Incidents {
-    /// Returns the current incident's id, and extends the incident. After [`INCIDENT_GAP`] without a call, `version`
-    /// becomes the id of a new one.
+    /// Takes the facts that come with the next events.
+    pub(crate) fn follow(&mut self, facts: &[Entry]) {
+        self.traced = None;
+        let Some(first) = facts.first() else { return };
+        let known = self.facts.entries();
+        if known.len() > FACTS_MAX && known.last().is_some_and(|last| first.at - last.at > PAUSE) {
+            self.facts = Journal::default();
+            self.ids.clear();
+        }
+        facts.iter().for_each(|entry| self.facts.add(entry.clone()));
+
+        let is_new = |entry: &&Entry| entry.at == first.at && facts.contains(entry);
+        self.traced =
+            self.facts.incidents(0).iter().rfind(|own| own.entries.last().is_some_and(is_new)).map(Incident::id);
+    }
+
+    /// Returns the id of the next event. If that begins an incident, it is `version`.
     pub(crate) fn id(&mut self, version: &str, now: Instant) -> String {
-        let id = match self.0.take() {
-            Some((id, last)) if now < last + INCIDENT_GAP => id,
-            _ => version.to_owned(),
-        };
-        self.0 = Some((id.clone(), now));
+        let recent = self.last.take().filter(|(_, at)| now < *at + INCIDENT_GAP).map(|(id, _)| id);
+        // The id of another incident is taken.
+        let free = recent.filter(|id| self.traced.is_none() || self.ids.values().all(|taken| taken != id));
+        let mut id = free.unwrap_or_else(|| version.to_owned());
+        if let Some(number) = self.traced {
+            id = self.ids.entry(number).or_insert(id).clone();
+        }
+        self.last = Some((id.clone(), now));
         id
     }
 }
@@ -77,7 +111,7 @@ pub(crate) fn cib_event(event: &journal::Event) -> Event {
 /// Returns the event that a node was fenced, or could not be.
 pub(crate) fn fencing_event(details: &Details) -> Event {
     let is_success = details.result.is_success();
-    let reason = core_diagnosis::journal::describe_fence_failure(&details.result);
+    let reason = journal::describe_fence_failure(&details.result);
     new_event(
         "fencing",
         json!({
@@ -93,8 +127,7 @@ pub(crate) fn fencing_event(details: &Details) -> Event {
 
 /// Returns the version of a CIB as text.
 pub(crate) fn version(cib: &Document) -> String {
-    let Version { admin_epoch, epoch, num_updates } = Version::of(cib, cib.root(), Version::default());
-    format!("{admin_epoch}.{epoch}.{num_updates}")
+    Version::of(cib, cib.root(), Version::default()).to_string()
 }
 
 /// Returns an event as a sentence.
@@ -230,11 +263,27 @@ mod tests {
     }
 
     #[test]
-    fn events_of_an_incident_share_an_id() {
+    fn events_without_a_cause_join_their_neighbours() {
         let (mut incidents, begin) = (Incidents::default(), Instant::now());
         assert_eq!(incidents.id("0.1.5", begin), "0.1.5");
         assert_eq!(incidents.id("0.1.9", begin + Duration::from_secs(9)), "0.1.5");
         assert_eq!(incidents.id("0.2.0", begin + Duration::from_secs(18)), "0.1.5");
         assert_eq!(incidents.id("0.2.1", begin + Duration::from_secs(29)), "0.2.1");
+    }
+
+    #[test]
+    fn events_with_the_same_cause_share_an_id() {
+        let (mut incidents, begin) = (Incidents::default(), Instant::now());
+        let mut id = |seconds: u32, fact: &str| {
+            let fact = serde_json::from_str(fact).expect("a fact");
+            incidents.follow(&[Entry { at: Millis::from(seconds) * 1000, fact }]);
+            incidents.id(&seconds.to_string(), begin + Duration::from_secs(seconds.into()))
+        };
+        let failure = r#"{"end":{"place":{"resource":"db","node":"n2"},"task":"monitor","took":0,"failure":"x"}}"#;
+
+        assert_eq!(id(99, r#"{"dc":null}"#), "99");
+        assert_eq!(id(100, r#"{"node":{"node":"n1","state":"lost"}}"#), "99");
+        assert_eq!(id(102, failure), "102");
+        assert_eq!(id(130, r#"{"fencing":{"node":"n1"}}"#), "99");
     }
 }

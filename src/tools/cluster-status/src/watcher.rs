@@ -234,8 +234,11 @@ impl Watcher {
         let read = |cib: &Document| input_of(self.upgrader.upgrade(cib.clone()), sys_cib::now());
         let (mut recorder, now) = (self.recorder.borrow_mut(), journal::now());
         let result = pass(&mut recorder, Moment { now, detection, read: &read });
+        let entries = recorder.take_entries();
+        self.known.borrow_mut().incidents.follow(&entries);
+
         let mut stored = self.journal.lock();
-        stored.add(recorder.take_entries());
+        stored.add(entries);
         if recorder.sees_cluster() {
             stored.last_seen = Some(now);
         }
