@@ -70,7 +70,7 @@ async fn read_cluster(upgrader: &Upgrader, file: Option<&Path>) -> Result<(Input
 
     let mut found = Surroundings::default();
     if is_running_here {
-        found = surroundings::with_evidence(surroundings::of_host(corosync.as_ref(), &Default::default()).await).await;
+        found = surroundings::of_cluster(corosync.as_ref(), &Default::default()).await;
     }
     found.accepted = surroundings::read_accepted()?;
     surroundings::add_agents(&mut found, &input.cib).await;
@@ -90,7 +90,7 @@ async fn ask_node(
     let (cib, corosync, fencing) = tokio::join!(cibs::query(), corosync::read(), fencer::read_history());
     let name = corosync::local_name(corosync.as_ref());
     let live = cib.ok().map(|cib| (input_of(upgrader.upgrade(cib), sys_cib::now()), name.as_str()));
-    Why { fencing, corosync, ..why }.answer(|| Some(stored), live, progress)
+    Why { fencing: fencing.unwrap_or_default(), corosync, ..why }.answer(|| Some(stored), live, progress)
 }
 
 /// Answers a question. Returns the text and the exit status.

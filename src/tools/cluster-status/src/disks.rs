@@ -47,13 +47,8 @@ pub(crate) struct Answer<T> {
     pub(crate) took: Duration,
 }
 
-/// A device of sbd.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Device {
-    pub(crate) path: String,
-    /// The timeouts `watchdog` and `msgwait` in seconds. A device that cannot be read has none.
-    pub(crate) timeouts: Option<[u32; 2]>,
-}
+/// A device of sbd: its path, and the timeouts `watchdog` and `msgwait` in seconds if it can be read.
+pub(crate) type Device = (String, Option<[u32; 2]>);
 
 /// The state of DRBD.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -118,9 +113,8 @@ pub(crate) async fn serve_sbd() -> io::Result<()> {
     loop {
         let mut client = listener.accept().await?.0.into_std()?;
         let Some(devices) = reader.read_sbd().await.and_then(|answer| answer.found) else { continue };
-        let pairs: Vec<_> = devices.into_iter().map(|device| (device.path, device.timeouts)).collect();
         // The answer fits into the socket's buffer.
-        let _ignored = client.write_all(&serde_json::to_vec(&pairs)?); // it may be gone
+        let _ignored = client.write_all(&serde_json::to_vec(&devices)?); // it may be gone
     }
 }
 
@@ -128,8 +122,7 @@ pub(crate) async fn serve_sbd() -> io::Result<()> {
 fn ask_for_sbd() -> Option<Vec<Device>> {
     let server = UnixStream::connect(SBD_SOCKET).ok()?;
     server.set_read_timeout(Some(SBD_TIMEOUT)).ok()?;
-    let pairs: Vec<_> = serde_json::from_reader(io::BufReader::new(server)).ok()?;
-    Some(pairs.into_iter().map(|(path, timeouts)| Device { path, timeouts }).collect())
+    serde_json::from_reader(io::BufReader::new(server)).ok()
 }
 
 impl Reader {
@@ -146,7 +139,7 @@ impl Reader {
             }
             // `sbd dump` would need the right to write
             let header = self.run_tool("dd", &[&format!("if={path}"), "iflag=direct", "bs=4096", "count=1"]).await;
-            devices.push(Device { path, timeouts: header.as_deref().and_then(timeouts_in) });
+            devices.push((path, header.as_deref().and_then(timeouts_in)));
         }
         Some(Answer { found: Some(devices), took: begin.elapsed() })
     }

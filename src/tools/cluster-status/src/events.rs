@@ -1,7 +1,7 @@
 //! Events of the cluster. Each is one line of JSON.
 
 use core_agents::ocf;
-use core_diagnosis::journal::{self, Entry, Incident, Journal, Millis};
+use core_diagnosis::journal::{self, Entry, Journal, Millis};
 use core_messages::fencer::Details;
 use core_xml::{Document, Version};
 use serde_json::{Map, Value, json};
@@ -57,7 +57,7 @@ impl Incidents {
 
         let is_new = |entry: &&Entry| entry.at == first.at && facts.contains(entry);
         self.traced =
-            self.facts.incidents(0).iter().rfind(|own| own.entries.last().is_some_and(is_new)).map(Incident::id);
+            self.facts.incidents(0).iter().rfind(|own| own.entries.last().is_some_and(is_new)).map(|own| own.id);
     }
 
     /// Returns the id of the next event. If that begins an incident, it is `version`.

@@ -1,26 +1,17 @@
 //! The connection to this node's fencer.
 
-use crate::cibs::{BUFFER, NAME};
+use crate::cibs::{ANSWER_TIMEOUT, BUFFER, NAME};
 use core_messages::fencer::{self, Call, Details, Event, HistoryEntry, Notification, Options, Request};
-use std::time::Duration;
 use sys_pacemaker_daemon::FencerClient;
 use tokio::{sync::Notify, time::timeout};
 
 /// The number of the message that asks for the history. Lower ones are for the registration and the subscriptions.
 const HISTORY_CALL: i32 = 10;
 
-/// Time limit of [`read_history`].
-const HISTORY_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// Returns the history, the newest first. It is empty if the fencer does not answer soon.
-pub(crate) async fn read_history() -> Vec<HistoryEntry> {
-    read_history_within(HISTORY_TIMEOUT).await.unwrap_or_default()
-}
-
 /// Returns the history, the newest first. `None` if the fencer does not answer in time.
-pub(crate) async fn read_history_within(time: Duration) -> Option<Vec<HistoryEntry>> {
+pub(crate) async fn read_history() -> Option<Vec<HistoryEntry>> {
     let history = async { query_history(&FencerClient::connect(NAME, BUFFER, &[]).await?).await };
-    timeout(time, history).await.ok().flatten()
+    timeout(ANSWER_TIMEOUT, history).await.ok().flatten()
 }
 
 /// Returns the history, the newest first. Fencing that has not ended counts as the newest.

@@ -34,7 +34,7 @@ impl<'a> Listing<'a> {
         let now = journal::now();
         let remarks = stored.remarks(now);
         let now = stored.last_seen.filter(|_| !stored.covers(now)).unwrap_or(now);
-        let events = stored.journal.entries().iter().filter(|entry| !entry.fact.is_background());
+        let events = stored.journal.entries().iter().filter(|entry| !matches!(entry.fact, Fact::Observation(_)));
         let gaps = events.enumerate().filter_map(|(index, entry)| match entry.fact {
             _ if index == 0 => Some((None, entry.at)),
             Fact::Gap(since) => Some((since, entry.at)),
@@ -45,7 +45,7 @@ impl<'a> Listing<'a> {
 
     /// Returns the incident with an id.
     pub(crate) fn find(&self, id: i64) -> Result<&Incident<'a>, String> {
-        let found = self.incidents.iter().find(|incident| incident.id() == id);
+        let found = self.incidents.iter().find(|incident| incident.id == id);
         found.ok_or_else(|| format!("The journal of this node has no incident {id}. Each node has ids of its own"))
     }
 
@@ -91,7 +91,7 @@ impl<'a> Listing<'a> {
     pub(crate) fn lines(&self) -> Vec<String> {
         let rows = self.rows().into_iter().map(|(time, row)| match row {
             Row::Incident(own) => {
-                format!("{time}  {}  {}. Downtime: {}.", own.id(), own.cause, self.describe_downtime(own))
+                format!("{time}  {}  {}. Downtime: {}.", own.id, own.cause, self.describe_downtime(own))
             }
             Row::Gap(text) => format!("{time}  ({text})"),
         });

@@ -175,7 +175,7 @@ pub(crate) fn verify(verified: &Verified) -> Value {
 pub(crate) fn check(checked: &Checked) -> Value {
     json!({
         "verdict": checked.severity().name(),
-        "survives_node_loss": checked.survives_any_loss,
+        "survives_node_loss": checked.survives_any_loss(),
         "certainty": checked.certainty.map(core_diagnosis::Certainty::name),
         "summary": checked.headline(),
         "readiness": readiness_json(&checked.readiness),
@@ -272,7 +272,7 @@ fn incident(incident: &Incident<'_>, now: Millis) -> Value {
     let downtime =
         incident.downtime(now).into_iter().map(|(resource, time)| (resource.to_owned(), seconds(time).into()));
     json!({
-        "id": incident.id(),
+        "id": incident.id,
         "begin": seconds(incident.time.start),
         "end": seconds(incident.time.end),
         "cause": incident.cause,

@@ -11,8 +11,7 @@ use crate::{
 use core_diagnosis::journal::{Journal, Millis, Sign, downtime_of_kind};
 use core_values::INFINITY;
 use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
-use serde_json::Value;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::{collections::BTreeMap, time::Duration};
 
 /// Collects metrics for one answer.
@@ -102,7 +101,7 @@ pub(crate) fn metrics(
 
 /// Adds the result of a check, and the readiness of each node.
 fn add_check(collector: &Collector, checked: &Checked) {
-    let Some(survives) = checked.survives_any_loss else { return };
+    let Some(survives) = checked.survives_any_loss() else { return };
     let help = "Whether all services come back after the loss of any one node";
     collector.add_one("survives_node_loss", help, flag_value(survives));
 
@@ -339,14 +338,14 @@ fn add_corosync(collector: &Collector, report: &Report) {
 
 /// Adds the health and timeouts of sbd's devices. A device whose timeouts cannot be read is unhealthy.
 fn add_sbd(collector: &Collector, devices: &[Device]) {
-    let states = devices.iter().map(|device| {
-        let state = if device.timeouts.is_some() { "healthy" } else { "unhealthy" };
-        ([device.path.clone(), state.to_owned()], 1.0)
+    let states = devices.iter().map(|(path, timeouts)| {
+        let state = if timeouts.is_some() { "healthy" } else { "unhealthy" };
+        ([path.clone(), state.to_owned()], 1.0)
     });
     collector.add("sbd_devices", "SBD devices; one line per device", ["device", "status"], states);
-    let timeouts = devices.iter().flat_map(|device| {
-        let named = device.timeouts.into_iter().flat_map(|timeouts| ["watchdog", "msgwait"].into_iter().zip(timeouts));
-        named.map(|(kind, seconds)| ([device.path.clone(), kind.to_owned()], f64::from(seconds)))
+    let timeouts = devices.iter().flat_map(|(path, timeouts)| {
+        let named = timeouts.iter().copied().flat_map(|timeouts| ["watchdog", "msgwait"].into_iter().zip(timeouts));
+        named.map(|(kind, seconds)| ([path.clone(), kind.to_owned()], f64::from(seconds)))
     });
     collector.add("sbd_timeouts", "SBD timeouts for each device and type", ["device", "type"], timeouts);
 }
@@ -455,7 +454,7 @@ mod tests {
 
     #[test]
     fn disks_have_the_names_and_labels_of_the_exporter() {
-        let device = |path: &str, timeouts| Device { path: path.to_owned(), timeouts };
+        let device = |path: &str, timeouts| (path.to_owned(), timeouts);
         let resource = serde_json::json!({
             "name": "data", "role": "Secondary",
             "devices": [{ "volume": 0, "disk-state": "UpToDate", "quorum": true, "written": 12, "al-writes": 3 }],

@@ -25,11 +25,9 @@ pub(crate) type Progress<'a> = &'a mut dyn FnMut(&str, usize, usize);
 pub(crate) struct Checked {
     pub(crate) findings: Vec<Finding>,
     pub(crate) outlooks: Vec<Outlook>,
-    pub(crate) survives_any_loss: Option<bool>,
     pub(crate) certainty: Option<Certainty>,
     pub(crate) readiness: Arc<Readiness>,
     pub(crate) risks: Option<Risks>,
-    headline: String,
     /// The number of faults that are still to be simulated.
     pub(crate) left: usize,
 }
@@ -37,19 +35,18 @@ pub(crate) struct Checked {
 impl Checked {
     pub(crate) fn of(check: &Check) -> Checked {
         let (done, all) = check.progress();
-        let (findings, outlooks) = (check.findings(), check.outlooks().to_vec());
-        let mut checked = Checked {
-            findings,
-            outlooks,
-            survives_any_loss: check.survives_any_loss(),
+        Checked {
+            findings: check.findings(),
+            outlooks: check.outlooks().to_vec(),
             certainty: check.certainty(),
             readiness: check.readiness(),
             risks: check.risks(),
-            headline: String::new(),
             left: all - done,
-        };
-        checked.headline = checked.summarize();
-        checked
+        }
+    }
+
+    pub(crate) fn survives_any_loss(&self) -> Option<bool> {
+        self.certainty.map(|certainty| certainty != Certainty::Broken)
     }
 
     /// Returns what follows the loss of each node.
@@ -62,11 +59,7 @@ impl Checked {
     }
 
     /// Returns the result in a sentence.
-    pub(crate) fn headline(&self) -> &str {
-        &self.headline
-    }
-
-    fn summarize(&self) -> String {
+    pub(crate) fn headline(&self) -> String {
         let fatal: Vec<&str> = self.losses().filter(|loss| !loss.is_survived()).map(|loss| loss.fault.node()).collect();
         let found = |severity| self.findings.iter().filter(|finding| finding.severity == severity).count();
         let verdict = match self.certainty {
@@ -89,37 +82,28 @@ impl Checked {
 
 /// Returns what follows a fault, such as `n1 is fenced; web runs on n2`.
 pub(crate) fn describe_outlook(outlook: &Outlook) -> String {
-    let is_down = |name: &String| outlook.down.iter().any(|down| down.resources.contains(name));
-    let mut places: Vec<(String, Vec<&str>)> = Vec::new();
-    for (name, instances) in outlook.changed.iter().filter(|(name, _)| !is_down(name)) {
+    let down: Vec<String> = outlook.down.iter().flat_map(|down| down.resources.clone()).collect();
+    let mut places: Vec<(String, Vec<String>)> = Vec::new();
+    for (name, instances) in outlook.changed.iter().filter(|(name, _)| !down.contains(name)) {
         let nodes =
             instances.iter().map(|own| format!("{}{}", own.node, if own.is_promoted { " (promoted)" } else { "" }));
         let place = enumerate(&nodes.collect::<Vec<_>>());
         match places.iter_mut().find(|(known, _)| *known == place) {
-            Some((_, names)) => names.push(name),
-            None => places.push((place, vec![name])),
+            Some((_, names)) => names.push(name.clone()),
+            None => places.push((place, vec![name.clone()])),
         }
     }
-    let clause = |names: Vec<&str>, one: &str, many: &str| {
-        (!names.is_empty()).then(|| format!("{} {}", enumerate(&names), if names.len() == 1 { one } else { many }))
+    let clause = |names: &[String], one: &str, many: &str| {
+        (!names.is_empty()).then(|| format!("{} {}", enumerate(names), if names.len() == 1 { one } else { many }))
     };
-    fn names(all: &[String]) -> Vec<&str> {
-        all.iter().map(String::as_str).collect()
-    }
     let mut clauses: Vec<String> = (!outlook.has_quorum).then(|| "the quorum is lost".to_owned()).into_iter().collect();
-    clauses.extend(clause(names(&outlook.fenced), "is fenced", "are fenced"));
-    clauses.extend(clause(names(&outlook.unfenced), "is never fenced", "are never fenced"));
-    clauses.extend(clause(
-        outlook.down.iter().flat_map(|down| names(&down.resources)).collect(),
-        "stays down",
-        "stay down",
-    ));
-    clauses.extend(clause(names(&outlook.restarted), "restarts", "restart"));
-    clauses.extend(
-        places
-            .into_iter()
-            .filter_map(|(place, names)| clause(names, &format!("runs on {place}"), &format!("run on {place}"))),
-    );
+    clauses.extend(clause(&outlook.fenced, "is fenced", "are fenced"));
+    clauses.extend(clause(&outlook.unfenced, "is never fenced", "are never fenced"));
+    clauses.extend(clause(&down, "stays down", "stay down"));
+    clauses.extend(clause(&outlook.restarted, "restarts", "restart"));
+    for (place, names) in places {
+        clauses.extend(clause(&names, &format!("runs on {place}"), &format!("run on {place}")));
+    }
     if clauses.is_empty() { "nothing changes".to_owned() } else { clauses.join("; ") }
 }
 

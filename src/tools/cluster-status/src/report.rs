@@ -1,6 +1,6 @@
 //! What users see of a cluster at one time, as plain data. Parameters of resources are left out, because they can be secret.
 
-use crate::{cibs::input_of, corosync::Corosync};
+use crate::{cibs::input_of, corosync::Corosync, events};
 use core_agents::ocf;
 use core_diagnosis::{Reach, Risks, Verdict, journal::Observation};
 use core_messages::fencer::HistoryEntry;
@@ -8,7 +8,7 @@ use core_scheduler::{Settings, Tense, schedule, with_ticket_losses};
 use core_status::{Input, Markup, Outline, Show, Status, Task, is_probe, without_instance};
 use core_types::leading_integer;
 use core_values::{DateTime, parse_score};
-use core_xml::{Document, Element, Form, Limits, Version};
+use core_xml::{Document, Element, Form, Limits};
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -171,7 +171,7 @@ impl Report {
     ) -> Report {
         let cib_size = cib.text(cib.root(), Form::Compact).len();
         let status = Status::read(input_of(cib, now));
-        let input = status.input.clone();
+        let input = &status.input;
         let cib = &input.cib;
         let mut markup = Markup::new();
         markup.begin("status");
@@ -179,7 +179,6 @@ impl Report {
         let shown = Document::parse(&markup.into_text(), Limits::default());
         let shown = shown.unwrap_or_else(|_| Document::new("status")); // written above, and no longer than a CIB may be
         let field = |name| cib.attribute(cib.root(), name);
-        let version = Version::of(cib, cib.root(), Version::default());
         let operations = cib.walk(cib.root()).nodes().filter_map(|node| cib.attribute(node, "last-rc-change"));
         let running = status.resources.ids().filter_map(|rsc| {
             let (task, node) = status[rsc].pending.as_ref()?;
@@ -208,7 +207,7 @@ impl Report {
             has_quorum: status.options.has_quorum,
             is_fencing_enabled: status.options.fencing_enabled,
             is_in_maintenance: status.options.maintenance_mode,
-            version: format!("{}.{}.{}", version.admin_epoch, version.epoch, version.num_updates),
+            version: events::version(cib),
             cib_size,
             configured_at: field("cib-last-written").and_then(|text| parse_time(text, &now)),
             last_result_at: operations.filter_map(leading_integer).map(|(time, _)| time).max(),
@@ -217,7 +216,7 @@ impl Report {
             running,
             failures: read_failures(&status),
             fail_counts: read_fail_counts(&status),
-            locations: read_locations(cib),
+            locations: read_locations(input),
             fencing,
             corosync,
             took: Duration::ZERO,
@@ -406,10 +405,9 @@ fn read_fail_counts(status: &Status) -> Vec<FailCount> {
 
 /// Returns all `rsc_location` constraints. Rules and sets are not evaluated: missing attributes are empty, and a
 /// missing score is 0.
-fn read_locations(cib: &Document) -> Vec<Location> {
-    let configuration = cib.child(cib.root(), Some("configuration"));
-    let constraints = configuration.and_then(|configuration| cib.child(configuration, Some("constraints")));
-    let elements = constraints.into_iter().flat_map(|constraints| cib.elements(constraints));
+fn read_locations(input: &Input) -> Vec<Location> {
+    let cib = &input.cib;
+    let elements = input.section("constraints").into_iter().flat_map(|constraints| cib.elements(constraints));
     let read = |element: Element| Location {
         id: attribute_text(cib, element, "id"),
         node: attribute_text(cib, element, "node"),

@@ -1,7 +1,6 @@
 //! Collects what a check needs from this host: sbd's settings, the metadata of agents, and the accepted findings.
 
 use crate::{
-    cibs::ANSWER_TIMEOUT,
     corosync::Corosync,
     disks::{Disks, sbd_configuration},
     fencer,
@@ -54,10 +53,7 @@ pub(crate) async fn of_host(corosync: Option<&Corosync>, disks: &Disks) -> Surro
     let mut sbd = None;
     if let Some(configuration) = sbd_configuration() {
         let devices = disks.state().await.sbd.and_then(|answer| answer.found).unwrap_or_default();
-        sbd = Some(Sbd {
-            watchdog_timeout: configuration.get("SBD_WATCHDOG_TIMEOUT").map(str::to_owned),
-            devices: devices.into_iter().map(|device| (device.path, device.timeouts)).collect(),
-        });
+        sbd = Some(Sbd { watchdog_timeout: configuration.get("SBD_WATCHDOG_TIMEOUT").map(str::to_owned), devices });
     }
     let dlm = fs::read(DLM_PROTOCOL)
         .ok()
@@ -65,10 +61,10 @@ pub(crate) async fn of_host(corosync: Option<&Corosync>, disks: &Disks) -> Surro
     Surroundings { corosync: corosync.map(|corosync| corosync.facts.clone()), sbd, dlm, ..Surroundings::default() }
 }
 
-/// Adds the results of `verify` and the fencing history.
-pub(crate) async fn with_evidence(surroundings: Surroundings) -> Surroundings {
-    let (reports, fencing) = tokio::join!(exchange::read(), fencer::read_history_within(ANSWER_TIMEOUT));
-    Surroundings { reports, fencing: fencing.unwrap_or_default(), ..surroundings }
+/// Does the same as [`of_host`], and asks the daemons for the results of `verify` and the fencing history.
+pub(crate) async fn of_cluster(corosync: Option<&Corosync>, disks: &Disks) -> Surroundings {
+    let (host, reports, fencing) = tokio::join!(of_host(corosync, disks), exchange::read(), fencer::read_history());
+    Surroundings { reports, fencing: fencing.unwrap_or_default(), ..host }
 }
 
 /// Adds the metadata of a CIB's OCF and fence agents that is still missing. An agent that gives none counts as one without advice.

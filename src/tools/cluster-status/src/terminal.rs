@@ -193,7 +193,7 @@ impl Terminal {
     /// Returns the findings of a check, what follows the loss of each node, and what restarts after other faults.
     pub(crate) fn check(self, checked: &Checked) -> String {
         let mut lines = self.lines();
-        lines.add_pieces(&[(checked.certainty.map_or(PLAIN, colour_of), checked.headline())]);
+        lines.add_pieces(&[(checked.certainty.map_or(PLAIN, colour_of), &checked.headline())]);
         lines.add_findings_with_ids(&checked.findings);
 
         // Without any results, one remark says all that is not tested.

@@ -148,26 +148,23 @@ pub(crate) struct Watcher {
 
 /// Returns a report of the cluster as it is now. `journal` is the directory of the service's journal.
 pub(crate) async fn report_once(upgrader: &Upgrader, journal: &Path) -> Report {
-    match tokio::join!(cibs::query(), fencer::read_history(), corosync::read()) {
-        (Ok(cib), fencing, corosync) => {
-            let mut runs = Vec::new();
-            if fencing.iter().any(|entry| entry.state == State::Failed) {
-                runs = recorded_runs(&journal::StoredJournal::read(journal).journal);
-                runs.extend(logged_runs(&fencing, &cib, &corosync::local_name(corosync.as_ref())));
-            }
-            let cib = upgrader.upgrade(cib);
+    let (cib, corosync) = tokio::join!(cibs::query(), corosync::read());
+    let cib = match cib {
+        Ok(cib) => upgrader.upgrade(cib),
+        Err(problem) => return Report::of_problem(&problem, corosync),
+    };
 
-            let disks = Disks::default();
-            let (host, reports) = tokio::join!(surroundings::of_host(corosync.as_ref(), &disks), exchange::read());
-            let accepted = surroundings::accepted_or_none();
-            let mut found = Surroundings { reports, accepted, fencing: fencing.clone(), ..host };
-            surroundings::add_fence_agents(&mut found, &cib).await;
+    let mut found = surroundings::of_cluster(corosync.as_ref(), &Disks::default()).await;
+    found.accepted = surroundings::accepted_or_none();
+    surroundings::add_fence_agents(&mut found, &cib).await;
+    let risks = questions::find_risks(input_of(cib.clone(), sys_cib::now()), &found);
 
-            let risks = questions::find_risks(input_of(cib.clone(), sys_cib::now()), &found);
-            Report::of(cib, sys_cib::now(), fencing, &runs, corosync).with_risks(risks.as_ref())
-        }
-        (Err(problem), _, corosync) => Report::of_problem(&problem, corosync),
+    let mut runs = Vec::new();
+    if found.fencing.iter().any(|entry| entry.state == State::Failed) {
+        runs = recorded_runs(&journal::StoredJournal::read(journal).journal);
+        runs.extend(logged_runs(&found.fencing, &cib, &corosync::local_name(corosync.as_ref())));
     }
+    Report::of(cib, sys_cib::now(), found.fencing, &runs, corosync).with_risks(risks.as_ref())
 }
 
 impl Watcher {

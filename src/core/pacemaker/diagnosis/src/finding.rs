@@ -52,7 +52,8 @@ pub struct Finding {
 }
 
 impl Finding {
-    pub(crate) fn new(severity: Severity, kind: &'static str, subject: &str, text: impl Into<String>) -> Finding {
+    /// Creates a finding without advice.
+    pub fn new(severity: Severity, kind: &'static str, subject: &str, text: impl Into<String>) -> Finding {
         Finding {
             severity,
             kind,
@@ -63,7 +64,9 @@ impl Finding {
         }
     }
 
-    pub(crate) fn advise(self, advice: impl Into<String>) -> Finding {
+    /// Sets what to do.
+    #[must_use]
+    pub fn advise(self, advice: impl Into<String>) -> Finding {
         Finding { advice: advice.into(), ..self }
     }
 

@@ -83,7 +83,7 @@ pub(crate) fn check(checked: &Checked) -> Markup {
     };
     html! {
         (render_top("Will it survive?"))
-        div.headline { (render_banner(checked.headline(), rate_failover(checked).1)) }
+        div.headline { (render_banner(&checked.headline(), rate_failover(checked).1)) }
         @if checked.left > 0 { p.note { (checked.left) " more faults are still being simulated." } }
         (render_findings(&checked.findings))
         (render_readiness(&checked.readiness))

@@ -212,11 +212,13 @@ fn collect_cells(report: &Report) -> HashMap<(&str, &str), Cell> {
     cells
 }
 
-/// Adds the results of `verify`. The cell of a fence device includes its tests for each target.
+/// Adds the results of `verify`. A cell includes the tests of a promotion, and those of a fence device for each target.
 fn add_readiness<'a>(cells: &mut HashMap<(&'a str, &'a str), Cell>, report: &'a Report, readiness: &'a Readiness) {
     for node in &report.nodes {
         for (subject, evidence) in readiness.tests(&node.name) {
-            let (Subject::Resource(id) | Subject::Fencing { device: id, .. }) = subject else { continue };
+            let (Subject::Resource(id) | Subject::Promotion(id) | Subject::Fencing { device: id, .. }) = subject else {
+                continue;
+            };
             let mark = match evidence.certainty {
                 Certainty::Broken => Mark::Broken,
                 // nothing can move there now, whatever its last test has found

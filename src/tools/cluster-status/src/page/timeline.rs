@@ -27,7 +27,7 @@ pub(crate) fn list(listing: &Listing<'_>) -> Markup {
             @match row {
                 Row::Incident(own) => tr {
                     td.time { (time) }
-                    th scope="row" { a href=(format!("/incidents/{}", own.id())) { (render_text(&own.cause)) } }
+                    th scope="row" { a href=(format!("/incidents/{}", own.id)) { (render_text(&own.cause)) } }
                     td data-label="Downtime:" {
                         @if own.is_open() { (render_badge("ongoing", Tone::Bad)) " " }
                         (render_text(&listing.describe_downtime(own)))
@@ -124,21 +124,6 @@ fn percent(value: f64) -> String {
     format!("{value:.2}%")
 }
 
-/// Returns the lanes, and the spans in each, in the order of events.
-fn sorted_lanes<'a>(incident: &Incident<'a>) -> Vec<(Lane<'a>, Vec<Span<'a>>)> {
-    let mut lanes = incident.timeline();
-    for (_, spans) in &mut lanes {
-        spans.sort_by_key(|span| (span.time.start, span.time.end));
-    }
-
-    // The resources of a lost node all go down at once, so their first actions decide among them.
-    lanes.sort_by_key(|(_, spans)| {
-        let first_action = spans.iter().find(|span| span.phase != Phase::Down);
-        (spans.first().map(|span| span.time.start), first_action.map_or(Millis::MAX, |span| span.time.start))
-    });
-    lanes
-}
-
 /// Returns the length so far of the outage that a span shows. Returns `None` if it has ended, or if the span is no outage.
 fn measure_ongoing(incident: &Incident<'_>, span: &Span<'_>, now: Millis) -> Option<Millis> {
     let mut open = incident.interruptions.iter().filter(|own| own.fall.is_outage() && own.end.is_none());
@@ -157,7 +142,7 @@ fn describe_mark(offset: Millis) -> String {
 
 /// Returns the page with an incident's timeline and its facts.
 pub(crate) fn incident(listing: &Listing<'_>, incident: &Incident<'_>) -> Markup {
-    let lanes = sorted_lanes(incident);
+    let lanes = incident.timeline();
     let axis = Axis::new(incident, &lanes);
     let is_used = |phase: &Phase| lanes.iter().flat_map(|(_, spans)| spans).any(|span| span.phase == *phase);
     let facts = html! {

@@ -195,8 +195,7 @@ async fn answer_preview(
     let current = input_of(cib.ok_or_else(|| unavailable("The cluster's state is not available."))?, sys_cib::now());
     let new = change(&current)?;
 
-    let mut found = surroundings::of_host(shared.viewer.view().report.corosync.as_ref(), &shared.viewer.disks).await;
-    found = surroundings::with_evidence(found).await;
+    let mut found = surroundings::of_cluster(shared.viewer.view().report.corosync.as_ref(), &shared.viewer.disks).await;
     found.accepted = surroundings::read_accepted().map_err(|reason| unavailable(&reason))?;
     for document in [&current.cib, &new.cib] {
         surroundings::add_agents(&mut found, document).await;

@@ -2,7 +2,7 @@
 
 use super::{files, sandbox};
 use crate::{
-    cibs::{self, ANSWER_TIMEOUT, Upgrader, input_of},
+    cibs::{self, Upgrader, input_of},
     fence_log::FenceLog,
     fencer,
     settings::pacemaker_settings,
@@ -11,15 +11,13 @@ use core_diagnosis::verify::{FileState, Host, NoReply, Query, Reply};
 use core_messages::fencer::State;
 use core_status::Status;
 use std::{
-    cell::RefCell,
     collections::BTreeMap,
     env,
     ffi::{OsStr, OsString},
     fs::{self, File},
     io::Read,
     os::unix::ffi::OsStrExt,
-    path::{Path, PathBuf},
-    rc::Rc,
+    path::Path,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -52,8 +50,6 @@ pub(super) struct LocalHost {
     is_interrupted: Arc<AtomicBool>,
     runtime: Handle,
     upgrader: Upgrader,
-    /// The earlier configuration that was read last, with its file.
-    past: RefCell<Option<(PathBuf, Rc<Status>)>>,
 }
 
 impl LocalHost {
@@ -94,7 +90,6 @@ impl LocalHost {
             is_interrupted,
             runtime: Handle::current(),
             upgrader,
-            past: RefCell::default(),
         }
     }
 }
@@ -175,14 +170,9 @@ impl Host for LocalHost {
         prefix.join("libexec/cluster-status").display().to_string()
     }
 
-    fn configuration_at(&self, time: Duration) -> Option<Rc<Status>> {
-        let path = files::cib_at(time)?;
-        let mut past = self.past.borrow_mut();
-        if past.as_ref().is_none_or(|(known, _)| *known != path) {
-            let cib = self.upgrader.upgrade(cibs::read(&path).ok()?);
-            *past = Some((path, Rc::new(Status::read(input_of(cib, sys_cib::now())))));
-        }
-        past.as_ref().map(|(_, status)| status.clone())
+    fn configuration_at(&self, time: Duration) -> Option<Status> {
+        let cib = self.upgrader.upgrade(cibs::read(&files::cib_at(time)?).ok()?);
+        Some(Status::read(input_of(cib, sys_cib::now())))
     }
 
     fn read_log(&self) -> String {
@@ -198,7 +188,7 @@ impl Host for LocalHost {
     }
 
     fn is_fencing(&self) -> bool {
-        let history = self.runtime.block_on(fencer::read_history_within(ANSWER_TIMEOUT));
+        let history = self.runtime.block_on(fencer::read_history());
         history.is_none_or(|all| all.iter().any(|entry| matches!(entry.state, State::Query | State::Running)))
     }
 }

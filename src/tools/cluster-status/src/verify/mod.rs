@@ -130,15 +130,8 @@ pub(crate) async fn run(input: Input, mut surroundings: Surroundings) -> Result<
     let readiness = Readiness::read(&status, &surroundings);
     let mut findings = readiness.findings().to_vec();
     if let Err(text) = stored.and_then(|_| files::store_memory(&memory)) {
-        findings.push(Finding {
-            severity: Severity::Warning,
-            kind: "verify-memory",
-            subject: name.clone(),
-            resources: Vec::new(),
-            text,
-            advice: "Make room for the file, or remove it. Until then, verify forgets real runs and fencings"
-                .to_owned(),
-        });
+        let advice = "Make room for the file, or remove it. Until then, verify forgets real runs and fencings";
+        findings.push(Finding::new(Severity::Warning, "verify-memory", &name, text).advise(advice));
     }
 
     let findings = findings.into_iter().map(|finding| surroundings.accepted.apply(finding)).collect();

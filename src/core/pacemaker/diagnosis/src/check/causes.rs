@@ -8,7 +8,7 @@ use core_values::INFINITY;
 use std::collections::BTreeSet;
 
 /// Returns a reason without services.
-fn cause(reason: String, advice: impl Into<String>) -> Down {
+pub(super) fn cause(reason: String, advice: impl Into<String>) -> Down {
     Down { resources: Vec::new(), reason, advice: advice.into() }
 }
 

@@ -2,35 +2,27 @@
 
 use crate::{
     Finding, Severity,
-    ties::{Tie, read_ties},
+    readiness::subjects::{agent_name, configured},
+    ties::{Graph, Tie, read_ties},
 };
 use core_status::{RscId, Status};
+use std::collections::BTreeSet;
 
 /// Returns the outermost resources that depend on the promotion of one of `disks`, also through others.
-fn dependents_of(disks: &[RscId], mut ties: Vec<Tie>) -> Vec<RscId> {
-    ties.retain(|tie| tie.is_mandatory);
-    let direct = ties.extract_if(.., |tie| tie.is_on_promoted && disks.contains(&tie.primary));
-    let mut found: Vec<RscId> = direct.map(|tie| tie.dependent).filter(|rsc| !disks.contains(rsc)).collect();
-    let mut next = 0;
-    while let Some(&primary) = found.get(next) {
-        let further = ties.extract_if(.., |tie| tie.primary == primary);
-        found.extend(further.map(|tie| tie.dependent).filter(|rsc| !disks.contains(rsc)));
-        next += 1;
+fn dependents_of(disks: &[RscId], ties: Vec<Tie>) -> BTreeSet<RscId> {
+    let mut graph = Graph::default();
+    for tie in ties.iter().filter(|tie| tie.is_mandatory && (tie.is_on_promoted || !disks.contains(&tie.primary))) {
+        graph.add(tie.primary, tie.dependent);
     }
-    found
+    disks.iter().flat_map(|disk| graph.reach(*disk)).filter(|rsc| !disks.contains(rsc)).collect()
 }
 
 /// Returns a finding for each file system on DRBD that lacks its colocation or its order. Finds none if the cluster does not manage
 /// DRBD, which then promotes itself.
 pub(super) fn find(status: &Status) -> Vec<Finding> {
     let resources = &status.resources;
-    let with_agent = |agent: &str| {
-        let mut found = resources.all_primitives();
-        found.retain(|rsc| resources.definition(*rsc).agent.as_deref() == Some(agent));
-        found.dedup_by_key(|rsc| status[*rsc].definition);
-        found
-    };
-    let disks: Vec<RscId> = with_agent("drbd").into_iter().map(|rsc| resources.top_level(rsc)).collect();
+    let with_agent = |agent| configured(status).into_iter().filter(move |rsc| agent_name(status, *rsc) == agent);
+    let disks: Vec<RscId> = with_agent("drbd").map(|rsc| resources.top_level(rsc)).collect();
     if disks.is_empty() {
         return Vec::new();
     }
@@ -48,5 +40,5 @@ pub(super) fn find(status: &Status) -> Vec<Finding> {
         );
         (!missing.is_empty()).then(|| Finding::new(Severity::Critical, "untied-file-system", id, text).advise(advice))
     };
-    with_agent("Filesystem").into_iter().filter(is_on_drbd).filter_map(judge).collect()
+    with_agent("Filesystem").filter(is_on_drbd).filter_map(judge).collect()
 }

@@ -1,6 +1,6 @@
 //! Applies the results of `verify` and the fencing history to simulated faults.
 
-use super::{Bench, Down, Outlook};
+use super::{Bench, Down, Outlook, causes::cause};
 use crate::{
     Call, Certainty, Finding, Readiness, Severity, Subject,
     readiness::{
@@ -40,16 +40,6 @@ pub(super) fn restrict(coverage: &mut Coverage, readiness: &Readiness, failed: &
     for (target, _) in failed.iter().filter(|(_, is_recent)| **is_recent) {
         coverage.remove_target(target);
     }
-}
-
-/// Names the online nodes that have no results.
-pub(super) fn find_untested(bench: &Bench) -> Option<Finding> {
-    let is_online = |name: &str| bench.status.nodes.find(name).is_some_and(|node| bench.status[node].online);
-    let untested = bench.readiness.nodes().filter(|(name, at)| at.is_none() && is_online(name));
-    let untested: Vec<&str> = untested.map(|(name, _)| name).collect();
-    let text = format!("Agents and fence devices were not tested on {}", enumerate(&untested));
-    let advice = "Run there as root: cluster-status verify. Or: systemctl enable --now cluster-status-verify.timer";
-    (!untested.is_empty()).then(|| Finding::new(Severity::Ok, "unverified", "", text).advise(advice))
 }
 
 /// Returns the id under which the resource of a call is tested.
@@ -110,7 +100,7 @@ pub(super) fn blame(bench: &Bench, service: &str, failed: &FailedStarts) -> Down
         reasons.push(format!("{resource} cannot start on {}, because {reason}", enumerate(&nodes)));
         advice.push(repair_advice(resource, &enumerate(&nodes)));
     }
-    Down { resources: Vec::new(), reason: reasons.join("; "), advice: advice.join(". ") }
+    cause(reasons.join("; "), advice.join(". "))
 }
 
 /// Returns the promotions among some calls that `verify` has found a defect in. The agent need not notice it, so the cluster
@@ -120,11 +110,7 @@ pub(super) fn unfit_promotions(bench: &Bench, calls: &[Call]) -> Vec<Down> {
         let (id, node) = (tested_id(call), &call.node);
         let evidence = bench.readiness.get(&Subject::Promotion(id.to_owned()), node)?;
         let reason = format!("{id} is promoted on {node}, although {}", evidence.reason);
-        (evidence.certainty == Certainty::Broken).then(|| Down {
-            resources: Vec::new(),
-            reason,
-            advice: repair_advice(id, node),
-        })
+        (evidence.certainty == Certainty::Broken).then(|| cause(reason, repair_advice(id, node)))
     };
     calls.iter().filter(|call| call.task == "promote").filter_map(describe).collect()
 }

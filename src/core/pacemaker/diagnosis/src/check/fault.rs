@@ -174,13 +174,10 @@ impl Outlook {
 
 /// Returns the enabled monitor that notices the failure of a primitive in a role.
 pub(super) fn monitor_of(status: &Status, rsc: RscId, role: Role) -> Option<&Operation> {
-    let is_for_promoted =
-        |operation: &Operation| operation.attribute("role").and_then(Role::parse) == Some(Role::Promoted);
-    let is_for_stopped =
-        |operation: &Operation| operation.attribute("role").and_then(Role::parse) == Some(Role::Stopped);
     status.resources.definition(rsc).operations.iter().find(|operation| {
         let is_monitor = operation.name == "monitor" && operation.interval > 0 && operation.is_enabled;
-        is_monitor && !is_for_stopped(operation) && is_for_promoted(operation) == (role == Role::Promoted)
+        let own = operation.attribute("role").and_then(Role::parse);
+        is_monitor && own != Some(Role::Stopped) && (own == Some(Role::Promoted)) == (role == Role::Promoted)
     })
 }
 

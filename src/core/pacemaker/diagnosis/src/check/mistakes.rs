@@ -1,11 +1,10 @@
 //! Finds well-known mistakes in the configuration.
 
-use super::{Bench, Surroundings, disks, evidence, fault::monitor_of, hazards, links, plugs, spelling, timeouts};
-use crate::{Finding, Severity, advice, forecast::service_of, shell_word};
+use super::{Bench, Surroundings, disks, fault::monitor_of, hazards, links, plugs, spelling, timeouts};
+use crate::{Finding, Severity, advice, forecast::service_of, readiness::subjects::configured, shell_word};
 use core_fencer::Means;
 use core_scheduler::{Plan, enumerate};
 use core_status::{NoQuorumPolicy, Role, RscFlags, RscId, Status};
-use std::collections::HashSet;
 
 /// The parameters that agents handle without listing them.
 const COMMON_PARAMETERS: [&str; 4] = ["OCF_CHECK_LEVEL", "trace_ra", "trace_dir", "trace_file"];
@@ -26,16 +25,12 @@ pub(super) fn find(bench: &Bench, surroundings: &Surroundings, plan: &Plan) -> V
     findings.extend(plugs::find(bench, &members, surroundings));
     findings.extend(spelling::find(status));
     findings.extend_from_slice(bench.readiness.findings());
-    findings.extend(evidence::find_untested(bench));
-    let mut seen = HashSet::new();
-    for rsc in status.resources.all_primitives() {
-        let is_configured = !status[rsc].is(RscFlags::ORPHAN)
-            && (!status.resources.is_bundled(rsc) || status.resources.is_content(rsc));
-        if is_configured && seen.insert(status[rsc].definition) {
-            findings.extend(of_agent(status, rsc, surroundings));
-            findings.extend(of_monitor(status, rsc));
-            findings.extend(timeouts::of_operations(status, rsc, surroundings));
-        }
+    findings.extend(bench.readiness.find_untested());
+    let is_implied = |rsc: &RscId| status.resources.is_bundled(*rsc) && !status.resources.is_content(*rsc);
+    for rsc in configured(status).into_iter().filter(|rsc| !is_implied(rsc)) {
+        findings.extend(of_agent(status, rsc, surroundings));
+        findings.extend(of_monitor(status, rsc));
+        findings.extend(timeouts::of_operations(status, rsc, surroundings));
     }
     findings.extend(of_stopped(bench, plan));
     findings.extend(match &surroundings.corosync {

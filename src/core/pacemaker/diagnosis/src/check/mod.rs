@@ -23,7 +23,8 @@ pub(crate) use timeouts::timeout_of;
 use crate::{
     Certainty, Finding, Reach, Readiness, Services, Severity, Verdict,
     forecast::{Forecast, delegates, input_like},
-    readiness::subjects::{agent_name, configured, instance_on},
+    readiness::subjects::{agent_name, configured, instance_on, is_promotable},
+    trigger::set_attribute,
 };
 use core_fencer::Coverage;
 use core_scheduler::{Events, inject};
@@ -89,15 +90,14 @@ impl Trial {
 pub struct Risks {
     /// What keeps a failover from working or endangers data, and all that `verify` has found.
     pub(crate) findings: Vec<Finding>,
-    /// The online nodes without results of `verify`.
-    pub(crate) untested: Vec<String>,
+    /// What `verify` does not cover, as clauses.
+    pub(crate) gaps: Vec<String>,
 }
 
 /// Returns the state of a cluster. A CIB without the state of any node stands for a cluster whose nodes have all just started.
 pub(crate) fn started(input: Input) -> Status {
     let status = Status::read(input);
-    let cib = &status.input.cib;
-    if cib.child(cib.root(), Some("status")).is_some_and(|section| cib.child(section, Some("node_state")).is_some()) {
+    if status.input.status_elements("node_state").next().is_some() {
         return status;
     }
     let members = status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node));
@@ -111,8 +111,7 @@ pub(crate) fn started(input: Input) -> Status {
 
 /// Gives promotable clones the scores that their agents would set, unless the configuration has some.
 fn with_promotion_scores(status: Status) -> Status {
-    let promotable =
-        configured(&status).into_iter().filter(|rsc| status[status.resources.top_level(*rsc)].is(RscFlags::PROMOTABLE));
+    let promotable = configured(&status).into_iter().filter(|rsc| is_promotable(&status, *rsc));
     let mut names: Vec<String> =
         promotable.map(|rsc| format!("master-{}", status.resources.definition(rsc).id)).collect();
     names.retain(|name| status.nodes.ids().all(|node| status[node].attribute(name).is_none()));
@@ -126,7 +125,7 @@ fn with_elections(status: Status) -> Status {
         let mut instances = nodes.filter_map(|node| instance_on(&status, rsc, node));
         instances.any(|own| status[own].role == Role::Promoted && !status[own].is(RscFlags::FAILED))
     };
-    let mut electing = status.resources.all_primitives();
+    let mut electing = configured(&status);
     electing.retain(|rsc| agent_name(&status, *rsc) == "mariadb" && !has_primary(*rsc));
     let names: Vec<String> =
         electing.iter().map(|rsc| format!("master-{}", status.resources.definition(*rsc).id)).collect();
@@ -140,14 +139,9 @@ fn with_scores(status: Status, names: &[String]) -> Status {
     }
 
     let mut cib = status.input.cib.clone();
-    for state in status.input.status_elements("node_state") {
-        let set = ["transient_attributes", "instance_attributes"].into_iter().fold(state, |parent, name| {
-            cib.child(parent, Some(name)).unwrap_or_else(|| cib.append_element(parent, name))
-        });
+    for node in status.nodes.ids() {
         for name in names {
-            let pair = cib.append_element(set, "nvpair");
-            cib.set_attribute(pair, "name", name);
-            cib.set_attribute(pair, "value", ASSUMED_PROMOTION_SCORE);
+            set_attribute(&mut cib, &status[node].name, name, Some(ASSUMED_PROMOTION_SCORE));
         }
     }
     Status::read(input_like(&status.input, cib))
@@ -313,15 +307,12 @@ impl Check {
     #[must_use]
     pub fn risks(&self) -> Option<Risks> {
         self.survives_any_loss()?;
-        let Bench { status, readiness, .. } = &self.bench;
+        let readiness = &self.bench.readiness;
         let is_risk = |finding: &Finding| {
             finding.severity >= Severity::Critical
                 || (finding.severity > Severity::Ok && readiness.findings().contains(finding))
         };
-        let is_online = |name: &str| status.nodes.find(name).is_some_and(|node| status[node].online);
-        let untested = readiness.nodes().filter(|(name, at)| at.is_none() && is_online(name));
-
-        Some(Risks { findings: self.select(is_risk), untested: untested.map(|(name, _)| name.to_owned()).collect() })
+        Some(Risks { findings: self.select(is_risk), gaps: readiness.gaps() })
     }
 
     /// Returns the verdict on the cluster once it has done what it has to do now.

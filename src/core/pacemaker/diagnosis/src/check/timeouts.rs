@@ -3,39 +3,18 @@
 use super::{Bench, Corosync, Surroundings};
 use crate::{
     Finding, Severity,
-    readiness::subjects::{devices, is_sbd_agent},
+    readiness::subjects::{devices, is_promotable, is_sbd_agent},
 };
 use core_scheduler::enumerate;
-use core_status::{RscFlags, RscId, Status, Task};
+use core_status::{RscId, Status, Task};
 use core_values::{parse_interval, parse_millis, watchdog_timeout};
 
 /// The longest time for `token` and `consensus` that leaves room below a watchdog of 60 s, in seconds.
 const DETECTION_MAX: i64 = 40;
 
-/// A timeout that must be at least as long as something else.
-struct Rule {
-    name: String,
-    actual: i64,
-    least: i64,
-    /// What the least value is, and what happens below it.
-    reason: &'static str,
-    severity: Severity,
-}
-
 /// Returns a time in whole seconds, rounded up.
 fn seconds(millis: i64) -> i64 {
     millis.saturating_add(999) / 1000
-}
-
-impl Rule {
-    fn finding(&self) -> Option<Finding> {
-        let Rule { name, reason, .. } = self;
-        let (actual, least) = (seconds(self.actual), seconds(self.least));
-        let text = format!("{name} is {actual} s, less than {reason}");
-        (self.actual < self.least).then(|| {
-            Finding::new(self.severity, "timeouts", name, text).advise(format!("Raise it to {least} s or more"))
-        })
-    }
 }
 
 /// Finds that a lost node stops the ring for nearly as long as a watchdog of 60 s allows. Cloud providers require such a
@@ -60,9 +39,14 @@ pub(super) fn of_fencing(bench: &Bench, members: &[&str], surroundings: &Surroun
     let disks: Vec<(&String, [i64; 2])> = headers
         .filter_map(|(path, timeouts)| Some((path, timeouts.as_ref()?.map(|time| i64::from(time) * 1000))))
         .collect();
-    let mut rules = Vec::new();
-    let mut add = |severity, name: &str, actual, least, reason| {
-        rules.push(Rule { name: name.to_owned(), actual, least, reason, severity });
+    let mut findings = Vec::new();
+    // `reason` says what the least value is, and what happens below it.
+    let mut add = |severity, name: &str, actual: i64, least: i64, reason: &str| {
+        if options.fencing_enabled && actual < least {
+            let text = format!("{name} is {} s, less than {reason}", seconds(actual));
+            let advice = format!("Raise it to {} s or more", seconds(least));
+            findings.push(Finding::new(severity, "timeouts", name, text).advise(advice));
+        }
     };
     for (path, [watchdog, msgwait]) in &disks {
         let severity = if msgwait <= watchdog { Severity::Critical } else { Severity::Warning };
@@ -125,8 +109,6 @@ pub(super) fn of_fencing(bench: &Bench, members: &[&str], surroundings: &Surroun
             reason,
         );
     }
-    let mut findings: Vec<Finding> =
-        rules.iter().filter(|_| options.fencing_enabled).filter_map(Rule::finding).collect();
     findings.dedup();
     findings
 }
@@ -177,7 +159,7 @@ pub(super) fn of_operations(status: &Status, rsc: RscId, surroundings: &Surround
     let monitors = definition.operations.iter().filter(|operation| operation.is_enabled && operation.name == "monitor");
     let mut operations: Vec<(Task, u32)> = vec![(Task::Start, 0), (Task::Stop, 0)];
     operations.extend(monitors.map(|operation| (Task::Monitor, operation.interval)));
-    if status[status.resources.top_level(rsc)].is(RscFlags::PROMOTABLE) {
+    if is_promotable(status, rsc) {
         operations.extend([(Task::Promote, 0), (Task::Demote, 0)]);
     }
     let mut short = Vec::new();

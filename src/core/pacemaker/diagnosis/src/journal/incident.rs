@@ -14,7 +14,7 @@ const TOGETHER: Millis = 500;
 /// What time was spent on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Phase {
-    /// The resource was down. Other phases lie on top of this one.
+    /// The resource was down.
     Down,
     /// The fault may have gone unnoticed.
     Detection,
@@ -72,7 +72,8 @@ pub struct Span<'a> {
 /// A cause and its consequences. Incidents can overlap.
 #[derive(Clone, Debug, Default)]
 pub struct Incident<'a> {
-    id: i64,
+    /// Its number in the journal of this node: its begin in seconds since 1970, or the next free number.
+    pub id: i64,
     /// From its first fact to its last one.
     pub time: Range<Millis>,
     /// The first cause.
@@ -86,12 +87,6 @@ pub struct Incident<'a> {
 }
 
 impl<'a> Incident<'a> {
-    /// Returns its number in the journal of this node: its begin in seconds since 1970, or the next free number.
-    #[must_use]
-    pub fn id(&self) -> i64 {
-        self.id
-    }
-
     /// Returns the time for which each resource was down because of it.
     #[must_use]
     pub fn downtime(&self, now: Millis) -> BTreeMap<&'a str, Millis> {
@@ -116,7 +111,7 @@ impl<'a> Incident<'a> {
         self.interruptions.iter().any(|own| own.fall.is_outage() && own.end.is_none())
     }
 
-    /// Returns its timeline, with the lanes in the order of their first spans. An outage that outlasts the incident is cut off.
+    /// Returns its timeline: the lanes, and the spans in each, in the order of events. An outage that outlasts the incident is cut off.
     #[must_use]
     pub fn timeline(&self) -> Vec<(Lane<'a>, Vec<Span<'a>>)> {
         let mut spans = self.spans.clone();
@@ -127,17 +122,18 @@ impl<'a> Incident<'a> {
             let unnoticed = own.fall.unnoticed.filter(|_| own.fall.is_own_failure());
             spans.extend(detection(lane, own.at, unnoticed));
         }
-        spans.sort_by_key(|span| (matches!(span.lane, Lane::Resource(_)), span.time.start));
-        let mut positions = BTreeMap::new();
-        let mut lanes: Vec<(Lane<'a>, Vec<Span<'a>>)> = Vec::new();
+        spans.sort_by_key(|span| (span.time.start, span.time.end, span.phase));
+
+        let mut lanes: BTreeMap<Lane<'a>, Vec<Span<'a>>> = BTreeMap::new();
         for span in spans {
-            let position = *positions.entry(span.lane).or_insert(lanes.len());
-            match lanes.get_mut(position) {
-                Some((_, own)) => own.push(span),
-                None => lanes.push((span.lane, vec![span])),
-            }
+            lanes.entry(span.lane).or_default().push(span);
         }
-        lanes.iter_mut().for_each(|(_, own)| own.sort_by_key(|span| span.phase));
+        // The resources of a lost node all go down at once, so their first actions decide among them.
+        let mut lanes = Vec::from_iter(lanes);
+        lanes.sort_by_key(|(_, spans)| {
+            let first_action = spans.iter().find(|span| span.phase != Phase::Down);
+            (spans.first().map(|span| span.time.start), first_action.map_or(Millis::MAX, |span| span.time.start))
+        });
         lanes
     }
 }

@@ -99,14 +99,6 @@ impl Sign {
     }
 }
 
-impl Fact {
-    /// Returns whether it is only evidence, which neither begins an incident nor prolongs one.
-    #[must_use]
-    pub fn is_background(&self) -> bool {
-        matches!(self, Fact::Observation(own) if !matches!(own.sign, Sign::DoubleRun { .. }))
-    }
-}
-
 impl Journal {
     /// Returns the observations in the order in which they were added.
     pub fn observations(&self) -> impl DoubleEndedIterator<Item = &Observation> {

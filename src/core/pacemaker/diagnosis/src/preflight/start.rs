@@ -5,7 +5,7 @@ use crate::{
     Finding,
     Severity::{self, Critical, Warning},
     Surroundings, Variables,
-    readiness::subjects::read_locations,
+    readiness::subjects::{configured, read_locations},
     secrets::cut_at_corosync_key,
 };
 use core_agents::{Class, SECRET};
@@ -14,11 +14,10 @@ use core_fencer::{Coverage, WATCHDOG_DEVICE, changed_parameters};
 use core_messages::departure::Safeguards;
 use core_rules::limits;
 use core_scheduler::{Settings, schedule};
-use core_status::{RscFlags, Status};
+use core_status::Status;
 use core_types::{COROSYNC_VERSION, Release, UnknownRelease};
 use core_values::parse_interval;
 use core_xml::compare_versions;
-use std::collections::BTreeSet;
 
 /// How the daemons' warnings about a setting without effect begin.
 const IGNORING: &str = "Ignoring";
@@ -150,15 +149,10 @@ fn judge_options(status: &Status, findings: &mut Vec<Finding>) {
 }
 
 fn judge_resources(status: &Status, surroundings: &Surroundings, findings: &mut Vec<Finding>) {
-    let mut seen = BTreeSet::new();
     let mut with_secrets = Vec::new();
-    for rsc in status.resources.all_primitives() {
+    for rsc in configured(status) {
         let definition = status.resources.definition(rsc);
         let id = &definition.id;
-        if status[rsc].is(RscFlags::ORPHAN) || !seen.insert(id) {
-            continue;
-        }
-
         let class = definition.class.as_deref().unwrap_or_default();
         match Class::of(class) {
             Class::Other => {

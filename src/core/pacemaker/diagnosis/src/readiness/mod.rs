@@ -100,6 +100,9 @@ pub struct Readiness {
     nodes: BTreeMap<String, NodeReadiness>,
     /// For each node, the fencings that a device with a dynamic host list does not offer. That alone is no defect.
     foreign: Vec<(String, Subject)>,
+    /// The online nodes without a report, and those whose report is expired or lacks a test.
+    untested: Vec<String>,
+    outdated: Vec<String>,
     findings: Vec<Finding>,
 }
 
@@ -178,7 +181,7 @@ impl Reports<'_> {
 }
 
 /// Returns the clause for a node without a report.
-pub(crate) fn not_run_on(node: &str) -> String {
+fn not_run_on(node: &str) -> String {
     format!("verify has not run on {node}")
 }
 
@@ -240,9 +243,18 @@ impl Readiness {
             }
 
             tests.extend(reports.of_sbd(node).map(|own| (Subject::Sbd, own)));
+
+            // A new role or parameter also takes away a defect that was found before.
+            let is_expired = report.is_some_and(|own| own.is_expired(status.input.now.timestamp()));
+            if status[node].online && report.is_none() {
+                readiness.untested.push(name.clone());
+            } else if status[node].online && (is_expired || tests.values().any(|own| own.at.is_none())) {
+                readiness.outdated.push(name.clone());
+            }
             readiness.nodes.insert(name.clone(), NodeReadiness { at: report.map(|report| report.at), tests });
         }
 
+        readiness.untested.sort();
         readiness.excuse_strict_validations();
         readiness.findings = readiness.find_defects();
         readiness.findings.extend(compare_hosts(status, &reports.by_node));
@@ -273,6 +285,19 @@ impl Readiness {
     #[must_use]
     pub fn findings(&self) -> &[Finding] {
         &self.findings
+    }
+
+    /// Returns the remark about the online nodes that have no results.
+    pub(crate) fn find_untested(&self) -> Option<Finding> {
+        let text = format!("Agents and fence devices were not tested on {}", enumerate(&self.untested));
+        let advice = "Run there as root: cluster-status verify. Or: systemctl enable --now cluster-status-verify.timer";
+        (!self.untested.is_empty()).then(|| Finding::new(Severity::Ok, "unverified", "", text).advise(advice))
+    }
+
+    /// Names the online nodes whose results are missing or no longer count, as clauses.
+    pub(crate) fn gaps(&self) -> Vec<String> {
+        let gaps = [(&self.untested, ""), (&self.outdated, " for a day, or since a change")].into_iter();
+        gaps.filter(|(nodes, _)| !nodes.is_empty()).map(|(nodes, time)| not_run_on(&enumerate(nodes)) + time).collect()
     }
 
     /// Returns the broken tests, each with its node and its reason.

@@ -17,7 +17,7 @@ pub(crate) const SBD_KEY: &str = "sbd";
 /// Length of other keys in bytes.
 pub(crate) const KEY_LENGTH: usize = 5;
 /// The delegate of a fencing that `stonith_admin --confirm` has ended. It says nothing about a device.
-const MANUAL: &str = "a human";
+pub(crate) const MANUAL: &str = "a human";
 
 /// Returns the first `length` bytes of a SHA-256 checksum in hexadecimal.
 pub(crate) fn checksum(content: &[u8], length: usize) -> String {

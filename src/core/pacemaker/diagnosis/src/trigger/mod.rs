@@ -9,6 +9,7 @@ mod status;
 
 pub(crate) use history::History;
 pub(crate) use search::Search;
+pub(crate) use status::set_attribute;
 
 use crate::journal::Millis;
 use core_xml::{Document, Element};

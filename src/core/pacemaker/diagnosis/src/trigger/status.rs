@@ -19,7 +19,7 @@ fn descend(cib: &mut Document, top: Element, path: [&str; 2]) -> Element {
 }
 
 /// Sets or deletes a transient attribute.
-pub(super) fn set_attribute(cib: &mut Document, node: &str, name: &str, value: Option<&str>) {
+pub(crate) fn set_attribute(cib: &mut Document, node: &str, name: &str, value: Option<&str>) {
     let Some(state) = find_state(cib, node) else { return };
     let old: Vec<Element> = cib.walk(state).nodes().filter(|pair| cib.attribute(*pair, "name") == Some(name)).collect();
     old.into_iter().for_each(|pair| cib.remove(pair));

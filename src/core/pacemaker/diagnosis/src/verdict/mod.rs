@@ -133,7 +133,7 @@ impl Verdict {
     /// Adds the result of a check. Until there is one, the verdict cannot be that all is well.
     #[must_use]
     pub fn with_risks(mut self, risks: Option<&Risks>) -> Verdict {
-        let Some(Risks { findings, untested }) = risks else {
+        let Some(Risks { findings, gaps }) = risks else {
             if self.severity() == Severity::Ok {
                 self.add([Finding::new(Severity::Unknown, "unchecked", "", "Failover has not been checked yet")]);
             }
@@ -150,9 +150,7 @@ impl Verdict {
         if self.severity() < Severity::Critical {
             self.add(findings.iter().filter(|risk| !is_known(risk)).map(soften).collect::<Vec<_>>());
         }
-        if !untested.is_empty() {
-            self.gaps.push(format!("verify has not run on {}", enumerate(untested)));
-        }
+        self.gaps.extend_from_slice(gaps);
         self
     }
 

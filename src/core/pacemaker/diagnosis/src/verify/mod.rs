@@ -26,7 +26,7 @@ use crate::{
 };
 use core_status::{NodeIndex, Status};
 use mounts::Mounts;
-use std::{rc::Rc, time::Duration};
+use std::time::Duration;
 
 /// Timeout for a tool that prints a state, and for metadata.
 const TOOL_TIMEOUT: Duration = Duration::from_secs(20);
@@ -113,7 +113,7 @@ pub trait Host {
     /// Returns the directory of the tests that are installed with this program.
     fn shipped_tests(&self) -> String;
     /// Returns the cluster's configuration at a time since 1970. `None` if the host no longer has it.
-    fn configuration_at(&self, time: Duration) -> Option<Rc<Status>>;
+    fn configuration_at(&self, time: Duration) -> Option<Status>;
     /// Returns the end of Pacemaker's log.
     fn read_log(&self) -> String;
     /// Returns the value of a parameter that `cibsecret` keeps.

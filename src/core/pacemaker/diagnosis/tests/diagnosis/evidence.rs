@@ -1,11 +1,11 @@
 //! Weighs the evidence about lost nodes. `make pacemaker ONLY=incidents` does that with real faults.
 
-use crate::{Setup, after, device, edited, input, transit};
+use crate::{Setup, after, device, edited, input, transit, verify::fencing};
 use core_diagnosis::journal::{
     Cause, Entry, Fact, Fall, Journal, Level, Link, Millis, Observation, Origin, Place, Presence, Reason, Sample,
     Sentry, Sign, downtime_of_kind, read_agent_runs, scheduler_reason,
 };
-use core_messages::fencer::{FenceResult, HistoryEntry, State};
+use core_messages::fencer::{HistoryEntry, State};
 use core_scheduler::Events;
 use core_status::Status;
 
@@ -188,17 +188,7 @@ fn a_manual_request_is_only_the_cause_if_it_came_before_the_loss() {
 
 #[test]
 fn a_fencing_that_the_history_dates_earlier_than_the_journal_counts_once() {
-    let history = [HistoryEntry {
-        id: None,
-        target: "n1".into(),
-        action: "reboot".to_owned(),
-        origin: None,
-        delegate: None,
-        client_name: None,
-        ended: (91, 0),
-        state: State::Done,
-        result: FenceResult::success(),
-    }];
+    let history = [HistoryEntry { delegate: None, ..fencing("n1", State::Done, 91, "") }];
     for (journal, lost_at) in [(survivor(&[]), Some(100_000)), (Journal::default(), None)] {
         let absence = journal.last_absence("n1", Millis::MAX, &history, None).expect("an absence");
         assert_eq!(absence.attempts.len(), 1);
@@ -322,7 +312,7 @@ fn an_incident_has_the_consequences_of_its_cause_however_late_and_nothing_else()
     let incidents = journal.incidents(200_000);
     let found: Vec<_> = incidents
         .iter()
-        .map(|own| (own.id(), own.cause.as_str(), own.downtime(200_000).into_keys().collect(), own.entries.len()))
+        .map(|own| (own.id, own.cause.as_str(), own.downtime(200_000).into_keys().collect(), own.entries.len()))
         .collect();
     assert_eq!(found, [(100, "n1 was lost", vec!["db"], 4), (101, "mail: it failed", vec!["list", "mail"], 3)]);
 }

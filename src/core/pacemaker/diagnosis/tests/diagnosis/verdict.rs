@@ -1,4 +1,6 @@
-use crate::{Setup, after, check::check_cib, edited, input, location, meta, primitive, transit, with_result};
+use crate::{
+    Setup, after, check::check_cib, edited, input, location, meta, primitive, transit, verify::fencing, with_result,
+};
 use core_diagnosis::{NetworkFault, Preview, Reach, Severity, Surroundings, Verdict, with_configuration};
 use core_messages::fencer::{FenceResult, HistoryEntry, State};
 use core_scheduler::Events;
@@ -52,17 +54,7 @@ fn a_clone_needs_one_instance_and_one_promoted() {
 }
 
 fn entry(state: State) -> HistoryEntry {
-    HistoryEntry {
-        id: None,
-        target: "n3".into(),
-        action: "reboot".to_owned(),
-        origin: None,
-        delegate: None,
-        client_name: None,
-        ended: (0, 0),
-        state,
-        result: FenceResult::success(),
-    }
+    HistoryEntry { delegate: None, result: FenceResult::success(), ..fencing("n3", state, 0, "") }
 }
 
 #[test]

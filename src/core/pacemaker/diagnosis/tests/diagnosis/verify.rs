@@ -14,7 +14,7 @@ use core_diagnosis::{
 use core_messages::fencer::{HistoryEntry, State};
 use core_status::Status;
 use core_xml::Document;
-use std::{cell::RefCell, collections::BTreeMap, rc::Rc, time::Duration};
+use std::{cell::RefCell, collections::BTreeMap, time::Duration};
 
 const METADATA: &str =
     "<resource-agent><actions><action name='validate-all'/><action name='status'/></actions></resource-agent>";
@@ -28,7 +28,7 @@ struct Scripted<'a> {
     rules: &'a [Rule<'a>],
     calls: &'a RefCell<Vec<String>>,
     /// The configuration at all earlier times.
-    past: Rc<Status>,
+    past: &'a Status,
 }
 
 impl Scripted<'_> {
@@ -70,7 +70,7 @@ impl Host for Scripted<'_> {
         "/shipped".to_owned()
     }
 
-    fn configuration_at(&self, _: Duration) -> Option<Rc<Status>> {
+    fn configuration_at(&self, _: Duration) -> Option<Status> {
         Some(self.past.clone())
     }
 
@@ -127,7 +127,7 @@ impl Hosts {
     /// Runs `verify` on all nodes. Returns the reports as other nodes get them, and all calls.
     pub(crate) fn verify(&mut self, cib: &Document, rules: &[Rule<'_>]) -> (Surroundings, Vec<String>) {
         let (status, calls) = (Status::read(input(cib)), RefCell::default());
-        let past = Rc::new(Status::read(input(self.past.as_ref().unwrap_or(cib))));
+        let past = Status::read(input(self.past.as_ref().unwrap_or(cib)));
         let describe = |agent: &str| (("test".to_owned(), agent.to_owned()), AgentDescription::parse(METADATA).ok());
         let agents = ["Agent", "IPaddr2", "apache"].map(describe).into();
         let sbd = Some(Sbd { watchdog_timeout: None, devices: vec![("/dev/a".to_owned(), Some([5, 10]))] });
@@ -137,7 +137,7 @@ impl Hosts {
             let name = &status[node].name;
             let stored = self.memories.entry(name.clone()).or_default();
             let mut memory = Memory::decode(stored).expect("today's format");
-            let host = Scripted { node: name, rules, calls: &calls, past: past.clone() };
+            let host = Scripted { node: name, rules, calls: &calls, past: &past };
             let value = verify(&status, node, &surroundings, &host, &mut memory).encode();
             *stored = memory.encode();
 
@@ -173,6 +173,12 @@ fn only_recent_tests_of_the_same_parameters_count() {
 
     let later = Readiness::read(&Status::read(input_at(&cib, 90_000)), &surroundings);
     assert_eq!(later.of("db", "n2").map(|own| (own.certainty, own.at)), Some((NotTested, Some(1000))));
+    for outdated in [input_at(&cib, 90_000), input(&edited(&cib, "board", "other"))] {
+        let mut check = Check::new(outdated, &surroundings);
+        while check.step() {}
+        assert!(check.verdict_at_rest().summary().ends_with("not run on n1, n2 and n3 for a day, or since a change"));
+    }
+
     surroundings.reports.remove("n2");
     assert_eq!(check_cib(&cib, &surroundings).outlooks()[0].assumptions, ["verify has not run on n2"]);
 }

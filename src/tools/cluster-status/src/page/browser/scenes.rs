@@ -12,11 +12,10 @@ use core_diagnosis::{
     Check, NetworkFault, Surroundings,
     verify::{FileState, Host, Memory, NoReply, Query, Reply, verify},
 };
-use core_messages::fencer::{FenceResult, HistoryEntry, State};
 use core_scheduler::{Events, Settings, inject, schedule};
 use core_status::Status;
 use core_xml::{Document, Limits};
-use std::{rc::Rc, time::Duration};
+use std::time::Duration;
 
 /// The resources and constraints of a shop, in a CIB with placeholders.
 const SHOP: &str = include_str!("shop.xml");
@@ -27,7 +26,6 @@ const METADATA: &str =
 /// A host on which all programs succeed.
 struct Stub {
     lacks_nginx: bool,
-    status: Rc<Status>,
 }
 
 impl Host for Stub {
@@ -46,16 +44,16 @@ impl Host for Stub {
         if self.lacks_nginx && path.ends_with("nginx") { None } else { Some(Vec::new()) }
     }
 
-    fn inspect(&self, _: &str) -> Option<FileState> {
-        None
+    fn inspect(&self, path: &str) -> Option<FileState> {
+        (path == "/full").then(|| FileState { is_full: true, ..FileState::default() })
     }
 
     fn shipped_tests(&self) -> String {
         String::new()
     }
 
-    fn configuration_at(&self, _: Duration) -> Option<Rc<Status>> {
-        Some(self.status.clone())
+    fn configuration_at(&self, _: Duration) -> Option<Status> {
+        None
     }
 
     fn read_log(&self) -> String {
@@ -75,32 +73,15 @@ impl Host for Stub {
     }
 }
 
-/// Runs `verify` on the first 12 nodes, each of which has run the virtual IP and fenced the second one. That one lacks an agent.
+/// Runs `verify` on the first 12 nodes. The second one lacks an agent.
 fn verify_nodes(status: &Status) -> Surroundings {
     let describe = |agent: &str| (("heartbeat".to_owned(), agent.to_owned()), AgentDescription::parse(METADATA).ok());
     let agents = ["pgsql", "IPaddr2", "nginx", "VirtualDomain"].map(describe).into();
     let mut surroundings = Surroundings { agents, ..Surroundings::default() };
 
     for (index, node) in status.nodes.ids().take(12).enumerate() {
-        let name = &status[node].name;
-        surroundings.fencing = vec![HistoryEntry {
-            id: None,
-            target: status[status.nodes.ids().nth(1).unwrap()].name.as_str().into(),
-            action: "reboot".to_owned(),
-            origin: None,
-            delegate: Some(name.clone()),
-            client_name: None,
-            ended: (status.input.now.timestamp(), 0),
-            state: State::Done,
-            result: FenceResult::success(),
-        }];
-        let earlier =
-            apply(&status.input.cib, &Events { results: vec![format!("vip_start_0@{name}=0")], ..Events::default() });
-
-        let host = Stub { lacks_nginx: index == 1, status: Rc::new(status.clone()) };
-        let mut memory = Memory::default();
-        let [_, report] =
-            [&read_status(&earlier), status].map(|state| verify(state, node, &surroundings, &host, &mut memory));
+        let host = Stub { lacks_nginx: index == 1 };
+        let report = verify(status, node, &surroundings, &host, &mut Memory::default());
         surroundings.reports.insert(status[node].name.clone(), report);
     }
     surroundings
@@ -193,4 +174,14 @@ pub(super) fn large() -> View {
     let relayed = "Node 1 reaches node 5 only through node 3. Repair the network between them";
     corosync.faults.extend(NetworkFault::read("runtime.faults.relayed.5", relayed));
     publish(cib, corosync, 1)
+}
+
+#[test]
+fn the_cell_of_a_running_replica_shows_that_it_could_not_take_over() {
+    let replicas = "<clone id='caches'><meta_attributes id='m'><nvpair id='on' name='promotable' value='true'/>\
+        </meta_attributes><primitive id='cache' class='ocf' provider='heartbeat' type='pgsql'>\
+        <instance_attributes id='p'><nvpair id='dir' name='dir' value='/full'/></instance_attributes></primitive></clone>";
+    let nodes = ["ash", "elm"].map(str::to_owned);
+    let view = publish(start_shop(&nodes, replicas), form_ring(&nodes, 2), usize::MAX);
+    assert!(crate::page::content(&view).contains("; its dir is on a full file system\""));
 }

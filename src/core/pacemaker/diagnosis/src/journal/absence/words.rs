@@ -2,13 +2,12 @@
 
 use super::{Absence, Attempt, Reason};
 use crate::journal::{Millis, Observation, Sign, account::times, format_duration};
+use crate::readiness::subjects::MANUAL;
 use core_scheduler::enumerate;
 
 /// Maximum number of observations that are listed as evidence, and of errors of fence agents.
 const EVIDENCE_MAX: usize = 10;
 const ERRORS_MAX: usize = 3;
-/// The delegate that the fencer names after `stonith_admin --confirm`.
-const MANUAL_DELEGATE: &str = "a human";
 
 impl Absence<'_> {
     /// Returns the cause as a clause. Returns `None` if the evidence does not tell.
@@ -103,7 +102,7 @@ impl Absence<'_> {
 
     fn tell_fencing(&self, done: &Attempt) -> String {
         let execution = &done.execution;
-        if execution.delegate.as_deref() == Some(MANUAL_DELEGATE) {
+        if execution.delegate.as_deref() == Some(MANUAL) {
             return format!("No device was used: {} confirmed manually that {} was down.", done.requester(), self.node);
         }
 
