@@ -179,8 +179,7 @@ fn back_up(
     Ok(())
 }
 
-/// Stores the number of the last backup. As with upstream, the new CIB does not wait for a sync of it: if a power loss empties the
-/// file, the backups' times decide.
+/// Stores the number of the last backup.
 fn store_backup_number(counter: &Path, number: u32, owner: Option<Owner>) -> io::Result<()> {
     let mut options = OpenOptions::new();
     let mut file = options.write(true).create(true).truncate(true).mode(0o640).open(counter)?;
@@ -188,7 +187,7 @@ fn store_backup_number(counter: &Path, number: u32, owner: Option<Owner>) -> io:
     if let Some(owner) = owner {
         fchown(&file, Some(owner.user), Some(owner.group))?;
     }
-    Ok(())
+    file.sync_all()
 }
 
 /// Turns the error for a missing file into a success.
