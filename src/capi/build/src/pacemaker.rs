@@ -46,21 +46,24 @@ impl Pacemaker {
     /// Returns where the library finds those that it needs.
     fn run_path(&self) -> &'static str {
         match self.name {
-            // `make install` puts these one directory above the others, if they also work with the system's daemons. The
-            // system's libpe_rules may lie there, too, and cannot be loaded with our libcrmcommon.
-            "cib" | "crmservice" | "lrmd" | "stonithd" => "$ORIGIN/systole-standalone:$ORIGIN",
+            // `make install` puts these four one directory above the others, if they also work with the system's daemons. Two of
+            // them work with any libcrmcommon, and must not bring ours into a program that has the system's libpe_status.
+            "cib" | "crmservice" => "$ORIGIN",
+            "lrmd" | "stonithd" => "$ORIGIN:$ORIGIN/systole-standalone",
             "crmcommon" | "pe_rules" | "pe_status" => "$ORIGIN",
             _ => "$ORIGIN:$ORIGIN/..",
         }
     }
 
-    /// Makes the loader load what it does for upstream's library, except cluster-glue's libpils, which not every system has.
+    /// Makes the loader load what it does for upstream's library, except libcib's libpe_rules and cluster-glue's libpils, which
+    /// not every system has.
     fn add_dependencies(&self) {
         // The system's libbz2 has another SONAME on each distribution, and its link for the linker need not be installed.
         const BZIP2: &str = ":libbz2.so.1";
 
         let (own, installed): (&[&str], &[&str]) = match self.name {
-            "cib" => (&["pe_rules", "crmcommon"], &["gnutls", "xml2"]),
+            // libpe_rules only works with the libcrmcommon of its own stack, and libcib cannot know which one a program has.
+            "cib" => (&["crmcommon"], &["gnutls", "xml2"]),
             "crmcluster" if self.is_3 => (&["crmcommon"], &[BZIP2]),
             "crmcluster" => (&["crmcommon", "stonithd"], &[BZIP2]),
             "crmcommon" => (&[], &["gnutls", BZIP2, "xslt", ":libuuid.so.1", "xml2"]),

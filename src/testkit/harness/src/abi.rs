@@ -7,7 +7,9 @@ use xtask::{Result, layout, run, stage::Stage};
 
 /// What only upstream's libraries load. libstonithd has libpils only on systems with cluster-glue, and none of Pacemaker's headers
 /// declares its functions. Systole loads it with the first Linux-HA plugin.
-const NOT_LOADED: [&str; 1] = ["libpils.so"];
+///
+/// Our libcib runs with either stack's libcrmcommon, and the other stack's libpe_rules would keep the program from starting.
+const NOT_LOADED: [&str; 2] = ["libpils.so", "libpe_rules.so"];
 
 /// What only Systole's libraries may load: what Rust's standard library needs, and the decompressor that libxml2 loads upstream.
 const ALSO_LOADED: [&str; 5] = ["libc.so", "libm.so", "libgcc_s.so", "ld-linux", "liblzma.so"];
