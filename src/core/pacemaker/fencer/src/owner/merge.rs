@@ -22,7 +22,7 @@ impl Owner {
     /// lost.
     pub(super) fn start_request(&mut self, id: &str, can_forward: bool, now: Now) {
         let Some(operation) = self.history.get(id) else { return };
-        if let Some(original) = self.find_original(operation) {
+        if let Some(original) = self.find_original(operation, now) {
             let is_outdated = original.is_outdated;
             let original = original.fencing.id.clone();
             let log = |line| self.output.push(Action::Log(line));
@@ -61,13 +61,14 @@ impl Owner {
 
     /// Finds the operation whose result a request can share: the oldest one that does the same for a client of another name.
     /// Outdated ones come last.
-    fn find_original(&self, request: &Operation) -> Option<&Operation> {
+    fn find_original(&self, request: &Operation, now: Now) -> Option<&Operation> {
         let Fencing { id, target, action, client_name, replaces, .. } = &request.fencing;
         if replaces.is_some() {
             return None; // the target waits until this operation is announced
         }
         let is_same = |other: &&Operation| {
             other.can_be_shared()
+                && other.shared_until.is_none_or(|until| now.monotonic <= until)
                 && other.fencing.id != *id
                 && other.has_target(target)
                 && other.fencing.action == *action
@@ -93,6 +94,10 @@ impl Owner {
             other.requester()
         );
         self.output.log(Level::Notice, "merge_duplicates", text);
+
+        if let Some(other) = self.history.get_mut(original).filter(|other| matches!(other.stage, Stage::Remote)) {
+            other.shared_until.get_or_insert(now.monotonic + duration(seconds));
+        }
         if let Some(operation) = self.history.get_mut(id) {
             operation.stage = Stage::Duplicate { original: original.to_owned() };
         }

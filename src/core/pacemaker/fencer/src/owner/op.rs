@@ -105,6 +105,8 @@ pub(crate) struct Operation {
     pub(super) missed_start: bool,
     /// Whether the target's fencer has joined the group since the start.
     pub(super) has_target_returned: bool,
+    /// The time until which new requests share the result of another fencer's operation, once one does. That fencer may hang.
+    pub(super) shared_until: Option<Duration>,
     /// Time by which stalls of Corosync have postponed its timeouts.
     pub(super) stalled: Duration,
     /// Whether the target has returned since the start of its fencing, or left since the start of its unfencing.
@@ -147,6 +149,7 @@ impl Operation {
             caller: None,
             missed_start: false,
             has_target_returned: false,
+            shared_until: None,
             stalled: Duration::ZERO,
             is_outdated: false,
             has_awaited_target: false,

@@ -172,6 +172,21 @@ fn a_request_shares_a_success_that_is_on_its_way() {
 }
 
 #[test]
+fn a_new_request_does_not_wait_for_an_overdue_owner() {
+    let hanging = Device::new("a", Behaviour::Hangs).timeout(3600);
+    let mut cluster = Cluster::new([("n1", vec![hanging]), ("n2", vec![])]);
+    cluster.fence("n1", "c", "off", "n3");
+    cluster.nodes.get_mut("n1").unwrap().devices = vec![working("a")];
+    cluster.fence("n2", "d", "off", "n3");
+    cluster.advance(41.0);
+    assert_eq!(cluster.used.len(), 1);
+
+    cluster.fence("n2", "e", "off", "n3");
+    cluster.advance(3.0);
+    assert_eq!(cluster.is_success("e"), Some(true));
+}
+
+#[test]
 fn a_request_waits_as_long_as_the_devices_of_another_owner_may_take() {
     for (behaviour, is_success) in [(Behaviour::Succeeds, true), (Behaviour::Hangs, false)] {
         let slow = Device::new("a", behaviour).timeout(300).lasting(200);
