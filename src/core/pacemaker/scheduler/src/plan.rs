@@ -73,7 +73,7 @@ pub fn schedule(status: Status, settings: Settings) -> Plan {
 
     // `resource-discovery` is only known once the constraints are applied. Each round has fewer doubts.
     loop {
-        let forbidden = action::forbidden_doubts(plan.status());
+        let forbidden = action::forbidden_doubts(plan.status(), &plan.locations);
         if forbidden.is_empty() {
             return plan;
         }

@@ -75,6 +75,21 @@ fn a_dependent_does_not_start_if_it_cannot_run_beside_an_active_instance() {
 }
 
 #[test]
+fn a_dependent_does_not_follow_an_interleaved_instance_that_lacks_its_partner() {
+    let clones = clone("locks", &primitive("lock"), "x") + &clone("bases", &primitive("base"), "x");
+    let ban = |node| {
+        format!("<rsc_location id='{node}' rsc='locks' node='{node}' score='-INFINITY' resource-discovery='never'/>")
+    };
+    let unprobed = "<rsc_location id='u' rsc='bases' node='n3' score='-INFINITY' resource-discovery='never'/>";
+    let order = "<rsc_order id='o' first='locks' then='bases'/>";
+    let constraints = format!("{WITH_BASE}{order}{}{}{unprobed}", ban("n2"), ban("n3"));
+    for release in RELEASES {
+        let found = starts(release, &(clones.clone() + &primitive("web")), &constraints, &["lock", "base"]);
+        assert_eq!(found, ["web n1"], "{release}");
+    }
+}
+
+#[test]
 fn no_kind_of_dependent_starts_without_any_kind_of_clone() {
     let group =
         |id: &str, one: &str, other: &str| format!("<group id='{id}'>{}{}</group>", primitive(one), primitive(other));

@@ -269,18 +269,21 @@ fn a_clone_instance_is_no_reason_to_fence_a_remote_node_whose_connection_is_bann
 }
 
 #[test]
-fn resource_discovery_overrides_evidence() {
-    let case = |score, discovery: &str| Case {
+fn resource_discovery_overrides_evidence_of_a_resource_that_is_banned_or_active_elsewhere() {
+    let case = |score| Case {
         resources: primitive("web", ""),
         constraints: location("web", "n1", "5")
-            + &location("web", "n2", score).replace("/>", &format!(" resource-discovery='{discovery}'/>")),
+            + &location("web", "n2", score).replace("/>", " resource-discovery='never'/>"),
         doubts: doubt("web", "n2", "Started"),
         ..Case::default()
     };
-    for score in ["1", "-1", "-INFINITY"] {
-        case(score, "always").assert_prevents("EvidenceOutlivesHistory", "web_start n1", &["web_monitor n2"]);
-        case(score, "never").assert_leaves("EvidenceOutlivesHistory", &["web_start n1"]);
-    }
+    case("1").assert_prevents("EvidenceOutlivesHistory", "web_start n1", &["web_monitor n2"]);
+    let in_standby = Case { attributes: ["", "standby=true", ""], ..case("1") };
+    in_standby.assert_prevents("EvidenceOutlivesHistory", "web_start n1", &["web_monitor n2"]);
+    case("-1").assert_prevents("EvidenceOutlivesHistory", "web_start n1", &["web_monitor n2"]);
+
+    case("-INFINITY").assert_leaves("EvidenceOutlivesHistory", &["web_start n1"]);
+    Case { history: vec!["n1 web start 0"], ..case("1") }.assert_leaves("EvidenceOutlivesHistory", &NOTHING);
 }
 
 #[test]

@@ -3,9 +3,10 @@
 use super::{fence::order_after_unfencing, remote::has_lost_connection};
 use crate::{Draft, Key, OrderFlags, assign::sort_by_number};
 use core_agents::ocf;
+use core_placement::Locations;
 use core_status::{Discovery, Doubt, Kind, NodeIndex, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled};
 use core_types::Change;
-use core_values::is_true;
+use core_values::{INFINITY, is_true};
 
 /// Creates the probes that are needed on all nodes. Fences a remote node that cannot be probed any more.
 pub(super) fn schedule_probes(draft: &mut Draft) {
@@ -32,13 +33,25 @@ pub(super) fn schedule_probes(draft: &mut Draft) {
     }
 }
 
-/// Returns the doubts about resources that the administrator has forbidden to look for on their nodes.
-pub(crate) fn forbidden_doubts(status: &Status) -> Vec<&Doubt> {
-    // Inside a bundle, the cluster sets `resource-discovery` itself. A guest loses its history when it is reconnected, where upstream
-    // restarts it and so stops what runs there.
+/// Returns the doubts that `resource-discovery` overrides: the resource is also banned from that node, or active on another one.
+///
+/// Otherwise the probe remains, because the resource has run there and would now start elsewhere. A safeguard may have spared the
+/// node where upstream fences or restarts it.
+pub(crate) fn forbidden_doubts<'a>(status: &'a Status, locations: &Locations) -> Vec<&'a Doubt> {
+    // The final scores would not do: standby and colocations lower them, too.
+    let is_banned = |rsc: RscId, node: NodeIndex| {
+        status.resources.tree(status.resources.top_level(rsc)).into_iter().any(|part| {
+            let for_all_roles = locations.of(part).filter(|location| location.role != Role::Promoted);
+            let mut scores = for_all_roles.flat_map(|location| &location.nodes);
+            status[part].exclusive_discovery || scores.any(|(on, score)| *on == node && *score <= -INFINITY)
+        })
+    };
+    let is_active_elsewhere = |rsc: RscId, node: NodeIndex| status[rsc].running_on.iter().any(|other| *other != node);
+
+    // Inside a bundle, the cluster sets `resource-discovery` itself.
     let is_forbidden = |Unsettled { rsc, node, .. }: &&Unsettled| {
         let may_probe = status[*node].probes_enabled && allows_discovery(status, *rsc, *node);
-        !may_probe && !status.resources.is_content(*rsc) && !status.is_guest(*node)
+        !may_probe && !status.resources.is_content(*rsc) && (is_banned(*rsc, *node) || is_active_elsewhere(*rsc, *node))
     };
     let doubts = status.unsettled.iter().filter(is_forbidden).filter_map(|unsettled| unsettled.doubt.as_ref());
     doubts.filter(|doubt| doubt.awaits.is_none()).collect()

@@ -19,14 +19,12 @@ pub(crate) fn misleading_instances(draft: &Draft, colocations: &Colocations) -> 
     let is_with_clone =
         |colocation: &&Colocation| colocation.is_mandatory() && status[colocation.primary].has_instances();
     for colocation in colocations.configured().filter(is_with_clone) {
-        let (mut blocked, mut usable) = (Vec::new(), Vec::new());
+        let mut usable = Vec::new();
+        let mut blocked = Vec::new();
         for instance in instances(status, colocation.primary) {
             let Some(node) = status.resources.assigned_node(instance) else { continue };
             let list = if is_blocked(draft, instance) { &mut blocked } else { &mut usable };
             list.push((node, colocation.place(status, instance, node)));
-        }
-        if blocked.is_empty() {
-            continue;
         }
 
         // A further instance serves as well, on the same node or on one with the same `node-attribute`.
@@ -35,8 +33,9 @@ pub(crate) fn misleading_instances(draft: &Draft, colocations: &Colocations) -> 
             let Some(node) = action.node.filter(|_| action.is_runnable()) else { continue };
             let place = colocation.place(status, part, node);
             if usable.iter().all(|(_, other)| *other != place) {
-                let beside = blocked.iter().filter(|(_, other)| *other == place);
-                found.extend(beside.map(|(node, _)| (colocation.primary, *node)));
+                // An interleaved instance that lacks its partner has lost its node since the dependent followed it.
+                let beside = blocked.iter().filter(|(_, other)| *other == place).map(|(node, _)| *node);
+                found.extend(beside.chain([node]).map(|node| (colocation.primary, node)));
             }
         }
     }
