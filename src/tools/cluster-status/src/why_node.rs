@@ -9,9 +9,7 @@ use crate::{
     text::{at_time, clock, seconds},
     why::{Explanation, Why, find_witnesses, saved_inputs},
 };
-use core_diagnosis::journal::{
-    Absence, Fact, Journal, Millis, Presence, Reason, Sign, read_agent_runs, scheduler_reason,
-};
+use core_diagnosis::journal::{Absence, Fact, Millis, Presence, Reason, Sign, read_agent_runs, scheduler_reason};
 use core_scheduler::enumerate;
 use core_status::{Input, Status};
 use serde_json::{Value, json};
