@@ -6,7 +6,7 @@ use core_types::Level;
 use core_xml::Limits;
 use nix::errno::Errno;
 use std::rc::Rc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use sys_poll::{HANDSHAKE_TIMEOUT, HandshakeSlot, Readable};
 use sys_qb::{Accept, Handshake, Hello, Received, Server, TransportType};
 use tokio::sync::Notify;
@@ -26,6 +26,11 @@ const UNCHANGED: u32 = u32::MAX;
 
 /// Number of requests of one client that are handled before other clients are served.
 const REQUESTS_MAX: usize = 10;
+/// Time after which a client's turn ends sooner.
+const TURN: Duration = Duration::from_millis(20);
+/// Time that other clients get after such a turn. A handshake needs several steps of both sides, and pacemakerd kills a daemon that
+/// does not complete one.
+const BREAK: Duration = Duration::from_millis(1);
 
 /// A daemon that serves clients. [`serve`] accepts and identifies them, and reads their requests.
 pub trait Service: Sized + 'static {
@@ -230,13 +235,15 @@ enum Remaining {
     Nothing,
     /// There may be more requests.
     More,
+    /// The same, but the client has used up its [`TURN`].
+    Postponed,
     /// The client has disconnected.
     Disconnected,
 }
 
 /// Passes up to [`REQUESTS_MAX`] requests of a client to the service, without waiting.
 fn handle_requests<S: Service>(service: &Rc<S>, id: ClientId) -> Remaining {
-    let mut bytes = Vec::new();
+    let (mut bytes, begin) = (Vec::new(), Instant::now());
     for _ in 0..REQUESTS_MAX {
         if service.connections().is_congested(id) {
             break;
@@ -246,6 +253,9 @@ fn handle_requests<S: Service>(service: &Rc<S>, id: ClientId) -> Remaining {
             Some(Received::Empty) => return Remaining::Nothing,
             Some(Received::Again) => return Remaining::More,
             Some(Received::Closed) | None => return Remaining::Disconnected,
+        }
+        if begin.elapsed() >= TURN {
+            return Remaining::Postponed;
         }
     }
     Remaining::More
@@ -266,6 +276,7 @@ async fn serve_client<S: Service>(service: &Rc<S>, id: ClientId, socket: &Readab
         match handle_requests(service, id) {
             Remaining::Nothing => ready.clear_ready(),
             Remaining::More => yield_now().await,
+            Remaining::Postponed => tokio::time::sleep(BREAK).await,
             Remaining::Disconnected => return,
         }
     }
@@ -276,20 +287,30 @@ mod tests {
     use super::*;
     use crate::Logger;
     use std::collections::BTreeSet;
+    use std::sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    };
 
     /// Length of the event with which [`Verbose`] answers each request.
     const ANSWER_LENGTH: usize = 1 << 20;
 
-    struct Verbose(Connections);
+    struct Verbose {
+        connections: Connections,
+        /// Time that each request takes.
+        work: Duration,
+        handled: Arc<AtomicUsize>,
+    }
 
     impl Verbose {
         /// Returns a service with its socket, and the socket's name.
-        fn bind(test: &str) -> (Rc<Verbose>, Vec<Server>, String) {
+        fn bind(test: &str, work: Duration) -> (Rc<Verbose>, Vec<Server>, String) {
             let environment = Environment { log_file: None, facility: None, ..Environment::read("test") };
             let logger = Rc::new(Logger::open(c"test", &environment, &[], 0));
             let name = format!("systole-{test}-{}", std::process::id());
             let sockets = bind(&[&name], &environment).unwrap();
-            (Rc::new(Verbose(Connections::new(environment, logger))), sockets, name)
+            let connections = Connections::new(environment, logger);
+            (Rc::new(Verbose { connections, work, handled: Arc::default() }), sockets, name)
         }
     }
 
@@ -297,11 +318,13 @@ mod tests {
         const ACCEPT_FUNCTION: &'static str = "";
 
         fn connections(&self) -> &Connections {
-            &self.0
+            &self.connections
         }
 
         fn handle_request(self: &Rc<Self>, request: Request) {
-            self.0.event(request.client, vec![1; ANSWER_LENGTH].into());
+            std::thread::sleep(self.work);
+            self.handled.fetch_add(1, Ordering::Relaxed);
+            self.connections.event(request.client, vec![1; ANSWER_LENGTH].into());
         }
     }
 
@@ -315,12 +338,12 @@ mod tests {
     #[tokio::test]
     async fn a_client_costs_one_descriptor() {
         const CLIENTS: usize = 20;
-        let (service, sockets, name) = Verbose::bind("descriptors");
+        let (service, sockets, name) = Verbose::bind("descriptors", Duration::ZERO);
         let test = async {
             serve(&service, sockets);
             let connect = move || (0..CLIENTS).map(|_| sys_qb::Client::connect(&name, 1 << 16).unwrap()).collect();
             let _clients: Vec<_> = tokio::task::spawn_blocking(connect).await.unwrap();
-            assert_eq!(service.0.count(), CLIENTS);
+            assert_eq!(service.connections.count(), CLIENTS);
             assert!(count_duplicates() < CLIENTS / 2);
         };
         tokio::task::LocalSet::new().run_until(test).await;
@@ -329,7 +352,7 @@ mod tests {
     #[tokio::test]
     async fn a_client_that_asks_faster_than_it_reads_gets_all_answers() {
         const REQUESTS: usize = 150;
-        let (service, sockets, name) = Verbose::bind("congestion");
+        let (service, sockets, name) = Verbose::bind("congestion", Duration::ZERO);
         let client = move || {
             let client = sys_qb::Client::connect(&name, ANSWER_LENGTH).unwrap();
             (0..REQUESTS).for_each(|_| client.send(&[&[1; HEADER_SIZE]]).unwrap());
@@ -341,6 +364,24 @@ mod tests {
         let test = async {
             serve(&service, sockets);
             assert_eq!(tokio::task::spawn_blocking(client).await.unwrap(), REQUESTS);
+        };
+        tokio::task::LocalSet::new().run_until(test).await;
+    }
+
+    #[tokio::test]
+    async fn a_client_can_connect_between_the_slow_requests_of_another() {
+        const REQUESTS: usize = 2 * REQUESTS_MAX;
+        let (service, sockets, name) = Verbose::bind("turns", 5 * TURN);
+        let handled = service.handled.clone();
+        let clients = move || {
+            let busy = sys_qb::Client::connect(&name, ANSWER_LENGTH).unwrap();
+            (0..REQUESTS).for_each(|_| busy.send(&[&[1; HEADER_SIZE]]).unwrap());
+            sys_qb::Client::connect(&name, 1 << 16).unwrap();
+            handled.load(Ordering::Relaxed)
+        };
+        let test = async {
+            serve(&service, sockets);
+            assert!(tokio::task::spawn_blocking(clients).await.unwrap() < REQUESTS_MAX);
         };
         tokio::task::LocalSet::new().run_until(test).await;
     }
