@@ -2,7 +2,7 @@
 
 use crate::{cib::IN_MAINTENANCE, operation::Operation};
 use core_agents::ocf;
-use core_messages::controller::TransitionKey;
+use core_messages::{controller::TransitionKey, scheduler::ASSUMED_CODE};
 use core_status::{Task, split_operation_key};
 use core_transition::graph::{Action, ActionKind, Transition};
 use core_types::leading_integer;
@@ -31,6 +31,8 @@ pub(crate) struct Step {
     /// The ids of the nodes that it takes down.
     pub(crate) downed: Vec<String>,
     pub(crate) expected_code: i32,
+    /// The code on which the plan relies, if that is another one.
+    pub(crate) assumed_code: Option<i32>,
     /// Whether the transition waits for its result.
     pub(crate) is_awaited: bool,
     /// Whether it has `on-fail=ignore`.
@@ -70,6 +72,7 @@ impl Step {
             hosts: hosts.into_iter().map(str::to_owned).collect(),
             downed: downed.filter_map(|node| graph.id(node)).map(str::to_owned).collect(),
             expected_code: meta.get("op_target_rc").and_then(|code| code.parse().ok()).unwrap_or(ocf::OK).max(0),
+            assumed_code: meta.get(ASSUMED_CODE).and_then(|code| code.parse().ok()),
             is_awaited: !meta.get("op_no_wait").is_some_and(|value| core_values::is_true(value)),
             is_failure_ignored: has_meta("on_fail", "ignore"),
             is_unfencing: has_meta("stonith_action", "on"),

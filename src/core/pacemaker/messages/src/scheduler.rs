@@ -68,6 +68,9 @@ pub fn reference(epoch: i64, number: u32) -> String {
 pub const AWAIT_RESULT: &str = "await_result";
 /// The task of a pseudo action that follows the probe of a resource in doubt. It never completes either, but aborts the transition.
 pub const PLAN_AGAIN: &str = "plan_again";
+/// The meta-attribute with the exit code that the plan assumes for the probe of an active resource in doubt. The transition key
+/// still expects "not running", so that histories and alerts are upstream's.
+pub const ASSUMED_CODE: &str = "op_assumed_rc";
 
 /// Creates the first request on a connection, which the scheduler only acknowledges.
 #[must_use]

@@ -314,7 +314,13 @@ fn without_fencing_and_startup_probes_a_returning_node_is_not_probed() {
 
 #[test]
 fn a_probe_that_confirms_the_plan_does_not_end_the_transition() {
-    assert!(forgotten_primary("").has_in_graph("operation", "plan_again"));
+    let service = Case { resources: primitive("web", ""), doubts: doubt("web", "n2", "Started"), ..Case::default() };
+    assert!(service.has_in_graph("CRM_meta_op_assumed_rc", "0"));
+    assert!(!service.has_in_graph("operation", "plan_again"));
+
+    let moving = Case { constraints: location("web", "n1", "INFINITY"), ..service };
+    assert!(!moving.has_in_graph("CRM_meta_op_assumed_rc", "0"));
+    assert!(moving.has_in_graph("operation", "plan_again"));
 
     let replaced = Case { history: vec!["n1 db start 0", "n1 db promote 0"], ..forgotten_primary("") };
     assert_eq!(replaced.run("none").0.last().map(String::as_str), Some("db_monitor n2"));

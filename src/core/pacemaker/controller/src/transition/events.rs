@@ -211,7 +211,8 @@ impl Run {
             return;
         }
 
-        let has_failed = outcome.has_failed() && !step.is_failure_ignored;
+        let is_as_planned = step.assumed_code.map_or(!outcome.has_failed(), |code| code == outcome.code);
+        let has_failed = !is_as_planned && !step.is_failure_ignored;
         log_outcome(&outcome, node, context);
         self.finish_action(number, has_failed, context);
         if has_failed {

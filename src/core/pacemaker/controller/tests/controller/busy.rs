@@ -96,3 +96,14 @@ fn attributes_that_matter_discard_plans_for_only_a_second() {
     change_during_plan(&mut cluster, "ping", 3);
     assert_eq!(cluster.state(1), State::Planning);
 }
+
+#[test]
+fn a_probe_aborts_the_transition_unless_it_finds_what_the_plan_has_assumed() {
+    for (code, runs) in [(0, 2), (7, 1), (8, 1)] {
+        let mut cluster = cluster();
+        let probe = operation("db_monitor_0", 1, "CRM_meta_op_target_rc='7' CRM_meta_op_assumed_rc='0'");
+        cluster.run(&[probe, operation("web_stop_0", 1, "")]);
+        cluster.finish("db_monitor_0", code);
+        assert_eq!(cluster.executors.runs.len(), runs, "{code}");
+    }
+}

@@ -7,7 +7,8 @@
 
 use super::waits::{awaited_by, planned};
 use crate::{ActionFlags, ActionId, Draft, OrderFlags, graph::belongs_in_graph};
-use core_messages::scheduler::{AWAIT_RESULT, PLAN_AGAIN};
+use core_agents::ocf;
+use core_messages::scheduler::{ASSUMED_CODE, AWAIT_RESULT, PLAN_AGAIN};
 use core_status::{
     Basis, NodeIndex, OnFail, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled, parse_at_least, without_instance,
 };
@@ -105,11 +106,15 @@ pub(super) fn hold_dependents(draft: &mut Draft) {
     let is_first = |node| !gateways(draft, node).any(|rsc| doubted.contains(&rsc));
     let first: Vec<ActionId> =
         remedies.iter().filter(|(doubt, _)| is_first(doubt.node)).map(|(_, remedy)| *remedy).collect();
-    let stays_valid =
-        first.len() == unsettled.len() && unsettled.iter().all(|doubt| only_confirms_plan(&draft.status, doubt));
+    let assumed: Vec<(ActionId, i32)> =
+        remedies.iter().filter_map(|(doubt, remedy)| Some((*remedy, assumed_code(draft, doubt)?))).collect();
+    let stays_valid = first.len() == unsettled.len() && assumed.len() == unsettled.len();
     holder.decided.extend(awaited_by(draft, first.clone()).into_iter().chain(first));
 
-    // A needless abort can make the next plan swap clone instances.
+    // A needless abort can make the next plan swap clone instances, and a refresh would cost a plan for every few resources.
+    for (probe, code) in assumed.into_iter().filter(|(_, code)| stays_valid && *code != ocf::NOT_RUNNING) {
+        draft[probe].set_meta(ASSUMED_CODE, code.to_string());
+    }
     let common = stays_valid.then(|| create_hold(draft, AWAIT_PROBES, &unsettled[0]));
     for (doubt, remedy) in remedies {
         let hold = common.unwrap_or_else(|| create_hold(draft, PLAN_AGAIN, doubt));
@@ -118,12 +123,26 @@ pub(super) fn hold_dependents(draft: &mut Draft) {
     }
 }
 
-/// Returns whether a doubt's remedy is a probe that either finds what the plan has assumed, or aborts the transition.
-fn only_confirms_plan(status: &Status, doubt: &Unsettled) -> bool {
-    let is_assumed_stopped = doubt.basis == Basis::Uncounted && !status[doubt.rsc].running_on.contains(&doubt.node);
-    let probe = status.operations(doubt.rsc).on(Some(doubt.node)).settings(Task::Monitor.name(), 0, &Task::Monitor);
+/// Returns the exit code with which a doubt's probe confirms the plan. Any other one aborts the transition. Returns `None` if the
+/// DC must plan again in any case.
+fn assumed_code(draft: &Draft, doubt: &Unsettled) -> Option<i32> {
+    let resource = &draft.status[doubt.rsc];
+    let probe =
+        draft.status.operations(doubt.rsc).on(Some(doubt.node)).settings(Task::Monitor.name(), 0, &Task::Monitor);
+    if doubt.remedy != Remedy::Probe || probe.on_fail == OnFail::Ignore {
+        return None;
+    }
 
-    doubt.remedy == Remedy::Probe && is_assumed_stopped && probe.on_fail != OnFail::Ignore
+    // A probe can set a promotion score or change a digest, so only a plan that has seen its result may change a role.
+    let changes = [Task::Start, Task::Stop, Task::Promote, Task::Demote];
+    let stays = || changes.into_iter().all(|task| planned(draft, doubt.rsc, task).is_empty());
+    match doubt.basis {
+        Basis::Uncounted if !resource.running_on.contains(&doubt.node) => Some(ocf::NOT_RUNNING),
+        Basis::Evidence if resource.running_on[..] == [doubt.node] && stays() => {
+            Some(if resource.role == Role::Promoted { ocf::PROMOTED } else { ocf::OK })
+        }
+        _ => None,
+    }
 }
 
 /// Returns the connection and the container through which a node is reached.
