@@ -1,9 +1,10 @@
 //! The end of a controller. The DC stops the node's resources first.
 
 use crate::{
-    cib::Fields,
+    cib::{Fields, STATUS},
     context::Context,
     decision::Decision,
+    evidence::Evidence,
     executor::Executor,
     interface::Action,
     leadership::Leadership,
@@ -96,7 +97,11 @@ impl Stop {
     fn request_stop(&mut self, context: &mut Context) {
         self.asked = Some(context.now.monotonic);
         context.log(Level::Info, "do_shutdown_req", "Sending shutdown request to all peers");
-        context.send(Message::to_all(task::SHUTDOWN_REQUEST).with(ANNOUNCES_STOP, true));
+
+        // Before a join, the others do not know what runs here. They would take this node's loss for the end of its shutdown.
+        let mut evidence = Document::new(STATUS);
+        context.evidence.append_to(&mut evidence);
+        context.send(Message::to_all(task::SHUTDOWN_REQUEST).with(ANNOUNCES_STOP, true).with_elements(evidence));
 
         // Two things can undo what the DC sets: the removal from this controller's start, if it still waits for a hung attribute
         // daemon, and an attribute daemon that starts later, because its own node's values win.
@@ -187,6 +192,7 @@ impl Stop {
 /// Marks a node as leaving. The DC also sets the node's `shutdown` attribute, which makes the scheduler stop its
 /// resources.
 pub(crate) fn handle_stop_request(from: &str, message: &Document, context: &mut Context) {
+    context.evidence.merge(Evidence::read(message));
     if let Some(peer) = context.peers.find_mut(from) {
         let announces_stop = message.attribute(message.root(), ANNOUNCES_STOP).is_some();
         peer.mark_leaving(if announces_stop { Leaving::WithNotice } else { Leaving::Silently });

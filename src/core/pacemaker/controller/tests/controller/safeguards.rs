@@ -69,6 +69,19 @@ fn unaccounted_nodes_are_lost_prevents_a_second_copy_beside_a_node_that_has_not_
 }
 
 #[test]
+fn a_stop_request_tells_controllers_that_have_not_joined_what_runs_on_its_node() {
+    let mut cluster = Cluster::with_agents();
+    cluster.start_db(3);
+    cluster.replace_without("//lrm");
+    cluster.end(1);
+    cluster.end(2);
+    cluster.start_unready(1, false);
+    cluster.with(3, Controller::handle_stop);
+    cluster.run_until_idle();
+    cluster.with(1, |controller, _| assert_eq!(controller.possible_role("n3", "db"), core_status::Role::Started));
+}
+
+#[test]
 fn unaccounted_nodes_are_lost_leaves_a_node_alone_whose_resources_have_stopped() {
     let is_fenced = on_and_off(Departure::UnaccountedNodesAreLost, |cluster| {
         cluster.run(&[operation("db_stop_0", 3, "")]);
