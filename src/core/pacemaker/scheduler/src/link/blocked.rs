@@ -35,7 +35,8 @@ pub(crate) fn misleading_instances(draft: &Draft, colocations: &Colocations) -> 
             if usable.iter().all(|(_, other)| *other != place) {
                 // An interleaved instance that lacks its partner has lost its node since the dependent followed it.
                 let beside = blocked.iter().filter(|(_, other)| *other == place).map(|(node, _)| *node);
-                found.extend(beside.chain([node]).map(|node| (colocation.primary, node)));
+                let own = Some(node).filter(|node| !status.is_bundle_node(*node));
+                found.extend(beside.chain(own).map(|node| (colocation.primary, node)));
             }
         }
     }
