@@ -2,7 +2,7 @@
 
 use super::{
     maintenance::read_maintenance,
-    operations::{FAILED, end_on_connection, fail_monitors, record_stopped_connection},
+    operations::{FAILED, end_on_connection, endpoint, fail_monitors, record_stopped_connection},
     remotes::{Connection, Phase, Remotes, Takeover},
     state::{record_remote_down, record_remote_up},
 };
@@ -12,14 +12,13 @@ use crate::{
     decision::{FencingDecision, RemoteDecision},
     executor::{Executor, Known},
     interface::{Action, ConnectFailure, Greeting, RemoteAction},
-    operation::Operation,
     timers::{ConnectionTimer, Timer},
 };
 use core_agents::{ExecStatus, ocf};
 use core_messages::{
     cib::CallOptions,
     departure::Departure::RemoteNodesFenceThemselves,
-    executor::{Command, REMOTE_PORT, options::UNGUARDED},
+    executor::{Command, options::UNGUARDED},
 };
 use core_status::Task;
 use core_types::Level;
@@ -349,14 +348,4 @@ impl Remotes {
         context.decide(RemoteDecision::CloseSessions(node.to_owned()));
         executor.forget_executor(node, context);
     }
-}
-
-/// Returns the address and the port in an operation on a connection.
-pub(super) fn endpoint(operation: &Operation, context: &Context) -> (String, u16) {
-    let parameter = |name: &str| operation.parameters.get(name).filter(|value| !value.is_empty()).cloned();
-    let address = parameter("server").or_else(|| parameter("addr")).unwrap_or_else(|| operation.resource.clone());
-
-    let parse_port = |text: &str| text.trim().parse().ok().filter(|port| *port > 0);
-    let default = context.settings.remote_port.as_deref().and_then(parse_port).unwrap_or(REMOTE_PORT);
-    (address, parameter("port").and_then(|port| parse_port(&port)).unwrap_or(default))
 }

@@ -1,6 +1,6 @@
 //! Operations on the connections to remote nodes, as the DC orders them. Their results are recorded like those of agents.
 
-use super::{connection::endpoint, remotes::Remotes};
+use super::remotes::Remotes;
 use crate::{
     context::Context,
     executor::Executor,
@@ -8,6 +8,7 @@ use crate::{
     timers::{ConnectionTimer, Timer},
 };
 use core_agents::{ExecStatus, ocf};
+use core_messages::executor::REMOTE_PORT;
 use core_status::Task;
 use std::time::Duration;
 
@@ -130,4 +131,14 @@ pub(super) fn record_stopped_connection(node: &str, executor: &mut Executor, con
     let operation = Operation { agent, ..Operation::new(&own, node, Task::Stop) };
     let call = executor.last_call(&own, node).saturating_add(1);
     executor.record_result(Finished::without_agent(operation, call, DONE, "", context.now.epoch), None, context);
+}
+
+/// Returns the address and the port in an operation on a connection.
+pub(super) fn endpoint(operation: &Operation, context: &Context) -> (String, u16) {
+    let parameter = |name: &str| operation.parameters.get(name).filter(|value| !value.is_empty()).cloned();
+    let address = parameter("server").or_else(|| parameter("addr")).unwrap_or_else(|| operation.resource.clone());
+
+    let parse_port = |text: &str| text.trim().parse().ok().filter(|port| *port > 0);
+    let default = context.settings.remote_port.as_deref().and_then(parse_port).unwrap_or(REMOTE_PORT);
+    (address, parameter("port").and_then(|port| parse_port(&port)).unwrap_or(default))
 }

@@ -1,16 +1,11 @@
 //! Finds out why services stay down after a fault, and why a node is not fenced.
 
-use super::{Bench, Down, Fault, Outlook, evidence, timeouts::timeout_of};
+use super::{Bench, Down, Fault, Outlook, evidence, fault::cause, timeouts::timeout_of};
 use crate::{Instance, advice, forecast::service_of, readiness::subjects::read_locations};
 use core_scheduler::{Bond, Ground, Motive, Plan, Tense, enumerate};
 use core_status::{Role, RscId, Status, Task};
 use core_values::INFINITY;
 use std::collections::BTreeSet;
-
-/// Returns a reason without services.
-pub(super) fn cause(reason: String, advice: impl Into<String>) -> Down {
-    Down { resources: Vec::new(), reason, advice: advice.into() }
-}
 
 /// Adds a service to the entry with the same reason, or as a new entry.
 pub(super) fn add_down(all: &mut Vec<Down>, name: &str, down: Down) {

@@ -1,6 +1,6 @@
 //! Applies the results of `verify` and the fencing history to simulated faults.
 
-use super::{Bench, Down, Outlook, causes::cause};
+use super::{Bench, Down, Outlook, fault::cause};
 use crate::{
     Call, Certainty, Finding, Readiness, Severity, Subject,
     readiness::{
