@@ -1,6 +1,6 @@
 //! Finds out why services stay down after a fault, and why a node is not fenced.
 
-use super::{Bench, Down, Fault, Outlook, evidence, fault::cause, timeouts::timeout_of};
+use super::{Bench, Down, Fault, Outlook, evidence, timeouts::timeout_of};
 use crate::{Instance, advice, forecast::service_of, readiness::subjects::read_locations};
 use core_scheduler::{Bond, Ground, Motive, Plan, Tense, enumerate};
 use core_status::{Role, RscId, Status, Task};
@@ -31,7 +31,7 @@ impl Bench {
     /// services if a node is not fenced although none suffers from that.
     pub(super) fn explain_down(&self, outlook: &Outlook, plan: &Plan, survivors: &[&str]) -> Vec<Down> {
         let general = match outlook.unfenced.first() {
-            _ if survivors.is_empty() => Some(cause("no other node is left".to_owned(), "Add a node")),
+            _ if survivors.is_empty() => Some(Down::because("no other node is left".to_owned(), "Add a node")),
             Some(node) => Some(self.why_unfenced(outlook, node, survivors)),
             None => None,
         };
@@ -63,7 +63,7 @@ impl Bench {
         let resources: Vec<String> = only_there.map(|(name, _)| name.clone()).collect();
         let reason = format!("the cluster tries to connect to {node} for ever, and starts elsewhere can wait for that");
         (is_endless && !resources.is_empty())
-            .then(|| Down { resources, ..cause(reason, format!("Set a reconnect_interval for {node}")) })
+            .then(|| Down { resources, ..Down::because(reason, format!("Set a reconnect_interval for {node}")) })
     }
 
     /// Returns whether a service has lost all its instances, or its last promoted one.
@@ -103,24 +103,24 @@ impl Bench {
             first.motives.retain(|motive| !is_given(motive));
         }
         let reason = format!("{} cannot start, because {}", first.resource, first.reasons(Tense::Present));
-        Some(cause(reason, advice::for_stopped(status, &first, is_given)))
+        Some(Down::because(reason, advice::for_stopped(status, &first, is_given)))
     }
 
     /// Returns why a node is never fenced.
     fn why_unfenced(&self, outlook: &Outlook, node: &str, survivors: &[&str]) -> Down {
         if !outlook.has_quorum && self.votes.is_device_silent {
             let reason = format!("the quorum device does not vote, so that there is no quorum to fence {node}");
-            cause(reason, advice::QUORUM_DEVICE)
+            Down::because(reason, advice::QUORUM_DEVICE)
         } else if !outlook.has_quorum {
-            cause(format!("the other nodes have no quorum, and {node} is never fenced"), advice::QUORUM)
+            Down::because(format!("the other nodes have no quorum, and {node} is never fenced"), advice::QUORUM)
         } else if matches!(outlook.fault, Fault::LossWithoutDevice { .. }) {
             let advice = "Add a second device or sbd as another fencing level";
-            cause(format!("nothing else can fence {node}"), advice)
+            Down::because(format!("nothing else can fence {node}"), advice)
         } else if self.coverage.can_fence(node, survivors, None) {
-            cause(format!("{node} is not fenced during maintenance"), advice::MAINTENANCE)
+            Down::because(format!("{node} is not fenced during maintenance"), advice::MAINTENANCE)
         } else {
             let (obstacles, advice) = self.why_unfenceable(node, survivors);
-            cause(format!("no remaining node has a device that can fence {node}{obstacles}"), advice)
+            Down::because(format!("no remaining node has a device that can fence {node}{obstacles}"), advice)
         }
     }
 
@@ -221,5 +221,5 @@ fn why_unpromoted(plan: &Plan, rsc: RscId, name: &str, faulty: &str) -> Down {
             .push(format!("Bring another instance of {name} up to date, so that its agent gives it a promotion score"));
     }
     causes.extend(others);
-    cause(format!("no instance of {name} can be promoted ({})", causes.join("; ")), remedies.join(". Or: "))
+    Down::because(format!("no instance of {name} can be promoted ({})", causes.join("; ")), remedies.join(". Or: "))
 }

@@ -1,6 +1,6 @@
 //! Applies the results of `verify` and the fencing history to simulated faults.
 
-use super::{Bench, Down, Outlook, fault::cause};
+use super::{Bench, Down, Outlook};
 use crate::{
     Call, Certainty, Finding, Readiness, Severity, Subject,
     readiness::{
@@ -100,7 +100,7 @@ pub(super) fn blame(bench: &Bench, service: &str, failed: &FailedStarts) -> Down
         reasons.push(format!("{resource} cannot start on {}, because {reason}", enumerate(&nodes)));
         advice.push(repair_advice(resource, &enumerate(&nodes)));
     }
-    cause(reasons.join("; "), advice.join(". "))
+    Down::because(reasons.join("; "), advice.join(". "))
 }
 
 /// Returns the promotions among some calls that `verify` has found a defect in. The agent need not notice it, so the cluster
@@ -110,7 +110,7 @@ pub(super) fn unfit_promotions(bench: &Bench, calls: &[Call]) -> Vec<Down> {
         let (id, node) = (tested_id(call), &call.node);
         let evidence = bench.readiness.get(&Subject::Promotion(id.to_owned()), node)?;
         let reason = format!("{id} is promoted on {node}, although {}", evidence.reason);
-        (evidence.certainty == Certainty::Broken).then(|| cause(reason, repair_advice(id, node)))
+        (evidence.certainty == Certainty::Broken).then(|| Down::because(reason, repair_advice(id, node)))
     };
     calls.iter().filter(|call| call.task == "promote").filter_map(describe).collect()
 }

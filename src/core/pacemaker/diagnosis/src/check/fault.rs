@@ -93,9 +93,11 @@ pub struct Down {
     pub advice: String,
 }
 
-/// Returns a reason without services.
-pub(super) fn cause(reason: String, advice: impl Into<String>) -> Down {
-    Down { resources: Vec::new(), reason, advice: advice.into() }
+impl Down {
+    /// Returns a reason without services.
+    pub(super) fn because(reason: String, advice: impl Into<String>) -> Down {
+        Down { resources: Vec::new(), reason, advice: advice.into() }
+    }
 }
 
 /// What the cluster does after a fault.
