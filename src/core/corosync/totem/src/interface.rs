@@ -101,7 +101,7 @@ fn loopback_address(like: IpAddr) -> IpAddr {
 }
 
 /// Returns the index of the device that has the address `own`. That is the scope of a link's link-local IPv6 addresses.
-/// If no device has it yet, returns [`DEFAULT_DEVICE`].
+/// If no device has it yet, returns `DEFAULT_DEVICE`.
 pub fn find_device(interfaces: &[Interface], own: IpAddr) -> u32 {
     find_address(interfaces, own).map_or(DEFAULT_DEVICE, |interface| interface.index)
 }

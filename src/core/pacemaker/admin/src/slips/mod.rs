@@ -1,6 +1,6 @@
 //! Finds values in a CIB that upstream accepts, but does not read as their writer meant them. Upstream has no counterpart.
 //!
-//! This module knows which attribute has which type, and [`values`] judges the text. A slip is no error: the value keeps
+//! This module knows which attribute has which type, and `values` judges the text. A slip is no error: the value keeps
 //! upstream's meaning.
 
 mod text;
