@@ -3,7 +3,9 @@
 //! The state is complete without them. The scheduler creates them before its own actions, in the same order, because the ids of
 //! all actions count from the first one.
 
-use crate::{HistoryEntry, NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Status, Task, task::operation_key};
+use crate::{
+    HistoryEntry, NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Status, Task, Unsettled, task::operation_key,
+};
 use core_types::Level;
 use std::collections::HashSet;
 
@@ -200,9 +202,18 @@ impl Status {
             NoQuorumPolicy::Freeze if !self.is_active(rsc, true) || self[rsc].next_role > self[rsc].role => {
                 Runnability { reason: Some(Some("quorum freeze")), ..verdict(false) }
             }
+            // A migration may have taken it to a node that nobody can fence now.
+            NoQuorumPolicy::Freeze if self.may_run_on_unclean_node(rsc) => {
+                Runnability { reason: Some(Some("quorum freeze")), ..verdict(false) }
+            }
             NoQuorumPolicy::Freeze => Runnability::default(),
             _ => verdict(true),
         }
+    }
+
+    fn may_run_on_unclean_node(&self, rsc: RscId) -> bool {
+        let is_active = |own: &Unsettled| own.doubt.as_ref().is_some_and(|doubt| doubt.role > Role::Stopped);
+        self.unsettled.iter().any(|own| own.rsc == rsc && self[own.node].is_unclean() && is_active(own))
     }
 
     /// Returns the `no-quorum-policy` that applies to a resource; `Ignore` with quorum.
