@@ -317,6 +317,7 @@ impl Change {
             Change::LeftoverMonitorsAreHarmless
                 | Change::ExpiredResultsAreIgnored
                 | Change::NamelessNodesAreSeen
+                | Change::FailuresEndPending
                 | Change::TransitionsDoNotWaitForThemselves
                 | Change::UncountedFailuresExpire
                 | Change::DependentsAvoidBlockedInstances
