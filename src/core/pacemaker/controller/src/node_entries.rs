@@ -136,11 +136,12 @@ fn record_absent_nodes(cib: &Document, context: &mut Context) -> bool {
     !absent.is_empty()
 }
 
-/// Deletes what a restored CIB shows as active on nodes that have stopped it and left. No join replaces their histories. Returns
+/// Deletes what a restored CIB shows as active on members and remote nodes that have stopped it and left. No join replaces their histories. Returns
 /// whether there was anything.
 fn delete_refuted_histories(cib: &Document, context: &mut Context) -> bool {
     let has_left = |node: &str| {
         context.peers.find(node).is_some_and(|peer| !peer.is_online() && peer.expected() == Expected::Down)
+            || context.remote_nodes.find(node).is_some_and(|(_, is_up)| !is_up)
     };
     let histories = Histories::of_nodes(cib, has_left);
 
