@@ -29,7 +29,7 @@ LAYOUT = --destdir "$(DESTDIR)" --prefix "$(prefix)" --libdir "$(libdir)" --sbin
 	--mandir "$(mandir)" --unitdir "$(unitdir)" --daemondir "$(daemondir)"
 
 # Sets, suites and aliases of src/xtask/suites.txt. make passes their settings in the environment.
-SUITES = check ci release-check everything test lint audit bench browser clusters compare drill fencing figures fuzz lab \
+SUITES = check ci release-check everything test lint audit bench browser clusters compare coverage drill fencing figures fuzz lab \
 	machines moments msrv pacemaker parity repeats sanitize sim soak traps
 
 all:

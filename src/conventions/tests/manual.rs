@@ -1,7 +1,5 @@
-//! Checks that the links of the manual lead to files and headings that exist, that the README leads to every page, and
-//! that the page of known bugs agrees with the list of known failures.
+//! Checks that the links of the manual lead to files and headings that exist, and that the README leads to every page.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -34,12 +32,6 @@ fn pages_below(directory: &Path) -> Vec<PathBuf> {
         }
     }
     pages
-}
-
-/// Returns a sentence in lower case, on one line and without its full stop.
-fn normalize(sentence: &str) -> String {
-    let words: Vec<&str> = sentence.split_whitespace().collect();
-    words.join(" ").trim_end_matches('.').to_lowercase()
 }
 
 /// Returns the targets of a page's links, except those to other sites.
@@ -77,23 +69,4 @@ fn the_readme_links_to_every_page() {
     let linked: Vec<PathBuf> = links(&root().join("README.md")).iter().map(|link| root().join(link)).collect();
     let missing: Vec<PathBuf> = manual().into_iter().filter(|page| !linked.contains(page)).collect();
     assert!(missing.is_empty(), "not in README.md: {missing:#?}");
-}
-
-#[test]
-fn known_bugs_are_the_known_failures_that_users_can_see() {
-    let list = fs::read_to_string(root().join("src/system-tests/known-failures.txt")).expect("the known failures");
-    let entries = list.lines().filter(|line| !line.starts_with('#'));
-    let symptoms = entries.filter_map(|line| line.rsplit_once('|')).map(|(_, symptom)| normalize(symptom));
-    let visible: BTreeSet<String> = symptoms.filter(|symptom| !symptom.starts_with("nothing")).collect();
-
-    // In this section, only the symptoms are bold.
-    let page = fs::read_to_string(root().join("docs/reference/known-bugs.md")).expect("the known bugs");
-    let section = page.split("\n## ").find(|section| section.starts_with("Bugs that a test reproduces"));
-    let described: BTreeSet<String> =
-        section.unwrap_or_default().split("**").skip(1).step_by(2).map(normalize).collect();
-
-    let missing: Vec<_> = visible.difference(&described).collect();
-    assert!(missing.is_empty(), "add these to known-bugs.md, in bold and with a workaround: {missing:#?}");
-    let stale: Vec<_> = described.difference(&visible).collect();
-    assert!(stale.is_empty(), "in known-bugs.md, but not in known-failures.txt: {stale:#?}");
 }

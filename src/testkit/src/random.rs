@@ -40,6 +40,16 @@ impl Random {
         items[usize::try_from(self.below(items.len() as u64)).expect("an index")]
     }
 
+    /// Returns a list to [choose](Random::choose) from, in which each item has a random weight. A third of them are missing, but
+    /// never all: one kind of fault can hide what another would find.
+    pub fn weigh<T: Copy>(&mut self, items: &[T]) -> Vec<T> {
+        let mut weighted = vec![self.choose(items)];
+        for item in items {
+            weighted.extend(std::iter::repeat_n(*item, self.choose(&[0, 0, 1, 1, 2, 4])));
+        }
+        weighted
+    }
+
     /// Returns true with a probability of `chance` per mille.
     pub fn permille(&mut self, chance: u32) -> bool {
         self.below(1000) < u64::from(chance)

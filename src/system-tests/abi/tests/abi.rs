@@ -12,7 +12,7 @@ use xtask::{
 };
 
 fn main() -> std::process::ExitCode {
-    harness::Program { name: "abi", set_up: packages::for_check, width: 1 }
+    harness::Program { set_up: packages::for_check, width: 1 }
         .run(Ok(harness::select(tests().into_iter().map(Test::quick))))
 }
 

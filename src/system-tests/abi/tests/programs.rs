@@ -21,7 +21,7 @@ const TOOLS: &str = "tools";
 static LINES: LazyLock<Result<Vec<Line>>> = LazyLock::new(compare);
 
 fn main() -> std::process::ExitCode {
-    harness::Program { name: "programs", set_up: packages::for_check, width: 1 }.run(tests())
+    harness::Program { set_up: packages::for_check, width: 1 }.run(tests())
 }
 
 /// Returns a test for each folder of `capi-tests`, or for that in `ONLY`.

@@ -28,12 +28,8 @@ const EVENTS: &str = "events";
 const TIMEOUT: u64 = 60;
 
 fn main() -> std::process::ExitCode {
-    harness::Program {
-        name: "browser",
-        set_up: || lan::require_rights().and_then(|()| packages::for_browser()),
-        width: 1,
-    }
-    .run(Ok(vec![Test::new("failover", browser)]))
+    harness::Program { set_up: || lan::require_rights().and_then(|()| packages::for_browser()), width: 1 }
+        .run(Ok(vec![Test::new("failover", browser)]))
 }
 
 /// Opens the page, cuts the power of the node with the cluster's address, and waits until the open page shows that. The

@@ -4,7 +4,7 @@ use harness::{Test, hosts, trials};
 use xtask::{Result, settings};
 
 fn main() -> std::process::ExitCode {
-    harness::Program { name: "failover", set_up: hosts::set_up, width: trials::WIDTH }.run(tests())
+    harness::Program { set_up: hosts::set_up, width: trials::WIDTH }.run(tests())
 }
 
 fn tests() -> Result<Vec<Test>> {

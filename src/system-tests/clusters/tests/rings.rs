@@ -12,8 +12,7 @@ use xtask::{Result, layout, packages, settings, stage::Stage};
 const FIXED_SEED: u64 = 1;
 
 fn main() -> std::process::ExitCode {
-    harness::Program { name: "rings", set_up: || lan::require_rights().and_then(|()| packages::for_check()), width: 4 }
-        .run(tests())
+    harness::Program { set_up: || lan::require_rights().and_then(|()| packages::for_check()), width: 4 }.run(tests())
 }
 
 fn tests() -> Result<Vec<Test>> {

@@ -13,7 +13,7 @@ use xtask::{
 const SOAK: &str = "soak";
 
 fn main() -> std::process::ExitCode {
-    harness::Program { name: "soak", set_up: hosts::set_up, width: 1 }.run(Ok(vec![Test::new(SOAK, run_soak)]))
+    harness::Program { set_up: hosts::set_up, width: 1 }.run(Ok(vec![Test::new(SOAK, run_soak)]))
 }
 
 /// Runs the soak test with the staged daemons and prints its figures. Returns an error if they exceed the test's

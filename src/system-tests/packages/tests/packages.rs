@@ -1,10 +1,6 @@
 //! The Debian and RPM packages.
 
 fn main() -> std::process::ExitCode {
-    harness::Program {
-        name: "packages",
-        set_up: || harness::hosts::set_up().and_then(|()| xtask::packages::for_check()),
-        width: 1,
-    }
-    .run(Ok(harness::select(system_packages::tests())))
+    harness::Program { set_up: || harness::hosts::set_up().and_then(|()| xtask::packages::for_check()), width: 1 }
+        .run(Ok(harness::select(system_packages::tests())))
 }

@@ -5,7 +5,7 @@ use crate::{
     parity,
 };
 use harness::Test;
-use scenario::{Feature, Scenario};
+use scenario::{Feature, Scenario, Venue};
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -24,7 +24,7 @@ pub fn stored(directory: &str) -> Result<Vec<(String, Scenario)>> {
 
 /// Returns a seed's scenario. Its errors name the lines of the copy that a failed run leaves.
 pub fn generate(seed: u64) -> Result<Scenario> {
-    Scenario::parse(Path::new(FILE), &Scenario::new(seed).to_string())
+    Scenario::parse(Path::new(FILE), &Scenario::new(seed, Venue::Hosts).to_string())
 }
 
 /// Returns the test of a scenario on these members. The logs stay if it fails, and then upstream runs it as the control.

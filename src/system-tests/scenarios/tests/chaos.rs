@@ -9,7 +9,7 @@ use xtask::{Result, layout, settings};
 fn main() -> std::process::ExitCode {
     // The model cluster needs fewer packages than a file may.
     let set_up = if settings::is_set("SCRIPT") { system_scenarios::set_up } else { xtask::packages::for_drill };
-    harness::Program { name: "chaos", set_up, width: 4 }.run(tests())
+    harness::Program { set_up, width: 4 }.run(tests())
 }
 
 fn tests() -> Result<Vec<Test>> {

@@ -4,7 +4,7 @@ use system_scenarios::{parity, set_up};
 
 fn main() -> std::process::ExitCode {
     match parity::at_once() {
-        Ok(width) => harness::Program { name: "parity", set_up, width }.run(parity::tests()),
+        Ok(width) => harness::Program { set_up, width }.run(parity::tests()),
         Err(reason) => xtask::exit_code(Err(reason)),
     }
 }

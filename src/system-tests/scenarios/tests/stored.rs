@@ -6,7 +6,7 @@ use testkit::cluster::{DEBIAN, Members, SYSTOLE, describe};
 use xtask::{Result, settings};
 
 fn main() -> std::process::ExitCode {
-    harness::Program { name: "stored", set_up: system_scenarios::set_up, width: 3 }.run(tests())
+    harness::Program { set_up: system_scenarios::set_up, width: 3 }.run(tests())
 }
 
 /// Returns the tests that the words of `ONLY` select. A word may end with other members, as in `flight-start-debian,debian,debian`.

@@ -9,8 +9,23 @@ use std::{
 use testkit::library;
 use xtask::Result;
 
-/// Runs a simulator's command line, shows its output, and returns the line of each seed or case that has failed.
-pub fn violations(command: &str) -> Result<Vec<String>> {
+/// Each simulation's name and command.
+pub const SIMULATIONS: [(&str, &str); 11] = [
+    ("rings", "sim"),
+    ("degraded-networks", "sim sick"),
+    ("faults", "pacemaker-sim"),
+    ("administration", "pacemaker-sim administration"),
+    ("predicted-losses", "pacemaker-sim forecasts"),
+    ("two-disturbances", "pacemaker-sim moments"),
+    ("safeguards", "pacemaker-sim safeguards"),
+    ("upgrades", "pacemaker-sim upgrade"),
+    ("model", "pacemaker-sim model"),
+    ("fencers", "pacemaker-sim fencing"),
+    ("ais", "ais-sim"),
+];
+
+/// Runs a simulator's command line, and shows its output. Fails with the line of each seed or case that has failed.
+pub fn pass(command: &str) -> Result<Completion> {
     let failed = |error| format!("{command}: {error}");
     let mut words = command.split(' ');
     let program = library::program(words.next().unwrap_or_default());
@@ -29,13 +44,8 @@ pub fn violations(command: &str) -> Result<Vec<String>> {
 
     let status = child.wait().map_err(failed)?;
     match status.code() {
-        Some(0) => Ok(Vec::new()),
-        Some(1) if !violations.is_empty() => Ok(violations),
+        Some(0) => Ok(Completion::Completed),
+        Some(1) if !violations.is_empty() => Err(violations.join("\n")),
         _ => Err(format!("{command}: {status}")),
     }
-}
-
-/// Passes if there is no violation.
-pub fn none_of(violations: &[String]) -> Result<Completion> {
-    if violations.is_empty() { Ok(Completion::Completed) } else { Err(violations.join("\n")) }
 }

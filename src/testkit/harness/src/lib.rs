@@ -1,9 +1,8 @@
-//! What the generated system tests share: their `main`, known failures, and clusters that run the staged files.
+//! What the generated system tests share: their `main`, and clusters that run the staged files.
 #![forbid(unsafe_code)]
 
 pub mod abi;
 pub mod hosts;
-pub mod known_failures;
 mod program;
 pub mod trials;
 

@@ -1,6 +1,5 @@
 //! Test programs whose tests come from tables, files or seeds. They have the command line of `cargo test`.
 
-use crate::known_failures::{self, KnownFailure};
 use libtest_mimic::{Arguments, Completion, Failed, Trial};
 use std::{process::ExitCode, sync::LazyLock};
 use xtask::{Result, settings, stage::Stage};
@@ -44,21 +43,12 @@ impl Test {
         Test { is_quick: true, ..self }
     }
 
-    fn run(self, known: Option<KnownFailure>) -> Result<Completion> {
-        match ((self.body)(), known) {
-            (Ok(Completion::Completed), Some(_)) => {
-                Err(format!("it passes now: remove it from {}", known_failures::FILE))
-            }
-            (Ok(completion), _) => Ok(completion),
-            (Err(reason), Some(known)) if known.explains(&reason) => {
-                Ok(Completion::ignored_with(format!("known failure: {}", known.symptom)))
-            }
-            (Err(reason), _) => Err(match self.control.map(|control| control()) {
-                None => reason,
-                Some(Ok(())) => format!("{reason}\ncontrol: upstream passes"),
-                Some(Err(other)) => format!("{reason}\ncontrol: upstream fails, too: {other}"),
-            }),
-        }
+    fn run(self) -> Result<Completion> {
+        (self.body)().map_err(|reason| match self.control.map(|control| control()) {
+            None => reason,
+            Some(Ok(())) => format!("{reason}\ncontrol: upstream passes"),
+            Some(Err(other)) => format!("{reason}\ncontrol: upstream fails, too: {other}"),
+        })
     }
 }
 
@@ -70,8 +60,6 @@ pub fn select(tests: impl IntoIterator<Item = Test>) -> Vec<Test> {
 
 /// A test program.
 pub struct Program {
-    /// Its name in the list of known failures.
-    pub name: &'static str,
     /// Installs what the tests need. It is only called if one of them runs.
     pub set_up: fn() -> Result<()>,
     /// The number of tests that run at the same time, unless the command line gives another.
@@ -86,11 +74,9 @@ impl Program {
     }
 
     fn run_with(&self, mut arguments: Arguments, tests: Vec<Test>) -> Result<()> {
-        let known = known_failures::of_program(self.name)?;
         let to_trial = |test: Test| {
             let (name, is_ignored) = (test.name.clone(), !test.is_quick);
-            let known = known.iter().find(|known| known.test == name).cloned();
-            Trial::ignorable_test(name, || test.run(known).map_err(Failed::from)).with_ignored_flag(is_ignored)
+            Trial::ignorable_test(name, || test.run().map_err(Failed::from)).with_ignored_flag(is_ignored)
         };
         let trials: Vec<Trial> = tests.into_iter().map(to_trial).collect();
 
@@ -112,20 +98,8 @@ mod tests {
     }
 
     #[test]
-    fn a_known_failure_must_fail_in_its_known_way() {
-        let known = KnownFailure { test: "it".into(), message: "restarts".into(), symptom: "a restart".into() };
-        let run = |outcome| ending_with(outcome).run(Some(known.clone()));
-
-        assert!(matches!(run(Err("db restarts")), Ok(Completion::Ignored { .. })));
-        assert!(run(Ok(())).is_err_and(|reason| reason.contains("passes now")));
-        assert!(run(Err("db stays down")).is_err());
-        assert!(run(Err("db restarts and runs twice")).is_err());
-    }
-
-    #[test]
     fn the_control_runs_only_after_a_failure_and_does_not_excuse_it() {
-        let run =
-            |outcome| Test { control: Some(Box::new(|| Err("late".to_owned()))), ..ending_with(outcome) }.run(None);
+        let run = |outcome| Test { control: Some(Box::new(|| Err("late".to_owned()))), ..ending_with(outcome) }.run();
 
         assert!(run(Ok(())).is_ok());
         assert_eq!(run(Err("lost")).err().as_deref(), Some("lost\ncontrol: upstream fails, too: late"));

@@ -12,6 +12,8 @@ use std::{
 const NAME: &str = "colour";
 /// Time between two changes in milliseconds.
 const INTERVAL: (u64, u64) = (200, 10_000);
+/// Time between two changes of a burst.
+const BURST_INTERVAL: Duration = Duration::from_millis(10);
 /// Time after its way through corosync from which on a change must not get lost any more if the attribute daemon dies.
 const DURABLE_AFTER: Duration = Duration::from_secs(5);
 
@@ -79,19 +81,29 @@ impl Cluster {
     pub(crate) fn change_attribute(&mut self) {
         let node = usize::try_from(self.random.below(self.nodes.len() as u64)).expect("few nodes");
         let value = self.random.below(1 << 40);
-        let change = Change {
-            task: Some(Task::Update),
-            name: Some(NAME.to_owned()),
-            value: Some(value.to_string()),
-            ..Change::default()
-        };
-        if !self.nodes[node].is_stopping && self.send_attribute_request(node, &update(&[change])) {
+        if !self.nodes[node].is_stopping && self.set_attribute(node, NAME, value) {
             self.trace(&format!("{NAME} of {} becomes {value}", self.nodes[node].name));
             let now = self.queue.now;
             self.nodes[node].expected.record_change(now, value);
         }
         let delay = self.random_delay(INTERVAL);
         self.queue.add(delay, Event::Change);
+    }
+
+    /// Changes another attribute of a node, and schedules the changes that are `left`.
+    pub(crate) fn continue_burst(&mut self, node: usize, left: u32) {
+        if self.set_attribute(node, "load", left.into()) && left > 0 {
+            self.queue.add(BURST_INTERVAL, Event::Burst(node, left - 1));
+        }
+    }
+
+    /// Asks a node's attribute daemon for a change, and returns whether it has acknowledged that.
+    fn set_attribute(&mut self, node: usize, name: &str, value: u64) -> bool {
+        let (name, value) = (Some(name.to_owned()), Some(value.to_string()));
+        self.send_attribute_request(
+            node,
+            &update(&[Change { task: Some(Task::Update), name, value, ..Change::default() }]),
+        )
     }
 
     /// Describes the first node whose attribute in the CIB has none of the expected values. `None` if all are right.

@@ -2,8 +2,10 @@
 
 use crate::{
     agents::AgentFaults,
+    applied,
     corosync::{Corosync, Deliveries, Delivery, Engines, Message, Model, Network},
     events::{Event, Events, Input, Process},
+    faults::Storm,
     harm::Harm,
     judge::{Flaw, Judge, Rule},
     moments::Witnesses,
@@ -15,6 +17,7 @@ use core_controller::Now;
 use core_peers::Host;
 use core_types::LogLine;
 use core_xml::Document;
+use scenario::Step;
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 use testkit::random::Random;
 
@@ -38,8 +41,10 @@ pub(crate) struct Cluster {
     pub(crate) agent_faults: AgentFaults,
     /// What waits for the end of a split on the connections to the remote node, each with the index of its sender.
     pub(crate) held_segments: Vec<(usize, Event)>,
-    /// Number of faults that may still be aimed at a protocol step.
-    pub(crate) targeted_faults_left: usize,
+    /// What draws the faults, while a seed's storm lasts.
+    pub(crate) storm: Option<Storm>,
+    /// The faults of the storm so far, and their ends, each with its time.
+    pub(crate) storm_steps: Vec<(Duration, Step)>,
     /// The times of the steps that [`crate::moments`] disturbs.
     pub(crate) moments: Vec<Duration>,
     /// When a story's main action began.
@@ -85,7 +90,8 @@ impl Cluster {
             last_process: 0,
             agent_faults: AgentFaults::default(),
             held_segments: Vec::new(),
-            targeted_faults_left: 0,
+            storm: None,
+            storm_steps: Vec::new(),
             moments: Vec::new(),
             main_begin: None,
             first_device: None,
@@ -105,6 +111,7 @@ impl Cluster {
 
     /// Adds a log line of the daemon `part` to the run's digest, and prints it if the run is traced.
     pub(crate) fn log(&mut self, node: usize, part: Part, line: &LogLine) {
+        applied::record(line);
         for byte in line.text.bytes() {
             self.digest = (self.digest ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
         }
@@ -182,7 +189,7 @@ impl Cluster {
     /// Carries out an event, unless it is for an earlier life of its daemon or an earlier boot of its node. All but
     /// inputs, agent exits and attribute changes count as a disturbance for the judge.
     fn handle_event(&mut self, event: Event) {
-        if !matches!(event, Event::Input(..) | Event::End(..) | Event::Change) {
+        if !matches!(event, Event::Input(..) | Event::End(..) | Event::Change | Event::Read(..)) {
             self.judge.record_disturbance(self.queue.now);
         }
         match event {
@@ -198,10 +205,12 @@ impl Cluster {
                 let deliveries = self.network.form_rings();
                 self.queue_deliveries(deliveries);
             }
-            Event::Heal => self.heal(),
+            Event::Step(step) => self.take_storm_step(step),
             Event::Fault => self.next_fault(),
             Event::TargetedFault => self.inject_fault(),
             Event::Change => self.change_attribute(),
+            Event::Burst(node, left) => self.continue_burst(node, left),
+            Event::Read(node, client) => self.continue_reading(node, client),
         }
     }
 

@@ -8,7 +8,7 @@ use core_fencer::RunId;
 use core_ipc::{ClientId, Flags};
 use core_messages::fencer::Call;
 use core_xml::Document;
-use scenario::{Action, Misbehaviour, Resource};
+use scenario::{Action, Misbehaviour, Resource, Step};
 use std::{rc::Rc, time::Duration};
 
 /// The events to come. A channel leads from a daemon or corosync (`None`) to a daemon on the same node.
@@ -29,14 +29,18 @@ pub(crate) enum Event {
     Resume(usize, u64),
     /// Corosync forms new rings.
     Rings,
-    /// The network between the partitions works again.
-    Heal,
+    /// A fault of a storm begins or ends.
+    Step(Step),
     /// The next fault happens.
     Fault,
     /// A fault happens during a protocol step that has just begun.
     TargetedFault,
     /// A user changes an attribute.
     Change,
+    /// A script on a node changes an attribute, and then this many more times.
+    Burst(usize, u32),
+    /// A slow client of a node's CIB manager is ready for its next event.
+    Read(usize, ClientId),
 }
 
 /// Something that a daemon receives.
@@ -122,6 +126,16 @@ pub(crate) enum AgentAction {
     Job(ResourceAction),
     /// An action of a fence agent, with its parameters.
     Fence(RunId, Vec<(String, String)>),
+}
+
+impl AgentAction {
+    /// Returns the resource that it acts on.
+    pub(crate) fn resource(&self) -> Option<Resource> {
+        match self {
+            AgentAction::Resource(_, work) | AgentAction::Job(work) => Some(work.resource),
+            AgentAction::Fence(..) => None,
+        }
+    }
 }
 
 /// A process of an agent. It runs on if its daemon dies.

@@ -15,7 +15,8 @@ use std::{
 pub enum Rule {
     /// A resource that may run once never runs twice.
     Once,
-    /// Whenever the DC plans, it has evidence of each resource that is active on its members.
+    /// Whenever the DC plans, it has evidence of each resource that is active on its members. Only after the death of a
+    /// member's executor may startup probes stand in for that.
     Evidence,
     /// Only nodes with quorum fence outside their partition, and no node fences one that has stopped cleanly.
     Fencing,
@@ -60,8 +61,6 @@ pub(crate) type Flaw = (Rule, String);
 
 /// The resource of the fence device.
 const DEVICE: &str = "power";
-/// Resources that may run once.
-const SINGLE: [Resource; 3] = [Resource::Address, Resource::Database, Resource::Alone];
 
 /// The first violation, and what is needed to recognise one.
 #[derive(Clone, Default)]
@@ -71,11 +70,15 @@ pub(crate) struct Judge {
     pub(crate) lack_of_evidence: Option<String>,
     /// The judge of resources and of fencing, if the run follows a scenario.
     pub(crate) scenario: Option<scenario::Judge>,
-    /// Nodes on which pacemaker has ended as a user wanted, and when.
-    stopped: BTreeMap<usize, Duration>,
+    /// Nodes on which pacemaker has ended as a user wanted.
+    stopped: BTreeMap<usize, CleanStop>,
+    /// Resources that may have been active when their node's executor died, and that were not monitored since.
+    unrecorded: BTreeSet<(usize, Resource)>,
     /// When a DC last requested the fencing of each node.
     requested: BTreeMap<usize, Duration>,
-    /// Whether only daemons die in this run.
+    /// The resources of a storm's cluster.
+    pub(crate) resources: Vec<Resource>,
+    /// Whether only daemons have died in this storm.
     pub(crate) only_daemons: bool,
     pub(crate) fencings: usize,
     pub(crate) starts: usize,
@@ -88,6 +91,14 @@ pub(crate) struct Judge {
     /// Votes since then.
     votes: usize,
     last_vote: Duration,
+}
+
+/// The orderly end of pacemaker on a node.
+#[derive(Clone)]
+struct CleanStop {
+    at: Duration,
+    /// The other nodes' CIB managers with their lives. When all have ended, the node is unseen, and startup fencing applies.
+    witnesses: Vec<(usize, u64)>,
 }
 
 /// Time without votes after which the next one belongs to another election.
@@ -113,8 +124,21 @@ impl Judge {
     }
 
     /// Records that pacemaker has stopped cleanly on a node. Fencing that node afterwards is a violation.
-    pub(crate) fn record_clean_stop(&mut self, node: usize, now: Duration) {
-        self.stopped.insert(node, now);
+    pub(crate) fn record_clean_stop(&mut self, nodes: &[Node], node: usize, now: Duration) {
+        let others = nodes.iter().enumerate().filter(|(index, other)| *index != node && other.is_running(Part::Cib));
+        let witnesses = others.map(|(index, other)| (index, other.life(Part::Cib))).collect();
+        self.stopped.insert(node, CleanStop { at: now, witnesses });
+    }
+
+    /// Records the death of a node's executor, which has run or was running the agents of these resources.
+    pub(crate) fn record_executor_loss(&mut self, node: usize, resources: impl Iterator<Item = Resource>) {
+        self.unrecorded.extend(resources.map(|resource| (node, resource)));
+    }
+
+    /// Returns whether a DC may be left to find a resource by its startup probe, because the executor's memory of it is gone.
+    pub(crate) fn may_need_probe(&self, node: usize, resource: Resource) -> bool {
+        let has_probes = self.scenario.as_ref().is_none_or(|judge| judge.configuration().has_probes());
+        has_probes && self.unrecorded.contains(&(node, resource))
     }
 
     /// Records that pacemaker starts again on a node, which may therefore be fenced again.
@@ -125,6 +149,7 @@ impl Judge {
     /// Records a node's power loss. It may be fenced now, even if it had stopped cleanly.
     pub(crate) fn record_power_loss(&mut self, node: usize) {
         self.scenario.iter_mut().for_each(|judge| judge.record_power_loss(Host(node)));
+        self.unrecorded.retain(|(own, _)| *own != node);
         self.stopped.remove(&node);
     }
 
@@ -227,7 +252,7 @@ impl Judge {
         }
         let hosts: Vec<&str> =
             nodes.iter().filter(|node| node.resources.contains_key(&resource)).map(|node| node.name.as_str()).collect();
-        if SINGLE.contains(&resource) && hosts.len() > 1 {
+        if !resource.is_cloned() && hosts.len() > 1 {
             self.record_violation(Rule::Once, format!("{resource:?} runs on {}", hosts.join(" and ")));
         }
     }
@@ -240,6 +265,7 @@ impl Judge {
         run: (usize, u64, OperationId),
         has_failed: bool,
     ) {
+        self.unrecorded.remove(&(run.0, work.resource));
         if let Some(judge) = &mut self.scenario {
             judge.record_monitor(Host(run.0), work.resource, work.interval);
         } else if !has_failed {
@@ -300,7 +326,9 @@ impl Judge {
         let target = nodes.iter().position(|node| node.name == port)?;
         let since = self.requested.get(&target).map_or(since, |requested| since.min(*requested));
         let (by_name, name) = (&nodes[by].name, &nodes[target].name);
-        if self.stopped.get(&target).is_some_and(|stopped| *stopped <= since) {
+        let is_known =
+            |stop: &CleanStop| stop.witnesses.iter().any(|(node, life)| nodes[*node].life(Part::Cib) == *life);
+        if self.stopped.get(&target).is_some_and(|stop| stop.at <= since && is_known(stop)) {
             self.record_violation(Rule::Fencing, format!("{by_name} fenced {name}, which had stopped cleanly"));
         }
         if self.only_daemons {
@@ -323,6 +351,9 @@ impl Cluster {
         let missing: Vec<String> = missing.collect();
         if !missing.is_empty() {
             return Some((Rule::Running, format!("these daemons do not run: {}", missing.join(", "))));
+        }
+        if let Some(node) = self.nodes.iter().find(|node| node.is_stopping) {
+            return Some((Rule::Running, format!("pacemaker does not stop on {}", node.name)));
         }
         let flaw = self.find_dc_flaw().or_else(|| self.find_resource_flaw());
         let flaw = flaw.or_else(|| self.find_different_cib()).or_else(|| self.find_cib_flaw());
@@ -356,10 +387,9 @@ impl Cluster {
     /// Returns a violation unless each single-instance resource runs once, and the clone `each` on all working nodes.
     fn find_resource_flaw(&self) -> Option<Flaw> {
         let count = |resource| self.nodes.iter().filter(|node| node.resources.contains_key(&resource)).count();
-        let single = SINGLE.into_iter().find(|resource| count(*resource) != 1);
         let working = self.nodes.iter().filter(|node| !node.is_kept_off).count();
-        let everywhere = (count(Resource::Each) != working).then_some(Resource::Each);
-        let resource = single.or(everywhere)?;
+        let wanted = |resource: Resource| if resource.is_cloned() { working } else { 1 };
+        let resource = *self.judge.resources.iter().find(|resource| count(**resource) != wanted(**resource))?;
         Some((Rule::Running, format!("{resource:?} runs on {} of {working} nodes", count(resource))))
     }
 

@@ -6,6 +6,7 @@
 
 mod administration;
 mod agents;
+mod applied;
 mod clients;
 mod cluster;
 mod corosync;
@@ -32,4 +33,4 @@ use corosync::Corosync;
 pub use judge::Rule;
 pub use mutation::Mutation;
 pub use outcome::{Outcome, Violation};
-pub use run::{FIRST_WITH_CLIENTS, Kind, UPGRADE_WITH_FAULTS, run, run_file, run_twice, trace_failover};
+pub use run::{Kind, UPGRADE_WITH_FAULTS, run, run_file, run_twice, shrink, trace_failover};

@@ -1,7 +1,8 @@
 //! `make sim` and `make moments`: run seeds and cases of the simulated pacemaker clusters on all processors.
 
-use pacemaker_sim::{Kind, Outcome, Violation, fencing, moments, run, run_file, run_twice, trace_failover};
+use pacemaker_sim::{Kind, Outcome, Violation, fencing, moments, run, run_file, run_twice, shrink, trace_failover};
 use std::{
+    collections::BTreeMap,
     env,
     fmt::{Debug, Display},
     fs, io,
@@ -15,6 +16,8 @@ use std::{
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 /// Every so many seeds one is run twice.
 const TWICE_INTERVAL: u64 = 20;
+/// Maximum number of failed seeds that a run shrinks. Each takes up to a minute.
+const SHRUNK_MAX: usize = 3;
 
 /// What a seed did: the number of two kinds of events, and the time until everything was well.
 type Counts = ([usize; 2], Duration);
@@ -32,21 +35,43 @@ const KINDS: [(Kind, &str, &str); 7] = [
 /// What they count.
 const COUNTED: [&str; 2] = ["starts of resources", "fencings"];
 
-/// Runs a seed of a whole cluster, twice for every [`TWICE_INTERVAL`]th seed. Returns the numbers of starts and
-/// fencings and the recovery time, or the violation as text. A seed that fails leaves its scenario, if it has one.
-fn run_cluster(seed: u64, kind: Kind, argument: &str) -> Result<Counts, String> {
-    let is_repeated = seed.is_multiple_of(TWICE_INTERVAL);
-    let result = if is_repeated { run_twice(seed, kind) } else { run(seed, kind, None, false) };
-
-    result.map(count).map_err(|violation| {
-        let Some(scenario) = kind.scenario(seed) else { return violation.to_string() };
-        match save(&format!("{argument}-{seed}.scenario"), &format!("# {violation}\n{scenario}")) {
-            Ok(path) => {
-                format!("{violation}\n    to repeat it: pacemaker-sim {argument} file {} trace", path.display())
+/// Runs seeds of a whole cluster, and each [`TWICE_INTERVAL`]th one twice. Then shrinks the first few that fail in different ways.
+fn run_clusters((kind, argument, name): (Kind, &str, &str), from: &str, seeds: &str) -> Option<ExitCode> {
+    let failed = Mutex::new(BTreeMap::new());
+    let status = run_seeds(name, COUNTED, from, seeds, |seed| {
+        let is_repeated = seed.is_multiple_of(TWICE_INTERVAL);
+        let result = if is_repeated { run_twice(seed, kind) } else { run(seed, kind, None, false) };
+        result.map(count).map_err(|violation| {
+            if let Ok(mut failed) = failed.lock() {
+                failed.entry(violation.symptom()).or_insert(seed);
             }
-            Err(error) => format!("{violation}\n    its scenario could not be saved: {error}"),
+            violation.to_string()
+        })
+    });
+
+    for seed in failed.into_inner().ok()?.into_values().take(SHRUNK_MAX) {
+        save_shrunk(seed, kind, argument);
+    }
+    status
+}
+
+/// Saves a short scenario that fails as a seed does, if there is one.
+fn save_shrunk(seed: u64, kind: Kind, argument: &str) -> ExitCode {
+    let Some((scenario, violation)) = shrink(seed, kind, None) else { return ExitCode::FAILURE };
+    match save(
+        &format!("{argument}-{seed}.scenario"),
+        &format!("# {:?}: {}\n{scenario}", violation.rule, violation.text),
+    ) {
+        Ok(path) => {
+            let steps = scenario.steps.len();
+            println!("{steps} steps fail as {seed} does: pacemaker-sim {argument} file {} trace", path.display());
+            ExitCode::SUCCESS
         }
-    })
+        Err(error) => {
+            eprintln!("the scenario of {seed} could not be saved: {error}");
+            ExitCode::FAILURE
+        }
+    }
 }
 
 /// Writes a file to `sim` in cargo's target directory, and returns its path.
@@ -91,7 +116,8 @@ fn dispatch(words: &[&str]) -> Option<ExitCode> {
         ["file", path] => conclude(path, run_file(Path::new(path), kind, false)),
         ["file", path, "trace"] => conclude(path, run_file(Path::new(path), kind, true)),
         ["trace", seed] => conclude(&format!("seed {seed}"), run(seed.parse().ok()?, kind, None, true)),
-        ["seeds", from, count] => run_seeds(name, COUNTED, from, count, |seed| run_cluster(seed, kind, argument))?,
+        ["seeds", from, count] => run_clusters((kind, argument, name), from, count)?,
+        ["shrink", seed] => save_shrunk(seed.parse().ok()?, kind, argument),
         ["fencing", "trace", seed] => conclude(&format!("seed {seed}"), fencing::run(seed.parse().ok()?, None, true)),
         ["fencing", "seeds", from, count] => run_seeds("fencers", ["requests", "fencings"], from, count, run_fencers)?,
         _ => return None,
@@ -110,7 +136,7 @@ fn conclude(name: &str, result: Result<impl Debug, impl Display>) -> ExitCode {
 fn usage() -> ExitCode {
     eprintln!(
         "usage: pacemaker-sim [administration | forecasts | upgrade | model | moments | safeguards | fencing] {{seeds FROM COUNT | trace SEED}}\n\
-         \x20      pacemaker-sim [administration | forecasts | safeguards] file SCENARIO [trace]\n\
+         \x20      pacemaker-sim [administration | forecasts | upgrade | model | safeguards] {{shrink SEED | file SCENARIO [trace]}}\n\
          \x20      pacemaker-sim moments cases NAME [EVERY]\n\
          \x20      pacemaker-sim failover"
     );

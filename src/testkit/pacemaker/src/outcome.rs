@@ -37,6 +37,14 @@ pub struct Violation<R = Rule> {
     pub text: String,
 }
 
+impl Violation {
+    /// Returns what violations with the same cause have in common: the rule, and the text without its numbers.
+    #[must_use]
+    pub fn symptom(&self) -> String {
+        format!("{:?}: {}", self.rule, self.text.replace(|letter: char| letter.is_ascii_digit(), ""))
+    }
+}
+
 impl<R: fmt::Debug> fmt::Display for Violation<R> {
     fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Violation { seed, at, rule, text } = self;

@@ -4,6 +4,7 @@ use crate::{
     Cluster, Corosync,
     administration::{self, Administrator},
     events::Event,
+    faults::Storm,
     judge::{Flaw, Rule},
     moments,
     mutation::Mutation,
@@ -12,15 +13,13 @@ use crate::{
     safeguards, upgrade,
 };
 use core_xml::{Document, Limits};
-use scenario::Scenario;
+use scenario::{Resource, Scenario, Venue};
 use std::{path::Path, time::Duration};
 
-/// The first seed with users who change attributes, on the model of corosync. On the real one, all seeds have them.
-pub const FIRST_WITH_CLIENTS: u64 = 100_000;
 /// Time until a new cluster must run.
 const START: Duration = Duration::from_secs(60);
-/// Maximum number of faults that are aimed at a protocol step. Half of the seeds have them.
-const TARGETED_FAULTS_MAX: usize = 12;
+/// The part of it in which its controllers only wait for a DC, by default.
+const DEADTIME: Duration = Duration::from_secs(20);
 /// Time with faults.
 const FAULTS: Duration = Duration::from_secs(90);
 /// Time after the faults in which everything must be well again. Nodes may boot, and a last fencing may take its time.
@@ -38,7 +37,7 @@ pub const UPGRADE_WITH_FAULTS: u64 = 17;
 /// What happens to a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// 2, 3 or 5 nodes with one fixed configuration have many faults, also in corosync's network.
+    /// A storm: 2, 3 or 5 nodes have many faults, also in corosync's network.
     Faults,
     /// The same on a model of corosync, which delivers messages at once or in the next ring.
     Model,
@@ -56,13 +55,13 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// Returns the scenario of a seed. `None` if this kind chooses its faults while the cluster runs.
-    #[must_use]
-    pub fn scenario(self, seed: u64) -> Option<Scenario> {
+    /// Returns the scenario of a seed. That of a storm has no steps yet, and a story has none.
+    fn scenario(self, seed: u64) -> Option<Scenario> {
         match self {
-            Kind::Administration | Kind::Forecast => Some(Scenario::new(seed)),
+            Kind::Administration | Kind::Forecast => Some(Scenario::new(seed, Venue::Simulator)),
             Kind::Safeguards => Some(Scenario::with_one_fault(seed)),
-            Kind::Faults | Kind::Model | Kind::Upgrade | Kind::Moments => None,
+            Kind::Faults | Kind::Model | Kind::Upgrade => Some(Scenario::storm(seed)),
+            Kind::Moments => None,
         }
     }
 }
@@ -72,22 +71,32 @@ impl Kind {
 /// # Errors
 /// The first violation of a [`Rule`].
 pub fn run(seed: u64, kind: Kind, mutation: Option<Mutation>, is_traced: bool) -> Result<Outcome, Violation> {
-    if kind == Kind::Moments {
-        return moments::run_seed(seed, is_traced);
+    match kind.scenario(seed) {
+        Some(scenario) => run_scenario(&scenario, kind, mutation, is_traced),
+        None => moments::run_seed(seed, is_traced),
     }
-    if let Some(scenario) = kind.scenario(seed) {
-        return run_scenario(&scenario, kind, mutation, is_traced);
+}
+
+/// Returns a short scenario that fails as a seed does, with its violation. `None` if the seed passes or has no scenario.
+#[must_use]
+pub fn shrink(seed: u64, kind: Kind, mutation: Option<Mutation>) -> Option<(Scenario, Violation)> {
+    let mut scenario = kind.scenario(seed)?;
+    if scenario.is_storm {
+        let mut cluster = new_storm_cluster(&scenario, kind, mutation, false);
+        play_storm(&mut cluster, &scenario, kind).err()?;
+        scenario.steps = cluster.storm_steps;
+        for index in (1..scenario.steps.len()).rev() {
+            let previous = scenario.steps[index - 1].0;
+            scenario.steps[index].0 -= previous;
+        }
+        // The first fault comes at once.
+        scenario.steps.iter_mut().take(1).for_each(|(pause, _)| *pause = Duration::ZERO);
     }
 
-    let corosync = if kind == Kind::Model { Corosync::Model } else { Corosync::Real };
-    observe(&mut Cluster::new(seed, new_nodes(seed), corosync, mutation, is_traced), seed, |cluster| {
-        if kind != Kind::Upgrade {
-            cluster.schedule_first_boots();
-            return run_phases(cluster, seed);
-        }
-        upgrade::run(cluster)?;
-        if seed.is_multiple_of(UPGRADE_WITH_FAULTS) { run_phases(cluster, seed) } else { Ok(Duration::ZERO) }
-    })
+    let violation_of = |scenario: &Scenario| run_scenario(scenario, kind, mutation, false).err();
+    let symptom = violation_of(&scenario)?.symptom();
+    let scenario = scenario.shrink(|scenario| violation_of(scenario).is_some_and(|other| other.symptom() == symptom));
+    violation_of(&scenario).map(|violation| (scenario, violation))
 }
 
 /// Simulates a scenario file. [`Kind::Forecast`] and [`Kind::Safeguards`] add their checks.
@@ -108,6 +117,9 @@ fn run_scenario(
     mutation: Option<Mutation>,
     is_traced: bool,
 ) -> Result<Outcome, Violation> {
+    if scenario.is_storm {
+        return play_storm(&mut new_storm_cluster(scenario, kind, mutation, is_traced), scenario, kind);
+    }
     if kind == Kind::Safeguards {
         return safeguards::run(scenario, is_traced);
     }
@@ -124,10 +136,10 @@ fn run_scenario(
 /// # Errors
 /// The first violation of a [`Rule`].
 pub fn trace_failover() -> Result<Outcome, Violation> {
-    /// A seed with two nodes and corosync's default timers.
+    /// A seed with corosync's default timers.
     const SEED: u64 = 1;
 
-    observe(&mut Cluster::new(SEED, new_nodes(SEED), Corosync::Real, None, true), SEED, |cluster| {
+    observe(&mut new_storm_cluster(&Scenario::plain_pair(SEED), Kind::Faults, None, true), SEED, |cluster| {
         cluster.schedule_first_boots();
         await_health(cluster, START, Cluster::find_recovery_flaw)?;
 
@@ -138,30 +150,57 @@ pub fn trace_failover() -> Result<Outcome, Violation> {
     })
 }
 
-/// Returns the nodes for a seed, each with the fixed configuration on its disk.
-fn new_nodes(seed: u64) -> Vec<Node> {
-    let count = [3, 2, 3, 5][usize::try_from(seed % 4).unwrap_or(0)];
-    let names: Vec<String> = (1..=count).map(|number| format!("n{number}")).collect();
-    let text = include_str!("cib.xml").replace("NODES", &names.join(" "));
+/// Returns the cluster of a storm, without power.
+fn new_storm_cluster(scenario: &Scenario, kind: Kind, mutation: Option<Mutation>, is_traced: bool) -> Cluster {
+    let configuration =
+        scenario.own_configuration().replace("</configuration>", "<nodes/><constraints/></configuration>");
+    let text = format!(
+        "<cib crm_feature_set='3.16.1' validate-with='pacemaker-3.9' admin_epoch='0' epoch='1' num_updates='0'>\
+         {configuration}<status/></cib>"
+    );
     let cib = Document::parse(&text, Limits::default()).expect("valid XML");
-    names.into_iter().enumerate().map(|(index, name)| Node::new(name, Some(node_id(index)), cib.clone())).collect()
+    let hosts = scenario.hosts().iter().enumerate();
+    let nodes = hosts.map(|(index, host)| Node::new(host.name().to_owned(), Some(node_id(index)), cib.clone()));
+
+    let corosync = if kind == Kind::Model { Corosync::Model } else { Corosync::Real };
+    let mut cluster = Cluster::new(scenario.seed, nodes.collect(), corosync, mutation, is_traced);
+    cluster.judge.resources = cib.walk(cib.root()).nodes().filter_map(|node| Resource::named(cib.id(node)?)).collect();
+    cluster
+}
+
+/// Boots or upgrades the cluster of a storm, and has its faults happen.
+fn play_storm(cluster: &mut Cluster, scenario: &Scenario, kind: Kind) -> Result<Outcome, Violation> {
+    observe(cluster, scenario.seed, |cluster| {
+        if kind == Kind::Upgrade {
+            upgrade::run(cluster)?;
+            if scenario.steps.is_empty() && !scenario.seed.is_multiple_of(UPGRADE_WITH_FAULTS) {
+                return Ok(Duration::ZERO);
+            }
+        } else {
+            cluster.schedule_first_boots();
+        }
+        run_phases(cluster, scenario)
+    })
 }
 
 /// Waits for the cluster, injects faults, and checks that it recovers and stays healthy. Then checks the failover from a
-/// node that stays off. Returns the time for the recovery, or the first violation.
-fn run_phases(cluster: &mut Cluster, seed: u64) -> Result<Duration, Flaw> {
+/// node that stays off. Without steps, the seed draws the faults. Returns the time for the recovery, or the first violation.
+fn run_phases(cluster: &mut Cluster, scenario: &Scenario) -> Result<Duration, Flaw> {
     await_health(cluster, START, Cluster::find_recovery_flaw)?;
-    cluster.judge.only_daemons = seed.is_multiple_of(3);
-    cluster.queue.add(Duration::ZERO, Event::Fault);
-    if cluster.corosync == Corosync::Real && !(seed / 8).is_multiple_of(2) {
-        cluster.targeted_faults_left = TARGETED_FAULTS_MAX;
+
+    cluster.judge.only_daemons = true;
+    if scenario.steps.is_empty() {
+        cluster.storm = Some(Storm::new(scenario.seed, cluster.corosync));
+        cluster.queue.add(Duration::ZERO, Event::Fault);
     }
-    // older seeds stay as they were when they found bugs
-    if seed >= FIRST_WITH_CLIENTS || cluster.corosync == Corosync::Real {
-        cluster.start_clients();
+    let mut delay = Duration::ZERO;
+    for (pause, step) in &scenario.steps {
+        delay += *pause;
+        cluster.queue.add(delay, Event::Step(*step));
     }
-    cluster.run_until(cluster.queue.now + FAULTS)?;
-    cluster.queue.retain(|event| !matches!(event, Event::Fault | Event::TargetedFault | Event::Change));
+    cluster.start_clients();
+    cluster.run_until(cluster.queue.now + FAULTS.max(delay))?;
+
     cluster.repair_faults();
     let begin = cluster.queue.now;
     await_health(cluster, RECOVERY, Cluster::find_recovery_flaw)?;
@@ -178,7 +217,7 @@ fn run_phases(cluster: &mut Cluster, seed: u64) -> Result<Duration, Flaw> {
 /// Runs the cluster until `find_flaw`, called every virtual second, finds nothing. Fails with the flaw after `limit`,
 /// or after [`STABILIZE_TIMEOUT`] without a disturbance.
 fn await_health(cluster: &mut Cluster, limit: Duration, find_flaw: fn(&Cluster) -> Option<Flaw>) -> Result<(), Flaw> {
-    let (begin, end) = (cluster.queue.now, cluster.queue.now + limit);
+    let (begin, end) = (cluster.queue.now.max(DEADTIME), cluster.queue.now + limit);
     loop {
         cluster.run_until(cluster.queue.now + Duration::from_secs(1))?;
         match find_flaw(cluster) {

@@ -65,6 +65,10 @@ impl Cluster {
             None => {}
         }
         let resource = Resource::Unit;
+        // Systemd runs nothing to stop an inactive unit.
+        if action == Action::Stop && !self.nodes[node].resources.contains_key(&resource) {
+            self.agent_faults.misbehaviours.remove(&(resource, action));
+        }
         let (misbehaviour, duration) = self.begin_action(node, resource, action);
         let work =
             ResourceAction { resource, action: Some(action), interval: Duration::ZERO, misbehaviour, target: None };

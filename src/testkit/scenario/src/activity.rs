@@ -38,6 +38,11 @@ impl Activity {
         self.roles.get(&place).copied().unwrap_or_default()
     }
 
+    /// Returns whether a resource, or a substitute, has at least this role on a host.
+    fn provides(&self, (resource, host): Place, role: Role) -> bool {
+        resource.substitutes().any(|own| self.role((own, host)) >= role)
+    }
+
     /// Returns the highest role that a resource may have at a place.
     pub(crate) fn claim(&self, place: Place) -> Role {
         self.role(place).max(match self.running.get(&place) {
@@ -114,14 +119,18 @@ impl Activity {
         has_failed: impl Fn(Resource) -> bool,
     ) -> Verdict {
         for ((needed, role), dependent) in configuration.needs() {
-            let has_role = self.role((needed, host)) >= role;
-            let is_changing = self.running.get(&(needed, host)).is_some_and(|other| *other != Action::Reload);
+            let has_role = self.provides((needed, host), role);
+            let is_changing = needed
+                .substitutes()
+                .all(|own| self.running.get(&(own, host)).is_some_and(|other| *other != Action::Reload));
             let takes_role = action == Action::Stop || (action == Action::Demote && role == Role::Promoted);
             let flaw = if (resource, action) == (dependent, Action::Start) {
-                (is_changing || (!has_role && !has_failed(needed)))
+                (is_changing || (!has_role && !needed.substitutes().any(&has_failed)))
                     .then(|| format!("before {} is {role:?}", needed.id()))
             } else {
-                let is_needed = resource == needed && has_role && self.claim((dependent, host)) > Role::Stopped;
+                // One instance of a unique clone may leave before the other one arrives.
+                let is_only = resource == needed && needed.substitutes().count() == 1;
+                let is_needed = is_only && has_role && self.claim((dependent, host)) > Role::Stopped;
                 (takes_role && is_needed).then(|| format!("while {} is active", dependent.id()))
             };
             if let Some(flaw) = flaw {
@@ -135,7 +144,8 @@ impl Activity {
     pub(crate) fn check_together(&self, configuration: &Configuration, bans: &BTreeSet<Place>) -> Verdict {
         for (resource, host) in self.roles.keys().copied() {
             let mut needs = configuration.needs().filter(|(_, dependent)| *dependent == resource);
-            if let Some(((needed, role), _)) = needs.find(|((needed, role), _)| self.role((*needed, host)) < *role) {
+            if let Some(((needed, role), _)) = needs.find(|((needed, role), _)| !self.provides((*needed, host), *role))
+            {
                 let text = format!("{} runs on {host:?}, where {} is not {role:?}", resource.id(), needed.id());
                 return Err((Rule::Together, text));
             }

@@ -30,6 +30,8 @@ pub(crate) struct Causes {
     connected: BTreeSet<Host>,
     /// Resources that a user has ever moved or banned. They may move again when a host comes or goes.
     steered: BTreeSet<Resource>,
+    /// Members on which a CIB was restored. One that is absent brings that configuration back.
+    restorers: BTreeSet<Host>,
     /// Resources that may stop, with those related to them.
     resources: BTreeSet<Resource>,
     /// Where resources have had their only active or promoted copy.
@@ -64,6 +66,7 @@ impl Causes {
                 self.cleaned.extend(Resource::ALL.into_iter().filter(|other| other.top_id() == one.top_id()));
             }
             Step::Run(_, Command::Move(resource, _) | Command::Ban(resource, _)) => drop(self.steered.insert(resource)),
+            Step::Run(host, Command::RestoreCib(_)) => drop(self.restorers.insert(host)),
             Step::Run(_, Command::Promote(_)) => drop(self.steered.insert(Resource::Store)),
             _ => {}
         }
@@ -82,8 +85,10 @@ impl Causes {
             Step::Kill(_, Daemon::Cib | Daemon::Controller | Daemon::Executor) if configuration.has_guest() => {
                 self.record_loss(Host::REMOTE);
             }
-            // they also stop with these daemons
-            Step::Kill(_, Daemon::Cib | Daemon::Fencer | Daemon::Executor) => self.is_general |= is_loose,
+            // they also stop with these daemons, or lose their history
+            Step::Kill(_, Daemon::Cib | Daemon::Fencer | Daemon::Executor | Daemon::Controller) => {
+                self.is_general |= is_loose
+            }
             Step::Freeze(host, daemon) if daemon != Daemon::Corosync => drop(self.hosts.insert(host)),
             // resources that take longer to stop are left to fencing
             Step::Stop(host) if configuration.time_option("shutdown-escalation").is_some() => self.record_loss(host),
@@ -119,7 +124,11 @@ impl Causes {
             // a changed parameter clears the failures
             Command::SetNote(resource, _) => self.resources.extend(self.failed.get(&resource)),
             Command::MoveConnection(target) if !self.connected.is_empty() => self.record_connection(target),
-            Command::SaveCib | Command::ClearStatus | Command::Push(..) | Command::MoveConnection(_) => {}
+            Command::SaveCib
+            | Command::ClearStatus
+            | Command::Push(..)
+            | Command::MoveConnection(_)
+            | Command::Burst(_) => {}
         }
     }
 
@@ -199,6 +208,7 @@ impl Causes {
 
     /// Forgets the causes when the cluster is calm, except for hosts that are still `absent`.
     pub(crate) fn reset(&mut self, absent: impl Iterator<Item = Host>) {
+        let restorers = std::mem::take(&mut self.restorers);
         *self = Causes {
             failed: std::mem::take(&mut self.failed),
             steered: std::mem::take(&mut self.steered),
@@ -206,6 +216,9 @@ impl Causes {
             ..Causes::default()
         };
         absent.for_each(|host| self.record_loss(host));
+
+        self.restorers = &restorers & &self.hosts;
+        self.is_general = !self.restorers.is_empty();
     }
 
     /// Returns whether a host may be fenced.

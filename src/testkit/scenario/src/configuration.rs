@@ -7,41 +7,9 @@ use crate::{
 };
 use core_values::parse_interval;
 use std::time::Duration;
-use testkit::random::Random;
-
-/// Options of the cluster, with values to choose from.
-const OPTIONS: [(&str, &[&str]); 17] = [
-    ("batch-limit", &["0", "1", "2"]),
-    ("cluster-delay", &["20s"]),
-    ("cluster-recheck-interval", &["0", "30s"]),
-    ("concurrent-fencing", &["true", "false"]),
-    ("dc-deadtime", &["0", "5s"]),
-    ("election-timeout", &["0", "20s"]),
-    ("enable-startup-probes", &["true", "false"]),
-    ("fence-reaction", &["PANIC"]),
-    ("join-finalization-timeout", &["0", "60s"]),
-    ("join-integration-timeout", &["0", "30s"]),
-    ("no-quorum-policy", &["freeze", "demote", "suicide"]),
-    ("node-action-limit", &["0", "1"]),
-    ("shutdown-escalation", &["0"]),
-    ("shutdown-lock", &["true"]),
-    ("start-failure-is-fatal", &["false"]),
-    ("stonith-action", &["off"]),
-    ("transition-delay", &["0", "1s"]),
-];
-/// Defaults of resources.
-const RESOURCE_DEFAULTS: [(&str, &[&str]); 2] =
-    [("failure-timeout", &["0", "20s"]), ("migration-threshold", &["0", "1", "2"])];
-/// Defaults of operations.
-const OPERATION_DEFAULTS: [(&str, &[&str]); 1] = [("record-pending", &["false"])];
-/// Probability that one of these is set, per mille.
-const OPTION_CHANCE: u32 = 300;
-
-/// The pace of clusters whose slow actions outlast the controller's timers in [`OPTIONS`], apart from that of the finalization.
-const PATIENT: Pace = Pace::in_seconds(50, 35);
 
 /// Names and values.
-type Pairs = Vec<(&'static str, &'static str)>;
+pub(crate) type Pairs = Vec<(&'static str, &'static str)>;
 
 /// What differs between real hosts and simulated ones.
 #[derive(Clone, Copy, Debug)]
@@ -102,12 +70,12 @@ fields!(Location { id, role, host, score });
 /// A host that lacks a resource's software, and from which the resource is banned.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Gap {
-    resource: Resource,
-    host: Host,
+    pub(crate) resource: Resource,
+    pub(crate) host: Host,
     /// The exit code of probes there.
-    code: i32,
+    pub(crate) code: i32,
     /// The ban's `resource-discovery`.
-    discovery: &'static str,
+    pub(crate) discovery: &'static str,
 }
 
 fields!(Gap { resource, host, code, discovery });
@@ -121,12 +89,16 @@ pub struct Configuration {
     pub(crate) resources: Vec<Resource>,
     /// Pairs of a resource and one that it needs on its host.
     pub(crate) dependencies: Vec<(Resource, Resource)>,
+    /// Whether their constraints are written with resource sets.
+    pub(crate) has_sets: bool,
     pub(crate) locations: Vec<Location>,
     pub(crate) remote: Remote,
     pub(crate) devices: Devices,
     pub(crate) options: Pairs,
     pub(crate) resource_defaults: Pairs,
     pub(crate) operation_defaults: Pairs,
+    /// Further options of the clone of [`Resource::Each`].
+    pub(crate) clone_options: Pairs,
     /// Value of the clones' option `notify`.
     pub(crate) notify: &'static str,
     /// Value of the monitors' `start-delay`.
@@ -142,17 +114,23 @@ pub struct Configuration {
     pub(crate) optional_order: Option<(Resource, Resource)>,
     /// Whether actions have their effect although they fail or time out.
     pub(crate) has_late_failures: bool,
+    /// The release that simulated nodes behave as, unless it is the oldest.
+    pub release: Option<&'static str>,
+    /// The time that a simulated daemon needs for each event of the CIB manager, unless it is negligible.
+    pub read_time: Option<Duration>,
 }
 
 settings!(Configuration {
     "resources" => resources,
     "needs" => dependencies,
+    "sets" => has_sets,
     "locations" => locations,
     "remote" => remote,
     "devices" => devices,
     "options" => options,
     "resource-defaults" => resource_defaults,
     "operation-defaults" => operation_defaults,
+    "clone-options" => clone_options,
     "notify" => notify,
     "start-delay" => start_delay,
     "monitor-on-fail" => on_fail,
@@ -161,6 +139,8 @@ settings!(Configuration {
     "priority" => important,
     "optional-order" => optional_order,
     "late-failures" => has_late_failures,
+    "release" => release,
+    "read-time" => read_time,
 });
 
 impl Default for Configuration {
@@ -168,12 +148,14 @@ impl Default for Configuration {
         Configuration {
             resources: Vec::new(),
             dependencies: Vec::new(),
+            has_sets: false,
             locations: Vec::new(),
             remote: Remote::None,
             devices: Devices::Shared,
             options: Vec::new(),
             resource_defaults: Vec::new(),
             operation_defaults: Vec::new(),
+            clone_options: Vec::new(),
             notify: "false",
             start_delay: "0",
             on_fail: Some("restart"),
@@ -182,91 +164,27 @@ impl Default for Configuration {
             important: None,
             optional_order: None,
             has_late_failures: false,
+            release: None,
+            read_time: None,
         }
     }
 }
 
-/// Returns some of the options, each with one of its values.
-fn choose_pairs(random: &mut Random, choices: &[(&'static str, &[&'static str])]) -> Pairs {
-    let choose = |(name, values): &(&'static str, &[&'static str])| {
-        random.permille(OPTION_CHANCE).then(|| (*name, random.choose(values)))
-    };
-    choices.iter().filter_map(choose).collect()
-}
-
 /// Returns a set of name-value pairs. Their ids begin with that of the set.
-fn write_set(element: &str, id: &str, pairs: &[(&str, &str)]) -> String {
+pub(crate) fn write_set(element: &str, id: &str, pairs: &[(&str, &str)]) -> String {
     let pairs = pairs.iter().map(|(name, value)| format!("<nvpair id='{id}-{name}' name='{name}' value='{value}'/>"));
     format!("<{element} id='{id}'>{}</{element}>", pairs.collect::<Vec<_>>().concat())
 }
 
 impl Configuration {
-    /// Chooses a configuration.
-    pub(crate) fn choose(random: &mut Random) -> Configuration {
-        let mut resources = vec![Resource::Address, Resource::Database, Resource::Alone, Resource::Spare];
-        let mut dependencies = Vec::new();
-        for (dependent, clone) in [(Resource::Alone, Resource::Each), (Resource::Address, Resource::Store)] {
-            if random.permille(700) {
-                resources.push(clone);
-                dependencies.extend(random.permille(500).then_some((dependent, clone)));
-            }
-        }
-        resources.extend(random.permille(500).then_some(Resource::Machine));
-        let mut resource_defaults = choose_pairs(random, &RESOURCE_DEFAULTS);
-        resource_defaults.push(("resource-stickiness", random.choose(&["0", "100", "100", "1000"])));
-        let mut configuration = Configuration {
-            resources,
-            dependencies,
-            locations: Vec::new(),
-            remote: if random.permille(300) { Remote::Node } else { Remote::None },
-            devices: random.choose(&[Devices::Shared, Devices::PerHost, Devices::Fallback, Devices::Unfencing]),
-            options: choose_pairs(random, &OPTIONS),
-            resource_defaults,
-            operation_defaults: choose_pairs(random, &OPERATION_DEFAULTS),
-            notify: random.choose(&["true", "false"]),
-            start_delay: random.choose(&["0", "0", "2s"]),
-            on_fail: Some(random.choose(&["restart", "restart", "demote"])),
-            pace: if random.permille(300) { PATIENT } else { Pace::QUICK },
-            ..Configuration::default()
-        };
-        // a remote node's resources outlive the loss of all members, and then only probes can find them
-        if configuration.remote == Remote::Node {
-            configuration.options.retain(|(name, _)| *name != "enable-startup-probes");
-            let on_remote = |id, score| Location { id, role: Role::Started, host: Host::REMOTE, score };
-            configuration.locations.push(on_remote("spare", "50"));
-            let has_store = configuration.resources.contains(&Resource::Store);
-            configuration.locations.extend(has_store.then(|| on_remote("stores", "-INFINITY")));
-        }
-        configuration.widen(random);
-        configuration
-    }
-
-    /// Adds a virtual machine and, by chance, missing software, a priority, an optional ordering and late failures.
-    fn widen(&mut self, random: &mut Random) {
-        if !self.resources.contains(&Resource::Machine) {
-            self.resources.push(Resource::Machine);
-        }
-
-        let gap = Gap {
-            resource: random.choose(&self.resources),
-            host: self.hosts()[self.hosts().len() - 1],
-            code: random.choose(&[2, 5]),
-            discovery: random.choose(&["always", "always", "never"]),
-        };
-        let other = random.choose(&[Resource::Address, Resource::Alone, Resource::Machine]);
-        // Such a probe expires like a failure, and is repeated without end. Upstream does that, too.
-        self.gap = (random.permille(500) && !self.has_option("failure-timeout", "20s")).then_some(gap);
-        self.important = random.permille(300).then(|| random.choose(&self.resources));
-        self.optional_order =
-            random.choose(&[None, None, Some((Resource::Spare, other)), Some((other, Resource::Spare))]);
-        self.has_late_failures = random.permille(500);
-    }
-
     /// Fails if the resources of a file would make an invalid CIB.
     pub(crate) fn check(&self) -> syntax::Result<()> {
         let place = |resource| self.resources.iter().position(|own| *own == resource);
         if place(Resource::Address).map(|index| index + 1) != place(Resource::Database) {
             return Err("`address, database` are a group: list both, in this order".to_owned());
+        }
+        if place(Resource::FirstShard).map(|index| index + 1) != place(Resource::SecondShard) {
+            return Err("`shard:0, shard:1` are a clone: list both, in this order".to_owned());
         }
         let repeated = self.resources.iter().enumerate().find(|(index, resource)| place(**resource) != Some(*index));
         repeated.map_or(Ok(()), |(_, resource)| Err(format!("list `{}` only once", resource.id())))
@@ -275,7 +193,9 @@ impl Configuration {
     /// Returns the exit code of a resource's probes on a host that lacks its software.
     #[must_use]
     pub fn missing_software_code(&self, resource: Resource, host: Host) -> Option<i32> {
-        self.gap.filter(|gap| (gap.resource, gap.host) == (resource, host)).map(|gap| gap.code)
+        self.gap
+            .filter(|gap| (gap.resource.primitive_id(), gap.host) == (resource.primitive_id(), host))
+            .map(|gap| gap.code)
     }
 
     /// Returns whether actions have their effect although they fail or time out.
@@ -338,6 +258,13 @@ impl Configuration {
     /// Returns whether a constraint of the first CIB draws a resource to a host.
     pub(crate) fn prefers(&self, resource: Resource, host: Host) -> bool {
         self.locations.iter().any(|at| (at.id, at.host) == (resource.top_id(), host)) && !self.bans(resource, host)
+    }
+
+    /// Returns on how many hosts a clone runs in a healthy cluster.
+    pub(crate) fn instance_count(&self, resource: Resource) -> usize {
+        let allowed = self.hosts().iter().filter(|host| !self.bans(resource, **host)).count();
+        let limit = self.clone_options.iter().find(|(name, _)| resource == Resource::Each && *name == "clone-max");
+        limit.and_then(|(_, max)| max.parse().ok()).map_or(allowed, |max: usize| max.min(allowed))
     }
 
     /// Returns whether a host must be unfenced before resources start there.
@@ -438,7 +365,7 @@ impl Configuration {
 
     /// Returns the operations of a resource: a monitor for each role, and the timeouts of its other actions.
     fn write_operations(&self, resource: Resource) -> String {
-        let id = resource.id();
+        let id = resource.primitive_id();
         let roles: &[Role] =
             if resource == Resource::Store { &[Role::Started, Role::Promoted] } else { &[Role::Started] };
         let monitors = roles.iter().filter_map(|role| {
@@ -465,7 +392,7 @@ impl Configuration {
 
     /// Returns the primitive of a resource.
     fn write_primitive(&self, resource: Resource) -> String {
-        let id = resource.id();
+        let id = resource.primitive_id();
         let parameters = [("generation", "0"), ("note", "0")];
         let parameters = write_set("instance_attributes", &format!("{id}-instance_attributes"), &parameters);
         let options =
@@ -493,9 +420,14 @@ impl Configuration {
             parts.push(match resource {
                 Resource::Address => format!("<group id='{id}'>{primitive}"),
                 Resource::Database => format!("{primitive}</group>"),
-                Resource::Each | Resource::Store => {
-                    let promotable = (resource == Resource::Store).to_string();
-                    let options = [("interleave", "true"), ("notify", self.notify), ("promotable", &promotable)];
+                Resource::SecondShard => continue,
+                Resource::Each | Resource::Store | Resource::FirstShard => {
+                    let own: &[_] = match resource {
+                        Resource::Each => &self.clone_options,
+                        Resource::Store => &[("promotable", "true")],
+                        _ => &[("globally-unique", "true"), ("clone-max", "2"), ("clone-node-max", "2")],
+                    };
+                    let options = [&[("interleave", "true"), ("notify", self.notify)], own].concat();
                     let options = write_set("meta_attributes", &format!("{id}-meta_attributes"), &options);
                     format!("<clone id='{id}'>{options}{primitive}</clone>")
                 }
@@ -519,11 +451,25 @@ impl Configuration {
             let (role, action) =
                 if *needed == Resource::Store { ("Promoted", "promote") } else { ("Started", "start") };
             let (dependent, needed) = (dependent.top_id(), needed.top_id());
-            parts.push(format!(
-                "<rsc_colocation id='{dependent}-with' rsc='{dependent}' with-rsc='{needed}' with-rsc-role='{role}' \
-                 score='INFINITY'/><rsc_order id='{dependent}-after' first='{needed}' first-action='{action}' \
-                 then='{dependent}' then-action='start'/>"
-            ));
+            parts.push(if self.has_sets {
+                let set = |id: &str, rsc: &str, setting: &str| {
+                    format!("<resource_set id='{dependent}-{id}' {setting}><resource_ref id='{rsc}'/></resource_set>")
+                };
+                format!(
+                    "<rsc_colocation id='{dependent}-with' score='INFINITY'>{}{}</rsc_colocation>\
+                     <rsc_order id='{dependent}-after'>{}{}</rsc_order>",
+                    set("follower", dependent, ""),
+                    set("leader", needed, &format!("role='{role}'")),
+                    set("first", needed, &format!("action='{action}'")),
+                    set("then", dependent, "action='start'"),
+                )
+            } else {
+                format!(
+                    "<rsc_colocation id='{dependent}-with' rsc='{dependent}' with-rsc='{needed}' with-rsc-role='{role}' \
+                     score='INFINITY'/><rsc_order id='{dependent}-after' first='{needed}' first-action='{action}' \
+                     then='{dependent}' then-action='start'/>"
+                )
+            });
         }
         if let Some([first, then]) = self.optional_order.map(|(first, then)| [first.top_id(), then.top_id()]) {
             parts.push(format!("<rsc_order id='rather' first='{first}' then='{then}' kind='Optional'/>"));

@@ -53,6 +53,8 @@ pub struct Scenario {
     pub seed: u64,
     /// The model cluster, which the simulator and the [`crate::Judge`] know. It has no resources if there are `nodes`.
     pub configuration: Configuration,
+    /// Whether the steps are the faults of a storm, which only the simulator plays. It waits for the cluster before them, and repairs it after.
+    pub is_storm: bool,
     /// The nodes of any other cluster.
     pub(crate) nodes: Vec<Host>,
     /// Its configuration: XML elements, each after the name of its section.
@@ -75,6 +77,7 @@ pub struct Scenario {
 
 settings!(Scenario {
     "seed" => seed,
+    "storm" => is_storm,
     "nodes" => nodes,
     "with" => features,
     "also-upstream-on" => mixed,
@@ -153,7 +156,8 @@ impl Scenario {
             return Err(format!("{}: a scenario needs a line `resources` or `nodes`, and steps", path.display()));
         }
         let mut known: Vec<&str> = scenario.hosts().iter().copied().map(Host::name).collect();
-        known.extend(scenario.configuration.resources().iter().copied().map(Resource::id));
+        let resources = if scenario.is_storm { &Resource::ALL } else { scenario.configuration.resources() };
+        known.extend(resources.iter().copied().map(Resource::id));
         match mentions.iter().find(|(_, name)| !known.contains(name)) {
             Some((place, name)) => Err(format!("{place}: this cluster has no `{name}`, only {}", known.join(" "))),
             None => Ok(scenario),
@@ -167,13 +171,13 @@ impl Scenario {
             true
         } else if Scenario::SETTINGS.contains(&keyword) {
             self.read_setting(words)?;
-            !matches!(keyword, "nodes" | "with")
+            keyword != "with" && (keyword != "nodes" || self.is_storm)
         } else if words.skip("cib") {
             let (section, Text(xml)) = Syntax::read(words)?;
             Document::parse(&format!("<{section}>{xml}</{section}>"), Limits::default())
                 .map_err(|error| format!("the XML is invalid: {error}"))?;
             self.cib.push((section, Text(xml)));
-            false
+            self.is_storm
         } else {
             let pause = if words.skip("after") { Duration::read(words)? } else { Duration::ZERO };
             keyword = words.peek();
@@ -267,6 +271,7 @@ impl fmt::Display for Scenario {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Venue;
 
     fn parse(text: &str) -> Result<Scenario> {
         Scenario::parse(Path::new("bug"), text)
@@ -274,7 +279,9 @@ mod tests {
 
     #[test]
     fn a_generated_scenario_is_read_back_from_its_text() {
-        for scenario in (0..300).flat_map(|seed| [Scenario::new(seed), Scenario::with_one_fault(seed)]) {
+        for scenario in
+            (0..300).flat_map(|seed| [Scenario::new(seed, Venue::Simulator), Scenario::with_one_fault(seed)])
+        {
             assert_eq!(
                 Scenario { name: String::new(), places: Vec::new(), ..parse(&scenario.to_string()).unwrap() },
                 scenario

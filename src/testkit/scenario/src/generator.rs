@@ -9,6 +9,7 @@ use crate::{
     file::Scenario,
     names::{Daemon, Host, Resource},
     step::{Command, Section, Step},
+    variety::Venue,
 };
 use std::{collections::BTreeSet, time::Duration};
 use testkit::random::Random;
@@ -19,6 +20,9 @@ const ROUNDS: [usize; 4] = [7, 8, 7, 8];
 const PAUSES: [u64; 6] = [0, 0, 300, 1500, 4000, 8000];
 /// Steps of the clock in seconds.
 const CLOCK_STEPS: [i32; 6] = [-86_400, -3600, -20, 20, 3600, 86_400];
+
+/// Number of attribute changes in a burst.
+const BURST: u32 = 60;
 
 /// A kind of step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,6 +35,7 @@ enum Kind {
     Maintenance,
     Save,
     Push,
+    Burst,
     Move,
     Restart,
     Generation,
@@ -48,7 +53,17 @@ enum Kind {
 
 /// The kinds by their harm: they stop nothing, they move resources, they make resources fail, they make hosts fail.
 const KINDS: [&[Kind]; 4] = [
-    &[Kind::Refresh, Kind::Cleanup, Kind::Kill, Kind::Clock, Kind::Note, Kind::Maintenance, Kind::Save, Kind::Push],
+    &[
+        Kind::Refresh,
+        Kind::Cleanup,
+        Kind::Kill,
+        Kind::Clock,
+        Kind::Note,
+        Kind::Maintenance,
+        Kind::Save,
+        Kind::Push,
+        Kind::Burst,
+    ],
     &[Kind::Move, Kind::Restart, Kind::Generation, Kind::Standby, Kind::Restore, Kind::Stop],
     &[Kind::Misbehave, Kind::Crash],
     &[Kind::Freeze, Kind::Fence, Kind::PowerOff, Kind::Split, Kind::KillCorosync],
@@ -63,8 +78,8 @@ impl Kind {
 impl Scenario {
     /// Returns the scenario of a seed.
     #[must_use]
-    pub fn new(seed: u64) -> Scenario {
-        Scenario::generate(seed, |generator| {
+    pub fn new(seed: u64, venue: Venue) -> Scenario {
+        Scenario::generate(seed, venue, |generator| {
             for count in ROUNDS {
                 generator.add_round(count);
             }
@@ -75,7 +90,7 @@ impl Scenario {
     /// Returns a scenario with a few commands and at most one fault.
     #[must_use]
     pub fn with_one_fault(seed: u64) -> Scenario {
-        Scenario::generate(seed, |generator| {
+        Scenario::generate(seed, Venue::Simulator, |generator| {
             let kinds = generator.choose_kinds();
             let (faults, mut chosen): (Vec<Kind>, Vec<Kind>) = kinds.iter().partition(|kind| kind.is_fault());
             if let Some(fault) = faults.first() {
@@ -91,11 +106,13 @@ impl Scenario {
     }
 
     /// Chooses a configuration, and lets `add_steps` continue after the first calm.
-    fn generate(seed: u64, add_steps: impl FnOnce(&mut Generator<'_>)) -> Scenario {
+    fn generate(seed: u64, venue: Venue, add_steps: impl FnOnce(&mut Generator<'_>)) -> Scenario {
         let mut random = Random::new(seed);
-        let configuration = Configuration::choose(&mut random);
+        let configuration = Configuration::choose(&mut random, venue);
 
         let mut generator = Generator {
+            kinds: KINDS.map(|kinds| random.weigh(kinds)),
+            harms: random.weigh(&[0, 1, 2, 3, 3]),
             random,
             configuration: &configuration,
             steps: vec![(Duration::ZERO, Step::CheckAll)],
@@ -113,6 +130,10 @@ impl Scenario {
 /// The steps so far, and what they have left.
 struct Generator<'a> {
     random: Random,
+    /// Like [`KINDS`], but each kind as often as its weight in this scenario.
+    kinds: [Vec<Kind>; 4],
+    /// The same for the harms of rounds.
+    harms: Vec<usize>,
     configuration: &'a Configuration,
     steps: Vec<(Duration, Step)>,
     /// Steps that end a fault of this round.
@@ -169,10 +190,10 @@ impl Generator<'_> {
 
     /// Chooses the kinds of steps for a round: one of a random harm, and up to three that do no more.
     fn choose_kinds(&mut self) -> Vec<Kind> {
-        let harm = self.random.choose(&[0, 1, 2, 3, 3]);
-        let mut kinds = vec![self.random.choose(KINDS[harm])];
+        let harm = self.random.choose(&self.harms);
+        let mut kinds = vec![self.random.choose(&self.kinds[harm])];
         for _ in 0..=self.random.below(3) {
-            kinds.push(self.random.choose(&KINDS[..=harm].concat()));
+            kinds.push(self.random.choose(&self.kinds[..=harm].concat()));
         }
         // A node that stops in maintenance leaves its resources running, and a saved CIB would bring maintenance back.
         if kinds.contains(&Kind::Maintenance) {
@@ -281,9 +302,14 @@ impl Generator<'_> {
         let is_on = self.random.permille(500);
         match kind {
             Kind::Refresh if is_on => self.add_command(Command::RefreshOn(resource, host)),
-            Kind::Move if is_on => self.add_slow_migration(member),
+            Kind::Move if is_on && self.configuration.resources().contains(&Resource::Machine) => {
+                self.add_slow_migration(member)
+            }
             Kind::Refresh => self.add_command(Command::Refresh(one_or_all)),
             Kind::Cleanup => self.add_command(Command::Cleanup(one_or_all)),
+            Kind::Burst => self.add_command(Command::Burst(BURST)),
+            // A unit has no parameters.
+            Kind::Note | Kind::Generation if resource == Resource::Unit => self.add_command(Command::Burst(1)),
             Kind::Note => self.add_command(Command::SetNote(resource, self.new_number())),
             Kind::Generation => self.add_command(Command::SetGeneration(resource, self.new_number())),
             Kind::Maintenance => self.add_command(Command::Maintenance(is_on)),
@@ -300,7 +326,7 @@ impl Generator<'_> {
             Kind::Move => {
                 let ban = Command::Ban(resource, host);
                 let prefer = match resource {
-                    Resource::Each => ban,
+                    Resource::Each | Resource::FirstShard | Resource::SecondShard => ban,
                     Resource::Store => Command::Promote(member),
                     _ => Command::Move(resource, host),
                 };
@@ -359,7 +385,9 @@ impl Generator<'_> {
             Action::Monitor => return,
             Action::MigrateTo | Action::MigrateFrom => Command::Move(resource, self.random.choose(&Host::MEMBERS)),
             Action::Reload => Command::SetNote(resource, self.new_number()),
-            _ if self.random.permille(500) => return self.add_at_once(Step::Crash(resource)),
+            _ if resource == Resource::Unit || self.random.permille(500) => {
+                return self.add_at_once(Step::Crash(resource));
+            }
             _ => Command::SetGeneration(resource, self.new_number()),
         };
         let trigger = self.run(command);

@@ -162,7 +162,11 @@ impl Judge {
             }
             Command::Standby(..) | Command::RestoreCib(_) | Command::Connect(_) => self.allow_all_runs(),
             Command::Fence(host) | Command::Confirm(host) => self.allow_runs_after_loss(host),
-            Command::SaveCib | Command::ClearStatus | Command::Push(..) | Command::MoveConnection(_) => {}
+            Command::SaveCib
+            | Command::ClearStatus
+            | Command::Push(..)
+            | Command::MoveConnection(_)
+            | Command::Burst(_) => {}
         }
     }
 
@@ -431,8 +435,7 @@ impl Judge {
     /// Checks that each resource runs wherever it may, and that the promotable one is promoted.
     fn check_all_run(&self) -> Verdict {
         for resource in self.configuration.resources() {
-            let hosts = self.configuration.hosts().iter();
-            let allowed = hosts.filter(|host| !self.configuration.bans(*resource, **host)).count();
+            let allowed = self.configuration.instance_count(*resource);
             let wanted: &[(Role, usize)] = match resource {
                 Resource::Each => &[(Role::Started, allowed)],
                 Resource::Store => &[(Role::Started, allowed), (Role::Promoted, 1)],

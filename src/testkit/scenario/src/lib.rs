@@ -17,9 +17,12 @@ mod names;
 mod pattern;
 mod rule;
 mod runs;
+mod shrink;
 mod step;
+mod storm;
 mod story;
 mod syntax;
+mod variety;
 
 pub use agent::{Action, Misbehaviour, Pace, Role};
 pub use configuration::{Configuration, Site};
@@ -31,3 +34,4 @@ pub use rule::Rule;
 pub use step::{Command, Section, Step, banned_by};
 pub use story::{Cast, History, Main, Story};
 pub use syntax::Text;
+pub use variety::Venue;

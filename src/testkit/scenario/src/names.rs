@@ -88,11 +88,15 @@ pub enum Resource {
     Machine,
     /// A unit of systemd. Only the simulation has one.
     Unit,
+    /// The first instance of the globally unique clone `shards`. Both can run on one host.
+    FirstShard,
+    /// The second one.
+    SecondShard,
 }
 
 impl Resource {
     /// All resources.
-    pub const ALL: [Resource; 8] = [
+    pub const ALL: [Resource; 10] = [
         Resource::Address,
         Resource::Database,
         Resource::Alone,
@@ -101,12 +105,28 @@ impl Resource {
         Resource::Store,
         Resource::Machine,
         Resource::Unit,
+        Resource::FirstShard,
+        Resource::SecondShard,
     ];
+    /// The instances of the unique clone.
+    pub const SHARDS: [Resource; 2] = [Resource::FirstShard, Resource::SecondShard];
 
     /// Returns its id.
     #[must_use]
     pub fn id(self) -> &'static str {
-        ["address", "database", "alone", "spare", "each", "store", "machine", "unit"][self as usize]
+        ["address", "database", "alone", "spare", "each", "store", "machine", "unit", "shard:0", "shard:1"]
+            [self as usize]
+    }
+
+    /// Returns the id of its element in the configuration.
+    #[must_use]
+    pub fn primitive_id(self) -> &'static str {
+        if Resource::SHARDS.contains(&self) { "shard" } else { self.id() }
+    }
+
+    /// Returns the resources that serve a dependent as well as this one does, including itself.
+    pub(crate) fn substitutes(self) -> impl Iterator<Item = Resource> {
+        Resource::ALL.into_iter().filter(move |other| other.primitive_id() == self.primitive_id())
     }
 
     /// Returns the resource with an id.
@@ -118,7 +138,8 @@ impl Resource {
     /// Returns the id of its group or clone, or else its own. Commands name this one, except for changes of parameters.
     #[must_use]
     pub fn top_id(self) -> &'static str {
-        ["service", "service", "alone", "spare", "everywhere", "stores", "machine", "unit"][self as usize]
+        ["service", "service", "alone", "spare", "everywhere", "stores", "machine", "unit", "shards", "shards"]
+            [self as usize]
     }
 
     /// Returns the XML attributes that name its agent.

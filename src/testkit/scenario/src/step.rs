@@ -51,6 +51,8 @@ pub enum Command {
     ClearStatus,
     /// Reads a part of the CIB, gives n1 the attribute `rack` with this value, and replaces the part, as `pcs cluster cib-push` does.
     Push(Section, u32),
+    /// Changes a transient attribute that nothing reads this many times, as fast as a script does.
+    Burst(u32),
     /// `stonith_admin --reboot`
     Fence(Host),
     /// `stonith_admin --confirm`, for a host without power.
@@ -78,6 +80,7 @@ keywords!(Command {
     "restore-cib" => RestoreCib(epoch),
     "clear-status" => ClearStatus,
     "push" => Push(section, rack),
+    "burst" => Burst(count),
     "fence" => Fence(host),
     "confirm" => Confirm(host),
 });
@@ -136,7 +139,11 @@ pub enum Step {
     Boot(Host),
     /// Cuts a host off from all others. All still reach the power switch.
     Split(Host),
-    /// Ends all splits.
+    /// Cuts the path from a host to n1, in one direction. Only the simulator has this step.
+    CutPath(Host),
+    /// Makes the network lose, delay and copy frames at random rates. Only the simulator has this step.
+    BadNetwork,
+    /// Ends all faults of the network.
     Heal,
     /// Makes all fence devices fail to turn hosts off (true), or repairs them.
     BreakSwitch(bool),
@@ -198,6 +205,8 @@ keywords!(Step {
     "power-off" => PowerOff(host),
     "boot" => Boot(host),
     "split" => Split(host),
+    "cut-path" => CutPath(host),
+    "bad-network" => BadNetwork,
     "heal" => Heal,
     "break-switch" => BreakSwitch(is_broken),
     "remove" => Remove(host),

@@ -45,7 +45,7 @@ pub enum Flushed {
 }
 
 /// A client's event queue. Times count from any fixed moment.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct EventQueue {
     events: VecDeque<Rc<[u8]>>,
     bytes: usize,

@@ -36,7 +36,7 @@ const REAL_CIBS: [(&str, &str); 5] = [
 
 fn main() -> std::process::ExitCode {
     let tests = [Test::new("playground-guide", follow), Test::new("playground-cibs", rehearse)];
-    harness::Program { name: "playground", set_up: hosts::set_up, width: 1 }.run(Ok(harness::select(tests)))
+    harness::Program { set_up: hosts::set_up, width: 1 }.run(Ok(harness::select(tests)))
 }
 
 /// Follows the guide, and leaves with Ctrl-C.

@@ -9,7 +9,7 @@ pub(super) fn write_command(command: Command) -> String {
         resource.map_or_else(|| format!("crm_resource {option}"), |resource| on(resource, option))
     };
     let set = |resource: Resource, name: &str, value: u32| {
-        format!("crm_resource --resource {} --set-parameter {name} --parameter-value {value}", resource.id())
+        format!("crm_resource --resource {} --set-parameter {name} --parameter-value {value}", resource.primitive_id())
     };
     let target_role = |role: &str| format!("--meta --set-parameter target-role --parameter-value {role}");
     match command {
@@ -44,6 +44,9 @@ pub(super) fn write_command(command: Command) -> String {
         }
         Command::Push(Section::Cib, rack) => format!("push {rack}"),
         Command::Push(section, rack) => format!("push {rack} --scope {}", section.name()),
+        Command::Burst(count) => {
+            format!(r#"for value in $(seq {count}); do attrd_updater --name load --update "$value"; done"#)
+        }
         Command::Fence(host) => format!("stonith_admin --reboot {host:?}"),
         Command::Confirm(host) => format!("stonith_admin --confirm {host:?}"),
     }

@@ -8,12 +8,8 @@ use xtask::{Result, packages, settings};
 fn main() -> std::process::ExitCode {
     let test = Test::new("cts-fencing", |stage| run(&stage.program(Part::FENCER.program())))
         .with_control(|_| run(Path::new(Part::FENCER.path)));
-    harness::Program {
-        name: "fencing",
-        set_up: || lan::require_rights().and_then(|()| packages::for_fencing()),
-        width: 1,
-    }
-    .run(Ok(vec![test]))
+    harness::Program { set_up: || lan::require_rights().and_then(|()| packages::for_fencing()), width: 1 }
+        .run(Ok(vec![test]))
 }
 
 /// Runs the tests whose names contain `ONLY`, or all.

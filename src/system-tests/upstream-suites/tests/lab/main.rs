@@ -103,7 +103,7 @@ fn main() -> std::process::ExitCode {
     });
 
     let set_up = || lan::require_rights().and_then(|()| packages::for_lab());
-    harness::Program { name: "lab", set_up, width: pool::processors() * 3 / 2 }.run(Ok(tests.collect()))
+    harness::Program { set_up, width: pool::processors() * 3 / 2 }.run(Ok(tests.collect()))
 }
 
 /// Returns the folder of this module's scripts.

@@ -5,7 +5,7 @@ use crate::{
     judge::{Flaw, Rule},
     part::Part,
 };
-use core_status::Status;
+use core_status::{RscFlags, RscId, Status};
 use core_xml::Document;
 use scenario::{Host, Resource, Role, Snapshot};
 
@@ -18,6 +18,11 @@ fn actions_in(graph: &Document) -> Vec<String> {
     actions.map(describe).collect()
 }
 
+/// Returns a primitive's id, with its number only if it is an instance of a unique clone.
+pub(super) fn id_in_histories(status: &Status, rsc: RscId) -> &str {
+    if status[rsc].is(RscFlags::UNIQUE) { &status[rsc].id } else { &status.resources.definition(rsc).id }
+}
+
 /// Returns what a cluster's state says about nodes and resources, and what the scheduler would do.
 fn take_snapshot(status: Status) -> Snapshot {
     let mut snapshot = Snapshot::default();
@@ -25,7 +30,7 @@ fn take_snapshot(status: Status) -> Snapshot {
         status.nodes.ids().filter(|node| status[*node].online && !status[*node].pending && !status[*node].is_unclean());
     snapshot.online.extend(online.filter_map(|node| Host::named(&status[node].name)));
     for rsc in status.resources.ids().filter(|rsc| status[*rsc].is_primitive()) {
-        let Some(resource) = Resource::named(&status.resources.definition(rsc).id) else { continue };
+        let Some(resource) = Resource::named(id_in_histories(&status, rsc)) else { continue };
         let role = if status[rsc].role == core_status::Role::Promoted { Role::Promoted } else { Role::Started };
         let hosts = status[rsc].running_on.iter().filter_map(|node| Host::named(&status[*node].name));
         snapshot.roles.extend(hosts.map(|host| ((resource, host), role)));

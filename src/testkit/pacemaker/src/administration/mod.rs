@@ -30,7 +30,10 @@ pub(crate) fn new_cluster(seed: u64, configuration: &Configuration, corosync: Co
     let cib = Document::parse(&text, Limits::default()).expect("valid XML");
     let node =
         |host: &Host| Node::new(host.name().to_owned(), (*host != Host::REMOTE).then(|| node_id(host.0)), cib.clone());
-    let nodes = configuration.hosts().iter().map(node).collect();
+    let mut nodes: Vec<Node> = configuration.hosts().iter().map(node).collect();
+    if let Some(release) = configuration.release {
+        nodes.iter_mut().for_each(|node| node.release = release.parse().expect("a known release"));
+    }
     let mut cluster = Cluster::new(seed, nodes, corosync, None, is_traced);
     cluster.judge.scenario = Some(scenario::Judge::new(configuration));
     cluster.trace(&format!("{configuration:?}"));
@@ -41,6 +44,11 @@ pub(crate) fn new_cluster(seed: u64, configuration: &Configuration, corosync: Co
 fn part_of(daemon: Daemon) -> Option<Part> {
     let index = Daemon::CHILDREN.iter().position(|child| *child == daemon);
     index.map(|index| Part::CHILDREN[index]).or((daemon == Daemon::Launcher).then_some(Part::Launcher))
+}
+
+/// Returns the index of a host's node. A cluster with more than three members has no remote node.
+fn node_of(host: Host) -> usize {
+    if host > Host::REMOTE { host.0 - 1 } else { host.0 }
 }
 
 /// Whoever takes the steps.
@@ -116,27 +124,29 @@ impl Administrator<'_> {
                     cluster.judge.check_role(node, resource, Role::Stopped);
                 }
             }
-            Step::Kill(Host(node), daemon) => match part_of(daemon) {
-                Some(part) => cluster.kill_daemon(node, part),
-                None => cluster.kill_corosync(node),
+            Step::Kill(host, daemon) => match part_of(daemon) {
+                Some(part) => cluster.kill_daemon(node_of(host), part),
+                None => cluster.kill_corosync(node_of(host)),
             },
-            Step::Freeze(Host(node), daemon) => match part_of(daemon) {
-                Some(part) => cluster.freeze_daemon(node, part),
-                None => cluster.pause_corosync(node, STEP_TIMEOUT),
+            Step::Freeze(host, daemon) => match part_of(daemon) {
+                Some(part) => cluster.freeze_daemon(node_of(host), part),
+                None => cluster.pause_corosync(node_of(host), STEP_TIMEOUT),
             },
-            Step::Thaw(Host(node)) => {
-                cluster.pause_corosync(node, Duration::ZERO);
-                cluster.thaw_daemons(node);
+            Step::Thaw(host) => {
+                cluster.pause_corosync(node_of(host), Duration::ZERO);
+                cluster.thaw_daemons(node_of(host));
             }
-            Step::StepClock(Host(node), seconds) => cluster.nodes[node].clock_offset += i64::from(seconds),
-            Step::Stop(Host(node)) => cluster.request_stop(node),
-            Step::Start(Host(node)) => cluster.resume_pacemaker(node),
-            Step::PowerOff(Host(node)) => cluster.keep_off(node),
-            Step::Boot(Host(node)) => {
-                cluster.nodes[node].is_kept_off = false;
-                cluster.boot(node);
+            Step::StepClock(host, seconds) => cluster.nodes[node_of(host)].clock_offset += i64::from(seconds),
+            Step::Stop(host) => cluster.request_stop(node_of(host)),
+            Step::Start(host) => cluster.resume_pacemaker(node_of(host)),
+            Step::PowerOff(host) => cluster.keep_off(node_of(host)),
+            Step::Boot(host) => {
+                cluster.nodes[node_of(host)].is_kept_off = false;
+                cluster.boot(node_of(host));
             }
-            Step::Split(Host(node)) => cluster.cut_off(node),
+            Step::Split(host) => cluster.cut_off(node_of(host)),
+            Step::CutPath(host) => cluster.network.inject_corosync_fault(Fault::Cut(node_of(host), 0)),
+            Step::BadNetwork => cluster.network.inject_corosync_fault(Fault::Conditions),
             Step::Heal => cluster.heal(),
             Step::BreakSwitch(is_broken) => cluster.agent_faults.is_switch_broken = is_broken,
             Step::Remove(Host(node)) => return self.remove_member(node),
@@ -195,13 +205,5 @@ impl Administrator<'_> {
         own.is_kept_off = false;
         self.cluster.boot(node);
         Ok(())
-    }
-}
-
-impl Cluster {
-    /// Pauses a node's corosync for a time. Replaces an earlier pause.
-    fn pause_corosync(&mut self, node: usize, duration: Duration) {
-        let end = u64::try_from((self.queue.now + duration).as_nanos()).expect("a short run");
-        self.network.inject_corosync_fault(Fault::Pause(node, end));
     }
 }

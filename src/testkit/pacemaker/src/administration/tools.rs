@@ -1,5 +1,6 @@
 //! Pacemaker's command-line tools: the requests that each sends to the daemons of its node.
 
+use super::calm::id_in_histories;
 use crate::{Cluster, events::Input, part::Part};
 use core_messages::{
     attributes::{self, Failures, Task},
@@ -88,7 +89,7 @@ fn write_set(element: &str, id: &str, name: &str, value: impl std::fmt::Display)
 fn write_top(resource: Resource, content: &str) -> String {
     let element = match resource {
         Resource::Address | Resource::Database => "group",
-        Resource::Each | Resource::Store => "clone",
+        Resource::Each | Resource::Store | Resource::FirstShard | Resource::SecondShard => "clone",
         _ => "primitive",
     };
     format!("<{element} id='{}'>{content}</{element}>", resource.top_id())
@@ -96,7 +97,7 @@ fn write_top(resource: Resource, content: &str) -> String {
 
 /// Sets a parameter of a resource.
 fn set_parameter(cluster: &mut Cluster, node: usize, resource: Resource, name: &str, value: u32) {
-    let id = resource.id();
+    let id = resource.primitive_id();
     let set = write_set("instance_attributes", &format!("{id}-instance_attributes"), name, value);
     let content = if id == resource.top_id() { set } else { format!("<primitive id='{id}'>{set}</primitive>") };
     modify(cluster, node, "resources", &write_top(resource, &content));
@@ -178,11 +179,8 @@ fn delete_history(cluster: &mut Cluster, node: usize, status: &Status, id: &str,
 /// Clears the fail counts of a resource's group or clone, or all. Deletes the histories with failures; with `is_refresh`, also
 /// the others.
 fn clean(cluster: &mut Cluster, node: usize, status: &Status, resource: Option<Resource>, is_refresh: bool) {
-    let failed: BTreeSet<(&str, NodeIndex)> = status
-        .failures
-        .iter()
-        .map(|failure| (status.resources.definition(failure.rsc).id.as_str(), failure.node))
-        .collect();
+    let failed: BTreeSet<(&str, NodeIndex)> =
+        status.failures.iter().map(|failure| (id_in_histories(status, failure.rsc), failure.node)).collect();
     let Some(resource) = resource else {
         cluster.send_attribute_request(node, &Failures::default().document());
         if is_refresh {
@@ -237,10 +235,7 @@ fn is_active(cluster: &Cluster, node: usize, resource: Resource) -> bool {
     let Some(cib) = cluster.nodes[node].current_cib() else { return true };
     let status = cluster.read_status(node, cib.clone());
     let is_meant = |id: &str| Resource::named(id).is_some_and(|other| other.top_id() == resource.top_id());
-    status
-        .resources
-        .ids()
-        .any(|rsc| is_meant(&status.resources.definition(rsc).id) && !status[rsc].running_on.is_empty())
+    status.resources.ids().any(|rsc| is_meant(id_in_histories(&status, rsc)) && !status[rsc].running_on.is_empty())
 }
 
 impl Tools {
@@ -312,6 +307,7 @@ impl Tools {
             }
             Command::ClearStatus => clear_status(cluster, node, cib),
             Command::Push(section, rack) => push(cluster, node, cib, section, rack),
+            Command::Burst(count) => cluster.continue_burst(node, count.saturating_sub(1)),
             Command::Fence(host) => self.fence(cluster, node, host, false),
             Command::Confirm(host) => self.fence(cluster, node, host, true),
         }

@@ -1,5 +1,6 @@
 //! The CIB manager.
 
+use super::readers::Reader;
 use crate::{
     Cluster,
     corosync::{Delivery, Message},
@@ -30,6 +31,15 @@ pub(crate) struct Cib {
     pub(crate) clients: BTreeMap<ClientId, Part>,
     /// Number of requests of tools that have no reply yet.
     pub(crate) open_calls: usize,
+    pub(super) readers: BTreeMap<ClientId, Reader>,
+}
+
+impl Cib {
+    pub(super) fn remove_client(&mut self, id: ClientId) {
+        self.clients.remove(&id);
+        self.readers.remove(&id);
+        self.manager.disconnect(id);
+    }
 }
 
 /// The system of a node with a release. It accepts every CIB that is not from a later release.
@@ -64,7 +74,7 @@ impl Host for SchemasOf {
 }
 
 /// Returns the XML of an encoded IPC message. Panics if the message is invalid.
-fn decode_message(bytes: &[u8]) -> Rc<Document> {
+pub(super) fn decode_message(bytes: &[u8]) -> Rc<Document> {
     let text = decode(bytes, TEXT_MAX).expect("a message").text;
     Rc::new(Document::parse(&text, Limits::default()).expect("valid XML"))
 }
@@ -82,7 +92,7 @@ impl Cluster {
             release: self.nodes[node].release,
         };
         let manager = Manager::new(cib, None, setup, &self.local_time(node));
-        self.nodes[node].cib = Some(Cib { manager, clients: BTreeMap::new(), open_calls: 0 });
+        self.nodes[node].cib = Some(Cib { manager, clients: BTreeMap::new(), open_calls: 0, readers: BTreeMap::new() });
     }
 
     /// Returns a node's time of day as a date and time.
@@ -176,6 +186,9 @@ impl Cluster {
             match action {
                 Action::Compress(_) => unreachable!("simulated clients have no limit"),
                 Action::Reply(to, bytes) => self.send_to_cib_client(node, to, true, decode_message(&bytes)),
+                Action::Event(to, bytes) if to != WITNESS && self.read_time().is_some() => {
+                    self.queue_for_reader(node, to, bytes);
+                }
                 Action::Event(to, bytes) => {
                     let known = last_event.take().filter(|(last, _)| Rc::ptr_eq(last, &bytes));
                     let (_, message) = last_event.insert(known.unwrap_or_else(|| {

@@ -391,7 +391,8 @@ impl Cluster {
             }
 
             for resource in member.resources.keys() {
-                if own.machine.possible_role(&member.name, resource.id()) == core_status::Role::Stopped {
+                let is_unknown = own.machine.possible_role(&member.name, resource.id()) == core_status::Role::Stopped;
+                if is_unknown && !self.judge.may_need_probe(node, *resource) {
                     let text =
                         format!("{} has no evidence of {} on {}", self.nodes[dc].name, resource.id(), member.name);
                     self.judge.lack_of_evidence.get_or_insert(text);
@@ -421,7 +422,7 @@ impl Cluster {
             return self.set_timer(node, Part::Controller, Some(deadline));
         }
         if code == 0 && was_reachable && self.network.is_in_full_ring(node) {
-            self.judge.record_clean_stop(node, self.queue.now);
+            self.judge.record_clean_stop(&self.nodes, node, self.queue.now);
             self.harm.record_shutdown(&self.nodes[node]);
         }
         self.exit_daemon(node, Part::Controller, code);

@@ -6,6 +6,7 @@ mod controller;
 mod executor;
 mod fencer;
 mod launcher;
+mod readers;
 mod remote;
 mod scheduler;
 
@@ -120,7 +121,12 @@ impl Cluster {
         };
         match part {
             Part::Attributes => own.expected.record_daemon_death(self.queue.now),
-            Part::Executor => links.extend(own.executor.iter().flat_map(|executor| &executor.links).copied()),
+            Part::Executor => {
+                links.extend(own.executor.iter().flat_map(|executor| &executor.links).copied());
+                let agents = self.processes.iter().filter(|((owner, _), _)| *owner == node);
+                let changing = agents.filter_map(|(_, process)| process.work.resource());
+                self.judge.record_executor_loss(node, own.resources.keys().copied().chain(changing));
+            }
             Part::Controller => self.close_link(node),
             _ => {}
         }
@@ -156,10 +162,7 @@ impl Cluster {
         let own = &mut self.nodes[node];
         if let Some(cib) = &mut own.cib {
             let gone: Vec<_> = cib.clients.iter().filter(|(_, client)| **client == part).map(|(id, _)| *id).collect();
-            for id in gone {
-                cib.clients.remove(&id);
-                cib.manager.disconnect(id);
-            }
+            gone.into_iter().for_each(|id| cib.remove_client(id));
         }
         if let Some(fencer) = &mut own.fencer {
             let gone: Vec<_> =

@@ -1,6 +1,6 @@
 //! The scheduler.
 
-use crate::{Cluster, events::Input, part::Part};
+use crate::{Cluster, applied, events::Input, part::Part};
 use core_status::{Doubt, Input as State, Status};
 use core_xml::Document;
 use scenario::Host;
@@ -35,8 +35,12 @@ impl Cluster {
         for doubt in Doubt::read_all(&cib).into_iter().flatten() {
             self.trace(&format!("{}: {doubt:?}", self.nodes[node].name));
         }
-        let status = self.read_status(node, Rc::unwrap_or_clone(cib));
-        let graph = core_scheduler::schedule(status, core_scheduler::Settings::default()).write_graph(number);
+        let mut input = State::new(Rc::unwrap_or_clone(cib), self.local_time(node), self.nodes[node].release);
+        input.time_text = applied::is_wanted().then_some(|time| time.to_string());
+        let mut plan = core_scheduler::schedule(Status::read(input), core_scheduler::Settings::default());
+        plan.status().log.notes().iter().for_each(applied::record);
+
+        let graph = plan.write_graph(number);
         self.record_connection_move(&graph);
         self.was_last_plan_empty = graph.first_child(graph.root()).is_none();
         let delay = self.random_delay((2, 40));

@@ -1,0 +1,70 @@
+//! Clients of the CIB manager that read their events slowly, through the daemons' own queue.
+
+use super::cib::decode_message;
+use crate::{
+    Cluster,
+    events::{Event, Input},
+    part::Part,
+};
+use core_ipc::{ClientId, EventQueue, Flushed, Sent};
+use std::{rc::Rc, time::Duration};
+
+/// The events that wait for a client.
+#[derive(Clone, Default)]
+pub(crate) struct Reader {
+    queue: EventQueue,
+    /// Whether it is still working on an event, or a retry is due.
+    is_busy: bool,
+}
+
+impl Cluster {
+    /// Returns the time that a daemon needs for each event of the CIB manager, unless that is negligible.
+    pub(super) fn read_time(&self) -> Option<Duration> {
+        self.judge.scenario.as_ref()?.configuration().read_time
+    }
+
+    /// Queues an event for a slow client.
+    pub(super) fn queue_for_reader(&mut self, node: usize, client: ClientId, event: Rc<[u8]>) {
+        let Some(cib) = self.nodes[node].cib.as_mut().filter(|cib| cib.clients.contains_key(&client)) else { return };
+        let reader = cib.readers.entry(client).or_default();
+        reader.queue.push(event);
+        if !reader.is_busy {
+            self.continue_reading(node, client);
+        }
+    }
+
+    /// Hands a client its next event, unless it is frozen. Disconnects it if the queue demands that.
+    pub(crate) fn continue_reading(&mut self, node: usize, client: ClientId) {
+        let (now, read_time) = (self.queue.now, self.read_time().unwrap_or_default());
+        let own = &mut self.nodes[node];
+        let Some(cib) = &mut own.cib else { return };
+        let Some((&part, reader)) = cib.clients.get(&client).zip(cib.readers.get_mut(&client)) else { return };
+
+        let mut taken = None;
+        let flushed = reader.queue.flush(now, |event| {
+            if taken.is_some() || own.frozen.contains_key(&part) {
+                return Sent::Full;
+            }
+            taken = Some(decode_message(event));
+            Sent::Yes
+        });
+        let delay = match flushed {
+            Flushed::Evict(_) => {
+                cib.remove_client(client);
+                self.trace(&format!("the CIB manager of {} evicts {part:?}", self.nodes[node].name));
+                return self.queue_input(Some(Part::Cib), node, part, Duration::ZERO, Input::Lost(Part::Cib));
+            }
+            _ if taken.is_some() => Some(read_time),
+            Flushed::At(next) | Flushed::Behind(_, next) => Some(next - now),
+            Flushed::Done => None,
+        };
+
+        reader.is_busy = delay.is_some();
+        if let Some(delay) = delay {
+            self.queue.add(delay, Event::Read(node, client));
+        }
+        if let Some(event) = taken {
+            self.queue_input(Some(Part::Cib), node, part, Duration::ZERO, Input::Message(Part::Cib, false, event));
+        }
+    }
+}
