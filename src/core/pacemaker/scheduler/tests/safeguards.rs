@@ -432,6 +432,35 @@ fn half_migrated() -> Case {
     }
 }
 
+/// Returns a machine whose migration has ended with this result after the fencing of n2, which has not joined since.
+fn migration_to_fenced_node(result: &'static str) -> Case {
+    Case {
+        history: vec!["n1 vm start 0", result],
+        doubts: doubt("vm", "n2", "Stopped"),
+        down: vec!["n2"],
+        ..half_migrated()
+    }
+}
+
+#[test]
+fn evidence_outlives_history_prevents_a_start_beside_a_machine_that_has_reached_a_rebooted_node() {
+    let case = migration_to_fenced_node("n1 vm migrate_to 0");
+    case.assert_prevents("EvidenceOutlivesHistory", "vm_start n1", &["fence n2", "vm_start n1", "vm_stop n1"]);
+}
+
+#[test]
+fn evidence_outlives_history_leaves_the_fenced_target_of_a_failed_migration() {
+    migration_to_fenced_node("n1 vm migrate_to 1")
+        .assert_leaves("EvidenceOutlivesHistory", &["vm_start n1", "vm_stop n1"]);
+}
+
+#[test]
+fn a_new_plan_follows_the_probe_of_a_migrations_target() {
+    let case = Case { history: vec!["n1 vm start 0", "n1 vm migrate_to 0"], ..half_migrated() };
+    assert_eq!(case.run("none").0, ["vm_monitor n2"]);
+    assert!(case.has_in_graph("operation", "plan_again"));
+}
+
 #[test]
 fn interrupted_migrations_end_cleanly_prevents_a_restart_halfway() {
     half_migrated().assert_prevents(

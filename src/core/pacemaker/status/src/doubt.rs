@@ -15,7 +15,8 @@ pub struct Doubt {
     pub node: String,
     /// The resource's name in histories.
     pub resource: String,
-    /// The highest role that it may have there.
+    /// The highest role that it may have there. Unless the doubt `awaits` a result, `Stopped` means that the node was fenced during
+    /// a migration towards it.
     pub role: Role,
     /// The transition key of an operation under way, whose result will settle the doubt.
     pub awaits: Option<String>,
@@ -88,7 +89,7 @@ pub struct Unsettled {
     pub remedy: Remedy,
     /// See [`Basis`].
     pub basis: Basis,
-    /// The controller's doubt; `None` if only the connection to the node is missing.
+    /// The controller's doubt; `None` if the histories alone leave the state open, for example without a connection to the node.
     pub doubt: Option<Doubt>,
 }
 

@@ -17,6 +17,8 @@ pub(super) enum Stage {
     Leaving(NodeName),
     /// A migration was sent on another node, and this node is its target.
     Arriving,
+    /// The node was fenced during a migration towards it, which may have gone on after its reboot.
+    Outlasted,
     /// The operation has a result with this call id.
     Ended(u32),
     /// The node was fenced after the operation.
@@ -28,6 +30,8 @@ const SEQUENCE: [Task; 7] =
     [Task::Monitor, Task::MigrateTo, Task::Demote, Task::Stop, Task::MigrateFrom, Task::Start, Task::Promote];
 /// The call id of a result that the DC has recorded after a timeout.
 const GIVEN_UP: u32 = u32::MAX;
+/// The value of `arriving` for [`Stage::Outlasted`]. Older releases read it as a plain arrival.
+const OUTLASTED: &str = "after-fencing";
 
 /// The highest role that a resource may have on a node, and the operation that says so.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -106,6 +110,7 @@ impl Fact {
         // A late result replaces the timeout that the DC has recorded for the same action.
         let progress = match self.stage {
             Stage::Arriving | Stage::Fenced => (0, 0),
+            Stage::Outlasted => (0, 1),
             Stage::Sent | Stage::Leaving(_) => (1, 0),
             Stage::Ended(GIVEN_UP) => (2, 0),
             Stage::Ended(call) => (3, call),
@@ -143,6 +148,7 @@ impl Fact {
             Stage::Fenced => data.set_attribute(element, "fenced", "true"),
             Stage::Leaving(target) => data.set_attribute(element, "target", target),
             Stage::Arriving => data.set_attribute(element, "arriving", "true"),
+            Stage::Outlasted => data.set_attribute(element, "arriving", OUTLASTED),
             Stage::Ended(call) => data.set_attribute(element, "call", &call.to_string()),
         }
     }
@@ -153,6 +159,7 @@ impl Fact {
         let stage = match (text("call"), text("target"), text("arriving")) {
             (Some(call), ..) => Stage::Ended(call.parse().ok()?),
             (_, Some(target), _) => Stage::Leaving(target.into()),
+            (.., Some(OUTLASTED)) => Stage::Outlasted,
             (.., Some(_)) => Stage::Arriving,
             _ if text("fenced").is_some() => Stage::Fenced,
             _ => Stage::Sent,
@@ -162,7 +169,7 @@ impl Fact {
         let implied = match stage {
             Stage::Sent if role == Role::Promoted => Some(Task::Promote),
             // This also stands for a start, whose result is later than both.
-            Stage::Sent | Stage::Arriving => Some(Task::MigrateFrom),
+            Stage::Sent | Stage::Arriving | Stage::Outlasted => Some(Task::MigrateFrom),
             Stage::Leaving(_) => Some(Task::MigrateTo),
             Stage::Ended(_) | Stage::Fenced => None,
         };

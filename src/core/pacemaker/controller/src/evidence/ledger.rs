@@ -125,12 +125,13 @@ impl Evidence {
         }
     }
 
-    /// Takes back a probe or a stop on the target of a migration that was still under way, because the resource may have arrived
-    /// afterwards. Returns whether there was one.
+    /// Takes back a probe, a stop or a fencing on the target of a migration that was still under way, because the resource may have
+    /// arrived afterwards. Returns whether there was one.
     fn end_migration(&mut self, target: &NodeName, resource: &str) -> bool {
         let fact = self.0.get_mut(target).and_then(|facts| facts.get_mut(resource)?.last_mut());
-        let Some(fact) = fact.filter(|fact| !fact.is_active() && fact.stage != Stage::Fenced) else { return false };
-        *fact = Fact::of_arrival(&fact.key);
+        let Some(fact) = fact.filter(|fact| !fact.is_active()) else { return false };
+        let stage = if fact.stage == Stage::Fenced { Stage::Outlasted } else { Stage::Arriving };
+        *fact = Fact { stage, ..Fact::of_arrival(&fact.key) };
         true
     }
 
@@ -203,12 +204,9 @@ impl Evidence {
             let is_repeated = matches!(fact.stage, Stage::Sent | Stage::Leaving(_)) && may_be_busy(node);
             let names = [resource, without_instance(resource)];
             if !names.iter().any(|name| is_shown(fact, histories.get(node, name))) && !is_repeated {
-                doubts.push(Doubt {
-                    node: node.to_string(),
-                    resource: resource.clone(),
-                    role: fact.role,
-                    awaits: None,
-                });
+                // Nearly all migrations fail with their target, so the plan must not count on this one.
+                let role = if fact.stage == Stage::Outlasted { Role::Stopped } else { fact.role };
+                doubts.push(Doubt { node: node.to_string(), resource: resource.clone(), role, awaits: None });
             }
         }
         doubts

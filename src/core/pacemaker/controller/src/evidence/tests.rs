@@ -102,3 +102,24 @@ fn a_new_result_under_an_upstream_dc_replaces_a_fact_with_a_term() {
         assert_eq!(evidence.role(&"n1".into(), "db"), Role::Stopped, "{origin}");
     }
 }
+
+#[test]
+fn a_fencing_settles_a_migrations_target_only_after_the_migration() {
+    let key = format!("1:1:0:{}", TransitionKey::controller_in_term(DCS[0], 1));
+    let pending = cib("migrate_to", &key, "op-status='-1' call-id='-1' rc-code='193'");
+    let ended = cib("migrate_to", &key, &result(1, 0));
+
+    for (before_fencing, role) in [(&pending, Role::Started), (&ended, Role::Stopped)] {
+        let mut evidence = collect(std::slice::from_ref(before_fencing));
+        evidence.record_fencing(&"n2".into());
+        evidence.record_histories(&Histories::of_cib(&parse(&ended)));
+        assert_eq!(evidence.role(&"n2".into(), "db"), role);
+
+        let message = message_of(&evidence);
+        assert_eq!(message_of(&Evidence::read(&parse(&message))), message);
+
+        evidence.record_fencing(&"n2".into());
+        evidence.record_histories(&Histories::of_cib(&parse(&ended)));
+        assert_eq!(evidence.role(&"n2".into(), "db"), Role::Stopped);
+    }
+}

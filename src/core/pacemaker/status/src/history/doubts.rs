@@ -10,8 +10,10 @@ use super::{
     outcome::{Outcome, can_reconnect, merge_role},
 };
 use crate::{
-    Basis, Doubt, Intent, NodeIndex, OnFail, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled, without_instance,
+    Basis, Doubt, HistoryEntry, Intent, Node, NodeIndex, OnFail, Remedy, Role, RscFlags, RscId, Status, Task,
+    Unsettled, without_instance,
 };
+use core_agents::ocf;
 use core_messages::{attributes::UNFENCED_ATTRIBUTE, departure::Departure};
 
 /// Applies and removes the doubts about nodes whose histories have been read. Returns whether there were any.
@@ -36,7 +38,11 @@ fn apply(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
         }
         None => (Departure::EvidenceOutlivesHistory, Remedy::Refresh),
     };
-    if !status.has_safeguard(departure) || is_known_to_be_down(status, node) {
+    if !status.has_safeguard(departure) {
+        return;
+    }
+    let has_arrived_unseen = has_arrived_unseen(status, doubt, node);
+    if is_known_to_be_down(status, node) && !has_arrived_unseen {
         return;
     }
 
@@ -68,7 +74,9 @@ fn apply(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
     let needs_reason = status.is_remote(node) && !is_reachable(status, node) && !has_moved_away(status, rsc, node);
     let is_plausible = !is_second_copy(status, rsc, node, doubt.role) && !awaits_unfencing(status, rsc, node);
     let mut basis = Basis::Uncounted;
-    if doubt.role > Role::Stopped && (needs_reason || is_plausible) {
+    if has_arrived_unseen {
+        assume_role(status, rsc, node, Role::Started);
+    } else if doubt.role > Role::Stopped && (needs_reason || is_plausible) {
         basis = if shown.is_some() && status[rsc].role >= doubt.role { Basis::History } else { Basis::Evidence };
         assume_role(status, rsc, node, doubt.role);
     }
@@ -96,8 +104,30 @@ fn is_known_to_be_down(status: &Status, id: NodeIndex) -> bool {
         return is_closed(status, connection) && is_unwanted && !node.maintenance;
     }
 
-    let has_joined = node.online && (!node.pending || node.intent != Intent::None);
-    !status.is_remote(id) && !node.is_unclean() && !has_joined
+    !status.is_remote(id) && !node.is_unclean() && !has_joined(node)
+}
+
+fn has_joined(node: &Node) -> bool {
+    node.online && (!node.pending || node.intent != Intent::None)
+}
+
+/// Returns whether a migration has succeeded after the fencing of its target, which cannot be probed yet. That node must have
+/// booted again, so the resource runs there.
+fn has_arrived_unseen(status: &Status, doubt: &Doubt, node: NodeIndex) -> bool {
+    if doubt.role != Role::Stopped || doubt.awaits.is_some() || has_joined(&status[node]) {
+        return false;
+    }
+
+    let input = &status.input;
+    let is_success = |entry: &HistoryEntry| {
+        entry.task == Task::MigrateTo
+            && entry.code == ocf::OK
+            && input.cib.attribute(entry.element, "migrate_target") == Some(&doubt.node)
+    };
+    status.nodes.ids().any(|source| {
+        let history = input.recorded_operations(&status[source].name, &doubt.resource);
+        history.iter().filter(|entry| entry.interval == 0).max_by_key(|entry| entry.call).is_some_and(is_success)
+    })
 }
 
 /// Returns whether a connection is down without a failure.

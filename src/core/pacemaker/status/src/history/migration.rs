@@ -14,6 +14,8 @@ use std::cmp::Ordering;
 pub(super) enum Aftermath {
     /// The resource is active on this node, and nothing says that it is on the other one.
     ActiveHere,
+    /// The resource counts as active on this node until a probe of the target, which has no history, shows more.
+    Unprobed { target: NodeIndex },
     /// The resource runs on the target. Only the stop on the source is missing.
     Moved,
     /// The resource has not arrived on the target, and must be stopped on the source.
@@ -89,8 +91,7 @@ impl<'a> Migration<'a> {
             // a join has removed the arrival. A connection that counts as broken would have its node fenced
             (None, None, _) if self.is_connection && self.target.node.is_some() => Aftermath::Moved,
             (_, None, _) => Aftermath::Broken,
-            // the target's history was removed, so that a probe will find out more
-            (None, Some(_), _) if !self.has_result(&self.target) => Aftermath::ActiveHere,
+            (None, Some(target), _) if !self.has_result(&self.target) => Aftermath::Unprobed { target },
             (None, Some(target), Some(source)) => Aftermath::UnderWay { source, target },
             (None, Some(on), None) => Aftermath::AlsoActive { on, has_failed: false },
         })

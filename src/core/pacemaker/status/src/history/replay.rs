@@ -9,7 +9,10 @@ use super::{
     note::Incident,
     verdict::{Fault, Reading, Verdict},
 };
-use crate::{History, HistoryEntry, NodeIndex, OnFail, Resource, Role, RscFlags, RscId, Settings, Status, Task};
+use crate::{
+    Basis, History, HistoryEntry, NodeIndex, OnFail, Remedy, Resource, Role, RscFlags, RscId, Settings, Status, Task,
+    Unsettled,
+};
 use core_agents::ocf;
 use core_messages::departure::Departure;
 use core_types::Change;
@@ -255,6 +258,14 @@ impl<'a> Replay<'a> {
         self.resource().role = if aftermath == Aftermath::Moved { Role::Stopped } else { Role::Started };
         match aftermath {
             Aftermath::ActiveHere => {}
+            Aftermath::Unprobed { target } => {
+                // Even a probe that finds nothing changes the plan: the resource then runs nowhere.
+                let is_meant = self.status[rsc].is(RscFlags::MANAGED) && !self.status[rsc].is_connection;
+                if is_meant && self.status.depart(Departure::EvidenceOutlivesHistory, rsc, Some(target)) {
+                    let (remedy, basis) = (Remedy::Probe, Basis::History);
+                    self.status.unsettled.push(Unsettled { rsc, node: target, remedy, basis, doubt: None });
+                }
+            }
             Aftermath::Moved | Aftermath::Stranded => self.resource().dangling_migrations.insert(0, node),
             Aftermath::AlsoActive { on, has_failed } => add_running(self.status, rsc, on, has_failed),
             Aftermath::LeftBehind { on } => {
