@@ -102,6 +102,12 @@ fn awaits_recovery(status: &Status, rsc: RscId, node: NodeIndex, entry: &History
         return false;
     }
 
+    // The source still counts as active, and the controller's evidence has the target probed. Tools get no evidence, but
+    // must show the same plan.
+    if entry.task == Task::MigrateTo && status.options.safeguards.is_on(Departure::EvidenceOutlivesHistory) {
+        return false;
+    }
+
     let cib = &status.input.cib;
     let siblings = cib.parent(entry.element).into_iter().flat_map(|history| cib.elements(history));
     let mut others = siblings.filter_map(|other| HistoryEntry::read(&status.input, other));
