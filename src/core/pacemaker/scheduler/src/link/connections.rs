@@ -26,13 +26,17 @@ fn untangle(draft: &mut Draft, connection: RscId) {
     let ends = [Task::MigrateTo, Task::Stop].map(|task| planned(draft, connection, task)).concat();
     let (awaited, links) =
         links_from_start(draft, connection, [&ends[..], &planned(draft, connection, Task::Start)].concat());
+
+    // After a migration has left its source, that node's stop ends no usable connection.
+    let has_old_connection = !ends.is_empty() && !draft.status[connection].running_on.is_empty();
     for link in links {
         let action = draft.links[link].then;
         let is_there = draft[action].node.is_some_and(|node| draft.status[node].connection == Some(connection));
         let is_probe = is_there && draft[action].key.is_once(&Task::Monitor);
-        if is_probe && ends.is_empty() {
+        if is_probe && !has_old_connection {
             for later in draft.links.after(action).to_vec() {
-                if awaited.contains(&draft.links[later].then) {
+                let then = draft.links[later].then;
+                if awaited.contains(&then) || ends.contains(&then) {
                     draft.links[later].disable();
                 }
             }
