@@ -61,6 +61,12 @@ impl Instances {
         Some(working.map(|(node, _)| node.clone()).collect::<Vec<_>>()).filter(|nodes| nodes.len() > 1)
     }
 
+    /// Returns another node on which a resource still has a level, although that node was fenced.
+    pub(super) fn fenced_holder(&self, place: &Place, level: Level) -> Option<String> {
+        let mut others = self.0.get(&place.resource)?.instances.iter().filter(|(node, _)| **node != place.node);
+        others.find(|(_, instance)| instance.is_fenced && instance.level >= level).map(|(node, _)| node.clone())
+    }
+
     /// Returns the fall that a resource has not recovered from.
     pub(super) fn outage(&self, resource: &str) -> Option<&Fall> {
         self.0.get(resource)?.outage.as_ref()

@@ -111,6 +111,14 @@ pub(super) fn is_single(cib: &Document, name: &str) -> bool {
     primitive.is_some() && !owners.any(|owner| matches!(cib.name(owner), Some("clone" | "master" | "bundle")))
 }
 
+/// Returns whether only one instance of a resource may have a level.
+pub(super) fn is_exclusive(status: &Status, name: &str, level: Level) -> bool {
+    primitives_named(status, name).all(|rsc| {
+        let top = &status[status.resources.top_level(rsc)];
+        top.clone_kind().map_or(!top.has_instances(), |kind| level == Level::Promoted && kind.promoted_max <= 1)
+    })
+}
+
 /// Returns the nodes on which a resource is known to be active. During a live migration there are none.
 pub(super) fn active_nodes(status: &Status, name: &str) -> Vec<String> {
     let settled = primitives_named(status, name).filter(|rsc| status[*rsc].partial_migration.is_none());

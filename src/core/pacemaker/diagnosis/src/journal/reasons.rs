@@ -63,6 +63,14 @@ fn story_at(plan: &Plan, place: &Place) -> Option<Story> {
     Some(plan.story(rsc)).filter(|story| story.end().happening.interrupted_on().is_some())
 }
 
+/// Returns whether an operation of the instance in a place runs on another, healthy node. The DC would await it instead of planning.
+fn is_busy_elsewhere(status: &Status, place: &Place) -> bool {
+    let node = status.nodes.find(&place.node);
+    let mut own = primitives_named(status, &place.resource)
+        .filter(|rsc| node.is_some_and(|node| status[*rsc].running_on.contains(&node)));
+    own.any(|rsc| status[rsc].pending.as_ref().is_some_and(|(_, on)| Some(*on) != node && !status[*on].is_unclean()))
+}
+
 fn origin_of(motive: &Motive) -> Origin {
     match &motive.ground {
         Ground::Node(NodeState::Lost) => Origin::Loss,
@@ -112,8 +120,9 @@ impl Reasons {
     /// Finds out why the last plan's transition interrupts an instance. `is_known` says that the instance has worked until now.
     pub(super) fn explain(&mut self, place: &Place, is_known: bool, moment: Moment<'_>) {
         let story = self.plan.as_ref().and_then(|(_, plan)| story_at(plan, place)).or_else(|| {
-            let mut earlier = self.earlier[1].iter().filter(|_| is_known);
-            earlier.find_map(|own| story_at(own.plan.get_or_init(|| plan_for(&own.cib, moment)), place))
+            let earlier = self.earlier[1].iter().filter(|_| is_known);
+            let plans = earlier.map(|own| own.plan.get_or_init(|| plan_for(&own.cib, moment)));
+            plans.filter(|plan| !is_busy_elsewhere(plan.status(), place)).find_map(|plan| story_at(plan, place))
         });
         let search = self.search.as_mut().filter(|_| is_known);
         let trigger = search.zip(story.as_ref()).and_then(|(search, story)| search.trigger_of(story, moment.read));

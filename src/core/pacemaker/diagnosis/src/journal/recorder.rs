@@ -10,7 +10,7 @@ use super::{
     instances::Instances,
     reading::{
         active_instances, active_nodes, changes_membership, changes_more_than_results, describe_change, disturbs_plan,
-        fences_after_failures, is_configured, is_recorded_down, is_remote, is_single, timeout_of,
+        fences_after_failures, is_configured, is_exclusive, is_recorded_down, is_remote, is_single, timeout_of,
     },
     reasons::Reasons,
     requests::Requests,
@@ -356,6 +356,7 @@ impl Recorder {
     /// Handles the begin or the end of an action. Without `record-pending`, only the end is seen.
     fn handle_action(&mut self, operation: &Operation, moment: Moment<'_>) {
         let (place, task) = (operation.place(), operation.task.name().to_owned());
+        self.record_replaced(operation, moment);
         // the DC orders other actions only where it knows the instance to be active
         let is_new = operation.code.is_none() && operation.is_fresh(moment.now);
         let shows_survival =
@@ -394,6 +395,21 @@ impl Recorder {
                 self.handle_failure(operation, Level::Down, moment);
             }
             _ => {}
+        }
+    }
+
+    /// Records the losses on a fenced node if an action replaces one of its instances. The DC may be cut off before its record of
+    /// the fencing arrives, so that their time is not known.
+    fn record_replaced(&mut self, operation: &Operation, moment: Moment<'_>) {
+        let level = match operation.task {
+            Task::Start => Level::Started,
+            Task::Promote => Level::Promoted,
+            _ => return,
+        };
+        if let Some(node) = self.instances.fenced_holder(&operation.place(), level)
+            && self.read_status(moment).is_some_and(|status| is_exclusive(&status, &operation.resource, level))
+        {
+            self.record_losses(Some(&node), Moment { detection: None, ..moment });
         }
     }
 

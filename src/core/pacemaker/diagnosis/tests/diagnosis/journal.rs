@@ -1,7 +1,8 @@
 //! Reads a stored journal. `make moments` compares what the recorder writes with the truth.
 
-use crate::{Setup, after, input};
-use core_diagnosis::journal::{Entry, Journal, Lane, Millis, Phase, Present, downtime};
+use crate::{Setup, after, input, with_result};
+use core_diagnosis::journal::{Entry, Journal, Lane, Millis, Moment, Origin, Phase, Present, Recorder, downtime};
+use core_messages::fencer::{Details, FenceResult};
 use core_scheduler::Events;
 
 /// A file of the format's version 1. It must never change.
@@ -87,4 +88,19 @@ fn odd_times_in_a_file_are_no_reason_to_panic() {
             assert!(!why(&journal, None).is_empty());
         }
     }
+}
+
+#[test]
+fn a_start_after_a_fencing_ends_an_outage_even_if_the_cib_lacks_the_fencing() {
+    let (running, mut journal) = (Setup::shop().running(), Journal::default());
+    let moment = Moment { now: 1_000_000, detection: Some(1000), read: &input };
+    let mut recorder = Recorder::new(&journal, None);
+    recorder.handle_cib(running.clone(), moment);
+    recorder.handle_fencing(&Details { target: Some("n1".into()), ..Details::new(FenceResult::success()) }, moment);
+    recorder.handle_cib(with_result(&running, "db_start_0@n2=0"), moment);
+
+    recorder.take_entries().into_iter().for_each(|entry| journal.add(entry));
+    let outage = journal.interruptions().into_iter().find(|own| own.fall.place.resource == "db").expect("an outage");
+    assert_eq!((outage.fall.cause.origin, outage.fall.cause.node.as_deref()), (Origin::Loss, Some("n1")));
+    assert!(outage.end.is_some());
 }

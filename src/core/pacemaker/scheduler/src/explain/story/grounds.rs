@@ -68,6 +68,10 @@ impl<'a> Inquest<'a> {
         if failure.is_none() && course.happening.interrupted_on().is_some() && self.has_second_copy() {
             return vec![plain(Ground::MultiplyActive)];
         }
+        let is_recovered = failure.is_none() && matches!(course.happening, Happening::Restarts(_));
+        if is_recovered && let Some(loss) = self.loss_of_second_copy() {
+            return vec![loss, plain(Ground::Unconfirmed)];
+        }
         let motive = match (&course.happening, course.from, course.to) {
             (Happening::Stops(_) | Happening::StaysStopped | Happening::IsStuck(_), from, _) => {
                 return self.why_nowhere(from, failure);
@@ -89,6 +93,13 @@ impl<'a> Inquest<'a> {
         let healthy =
             own.running_on.iter().filter(|node| self.status[**node].online && !self.status[**node].is_unclean());
         own.partial_migration.is_none() && !own.is(RscFlags::FAILED) && healthy.count() > 1
+    }
+
+    /// Returns the state of an unclean node that makes the primitive count as active twice, such as the source of a migration.
+    fn loss_of_second_copy(&mut self) -> Option<Motive> {
+        let status = self.status;
+        let node = status[self.rsc].running_on.iter().copied().find(|node| status[*node].is_unclean())?;
+        if status.is_multiply_active(self.rsc) { self.node_state(node) } else { None }
     }
 
     /// Returns a resource and the collectives around it.

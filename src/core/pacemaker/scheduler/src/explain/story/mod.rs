@@ -178,6 +178,8 @@ pub enum Ground {
     Changed,
     /// It is active on several nodes.
     MultiplyActive,
+    /// It counts as active on the unclean node of the previous motive, too.
+    Unconfirmed,
     /// The site cannot use the ticket with this name.
     Ticket(String),
     /// The option `stop-all-resources` is set.
@@ -217,7 +219,11 @@ impl Chapter {
         let node = self.happening.interrupted_on();
         let is_local =
             |motive: &&Motive| motive.nodes.is_empty() || motive.nodes.iter().any(|own| Some(own.as_str()) == node);
-        self.motives.iter().find(is_local).or(self.motives.first())
+        self.motives
+            .iter()
+            .filter(|motive| motive.ground != Ground::Unconfirmed)
+            .find(is_local)
+            .or(self.motives.first())
     }
 }
 

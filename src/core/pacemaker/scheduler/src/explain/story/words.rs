@@ -134,6 +134,7 @@ impl Motive {
             Ground::Unmanaged => format!("it {is} not managed"),
             Ground::Changed => format!("its definition {has} changed"),
             Ground::MultiplyActive => format!("it {is} active on several nodes"),
+            Ground::Unconfirmed => format!("its stop there {is} not confirmed"),
             Ground::Ticket(name) => format!("the ticket {name} {is} not granted, or in standby"),
             Ground::StopAll => format!("stop-all-resources {is} set"),
             Ground::NoQuorum => format!("the cluster {has} no quorum"),
