@@ -2,7 +2,7 @@
 
 use crate::plan;
 use core_scheduler::{Plan, Simulation, Step};
-use core_status::{Input, Role, RscFlags, RscId, Status};
+use core_status::{Input, NodeIndex, Role, RscFlags, RscId, Status};
 use core_xml::Document;
 use std::{collections::BTreeMap, fmt};
 
@@ -58,12 +58,15 @@ pub(crate) fn service_of(status: &Status, rsc: RscId) -> Option<&str> {
 
 /// Returns the services that work: they have not failed, and run on a node that is neither lost nor about to be fenced.
 pub(crate) fn services(status: &Status) -> Services {
+    services_on(status, |node| status[node].online && !status[node].is_unclean())
+}
+
+/// Returns the services that are active without a failure on the nodes that match.
+pub(crate) fn services_on(status: &Status, is_meant: impl Fn(NodeIndex) -> bool) -> Services {
     let mut found = Services::new();
     for rsc in status.resources.ids().filter(|rsc| status[*rsc].is_primitive() && !status[*rsc].is(RscFlags::FAILED)) {
         let Some(name) = service_of(status, rsc) else { continue };
-        for node in
-            status[rsc].running_on.iter().map(|node| &status[*node]).filter(|node| node.online && !node.is_unclean())
-        {
+        for node in status[rsc].running_on.iter().filter(|node| is_meant(**node)).map(|node| &status[*node]) {
             let instance = Instance { node: node.name.clone(), is_promoted: status[rsc].role == Role::Promoted };
             found.entry(name.to_owned()).or_default().push(instance);
         }

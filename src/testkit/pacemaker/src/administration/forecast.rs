@@ -4,6 +4,7 @@ use super::Administrator;
 use crate::{
     Cluster,
     judge::{Flaw, Rule},
+    part::Part,
 };
 use core_diagnosis::{Check, Corosync, Fault, Outlook, Surroundings, Votes};
 use core_status::Input;
@@ -22,6 +23,12 @@ pub(crate) fn run(cluster: &mut Cluster, scenario: &Scenario) -> Result<Duration
     let ends: Vec<usize> = calm.map(|(index, _)| index + 1).collect();
     let steps = if ends.is_empty() { &scenario.steps } else { &scenario.steps[..cluster.random.choose(&ends)] };
     let waited = Administrator::run(cluster, steps)?;
+
+    // A fenced member may still be rebooting. The check cannot know that it will return.
+    if cluster.members().iter().any(|node| !node.is_kept_off && !node.is_running(Part::Controller)) {
+        Administrator::take_steps(cluster, &[Step::Repair, Step::Check].map(|step| (Duration::ZERO, step)))?;
+    }
+
     let mut outlooks = predict(cluster)?;
     let outlook = outlooks.swap_remove(cluster.random.below(outlooks.len() as u64) as usize);
     let host = Host::named(outlook.fault.node()).expect("a host of the scenario");

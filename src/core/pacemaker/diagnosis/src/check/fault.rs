@@ -2,18 +2,21 @@
 
 use super::{
     Bench, after,
-    causes::add_down,
+    causes::{add_down, cause},
     evidence::{self, FailedStarts},
     with_elections,
 };
 use crate::{
     Call, Certainty, Finding, Services, Severity,
-    forecast::{Forecast, delegates, service_of},
+    forecast::{Forecast, delegates, service_of, services_on},
 };
 use core_scheduler::{Events, enumerate};
 use core_status::{NodeIndex, Operation, Role, RscFlags, RscId, Status, operation_key};
 use core_values::INFINITY;
-use std::{collections::HashSet, fmt};
+use std::{
+    collections::{BTreeSet, HashSet},
+    fmt,
+};
 
 /// Something that can go wrong.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -85,7 +88,7 @@ impl fmt::Display for Fault {
 /// Services that stay down for the same reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Down {
-    /// The services. They have no instance afterwards, or have lost their last promoted one. None if only a fencing is missing.
+    /// The services. They have no instance afterwards, or have lost their last promoted one. None if only a fencing or a member is missing.
     pub resources: Vec<String>,
     /// The reason.
     pub reason: String,
@@ -196,6 +199,30 @@ fn failed_monitor(status: &Status, rsc: RscId, node: NodeIndex) -> String {
     format!("{key}@{}=1", status[node].name)
 }
 
+/// Returns the services that run on at remote nodes, because no member is left to stop them.
+fn abandoned_services(fault: &Fault, forecast: &Forecast) -> Services {
+    let status = forecast.last.status();
+    if !delegates(status).is_empty() {
+        return Services::new();
+    }
+
+    services_on(status, |node| {
+        let name = &status[node].name;
+        status.is_remote(node) && name != fault.node() && !forecast.fenced.contains(name)
+    })
+}
+
+/// Returns the warning that services run on without a cluster, if any do.
+fn warn_of_abandoned(services: &Services) -> Option<Down> {
+    let nodes: BTreeSet<&String> = services.values().flatten().map(|instance| &instance.node).collect();
+    let nodes = enumerate(&Vec::from_iter(nodes));
+    let names = enumerate(&Vec::from_iter(services.keys()));
+
+    let reason = format!("no member is left to monitor or stop {names} on {nodes}");
+    (!services.is_empty())
+        .then(|| cause(reason, format!("Look at {nodes} before you start anything elsewhere by hand")))
+}
+
 impl Bench {
     /// Returns the faults to try. Of a clone, one instance fails: a promoted one if there is any.
     pub(super) fn faults(&self) -> Vec<Fault> {
@@ -290,6 +317,7 @@ impl Bench {
             let mut outlook = whole.part(fault, is_own);
             outlook.down = self.explain_down(&if_ready.part(fault, is_own), &hoped.last, &survivors);
             self.add_unready(&mut outlook, &calls, &failed);
+            outlook.down.extend(warn_of_abandoned(&abandoned_services(fault, actual)));
             outlook.down.extend(evidence::unfit_promotions(self, &calls));
             outlook.assumptions = evidence::assumptions(self, &outlook, &calls, &failed, &survivors);
             outlook
@@ -379,8 +407,10 @@ impl Bench {
             stopped.filter(|call| runs_on(&call.resource, &call.node)).map(|call| call.resource.clone()).collect();
         restarted.sort();
         restarted.dedup();
-        let afterwards = |name: &String| forecast.services.get(name).cloned().unwrap_or_default();
-        let names = self.services.keys().chain(forecast.services.keys());
+        let mut working = forecast.services.clone();
+        working.extend(abandoned_services(&fault, forecast));
+        let afterwards = |name: &String| working.get(name).cloned().unwrap_or_default();
+        let names = self.services.keys().chain(working.keys());
         Outlook {
             has_quorum: status.options.has_quorum,
             unfenced: status
@@ -391,7 +421,7 @@ impl Bench {
                 .filter(|name| was_clean(name) && !forecast.fenced.contains(name))
                 .collect(),
             changed: names
-                .filter(|name| self.services.get(*name) != forecast.services.get(*name))
+                .filter(|name| self.services.get(*name) != working.get(*name))
                 .map(|name| (name.clone(), afterwards(name)))
                 .collect(),
             fenced: forecast.fenced.clone(),

@@ -298,6 +298,21 @@ fn a_remote_node_that_is_tried_again_is_fenced_once() {
 }
 
 #[test]
+fn a_remote_nodes_services_outlive_the_last_member() {
+    let far = primitive("far", "").replace("provider='test' type='Agent'", "provider='pacemaker' type='remote'");
+    let setup = Setup {
+        nodes: 1,
+        devices: device("power", &[("pcmk_host_list", "n1 far")]),
+        resources: far + &primitive("app", ""),
+        constraints: location("there", "app", "far", "10"),
+        ..Setup::shop()
+    };
+    let texts = found(&check(&setup), "node-loss").join("\n");
+    assert!(texts.contains("If n1 is lost, no member is left to monitor or stop app on far"), "{texts}");
+    assert!(!texts.contains("If n1 is lost, app stays down"), "{texts}");
+}
+
+#[test]
 fn only_a_resource_with_a_threshold_moves_when_it_fails() {
     let check = check(&Setup::shop());
     let moves = |name: &str| {
