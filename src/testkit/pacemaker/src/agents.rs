@@ -252,6 +252,9 @@ impl Cluster {
             _ if fails && !is_cut && self.has_late_failures() => (action.apply(before, false).0, 1),
             _ => action.apply(before, fails || is_cut),
         };
+        if action == Action::Start {
+            self.harm.record_start(resource, node, before);
+        }
         if role != before {
             self.set_role(node, resource, role);
             self.judge.check_resource_change(&self.nodes, node, resource, role);

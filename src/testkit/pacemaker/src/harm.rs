@@ -2,7 +2,10 @@
 
 use crate::node::Node;
 use scenario::{Resource, Role};
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 /// Downtime by which two runs may differ. Once they diverge, a monitor can find the same failure an interval later.
 const DOWNTIME_MARGIN: Duration = Duration::from_secs(15);
@@ -14,6 +17,8 @@ pub(crate) struct Harm {
     power_losses: BTreeMap<usize, usize>,
     /// Stops and demotions.
     stops: BTreeMap<Resource, usize>,
+    /// The resources that a user wants restarted, each with the nodes on which it has not been started since.
+    due_restarts: BTreeSet<(Resource, usize)>,
     downtimes: BTreeMap<Resource, Duration>,
     /// The time up to which `downtimes` are counted.
     counted_until: Duration,
@@ -50,10 +55,28 @@ impl Harm {
     /// better off than one that was stopped.
     pub(crate) fn record_shutdown(&mut self, node: &Node) {
         for (resource, role) in &node.resources {
-            if *role == Role::Promoted {
-                self.record_stop(*resource);
+            self.record_skipped_stop(*resource, *role);
+        }
+    }
+
+    /// Records that a user wants a resource restarted, on whichever of this many nodes it runs.
+    pub(crate) fn record_restart_request(&mut self, resource: Resource, nodes: usize) {
+        self.due_restarts.extend((0..nodes).map(|node| (resource, node)));
+    }
+
+    /// Counts the stop that a requested restart has skipped, if its start finds the resource in an active `role`. The user has
+    /// asked for that stop, so the run that omits it is no better.
+    pub(crate) fn record_start(&mut self, resource: Resource, node: usize, role: Role) {
+        if self.due_restarts.remove(&(resource, node)) {
+            self.record_skipped_stop(resource, role);
+        }
+    }
+
+    fn record_skipped_stop(&mut self, resource: Resource, role: Role) {
+        for lower in [Role::Started, Role::Stopped] {
+            if role > lower {
+                self.record_stop(resource);
             }
-            self.record_stop(*resource);
         }
     }
 
@@ -78,5 +101,29 @@ impl Harm {
             let extra = own.saturating_sub(other.downtimes.get(resource).copied().unwrap_or_default());
             (extra > DOWNTIME_MARGIN).then(|| format!("{resource:?} is down for {} s longer", extra.as_secs()))
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns whether some stops are worse than two starts of the active resource, after a user has had `requested` restarted.
+    fn is_excess(stops: usize, requested: Resource) -> bool {
+        let mut off = Harm::default();
+        off.record_restart_request(requested, 3);
+        off.record_start(Resource::Alone, 0, Role::Started);
+        off.record_start(Resource::Alone, 0, Role::Started);
+
+        let mut on = Harm::default();
+        (0..stops).for_each(|_| on.record_stop(Resource::Alone));
+        on.find_excess(&off).is_some()
+    }
+
+    #[test]
+    fn a_skipped_restart_excuses_only_the_one_stop_that_was_requested() {
+        assert!(!is_excess(1, Resource::Alone));
+        assert!(is_excess(2, Resource::Alone));
+        assert!(is_excess(1, Resource::Spare));
     }
 }

@@ -30,7 +30,12 @@ pub(crate) fn run(scenario: &Scenario, is_traced: bool) -> Result<Outcome, Viola
     let outcome = outcome?;
 
     let mut excesses = Vec::new();
-    for timing in 0..TIMINGS {
+    let rounds = if scenario.configuration.has_batch_limit() { 2 } else { 1 };
+    for timing in 0..rounds * TIMINGS {
+        // The limit only decides how far a transition gets before it is aborted, so a second round tries that without it.
+        if timing == TIMINGS {
+            calm.set_option("batch-limit", "0");
+        }
         let (mut off, result) = play(&calm, seed, "all", steps);
         let end = on.harm.counted_until().max(on.queue.now).max(off.queue.now);
         on.harm.advance(&on.nodes, end);

@@ -228,6 +228,12 @@ impl Configuration {
         !self.has_option("enable-startup-probes", "false")
     }
 
+    /// Returns whether `batch-limit` restricts the number of actions at a time.
+    #[must_use]
+    pub fn has_batch_limit(&self) -> bool {
+        self.options.iter().any(|(name, value)| *name == "batch-limit" && *value != "0")
+    }
+
     /// Returns the pace of an action.
     #[must_use]
     pub fn pace(&self, action: Action) -> Pace {
@@ -287,7 +293,8 @@ impl Configuration {
     }
 
     /// Returns whether a group or constraints connect two resources, or they are the same.
-    pub(crate) fn are_related(&self, one: Resource, other: Resource) -> bool {
+    #[must_use]
+    pub fn are_related(&self, one: Resource, other: Resource) -> bool {
         let root = |resource: Resource| {
             let needed = self.dependencies.iter().find(|(dependent, _)| dependent.top_id() == resource.top_id());
             needed.map_or(resource, |(_, needed)| *needed).top_id()

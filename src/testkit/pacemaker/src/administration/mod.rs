@@ -11,7 +11,7 @@ use crate::{
     part::Part,
 };
 use core_xml::{Document, Limits};
-use scenario::{Configuration, Daemon, Host, Role, STEP_TIMEOUT, Site, Step, WATCH};
+use scenario::{Command, Configuration, Daemon, Host, Resource, Role, STEP_TIMEOUT, Site, Step, WATCH};
 use std::time::Duration;
 use testkit::sim::faults::Fault;
 use tools::Tools;
@@ -114,7 +114,12 @@ impl Administrator<'_> {
         cluster.judge.record_step(step, cluster.queue.now);
         cluster.note_truth(|truth, now| truth.record_step(step, now));
         match step {
-            Step::Run(host, command) => self.tools.run(cluster, host.0, command),
+            Step::Run(host, command) => {
+                if let Command::Restart(resource) | Command::SetGeneration(resource, _) = command {
+                    cluster.expect_restart(resource);
+                }
+                self.tools.run(cluster, host.0, command);
+            }
             Step::Misbehave(resource, action, how) => {
                 cluster.agent_faults.misbehaviours.insert((resource, action), how);
             }
@@ -205,5 +210,15 @@ impl Administrator<'_> {
         own.is_kept_off = false;
         self.cluster.boot(node);
         Ok(())
+    }
+}
+
+impl Cluster {
+    /// Records that a user wants a resource restarted, and with it those that it is tied to.
+    fn expect_restart(&mut self, resource: Resource) {
+        let Some(judge) = &self.judge.scenario else { return };
+        for other in Resource::ALL.into_iter().filter(|other| judge.configuration().are_related(resource, *other)) {
+            self.harm.record_restart_request(other, self.nodes.len());
+        }
     }
 }
