@@ -178,6 +178,8 @@ changes! {
     UncountedFailuresExpire;
     /// A resource does not start beside a clone instance that it needs and that cannot start.
     DependentsAvoidBlockedInstances;
+    /// An instance of an anonymous clone does not leave its node to another one.
+    InstancesKeepTheirNodes;
     /// The scheduler has the safeguards that apply to a plain CIB, and lists the option that turns safeguards off.
     SchedulerHasSafeguards;
 
@@ -321,6 +323,7 @@ impl Change {
                 | Change::TransitionsDoNotWaitForThemselves
                 | Change::UncountedFailuresExpire
                 | Change::DependentsAvoidBlockedInstances
+                | Change::InstancesKeepTheirNodes
                 | Change::SchedulerHasSafeguards
         )
     }

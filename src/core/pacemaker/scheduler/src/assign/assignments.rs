@@ -65,6 +65,16 @@ impl Assignments {
         }
     }
 
+    /// Exchanges the nodes and next roles of two resources with the same definition. No node's load changes.
+    pub(super) fn exchange(&mut self, status: &mut Status, one: RscId, other: RscId) {
+        let goals = [one, other].map(|rsc| (status[rsc].assigned, status[rsc].next_role));
+        for (rsc, (node, role)) in [other, one].into_iter().zip(goals) {
+            status[rsc].assigned = node;
+            status[rsc].next_role = role;
+        }
+        self.scores.swap(one.index(), other.index());
+    }
+
     /// Makes a resource open again. Its parts stay as they are.
     pub(super) fn reopen(&mut self, status: &mut Status, rsc: RscId) {
         self.unassign(status, rsc);

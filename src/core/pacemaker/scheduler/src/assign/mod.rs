@@ -12,6 +12,7 @@ mod preference;
 mod primitive;
 mod promotable;
 mod sort;
+mod unshuffle;
 
 pub(crate) use assignments::Assignments;
 
@@ -132,6 +133,9 @@ pub(crate) fn assign_all(mut placing: Placing<'_>, tickets: &Tickets) {
         placer.run(connection, target);
     }
     others.into_iter().for_each(|rsc| placer.run(rsc, None));
+    if placer.placing.status.has(Change::InstancesKeepTheirNodes) {
+        unshuffle::keep_nodes(&mut placer.placing);
+    }
     capacity::show_free(&mut placer.placing, "Remaining");
 }
 
