@@ -114,10 +114,13 @@ impl Attributes {
             for command in offline.into_iter().filter_map(cib::delete_offline) {
                 self.add_action(Action::Delete(command));
             }
-            // a remote node has no daemon that removes its strays. From a restored CIB, this one would skip its unfencing
+            // From a restored CIB, this value would skip an unfencing. A member removes its strays too late for the DC's
+            // plan, and a remote node has no daemon for that.
             for (id, _) in stored.iter().filter(|(_, pairs)| pairs.contains_key(UNFENCED_ATTRIBUTE)) {
-                if self.remotes.has(id) && self.awaited.is_empty() && self.table.value(UNFENCED_ATTRIBUTE, id).is_none()
-                {
+                let member = self.nodes.members().iter().find(|member| member.node.to_string() == *id);
+                let host = member.map(|member| member.name.as_str()).or(self.remotes.has(id).then_some(id));
+                let is_stray = |host: &str| !host.is_empty() && self.table.value(UNFENCED_ATTRIBUTE, host).is_none();
+                if self.awaited.is_empty() && host.is_some_and(is_stray) {
                     self.add_action(Action::Delete(cib::delete_value(id, UNFENCED_ATTRIBUTE)));
                 }
             }
