@@ -95,7 +95,8 @@ fn ignores_timeout(status: &Status, rsc: RscId, entry: &HistoryEntry) -> bool {
 }
 
 /// Returns whether a result is a failure whose recovery has yet to begin. After a failed action, the resource may be active,
-/// however long ago that was. A monitor reports only changes, so its failure must count if no DC has seen it.
+/// however long ago that was. A monitor reports only changes, so its failure must count if no DC has seen it. A probe without
+/// a connection may be the only sign that the connection has failed, and would fail again.
 fn awaits_recovery(status: &Status, rsc: RscId, node: NodeIndex, entry: &HistoryEntry) -> bool {
     let is_failure = !matches!(entry.code, ocf::OK | ocf::DEGRADED | ocf::DEGRADED_PROMOTED);
     if !is_failure || !status[rsc].is(RscFlags::MANAGED) {
@@ -111,7 +112,8 @@ fn awaits_recovery(status: &Status, rsc: RscId, node: NodeIndex, entry: &History
     let cib = &status.input.cib;
     let siblings = cib.parent(entry.element).into_iter().flat_map(|history| cib.elements(history));
     let mut others = siblings.filter_map(|other| HistoryEntry::read(&status.input, other));
-    let is_open = if entry.task == Task::Monitor {
+    let is_disconnected = entry.is_probe() && entry.status == ExecStatus::NotConnected as i32;
+    let is_open = if entry.task == Task::Monitor && !is_disconnected {
         let is_unseen = entry.interval > 0 && entry.is_last_failure() && status.recorded_failures(node, rsc).count == 0;
         is_unseen && others.all(|other| (other.call, other.changed) <= (entry.call, entry.changed))
     } else {
