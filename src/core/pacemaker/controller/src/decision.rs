@@ -143,6 +143,8 @@ pub(crate) enum JoinDecision {
     RestartIfSourceLost(NodeName),
     /// Have the node with this id join again if its join would overwrite its new result.
     RepeatIfOutdated(u32),
+    /// Ask the DC to join again if it may be waiting for a fencing that has ended.
+    RepeatRequest,
     /// Go on to the first transition, because all nodes have joined.
     Finish,
     /// Confirm the join that this node was accepted in.

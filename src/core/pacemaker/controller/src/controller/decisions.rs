@@ -117,6 +117,9 @@ impl Controller {
             JoinDecision::RepeatIfOutdated(id) => {
                 self.step(|parts, context| parts.dc_join.repeat_outdated_join(id, context));
             }
+            JoinDecision::RepeatRequest => {
+                self.step(|parts, context| parts.member_join.repeat_request(&parts.leadership, context));
+            }
             JoinDecision::Finish => self.finish_join(),
             JoinDecision::Confirm => self.step(|parts, context| {
                 parts.member_join.confirm_join(&parts.leadership, &parts.executor, &parts.remotes, context);

@@ -119,7 +119,8 @@ impl Controller {
             }
             Call::Options => self.apply_options(result),
             Call::Version(join) => self.step(|parts, context| {
-                parts.member_join.handle_version(join, result, &parts.dc_join, &parts.leadership, context);
+                let targets = parts.fencing.orphaned_targets();
+                parts.member_join.handle_version(join, result, &targets, &parts.dc_join, &parts.leadership, context);
             }),
             Call::Synchronize(from) => {
                 self.step(|parts, context| parts.dc_join.handle_synchronized(&from, result.map(drop), context));

@@ -24,6 +24,7 @@ use core_messages::{
 };
 use core_transition::graph::Action as GraphAction;
 use core_types::Level;
+use core_values::NodeName;
 use core_xml::Document;
 use std::time::Duration;
 
@@ -55,7 +56,7 @@ impl Fencing {
         let requests = &mut self.requests;
         requests.is_connected = false;
         requests.calls.clear();
-        let sent = requests.open.iter().filter(|(_, open)| open.phase == Phase::Sent);
+        let sent = requests.open.iter().filter(|(_, open)| open.phase != Phase::Unsent);
         let sent: Vec<u32> = sent.map(|(number, _)| *number).collect();
         let lost = Outcome::new(code::ERROR, ExecStatus::NotConnected).into();
         sent.into_iter().for_each(|number| self.end_request(number, &lost, context));
@@ -132,7 +133,7 @@ impl Fencing {
     /// Sends an unsent request to the fencer, if there is a connection.
     fn send_request(&mut self, number: u32, context: &mut Context) {
         let Some(open) = self.requests.open.get_mut(&number) else { return };
-        if !self.requests.is_connected || open.phase == Phase::Sent {
+        if !self.requests.is_connected || open.phase != Phase::Unsent {
             return;
         }
 
@@ -164,7 +165,7 @@ impl Fencing {
 
     /// Fails the requests that were not sent yet, because they were planned with quorum.
     pub(crate) fn withdraw_fencing_requests(&mut self, context: &mut Context) {
-        let unsent = self.requests.open.iter().filter(|(_, open)| open.phase != Phase::Sent);
+        let unsent = self.requests.open.iter().filter(|(_, open)| open.phase == Phase::Unsent);
         for number in unsent.map(|(number, _)| *number).collect::<Vec<_>>() {
             if let Some(open) = self.remove_request(number, context) {
                 context.decide(Decision::FinishAction { number: open.action.id, has_failed: true });
@@ -172,17 +173,36 @@ impl Fencing {
         }
     }
 
-    /// Removes all requests, because this node is no longer the DC. Notifications report the results of those that were sent.
+    /// Gives up all requests, because this node is no longer the DC. A fencing that was sent goes on, and a notification reports
+    /// its result.
     pub(crate) fn drop_fencing_requests(&mut self, context: &mut Context) {
-        while let Some(number) = self.requests.open.keys().next().copied() {
+        let mut dropped = Vec::new();
+        for (number, open) in &mut self.requests.open {
+            if open.phase == Phase::Unsent || open.order.is_unfencing() {
+                dropped.push(*number);
+            } else {
+                open.phase = Phase::Orphaned;
+            }
+        }
+        for number in dropped {
             self.remove_request(number, context);
         }
+    }
+
+    /// Returns the nodes that are still being fenced for a time in which this node was the DC.
+    pub(crate) fn orphaned_targets(&self) -> Vec<NodeName> {
+        let orphaned = self.requests.open.values().filter(|open| open.phase == Phase::Orphaned);
+        orphaned.map(|open| open.order.target.clone()).collect()
     }
 
     /// Ends a request's action. A success is recorded, and a failure aborts the transition.
     fn end_request(&mut self, number: u32, result: &FenceResult, context: &mut Context) {
         const FUNCTION: &str = "tengine_stonith_callback";
-        let Some(Open { action, order, is_outdated, .. }) = self.remove_request(number, context) else { return };
+        let Some(Open { action, order, phase, is_outdated }) = self.remove_request(number, context) else { return };
+        if phase == Phase::Orphaned {
+            context.decide(JoinDecision::RepeatRequest);
+            return;
+        }
         if is_outdated && order.is_unfencing() {
             context.decide(Decision::FinishAction { number: action.id, has_failed: true });
             context.abort_transition("Node failure");

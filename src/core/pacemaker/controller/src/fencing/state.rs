@@ -18,9 +18,11 @@ pub(super) enum Phase {
     Unsent,
     /// The fencer works on it.
     Sent,
+    /// The fencer works on it, but its transition has ended with this node's time as the DC.
+    Orphaned,
 }
 
-/// A fencing action of the running transition.
+/// A fencing action of the running transition, or an orphaned one.
 #[derive(Clone, Debug)]
 pub(super) struct Open {
     pub(super) action: GraphAction,

@@ -24,10 +24,12 @@ use crate::{
 use core_messages::{
     attributes::{FEATURE_SET_ATTRIBUTE, UNFENCED_ATTRIBUTE},
     cib::{CallOptions, CibError, Command, Operation, changes_status},
+    departure::Departure,
 };
 use core_types::Level;
 use core_values::NodeName;
 use core_xml::Document;
+use std::collections::BTreeMap;
 
 /// Number of times that a DC asks for another node's CIB although its own CIB manager refuses that as older.
 const REFUSALS_MAX: u8 = 3;
@@ -50,6 +52,8 @@ pub(crate) struct DcJoin {
     unreadable: Vec<Candidate>,
     /// Number of times that the local CIB manager has refused the CIB for a join as older than its own.
     refusals: u8,
+    /// The nodes that former DCs are still fencing, by the name of the former DC.
+    targets: BTreeMap<NodeName, Vec<NodeName>>,
 }
 
 impl DcJoin {
@@ -68,6 +72,7 @@ impl DcJoin {
         self.number = self.number.wrapping_add(1).max(1);
         self.newest = None;
         self.unreadable.clear();
+        self.targets.clear();
         context.peers.iter_mut().for_each(|peer| peer.set_progress(Progress::None));
         self.send_join_offers(context);
     }
@@ -111,7 +116,7 @@ impl DcJoin {
     /// rejects an incompatible node.
     pub(crate) fn handle_join_request(&mut self, request: JoinRequest, context: &mut Context) {
         const FUNCTION: &str = "do_dc_join_filter_offer";
-        let JoinRequest { sender, number, feature_set, cib } = request;
+        let JoinRequest { sender, number, feature_set, cib, targets } = request;
         if number != self.number {
             context.decide(JoinDecision::Continue);
             return;
@@ -130,6 +135,7 @@ impl DcJoin {
                 let is_readable = cib.feature_set.is_none_or(|written_by| can_join(&written_by, &own));
                 let is_better =
                     |best: &Candidate| cib.version > best.version || (cib.version == best.version && is_own);
+                self.targets.insert(sender.as_str().into(), targets);
                 let candidate = Candidate { version: cib.version, node: sender.into() };
                 if !is_readable {
                     self.unreadable.push(candidate);
@@ -162,7 +168,11 @@ impl DcJoin {
         let waits_for = |progress| context.peers.count(progress) > 0;
         match context.state {
             // a running transition must end first, or its results could get lost
-            State::Integrating if !waits_for(Progress::Welcomed) && run.is_over() => self.finalize_join(context),
+            State::Integrating if !waits_for(Progress::Welcomed) && run.is_over() => {
+                if !self.awaits_fencing(context) {
+                    self.finalize_join(context);
+                }
+            }
             State::Finalizing
                 if !is_synchronizing(context)
                     && !waits_for(Progress::Integrated)
@@ -172,6 +182,17 @@ impl DcJoin {
             }
             _ => {}
         }
+    }
+
+    /// Returns whether a former DC is still fencing a node that would join. Its own transition would have held up the join, too.
+    /// The former DC asks to join again when the fencing has ended or timed out.
+    fn awaits_fencing(&self, context: &mut Context) -> bool {
+        let is_joining =
+            |name: &str| context.peers.find(name).is_some_and(|peer| peer.progress() == Progress::Integrated);
+        let mut targets = self.targets.iter().filter(|(former, _)| is_joining(former)).flat_map(|(_, targets)| targets);
+
+        let target = targets.find(|target| is_joining(target));
+        target.is_some_and(|target| context.depart(Departure::OperationsAreAwaited, format!("fencing of {target}")))
     }
 
     /// Has the node with the newest CIB send it to all.

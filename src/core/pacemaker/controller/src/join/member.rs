@@ -20,6 +20,7 @@ use crate::{
 };
 use core_messages::{attributes::FEATURE_SET_ATTRIBUTE, cib::CallOptions, departure::Departure, exit};
 use core_types::Level;
+use core_values::NodeName;
 use core_xml::{Document, Element};
 
 /// This node's progress in joining a DC.
@@ -29,6 +30,8 @@ pub(crate) struct MemberJoin {
     has_joined: bool,
     /// Number of the join that this node confirms when its start state is in the CIB.
     unconfirmed: Option<i32>,
+    /// Whether this node's last request has named the targets of a fencing, and has no answer yet.
+    has_named_targets: bool,
 }
 
 impl MemberJoin {
@@ -78,11 +81,12 @@ impl MemberJoin {
     }
 
     /// Answers the offer of the join `number` with the version of the local CIB. `result` has the attributes of the CIB's
-    /// root. Exits if the query has failed.
+    /// root. `targets` are still being fenced at this node's request. Exits if the query has failed.
     pub(crate) fn handle_version(
-        &self,
+        &mut self,
         number: i32,
         result: Result<Option<Document>, i32>,
+        targets: &[NodeName],
         dc_join: &DcJoin,
         leadership: &Leadership,
         context: &mut Context,
@@ -105,7 +109,20 @@ impl MemberJoin {
         if !self.has_joined && !dc_join.insists_on_own_cib() {
             version.set_attribute(node, "num_updates", "0");
         }
-        context.send(JoinRequest::message(dc, number, version, context.settings.release));
+        self.has_named_targets = !targets.is_empty();
+        context.send(JoinRequest::message(dc, number, version, targets, context.settings.release));
+    }
+
+    /// Gets a new offer after the end of a fencing, if the DC may still be waiting for that.
+    pub(crate) fn repeat_request(&mut self, leadership: &Leadership, context: &mut Context) {
+        if !std::mem::take(&mut self.has_named_targets) || leadership.dc().is_none() {
+            return;
+        }
+        match context.state {
+            State::Pending => context.decide(Decision::LookForLeader { input: "I_PENDING" }),
+            State::Integrating => context.decide(JoinDecision::Start { input: "I_ELECTION_DC" }),
+            _ => {}
+        }
     }
 
     /// Handles the DC's answer to this node's join request. If accepted, sets the start state and confirms the join.
@@ -131,6 +148,7 @@ impl MemberJoin {
         }
         context.evidence.merge(evidence);
 
+        self.has_named_targets = false;
         self.unconfirmed = Some(number);
         if context.calls.has(|call| matches!(call, Call::ReadStartState | Call::WriteStartState)) {
             return;

@@ -10,10 +10,13 @@ use crate::{
 };
 use core_messages::controller::{FEATURES, Header, IS_LEAVING, JOIN_ID, data_in, part, task};
 use core_types::Release;
+use core_values::NodeName;
 use core_xml::Document;
 
 /// Attribute of a confirmation that says whether its controller was started after a crash. The reference's have none.
 const IS_RESTARTED: &str = "is_restarted";
+/// Attribute of a request with [`JoinRequest::targets`], separated by spaces. Upstream ignores it.
+const TARGETS: &str = "fencing_targets";
 /// Number of the join in a message that has none. No DC uses it.
 const NO_JOIN: i32 = -1;
 
@@ -96,6 +99,8 @@ pub(crate) struct JoinRequest {
     pub(super) feature_set: String,
     /// `None` in an incomplete request.
     pub(super) cib: Option<OfferedCib>,
+    /// The nodes whose fencing the sender has requested as the DC, and that has not ended.
+    pub(super) targets: Vec<NodeName>,
 }
 
 impl JoinRequest {
@@ -112,17 +117,22 @@ impl JoinRequest {
                 feature_set: message.attribute(data, FEATURES).map(str::to_owned),
             }
         });
+        let targets = message.attribute(message.root(), TARGETS).unwrap_or_default();
         JoinRequest {
             sender: header.sender.to_owned(),
             number: number_in(message).unwrap_or(NO_JOIN),
             feature_set: message.attribute(message.root(), FEATURES).unwrap_or("pre-3.1.0").to_owned(),
             cib,
+            targets: targets.split_whitespace().map(NodeName::from).collect(),
         }
     }
 
     /// Creates the request for the join `number`. `version` has the attributes of the CIB's root.
-    pub(super) fn message(dc: &Dc, number: i32, version: Document, release: Release) -> Message {
-        let message = Message::new(task::JOIN, part::LEADER, part::CONTROLLER, Some(&dc.name));
+    pub(super) fn message(dc: &Dc, number: i32, version: Document, targets: &[NodeName], release: Release) -> Message {
+        let mut message = Message::new(task::JOIN, part::LEADER, part::CONTROLLER, Some(&dc.name));
+        if !targets.is_empty() {
+            message = message.with(TARGETS, targets.iter().map(NodeName::as_str).collect::<Vec<_>>().join(" "));
+        }
         message.with(JOIN_ID, number).with(FEATURES, release.feature_set()).with_data(version)
     }
 }
@@ -261,7 +271,7 @@ mod tests {
     fn the_admin_epoch_of_a_request_outweighs_its_epoch_and_updates() {
         let version = |attributes: &str| {
             let message =
-                JoinRequest::message(&dc(), 7, xml(&format!("<generation_tuple {attributes}/>")), Release::OLDEST);
+                JoinRequest::message(&dc(), 7, xml(&format!("<generation_tuple {attributes}/>")), &[], Release::OLDEST);
             receive(message, JoinRequest::read).cib.expect("a version").version
         };
         assert!(version("admin_epoch='1' epoch='0' num_updates='0'") > version("admin_epoch='0' epoch='9'"));

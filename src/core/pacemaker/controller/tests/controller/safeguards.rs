@@ -4,7 +4,8 @@ use crate::{
     cluster::{ALL, Cluster, operation},
     fencing::fencing,
 };
-use core_controller::Controller;
+use core_agents::{ExecStatus, Outcome};
+use core_controller::{Controller, State};
 use core_messages::{
     departure::{Departure, Safeguards},
     fencer::FenceResult,
@@ -299,4 +300,41 @@ fn unguarded_nodes_stop_cleanly_prevents_a_second_copy_on_the_other_nodes() {
 #[test]
 fn unguarded_nodes_stop_cleanly_leaves_resources_running_if_no_node_has_a_watchdog() {
     assert_eq!(abandons_resource(&ALL), [true, true]);
+}
+
+/// Lets node 2 become the DC while node 1 fences node 3, which may return at that moment.
+fn change_dc_during_fencing(has_returned: bool, cluster: &mut Cluster) {
+    cluster.isolated.insert(3);
+    cluster.report_controllers(&[1, 2]);
+    cluster.report_members(&[1, 2]);
+    cluster.run(&[fencing("reboot")]);
+
+    let nodes = if has_returned { &ALL[..] } else { &[1, 2] };
+    cluster.isolated.retain(|_| !has_returned);
+    cluster.report_members(nodes);
+    cluster.report_controllers(nodes);
+    cluster.elect(2);
+}
+
+#[test]
+fn operations_are_awaited_prevents_starts_on_a_node_that_a_former_dc_is_fencing() {
+    let may_start = on_and_off(Departure::OperationsAreAwaited, |cluster| {
+        change_dc_during_fencing(true, cluster);
+        cluster.pass_seconds(30);
+        let may_start = cluster.state(2) == State::Planning;
+
+        cluster.answer_fencer_call(1, &Outcome::new(1, ExecStatus::Done).into());
+        assert_eq!(cluster.state(2), State::Planning);
+        may_start
+    });
+    assert_eq!(may_start, [false, true]);
+}
+
+#[test]
+fn operations_are_awaited_leaves_a_new_dc_to_fence_a_node_that_has_not_returned() {
+    let is_fenced = on_and_off(Departure::OperationsAreAwaited, |cluster| {
+        change_dc_during_fencing(false, cluster);
+        is_fencing_planned(cluster)
+    });
+    assert_eq!(is_fenced, [true, true]);
 }

@@ -82,6 +82,8 @@ pub(crate) struct Cluster {
     /// The texts of all log lines, with their levels.
     log: Vec<(Level, String)>,
     transitions: u32,
+    /// The node that wins elections, if it takes part.
+    oldest: u32,
 }
 
 /// Returns the agent of all resources.
@@ -171,6 +173,7 @@ impl Cluster {
             refused_changes: Vec::new(),
             log: Vec::new(),
             transitions: 0,
+            oldest: 1,
         }
     }
 
@@ -195,7 +198,7 @@ impl Cluster {
     }
 
     fn now(&self, node: u32) -> Now {
-        let age = Duration::from_secs(u64::from(10 - node));
+        let age = Duration::from_secs(if node == self.oldest { 10 } else { u64::from(10 - node) });
         Now { cpu_time: age, epoch: self.now.as_secs().cast_signed() + self.clock_offset, ..Now::at(self.now) }
     }
 
@@ -555,6 +558,16 @@ impl Cluster {
         self.start(node, true);
         self.report_members(&ALL);
         self.report_controllers(&ALL);
+    }
+
+    /// Makes a node win an election, which it calls because it loses sight of the DC for a moment.
+    pub(crate) fn elect(&mut self, node: u32) {
+        let nodes: Vec<u32> = self.controllers.keys().copied().filter(|node| !self.isolated.contains(node)).collect();
+        self.oldest = node;
+        self.plan_request = None;
+        self.report_group_to(node, &nodes[1..]);
+        self.report_group_to(node, &nodes);
+        self.run_until_idle();
     }
 
     /// Makes the DC ask the scheduler again.
