@@ -81,7 +81,7 @@ pub(crate) struct Daemon {
 const BOOT_MARKER: &str = "controld-has-run";
 
 /// Returns what the state machine has to know about this node and the cluster. Returns `None` if no UUID can be
-/// created.
+/// created, or the uptime is unknown.
 fn settings(logger: &Logger) -> Option<Settings> {
     Some(Settings {
         release: sys_pacemaker_daemon::release(),
@@ -94,6 +94,7 @@ fn settings(logger: &Logger) -> Option<Settings> {
         start_state: option("node_start_state"),
         is_restarted: sys_pacemaker_daemon::is_respawned(),
         has_run_since_boot: std::fs::File::create_new(Path::new(paths::RUNTIME).join(BOOT_MARKER)).is_err(),
+        uptime: sys_os::uptime()?,
         cores: std::thread::available_parallelism().map_or(1, |cores| u32::try_from(cores.get()).unwrap_or(1)),
         jobs_max: option("node_action_limit"),
         cib_timeout: option("cib_timeout"),

@@ -25,7 +25,7 @@ pub use process::{
     become_user, cpu_time, descriptor_limit, detach, effective_user, limit_malloc_retention, process_name,
     raise_malloc_retention, thread_time,
 };
-pub use process::{process_users, random, trim_heap, uuid, variable, write_pid_to};
+pub use process::{process_users, random, trim_heap, uptime, uuid, variable, write_pid_to};
 pub use ready::notify_ready;
 pub use schedule::{
     MemoryLockError, highest_rr_priority, lock_memory, move_to_root_cgroup, round_robin, set_group_priority,

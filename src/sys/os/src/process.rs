@@ -56,6 +56,11 @@ pub fn cpu_time() -> Duration {
     nix::time::ClockId::CLOCK_PROCESS_CPUTIME_ID.now().map_or(Duration::ZERO, Duration::from)
 }
 
+/// Returns the time since the machine booted (clock_gettime(2)), or `None` if it cannot be read.
+pub fn uptime() -> Option<Duration> {
+    nix::time::ClockId::CLOCK_BOOTTIME.now().ok().map(Duration::from)
+}
+
 /// Returns the CPU time of the calling thread, with that in the kernel (clock_gettime(2)).
 pub fn thread_time() -> Duration {
     nix::time::ClockId::CLOCK_THREAD_CPUTIME_ID.now().map_or(Duration::ZERO, Duration::from)

@@ -41,6 +41,8 @@ impl Cluster {
             return;
         }
         self.nodes[node].has_power = true;
+        self.nodes[node].booted = self.queue.now;
+        self.nodes[node].has_had_controller = false;
         self.trace(&format!("{} boots", self.nodes[node].name));
         self.judge.record_boot(node);
         if !self.nodes[node].is_remote() {

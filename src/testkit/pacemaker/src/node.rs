@@ -34,6 +34,10 @@ pub(crate) struct Node {
     pub(crate) is_cut_off: bool,
     /// Number of its power losses. Events for an earlier boot are dropped.
     pub(crate) boots: u64,
+    /// When it has booted last.
+    pub(crate) booted: Duration,
+    /// Whether a controller has started since then.
+    pub(crate) has_had_controller: bool,
     /// Seconds by which its time of day is ahead.
     pub(crate) clock_offset: i64,
     /// The CIB on its disk.
@@ -92,6 +96,8 @@ impl Node {
             is_kept_off: false,
             is_cut_off: false,
             boots: 0,
+            booted: Duration::ZERO,
+            has_had_controller: false,
             clock_offset: 0,
             disk,
             resources: BTreeMap::new(),

@@ -32,6 +32,8 @@ pub struct Settings {
     pub is_restarted: bool,
     /// Whether another controller has run since the machine booted. Its resources may have outlived it.
     pub has_run_since_boot: bool,
+    /// Time since the machine booted, at the controller's start.
+    pub uptime: Duration,
     /// Number of processors.
     pub cores: u32,
     /// Maximum number of operations at the same time (`PCMK_node_action_limit`), in place of the cluster's option.

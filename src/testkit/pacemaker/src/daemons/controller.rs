@@ -81,6 +81,8 @@ impl Cluster {
             nodes: self.listed_hosts(),
             cluster_name: Some("sim".to_owned()),
             is_restarted,
+            has_run_since_boot: std::mem::replace(&mut self.nodes[node].has_had_controller, true),
+            uptime: self.queue.now - self.nodes[node].booted,
             cores: 2,
             release: self.nodes[node].release,
             ..Settings::default()

@@ -122,7 +122,7 @@ impl Controller {
             run: Run::default(),
             in_flight: InFlight::default(),
             jobs: Jobs::new(&settings),
-            fencing: Fencing::default(),
+            fencing: Fencing::new(now.monotonic),
             executor: Executor::default(),
             remotes: Remotes::default(),
             sessions: Sessions::default(),

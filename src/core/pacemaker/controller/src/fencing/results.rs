@@ -153,13 +153,16 @@ impl Fencing {
 
     /// Returns whether a report that this node was fenced is about its previous boot, so that the controller need not exit.
     fn can_continue_after_fencing(&self, fencing: &Details, context: &mut Context) -> bool {
-        // A node also counts as absent if it was only cut off, or its fencer was restarting. It has then seen its peers or its
-        // fencer go, and may have lost its disks instead of its power.
+        let uptime = context.settings.uptime + context.now.monotonic.saturating_sub(self.started);
+        let has_booted_since = fencing.duration.is_some_and(|duration| duration > uptime);
+
+        // Upstream's fencer reports no duration. A node also counts as absent if it was only cut off, or its fencer was restarting.
+        // It has then seen its peers or its fencer go, and may have lost its disks instead of its power.
         let has_started_since = fencing.was_absent && !context.peers.has_lost_any() && !self.has_lost_fencer;
         let is_first = !context.settings.is_restarted && !context.settings.has_run_since_boot;
         let is_new = is_first && (!context.has_joined || has_started_since);
 
-        is_new && context.depart(Departure::EarlierBootWasFenced, &context.own.name)
+        (has_booted_since || is_new) && context.depart(Departure::EarlierBootWasFenced, &context.own.name)
     }
 }
 

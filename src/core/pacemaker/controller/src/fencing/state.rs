@@ -79,4 +79,13 @@ pub(crate) struct Fencing {
     pub(super) has_connected: bool,
     /// Whether a connection to the fencer has ever ended.
     pub(super) has_lost_fencer: bool,
+    /// Monotonic time of the controller's start.
+    pub(super) started: Duration,
+}
+
+impl Fencing {
+    /// Creates the state of a controller that starts at this monotonic time.
+    pub(crate) fn new(started: Duration) -> Fencing {
+        Fencing { started, ..Fencing::default() }
+    }
 }

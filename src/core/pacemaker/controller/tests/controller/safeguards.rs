@@ -8,8 +8,9 @@ use core_agents::{ExecStatus, Outcome};
 use core_controller::{Controller, State};
 use core_messages::{
     departure::{Departure, Safeguards},
-    fencer::FenceResult,
+    fencer::{FenceResult, Request},
 };
+use std::time::Duration;
 
 /// Returns what a scenario gives with a safeguard, and then without. `db` runs on node 3 at its begin.
 fn on_and_off<T>(departure: Departure, scenario: impl Fn(&mut Cluster) -> T) -> [T; 2] {
@@ -256,6 +257,30 @@ fn earlier_boot_was_fenced_leaves_a_node_whose_fencer_has_restarted_to_exit() {
     assert_eq!(exits, [true, true]);
 }
 
+/// Restarts the controller of node 3 a minute after its boot, and reports a fencing of this duration 5 s later. Returns whether
+/// the controller exits.
+fn exits_after_fencing_of(seconds: u64) -> [bool; 2] {
+    on_and_off(Departure::EarlierBootWasFenced, |cluster| {
+        cluster.settings.uptime = Duration::from_secs(60);
+        cluster.restart(3);
+        cluster.pass_seconds(5);
+
+        cluster.fencing_duration = Some(Duration::from_secs(seconds));
+        cluster.report_fencing("n3", "user", true, true);
+        cluster.exits == [3]
+    })
+}
+
+#[test]
+fn earlier_boot_was_fenced_prevents_the_exit_of_a_restarted_controller_after_a_reboot() {
+    assert_eq!(exits_after_fencing_of(66), [false, true]);
+}
+
+#[test]
+fn earlier_boot_was_fenced_leaves_a_node_that_is_older_than_its_fencing_to_exit() {
+    assert_eq!(exits_after_fencing_of(64), [true, true]);
+}
+
 /// Lets node 3 join during its fencing, and reports its loss some seconds after the result. Returns whether it is fenced again.
 fn is_fenced_again_after(seconds: u64) -> [bool; 2] {
     on_and_off(Departure::EarlierBootWasFenced, |cluster| {
@@ -323,6 +348,7 @@ fn operations_are_awaited_prevents_starts_on_a_node_that_a_former_dc_is_fencing(
         cluster.pass_seconds(30);
         let may_start = cluster.state(2) == State::Planning;
 
+        cluster.fencer_calls.retain(|(.., call)| matches!(call.request, Request::Fence { .. }));
         cluster.answer_fencer_call(1, &Outcome::new(1, ExecStatus::Done).into());
         assert_eq!(cluster.state(2), State::Planning);
         may_start

@@ -7,6 +7,7 @@ use crate::{Action, Now};
 use core_agents::ExecStatus;
 use core_messages::fencer::{self as messages, Event, Fencing, Report, code, fenced};
 use core_types::Level;
+use std::time::Duration;
 
 /// Returns an exit code's text in the log (`crm_exit_str()`).
 fn describe_exit_code(exit: i32) -> &'static str {
@@ -28,17 +29,23 @@ impl Operation {
 
 impl Owner {
     /// Sends the result of an own operation to all fencers, including this one.
-    pub(super) fn send_end(&mut self, id: &str, end: Conclusion) {
+    pub(super) fn send_end(&mut self, id: &str, end: Conclusion, now: Now) {
         let Some(operation) = self.history.get_mut(id) else { return };
         operation.stage = Stage::Ending;
         operation.delegate = end.delegate;
         operation.result = end.result;
-        self.output.send(None, operation.final_report(false).end());
+
+        // The target compares this with its uptime, to learn whether it has booted since the request.
+        let mut message = operation.final_report(false).end();
+        if let Some(began) = operation.began.filter(|_| operation.has_target_returned) {
+            messages::set_duration(&mut message, now.monotonic.saturating_sub(began));
+        }
+        self.output.send(None, message);
     }
 
     /// Handles the result of an operation. The first one counts, so that all fencers agree. Only a presumed failure can
     /// be replaced. An unknown operation is added to the history if its owner reports a success.
-    pub(super) fn handle_final_report(&mut self, peer: &str, report: Report, now: Now) {
+    pub(super) fn handle_final_report(&mut self, peer: &str, report: Report, duration: Option<Duration>, now: Now) {
         let Report { fencing, delegate, merged, result, .. } = report;
         let id = fencing.id.clone();
         // a delegate that reports for the owner does not name the action
@@ -64,6 +71,9 @@ impl Owner {
                 return self.output.log(Level::Info, "fenced_process_fencing_reply", text);
             }
         }
+        if let Some(operation) = self.history.get_mut(&id) {
+            operation.duration = duration;
+        }
         self.finalize_operation(&id, &Conclusion { delegate, result, is_old: false }, EndTime::witnessed(now), merged);
     }
 
@@ -79,6 +89,9 @@ impl Owner {
         let has_returned = if is_target { operation.missed_start } else { operation.has_target_returned };
         if has_returned {
             messages::mark_absent(&mut notification);
+        }
+        if let Some(duration) = operation.duration {
+            messages::set_duration(&mut notification, duration);
         }
         operation.result = for_history(&end.result);
         operation.ended = time;

@@ -159,7 +159,7 @@ impl Owner {
             self.report_total(id, seconds);
         }
         if let Some(end) = end.filter(|end| !self.await_target(id, end, now)) {
-            self.send_end(id, end);
+            self.send_end(id, end, now);
         }
     }
 }

@@ -105,6 +105,10 @@ pub(crate) struct Operation {
     pub(super) missed_start: bool,
     /// Whether the target's fencer has joined the group since the start.
     pub(super) has_target_returned: bool,
+    /// Monotonic time of the request, if this fencer has got it.
+    pub(super) began: Option<Duration>,
+    /// The time from the request to the result, if the owner has reported it.
+    pub(super) duration: Option<Duration>,
     /// The time until which new requests share the result of another fencer's operation, once one does. That fencer may hang.
     pub(super) shared_until: Option<Duration>,
     /// Time by which stalls of Corosync have postponed its timeouts.
@@ -149,6 +153,8 @@ impl Operation {
             caller: None,
             missed_start: false,
             has_target_returned: false,
+            began: None,
+            duration: None,
             shared_until: None,
             stalled: Duration::ZERO,
             is_outdated: false,

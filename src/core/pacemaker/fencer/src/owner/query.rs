@@ -59,7 +59,7 @@ impl Owner {
     fn handle_report(&mut self, peer: &str, message: &Document, now: Now) {
         let Some(report) = Report::of(message) else { return };
         if report.is_final {
-            return self.handle_final_report(peer, report, now);
+            return self.handle_final_report(peer, report, messages::duration_in(message), now);
         }
         let id = report.fencing.id.clone();
         if matches!(self.history.get(&id), Some(Operation { stage: Stage::Active(_), .. })) {

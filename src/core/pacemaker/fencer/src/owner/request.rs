@@ -91,6 +91,7 @@ impl Owner {
             return self.send_end(
                 &id,
                 Conclusion { delegate: Some(PERSON.to_owned()), result: FenceResult::success(), is_old: false },
+                now,
             );
         }
         let client = fencing.client_name.as_deref().unwrap_or("unknown");
@@ -109,6 +110,7 @@ impl Owner {
 
         let operation = self.history.add(fencing);
         operation.caller = caller;
+        operation.began = Some(now.monotonic);
         operation.stage = Stage::Ending;
         operation.fencing.id.clone()
     }

@@ -153,7 +153,7 @@ impl Owner {
                     self.finalize_operation(&id, &end, end_time(&entry, now), false);
                 }
                 // a delegate that lost contact to this owner has told others that it succeeded
-                Stage::Active(_) if end.result.is_success() => self.send_end(&id, end),
+                Stage::Active(_) if end.result.is_success() => self.send_end(&id, end, now),
                 _ => {}
             },
         }
@@ -184,7 +184,7 @@ impl Owner {
         } else if is_own {
             let text = format!("Failing pending operation {id:.8} originated by us but known only from peer history");
             self.output.log(Level::Warning, "stonith_local_history_diff_and_merge", text);
-            self.send_end(id, Conclusion { delegate: None, result: presumed_failure(), is_old: false });
+            self.send_end(id, Conclusion { delegate: None, result: presumed_failure(), is_old: false }, now);
         } else if !self.cluster.is_member(&origin_name) {
             self.presume_failed(id, now);
         }

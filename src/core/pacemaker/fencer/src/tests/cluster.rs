@@ -42,6 +42,8 @@ struct Cluster {
     results: Vec<(String, i32, FenceResult)>,
     /// Nodes whose clients were told that their node was fenced by an operation that began without it.
     absent: Vec<String>,
+    /// The nodes whose notifications have named a duration.
+    timed: Vec<String>,
     log: Vec<String>,
     call: i32,
 }
@@ -61,6 +63,7 @@ impl Cluster {
             metadata: METADATA,
             results: Vec::new(),
             absent: Vec::new(),
+            timed: Vec::new(),
             log: Vec::new(),
             call: 0,
         };
@@ -123,6 +126,9 @@ impl Cluster {
                     if matches!(Notification::of(&message), Some(Notification::Event(_, details)) if details.was_absent)
                     {
                         self.absent.push(name.to_owned());
+                    }
+                    if core_messages::fencer::duration_in(&message).is_some() {
+                        self.timed.push(name.to_owned());
                     }
                 }
                 Action::SendEvent { .. } => {}
@@ -417,6 +423,7 @@ fn fencers_tell_their_clients_if_the_target_was_absent_when_its_fencing_began() 
         }
         cluster.end(0, Some(0));
         assert_eq!(cluster.absent, expected, "{absent} {is_synchronized}: {:?}", cluster.log);
+        assert_eq!(cluster.timed, expected, "{absent} {is_synchronized}");
     }
 }
 

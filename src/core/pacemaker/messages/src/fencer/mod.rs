@@ -20,7 +20,10 @@ pub use fencing::{
     Fencing, client_name, identify_client, is_reply, node_to_forget, poke, timeout_update, updated_timeout,
 };
 pub use history::{HistoryEntry, add_history, history_broadcast, history_in, is_differential};
-pub use notification::{Details, Event, Notification, device_change, fenced, mark_absent, notification, total_timeout};
+pub use notification::{
+    Details, Event, Notification, device_change, duration_in, fenced, mark_absent, notification, set_duration,
+    total_timeout,
+};
 pub use offer::{ActionSettings, Offer, Offers, Supports};
 pub use report::{Report, reply_to};
 pub use result::{FenceResult, code, errno, without_output};

@@ -6,10 +6,13 @@ use super::{
 };
 use core_values::NodeName;
 use core_xml::Document;
+use std::time::Duration;
 
 const TOTAL_TIMEOUT: &str = "st-async-timeout-value";
 /// The attribute for [`Details::was_absent`]. Only Systole's fencer sets it.
 const WAS_ABSENT: &str = "st_target_was_absent";
+/// The attribute for [`Details::duration`], in milliseconds. Only Systole's fencer sets it.
+const DURATION: &str = "st_duration_ms";
 
 /// What a client can subscribe to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -93,6 +96,17 @@ pub fn mark_absent(notification: &mut Document) {
     crate::set_root_attributes(notification, &[(WAS_ABSENT, Some("true"))]);
 }
 
+/// Adds the time since an operation began to the message with its result, or to its notification.
+pub fn set_duration(message: &mut Document, duration: Duration) {
+    crate::set_root_attributes(message, &[(DURATION, Some(&*duration.as_millis().to_string()))]);
+}
+
+/// Reads what [`set_duration`] has added.
+#[must_use]
+pub fn duration_in(message: &Document) -> Option<Duration> {
+    message.attribute(message.root(), DURATION)?.parse().ok().map(Duration::from_millis)
+}
+
 /// Creates the message to a client about its call: the fencers allow this number of seconds for it.
 #[must_use]
 pub fn total_timeout(call: i32, seconds: i32) -> Document {
@@ -137,6 +151,8 @@ pub struct Details {
     pub client_name: Option<String>,
     /// Whether the target's fencer has joined the cluster since the operation began.
     pub was_absent: bool,
+    /// How long the operation has taken, if its owner has seen the target return meanwhile.
+    pub duration: Option<Duration>,
 }
 
 impl Details {
@@ -153,6 +169,7 @@ impl Details {
             device: None,
             client_name: None,
             was_absent: false,
+            duration: None,
         }
     }
 }
@@ -180,6 +197,7 @@ impl Notification {
                     device: attribute(DEVICE),
                     client_name: attribute(CLIENT_NAME),
                     was_absent: message.attribute(root, WAS_ABSENT) == Some("true"),
+                    duration: duration_in(message),
                 };
                 Some(Notification::Event(name, Box::new(details)))
             }

@@ -42,6 +42,9 @@ impl Cluster {
             if was_absent {
                 fencer::mark_absent(&mut notification);
             }
+            if let Some(duration) = self.fencing_duration {
+                fencer::set_duration(&mut notification, duration);
+            }
             self.with(node, |controller, now| controller.handle_fencer_message(&notification, now));
         }
         self.run_until_idle();

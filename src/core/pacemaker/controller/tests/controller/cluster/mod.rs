@@ -84,6 +84,8 @@ pub(crate) struct Cluster {
     transitions: u32,
     /// The node that wins elections, if it takes part.
     oldest: u32,
+    /// The duration in the notifications of fencing.
+    pub(crate) fencing_duration: Option<Duration>,
 }
 
 /// Returns the agent of all resources.
@@ -174,6 +176,7 @@ impl Cluster {
             log: Vec::new(),
             transitions: 0,
             oldest: 1,
+            fencing_duration: None,
         }
     }
 
@@ -563,6 +566,8 @@ impl Cluster {
     /// Makes a node win an election, which it calls because it loses sight of the DC for a moment.
     pub(crate) fn elect(&mut self, node: u32) {
         let nodes: Vec<u32> = self.controllers.keys().copied().filter(|node| !self.isolated.contains(node)).collect();
+        // A node does not stand again just after it has lost.
+        self.pass_seconds(3);
         self.oldest = node;
         self.plan_request = None;
         self.report_group_to(node, &nodes[1..]);
