@@ -221,6 +221,11 @@ impl Cluster {
 
     /// Schedules a tick of a daemon at `deadline`, unless an earlier one is pending. `None` does not cancel the timer.
     fn set_timer(&mut self, node: usize, part: Part, deadline: Option<Duration>) {
+        // A daemon may have reset its node. Its timer would then block those of the next boot.
+        if !self.nodes[node].has_power {
+            return;
+        }
+
         let Some(at) = deadline.map(|at| at.max(self.queue.now)) else { return };
         if self.nodes[node].timers[part as usize].is_none_or(|known| known > at) {
             self.nodes[node].timers[part as usize] = Some(at);
