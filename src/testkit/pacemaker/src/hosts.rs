@@ -66,6 +66,21 @@ impl Cluster {
         }
     }
 
+    /// Starts the stack again on a member where it has ended after a fencing from the disks. Its resources still run.
+    pub(crate) fn start_without_disks(&mut self, node: usize) {
+        let needs_reboot = self.judge.scenario.as_ref().is_some_and(|judge| judge.needs_reboot(Host(node)));
+        if !needs_reboot || !self.nodes[node].is_stopped || self.nodes[node].is_remote() {
+            return;
+        }
+
+        self.trace(&format!("pacemaker starts on {} without a reboot", self.nodes[node].name));
+        if !self.network.is_up(node) {
+            self.network.start(node);
+            self.schedule_rings_after_join();
+        }
+        self.start_pacemaker(node);
+    }
+
     /// Ends a node's daemons, agents, resources and corosync at once, if it has power.
     pub(crate) fn cut_power(&mut self, node: usize) {
         self.harm.record_power_loss(node);

@@ -4,7 +4,7 @@ use crate::{
     activity::{Activity, Place},
     agent::{Action, Pace, Role},
     causes::Causes,
-    configuration::Configuration,
+    configuration::{Configuration, Devices},
     names::{Daemon, Host, Resource},
     rule::{Rule, Verdict},
     runs::Runs,
@@ -317,6 +317,11 @@ impl Judge {
     pub fn record_cut_off(&mut self, host: Host) {
         self.allow_runs_after_loss(host);
         self.activity.set_cut_off(host, true);
+        // Other devices must also cut the power.
+        if self.configuration.devices == Devices::Storage {
+            self.unstopped.retain(|(_, own)| *own != host);
+            self.to_fence.remove(&host);
+        }
     }
 
     /// Returns whether a host is cut off from the disks, and still has resources.

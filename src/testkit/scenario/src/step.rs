@@ -131,7 +131,7 @@ pub enum Step {
     StepClock(Host, i32),
     /// Asks a member's `pacemakerd` or `pacemaker-remoted` to stop. Corosync goes on.
     Stop(Host),
-    /// Starts pacemaker on a host, if it has stopped there as requested.
+    /// Starts pacemaker on a host, if it has stopped there as requested. The simulator also does so after a fencing from the disks.
     Start(Host),
     /// Cuts a host's power. It stays off until [`Step::Boot`] or [`Step::Add`], whatever fence devices do.
     PowerOff(Host),

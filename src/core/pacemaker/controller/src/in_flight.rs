@@ -59,6 +59,7 @@ impl InFlight {
             resource: resource.clone(),
             role: evidence.role(node, resource),
             awaits: Some(key.clone()),
+            was_fenced: false,
         };
         self.0.iter().map(doubt).collect()
     }
@@ -68,7 +69,7 @@ impl InFlight {
         if !context.leads || !context.options.safeguards.is_on(Departure::OperationsAreAwaited) {
             return;
         }
-        for Report { node, operations } in reports {
+        for Report { node, operations, .. } in reports {
             self.forget_node(&node, context);
             for Running { resource, key, time_left } in operations {
                 let text = format!("Waiting up to {}s for an operation of {resource} on {node}", time_left.as_secs());

@@ -9,8 +9,9 @@ use crate::{
     cib::{Call, Calls, query},
     context::Context,
     decision::Decision,
+    fencing::Fencing,
     graph::Graph,
-    history::Histories,
+    history::{Histories, HistoryEntry},
     in_flight::InFlight,
     interface::Action,
     node_entries::correct_nodes,
@@ -23,7 +24,7 @@ use crate::{
     transition::Run,
 };
 use core_messages::{cib::CallOptions, exit, scheduler};
-use core_status::{Doubt, ReadAttributes, set_cluster_option};
+use core_status::{Doubt, ReadAttributes, set_cluster_option, without_instance};
 use core_types::{Level, Now};
 use core_values::NodeName;
 use core_xml::Document;
@@ -198,12 +199,13 @@ impl Plan {
         mut cib: Document,
         quorum: &Quorum,
         in_flight: &InFlight,
+        fencing: &Fencing,
         context: &mut Context,
     ) {
         self.corrections = 0;
         self.read = ReadAttributes::of(&cib);
 
-        let doubts = find_doubts(&cib, in_flight, context);
+        let doubts = find_doubts(&cib, in_flight, fencing, context);
         Doubt::write_all(&doubts, &mut cib);
 
         let root = cib.root();
@@ -261,13 +263,20 @@ impl Plan {
 }
 
 /// Returns where the histories in a CIB may be out of date. The operations under way come first.
-fn find_doubts(cib: &Document, in_flight: &InFlight, context: &mut Context) -> Vec<Doubt> {
+fn find_doubts(cib: &Document, in_flight: &InFlight, fencing: &Fencing, context: &mut Context) -> Vec<Doubt> {
     let histories = Histories::of_cib(cib);
     context.evidence.record_histories(&histories);
 
     let may_be_busy =
         |node: &NodeName| context.peers.find(node).is_some_and(|peer| peer.is_active() && peer.is_upstream());
     let mut unshown = context.evidence.doubts(&histories, may_be_busy);
+
+    // A result in the history is from the node's join, and so is later than its fencing.
+    let has_no_result = |doubt: &Doubt| {
+        let names = [&doubt.resource, without_instance(&doubt.resource)];
+        names.iter().all(|name| histories.get(&doubt.node.as_str().into(), name).iter().all(HistoryEntry::is_pending))
+    };
+    unshown.extend(fencing.survivors(context).into_iter().filter(has_no_result));
     retire_removed(&mut unshown, cib, context);
 
     let mut doubts = in_flight.doubts(context.evidence);

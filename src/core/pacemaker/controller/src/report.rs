@@ -12,6 +12,9 @@ use std::time::Duration;
 /// The element with the operations on one node. The reference ignores it.
 const LIST: &str = "operations_in_flight";
 
+/// Attribute of that element for [`Report::is_used`].
+const IS_USED: &str = "is_used";
+
 /// Attribute of an operation with the milliseconds until it has a result at the latest.
 const TIME_LEFT: &str = "time_left";
 
@@ -30,6 +33,8 @@ pub(crate) struct Running {
 pub(crate) struct Report {
     pub(crate) node: NodeName,
     pub(crate) operations: Vec<Running>,
+    /// Whether the node may have run resources since it booted.
+    pub(crate) is_used: bool,
 }
 
 impl Report {
@@ -46,14 +51,15 @@ impl Report {
         lists
             .filter_map(|list| {
                 let operations = message.elements(list).filter_map(read).collect();
-                Some(Report { node: message.id(list)?.into(), operations })
+                let is_used = message.attribute(list, IS_USED).is_some_and(core_values::is_true);
+                Some(Report { node: message.id(list)?.into(), operations, is_used })
             })
             .collect()
     }
 
     /// Appends the report to the root of a document with a message's data.
     pub(crate) fn append_to(&self, data: &mut Document) {
-        let list = append(data, data.root(), LIST, &[("id", &self.node)]);
+        let list = append(data, data.root(), LIST, &[("id", &self.node), (IS_USED, &self.is_used.to_string())]);
         for Running { resource, key, time_left } in &self.operations {
             let time_left = u32::try_from(time_left.as_millis()).unwrap_or(u32::MAX).to_string();
             append(data, list, "operation", &[("id", resource), (TRANSITION_KEY, key), (TIME_LEFT, &time_left)]);

@@ -20,6 +20,8 @@ pub struct Doubt {
     pub role: Role,
     /// The transition key of an operation under way, whose result will settle the doubt.
     pub awaits: Option<String>,
+    /// Whether the node was fenced since the resource had that role, but may not have rebooted.
+    pub was_fenced: bool,
 }
 
 impl Doubt {
@@ -29,12 +31,15 @@ impl Doubt {
         let Some(status) = cib.child(cib.root(), Some("status")) else { return };
 
         let list = cib.append_element(status, LIST);
-        for Doubt { node, resource, role, awaits } in doubts {
+        for Doubt { node, resource, role, awaits, was_fenced } in doubts {
             let role = format!("{role:?}");
             let element =
                 cib.append_element_with(list, "doubt", [("node", &**node), ("resource", resource), ("role", &role)]);
             if let Some(key) = awaits {
                 cib.set_attribute(element, "awaits", key);
+            }
+            if *was_fenced {
+                cib.set_attribute(element, "fenced", "true");
             }
         }
     }
@@ -52,7 +57,8 @@ impl Doubt {
         let read = |element| {
             let text = |name| cib.attribute(element, name).map(str::to_owned);
             let role = Role::parse(cib.attribute(element, "role")?)?;
-            Some(Doubt { node: text("node")?, resource: text("resource")?, role, awaits: text("awaits") })
+            let was_fenced = text("fenced").is_some();
+            Some(Doubt { node: text("node")?, resource: text("resource")?, role, awaits: text("awaits"), was_fenced })
         };
         Some(cib.elements(find_list(cib)?).filter_map(read).collect())
     }
@@ -91,6 +97,14 @@ pub struct Unsettled {
     pub basis: Basis,
     /// The controller's doubt; `None` if the histories alone leave the state open, for example without a connection to the node.
     pub doubt: Option<Doubt>,
+}
+
+impl Unsettled {
+    /// Returns whether the resource must be probed before its node is unfenced, because it may have outlived the fencing.
+    #[must_use]
+    pub fn precedes_unfencing(&self) -> bool {
+        self.doubt.as_ref().is_some_and(|doubt| doubt.was_fenced)
+    }
 }
 
 /// Why the plan counts a resource in doubt as active on its node.

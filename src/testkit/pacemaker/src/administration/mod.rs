@@ -143,7 +143,10 @@ impl Administrator<'_> {
             }
             Step::StepClock(host, seconds) => cluster.nodes[node_of(host)].clock_offset += i64::from(seconds),
             Step::Stop(host) => cluster.request_stop(node_of(host)),
-            Step::Start(host) => cluster.resume_pacemaker(node_of(host)),
+            Step::Start(host) => {
+                cluster.resume_pacemaker(node_of(host));
+                cluster.start_without_disks(node_of(host));
+            }
             Step::PowerOff(host) => cluster.keep_off(node_of(host)),
             Step::Boot(host) => {
                 cluster.nodes[node_of(host)].is_kept_off = false;

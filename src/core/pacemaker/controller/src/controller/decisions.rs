@@ -77,10 +77,12 @@ impl Controller {
             }
 
             Decision::ReplaceInFlight { member, reports } => {
+                self.parts.fencing.handle_reports(&reports);
                 self.step(|parts, context| parts.in_flight.handle_reports(&member, reports, context));
             }
             Decision::RecordFencing(node) => self.step(|parts, context| {
                 parts.in_flight.forget_node(&node, context);
+                parts.fencing.forget_report(&node);
                 if context.evidence.record_fencing(&node) {
                     context.abort_transition("The source of a migration was fenced");
                 }

@@ -149,7 +149,7 @@ impl Controller {
             Call::Plan => {
                 if let Some(cib) = self.step(|parts, context| parts.plan.check_input(number, result, context)) {
                     self.step(|parts, context| {
-                        parts.plan.ask_scheduler(number, cib, &parts.quorum, &parts.in_flight, context);
+                        parts.plan.ask_scheduler(number, cib, &parts.quorum, &parts.in_flight, &parts.fencing, context);
                     });
                 } else if self.parts.plan.is_corrected() && self.state == State::Planning {
                     // after a join, the plan follows its end

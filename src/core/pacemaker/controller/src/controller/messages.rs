@@ -172,6 +172,7 @@ impl Controller {
                 for report in &reports {
                     parts.remotes.handle_report(sender, &report.node, &mut parts.executor, context);
                 }
+                parts.fencing.handle_reports(&reports);
                 parts.in_flight.handle_reports(sender, reports, context);
             }),
             task::THROTTLE => self.parts.jobs.handle_throttle(sender, Throttle::read(message)),

@@ -21,8 +21,8 @@ pub(super) enum Stage {
     Outlasted,
     /// The operation has a result with this call id.
     Ended(u32),
-    /// The node was fenced after the operation.
-    Fenced,
+    /// The node was fenced after the operation, which had left this role. If it has only lost its disks, that may still be true.
+    Fenced(Role),
 }
 
 /// The operations of a resource on one node, in the order in which a transition runs them.
@@ -85,6 +85,18 @@ impl Fact {
         self.role > Role::Stopped
     }
 
+    pub(super) fn is_fenced(&self) -> bool {
+        matches!(self.stage, Stage::Fenced(_))
+    }
+
+    /// Returns the role that the resource had when its node was fenced; `None` if it was stopped, or the node was not fenced.
+    pub(super) fn fenced_role(&self) -> Option<Role> {
+        match self.stage {
+            Stage::Fenced(role) if role > Role::Stopped => Some(role),
+            _ => None,
+        }
+    }
+
     /// Returns whether this fact is at least as recent as another one, or `None` if their keys do not tell.
     pub(super) fn follows(&self, old: &Fact) -> Option<bool> {
         let order = self.key.compare_transitions(&old.key)?;
@@ -109,13 +121,13 @@ impl Fact {
 
         // A late result replaces the timeout that the DC has recorded for the same action.
         let progress = match self.stage {
-            Stage::Arriving | Stage::Fenced => (0, 0),
+            Stage::Arriving | Stage::Fenced(_) => (0, 0),
             Stage::Outlasted => (0, 1),
             Stage::Sent | Stage::Leaving(_) => (1, 0),
             Stage::Ended(GIVEN_UP) => (2, 0),
             Stage::Ended(call) => (3, call),
         };
-        (self.stage == Stage::Fenced, step, progress, self.role)
+        (self.is_fenced(), step, progress, self.role)
     }
 
     /// Returns whether both facts are results of one action.
@@ -145,7 +157,7 @@ impl Fact {
         }
         match &self.stage {
             Stage::Sent => {}
-            Stage::Fenced => data.set_attribute(element, "fenced", "true"),
+            Stage::Fenced(role) => data.set_attribute(element, "fenced", &format!("{role:?}")),
             Stage::Leaving(target) => data.set_attribute(element, "target", target),
             Stage::Arriving => data.set_attribute(element, "arriving", "true"),
             Stage::Outlasted => data.set_attribute(element, "arriving", OUTLASTED),
@@ -161,8 +173,8 @@ impl Fact {
             (_, Some(target), _) => Stage::Leaving(target.into()),
             (.., Some(OUTLASTED)) => Stage::Outlasted,
             (.., Some(_)) => Stage::Arriving,
-            _ if text("fenced").is_some() => Stage::Fenced,
-            _ => Stage::Sent,
+            // release 0.3.0 names no role
+            _ => text("fenced").map_or(Stage::Sent, |role| Stage::Fenced(Role::parse(role).unwrap_or(Role::Stopped))),
         };
 
         let role = Role::parse(text("role")?)?;
@@ -171,7 +183,7 @@ impl Fact {
             // This also stands for a start, whose result is later than both.
             Stage::Sent | Stage::Arriving | Stage::Outlasted => Some(Task::MigrateFrom),
             Stage::Leaving(_) => Some(Task::MigrateTo),
-            Stage::Ended(_) | Stage::Fenced => None,
+            Stage::Ended(_) | Stage::Fenced(_) => None,
         };
         let task = text("task").map(Task::of).or(implied);
         Some(Fact { role, key: TransitionKey::parse(text("key")?)?, stage, task })

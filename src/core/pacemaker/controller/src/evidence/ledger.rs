@@ -130,7 +130,7 @@ impl Evidence {
     fn end_migration(&mut self, target: &NodeName, resource: &str) -> bool {
         let fact = self.0.get_mut(target).and_then(|facts| facts.get_mut(resource)?.last_mut());
         let Some(fact) = fact.filter(|fact| !fact.is_active()) else { return false };
-        let stage = if fact.stage == Stage::Fenced { Stage::Outlasted } else { Stage::Arriving };
+        let stage = if fact.is_fenced() { Stage::Outlasted } else { Stage::Arriving };
         *fact = Fact { stage, ..Fact::of_arrival(&fact.key) };
         true
     }
@@ -180,8 +180,9 @@ impl Evidence {
         let mut migrations = Vec::new();
         for (resource, rivals) in self.0.get_mut(node).into_iter().flatten() {
             for fact in rivals {
+                let role = fact.fenced_role().unwrap_or(fact.role);
                 fact.role = Role::Stopped;
-                if let Stage::Leaving(target) = std::mem::replace(&mut fact.stage, Stage::Fenced) {
+                if let Stage::Leaving(target) = std::mem::replace(&mut fact.stage, Stage::Fenced(role)) {
                     migrations.push((target, resource.clone()));
                 }
             }
@@ -206,10 +207,19 @@ impl Evidence {
             if !names.iter().any(|name| is_shown(fact, histories.get(node, name))) && !is_repeated {
                 // Nearly all migrations fail with their target, so the plan must not count on this one.
                 let role = if fact.stage == Stage::Outlasted { Role::Stopped } else { fact.role };
-                doubts.push(Doubt { node: node.to_string(), resource: resource.clone(), role, awaits: None });
+                doubts.push(Doubt { node: node.to_string(), resource: resource.clone(), role, awaits: None, was_fenced: false });
             }
         }
         doubts
+    }
+
+    /// Returns a doubt for each resource that was active when a node that `is_meant` was fenced, and has had no result there since.
+    pub(crate) fn fenced(&self, is_meant: impl Fn(&NodeName) -> bool) -> Vec<Doubt> {
+        let doubts = self.facts().filter_map(|(node, resource, fact)| {
+            let role = fact.fenced_role().filter(|_| is_meant(node))?;
+            Some(Doubt { node: node.to_string(), resource: resource.clone(), role, awaits: None, was_fenced: true })
+        });
+        doubts.collect()
     }
 
     /// Returns the histories that show a resource as active although it has certainly stopped since, by node and resource.
@@ -223,8 +233,8 @@ impl Evidence {
         histories.iter().filter_map(refute).collect()
     }
 
-    /// Appends the facts about active resources to the root of a message's data, and one from the latest term. A DC that missed
-    /// that term would use its number again.
+    /// Appends the facts about active and fenced resources to the root of a message's data, and one from the latest term. A DC that
+    /// missed that term would use its number again.
     pub(crate) fn append_to(&self, data: &mut Document) {
         let newest = self
             .facts()
@@ -233,13 +243,10 @@ impl Evidence {
 
         for (node, facts) in &self.0 {
             let mut list = None;
-            for (resource, fact) in latest_of(facts)
-                .filter(|(resource, fact)| self.is_open(node, resource, fact) || newest == Some((node, resource)))
-            {
-                debug_assert!(
-                    !fact.is_active() || fact.stage != Stage::Fenced,
-                    "{resource} is active on the fenced node {node}"
-                );
+            for (resource, fact) in latest_of(facts).filter(|(resource, fact)| {
+                self.is_open(node, resource, fact) || fact.fenced_role().is_some() || newest == Some((node, resource))
+            }) {
+                debug_assert!(!fact.is_active() || !fact.is_fenced(), "{resource} is active on the fenced node {node}");
                 let list = *list.get_or_insert_with(|| append(data, data.root(), LIST, &[("id", node)]));
                 let element = append(data, list, "fact", &[("id", resource)]);
                 fact.write(data, element);

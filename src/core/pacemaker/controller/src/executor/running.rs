@@ -2,7 +2,10 @@
 //!
 //! Operations outlive the controller that has requested them. Systole's executor announces them to the next one.
 
-use super::state::{Call, Executor, Pending};
+use super::{
+    history::History,
+    state::{Call, Executor, Pending},
+};
 use crate::{
     context::Context,
     graph::allowed_time,
@@ -108,7 +111,15 @@ impl Executor {
             let time_left = time_left.unwrap_or(duration(operation.timeout) + context.options.network_delay);
             Some(Running { resource: operation.resource.clone(), key: operation.key.clone()?, time_left })
         });
-        Report { operations: operations.collect(), node: node.into() }
+        Report { operations: operations.collect(), is_used: self.is_used(&node, context), node: node.into() }
+    }
+
+    /// Returns whether a node may have run resources since it booted. A remote node does not say whether it has rebooted.
+    fn is_used(&self, node: &str, context: &Context) -> bool {
+        let has_predecessor = context.settings.is_restarted || context.settings.has_run_since_boot;
+        let has_active = self.histories.get(node).is_some_and(|histories| histories.values().any(History::is_active));
+
+        !context.is_local_node(node) || has_predecessor || has_active
     }
 
     /// Records a timeout for a pending operation. Its agent may run on, as one that cannot be killed does.

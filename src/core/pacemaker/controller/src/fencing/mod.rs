@@ -3,6 +3,7 @@
 mod requests;
 mod results;
 mod state;
+mod survivors;
 mod watchdog;
 
 pub(crate) use results::{join_after_fencing, record_overtaken_fencing};

@@ -79,6 +79,8 @@ pub(crate) struct Fencing {
     pub(super) has_connected: bool,
     /// Whether a connection to the fencer has ever ended.
     pub(super) has_lost_fencer: bool,
+    /// Whether a node may have run resources since its boot, if it has reported that since its last fencing.
+    pub(super) is_used: BTreeMap<NodeName, bool>,
     /// Monotonic time of the controller's start.
     pub(super) started: Duration,
 }

@@ -2,7 +2,7 @@
 
 use crate::{ActionId, Draft, OrderFlags};
 use core_messages::attributes::UNFENCED_ATTRIBUTE;
-use core_status::{Digest, Digests, NodeIndex, NodeKind, RscFlags, RscId, Status, Task};
+use core_status::{Digest, Digests, NodeIndex, NodeKind, RscFlags, RscId, Status, Task, Unsettled};
 use std::borrow::Cow;
 
 const DELAY: &str = "priority-fencing-delay";
@@ -131,7 +131,7 @@ pub(super) fn unfence_for_device(draft: &mut Draft, rsc: RscId, node: NodeIndex,
 }
 
 /// Orders an action after the unfencing of a node, for fence devices and resources that require unfencing. Requires the
-/// unfencing if the node was not unfenced since it started.
+/// unfencing if the node was not unfenced since it started. The probe of a resource that may have outlived a fencing comes first.
 pub(super) fn order_after_unfencing(
     draft: &mut Draft,
     rsc: RscId,
@@ -144,7 +144,12 @@ pub(super) fn order_after_unfencing(
         return;
     }
     let unfence = unfencing_of(draft, node);
-    draft.link(unfence, action, kinds);
+    let may_have_survived = |doubt: &Unsettled| doubt.rsc == rsc && doubt.node == node && doubt.precedes_unfencing();
+    if draft[action].task == Task::Monitor && draft.status.unsettled.iter().any(may_have_survived) {
+        draft.link(action, unfence, kinds | OrderFlags::NEEDS_FIRST);
+    } else {
+        draft.link(unfence, action, kinds);
+    }
     if draft.status[node].attribute(UNFENCED_ATTRIBUTE).is_none_or(|time| time == "0")
         && can_unfence(&draft.status, node)
     {

@@ -59,7 +59,8 @@ pub(crate) fn forbidden_doubts<'a>(status: &'a Status, locations: &Locations) ->
 
 /// Creates the actions that settle doubts, wherever they can run. They are no startup probes: the agent has run there before.
 pub(super) fn schedule_remedies(draft: &mut Draft) {
-    for Unsettled { rsc, node, remedy, .. } in draft.status.unsettled.clone() {
+    for unsettled in draft.status.unsettled.clone() {
+        let Unsettled { rsc, node, .. } = unsettled;
         let status = &draft.status;
         let guest = status.guest_container(node).map(|container| Guest::of(status, node, container));
         let is_reachable =
@@ -67,14 +68,16 @@ pub(super) fn schedule_remedies(draft: &mut Draft) {
         let is_disconnected =
             status[node].connection.is_some_and(|connection| status[connection].running_on.is_empty());
 
-        match remedy {
+        match unsettled.remedy {
             Remedy::Probe if is_reachable => {
                 let probe = draft.ensure_operation(rsc, Task::Monitor, Some(node), false);
                 draft[probe].require();
                 draft[probe].expect_code(ocf::NOT_RUNNING);
                 order_after_unfencing(draft, rsc, node, probe, OrderFlags::OPTIONAL);
                 // Like any probe, it then also precedes the stops of whatever restarts with its resource.
-                draft.order(probe, (rsc, Task::Start), OrderFlags::OPTIONAL);
+                if !unsettled.precedes_unfencing() {
+                    draft.order(probe, (rsc, Task::Start), OrderFlags::OPTIONAL);
+                }
             }
             Remedy::Refresh if is_reachable => {
                 draft.ensure_operation(rsc, Task::Delete, Some(node), false);

@@ -3,10 +3,11 @@
 //! The plan assumes a state for such a resource. Each action that would be wrong in another state gets a *hold* as an input: a
 //! pseudo action that names what it waits for. The controller plans again when that has ended, so a held action is only delayed.
 //!
-//! Fencing, pseudo actions and notifications are not held. They would not be in the next plan.
+//! Fencing, pseudo actions and notifications are not held. They would not be in the next plan. An unfencing is held only for a
+//! resource that may have outlived the fencing.
 
 use super::waits::{awaited_by, planned};
-use crate::{ActionFlags, ActionId, Draft, OrderFlags, graph::belongs_in_graph};
+use crate::{ActionFlags, ActionId, Draft, OrderFlags, action::unfencing_of, graph::belongs_in_graph};
 use core_agents::ocf;
 use core_messages::scheduler::{ASSUMED_CODE, AWAIT_RESULT, PLAN_AGAIN};
 use core_status::{
@@ -194,8 +195,17 @@ impl Holder {
         holder
     }
 
-    /// Holds the actions of a resource in doubt, and those that are ordered after a change of its role.
+    /// Holds the actions of a resource in doubt, and those that are ordered after a change of its role. If it may have outlived a
+    /// fencing, only the unfencing depends on it.
     fn hold_all(&mut self, draft: &mut Draft, doubt: &Unsettled, hold: ActionId) {
+        if doubt.precedes_unfencing() {
+            let unfencing = unfencing_of(draft, doubt.node);
+            if self.decided.insert(unfencing) {
+                draft.link(hold, unfencing, OrderFlags::OPTIONAL);
+            }
+            return;
+        }
+
         let mut own = draft.actions.of(doubt.rsc).to_vec();
         if !draft.status[doubt.rsc].running_on.contains(&doubt.node) {
             // The plan does not count this copy, so nothing orders the other instances around it.

@@ -21,12 +21,36 @@ pub(super) fn apply_ready(status: &mut Status, doubts: &mut Vec<Doubt>) -> bool 
     let count = doubts.len();
     doubts.retain(|doubt| match status.nodes.find(&doubt.node) {
         Some(node) if status[node].is_history_read => {
-            apply(status, doubt, node);
+            if doubt.was_fenced {
+                apply_to_fenced(status, doubt, node);
+            } else {
+                apply(status, doubt, node);
+            }
             false
         }
         _ => true,
     });
     doubts.len() < count
+}
+
+/// Has a resource probed that may have outlived a fencing from the disks. It does no harm until its node is unfenced, so it neither
+/// counts as active nor is a reason to fence.
+fn apply_to_fenced(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
+    let may_be_unfenced = status.options.unfencing && !is_unfenced(status, node) && !status.is_guest(node);
+    if !may_be_unfenced
+        || !status.has_safeguard(Departure::EvidenceOutlivesHistory)
+        || is_known_to_be_down(status, node)
+    {
+        return;
+    }
+
+    let Some(rsc) = find_recorded_resource(status, node, &doubt.resource) else { return };
+    if status[rsc].is(RscFlags::NEEDS_UNFENCING) && !status[rsc].is_connection && !is_left_to_history(status, rsc, node)
+    {
+        status.depart(Departure::EvidenceOutlivesHistory, rsc, Some(node));
+        let doubt = Some(doubt.clone());
+        status.unsettled.push(Unsettled { rsc, node, remedy: Remedy::Probe, basis: Basis::Uncounted, doubt });
+    }
 }
 
 fn apply(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
@@ -165,8 +189,11 @@ fn is_reachable(status: &Status, node: NodeIndex) -> bool {
 
 /// Returns whether a resource can only be probed after its node's unfencing. If it counted as active, it would be stopped first.
 fn awaits_unfencing(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
-    let is_fenced = status[node].attribute(UNFENCED_ATTRIBUTE).is_none_or(|time| time == "0");
-    status[rsc].is(RscFlags::NEEDS_UNFENCING) && is_fenced && is_reachable(status, node)
+    status[rsc].is(RscFlags::NEEDS_UNFENCING) && !is_unfenced(status, node) && is_reachable(status, node)
+}
+
+fn is_unfenced(status: &Status, node: NodeIndex) -> bool {
+    status[node].attribute(UNFENCED_ATTRIBUTE).is_some_and(|time| time != "0")
 }
 
 /// Returns the primitive with this name in histories, if they show it as active on a node.

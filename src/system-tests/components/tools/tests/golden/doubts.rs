@@ -88,6 +88,7 @@ fn evidence(status: &Status) -> Vec<Doubt> {
                 resource: resource.history_name.as_deref().unwrap_or(name).to_owned(),
                 role: resource.role,
                 awaits: None,
+                was_fenced: false,
             });
         }
     }

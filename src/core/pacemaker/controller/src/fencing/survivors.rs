@@ -1,0 +1,32 @@
+//! Resources that may have outlived the fencing of their node. Upstream has no counterpart.
+//!
+//! A node that was fenced from its disks can return without a reboot. Its resources may still run, and its unfencing would give
+//! them the disks back while their replacements use them. The scheduler therefore probes them first. It does not after a
+//! known reboot, because an agent may need the disks to see that its resource is stopped.
+
+use super::state::Fencing;
+use crate::{context::Context, report::Report};
+use core_status::Doubt;
+use core_values::NodeName;
+
+impl Fencing {
+    /// Stores which of the nodes in a member's reports may have run resources since their boot.
+    pub(crate) fn handle_reports(&mut self, reports: &[Report]) {
+        self.is_used.extend(reports.iter().map(|report| (report.node.clone(), report.is_used)));
+    }
+
+    /// Forgets the last report about a node that was fenced.
+    pub(crate) fn forget_report(&mut self, node: &NodeName) {
+        self.is_used.remove(node);
+    }
+
+    /// Returns a doubt for each resource that may have outlived the fencing of its node.
+    ///
+    /// A member reports before it can be unfenced, unless its controller is upstream's. A remote node does not: its unfencing is
+    /// planned together with the start of its connection.
+    pub(crate) fn survivors(&self, context: &Context) -> Vec<Doubt> {
+        let is_used =
+            |node: &NodeName| self.is_used.get(node).copied().unwrap_or_else(|| context.remote_name(node).is_some());
+        context.evidence.fenced(is_used)
+    }
+}
