@@ -54,7 +54,7 @@ pub fn attributes(input: &[u8]) {
             source::PEER => daemon.handle_peer("n2", &message, now),
             source::STATUS => daemon.handle_status(Some(&message), Some(&message), now),
             _ => {
-                daemon.handle_cib_notification(&message);
+                daemon.handle_cib_notification(&message, now);
                 let recovered = values_in(&message, message.root(), "n1");
                 if core_alerts::is_relevant(&message) {
                     daemon.start(Some(Recovered::Cib(recovered)), now);

@@ -72,7 +72,7 @@ pub(crate) struct Daemon {
     backup: RefCell<BackupFile>,
     /// Requests that arrived before the daemon joined the cluster.
     early_requests: RefCell<Backlog>,
-    /// Requests that wait for the check of their user's access rules.
+    /// Requests that wait for the check of their user's access rules, or for the values of a new member.
     unchecked_requests: RefCell<Backlog>,
     /// Wakes the task that checks them.
     request_queued: Notify,
@@ -159,6 +159,9 @@ impl Daemon {
         }
         self.logger.log_all(&lines);
         self.rescheduled.notify_one();
+        if self.unchecked_requests.borrow().first().is_some() {
+            self.request_queued.notify_one();
+        }
     }
 
     /// Replaces the backup file or appends to it. On an error, logs a warning; the backup is then removed.
@@ -301,7 +304,7 @@ impl Daemon {
 
     /// Passes a CIB notification to the state machine. Wakes the task that reads the alerts if it concerns them.
     fn handle_cib_event(self: &Rc<Daemon>, event: &Document) {
-        self.with_attributes(|attributes, _| attributes.handle_cib_notification(event));
+        self.with_attributes(|attributes, now| attributes.handle_cib_notification(event, now));
         if core_alerts::is_relevant(event) {
             self.alerts_changed.notify_one();
         }
@@ -369,10 +372,11 @@ impl Daemon {
         }
     }
 
-    /// Handles a request now, unless it has to wait for the start or for the check of its user's access rules.
+    /// Handles a request now, unless it has to wait for the start, for other nodes' values or for the check of its user's access rules.
     fn route_request(self: &Rc<Daemon>, request: Rc<Request>) {
         let needs_check = |joined: &Joined| {
             self.unchecked_requests.borrow().has(request.client)
+                || !joined.attributes.borrow().is_ready_for(&request.message)
                 || joined.attributes.borrow().access_check(&request.user, &request.message).is_some()
         };
         let backlog = match self.joined.get() {
@@ -393,7 +397,8 @@ impl Daemon {
         let Some(joined) = self.joined.get() else { return };
         loop {
             let first = self.unchecked_requests.borrow().first();
-            let Some(request) = first else {
+            let Some(request) = first.filter(|request| joined.attributes.borrow().is_ready_for(&request.message))
+            else {
                 self.request_queued.notified().await;
                 continue;
             };

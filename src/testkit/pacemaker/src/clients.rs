@@ -1,7 +1,7 @@
 //! Users who change an attribute of their node again and again. After the faults, the CIB must have the last values.
 
-use crate::{Cluster, events::Event};
-use core_messages::attributes::{Change, Task, changes_in, update};
+use crate::{Cluster, events::Event, part::Part};
+use core_messages::attributes::{Change, Task, update};
 use core_xml::{Document, Element};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -14,54 +14,27 @@ const NAME: &str = "colour";
 const INTERVAL: (u64, u64) = (200, 10_000);
 /// Time between two changes of a burst.
 const BURST_INTERVAL: Duration = Duration::from_millis(10);
-/// Time after its way through corosync from which on a change must not get lost any more if the attribute daemon dies.
-const DURABLE_AFTER: Duration = Duration::from_secs(5);
 
 /// What a node's attribute may be.
 #[derive(Clone, Debug)]
 pub(crate) struct Expectation {
     /// Possible values; `None` if it may not exist.
     possible: BTreeSet<Option<u64>>,
-    /// Acknowledged changes that can still get lost: since when corosync has delivered them, and their values.
-    recent: Vec<(Option<Duration>, u64)>,
 }
 
 impl Default for Expectation {
     fn default() -> Expectation {
-        Expectation { possible: [None].into(), recent: Vec::new() }
+        Expectation { possible: [None].into() }
     }
 }
 
 impl Expectation {
-    /// Records a new value that the attribute daemon has acknowledged. The value can still get lost.
-    fn record_change(&mut self, now: Duration, value: u64) {
-        self.confirm_durable_changes(now);
-        self.recent.push((None, value));
-    }
-
-    /// Records when corosync first delivered a recent change back to the attribute daemon that sent it.
-    pub(crate) fn record_delivery(&mut self, now: Duration, message: &Document) {
-        for value in changes_in(message).into_iter().filter_map(|change| change.value?.parse::<u64>().ok()) {
-            for (since, _) in self.recent.iter_mut().filter(|(_, own)| *own == value) {
-                since.get_or_insert(now);
-            }
+    /// Records a new value. Unless the attribute daemon has acknowledged it, it can get lost.
+    fn record_change(&mut self, value: u64, is_acknowledged: bool) {
+        if is_acknowledged {
+            self.possible.clear();
         }
-    }
-
-    /// Removes the oldest recent changes that were delivered at least [`DURABLE_AFTER`] ago. The last of them becomes
-    /// the only possible value.
-    fn confirm_durable_changes(&mut self, now: Duration) {
-        let count =
-            self.recent.iter().take_while(|(since, _)| since.is_some_and(|since| since + DURABLE_AFTER <= now)).count();
-        if let Some((_, value)) = self.recent.drain(..count).next_back() {
-            self.possible = [Some(value)].into();
-        }
-    }
-
-    /// Records the death of the attribute daemon: each recent change may now be lost or not, so its value is possible.
-    pub(crate) fn record_daemon_death(&mut self, now: Duration) {
-        self.confirm_durable_changes(now);
-        self.possible.extend(self.recent.drain(..).map(|(_, value)| Some(value)));
+        self.possible.insert(Some(value));
     }
 
     /// Records that the node has left the cluster: its attribute must no longer exist.
@@ -83,8 +56,8 @@ impl Cluster {
         let value = self.random.below(1 << 40);
         if !self.nodes[node].is_stopping && self.set_attribute(node, NAME, value) {
             self.trace(&format!("{NAME} of {} becomes {value}", self.nodes[node].name));
-            let now = self.queue.now;
-            self.nodes[node].expected.record_change(now, value);
+            let is_acknowledged = !self.nodes[node].frozen.contains_key(&Part::Attributes);
+            self.nodes[node].expected.record_change(value, is_acknowledged);
         }
         let delay = self.random_delay(INTERVAL);
         self.queue.add(delay, Event::Change);
@@ -110,15 +83,10 @@ impl Cluster {
     pub(crate) fn find_wrong_attribute(&self, cib: &Document) -> Option<String> {
         let found: BTreeMap<&str, u64> = attribute_values_in(cib).collect();
         self.nodes.iter().find_map(|node| {
-            let mut expected = node.expected.clone();
-            // in a calm cluster, no change waits for corosync
-            expected.recent.iter_mut().for_each(|(since, _)| *since = since.or(Some(Duration::ZERO)));
-            expected.confirm_durable_changes(self.queue.now);
+            let possible = &node.expected.possible;
             let value = found.get(node.name.as_str()).copied();
-            let is_possible =
-                expected.possible.contains(&value) || expected.recent.iter().any(|(_, one)| Some(*one) == value);
-            let text = || format!("{NAME} of {} is {value:?} in the CIB, not {:?}", node.name, expected.possible);
-            (!is_possible).then(text)
+            let text = || format!("{NAME} of {} is {value:?} in the CIB, not {possible:?}", node.name);
+            (!possible.contains(&value)).then(text)
         })
     }
 }

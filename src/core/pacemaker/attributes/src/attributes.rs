@@ -7,6 +7,7 @@ use crate::{
     remotes::Remotes,
     strays::Strays,
     table::{Removed, Table, key},
+    undelivered::Undelivered,
     waits::{CallId, Ending, Waits},
 };
 use core_messages::{
@@ -84,7 +85,7 @@ pub(crate) struct Former {
 /// The calls, in order:
 /// 1. [`Attributes::new`] and [`Attributes::start`].
 /// 2. One event, or [`Attributes::tick`] at [`Attributes::deadline`]:
-///    - of clients: [`Attributes::access_check`], then [`Attributes::handle_request`];
+///    - of clients: [`Attributes::is_ready_for`], [`Attributes::access_check`], then [`Attributes::handle_request`];
 ///    - of the cluster: [`Attributes::handle_members`], [`Attributes::handle_peer`];
 ///    - of the CIB: [`Attributes::handle_cib_connection`], [`Attributes::handle_cib_notification`],
 ///      [`Attributes::handle_status`] after [`Action::ReadStatus`], [`Attributes::handle_write_result`] after
@@ -129,6 +130,11 @@ pub struct Attributes {
     /// Values that were sent but have not come back yet, by attribute and node, with the number of such messages. Increments
     /// start from them.
     pub(crate) sent: BTreeMap<(String, String), (usize, Option<String>)>,
+    pub(crate) undelivered: Undelivered,
+    /// Whether the daemon was restarted and has not had a writer's table yet. Others may have set values for this node meanwhile.
+    pub(crate) is_recovering: bool,
+    /// Whether the group has reported its members.
+    pub(crate) has_members: bool,
     pub(crate) election: Election,
     /// Name of the member that writes to the CIB, or will probably do so.
     pub(crate) writer: Option<NodeName>,
@@ -162,6 +168,9 @@ impl Attributes {
             table: Table::default(),
             former: BTreeMap::new(),
             sent: BTreeMap::new(),
+            undelivered: Undelivered::default(),
+            is_recovering: false,
+            has_members: false,
             writer: None,
             writer_due: None,
             outbox: Outbox::default(),
@@ -191,7 +200,11 @@ impl Attributes {
             let text = format!("Continuing with {} attributes of the local node from the {source}", values.len());
             self.log(Level::Notice, "attrd_cib_init", text);
             self.use_recovered_values(values, true, now);
+            self.is_recovering = true;
             self.send(None, message);
+            if let Recovered::Backup(saved) = recovered {
+                self.repeat_requests(saved.undelivered);
+            }
         }
         // it comes last: a member that has it has all values of this node
         let protocol = Change {
@@ -327,6 +340,7 @@ impl Attributes {
     pub fn handle_members(&mut self, members: &[Host], now: Now) {
         let is_same = |one: &Host, other: &Host| one.node == other.node && one.name == other.name;
         let before = self.nodes.set_members(members);
+        self.has_members = true;
         let mut has_lost_writer = false;
         let has_left = |host: &&Host| !host.name.is_empty() && members.iter().all(|member| !is_same(member, host));
         for host in before.iter().filter(has_left) {

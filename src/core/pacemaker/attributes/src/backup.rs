@@ -4,7 +4,7 @@
 //! partitions it may have those from before the node's start.
 //!
 //! The backup is text, and the last line for a value counts. A line for the local node is an update as clients send it. Other lines
-//! begin with a word, so that earlier versions skip them: [`REMOTE`] or [`MEMBERS`].
+//! begin with a word, so that earlier versions skip them: [`REMOTE`], [`MEMBERS`], [`SENT`] or [`DELIVERED`].
 
 use crate::{Action, Attributes, outbox::Slot};
 use core_messages::attributes::{self, Change, PROTOCOL_ATTRIBUTE, Revisions, Task, Witnesses};
@@ -17,6 +17,10 @@ const GROWTH: usize = 64 << 10;
 const REMOTE: &str = "remote ";
 /// Precedes the ids of the group's members.
 const MEMBERS: &str = "members ";
+/// Precedes a message for a client's request.
+const SENT: &str = "sent ";
+/// Precedes the number of the last such message that has come back.
+const DELIVERED: &str = "delivered ";
 
 /// A change of the backup.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,6 +41,8 @@ pub struct Saved {
     pub(crate) revisions: Revisions,
     /// `None` if the backup does not name the members.
     pub(crate) witnesses: Option<Witnesses>,
+    /// The messages for requests that have not come back, the oldest first.
+    pub(crate) undelivered: Vec<Document>,
 }
 
 /// Returns the content of a backup. Skips a line that a crash has cut short.
@@ -50,6 +56,10 @@ pub fn values_in_backup(text: &str) -> Saved {
     for line in text.lines() {
         if let Some(ids) = line.strip_prefix(MEMBERS) {
             saved.witnesses = Some(Witnesses::parse(ids));
+        } else if let Some(message) = line.strip_prefix(SENT).and_then(parse) {
+            saved.undelivered.push(message);
+        } else if let Some(number) = line.strip_prefix(DELIVERED).and_then(|number| number.parse().ok()) {
+            saved.undelivered.retain(|message| attributes::number_of(message) > Some(number));
         } else if let Some(values) = line.strip_prefix(REMOTE).and_then(parse) {
             remote.extend(attributes::changes_in(&values).into_iter().filter_map(place));
             saved.revisions.extend(attributes::revisions_in(&values).unwrap_or_default());
@@ -61,7 +71,7 @@ pub fn values_in_backup(text: &str) -> Saved {
 }
 
 /// Returns a message as one line.
-fn line_of(message: &Document) -> String {
+pub(crate) fn line_of(message: &Document) -> String {
     format!("{}\n", message.text_with(message.root(), Form::Compact, Escapes::Standard).trim_end())
 }
 
@@ -87,6 +97,7 @@ impl Attributes {
         if !revisions.is_empty() {
             text += &remote_line(&self.table.changes(|host| revisions.contains_key(host)), &revisions);
         }
+        text.extend(self.undelivered.lines().flat_map(|line| [SENT, line]));
         self.backup_room = text.len() + GROWTH;
         self.add_action(Action::Backup(Backup::Replace(text)));
     }
@@ -104,6 +115,16 @@ impl Attributes {
         if !values.is_empty() {
             self.append_to_backup(remote_line(&values, &revisions));
         }
+    }
+
+    /// Appends the line of a message for a request.
+    pub(crate) fn back_up_sent(&mut self, line: &str) {
+        self.append_to_backup(format!("{SENT}{line}"));
+    }
+
+    /// Appends that the messages up to this number have come back.
+    pub(crate) fn back_up_delivered(&mut self, number: u64) {
+        self.append_to_backup(format!("{DELIVERED}{number}\n"));
     }
 
     /// Appends a line. Writes the backup anew if it has grown too much.

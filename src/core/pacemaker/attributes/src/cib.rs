@@ -5,8 +5,8 @@ use crate::{
     table::Attribute,
 };
 use core_messages::{
-    attributes::{Change, NAME, Task, UTILIZATION},
-    cib::{CLIENT_NAME, CallOptions, Command, ORIGIN, Operation, UPDATE_RESULT, changes_in, is_replacement},
+    attributes::{ALL_DIGESTS_ATTRIBUTE, Change, NAME, SECURE_DIGESTS_ATTRIBUTE, Task, UTILIZATION},
+    cib::{CLIENT_NAME, CallOptions, Command, ORIGIN, Operation, UPDATE_RESULT, changes_in, is_replacement, rc_of},
 };
 use core_peers::Host;
 use core_types::Release;
@@ -294,8 +294,8 @@ pub(crate) fn try_write(mut pairs: Vec<Pair>, user: &str) -> Command {
     command
 }
 
-/// Returns the names of the attributes that a client other than an attribute daemon has written to the status.
-pub(crate) fn names_written_by_client(notification: &Document) -> Vec<&str> {
+/// Returns the `nvpair`s that a client other than an attribute daemon has written to the status, each after its `change`.
+fn pairs_written_by_client(notification: &Document) -> Vec<(Element, Element)> {
     let field = |name| notification.attribute(notification.root(), name);
     let result = notification.child(notification.root(), Some(UPDATE_RESULT));
     let diff = result.and_then(|result| notification.child(result, None));
@@ -305,10 +305,37 @@ pub(crate) fn names_written_by_client(notification: &Document) -> Vec<&str> {
     let is_in_status = |change: &Element| {
         notification.attribute(*change, "path").is_some_and(|path| path.starts_with(&format!("/cib/{STATUS}")))
     };
-    let elements =
-        notification.elements(diff).filter(is_in_status).flat_map(|change| notification.walk(change).nodes());
-    let pairs = elements.filter(|node| notification.name(*node) == Some(PAIR));
-    pairs.filter_map(|pair| notification.attribute(pair, "name")).collect()
+    let changes = notification.elements(diff).filter(is_in_status);
+    let elements = changes.flat_map(|change| notification.walk(change).nodes().map(move |node| (change, node)));
+    elements.filter(|(_, node)| notification.name(*node) == Some(PAIR)).collect()
+}
+
+/// Returns the names of the attributes that a client other than an attribute daemon has written to the status.
+pub(crate) fn names_written_by_client(notification: &Document) -> Vec<&str> {
+    let pairs = pairs_written_by_client(notification).into_iter();
+    pairs.filter_map(|(_, pair)| notification.attribute(pair, "name")).collect()
+}
+
+/// A new value of an attribute with unfencing digests.
+pub(crate) struct PatchedDigests<'a> {
+    /// Id of the node.
+    pub(crate) id: &'a str,
+    pub(crate) name: &'a str,
+    pub(crate) value: &'a str,
+}
+
+/// Returns the unfencing digests that such a client has changed.
+pub(crate) fn patched_digests(notification: &Document) -> Vec<PatchedDigests<'_>> {
+    let read = |(change, pair)| {
+        let (_, below) = notification.attribute(change, "path")?.split_once(&format!("/{NODE_STATE}[@id='"))?;
+        let (id, _) = below.split_once('\'')?;
+        let (name, value) = (notification.attribute(pair, "name")?, notification.attribute(pair, "value")?);
+        let is_patch = notification.attribute(change, "operation") == Some("modify")
+            && [ALL_DIGESTS_ATTRIBUTE, SECURE_DIGESTS_ATTRIBUTE].contains(&name);
+        is_patch.then_some(PatchedDigests { id, name, value })
+    };
+    let is_made = rc_of(notification).is_none_or(|rc| rc == 0);
+    if is_made { pairs_written_by_client(notification).into_iter().filter_map(read).collect() } else { Vec::new() }
 }
 
 /// Returns whether a notification reports a change by the attribute daemon of another node than `own`.

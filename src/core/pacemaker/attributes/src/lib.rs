@@ -6,7 +6,8 @@
 //! A member's values are in the CIB exactly while the node is online there. The writer compares the CIB with its table whenever
 //! nodes or values have changed there, and writes the differences. A value is therefore written even if the previous writer, the
 //! DC or the CIB manager lost it. A restarted daemon takes its node's values from the [`Backup`] of its predecessor, or from the
-//! CIB if there is none. If other members know newer ones, they correct them. The backup also has the values of remote nodes.
+//! CIB if there is none. If other members know newer ones, they correct them. The backup also has the values of remote nodes, and
+//! the requests that the group has not delivered yet.
 //!
 //! A remote node that is down only gets the values that clients set meanwhile, as fence agents do.
 //!
@@ -28,6 +29,7 @@ mod requests;
 mod store;
 mod strays;
 mod table;
+mod undelivered;
 mod waits;
 mod writer;
 

@@ -84,6 +84,9 @@ impl Attributes {
             Task::Confirm | Task::Flush | Task::Query | Task::Refresh => {}
         }
         self.back_up_remotes();
+        if self.is_local_node(from) {
+            self.confirm_request(message);
+        }
         self.handle_call(from, task, message, now);
         self.update_awaited(now);
         self.table.drop_removed(self.is_writer());
@@ -150,7 +153,7 @@ impl Attributes {
 
     /// Applies an update to the table: the value on one node or on all, the dampening, or both. Creates a missing
     /// attribute, unless only its dampening is to change.
-    fn apply_change(&mut self, from: &str, change: &Change, now: Now) {
+    pub(crate) fn apply_change(&mut self, from: &str, change: &Change, now: Now) {
         const FUNCTION: &str = "attrd_peer_update_one";
         let Some(name) = &change.name else {
             let text = format!("Could not update attribute: peer {from} did not specify name");
@@ -236,10 +239,10 @@ impl Attributes {
     /// differ, and what the writer lacks.
     fn handle_sync(&mut self, from: &str, message: &Document, now: Now) {
         let is_writer = self.check_writer(from, message, now);
-        if self.is_local_node(from) {
-            return;
-        }
         let changes = attributes::changes_in(message);
+        if self.is_local_node(from) {
+            return self.replace_outdated_values(changes);
+        }
         let Comparison { ours: newer, has_overtaken, .. } = self.merge_remotes(from, message, &changes, is_writer, now);
         let mut missing = if is_writer { self.own_values() } else { BTreeMap::new() };
         let mut answer = Vec::new();
@@ -263,6 +266,23 @@ impl Attributes {
         if !answer.is_empty() || !revisions.is_empty() {
             let mut message = attributes::sync_response(&answer, false);
             attributes::add_revisions(&mut message, &revisions);
+            self.send(None, message);
+        }
+    }
+
+    /// Sends the local node's values that have changed while this daemon's own table was on its way. The others have just gone
+    /// back to the `sent` ones.
+    fn replace_outdated_values(&mut self, sent: Vec<Change>) {
+        let newer = |sent: Change| {
+            let host = sent.host.as_deref().filter(|host| self.is_local_node(host))?;
+            let name = sent.name.as_deref()?;
+            let is_outdated = !is_equal(self.table.current(name, host), sent.value.as_deref());
+            is_outdated.then(|| self.table.change(name, host)).flatten()
+        };
+        let values: Vec<Change> = sent.into_iter().filter_map(newer).collect();
+        if !values.is_empty() {
+            let mut message = attributes::sync_response(&values, false);
+            attributes::add_revisions(&mut message, &attributes::Revisions::new());
             self.send(None, message);
         }
     }
@@ -308,7 +328,8 @@ impl Attributes {
         let host = self.own.name.clone();
         let value = self.table.value(name, &host);
         let current = value.and_then(Value::current).map(str::to_owned);
-        if is_equal(current.as_deref(), change.value.as_deref()) || value.is_some_and(|value| value.is_unconfirmed) {
+        let is_unconfirmed = value.map_or(self.is_recovering, |value| value.is_unconfirmed);
+        if is_unconfirmed || is_equal(current.as_deref(), change.value.as_deref()) {
             self.apply_change(from, change, now);
             return None;
         }
@@ -336,6 +357,7 @@ impl Attributes {
 
     /// Ends the phase after a restart in which a writer's values for the local node have precedence over the recovered ones.
     pub(crate) fn confirm_own_values(&mut self) {
+        self.is_recovering = false;
         self.table.values_mut().for_each(|(_, value)| value.is_unconfirmed = false);
     }
 
@@ -382,16 +404,17 @@ impl Attributes {
         let writer = self.writer.as_deref().and_then(|writer| self.nodes.member(writer));
         let knows_more = is_witness(self.own.node) && writer.is_some_and(|writer| !is_witness(writer.node));
         if self.writer.is_none() || self.is_writer() || knows_more {
-            self.broadcast(known, attributes::correction);
+            self.pack(known, attributes::correction).into_iter().for_each(|message| self.send(None, message));
         }
     }
 
-    /// Marks the local node's value as set since the daemon started, if the change applies to it. Late corrections do
-    /// not replace such a value.
+    /// Marks the local node's value as set since the daemon started, if the change applies to it. Late corrections and
+    /// tables do not replace such a value.
     fn mark_fresh(&mut self, change: &Change) {
         let is_own = change.host.as_deref().is_none_or(|host| self.is_local_node(host));
         if let Some(value) = change.name.as_ref().and_then(|name| self.table.value_mut(name, &self.own.name)) {
             value.is_fresh |= is_own && change.task != Some(Task::UpdateDelay);
+            value.is_unconfirmed &= !value.is_fresh;
         }
     }
 
@@ -426,14 +449,12 @@ impl Attributes {
         named.collect::<BTreeMap<_, _>>().into_values().collect()
     }
 
-    /// Sends changes to all members, in one message if all can read it. `message` creates the messages.
-    pub(crate) fn broadcast(&mut self, changes: Vec<Change>, message: fn(&[Change]) -> Document) {
+    /// Returns the messages for changes: one if all members can read it, or else one for each. `message` creates them.
+    pub(crate) fn pack(&self, changes: Vec<Change>, message: fn(&[Change]) -> Document) -> Vec<Document> {
         if self.min_protocol_version() >= attributes::HAS_LISTS && changes.len() > 1 {
-            self.send(None, message(&changes));
+            vec![message(&changes)]
         } else {
-            for change in changes {
-                self.send(None, message(&[change]));
-            }
+            changes.into_iter().map(|change| message(&[change])).collect()
         }
     }
 }

@@ -60,6 +60,27 @@ fn changed_value(change: &Change) -> Option<(String, String)> {
 }
 
 impl Attributes {
+    /// Returns whether a request can be handled now. An increment or the removal of failures needs the old values, so it waits until
+    /// those of new members have arrived, for at most 3 s. Later requests of the same client must wait behind it.
+    #[must_use]
+    pub fn is_ready_for(&self, message: &Document) -> bool {
+        if self.has_members && self.awaited.is_empty() {
+            return true;
+        }
+        if Task::of(message) == Ok(Task::ClearFailure) {
+            return false;
+        }
+
+        let is_increment = |value: &str| evaluate_increment(INCREMENT, None, value).is_some();
+        let is_awaited = |host: &str| match self.nodes.member(host) {
+            Some(member) => self.awaited.contains_key(&member.node),
+            None => !self.has_members,
+        };
+        !attributes::changes_in(message).iter().any(|change| {
+            change.value.as_deref().is_some_and(is_increment) && change.host.as_deref().is_some_and(is_awaited)
+        })
+    }
+
     /// Returns the command that must succeed before a request of a client that runs as `user` is passed to
     /// [`Attributes::handle_request`]. It tries the changes under the user's access rules. `None` if there is nothing to check.
     #[must_use]
@@ -121,10 +142,10 @@ impl Attributes {
             Ok(Task::ClearFailure) => {
                 let failures = Failures { user: None, ..Failures::of(message) };
                 if self.min_protocol_version() >= attributes::CLEARS_FAILURES {
-                    self.send(None, failures.document());
+                    self.send_request(failures.document());
                 } else {
                     let changes = self.removals_of(&failures);
-                    self.broadcast(changes, attributes::update);
+                    self.send_changes(changes);
                 }
             }
             Ok(Task::RemovePeer) => self.request_removal(message),
@@ -196,15 +217,22 @@ impl Attributes {
         Ok(())
     }
 
-    /// Sends changes to all members, and remembers their values until they come back.
+    /// Sends changes to all members.
     pub(crate) fn send_changes(&mut self, changes: Vec<Change>) {
-        for change in &changes {
+        self.track_sent(&changes);
+        for message in self.pack(changes, attributes::update) {
+            self.send_request(message);
+        }
+    }
+
+    /// Remembers the values of sent changes until they come back.
+    pub(crate) fn track_sent(&mut self, changes: &[Change]) {
+        for change in changes {
             if let Some(changed) = changed_value(change) {
                 let sent = self.sent.entry(changed).or_default();
                 *sent = (sent.0 + 1, change.value.clone());
             }
         }
-        self.broadcast(changes, attributes::update);
     }
 
     /// Returns a client's change with this node as the default, and with an increment such as `value++` evaluated.
@@ -246,7 +274,7 @@ impl Attributes {
     /// Sends a client's request to remove all values of a node to all members.
     fn request_removal(&mut self, message: &Document) {
         match self.node_to_remove(message) {
-            Some(host) => self.send(None, attributes::removal(message, &host)),
+            Some(host) => self.send_request(attributes::removal(message, &host)),
             None => {
                 let text = "Ignoring request to remove all peer values without specifying peer";
                 self.log(Level::Info, "attrd_client_peer_remove", text);

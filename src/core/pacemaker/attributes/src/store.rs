@@ -5,11 +5,12 @@
 
 use crate::{
     Action, Attributes,
-    cib::{self, Pair},
+    cib::{self, Pair, PatchedDigests},
     outbox::{Need, Request, Slot},
+    table::Value,
 };
 use core_messages::{
-    attributes::{FEATURE_SET_ATTRIBUTE, SHUTDOWN_ATTRIBUTE, UNFENCED_ATTRIBUTE},
+    attributes::{self, FEATURE_SET_ATTRIBUTE, SHUTDOWN_ATTRIBUTE, Task, UNFENCED_ATTRIBUTE},
     cib::{CibError, is_replacement, may_have_lost_states},
 };
 use core_types::{Change, Level, Now};
@@ -53,9 +54,12 @@ impl Batch {
 
 impl Attributes {
     /// Handles a notification of the CIB manager.
-    pub fn handle_cib_notification(&mut self, notification: &Document) {
+    pub fn handle_cib_notification(&mut self, notification: &Document, now: Now) {
         for name in cib::names_written_by_client(notification) {
             self.strays.keep(name);
+        }
+        for patched in cib::patched_digests(notification) {
+            self.adopt_digests(&patched, now);
         }
         cib::erased_nodes(notification).into_iter().for_each(|id| self.handle_erasure(id));
         let must_restore = self.release.has(Change::ForeignValuesAreOverwritten) && may_have_lost_states(notification);
@@ -67,6 +71,24 @@ impl Attributes {
             self.outbox.invalidate();
         } else if self.is_writer() && cib::is_written_by_peer(notification, &self.own.name) {
             self.outbox.record_rival();
+        }
+    }
+
+    /// Takes over unfencing digests that a client has changed in the CIB, as `pcs stonith update-scsi-devices` does together with
+    /// the device's parameters. The old ones would restart the node's resources.
+    fn adopt_digests(&mut self, PatchedDigests { id, name, value }: &PatchedDigests<'_>, now: Now) {
+        let is_meant = |known: &&Value| {
+            known.current().is_some() && self.nodes.id_of(&known.host, known.is_remote).as_deref() == Some(id)
+        };
+        let known = self.table.attribute(name).and_then(|attribute| attribute.values().find(is_meant));
+        let Some(old) = known.and_then(|known| self.table.change(name, &known.host)) else { return };
+        let change = attributes::Change { task: Some(Task::Update), value: Some((*value).to_owned()), ..old };
+
+        // No write may come before the message, which upstream's daemons need.
+        self.apply_change(&self.own.name.to_string(), &change, now);
+        self.back_up_remotes();
+        if self.is_writer() {
+            self.send_changes(vec![change]);
         }
     }
 

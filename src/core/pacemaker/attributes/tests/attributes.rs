@@ -480,3 +480,26 @@ fn a_failed_write_is_repeated_within_a_second_also_with_a_dampening() {
     group.pass_seconds(1);
     assert_eq!(group.stored("n1", "a"), Some("new"));
 }
+
+#[test]
+fn patched_unfencing_digests_outlast_a_join_and_a_crash() {
+    for release in ["2.1.5", "3.0.0"] {
+        let mut group = Group::of_releases(&[release; 3]);
+        group.request(0, &update("#digests-all", "old"));
+        let pair = group.status().split("<nvpair id=\"").nth(1).unwrap().split('"').next().unwrap().to_owned();
+        group.modify_state(&format!(
+            "<node_state id='1'><transient_attributes id='1'><instance_attributes id='status-1'>\
+             <nvpair id='{pair}' value='new'/></instance_attributes></transient_attributes></node_state>"
+        ));
+
+        let is_new = |group: &Group| assert_eq!(group.stored("n1", "#digests-all"), Some("new"));
+        group.run_and_check(is_new);
+        group.set_online("n2", false);
+        group.set_online("n2", true);
+        group.run_and_check(is_new);
+        group.kill(0);
+        group.restore(0);
+        group.run_and_check(is_new);
+        assert_eq!(group.values("#digests-all", "n1"), ["new"; 3]);
+    }
+}

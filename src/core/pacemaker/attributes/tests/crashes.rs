@@ -2,7 +2,7 @@
 
 mod group;
 
-use core_messages::attributes::{self, Change};
+use core_messages::attributes::{self, Change, Failures};
 use core_xml::{Document, Limits};
 use group::{Group, update};
 
@@ -135,4 +135,72 @@ fn a_backup_without_the_newer_lines_has_the_values_of_the_local_node_alone() {
     group.restore(0);
     group.run_until_idle();
     assert_eq!(group.values("a", "n1"), ["own"]);
+}
+
+#[test]
+fn a_value_that_was_set_during_a_restart_stays() {
+    for victim in 0..3 {
+        let mut group = Group::new(3);
+        let name = group.name(victim).to_owned();
+        group.kill(victim);
+        group.request((victim + 1) % 3, &on(&name, "shutdown", "1"));
+        group.restore(victim);
+        group.run_and_check(|group| assert_eq!(group.stored(&name, "shutdown"), Some("1")));
+        assert_eq!(group.values("shutdown", &name), ["1"; 3]);
+    }
+}
+
+#[test]
+fn acknowledged_requests_outlive_crashes_before_their_delivery() {
+    for victim in 0..3 {
+        let mut group = group_with_remotes();
+        let (name, other) = (group.name(victim).to_owned(), group.name((victim + 1) % 3).to_owned());
+        group.request(victim, &on(&other, "fail-count-db", "1"));
+        group.request(victim, &on(&other, "fail-count-web", "1"));
+        group.crash_after(victim, |group| {
+            group.post(victim, &update("b", "first"));
+            group.post(victim, &update("b", "last"));
+            group.post(victim, &on(&other, "fail-count-db", "value++"));
+            group.clear(victim, &Failures { resource: Some("web".to_owned()), ..Failures::default() });
+            group.remove_peer(victim, "r1");
+        });
+        group.crash_after(victim, |group| group.restore(victim));
+        group.restore(victim);
+        group.run_until_idle();
+
+        assert_eq!(group.values("b", &name), ["last"; 3]);
+        assert_eq!(group.values("fail-count-db", &other), ["2"; 3]);
+        assert_eq!(group.values("fail-count-web", &other), ["-"; 3]);
+        assert_eq!(group.values("a", "r1"), ["-"; 3]);
+        assert_eq!(group.stored(&name, "b"), Some("last"));
+    }
+}
+
+#[test]
+fn a_delivered_request_is_not_repeated_after_a_crash() {
+    let mut group = Group::new(3);
+    group.request(0, &on("n3", "a", "old"));
+    group.request(1, &on("n3", "a", "new"));
+    group.kill(0);
+    group.restore(0);
+    group.run_until_idle();
+    assert_eq!(group.values("a", "n3"), ["new"; 3]);
+}
+
+#[test]
+fn requests_right_after_a_crash_apply_to_the_fail_counts_of_the_others() {
+    for victim in 0..3 {
+        let mut group = Group::new(3);
+        let other = group.name((victim + 1) % 3).to_owned();
+        group.request(victim, &on(&other, "fail-count-db", "2"));
+        group.kill(victim);
+        group.restore(victim);
+        group.request(victim, &on(&other, "fail-count-db", "value++"));
+        assert_eq!(group.values("fail-count-db", &other), ["3"; 3]);
+
+        group.kill(victim);
+        group.restore(victim);
+        group.clear(victim, &Failures::default());
+        assert_eq!(group.values("fail-count-db", &other), ["-"; 3]);
+    }
 }

@@ -198,3 +198,20 @@ fn a_name_that_only_the_cib_has_gets_no_values_and_can_be_removed_by_id() {
     assert_eq!(group.values("a", "gone"), ["-"]);
     assert_eq!(group.status().matches("<node_state").count(), 1);
 }
+
+#[test]
+fn an_answer_to_the_writers_table_does_not_undo_a_change_that_is_on_its_way() {
+    let mut group = Group::new(3);
+    let writer = group.writers()[0];
+    let (member, from) = ((writer + 1) % 3, group.name(writer).to_owned());
+    let name = group.name(member).to_owned();
+    group.request(member, &update("a", "old"));
+
+    group.post(member, &update("a", "new"));
+    let mut table = core_messages::attributes::sync_response(&[], false);
+    let standing = core_peers::election::Standing::Won as u32;
+    core_messages::attributes::add_sender_state(&mut table, standing, core_types::Release::OLDEST);
+    group.deliver_now(member, &from, &table);
+    group.run_until_idle();
+    assert_eq!(group.values("a", &name), ["new"; 3]);
+}

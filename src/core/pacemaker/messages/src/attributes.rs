@@ -25,6 +25,10 @@ pub const FEATURE_SET_ATTRIBUTE: &str = "#feature-set";
 pub const SHUTDOWN_ATTRIBUTE: &str = "shutdown";
 /// Attribute with the time at which a node was unfenced.
 pub const UNFENCED_ATTRIBUTE: &str = "#node-unfenced";
+/// Attribute with the digests of all parameters of the devices that have unfenced a node.
+pub const ALL_DIGESTS_ATTRIBUTE: &str = "#digests-all";
+/// Attribute with the digests of those parameters that are not private.
+pub const SECURE_DIGESTS_ATTRIBUTE: &str = "#digests-secure";
 
 /// Returns whether the controller or the scheduler gives an attribute a meaning.
 #[must_use]
@@ -92,6 +96,8 @@ const IS_RESTORED: &str = "attr_is_restored";
 const REVISIONS: &str = "attr_revisions";
 /// The [`Witnesses`] of a backup. Only Systole's daemons use it.
 const WITNESSES: &str = "attr_witnesses";
+/// The sender's number for a message that stems from a client's request. Only Systole's daemons use it.
+const NUMBER: &str = "attr_number";
 /// Type of the set for capacities, and name of its element in the CIB.
 pub const UTILIZATION: &str = "utilization";
 /// Element for one of several changes.
@@ -439,6 +445,17 @@ pub fn add_call(message: &mut Document, call: i32, point: SyncPoint) {
 #[must_use]
 pub fn call_of(message: &Document) -> Option<i32> {
     message.integer(message.root(), CALL_ID)
+}
+
+/// Adds the number by which a daemon recognizes its message when it comes back.
+pub fn add_number(message: &mut Document, number: u64) {
+    set_root_attributes(message, &[(NUMBER, Some(&number.to_string()))]);
+}
+
+/// Returns the number that [`add_number`] has added.
+#[must_use]
+pub fn number_of(message: &Document) -> Option<u64> {
+    message.attribute(message.root(), NUMBER)?.parse().ok()
 }
 
 /// Creates the confirmation of a peer's message. Returns `None` if the message requests none.

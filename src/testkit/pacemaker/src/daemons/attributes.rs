@@ -41,6 +41,8 @@ pub(crate) struct Attributes {
     must_read: bool,
     /// Whether values could not be written because the CIB manager is away.
     has_lost_write: bool,
+    /// Whether requests of the controller have arrived and are not handled yet.
+    is_outbox_due: bool,
 }
 
 impl Cluster {
@@ -58,6 +60,7 @@ impl Cluster {
             status: None,
             must_read: false,
             has_lost_write: false,
+            is_outbox_due: false,
         });
         if !is_respawned {
             self.nodes[node].backup.clear();
@@ -172,19 +175,12 @@ impl Cluster {
                 self.drive_attributes(node, |machine, _| drop(machine.handle_request("root", &message)));
             }
             Input::Retry => self.reconnect_attributes_to_cib(node),
-            Input::Outbox if own.machine.is_some() => {
-                while let Some(message) = self.nodes[node].outbox.pop_front() {
-                    self.drive_attributes(node, |machine, _| drop(machine.handle_request("hacluster", &message)));
-                }
-            }
+            Input::Outbox => own.is_outbox_due = true,
             Input::Corosync(Delivery::Members(members)) => {
                 let hosts = self.hosts(&members);
                 self.drive_attributes(node, |machine, now| machine.handle_members(&hosts, now));
             }
             Input::Corosync(Delivery::Message(from, message)) => {
-                if from == node {
-                    self.nodes[node].expected.record_delivery(self.queue.now, &message.content);
-                }
                 let from = self.nodes[from].name.clone();
                 let is_missed = self.drops_message(Mutation::MissedValues);
                 if !is_missed && message.to.as_ref().is_none_or(|to| *to == self.nodes[node].name) {
@@ -195,9 +191,24 @@ impl Cluster {
                 self.handle_attributes_cib_reply(node, &message);
             }
             Input::Message(_, _, message) => {
-                self.drive_attributes(node, |machine, _| machine.handle_cib_notification(&message));
+                self.drive_attributes(node, |machine, now| machine.handle_cib_notification(&message, now));
             }
             _ => {}
+        }
+        self.pass_controller_requests(node);
+    }
+
+    /// Passes the controller's requests to the attribute daemon, as far as it is ready for them.
+    fn pass_controller_requests(&mut self, node: usize) {
+        loop {
+            let host = &mut self.nodes[node];
+            let Some(own) = host.attributes.as_mut().filter(|own| own.is_outbox_due) else { return };
+            own.is_outbox_due = !host.outbox.is_empty();
+            let is_ready = |message: &Rc<Document>| own.machine.as_ref().is_some_and(|own| own.is_ready_for(message));
+            let Some(message) = host.outbox.front().cloned().filter(is_ready) else { return };
+
+            host.outbox.pop_front();
+            self.drive_attributes(node, |machine, _| drop(machine.handle_request("hacluster", &message)));
         }
     }
 

@@ -120,7 +120,6 @@ impl Cluster {
             _ => Vec::new(),
         };
         match part {
-            Part::Attributes => own.expected.record_daemon_death(self.queue.now),
             Part::Executor => {
                 links.extend(own.executor.iter().flat_map(|executor| &executor.links).copied());
                 let agents = self.processes.iter().filter(|((owner, _), _)| *owner == node);

@@ -46,6 +46,8 @@ struct Member {
     started: Duration,
     /// Whether the daemon handles no events.
     is_frozen: bool,
+    /// Whether the daemon's messages get lost, as those that Corosync has not accepted do with a crash.
+    is_muted: bool,
 }
 
 pub(crate) struct Group {
@@ -94,6 +96,7 @@ impl Group {
                 backup: String::new(),
                 started: group.now,
                 is_frozen: false,
+                is_muted: false,
             };
             group.members.push(member);
         }
@@ -181,6 +184,15 @@ impl Group {
 
     pub(crate) fn freeze(&mut self, index: usize, is_frozen: bool) {
         self.members[index].is_frozen = is_frozen;
+    }
+
+    /// Lets the daemon crash after some steps, before Corosync has accepted their messages.
+    pub(crate) fn crash_after(&mut self, index: usize, steps: impl FnOnce(&mut Group)) {
+        self.members[index].is_muted = true;
+        steps(self);
+        self.members[index].is_muted = false;
+        self.kill(index);
+        self.run_until_idle();
     }
 
     pub(crate) fn take_alerts(&mut self) -> Vec<ValueChange> {
@@ -273,6 +285,7 @@ impl Group {
         act(daemon, now);
         for action in daemon.take_actions() {
             match action {
+                Action::Send(..) if self.members[index].is_muted => {}
                 Action::Send(to, message) => self.send(index, to.as_deref(), &message),
                 Action::Write(command) => self.writes.push_back((index, true, command)),
                 Action::Delete(command) => self.writes.push_back((index, false, command)),
@@ -303,12 +316,21 @@ impl Group {
         self.with(index, |daemon, _| drop(daemon.handle_request("root", &message)));
     }
 
+    /// Sends a request as soon as the daemon is ready for it, and waits for its effects.
     pub(crate) fn request(&mut self, index: usize, change: &Change) {
+        self.await_readiness(index, &attributes::update(std::slice::from_ref(change)));
         self.post(index, change);
         self.run_until_idle();
     }
 
+    fn await_readiness(&mut self, index: usize, request: &Document) {
+        if self.members[index].daemon.as_ref().is_some_and(|daemon| !daemon.is_ready_for(request)) {
+            self.run_until_idle();
+        }
+    }
+
     pub(crate) fn clear(&mut self, index: usize, failures: &Failures) {
+        self.await_readiness(index, &failures.document());
         self.with(index, |daemon, _| drop(daemon.handle_request("root", &failures.document())));
         self.run_until_idle();
     }
@@ -349,7 +371,7 @@ impl Group {
                         self.with(index, |daemon, now| daemon.handle_write_result(result, now));
                     }
                     Event::Notification(message) => {
-                        self.with(index, |daemon, _| daemon.handle_cib_notification(&message));
+                        self.with(index, |daemon, now| daemon.handle_cib_notification(&message, now));
                     }
                     Event::Status => {
                         let [values, nodes] = queries.each_ref().map(|command| cib::query(&self.cib, command));
