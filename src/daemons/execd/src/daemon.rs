@@ -130,10 +130,7 @@ impl Daemon {
             Event::NotRun(id, error) => executor.not_started(id, error, now),
             Event::Fenced(id, answer) => executor.handle_fencer_result(id, answer, now),
             Event::FencerLost => executor.fencer_lost(now),
-            Event::Answered(id, answer) => {
-                executor.handle_systemd_reply(id, answer, now);
-                drop(executor.work(id).and_then(|work| self.records.write(id, &work)));
-            }
+            Event::Answered(id, answer) => executor.handle_systemd_reply(id, answer, now),
             Event::JobRemoved(job) => executor.job_removed(&job, now),
             Event::Found(id, class) => executor.handle_service_class(id, class, now),
         }
@@ -160,7 +157,10 @@ impl Daemon {
                     Action::Fence(id, request) => {
                         drop(spawn_local(fencer::send_request(self.fencer.clone(), id, request)));
                     }
-                    Action::CallSystemd(id, question) => units::call_systemd(&self.systemd, id, question),
+                    Action::CallSystemd(id, question) => {
+                        drop(self.executor.borrow().work(id).and_then(|work| self.records.write(id, &work)));
+                        units::call_systemd(&self.systemd, id, question);
+                    }
                     Action::Forget(id) => units::ignore_reply(&self.systemd, id),
                     Action::Find(id, kind) => units::find_service_class(&self.systemd, id, kind),
                     Action::CheckWatchdog(value) => self.check_watchdog(value.as_deref()),

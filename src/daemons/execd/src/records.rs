@@ -1,7 +1,7 @@
 //! Files that tell the next executor which agents and jobs this one has left running.
 //!
-//! Each file has one line for the work: `agent TIMEOUT_MS GROUP` or `job PATH`. The second line has the resource, up to a NUL.
-//! An agent's file is written before the agent starts. Its process id and start time follow the NUL once they are known.
+//! Each file has one line for the work: `agent TIMEOUT_MS GROUP` or `job TIMEOUT_MS UNIT`. The second line has the resource, up to a
+//! NUL. A file is written before its work begins. An agent's process id and start time follow the NUL once they are known.
 
 use crate::events::{Event, Events};
 use core_agents::ProcessExit;
@@ -29,7 +29,7 @@ fn encode(work: &Work) -> String {
         Worker::Agent { timeout, kills_group } => {
             format!("agent {} {kills_group}", timeout.unwrap_or_default().as_millis())
         }
-        Worker::Job(path) => format!("job {path}"),
+        Worker::Job { unit, timeout } => format!("job {} {unit}", timeout.as_millis()),
     };
     format!("{worker}\n{}\0", work.resource)
 }
@@ -38,13 +38,17 @@ fn encode(work: &Work) -> String {
 fn decode(text: &str) -> Option<(Work, Option<ProcessIdentity>)> {
     let (worker, rest) = text.split_once('\n')?;
     let (resource, process) = rest.rsplit_once('\0')?;
-    let worker = match worker.split(' ').collect::<Vec<_>>()[..] {
+    let worker = match worker.splitn(3, ' ').collect::<Vec<_>>()[..] {
         ["agent", millis, kills_group] => {
             let timeout =
                 Some(Duration::from_millis(millis.parse::<u32>().ok()?.into())).filter(|time| !time.is_zero());
             Worker::Agent { timeout, kills_group: kills_group.parse().ok()? }
         }
-        ["job", path] => Worker::Job(path.to_owned()),
+        ["job", millis, unit] => {
+            Worker::Job { unit: unit.to_owned(), timeout: Duration::from_millis(millis.parse::<u32>().ok()?.into()) }
+        }
+        // earlier versions wrote only the job's path
+        ["job", _] => Worker::Job { unit: String::new(), timeout: Duration::ZERO },
         _ => return None,
     };
     let identity =
@@ -70,7 +74,7 @@ impl Records {
     pub(crate) fn inherit(&self, executor: &mut Executor, now: Now) {
         for path in fs::read_dir(EXECUTOR_RECORDS).into_iter().flatten().flatten().map(|entry| entry.path()) {
             let record = fs::read_to_string(&path).ok().and_then(|text| decode(&text));
-            match record.and_then(|(work, process)| self.inherit_one(work, process, executor, now)) {
+            match record.and_then(|(work, process)| self.inherit_one(work, process, &path, executor, now)) {
                 Some(id) => drop(self.files.borrow_mut().insert(id, path)),
                 None => drop(fs::remove_file(path)), // if it stays, the next executor tries again
             }
@@ -82,10 +86,15 @@ impl Records {
         &self,
         mut work: Work,
         process: Option<ProcessIdentity>,
+        path: &Path,
         executor: &mut Executor,
         now: Now,
     ) -> Option<OperationId> {
-        let Worker::Agent { timeout, .. } = &mut work.worker else { return Some(executor.inherit(work, now)) };
+        let Worker::Agent { timeout, .. } = &mut work.worker else {
+            let written = fs::metadata(path).and_then(|file| file.modified());
+            work.worker.deduct(written.ok().and_then(|time| time.elapsed().ok()).unwrap_or_default());
+            return Some(executor.inherit(work, now));
+        };
         let orphan = match process {
             Some(identity) => Some(Rc::new(Orphan::find(identity)?)),
             None => None,
@@ -120,7 +129,7 @@ impl Records {
     /// Writes a record, unless there is one for this job. Returns the file for [`add_process`]. A failure is only logged.
     pub(crate) fn write(&self, id: OperationId, work: &Work) -> Option<File> {
         let mut files = self.files.borrow_mut();
-        if matches!(work.worker, Worker::Job(_)) && files.contains_key(&id) {
+        if matches!(work.worker, Worker::Job { .. }) && files.contains_key(&id) {
             return None;
         }
         let path =
@@ -167,9 +176,16 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_record_of_a_job_from_an_earlier_version_is_read() {
+        let (work, _) = decode("job /job/7\nweb\0").expect("a record");
+        assert!(matches!(work.worker, Worker::Job { timeout: Duration::ZERO, .. }));
+    }
+
+    #[test]
     fn records_are_read_back_unless_they_are_cut() {
         let agent = |timeout| Worker::Agent { timeout, kills_group: true };
-        for worker in [agent(None), agent(Some(Duration::from_secs(90))), Worker::Job("/job/7".to_owned())] {
+        let job = Worker::Job { unit: "web".to_owned(), timeout: Duration::from_secs(90) };
+        for worker in [agent(None), agent(Some(Duration::from_secs(90))), job] {
             let work = Work { resource: "odd name\n1".to_owned(), worker };
             let text = encode(&work);
             assert_eq!(decode(&text), Some((work.clone(), None)));

@@ -6,7 +6,7 @@ use crate::{
     part::Part,
 };
 use core_agents::{UnitAnswer, UnitCall};
-use core_executor::OperationId;
+use core_executor::{OperationId, Work};
 use scenario::{Action, Host, Resource};
 use std::time::Duration;
 
@@ -16,8 +16,8 @@ pub(crate) fn job_path(number: u64) -> String {
 }
 
 impl Cluster {
-    /// Carries out an executor's call, and queues the answer.
-    pub(crate) fn call_systemd(&mut self, node: usize, operation: OperationId, call: &UnitCall) {
+    /// Carries out an executor's call, and queues the answer. The next executor finds the `record` of a new job.
+    pub(crate) fn call_systemd(&mut self, node: usize, operation: OperationId, call: &UnitCall, record: Option<Work>) {
         let job = self.find_job(node);
         let answer = match call {
             UnitCall::Load(_) => UnitAnswer::Path("/unit".to_owned()),
@@ -40,9 +40,9 @@ impl Cluster {
             }
             UnitCall::Start(_) => {
                 self.note_truth(|truth, _| _ = truth.unconfirmed_units.insert(node));
-                self.queue_job(node, Action::Start)
+                self.queue_job(node, Action::Start, record)
             }
-            UnitCall::Stop(_) => self.queue_job(node, Action::Stop),
+            UnitCall::Stop(_) => self.queue_job(node, Action::Stop, record),
             UnitCall::Restart(_) | UnitCall::Reload | UnitCall::List => UnitAnswer::Unexpected,
         };
         let delay = self.random_delay((1, 5));
@@ -58,7 +58,7 @@ impl Cluster {
     }
 
     /// Returns the open job if it has this action. Otherwise, a new one replaces it.
-    fn queue_job(&mut self, node: usize, action: Action) -> UnitAnswer {
+    fn queue_job(&mut self, node: usize, action: Action, record: Option<Work>) -> UnitAnswer {
         match self.find_job(node) {
             Some((number, open)) if open == action => return UnitAnswer::Path(job_path(number)),
             Some((number, _)) => drop(self.processes.remove(&(node, number))),
@@ -72,7 +72,7 @@ impl Cluster {
         let (misbehaviour, duration) = self.begin_action(node, resource, action);
         let work =
             ResourceAction { resource, action: Some(action), interval: Duration::ZERO, misbehaviour, target: None };
-        self.start_process(node, Part::Executor, AgentAction::Job(work), None, duration);
+        self.start_process(node, Part::Executor, AgentAction::Job(work), record, duration);
         UnitAnswer::Path(job_path(self.last_process))
     }
 }

@@ -173,7 +173,7 @@ impl Causes {
     }
 
     /// Returns whether a host's executor was killed, or a daemon there was frozen that its results need.
-    pub(crate) fn has_lost_daemon(&self, host: Host) -> bool {
+    fn has_lost_daemon(&self, host: Host) -> bool {
         self.losing_results.contains(&host)
     }
 
@@ -193,7 +193,7 @@ impl Causes {
     }
 
     /// Records that a resource has failed.
-    pub(crate) fn record_failure(&mut self, resource: Resource) {
+    fn record_failure(&mut self, resource: Resource) {
         self.resources.insert(resource);
         self.failed.insert(resource);
     }

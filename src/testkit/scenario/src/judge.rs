@@ -242,10 +242,6 @@ impl Judge {
         let place = (resource, host);
         self.activity.set_running(place, None);
         self.check_role(host, resource, role)?;
-        // an executor that dies before it has recorded a job leaves the next one a probe that waits for the unit, and may time out
-        if resource == Resource::Unit && self.causes.has_lost_daemon(host) {
-            self.causes.record_failure(resource);
-        }
         // with these options, each plan and each expiry can be a cause
         let is_restless = [("resource-stickiness", "0"), ("failure-timeout", "20s")]
             .iter()

@@ -117,6 +117,9 @@ pub struct UnitAction {
 }
 
 impl UnitAction {
+    /// Stands for a job whose path is unknown. It matches whichever job of the unit is open.
+    pub const ANY_JOB: &str = "*";
+
     /// Creates an action. Also returns its first call.
     #[must_use]
     pub fn begin(unit: &str, action: &str, is_awaited: bool) -> (UnitAction, UnitCall) {
@@ -180,7 +183,8 @@ impl UnitAction {
                 let reason = "systemd DBus method had unexpected reply";
                 UnitStep::Done(Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::Error, reason))
             }
-            (Stage::OpenJob, UnitAnswer::Path(job)) if Some(&job) == self.job.as_ref() => {
+            (Stage::OpenJob, UnitAnswer::Path(job)) if self.waits_for(&job) => {
+                self.job = Some(job);
                 UnitStep::Done(Outcome::new(ocf::UNKNOWN, ExecStatus::Pending))
             }
             (Stage::OpenJob, _) => {
@@ -201,6 +205,11 @@ impl UnitAction {
                 UnitStep::Done(Outcome::with_reason(ocf::OK, ExecStatus::Done, reason))
             }
         }
+    }
+
+    /// Returns whether the reply to [`UnitCall::Job`] is the job that this action waits for.
+    fn waits_for(&self, open: &str) -> bool {
+        self.job().is_some_and(|job| job == open || (job == UnitAction::ANY_JOB && open != "/"))
     }
 
     /// Returns the call for the unit's `ActiveState`, and expects its reply next.

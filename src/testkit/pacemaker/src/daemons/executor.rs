@@ -4,11 +4,10 @@ use crate::{
     Cluster,
     events::{AgentAction, Input, Segment},
     part::Part,
-    systemd::job_path,
 };
 use core_executor::{
-    Action, ClientIdentity, Executor as Machine, Now, OperationId, RelayAction, Work, Worker, decode_result,
-    decode_sync_reply, no_connection,
+    Action, ClientIdentity, Executor as Machine, Now, OperationId, RelayAction, decode_result, decode_sync_reply,
+    no_connection,
 };
 use core_ipc::ClientId;
 use core_messages::{executor, fencer::Call};
@@ -39,20 +38,13 @@ impl Cluster {
         let (own, now) = (&self.nodes[node], self.now(node));
         let mut machine =
             if own.is_remote() { Machine::for_remote_node(own.release, None) } else { Machine::new(own.release) };
-        for (&(_, number), process) in self.processes.iter_mut().filter(|((owner, _), _)| *owner == node) {
-            match (&mut process.work, process.record.clone()) {
-                (AgentAction::Resource(operation, _), Some(mut record)) => {
-                    if let Worker::Agent { timeout: Some(timeout), .. } = &mut record.worker {
-                        *timeout = timeout.saturating_sub(self.queue.now - process.since);
-                    }
-                    *operation = machine.inherit(record, now);
-                    process.life = own.life(Part::Executor);
-                }
-                (AgentAction::Job(work), _) => {
-                    let (resource, worker) = (work.resource.id().to_owned(), Worker::Job(job_path(number)));
-                    machine.inherit(Work { resource, worker }, now);
-                }
-                _ => {}
+        for (_, process) in self.processes.iter_mut().filter(|((owner, _), _)| *owner == node) {
+            let Some(mut record) = process.record.clone() else { continue };
+            record.worker.deduct(self.queue.now - process.since);
+            let inherited = machine.inherit(record, now);
+            if let AgentAction::Resource(operation, _) = &mut process.work {
+                *operation = inherited;
+                process.life = own.life(Part::Executor);
             }
         }
         let executor = Executor {
@@ -182,7 +174,8 @@ impl Cluster {
                         continue;
                     }
                     Action::CallSystemd(operation, request) => {
-                        self.call_systemd(node, operation, &request.call);
+                        let record = self.nodes[node].executor.as_ref().and_then(|own| own.machine.work(operation));
+                        self.call_systemd(node, operation, &request.call, record);
                         continue;
                     }
                     Action::Log(line) => {

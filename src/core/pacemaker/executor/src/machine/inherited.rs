@@ -4,7 +4,7 @@
 //! cluster would start it on another node, too. So the daemon keeps a record of each [`Work`], and its successor passes the
 //! records to [`Executor::inherit`].
 //!
-//! Operations also outlive the controller that has requested them. Its successor asks for them, and for inherited agents.
+//! Operations also outlive the controller that has requested them. Its successor asks for them, and for inherited work.
 
 use super::operation::unsigned_millis;
 use super::{Action, Executor, Now, OperationId, notify::millis};
@@ -33,11 +33,25 @@ pub enum Worker {
         /// Whether its whole process group is killed after that time.
         kills_group: bool,
     },
-    /// The job of systemd with this path.
-    Job(String),
+    /// A job of systemd. It is recorded before systemd gets the call, so its path is unknown.
+    Job {
+        /// Name of the unit.
+        unit: String,
+        /// The time that its operation has left.
+        timeout: Duration,
+    },
 }
 
-/// Returns what is known about an inherited agent of a resource, which is neither its action nor its call.
+impl Worker {
+    /// Deducts the time that has passed since the work began from its timeout.
+    pub fn deduct(&mut self, age: Duration) {
+        if let Worker::Agent { timeout: Some(timeout), .. } | Worker::Job { timeout, .. } = self {
+            *timeout = timeout.saturating_sub(age);
+        }
+    }
+}
+
+/// Returns what is known about inherited work on a resource, which is neither its action nor its call.
 fn describe_agent(resource: &str) -> ResultNotice<'_> {
     let (code, status) = (ocf::UNKNOWN, ExecStatus::Pending as i32);
     ResultNotice { resource: Some(resource), action: Some("unknown"), code, status, ..ResultNotice::default() }
@@ -45,15 +59,17 @@ fn describe_agent(resource: &str) -> ResultNotice<'_> {
 
 impl Executor {
     /// Returns the work of an operation that the daemon must have a record of; `None` if there is none, or no longer.
-    /// Monitors change nothing. The daemon asks before it starts an agent, and after each reply of systemd.
+    /// Monitors change nothing. The daemon asks before it starts an agent, and before each call to systemd.
     #[must_use]
     pub fn work(&self, id: OperationId) -> Option<Work> {
         let Some(operation) = self.operations.get(&id) else { return self.inherited.get(&id).cloned() };
-        let worker = match &operation.job {
-            Some(job) => Worker::Job(job.clone()),
-            None if operation.invocation.is_none() || operation.is_recurring() || operation.is_monitor() => {
-                return None;
-            }
+        let is_change = !operation.is_recurring() && !operation.is_probe();
+        let worker = match operation.unit.clone().filter(|_| operation.unit_action.is_some()) {
+            Some(unit) if is_change => Worker::Job { unit, timeout: unsigned_millis(operation.timeout) },
+            // a probe has taken over an inherited job
+            Some(unit) if operation.job.is_some() => Worker::Job { unit, timeout: Duration::ZERO },
+            Some(_) => return None,
+            None if operation.invocation.is_none() || !is_change => return None,
             None => Worker::Agent {
                 timeout: (operation.timeout != 0).then(|| unsigned_millis(operation.timeout)),
                 kills_group: operation.kills_group(),
@@ -63,15 +79,17 @@ impl Executor {
     }
 
     /// Takes over work of an earlier executor. No operation runs on an agent's resource until the daemon reports its end to
-    /// [`Executor::ended`]; after its timeout, it is killed by [`Action::Kill`]. A probe waits for a job.
+    /// [`Executor::ended`]; after its timeout, it is killed by [`Action::Kill`]. A job holds up operations until its end or its
+    /// timeout, and after that only a probe.
     pub fn inherit(&mut self, work: Work, now: Now) -> OperationId {
         let id = self.new_id();
-        if let Worker::Agent { timeout, .. } = work.worker {
-            self.run_queues.add_running(&work.resource, id);
-            self.timers.extend(timeout.map(|timeout| (now.monotonic + timeout, id)));
-            let text = format!("Operations on {} wait for an agent that an earlier executor started", work.resource);
-            self.log(Level::Notice, "main", text);
+        match &work.worker {
+            Worker::Agent { timeout, .. } => self.timers.extend(timeout.map(|timeout| (now.monotonic + timeout, id))),
+            Worker::Job { unit, timeout } => self.watch_job(id, unit, *timeout, now),
         }
+        self.run_queues.add_running(&work.resource, id);
+        let text = format!("Operations on {} wait for an agent that an earlier executor started", work.resource);
+        self.log(Level::Notice, "main", text);
         self.inherited.insert(id, work);
         id
     }
@@ -87,7 +105,13 @@ impl Executor {
 
     /// Starts the operations that waited for an inherited agent. Returns false if `id` is not one.
     pub(super) fn end_inherited(&mut self, id: OperationId, now: Now) -> bool {
-        let Some(Work { resource, .. }) = self.inherited.remove(&id) else { return false };
+        self.release_inherited(id, now);
+        self.inherited.remove(&id).is_some()
+    }
+
+    /// Reports the end of inherited work, and starts the operations that waited for it. Does nothing for other ids.
+    pub(super) fn release_inherited(&mut self, id: OperationId, now: Now) {
+        let Some(Work { resource, .. }) = self.inherited.get(&id).cloned() else { return };
         self.timers.retain(|(_, timed)| *timed != id);
         self.log(
             Level::Info,
@@ -98,21 +122,24 @@ impl Executor {
         let ended = ResultNotice { status: ExecStatus::Cancelled as i32, ..describe_agent(&resource) };
         self.notify(followers, messages::result(&ended, &BTreeMap::new()));
         self.release_run_queue(id, now);
-        true
     }
 
-    /// Notifies a client of each inherited agent, and of each operation apart from monitors that has not ended.
+    /// Notifies a client of each inherited agent and job, and of each operation apart from monitors that has not ended.
     pub(super) fn announce_running(&mut self, to: ClientId, now: Now) {
         self.clients.get_mut(&to).into_iter().for_each(|client| client.follows_running = true);
         let mut notices = Vec::new();
         for (id, Work { resource, worker }) in &self.inherited {
-            if matches!(worker, Worker::Agent { .. }) {
-                let end = self.timers.iter().find(|(_, timed)| timed == id).map_or(now.monotonic, |(end, _)| *end);
-                let fields =
-                    ResultNotice { timeout: millis(end.saturating_sub(now.monotonic)), ..describe_agent(resource) };
-                let agent = Registration { id: Some(resource), ..Registration::default() };
-                notices.push(messages::under_way(&fields, &BTreeMap::new(), &agent));
-            }
+            let end = match (worker, self.jobs.get(id)) {
+                (Worker::Agent { .. }, _) => {
+                    self.timers.iter().find(|(_, timed)| timed == id).map_or(now.monotonic, |(end, _)| *end)
+                }
+                (Worker::Job { .. }, Some(watch)) => watch.deadline,
+                (Worker::Job { .. }, None) => continue,
+            };
+            let fields =
+                ResultNotice { timeout: millis(end.saturating_sub(now.monotonic)), ..describe_agent(resource) };
+            let agent = Registration { id: Some(resource), ..Registration::default() };
+            notices.push(messages::under_way(&fields, &BTreeMap::new(), &agent));
         }
         for operation in self.operations.values().filter(|operation| operation.requested_action() != "monitor") {
             let Some(resource) = self.resources.get(&operation.resource).filter(|_| !operation.is_recurring()) else {
@@ -139,13 +166,12 @@ impl Executor {
         notices.into_iter().for_each(|notice| self.notify(vec![to], notice));
     }
 
-    /// Removes and returns the inherited job of a resource.
-    pub(super) fn take_inherited_job(&mut self, resource: &str) -> Option<String> {
-        let is_meant = |work: &Work| work.resource == resource && matches!(work.worker, Worker::Job(_));
-        let (&id, _) = self.inherited.iter().find(|(_, work)| is_meant(work))?;
-        match self.inherited.remove(&id)?.worker {
-            Worker::Job(job) => Some(job),
-            Worker::Agent { .. } => None,
-        }
+    /// Removes the inherited job of a resource. Returns whether there was one.
+    pub(super) fn take_inherited_job(&mut self, resource: &str) -> bool {
+        let count = self.inherited.len();
+        self.inherited.retain(|id, work| {
+            work.resource != resource || !matches!(work.worker, Worker::Job { .. }) || self.jobs.contains_key(id)
+        });
+        self.inherited.len() < count
     }
 }

@@ -3,6 +3,7 @@
 mod alert;
 pub(crate) mod fence;
 mod inherited;
+mod jobs;
 mod notify;
 mod operation;
 mod requests;
@@ -192,6 +193,8 @@ pub struct Executor {
     alerts: BTreeMap<OperationId, Alert>,
     /// Work of earlier executors.
     inherited: BTreeMap<OperationId, Work>,
+    /// The inherited jobs that operations wait for.
+    jobs: BTreeMap<OperationId, jobs::JobWatch>,
     /// Timers, at most one per operation: for a start delay, a timeout, or the interval until the next run.
     timers: BTreeSet<(Duration, OperationId)>,
     /// Resources whose next operation may be ready to start.

@@ -347,6 +347,7 @@ impl Executor {
             let Some(operation) = self.operations.get_mut(&id) else {
                 self.time_out_alert(id);
                 self.time_out_inherited(id);
+                self.check_job(id, now);
                 continue;
             };
             operation.timer = None;

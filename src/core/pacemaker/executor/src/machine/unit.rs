@@ -16,8 +16,8 @@ use std::time::Duration;
 
 /// Extra time after an operation's timeout before it fails.
 const GRACE: Duration = Duration::from_secs(5);
-/// Time between attempts while systemd is off the bus.
-const RETRY_DELAY: Duration = Duration::from_secs(1);
+/// Time between attempts while systemd is off the bus, and between checks of an inherited job.
+pub(super) const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// A call to systemd. Its reply is expected until [`super::Action::Forget`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,10 +72,10 @@ impl Executor {
     /// Sends the first call to systemd for an operation on a unit. Sets the deadline to the timeout plus [`GRACE`].
     pub(super) fn begin_unit(&mut self, id: OperationId, now: Now) {
         let Some(name) = self.operations.get(&id).map(|operation| operation.resource.clone()) else { return };
-        let inherited = self.take_inherited_job(&name);
+        let has_inherited = self.take_inherited_job(&name);
         let Some(operation) = self.operations.get_mut(&id) else { return };
-        if operation.is_probe() && inherited.is_some() {
-            operation.job = inherited;
+        if operation.is_probe() && has_inherited {
+            operation.job = Some(UnitAction::ANY_JOB.to_owned());
         }
         let Some(unit) = operation.unit.clone() else { return };
         let action = operation.class.action(&operation.action).to_owned();
@@ -144,7 +144,8 @@ impl Executor {
     pub fn handle_systemd_reply(&mut self, id: OperationId, answer: Result<UnitAnswer, &'static str>, now: Now) {
         let Some(operation) = self.operations.get_mut(&id).filter(|operation| operation.state == State::CallingSystemd)
         else {
-            return;
+            self.handle_job_reply(id, answer, now);
+            return self.start_ready_operations(now);
         };
         let (Some(unit_action), Some(unit)) = (&mut operation.unit_action, &operation.unit) else { return };
         let refusal = match &answer {

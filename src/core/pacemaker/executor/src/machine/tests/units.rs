@@ -116,23 +116,47 @@ fn another_client_s_probe_does_not_overtake_a_start() {
     assert!(sim.notices(ONE).ends_with(&["start 3 0 0".to_owned(), "monitor 5 0 0".to_owned()]));
 }
 
+/// Returns an executor whose predecessor has died just as it gave systemd a start with a timeout of 60 s. A probe with a shorter
+/// timeout has been requested since.
+fn after_death_during_start() -> Simulation {
+    let mut old = simulation("systemd");
+    old.exec("u", "start", 0, "lrmd_timeout=\"60000\"");
+    answer_load(&mut old);
+    let work = old.executor.work(old.unit_questions[0].0).expect("a record before the reply");
+
+    let mut sim = simulation("systemd");
+    sim.executor.inherit(work, sim.now());
+    sim.exec("u", "monitor", 0, TIME);
+    sim
+}
+
 #[test]
 fn a_probe_waits_for_the_job_of_an_earlier_executor() {
-    let mut old = simulation("systemd");
-    old.exec("u", "start", 0, TIME);
-    let id = old.unit_questions[0].0;
-    answer_begin(&mut old, start());
-    let work = Work { resource: "u".to_owned(), worker: Worker::Job("/job".to_owned()) };
-    assert_eq!(old.executor.work(id), Some(work.clone()));
     for (state, expected) in [("active", "monitor 3 0 0"), ("failed", "monitor 3 7 0")] {
-        let mut sim = simulation("systemd");
-        sim.executor.inherit(work.clone(), sim.now());
-        sim.exec("u", "monitor", 0, TIME);
-        answer_state_during_job(&mut sim);
+        let mut sim = after_death_during_start();
+        for _ in 0..50 {
+            sim.advance(1000);
+            answer_state_during_job(&mut sim);
+        }
         sim.advance(1000);
         answer_state_after_job(&mut sim, state);
+        answer_state_after_job(&mut sim, state);
         assert_eq!(sim.notices(ONE), ["reply 3", expected]);
+        assert!(sim.executor.next_timer().is_none());
+        assert!(sim.executor.inherited.is_empty());
     }
+}
+
+#[test]
+fn a_probe_fails_if_an_inherited_job_outlasts_its_timeout() {
+    let mut sim = after_death_during_start();
+    for _ in 0..80 {
+        sim.advance(1000);
+        if !sim.unit_questions.is_empty() {
+            answer_state_during_job(&mut sim);
+        }
+    }
+    assert_eq!(sim.notices(ONE), ["reply 3", "monitor 3 1 2"]);
 }
 
 #[test]
