@@ -3,17 +3,24 @@
 use core_agents::{Agent as Name, Backend, Class};
 use core_controller::Agent;
 use core_types::paths;
-use std::{collections::BTreeMap, ffi::OsStr, path::Path, time::Duration};
+use std::{collections::BTreeMap, ffi::OsStr, path::Path, sync::Mutex, time::Duration};
 use sys_process::{Exit, Input, Program, Spawner, Stream};
 
 /// Timeout of an agent's `meta-data` action.
 const TIMEOUT: Duration = Duration::from_secs(30);
 const ACTION: &str = "meta-data";
 
+/// Lets one thread at a time read a Linux-HA plugin, because their library is not thread-safe.
+static PLUGINS: Mutex<()> = Mutex::new(());
+
 /// Returns an agent's meta-data; `None` if it has none. Blocks until the agent has ended.
 pub(crate) fn metadata(spawner: &Spawner, agent: &Agent) -> Option<String> {
     match Class::of(&agent.class) {
         Class::Nagios => String::from_utf8(sys_agents::nagios_metadata(OsStr::new(&agent.kind)).ok()?).ok(),
+        Class::Stonith if !sys_agents::fence_agent_exists(&agent.kind) => {
+            let _turn = PLUGINS.lock();
+            sys_agents::plugins::metadata(&agent.kind, None, sys_pacemaker_daemon::release())
+        }
         Class::Stonith => {
             let path = Path::new(paths::FENCE_AGENTS).join(&agent.kind);
             capture_output(spawner, &path, &[], &[], Input::Text(b"action=metadata\n"))
