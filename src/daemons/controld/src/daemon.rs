@@ -93,6 +93,7 @@ fn settings(logger: &Logger) -> Option<Settings> {
         sbd_timeout: std::env::var("SBD_WATCHDOG_TIMEOUT").ok(),
         start_state: option("node_start_state"),
         is_restarted: sys_pacemaker_daemon::is_respawned(),
+        is_stopping: std::env::var_os(sys_pacemaker_daemon::STOPPING_VARIABLE).is_some(),
         has_run_since_boot: std::fs::File::create_new(Path::new(paths::RUNTIME).join(BOOT_MARKER)).is_err(),
         uptime: sys_os::uptime()?,
         cores: std::thread::available_parallelism().map_or(1, |cores| u32::try_from(cores.get()).unwrap_or(1)),

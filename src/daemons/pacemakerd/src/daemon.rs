@@ -113,6 +113,9 @@ impl Daemon {
                 if self.launcher.borrow().is_restarting() {
                     variables.push(("PCMK_respawned".to_owned(), "true".to_owned()));
                 }
+                if self.launcher.borrow().is_stopping() {
+                    variables.push((sys_pacemaker_daemon::STOPPING_VARIABLE.to_owned(), "true".to_owned()));
+                }
                 let started = children::start(child, &variables);
                 if let Err(error) = &started {
                     let text = format!("Could not execute {}: {error}", child.definition().name);

@@ -45,6 +45,15 @@ impl Found {
             _ => Vec::new(),
         }
     }
+
+    /// Returns the id of the node, the resource and the new `lrm_rsc_op` if nothing but the digests of that entry have changed.
+    pub(crate) fn patched_digests<'a>(&'a self, notification: &'a Document) -> Option<(&'a str, &'a str, Element)> {
+        let Finding::Result(entry, node) = &self.finding else { return None };
+        let resource = id_in(notification.attribute(self.change, "path")?, "lrm_resource")?;
+        let list = notification.child(self.change, Some("change-list"))?;
+        let is_digest = |changed| notification.attribute(changed, "name").is_some_and(|name| name.ends_with("-digest"));
+        notification.elements(list).all(is_digest).then_some((node, resource, *entry))
+    }
 }
 
 /// Returns the value of an element's id in a path, such as `node_state[@id='1']`.

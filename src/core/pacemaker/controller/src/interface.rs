@@ -30,6 +30,8 @@ pub struct Settings {
     pub start_state: Option<String>,
     /// Whether pacemakerd started this controller because the last one died. Resources may run then.
     pub is_restarted: bool,
+    /// Whether pacemakerd was shutting down when it started this controller. Its signal to stop is still to come.
+    pub is_stopping: bool,
     /// Whether another controller has run since the machine booted. Its resources may have outlived it.
     pub has_run_since_boot: bool,
     /// Time since the machine booted, at the controller's start.

@@ -158,7 +158,7 @@ pub(crate) struct Finished {
     pub(crate) execution: i32,
     /// Time in the executor's queue in milliseconds.
     pub(crate) queue: i32,
-    /// The entry in the CIB, if another controller has got the result.
+    /// The entry in the CIB, if another controller has got the result or a client has patched its digests.
     pub(crate) adopted: Option<Rc<Document>>,
     /// Whether it has reloaded a promoted resource. The history then shows a promotion. After the usual start, the scheduler
     /// could promote a second instance.

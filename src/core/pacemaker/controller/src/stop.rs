@@ -38,6 +38,8 @@ const ANNOUNCES_STOP: &str = "announces_stop";
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Stop {
     is_requested: bool,
+    /// Whether the stop has begun before pacemakerd's signal, which is then no second request.
+    is_signal_due: bool,
     /// When the DC was asked last.
     asked: Option<Duration>,
     /// When this controller started.
@@ -47,11 +49,22 @@ pub(crate) struct Stop {
 }
 
 impl Stop {
-    /// Records the start. After a crash, removes the `shutdown` attribute, which the attribute daemon may have kept.
+    /// Records the start. After a crash, continues the node's shutdown, or else removes the `shutdown` attribute, which the
+    /// attribute daemon may have kept.
     pub(crate) fn handle_start(&mut self, context: &mut Context) {
         self.started = context.now.monotonic;
-        if context.settings.is_restarted {
+        self.is_signal_due = context.settings.is_stopping && !self.is_requested;
+        if self.is_signal_due {
+            self.begin_stop(context);
+        } else if context.settings.is_restarted && !self.is_requested {
             withdraw_stop_request(&context.own.name, context);
+        }
+    }
+
+    /// Handles a signal to stop.
+    pub(crate) fn handle_signal(&mut self, context: &mut Context) {
+        if !std::mem::take(&mut self.is_signal_due) {
+            self.begin_stop(context);
         }
     }
 

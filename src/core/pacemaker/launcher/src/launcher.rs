@@ -184,6 +184,12 @@ impl Launcher {
         self.has_adopted || matches!(self.state, State::Running | State::Stopping)
     }
 
+    /// Returns whether Pacemaker is shutting down. A controller that is started now must know that before it joins.
+    #[must_use]
+    pub fn is_stopping(&self) -> bool {
+        self.stop.is_some()
+    }
+
     /// Records the process of a daemon that was started. `None` means that its program cannot be run; pacemaker then
     /// shuts down for good.
     pub fn handle_start(&mut self, daemon: Daemon, pid: Option<u32>, now: Now) {

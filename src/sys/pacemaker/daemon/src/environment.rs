@@ -34,6 +34,9 @@ pub struct Environment {
     pub unknown: Vec<String>,
 }
 
+/// The variable that pacemakerd sets for a daemon that it starts during its shutdown.
+pub const STOPPING_VARIABLE: &str = "SYSTOLE_STOPPING";
+
 /// Returns whether pacemakerd has started this daemon after the end of another one.
 #[must_use]
 pub fn is_respawned() -> bool {

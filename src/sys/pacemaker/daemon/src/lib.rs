@@ -33,7 +33,7 @@ pub use clock::{Clock, time_of_day};
 pub use cluster::{Cluster, ClusterEvent, cluster_name, configured_nodes, node_name};
 pub use connection::{CALL_TIMEOUT, CallError, Connection};
 pub use core_messages::{DAEMON_GROUP as GROUP, DAEMON_USER as USER, exit};
-pub use environment::{Environment, is_respawned, log_variables};
+pub use environment::{Environment, STOPPING_VARIABLE, is_respawned, log_variables};
 pub use fencer::FencerClient;
 pub use ipc::{Service, bind, serve};
 pub use logger::Logger;

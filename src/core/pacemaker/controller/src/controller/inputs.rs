@@ -51,7 +51,7 @@ impl Controller {
 
     /// Stops the controller as soon as the DC allows it. A second request does not wait for that.
     pub fn handle_stop(&mut self, now: Now) {
-        self.handle_step(now, |parts, context| parts.stop.begin_stop(context));
+        self.handle_step(now, |parts, context| parts.stop.handle_signal(context));
     }
 
     /// Handles a change of the controllers' group. Names may still be empty.
@@ -200,6 +200,10 @@ impl Controller {
             let found = findings(notification);
             if !is_replacement(notification) {
                 controller.evidence.record_change(&Histories::of_change(notification, &found, &controller.peers));
+                for (id, resource, entry) in found.iter().filter_map(|found| found.patched_digests(notification)) {
+                    let node = controller.peers.name_of(id).unwrap_or(id);
+                    controller.parts.executor.adopt_digests(node, resource, notification, entry);
+                }
             }
 
             controller.step(|parts, context| parts.remotes.follow_maintenance(notification, context));

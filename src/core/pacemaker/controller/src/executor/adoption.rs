@@ -1,4 +1,4 @@
-//! Takes over the operations on a remote node whose connection was another controller's.
+//! Takes over the operations on a remote node whose connection was another controller's, and entries that a client has patched.
 
 use super::{
     cancel::delete_history_entry,
@@ -85,6 +85,23 @@ impl Executor {
         }
         true
     }
+
+    /// Keeps a history entry whose digests a client has changed, as `pcs stonith update-scsi-devices` does to avoid a restart. The
+    /// next join would otherwise write the old ones back.
+    pub(crate) fn adopt_digests(&mut self, node: &str, resource: &str, document: &Document, entry: Element) {
+        let call = document.integer(entry, "call-id").filter(|_| !document.id(entry).is_some_and(is_last_failure));
+        let history = self.histories.get_mut(node).and_then(|histories| histories.get_mut(resource));
+        if let Some(finished) = history.zip(call).and_then(|(history, call)| history.find_call(call)) {
+            finished.adopted = Some(copy_entry(document, entry));
+        }
+    }
+}
+
+/// Returns a copy of an `lrm_rsc_op` entry, as a join writes it.
+fn copy_entry(document: &Document, entry: Element) -> Rc<Document> {
+    let mut copy = document.extract(entry);
+    copy.set_attribute(copy.root(), ORIGIN, REPEATED);
+    Rc::new(copy)
 }
 
 /// Reads an `lrm_rsc_op` entry. Returns `None` if it is incomplete.
@@ -100,7 +117,5 @@ fn read_result(status: &Document, entry: Element, node: &str, agent: &Agent) -> 
     let result = (number("rc-code")?, ExecStatus::of(number("op-status")?));
     let time = attribute("last-rc-change").and_then(|time| time.parse::<u32>().ok()).unwrap_or(0);
     let finished = Finished::without_agent(operation, number("call-id")?, result, "", time.into());
-    let mut copy = status.extract(entry);
-    copy.set_attribute(copy.root(), ORIGIN, REPEATED);
-    Some(Finished { adopted: Some(Rc::new(copy)), ..finished })
+    Some(Finished { adopted: Some(copy_entry(status, entry)), ..finished })
 }

@@ -91,6 +91,11 @@ impl History {
         }
     }
 
+    /// Returns the last or the recurring result with this call id.
+    pub(super) fn find_call(&mut self, call: i32) -> Option<&mut Finished> {
+        self.last.iter_mut().chain(&mut self.recurring).find(|finished| finished.call == call)
+    }
+
     /// Returns the operation that has failed last, unless another one has succeeded since.
     pub(super) fn open_failure(&self) -> Option<&Operation> {
         let mut successes = self.last.iter().chain(&self.recurring).filter(|other| !other.has_failed());

@@ -19,7 +19,7 @@ use crate::{
 };
 use core_agents::{ExecStatus, Outcome};
 use core_messages::{
-    attributes::UNFENCED_ATTRIBUTE,
+    attributes::{ALL_DIGESTS_ATTRIBUTE, SECURE_DIGESTS_ATTRIBUTE, UNFENCED_ATTRIBUTE},
     fencer::{Call, Event, FenceResult, Notification, Options, Request, code},
 };
 use core_transition::graph::Action as GraphAction;
@@ -278,8 +278,8 @@ fn record_unfenced(order: &FencingOrder, context: &mut Context) {
     let now = context.now.epoch.to_string();
     let values = [
         (UNFENCED_ATTRIBUTE, Some(now.as_str())),
-        ("#digests-all", order.all_digests.as_deref()),
-        ("#digests-secure", order.secure_digests.as_deref()),
+        (ALL_DIGESTS_ATTRIBUTE, order.all_digests.as_deref()),
+        (SECURE_DIGESTS_ATTRIBUTE, order.secure_digests.as_deref()),
     ];
     context.set_node_attributes(&order.target, &values);
 }

@@ -417,3 +417,19 @@ fn a_node_gets_half_of_its_jobs_until_it_has_measured_its_load() {
         assert_eq!(cluster.executors.runs.len(), running, "{load:?}");
     }
 }
+
+#[test]
+fn a_join_keeps_a_digest_that_a_client_has_patched() {
+    let mut cluster = with_db();
+    cluster.add_to_state(
+        2,
+        "<lrm id='2'><lrm_resources><lrm_resource id='db'>\
+         <lrm_rsc_op id='db_last_0' op-digest='patched'/></lrm_resource></lrm_resources></lrm>",
+    );
+    cluster.power_off(1);
+    cluster.pass_seconds(5);
+
+    let entry = "//lrm_rsc_op[@id='db_last_0']";
+    assert_eq!(cluster.read(entry, "crm-debug-origin").as_deref(), Some(core_transition::history::REPEATED));
+    assert_eq!(cluster.read(entry, "op-digest").as_deref(), Some("patched"));
+}

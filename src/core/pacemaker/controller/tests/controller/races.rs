@@ -270,6 +270,24 @@ fn a_controller_that_dies_while_it_stops_has_time_to_return_and_its_successor_to
 }
 
 #[test]
+fn a_controller_that_is_started_during_a_shutdown_asks_to_stop_before_the_next_plan() {
+    for is_stopping in [false, true] {
+        let mut cluster = Cluster::of(&ALL);
+        cluster.with(3, Controller::handle_stop);
+        cluster.run_until_idle();
+        cluster.report_controllers(&[1, 2]);
+        cluster.settings.is_stopping = is_stopping;
+        cluster.restart(3);
+        assert_eq!(cluster.planned_node(3).is_leaving(), is_stopping);
+
+        // pacemakerd's signal is no second request, which would end the controller
+        cluster.with(3, Controller::handle_stop);
+        cluster.run_until_idle();
+        assert!(cluster.exits.is_empty());
+    }
+}
+
+#[test]
 fn the_order_to_stop_does_not_end_the_next_controller() {
     let mut cluster = Cluster::of(&ALL);
     cluster.start_unready(3, false);
