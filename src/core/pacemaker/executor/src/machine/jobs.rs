@@ -13,12 +13,15 @@ pub(super) struct JobWatch {
     pub(super) deadline: Duration,
     /// The running check of the unit.
     check: Option<UnitAction>,
+    /// The job's path, once a check has found it.
+    path: Option<String>,
 }
 
 impl Executor {
     /// Begins to watch the job of a unit.
     pub(super) fn watch_job(&mut self, id: OperationId, unit: &str, timeout: Duration, now: Now) {
-        self.jobs.insert(id, JobWatch { unit: unit.to_owned(), deadline: now.monotonic + timeout, check: None });
+        let deadline = now.monotonic + timeout;
+        self.jobs.insert(id, JobWatch { unit: unit.to_owned(), deadline, check: None, path: None });
         self.timers.insert((now.monotonic, id));
     }
 
@@ -26,6 +29,7 @@ impl Executor {
     pub(super) fn check_job(&mut self, id: OperationId, now: Now) {
         let Some(watch) = self.jobs.get_mut(&id) else { return };
         if now.monotonic >= watch.deadline {
+            self.overdue_jobs.extend(watch.path.take());
             self.actions.push(Action::Forget(id));
             return self.end_watch(id, now);
         }
@@ -38,12 +42,15 @@ impl Executor {
 
     /// Continues the check of a watched job with systemd's reply. Does nothing for other ids.
     pub(super) fn handle_job_reply(&mut self, id: OperationId, answer: Result<UnitAnswer, &'static str>, now: Now) {
-        let Some(JobWatch { check: Some(check), deadline, .. }) = self.jobs.get_mut(&id) else { return };
+        let Some(JobWatch { check: Some(check), deadline, path, .. }) = self.jobs.get_mut(&id) else { return };
         let next_check = (now.monotonic + RETRY_DELAY).min(*deadline);
         match answer.map(|answer| check.next(answer)) {
             Ok(UnitStep::Call(_, call)) => self.call_for_watch(id, call),
             Ok(UnitStep::Done(outcome)) if outcome.status != ExecStatus::Pending => self.end_watch(id, now),
-            Ok(UnitStep::Done(_) | UnitStep::Repeat) => drop(self.timers.insert((next_check, id))),
+            Ok(UnitStep::Done(_) | UnitStep::Repeat) => {
+                *path = check.job().map(str::to_owned);
+                self.timers.insert((next_check, id));
+            }
             // without a bus, the next operation reports the error
             Err(_) => self.end_watch(id, now),
         }

@@ -195,6 +195,8 @@ pub struct Executor {
     inherited: BTreeMap<OperationId, Work>,
     /// The inherited jobs that operations wait for.
     jobs: BTreeMap<OperationId, jobs::JobWatch>,
+    /// Paths of the inherited jobs that have outlasted their timeout.
+    overdue_jobs: BTreeSet<String>,
     /// Timers, at most one per operation: for a start delay, a timeout, or the interval until the next run.
     timers: BTreeSet<(Duration, OperationId)>,
     /// Resources whose next operation may be ready to start.

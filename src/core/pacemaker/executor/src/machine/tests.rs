@@ -9,7 +9,7 @@ mod remote;
 mod sessions;
 mod units;
 
-use super::{Action, ClientIdentity, Executor, Now, OperationId, UnitRequest, Work, Worker};
+use super::{Action, ClientIdentity, Executor, Now, OperationId, UnitRequest};
 use core_agents::{Invocation, ProcessExit, StartError};
 use core_ipc::ClientId;
 use core_messages::fencer::Call;

@@ -232,6 +232,10 @@ impl Executor {
         let has_begun =
             outcome.is_success() && (is_same(&operation.action, "start") || is_same(&operation.action, "stop"));
         if operation.first_attempt.is_none() {
+            // It has joined a job that has already had its time. A second timeout would delay the recovery.
+            if operation.job.as_ref().is_some_and(|job| self.overdue_jobs.remove(job)) {
+                return Some(super::retry::timeout_outcome());
+            }
             if !has_begun {
                 return Some(outcome);
             }

@@ -148,7 +148,7 @@ fn a_probe_waits_for_the_job_of_an_earlier_executor() {
 }
 
 #[test]
-fn a_probe_fails_if_an_inherited_job_outlasts_its_timeout() {
+fn a_job_that_outlasts_its_timeout_fails_the_probe_and_an_operation_that_joins_it() {
     let mut sim = after_death_during_start();
     for _ in 0..80 {
         sim.advance(1000);
@@ -157,6 +157,10 @@ fn a_probe_fails_if_an_inherited_job_outlasts_its_timeout() {
         }
     }
     assert_eq!(sim.notices(ONE), ["reply 3", "monitor 3 1 2"]);
+
+    sim.exec("u", "start", 0, TIME);
+    answer_begin(&mut sim, start());
+    assert_eq!(sim.notices(ONE).last().unwrap(), "start 4 1 2");
 }
 
 #[test]
