@@ -1,5 +1,6 @@
 //! Tests with invalid frames: they must not cause panics, unlimited growth or endless loops.
 
+use core_totem::wire::{Frame, Packet, Token, parse, put_token};
 use core_totem::{Action, Config, Group, State, Totem};
 use core_types::{Guarantee, MILLIS, Nanos, NodeId};
 use proptest::prelude::*;
@@ -13,12 +14,14 @@ struct Ring {
     now: Nanos,
     nodes: Vec<Totem>,
     sent: Vec<Vec<u8>>,
+    /// Changes the next regular token on its way.
+    forgery: Option<fn(&mut Token)>,
 }
 
 impl Ring {
     fn formed(nodes: u32) -> Self {
         let node = |id| Totem::new(Config { mtu: 1472, token: 100, consensus: 120, ..Config::new(NodeId(id)) }, 0);
-        let mut ring = Ring { now: 0, nodes: (1..=nodes).map(node).collect(), sent: Vec::new() };
+        let mut ring = Ring { now: 0, nodes: (1..=nodes).map(node).collect(), sent: Vec::new(), forgery: None };
         for index in 0..ring.nodes.len() {
             ring.nodes[index].start(0);
         }
@@ -46,7 +49,7 @@ impl Ring {
                     actions += 1;
                     assert!(actions < ACTIONS_MAX, "one input causes endless actions");
                     match action {
-                        Action::SendToken { to, frame } => self.send(&frame, |other| other == to.0 as usize - 1),
+                        Action::SendToken { to, frame } => self.send_token(NodeId(index as u32 + 1), to, &frame),
                         Action::Multicast { frame, .. } => self.send(&frame, |other| other != index),
                         Action::Configuration(configuration) if !configuration.transitional => {
                             self.nodes[index].finish_sync(self.now);
@@ -56,6 +59,18 @@ impl Ring {
                 }
             }
         }
+    }
+
+    fn send_token(&mut self, from: NodeId, to: NodeId, frame: &[u8]) {
+        let mut frame = frame.to_vec();
+        if let Ok(Frame { packet: Packet::Token(mut token), .. }) = parse(&frame)
+            && let Some(forge) = self.forgery.take()
+        {
+            forge(&mut token);
+            frame.clear();
+            put_token(&mut frame, from, to, &token);
+        }
+        self.send(&frame, |other| other == to.0 as usize - 1);
     }
 
     fn send(&mut self, frame: &[u8], to: impl Fn(usize) -> bool) {
@@ -186,6 +201,25 @@ fn the_ring_forms_again_after_invalid_sequence_numbers() {
     }
     ring.run(2000);
     assert!(ring.nodes.iter().all(|node| node.state() == State::Operational && node.members().len() == 3));
+}
+
+#[test]
+fn a_recovery_begins_again_if_its_token_waits_for_no_member() {
+    let forgeries: [fn(&mut Token); 2] = [|token| token.retrans_flg = true, |token| token.aru_addr = NodeId(9)];
+    for (number, forgery) in forgeries.into_iter().enumerate() {
+        let mut ring = Ring::formed(NODES);
+        for node in &mut ring.nodes {
+            node.force_gather(ring.now);
+            while node.next_action(ring.now).is_some() {}
+        }
+
+        ring.forgery = Some(forgery);
+        ring.run(1000);
+        assert!(ring.forgery.is_none());
+        for node in &ring.nodes {
+            assert_eq!((node.state(), node.members().len()), (State::Operational, 3), "forgery {number}");
+        }
+    }
 }
 
 /// Passes a frame to a node and discards the resulting actions. Returns the node's new state.

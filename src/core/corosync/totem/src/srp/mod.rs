@@ -163,6 +163,8 @@ pub(crate) struct Srp {
     set_retrans_flg: bool,
     retrans_flg_count: u32,
     rotation_counter: u32,
+    /// Rotations in a row in which the recovery has made no progress.
+    idle_rotations: u32,
     install_seq: u32,
 
     backoffs: Backoffs,
@@ -238,6 +240,7 @@ impl Srp {
             set_retrans_flg: false,
             retrans_flg_count: 0,
             rotation_counter: 0,
+            idle_rotations: 0,
             install_seq: 0,
             backoffs: Backoffs::default(),
             contacts: Contacts::default(),

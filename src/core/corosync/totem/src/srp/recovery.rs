@@ -6,6 +6,9 @@ use crate::sort_queue::{Item, SPAN, is_before};
 use crate::wire::{self, CommitToken, MCAST_HEADER, Mcast, Packet, Token};
 use core_types::{Level, NodeId};
 
+/// Number of rotations without progress after which a recovery is given up. One that has nothing left to send ends within six.
+const IDLE_ROTATIONS_MAX: u32 = 20;
+
 impl Srp {
     /// Enters the recovery state with the complete commit token, and passes that on. Determines the transitional
     /// configuration, queues the old ring's messages that its members may lack, and resets the sequence numbers.
@@ -26,6 +29,7 @@ impl Srp {
         self.install_seq = 0;
         self.retrans_flg_count = 0;
         self.rotation_counter = 0;
+        self.idle_rotations = 0;
         self.state = State::Recovery;
         self.arm_token_loss();
         self.pass_commit_token(token);
@@ -116,6 +120,16 @@ impl Srp {
         self.pass_token(frame);
         self.arm_token_loss();
         self.await_token();
+    }
+
+    /// Counts the rotations in which no member has sent a message or waited for one. Returns whether there were too many.
+    ///
+    /// Only the member that has raised a token's `retrans_flg` or `fcc`, or lowered its `aru`, takes that back. So a value that
+    /// none of them has set stays, and the reference passes such a token round for ever.
+    pub(super) fn detect_stalled_recovery(&mut self, token: &Token) -> bool {
+        let is_idle = self.seq_unchanged > 0 && !self.new_members.contains(&token.aru_addr);
+        self.idle_rotations = if is_idle { self.idle_rotations + 1 } else { 0 };
+        self.idle_rotations > IDLE_ROTATIONS_MAX
     }
 
     /// Updates the token's recovery fields. Enters the operational state once all members know that no message is missing.

@@ -57,6 +57,10 @@ impl Srp {
             self.handle_failure_to_receive();
             return;
         }
+        if self.state == State::Recovery && self.detect_stalled_recovery(&token) {
+            self.handle_token_loss();
+            return;
+        }
         self.token_seq = token.token_seq;
         token.token_seq = token.token_seq.wrapping_add(1);
         if self.state == State::Recovery {
