@@ -12,8 +12,9 @@ pub(crate) const SECOND: Nanos = 1000 * MILLIS;
 /// Factor for the pong timeout of a link that is new or was down. It falls by 1 each second
 /// (`KNET_LINK_PONG_TIMEOUT_BACKOFF`).
 const BACKOFF: Nanos = 10;
-/// Number of ping timeouts after a link's failure within which its return may still keep its node in the ring.
-const RESCUE_TIMEOUTS: Nanos = 5;
+/// Time after a link's failure within which its return may still keep its node in the ring, in percent of the ping timeout. With
+/// default timers, the link fails one timeout after its last pong, and `token` and `consensus` together last 4.4 timeouts.
+const RESCUE_PERCENT: Nanos = 325;
 /// Padding for the longest probe.
 static PADDING: [u8; 65536] = [0; 65536];
 
@@ -253,7 +254,7 @@ impl Link {
     /// Sends enough quick pings to bring the link up, if it has failed a short time ago. Otherwise there is no hurry: its node
     /// has left the ring, and a gather must wait until libknet has brought its links up, too.
     pub(crate) fn rescue(&mut self, now: Nanos) {
-        let is_recent = now.saturating_sub(self.since) < RESCUE_TIMEOUTS * self.pinger.timeout();
+        let is_recent = now.saturating_sub(self.since) < self.pinger.timeout() * RESCUE_PERCENT / 100;
         if !self.connected && self.stats.down_count > 0 && is_recent {
             self.rescue_pings = self.pong_count.saturating_add(1);
         }

@@ -327,6 +327,26 @@ fn quick_pings_stop_when_a_node_is_dead() {
     assert_eq!(sent_by_first_node(&mut network, 0).tx_ping_packets - before, 40);
 }
 
+/// With these timers, totem excludes a node after 2.2 s. It then needs the time that libknet gives it to stop its resources.
+#[test]
+fn a_link_returns_faster_than_with_libknet_only_while_its_node_can_still_be_a_member() {
+    for (cut_millis, is_fast) in [(1500, true), (2200, false), (2400, false)] {
+        let mut network = settled(1);
+        for (from, to) in [(0, 1), (1, 0)] {
+            network.send(from, None, b"frame");
+            network.cut(from, to, 0, true);
+        }
+        network.run(cut_millis * MILLIS);
+        assert!(!network.reaches(0, 1));
+
+        for (from, to) in [(0, 1), (1, 0)] {
+            network.cut(from, to, 0, false);
+        }
+        network.run(450 * MILLIS);
+        assert_eq!(network.reaches(0, 1), is_fast, "after a cut of {cut_millis} ms");
+    }
+}
+
 #[test]
 fn a_path_that_narrows_is_used_with_short_packets_within_a_ping_timeout() {
     let mut network = settled(1);
