@@ -4,6 +4,33 @@ use super::Random;
 use super::plan::{Plan, SECOND};
 use core_types::{MILLIS, Nanos};
 
+/// The relative probabilities of `KINDS` kinds of events.
+#[derive(Clone, Copy, Debug)]
+pub struct Weights<const KINDS: usize>([u64; KINDS]);
+
+impl<const KINDS: usize> Weights<KINDS> {
+    /// Returns weights in which about a third of the kinds is missing, and some are much more likely than here.
+    pub fn varied(self, random: &mut Random) -> Self {
+        loop {
+            let weights = self.0.map(|weight| weight * random.choose(&[0, 0, 1, 1, 2, 8]));
+            if weights.iter().any(|weight| *weight > 0) {
+                return Weights(weights);
+            }
+        }
+    }
+
+    /// Returns the index of a random kind.
+    fn draw(&self, random: &mut Random) -> usize {
+        let mut lot = random.below(self.0.iter().sum());
+        let mut kind = 0;
+        while lot >= self.0[kind] {
+            lot -= self.0[kind];
+            kind += 1;
+        }
+        kind
+    }
+}
+
 /// A fault, or its end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
@@ -32,22 +59,25 @@ pub enum Fault {
 }
 
 impl Fault {
+    /// The usual weights, in the order of [`Fault::draw`].
+    pub const WEIGHTS: Weights<11> = Weights([2, 1, 2, 1, 3, 1, 2, 1, 1, 1, 1]);
+
     /// Returns a random fault, or `None` for no fault this time.
     pub fn draw(random: &mut Random, plan: &Plan, now: Nanos) -> Option<Fault> {
         let count = plan.hosts as u64;
         let host = random.below(count) as usize;
-        let fault = match random.below(16) {
-            0 | 1 => Fault::Conditions,
-            2 => Fault::Fair,
-            3 | 4 => Fault::Split(random.draw()),
-            5 => Fault::Cut(host, random.below(count) as usize),
-            6..=8 => Fault::Heal,
-            9 => Fault::Pause(host, now + random.below(2000) * MILLIS),
-            10 | 11 => Fault::Crash(host, random.below(60) as u32, plan.disks_fail && random.below(2) == 0),
-            12 if plan.replays => Fault::Replay(random.below(20)),
-            13 => Fault::Isolate(host),
-            14 => Fault::Device(host, random.below(10) * 2 * SECOND),
-            15 => Fault::Stop(host),
+        let fault = match plan.fault_weights.draw(random) {
+            0 => Fault::Conditions,
+            1 => Fault::Fair,
+            2 => Fault::Split(random.draw()),
+            3 => Fault::Cut(host, random.below(count) as usize),
+            4 => Fault::Heal,
+            5 => Fault::Pause(host, now + random.below(2000) * MILLIS),
+            6 => Fault::Crash(host, random.below(60) as u32, plan.disks_fail && random.below(2) == 0),
+            7 if plan.replays => Fault::Replay(random.below(20)),
+            8 => Fault::Isolate(host),
+            9 => Fault::Device(host, random.below(10) * 2 * SECOND),
+            10 => Fault::Stop(host),
             _ => return None,
         };
         Some(fault)
@@ -76,22 +106,25 @@ pub enum Act {
 }
 
 impl Act {
+    /// The usual weights, in the order of [`Act::draw`].
+    pub const WEIGHTS: Weights<8> = Weights([9, 2, 7, 1, 1, 1, 1, 2]);
+
     /// Returns a random action for the clients of one host.
-    pub fn draw(random: &mut Random) -> Act {
+    pub fn draw(random: &mut Random, plan: &Plan) -> Act {
         let length = match random.below(200) {
             0 => random.below(200_000),
             1..10 => random.below(5_000),
             10..15 => random.below(2),
             _ => random.below(300),
         } as usize;
-        match random.below(24) {
-            0..9 => Act::Probe(length),
-            9 | 10 => Act::Open(random.below(2) as u8),
-            11..18 => Act::Send(length),
-            18 => Act::Parts(1000 + random.below(20_000) as usize),
-            19 => Act::Leave,
-            20 => Act::Die,
-            21 => Act::Stall,
+        match plan.act_weights.draw(random) {
+            0 => Act::Probe(length),
+            1 => Act::Open(random.below(2) as u8),
+            2 => Act::Send(length),
+            3 => Act::Parts(1000 + random.below(20_000) as usize),
+            4 => Act::Leave,
+            5 => Act::Die,
+            6 => Act::Stall,
             _ => Act::Resume,
         }
     }

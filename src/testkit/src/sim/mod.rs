@@ -26,6 +26,6 @@ pub use crate::network_conditions::NetworkConditions;
 pub use crate::random::Random;
 pub use message::Id;
 pub use mutation::Mutation;
-pub use plan::{Plan, SECOND};
+pub use plan::{Plan, SECOND, VARIED_FROM};
 pub use report::{History, Moment, Violation};
 pub use run::{Outcome, run, run_twice};

@@ -1,12 +1,15 @@
 //! The parameters of a run, which its seed decides before it begins.
 
 use super::Random;
+use super::faults::{Act, Fault, Weights};
 use super::voting::Voting;
 use core_totem::Config;
 use core_types::{MILLIS, Nanos, NodeId};
 
 /// One second of virtual time.
 pub const SECOND: Nanos = 1000 * MILLIS;
+/// Lower seeds all have the usual weights and pace of faults, so that those in tests keep their meaning.
+pub const VARIED_FROM: u64 = 100_000;
 
 /// The parameters of a run.
 #[derive(Clone, Debug)]
@@ -17,6 +20,12 @@ pub struct Plan {
     pub hosts: usize,
     /// How long faults are injected.
     pub faults: Nanos,
+    /// Maximum time between two faults, in milliseconds.
+    pub fault_interval: u64,
+    /// How likely each kind of fault is.
+    pub fault_weights: Weights<11>,
+    /// How likely each action of a client is.
+    pub act_weights: Weights<8>,
     /// Maximum time from the last fault until all hosts have one configuration.
     pub settle: Nanos,
     /// Whether one direction between the first and the last host stays cut after the other faults end.
@@ -60,10 +69,13 @@ impl Plan {
     pub fn with_hosts(seed: u64, hosts: usize) -> Plan {
         let mut random = Random::new(seed ^ 0x706c_616e);
         let disks_fail = random.below(8) == 0;
-        Plan {
+        let usual = Plan {
             seed,
             hosts,
             faults: SECOND * if hosts > 8 { 6 } else { 15 },
+            fault_interval: 1500,
+            fault_weights: Fault::WEIGHTS,
+            act_weights: Act::WEIGHTS,
             settle: SECOND * (40 + hosts as u64),
             one_way: hosts > 1 && random.below(8) == 0,
             disks_fail,
@@ -75,6 +87,16 @@ impl Plan {
             token_coefficient: 650,
             token: None,
             relays: Vec::new(),
+        };
+        if seed < VARIED_FROM {
+            return usual;
+        }
+
+        Plan {
+            fault_interval: random.choose(&[100, 500, 1500, 1500]),
+            fault_weights: Fault::WEIGHTS.varied(&mut random),
+            act_weights: Act::WEIGHTS.varied(&mut random),
+            ..usual
         }
     }
 

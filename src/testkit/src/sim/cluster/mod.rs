@@ -364,11 +364,11 @@ impl Cluster {
         }
     }
 
-    /// Injects a random fault, or none, and schedules the next within 1.5 seconds. Then restarts each host whose
+    /// Injects a random fault, or none, and schedules the next one. Then restarts each host whose
     /// downtime is over with a chance of one in three.
     fn inject_random_fault(&mut self) -> Result<(), BrokenGuarantee> {
         let now = self.moment.now;
-        self.next_fault = now + self.random.below(1500) * MILLIS;
+        self.next_fault = now + self.random.below(self.plan.fault_interval) * MILLIS;
         if let Some(fault) = Fault::draw(&mut self.random, &self.plan, now) {
             if self.history.is_tracing() {
                 println!("{} {fault:?}", self.moment);
@@ -448,7 +448,7 @@ impl Cluster {
             return Ok(());
         }
         for _ in 0..many {
-            let act = Act::draw(&mut self.random);
+            let act = Act::draw(&mut self.random, &self.plan);
             self.apply_client_action(index, act);
         }
         self.run_host(index)
