@@ -3,7 +3,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc;
-use testkit::sim::{Mutation, Plan, SECOND, Violation, figures, run, run_twice, sick};
+use testkit::sim::{Mutation, Plan, SECOND, VARIED_FROM, Violation, figures, run, run_twice, sick};
 
 /// Number of seeds.
 const SEEDS: u64 = 200;
@@ -43,9 +43,9 @@ fn assert_no_violations(violations: impl Iterator<Item = Box<Violation>>) {
 
 #[test]
 fn every_guarantee_holds() {
-    let outcomes = run_in_parallel(SEEDS, |seed| match seed % TWICE_INTERVAL {
-        0 => run_twice(seed),
-        _ => run(Plan::new(seed), None, false),
+    let outcomes = run_in_parallel(SEEDS, |number| match number % TWICE_INTERVAL {
+        0 => run_twice(VARIED_FROM + number),
+        _ => run(Plan::new(VARIED_FROM + number), None, false),
     });
     let held: Vec<_> = outcomes.iter().filter_map(|outcome| outcome.as_ref().ok().copied()).collect();
     let sum = |of: fn(&testkit::sim::Outcome) -> usize| held.iter().map(of).sum::<usize>() / held.len().max(1);
@@ -59,16 +59,18 @@ fn every_guarantee_holds() {
 fn every_rule_holds_on_sick_networks() {
     let mut outcomes = run_in_parallel(SICK_SEEDS, |seed| sick::run_seed(sick::SEQUELS_FROM + seed, false));
     let fixed = [
-        91,    // with short timers, the usual pauses between frames ended each backoff
-        523,   // after a pause, a node went on with an old token
-        2040,  // a node entered commit before it had sent its accusation
-        3326,  // an outdated join message made a healthy node wait for five minutes
-        3852,  // a node that had failed to receive gathered for ever
-        6415,  // after a pause, a node committed a ring that the others had given up
-        6752,  // the frames of a node that had restarted unnoticed counted as duplicates
-        10336, // a node that had agreed and then stalled was excluded sooner than upstream would
-        10428, // a node that was accused during its commit claimed quorum for too long
-        24564, // misleading beacons ended one backoff after another
+        91,        // with short timers, the usual pauses between frames ended each backoff
+        523,       // after a pause, a node went on with an old token
+        2040,      // a node entered commit before it had sent its accusation
+        3326,      // an outdated join message made a healthy node wait for five minutes
+        3852,      // a node that had failed to receive gathered for ever
+        6415,      // after a pause, a node committed a ring that the others had given up
+        6752,      // the frames of a node that had restarted unnoticed counted as duplicates
+        10336,     // a node that had agreed and then stalled was excluded sooner than upstream would
+        10428,     // a node that was accused during its commit claimed quorum for too long
+        20203,     // after random cuts, the late accusations of each failed merge spoiled the next one
+        24564,     // misleading beacons ended one backoff after another
+        7_000_963, // a mute representative ignored the accusations during its commit, and kept its quorum
     ];
     outcomes.extend(fixed.map(|seed| sick::run_seed(seed, false)));
     assert_no_violations(outcomes.into_iter().filter_map(Result::err));
@@ -84,11 +86,12 @@ fn twice_as_many_hosts_form_a_ring_with_at_most_five_times_the_packets() {
 #[test]
 fn fixed_seeds_still_pass() {
     let seeds = [
-        5,    // a host alone in its ring waited forever for a poll of its quorum device
-        0,    // a process died during a sync, and its leave overtook its join
-        183,  // the same with the process's messages
+        5,         // a host alone in its ring waited forever for a poll of its quorum device
+        0,         // a process died during a sync, and its leave overtook its join
+        183,       // the same with the process's messages
         2589, // the window of last_man_standing ended during a sync, and hosts that had not answered yet counted as gone
         1157, // groups learned in an aborted sync were still used in the next one
+        8_000_157, // four small rings ignored each other in turns, and never merged
     ];
     assert_no_violations(seeds.into_iter().filter_map(|seed| run(Plan::new(seed), None, false).err()));
 }

@@ -19,8 +19,13 @@ fn alone() -> Totem {
 
 /// Handles a join message from node 2 with these known nodes. Returns the resulting actions.
 fn receive_join(totem: &mut Totem, now: Nanos, procs: &[u32]) -> Vec<Action> {
-    let procs = procs.iter().copied().map(NodeId).collect();
-    let join = Join { run: None, nodeid: NodeId(2), from: NodeId(2), procs, failed: Vec::new(), ring_seq: 0 };
+    receive_lists(totem, now, 2, procs, &[])
+}
+
+/// Handles a node's join message with these known and failed nodes. Returns the resulting actions.
+fn receive_lists(totem: &mut Totem, now: Nanos, from: u32, procs: &[u32], failed: &[u32]) -> Vec<Action> {
+    let [procs, failed] = [procs, failed].map(|nodes| nodes.iter().copied().map(NodeId).collect());
+    let join = Join { run: None, nodeid: NodeId(from), from: NodeId(from), procs, failed, ring_seq: 0 };
     let mut frame = Vec::new();
     put_join(&mut frame, &join);
     totem.handle_frame(now, &frame);
@@ -48,6 +53,15 @@ fn a_member_that_learns_of_more_nodes_restarts_the_gather() {
     assert_eq!(totem.state(), State::Commit, "a join without new nodes restarted the gather");
     receive_join(&mut totem, 3 * MILLIS, &[1, 2, 3]);
     assert_eq!(totem.state(), State::Gather);
+}
+
+#[test]
+fn a_node_that_is_accused_during_its_commit_does_not_wait_for_the_token() {
+    let mut totem = committed();
+    receive_lists(&mut totem, 2 * MILLIS, 2, &[1, 2], &[1]);
+    run_until(&mut totem, 200 * MILLIS);
+    assert_eq!(totem.state(), State::Operational);
+    assert_eq!(totem.members(), [NodeId(1)]);
 }
 
 #[test]
@@ -100,6 +114,61 @@ fn a_change_of_the_lists_gives_a_silent_node_another_consensus() {
     receive_join(&mut totem, 3000 * MILLIS, &[1, 2, 3, 4]);
     assert_eq!(run_until(&mut totem, 6599 * MILLIS), []);
     assert!(run_until(&mut totem, 6600 * MILLIS).contains(&NodeId(3)));
+}
+
+#[test]
+fn a_node_of_another_ring_is_given_up_at_once_if_it_accuses_a_node_that_is_still_heard() {
+    let now = 3000 * MILLIS;
+    for (last_heard, failed) in [(Some(now), vec![NodeId(2)]), (Some(0), Vec::new()), (None, Vec::new())] {
+        let mut totem = alone();
+        receive_join(&mut totem, 0, &[1, 2, 3]);
+        if let Some(time) = last_heard {
+            run_until(&mut totem, time);
+            receive_lists(&mut totem, time, 3, &[1, 3], &[]);
+        }
+
+        run_until(&mut totem, now);
+        receive_lists(&mut totem, now, 2, &[1, 2, 3], &[3]);
+        assert_eq!(run_until(&mut totem, now + 500 * MILLIS), failed, "last heard at {last_heard:?}");
+    }
+}
+
+/// Returns node 1 in a ring with node 2, whose join messages look like upstream's if wanted. They have just excluded node 3.
+fn after_exclusion(is_mixed: bool, end: Nanos) -> Totem {
+    let mut nodes = [1, 2].map(|id| Totem::new(Config::new(NodeId(id)), 0));
+    nodes.iter_mut().for_each(|node| node.start(0));
+    receive_lists(&mut nodes[0], 0, 3, &[1, 2, 3], &[]);
+
+    for now in (1..=end / MILLIS).map(|millis| millis * MILLIS) {
+        for from in [0, 1] {
+            nodes[from].handle_timeout(now);
+            for action in drain(&mut nodes[from], now) {
+                let (Action::Multicast { frame } | Action::SendToken { frame, .. }) = action else { continue };
+                let mut frame = frame.to_vec();
+                if is_mixed && let Ok(Frame { packet: Packet::Join(join), .. }) = parse(&frame) {
+                    frame.clear();
+                    put_join(&mut frame, &Join { run: None, ..join });
+                }
+                nodes[1 - from].handle_frame(now, &frame);
+            }
+        }
+    }
+
+    let [first, _] = nodes;
+    assert_eq!((first.state(), first.members()), (State::Operational, &[NodeId(1), NodeId(2)][..]));
+    first
+}
+
+#[test]
+fn a_member_of_a_mixed_ring_answers_an_excluded_node_as_upstream_does() {
+    // The node is excluded after 3.6 s. It returns at once, or later with an accusation of the other member.
+    for (now, failed) in [(4000 * MILLIS, &[][..]), (6000 * MILLIS, &[2])] {
+        for (is_mixed, state) in [(true, State::Gather), (false, State::Operational)] {
+            let mut totem = after_exclusion(is_mixed, now);
+            receive_lists(&mut totem, now, 3, &[1, 2, 3], failed);
+            assert_eq!(totem.state(), state, "mixed: {is_mixed}, failed: {failed:?}");
+        }
+    }
 }
 
 #[test]

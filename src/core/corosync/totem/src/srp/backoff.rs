@@ -8,7 +8,7 @@
 //! - after its third exclusion in ten minutes. This is the quarantine.
 //!
 //! The last two end as soon as the node's beacons show that it and all members hear each other steadily, or when it restarts.
-//! Upstream's nodes send no beacons, so neither applies to them or in their rings.
+//! Upstream's nodes send no beacons, so neither applies to them. They also ignore nobody, so a ring with one of them has no backoff.
 //!
 //! Only a quorate ring with most of the configured nodes ignores join messages for long, so two rings never wait for each other.
 //! A backoff only delays the start of a gather: a waiting node that can be heard is a candidate in each one.
@@ -20,7 +20,7 @@ use crate::wire::{Beacon, Join};
 use core_types::{MILLIS, Nanos, NodeId, PROCESSOR_COUNT_MAX};
 use std::collections::BTreeMap;
 
-/// Time after the end of the sync for which the nodes that were just excluded are still ignored.
+/// Time after the end of the sync for which a majority still ignores the nodes that it has just excluded.
 const AFTER_SYNC: Nanos = 1000 * MILLIS;
 /// Time for which an exclusion counts towards a quarantine.
 const EXCLUSION_MEMORY: Nanos = 600_000 * MILLIS;
@@ -171,7 +171,9 @@ impl Backoffs {
 
     /// Shortens the backoff of the nodes that were just excluded, because the sync has ended.
     pub(super) fn record_end_of_sync(&mut self, now: Nanos) {
-        self.just_excluded_until = self.just_excluded_until.min(now + AFTER_SYNC);
+        // Small rings that ignore each other in turns would never all be in the same gather.
+        let rest = if self.has_majority { AFTER_SYNC } else { 0 };
+        self.just_excluded_until = self.just_excluded_until.min(now + rest);
     }
 
     /// Handles a frame that a node has sent in the ring with the number `seq`.
@@ -219,7 +221,8 @@ impl Backoffs {
 
     /// Returns whether an operational ring also ignores a node's join messages.
     pub(super) fn ignores_joins(&self, node: NodeId, now: Nanos) -> bool {
-        (now < self.just_excluded_until && self.just_excluded.contains(&node)) || self.long_backoff(node, now).is_some()
+        let is_just_excluded = now < self.just_excluded_until && self.just_excluded.contains(&node);
+        (is_just_excluded && !self.is_mixed) || self.long_backoff(node, now).is_some()
     }
 
     /// Returns the nodes that are ignored for a long time.

@@ -272,7 +272,7 @@ impl Srp {
         }
         self.backoffs.record_join(join, self.now);
         let of_new_ring = self.new_members.contains(&join.from) && join.ring_seq >= self.ring.seq;
-        let moved_on = self.state == State::Commit && self.knows_more_nodes(join);
+        let moved_on = self.state == State::Commit && self.will_refuse_commit(join);
         match self.state {
             State::Operational if self.should_ignore_join(join) => {}
             State::Operational | State::Gather => self.process_join(join),
@@ -289,16 +289,19 @@ impl Srp {
         }
     }
 
-    /// Returns whether the sender is a member of the new ring and has learnt of more nodes since it agreed. It will
-    /// refuse the commit token then. The reference waits until that token counts as lost.
-    fn knows_more_nodes(&self, join: &Join) -> bool {
+    /// Returns whether the sender is a member of the new ring and has learnt of more nodes or accused this one since it
+    /// agreed. It will refuse the commit token then. The reference waits until that token counts as lost.
+    fn will_refuse_commit(&self, join: &Join) -> bool {
         let known = |node| self.new_members.contains(node) || self.procs.contains(node);
-        self.new_members.contains(&join.from) && !join.failed.contains(&self.me) && !join.procs.iter().all(known)
+        self.new_members.contains(&join.from) && (join.failed.contains(&self.me) || !join.procs.iter().all(known))
     }
 
     /// Returns whether an operational ring should ignore a join message: an outdated one, or one from a node that
     /// marked members of this ring as failed. Such a node joins again after it has formed a ring without them. Also
     /// ignores a node in backoff.
+    ///
+    /// Upstream's members only ignore a node that accuses them. So that it does not wait in vain for the others, all members of a
+    /// mixed ring do the same.
     fn should_ignore_join(&self, join: &Join) -> bool {
         if join.failed.contains(&self.me) {
             return true;
@@ -306,7 +309,9 @@ impl Srp {
         if self.members.contains(&join.from) {
             return join.ring_seq < self.ring.seq;
         }
-        join.failed.iter().any(|node| self.members.contains(node)) || self.backoffs.ignores_joins(join.from, self.now)
+
+        let accuses_member = join.failed.iter().any(|node| self.members.contains(node));
+        (accuses_member && !self.backoffs.is_mixed) || self.backoffs.ignores_joins(join.from, self.now)
     }
 
     /// Compares a join message's lists with this node's. Equal lists count towards consensus and may form the ring. New
@@ -358,8 +363,19 @@ impl Srp {
                 .filter(|node| self.leaving.contains(node) && join.procs.contains(node))
                 .collect();
             merge(&mut self.failed, &gone);
+            if self.accuses_live_candidate(join) {
+                merge(&mut self.failed, &[join.from]);
+            }
         }
         before != (self.procs.len(), self.failed.len())
+    }
+
+    /// Returns whether a join message marks a candidate as failed that this node still hears. The sender cannot take that back, so
+    /// the two will never agree. The reference finds that out after `consensus`. By then the others may have begun their next
+    /// gather, which its late accusations spoil in the same way.
+    fn accuses_live_candidate(&self, join: &Join) -> bool {
+        let recently = self.now.saturating_sub(millis_to_nanos(self.config.consensus) / 2);
+        join.failed.iter().any(|node| !self.failed.contains(node) && self.silences.is_heard_since(*node, recently))
     }
 
     /// Records that the last failed node of a leave message leaves on purpose, so that it is not logged as failed.

@@ -5,13 +5,15 @@
 //! own deadline. Until then, only upstream's timer marks nodes as failed.
 
 use core_types::{Nanos, NodeId};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The silences since a ring has last run.
 #[derive(Debug, Default)]
 pub(super) struct Silences {
     /// For each known node, the time of its last join message that has not accused this one, or else when it became a candidate.
     since: BTreeMap<NodeId, Nanos>,
+    /// The watched nodes that have sent such a message.
+    heard: BTreeSet<NodeId>,
     /// Whether a member has marked this node as failed.
     pub(super) is_accused: bool,
 }
@@ -31,7 +33,15 @@ impl Silences {
 
     /// Ends the silence of a watched node.
     pub(super) fn record_join(&mut self, node: NodeId, now: Nanos) {
-        self.since.entry(node).and_modify(|since| *since = now);
+        if let Some(since) = self.since.get_mut(&node) {
+            *since = now;
+            self.heard.insert(node);
+        }
+    }
+
+    /// Returns whether a watched node has sent a join message at this time or later.
+    pub(super) fn is_heard_since(&self, node: NodeId, time: Nanos) -> bool {
+        self.heard.contains(&node) && self.since(node).is_some_and(|since| since >= time)
     }
 
     /// Returns when a node's silence began, or `None` if it is not watched.
