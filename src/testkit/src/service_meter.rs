@@ -49,6 +49,7 @@ impl Spells {
 pub struct HostMeter {
     outages: Spells,
     stale: Spells,
+    stale_without_merge: Spells,
     was_excluded: bool,
 }
 
@@ -69,6 +70,12 @@ impl HostMeter {
     #[must_use]
     pub fn stale_quorum(&self) -> Nanos {
         self.stale.longest
+    }
+
+    /// Returns the same for rings that have gained no member. If one has, its gather can have begun before any token was lost.
+    #[must_use]
+    pub fn stale_quorum_without_merge(&self) -> Nanos {
+        self.stale_without_merge.longest
     }
 
     /// Returns whether the host has been missing in the newest quorate ring, or has been without quorum.
@@ -98,8 +105,11 @@ impl ServiceMeter {
         for (host, (meter, sample)) in self.hosts.iter_mut().zip(samples).enumerate() {
             let is_left_out =
                 newest.is_some_and(|newest| newest.ring != sample.ring && !newest.members.contains(&host));
+            let has_merged =
+                newest.is_some_and(|newest| newest.members.iter().any(|member| !sample.members.contains(member)));
             meter.outages.record(!sample.is_quorate || sample.is_waiting, time);
             meter.stale.record(sample.is_quorate && is_left_out, time);
+            meter.stale_without_merge.record(sample.is_quorate && is_left_out && !has_merged, time);
             meter.was_excluded |= is_left_out || !sample.is_quorate;
         }
     }
@@ -115,5 +125,22 @@ impl ServiceMeter {
         let mut outages: Vec<Nanos> = self.hosts.iter().map(HostMeter::outage).collect();
         outages.sort_unstable();
         outages[outages.len() / 2]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stale_quorum_is_told_apart_by_whether_the_new_ring_has_gained_a_member() {
+        let sample =
+            |ring, members: &[usize]| Sample { ring, members: members.to_vec(), is_quorate: true, is_waiting: false };
+        for (old_members, without_merge) in [(&[0, 1, 2][..], MILLIS), (&[0, 1], 0)] {
+            let mut meter = ServiceMeter::new(3);
+            meter.record(&[sample(4, old_members), sample(8, &[1, 2]), sample(8, &[1, 2])], MILLIS);
+            assert_eq!(meter.worst(HostMeter::stale_quorum), MILLIS);
+            assert_eq!(meter.worst(HostMeter::stale_quorum_without_merge), without_merge);
+        }
     }
 }

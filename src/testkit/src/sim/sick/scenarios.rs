@@ -191,7 +191,8 @@ fn survive_short_absence(trial: &mut Trial) -> Verdict {
 
 /// Fails unless each excluded host has lost its quorum soon after the others' ring has formed.
 fn check_stale_quorum(trial: &Trial) -> Verdict {
-    check_limit("R1", "a node has claimed quorum after its exclusion", trial.stale_quorum(), trial.token / 4 + SECOND)
+    let stale = trial.worst_ever(HostMeter::stale_quorum_without_merge);
+    check_limit("R1", "a node has claimed quorum after its exclusion", stale, trial.token / 4 + SECOND)
 }
 
 fn exclude_absent_host(trial: &mut Trial) -> Verdict {

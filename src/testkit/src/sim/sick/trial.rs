@@ -52,8 +52,7 @@ pub(super) struct Trial {
     pub(super) smallest_ring: usize,
     clients: Vec<Client>,
     last_messages: Nanos,
-    /// The longest stale quorum that earlier meters have measured.
-    earlier_stale_quorum: Nanos,
+    earlier_meters: Vec<ServiceMeter>,
 }
 
 impl Trial {
@@ -73,7 +72,7 @@ impl Trial {
             smallest_ring: hosts,
             clients: vec![Client::default(); hosts],
             last_messages: 0,
-            earlier_stale_quorum: 0,
+            earlier_meters: Vec::new(),
         }
     }
 
@@ -195,13 +194,13 @@ impl Trial {
 
     /// Starts a new measurement of outages and exclusions.
     pub(super) fn restart_meter(&mut self) {
-        self.earlier_stale_quorum = self.stale_quorum();
-        self.meter = ServiceMeter::new(self.hosts);
+        let earlier = std::mem::replace(&mut self.meter, ServiceMeter::new(self.hosts));
+        self.earlier_meters.push(earlier);
     }
 
-    /// Returns the longest stale quorum since the start.
-    pub(super) fn stale_quorum(&self) -> Nanos {
-        self.meter.worst(HostMeter::stale_quorum).max(self.earlier_stale_quorum)
+    /// Returns the highest value that any host has had since the start.
+    pub(super) fn worst_ever(&self, of: fn(&HostMeter) -> Nanos) -> Nanos {
+        self.earlier_meters.iter().map(|meter| meter.worst(of)).fold(self.meter.worst(of), Nanos::max)
     }
 
     /// Ends all faults of the network, waits for one ring, and lets the last messages arrive. Returns the time until that ring.
@@ -214,7 +213,8 @@ impl Trial {
             self.await_one_ring("R7", (self.token + 2 * self.consensus).max(RECOVERY_MAX.saturating_sub(self.token)))?;
         self.period = Nanos::MAX;
         self.run(self.token)?;
-        check_limit("R1", "a node has claimed quorum after its exclusion", self.stale_quorum(), self.token + SECOND)?;
+        let stale = self.worst_ever(HostMeter::stale_quorum);
+        check_limit("R1", "a node has claimed quorum after its exclusion", stale, self.token + SECOND)?;
         Ok(self.token + time)
     }
 
