@@ -4,7 +4,7 @@ use crate::judge::{Counts, Fact, Judge, Rule, Violation};
 use crate::network::{Client, Network, SECOND, Votes};
 use crate::program::{self, Lesson, Purpose, SHARED};
 use crate::requests::{self, EXCLUSIVE, HANDLE};
-use core_ais_messages::{CallId, Mode, Reply, Request, lck};
+use core_ais_messages::{CallId, Mode, Reply, Request, Time, lck};
 use std::collections::{BTreeSet, VecDeque};
 use testkit::random::Random;
 
@@ -14,6 +14,9 @@ const STEPS: usize = 6000;
 const PROGRAMS: usize = 8;
 /// Turns of each program within which all must end in the healed cluster.
 const FINAL_TURNS: usize = 200;
+/// Time that a node of a pair needs to boot. The daemons have no common clock, so they know the ages of their states only to within
+/// the delays of a merge, and the simulated clock stands still between most steps.
+const BOOT_TIME: Time = 3 * SECOND;
 
 /// A bug between the programs and the daemons, or below these, which the judge must notice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -122,6 +125,7 @@ impl Run {
         let kind = if !self.served.contains(&(1 - node)) {
             return Ok(());
         } else if !self.network.is_running(node) {
+            self.network.advance(BOOT_TIME);
             self.network.start(node);
             "boots in a pair"
         } else if self.network.is_whole() {

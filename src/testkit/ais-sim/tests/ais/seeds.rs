@@ -21,6 +21,12 @@ fn clusters_with_faults_keep_all_guarantees() {
     }
 }
 
+/// Without the time of a boot, both states of this pair are equally old.
+#[test]
+fn the_node_of_a_pair_that_boots_later_loses_their_first_merge() {
+    run(4_309_584_689, None, false).unwrap();
+}
+
 #[test]
 fn the_judge_names_the_rule_that_a_flaw_breaks() {
     for (flaw, rule) in [
