@@ -216,7 +216,7 @@ fn abandoned_services(fault: &Fault, forecast: &Forecast) -> Services {
 fn warn_of_abandoned(services: &Services) -> Option<Down> {
     let nodes: BTreeSet<&String> = services.values().flatten().map(|instance| &instance.node).collect();
     let nodes = enumerate(&Vec::from_iter(nodes));
-    let names = enumerate(&Vec::from_iter(services.keys()));
+    let names = enumerate(&services.keys().collect::<Vec<_>>());
 
     let reason = format!("no member is left to monitor or stop {names} on {nodes}");
     (!services.is_empty())

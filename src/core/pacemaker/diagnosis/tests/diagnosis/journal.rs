@@ -97,7 +97,10 @@ fn a_start_after_a_fencing_ends_an_outage_even_if_the_cib_lacks_the_fencing() {
     let mut recorder = Recorder::new(&journal, None);
     recorder.handle_cib(running.clone(), moment);
     recorder.handle_fencing(&Details { target: Some("n1".into()), ..Details::new(FenceResult::success()) }, moment);
-    recorder.handle_cib(with_result(&running, "db_start_0@n2=0"), moment);
+
+    // Simulated results name no node, so only its call id tells this start from the one on n1.
+    let stopped = with_result(&running, "db_stop_0@n2=0");
+    recorder.handle_cib(with_result(&stopped, "db_start_0@n2=0"), moment);
 
     recorder.take_entries().into_iter().for_each(|entry| journal.add(entry));
     let outage = journal.interruptions().into_iter().find(|own| own.fall.place.resource == "db").expect("an outage");
