@@ -3,7 +3,7 @@
 use crate::{Location, Locations};
 use core_messages::departure::Departure;
 use core_status::{Discovery, Failures, NodeIndex, RscFlags, RscId, Status, Task};
-use core_types::{Level, leading_integer};
+use core_types::{Change, Level, leading_integer};
 use core_values::INFINITY;
 
 /// What changed the scores of a resource.
@@ -97,11 +97,19 @@ pub fn banned_by_threshold(status: &mut Status, rsc: RscId, node: NodeIndex) -> 
     if threshold == 0 || status[rsc].is(RscFlags::FAILURE_IGNORED) {
         return None;
     }
-    let count = status.fail_count(node, rsc, Failures::WithFillers, None).count;
+    let failures = status.fail_count(node, rsc, Failures::WithFillers, None);
+    let count = failures.count;
     let banned = if status[rsc].is(RscFlags::UNIQUE) { rsc } else { status.resources.top_level(rsc) };
     if count <= 0 || count < threshold {
         return None;
     }
+
+    // A fail count can outlive its history, whose entries otherwise announce the expiry.
+    let timeout = status[rsc].failure_timeout;
+    if timeout > 0 && status.has(Change::UncountedFailuresExpire) {
+        status.recheck.add(failures.last.saturating_add(timeout).saturating_add(1));
+    }
+
     status.note(Level::Warning, "pcmk__threshold_reached", |status| {
         let (id, node) = (&status[banned].id, &status[node].name);
         format!(

@@ -174,7 +174,7 @@ changes! {
     NamelessNodesAreSeen: [2, 1, 7];
     /// Live migrations, unfencing and the connections of remote nodes do not wait for themselves.
     TransitionsDoNotWaitForThemselves;
-    /// A monitor's failure is cleared at its expiry even if it has no fail count.
+    /// A monitor's failure is cleared at its expiry even if it has no fail count, and a fail count even without a history.
     UncountedFailuresExpire;
     /// A resource does not start beside a clone instance that it needs and that cannot start.
     DependentsAvoidBlockedInstances;
