@@ -166,20 +166,15 @@ impl DcJoin {
     /// Starts the next phase of the join, as the DC, if no answer of the current phase is missing.
     pub(crate) fn continue_join(&mut self, run: &Run, context: &mut Context) {
         let waits_for = |progress| context.peers.count(progress) > 0;
-        match context.state {
-            // a running transition must end first, or its results could get lost
-            State::Integrating if !waits_for(Progress::Welcomed) && run.is_over() => {
-                if !self.awaits_fencing(context) {
-                    self.finalize_join(context);
-                }
-            }
-            State::Finalizing
-                if !is_synchronizing(context)
-                    && !waits_for(Progress::Integrated)
-                    && !waits_for(Progress::Finalized) =>
-            {
-                finish_join(context);
-            }
+        // a running transition must end first, or its results could get lost
+        let is_integrated = !waits_for(Progress::Welcomed) && run.is_over();
+        let is_confirmed =
+            !is_synchronizing(context) && !waits_for(Progress::Integrated) && !waits_for(Progress::Finalized);
+
+        let state = context.state;
+        match state {
+            State::Integrating if is_integrated && !self.awaits_fencing(context) => self.finalize_join(context),
+            State::Finalizing if is_confirmed => finish_join(context),
             _ => {}
         }
     }
