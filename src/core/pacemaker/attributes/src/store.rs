@@ -85,7 +85,8 @@ impl Attributes {
         let change = attributes::Change { task: Some(Task::Update), value: Some((*value).to_owned()), ..old };
 
         // No write may come before the message, which upstream's daemons need.
-        self.apply_change(&self.own.name.to_string(), &change, now);
+        let own = self.own.name.clone();
+        self.apply_change(&own, &change, now);
         self.back_up_remotes();
         if self.is_writer() {
             self.send_changes(vec![change]);

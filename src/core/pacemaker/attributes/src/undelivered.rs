@@ -90,7 +90,7 @@ mod tests {
         for _ in 0..3 {
             undelivered.add(&mut attributes::command(Task::RemovePeer, Some(&"n".repeat(UNDELIVERED_MAX / 3))));
         }
-        assert_eq!(Vec::from_iter(undelivered.lines.keys()), [&2, &3]);
+        assert_eq!(undelivered.lines.keys().collect::<Vec<_>>(), [&2, &3]);
 
         undelivered.remove_until(3);
         assert_eq!(undelivered.size, 0);
