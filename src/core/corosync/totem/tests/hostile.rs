@@ -20,7 +20,8 @@ struct Ring {
 
 impl Ring {
     fn formed(nodes: u32) -> Self {
-        let node = |id| Totem::new(Config { mtu: 1472, token: 100, consensus: 120, ..Config::new(NodeId(id)) }, 0);
+        let timers = |id| Config { token: 100, token_retransmit: 23, hold: 8, consensus: 120, ..Config::new(id) };
+        let node = |id| Totem::new(Config { mtu: 1472, ..timers(NodeId(id)) }, 0);
         let mut ring = Ring { now: 0, nodes: (1..=nodes).map(node).collect(), sent: Vec::new(), forgery: None };
         for index in 0..ring.nodes.len() {
             ring.nodes[index].start(0);
