@@ -232,10 +232,15 @@ impl Replica {
                 winner.state = own;
             }
         }
+        // The others follow this node's clock then. Its own report would only set it back by the time of the delivery.
+        let is_leader = agreement.sides.first().and_then(|winner| winner.nodes.first()) == Some(&self.identity.node);
+        if !is_leader {
+            self.clock_offset = agreement.clock_offset;
+        }
+
         self.state = State::combine(agreement.sides, agreement.is_quorate, local);
         self.history = Some(agreement.history);
         self.birth = agreement.birth;
-        self.clock_offset = agreement.clock_offset;
         self.boot_times = agreement.boot_times;
         self.outbox.rewind();
     }

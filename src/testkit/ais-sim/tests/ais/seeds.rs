@@ -28,6 +28,11 @@ fn the_node_of_a_pair_that_boots_later_loses_their_first_merge() {
 }
 
 #[test]
+fn a_slow_round_does_not_make_a_state_younger_than_that_of_a_booting_node() {
+    run(9_000_979, None, false).unwrap();
+}
+
+#[test]
 fn the_judge_names_the_rule_that_a_flaw_breaks() {
     for (flaw, rule) in [
         (Flaw::FalseQuorum, Rule::Quorum),
