@@ -10,6 +10,7 @@ pub struct Weights<const KINDS: usize>([u64; KINDS]);
 
 impl<const KINDS: usize> Weights<KINDS> {
     /// Returns weights in which about a third of the kinds is missing, and some are much more likely than here.
+    #[must_use]
     pub fn varied(self, random: &mut Random) -> Self {
         loop {
             let weights = self.0.map(|weight| weight * random.choose(&[0, 0, 1, 1, 2, 8]));
