@@ -2,7 +2,7 @@
 
 use super::{
     Bench, after,
-    causes::{add_down, cause},
+    causes::add_down,
     evidence::{self, FailedStarts},
     with_elections,
 };
@@ -220,7 +220,7 @@ fn warn_of_abandoned(services: &Services) -> Option<Down> {
 
     let reason = format!("no member is left to monitor or stop {names} on {nodes}");
     (!services.is_empty())
-        .then(|| cause(reason, format!("Look at {nodes} before you start anything elsewhere by hand")))
+        .then(|| Down::because(reason, format!("Look at {nodes} before you start anything elsewhere by hand")))
 }
 
 impl Bench {
