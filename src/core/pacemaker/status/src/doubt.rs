@@ -99,14 +99,6 @@ pub struct Unsettled {
     pub doubt: Option<Doubt>,
 }
 
-impl Unsettled {
-    /// Returns whether the resource must be probed before its node is unfenced, because it may have outlived the fencing.
-    #[must_use]
-    pub fn precedes_unfencing(&self) -> bool {
-        self.doubt.as_ref().is_some_and(|doubt| doubt.was_fenced)
-    }
-}
-
 /// Why the plan counts a resource in doubt as active on its node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Basis {
@@ -116,6 +108,8 @@ pub enum Basis {
     Evidence,
     /// It may have a higher role than the plan assumes.
     Uncounted,
+    /// It may have outlived a fencing from the disks, and does no harm until its node is unfenced. Its probe must come first.
+    Survivor,
 }
 
 impl Status {

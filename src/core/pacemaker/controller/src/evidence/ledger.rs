@@ -207,7 +207,13 @@ impl Evidence {
             if !names.iter().any(|name| is_shown(fact, histories.get(node, name))) && !is_repeated {
                 // Nearly all migrations fail with their target, so the plan must not count on this one.
                 let role = if fact.stage == Stage::Outlasted { Role::Stopped } else { fact.role };
-                doubts.push(Doubt { node: node.to_string(), resource: resource.clone(), role, awaits: None, was_fenced: false });
+                doubts.push(Doubt {
+                    node: node.to_string(),
+                    resource: resource.clone(),
+                    role,
+                    awaits: None,
+                    was_fenced: false,
+                });
             }
         }
         doubts

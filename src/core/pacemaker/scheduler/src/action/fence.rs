@@ -2,7 +2,7 @@
 
 use crate::{ActionId, Draft, OrderFlags};
 use core_messages::attributes::UNFENCED_ATTRIBUTE;
-use core_status::{Digest, Digests, NodeIndex, NodeKind, RscFlags, RscId, Status, Task, Unsettled};
+use core_status::{Basis, Digest, Digests, NodeIndex, NodeKind, RscFlags, RscId, Status, Task, Unsettled};
 use std::borrow::Cow;
 
 const DELAY: &str = "priority-fencing-delay";
@@ -144,7 +144,8 @@ pub(super) fn order_after_unfencing(
         return;
     }
     let unfence = unfencing_of(draft, node);
-    let may_have_survived = |doubt: &Unsettled| doubt.rsc == rsc && doubt.node == node && doubt.precedes_unfencing();
+    let may_have_survived =
+        |doubt: &Unsettled| doubt.rsc == rsc && doubt.node == node && doubt.basis == Basis::Survivor;
     if draft[action].task == Task::Monitor && draft.status.unsettled.iter().any(may_have_survived) {
         draft.link(action, unfence, kinds | OrderFlags::NEEDS_FIRST);
     } else {

@@ -4,7 +4,7 @@ use super::{fence::order_after_unfencing, remote::has_lost_connection};
 use crate::{Draft, Key, OrderFlags, assign::sort_by_number};
 use core_agents::ocf;
 use core_placement::Locations;
-use core_status::{Discovery, Doubt, Kind, NodeIndex, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled};
+use core_status::{Basis, Discovery, Doubt, Kind, NodeIndex, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled};
 use core_types::Change;
 use core_values::{INFINITY, is_true};
 
@@ -75,7 +75,7 @@ pub(super) fn schedule_remedies(draft: &mut Draft) {
                 draft[probe].expect_code(ocf::NOT_RUNNING);
                 order_after_unfencing(draft, rsc, node, probe, OrderFlags::OPTIONAL);
                 // Like any probe, it then also precedes the stops of whatever restarts with its resource.
-                if !unsettled.precedes_unfencing() {
+                if unsettled.basis != Basis::Survivor {
                     draft.order(probe, (rsc, Task::Start), OrderFlags::OPTIONAL);
                 }
             }

@@ -138,7 +138,7 @@ fn assumed_code(draft: &Draft, doubt: &Unsettled) -> Option<i32> {
     let changes = [Task::Start, Task::Stop, Task::Promote, Task::Demote];
     let stays = || changes.into_iter().all(|task| planned(draft, doubt.rsc, task).is_empty());
     match doubt.basis {
-        Basis::Uncounted if !resource.running_on.contains(&doubt.node) => Some(ocf::NOT_RUNNING),
+        Basis::Uncounted | Basis::Survivor if !resource.running_on.contains(&doubt.node) => Some(ocf::NOT_RUNNING),
         Basis::Evidence if resource.running_on[..] == [doubt.node] && stays() => {
             Some(if resource.role == Role::Promoted { ocf::PROMOTED } else { ocf::OK })
         }
@@ -198,7 +198,7 @@ impl Holder {
     /// Holds the actions of a resource in doubt, and those that are ordered after a change of its role. If it may have outlived a
     /// fencing, only the unfencing depends on it.
     fn hold_all(&mut self, draft: &mut Draft, doubt: &Unsettled, hold: ActionId) {
-        if doubt.precedes_unfencing() {
+        if doubt.basis == Basis::Survivor {
             let unfencing = unfencing_of(draft, doubt.node);
             if self.decided.insert(unfencing) {
                 draft.link(hold, unfencing, OrderFlags::OPTIONAL);

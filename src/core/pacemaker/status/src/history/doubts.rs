@@ -49,7 +49,7 @@ fn apply_to_fenced(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
     {
         status.depart(Departure::EvidenceOutlivesHistory, rsc, Some(node));
         let doubt = Some(doubt.clone());
-        status.unsettled.push(Unsettled { rsc, node, remedy: Remedy::Probe, basis: Basis::Uncounted, doubt });
+        status.unsettled.push(Unsettled { rsc, node, remedy: Remedy::Probe, basis: Basis::Survivor, doubt });
     }
 }
 
@@ -103,6 +103,8 @@ fn apply(status: &mut Status, doubt: &Doubt, node: NodeIndex) {
     } else if doubt.role > Role::Stopped && (needs_reason || is_plausible) {
         basis = if shown.is_some() && status[rsc].role >= doubt.role { Basis::History } else { Basis::Evidence };
         assume_role(status, rsc, node, doubt.role);
+    } else if remedy == Remedy::Probe && is_replaced_survivor(status, doubt, rsc, node) {
+        basis = Basis::Survivor;
     }
 
     status.depart(departure, rsc, Some(node));
@@ -190,6 +192,11 @@ fn is_reachable(status: &Status, node: NodeIndex) -> bool {
 /// Returns whether a resource can only be probed after its node's unfencing. If it counted as active, it would be stopped first.
 fn awaits_unfencing(status: &Status, rsc: RscId, node: NodeIndex) -> bool {
     status[rsc].is(RscFlags::NEEDS_UNFENCING) && !is_unfenced(status, node) && is_reachable(status, node)
+}
+
+/// Returns whether a resource may be active on a node that has not been unfenced, and has been started elsewhere.
+fn is_replaced_survivor(status: &Status, doubt: &Doubt, rsc: RscId, node: NodeIndex) -> bool {
+    doubt.role > Role::Stopped && awaits_unfencing(status, rsc, node) && is_second_copy(status, rsc, node, doubt.role)
 }
 
 fn is_unfenced(status: &Status, node: NodeIndex) -> bool {
