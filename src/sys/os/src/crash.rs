@@ -15,7 +15,10 @@ pub fn name_version_on_panic() {
     let report = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         report(panic);
-        let _ignored = writeln!(io::stderr(), "This is a bug in Systole {VERSION}."); // it may be closed
+
+        // One write, because another thread may panic and abort at the same time.
+        let line = format!("This is a bug in Systole {VERSION}.\n");
+        let _ignored = io::stderr().write_all(line.as_bytes()); // it may be closed
     }));
 }
 
