@@ -103,21 +103,24 @@ fn awaits_recovery(status: &Status, rsc: RscId, node: NodeIndex, entry: &History
         return false;
     }
 
-    // The source still counts as active, and the controller's evidence has the target probed. Tools get no evidence, but
-    // must show the same plan.
-    if entry.task == Task::MigrateTo && status.options.safeguards.is_on(Departure::EvidenceOutlivesHistory) {
+    let cib = &status.input.cib;
+    let siblings = cib.parent(entry.element).into_iter().flat_map(|history| cib.elements(history));
+    let others: Vec<HistoryEntry> = siblings.filter_map(|other| HistoryEntry::read(&status.input, other)).collect();
+
+    // After a failed migration, the source still counts as active, and the controller's evidence has the target probed. Tools get
+    // no evidence, but must show the same plan. The migration has ended the monitors, so their entries would hide a dead source.
+    let is_ended_monitor = |other: &HistoryEntry| other.interval > 0 && other.call < entry.call;
+    let has_evidence = status.options.safeguards.is_on(Departure::EvidenceOutlivesHistory);
+    if entry.task == Task::MigrateTo && has_evidence && !others.iter().any(is_ended_monitor) {
         return false;
     }
 
-    let cib = &status.input.cib;
-    let siblings = cib.parent(entry.element).into_iter().flat_map(|history| cib.elements(history));
-    let mut others = siblings.filter_map(|other| HistoryEntry::read(&status.input, other));
     let is_disconnected = entry.is_probe() && entry.status == ExecStatus::NotConnected as i32;
     let is_open = if entry.task == Task::Monitor && !is_disconnected {
         let is_unseen = entry.interval > 0 && entry.is_last_failure() && status.recorded_failures(node, rsc).count == 0;
-        is_unseen && others.all(|other| (other.call, other.changed) <= (entry.call, entry.changed))
+        is_unseen && others.iter().all(|other| (other.call, other.changed) <= (entry.call, entry.changed))
     } else {
-        others.all(|other| other.interval > 0 || other.call <= entry.call)
+        others.iter().all(|other| other.interval > 0 || other.call <= entry.call)
     };
 
     let on_fail =
