@@ -4,34 +4,6 @@ use super::Random;
 use super::plan::{Plan, SECOND};
 use core_types::{MILLIS, Nanos};
 
-/// The relative probabilities of `KINDS` kinds of events.
-#[derive(Clone, Copy, Debug)]
-pub struct Weights<const KINDS: usize>([u64; KINDS]);
-
-impl<const KINDS: usize> Weights<KINDS> {
-    /// Returns weights in which about a third of the kinds is missing, and some are much more likely than here.
-    #[must_use]
-    pub fn varied(self, random: &mut Random) -> Self {
-        loop {
-            let weights = self.0.map(|weight| weight * random.choose(&[0, 0, 1, 1, 2, 8]));
-            if weights.iter().any(|weight| *weight > 0) {
-                return Weights(weights);
-            }
-        }
-    }
-
-    /// Returns the index of a random kind.
-    fn draw(&self, random: &mut Random) -> usize {
-        let mut lot = random.below(self.0.iter().sum());
-        let mut kind = 0;
-        while lot >= self.0[kind] {
-            lot -= self.0[kind];
-            kind += 1;
-        }
-        kind
-    }
-}
-
 /// A fault, or its end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
@@ -60,14 +32,11 @@ pub enum Fault {
 }
 
 impl Fault {
-    /// The usual weights, in the order of [`Fault::draw`].
-    pub const WEIGHTS: Weights<11> = Weights([2, 1, 2, 1, 3, 1, 2, 1, 1, 1, 1]);
-
     /// Returns a random fault, or `None` for no fault this time.
     pub fn draw(random: &mut Random, plan: &Plan, now: Nanos) -> Option<Fault> {
         let count = plan.hosts as u64;
         let host = random.below(count) as usize;
-        let fault = match plan.fault_weights.draw(random) {
+        let fault = match random.choose(&plan.fault_kinds) {
             0 => Fault::Conditions,
             1 => Fault::Fair,
             2 => Fault::Split(random.draw()),
@@ -107,9 +76,6 @@ pub enum Act {
 }
 
 impl Act {
-    /// The usual weights, in the order of [`Act::draw`].
-    pub const WEIGHTS: Weights<8> = Weights([9, 2, 7, 1, 1, 1, 1, 2]);
-
     /// Returns a random action for the clients of one host.
     pub fn draw(random: &mut Random, plan: &Plan) -> Act {
         let length = match random.below(200) {
@@ -118,7 +84,7 @@ impl Act {
             10..15 => random.below(2),
             _ => random.below(300),
         } as usize;
-        match plan.act_weights.draw(random) {
+        match random.choose(&plan.act_kinds) {
             0 => Act::Probe(length),
             1 => Act::Open(random.below(2) as u8),
             2 => Act::Send(length),

@@ -1,7 +1,6 @@
 //! The parameters of a run, which its seed decides before it begins.
 
 use super::Random;
-use super::faults::{Act, Fault, Weights};
 use super::voting::Voting;
 use core_totem::Config;
 use core_types::{MILLIS, Nanos, NodeId};
@@ -10,6 +9,9 @@ use core_types::{MILLIS, Nanos, NodeId};
 pub const SECOND: Nanos = 1000 * MILLIS;
 /// Lower seeds all have the usual weights and pace of faults, so that those in tests keep their meaning.
 pub const VARIED_FROM: u64 = 100_000;
+/// The kinds of faults and of clients' actions by their numbers in `faults.rs`, each as often as its usual weight.
+const FAULT_KINDS: [u8; 16] = [0, 0, 1, 2, 2, 3, 4, 4, 4, 5, 6, 6, 7, 8, 9, 10];
+const ACT_KINDS: [u8; 24] = [0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 2, 2, 2, 2, 2, 2, 2, 3, 4, 5, 6, 7, 7];
 
 /// The parameters of a run.
 #[derive(Clone, Debug)]
@@ -22,10 +24,10 @@ pub struct Plan {
     pub faults: Nanos,
     /// Maximum time between two faults, in milliseconds.
     pub fault_interval: u64,
-    /// How likely each kind of fault is.
-    pub fault_weights: Weights<11>,
-    /// How likely each action of a client is.
-    pub act_weights: Weights<8>,
+    /// The kinds of faults to choose from.
+    pub fault_kinds: Vec<u8>,
+    /// The same for the actions of clients.
+    pub act_kinds: Vec<u8>,
     /// Maximum time from the last fault until all hosts have one configuration.
     pub settle: Nanos,
     /// Whether one direction between the first and the last host stays cut after the other faults end.
@@ -74,8 +76,8 @@ impl Plan {
             hosts,
             faults: SECOND * if hosts > 8 { 6 } else { 15 },
             fault_interval: 1500,
-            fault_weights: Fault::WEIGHTS,
-            act_weights: Act::WEIGHTS,
+            fault_kinds: FAULT_KINDS.into(),
+            act_kinds: ACT_KINDS.into(),
             settle: SECOND * (40 + hosts as u64),
             one_way: hosts > 1 && random.below(8) == 0,
             disks_fail,
@@ -94,8 +96,8 @@ impl Plan {
 
         Plan {
             fault_interval: random.choose(&[100, 500, 1500, 1500]),
-            fault_weights: Fault::WEIGHTS.varied(&mut random),
-            act_weights: Act::WEIGHTS.varied(&mut random),
+            fault_kinds: random.weigh(&FAULT_KINDS),
+            act_kinds: random.weigh(&ACT_KINDS),
             ..usual
         }
     }
