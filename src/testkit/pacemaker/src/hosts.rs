@@ -62,6 +62,8 @@ impl Cluster {
         if self.nodes[node].is_stopped && self.nodes[node].is_stopping && self.has_cluster_layer(node) {
             self.trace(&format!("pacemaker starts on {}", self.nodes[node].name));
             self.judge.record_restart(node);
+            // a backup is only valid under the launcher that its daemon has had
+            self.nodes[node].backup.clear();
             self.start_pacemaker(node);
         }
     }

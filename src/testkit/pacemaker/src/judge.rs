@@ -22,7 +22,7 @@ pub enum Rule {
     Fencing,
     /// The death of daemons stops no resource and fences no node.
     Daemons,
-    /// Nodes run only what the DC orders whose cluster they have joined last.
+    /// Apart from notifications, nodes run only what the DC orders whose cluster they have joined last.
     Orders,
     /// A failure counts once.
     Failures,

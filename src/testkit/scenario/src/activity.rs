@@ -105,6 +105,10 @@ impl Activity {
         Ok(())
     }
 
+    pub(crate) fn is_cut_off(&self, host: Host) -> bool {
+        self.cut_off.contains(&host)
+    }
+
     /// Returns whether a host is cut off from the disks, and still has resources.
     pub(crate) fn needs_reboot(&self, host: Host) -> bool {
         self.cut_off.contains(&host) && self.roles().keys().any(|(_, own)| *own == host)

@@ -255,6 +255,7 @@ impl Causes {
             self.resources.contains(other)
                 || (may_forget && self.failed.contains(other))
                 || (has_loss && self.steered.contains(other))
+                || (has_loss && configuration.clone_max(*other).is_some())
                 || Host::ALL.into_iter().any(|host| self.is_troubled(host) && is_tied_to(host))
         };
         Resource::ALL

@@ -269,8 +269,14 @@ impl Configuration {
     /// Returns on how many hosts a clone runs in a healthy cluster.
     pub(crate) fn instance_count(&self, resource: Resource) -> usize {
         let allowed = self.hosts().iter().filter(|host| !self.bans(resource, **host)).count();
-        let limit = self.clone_options.iter().find(|(name, _)| resource == Resource::Each && *name == "clone-max");
-        limit.and_then(|(_, max)| max.parse().ok()).map_or(allowed, |max: usize| max.min(allowed))
+        self.clone_max(resource).map_or(allowed, |max| max.min(allowed))
+    }
+
+    /// Returns the limit for the instances of a clone that has one. They can move like primitives.
+    pub(crate) fn clone_max(&self, resource: Resource) -> Option<usize> {
+        let (_, max) =
+            self.clone_options.iter().find(|(name, _)| resource == Resource::Each && *name == "clone-max")?;
+        max.parse().ok()
     }
 
     /// Returns whether a host must be unfenced before resources start there.

@@ -223,6 +223,11 @@ impl Judge {
         if action == Action::Start && self.causes.is_unreachable(host) {
             self.allow_runs(resource);
         }
+        // the result of the first stop may have been lost with the connection, and a second one changes nothing
+        let is_stopped = self.activity.role((resource, host)) == Role::Stopped;
+        if action == Action::Stop && is_stopped && host == Host::REMOTE && self.causes.may_lose_result(resource, host) {
+            self.allow_runs(resource);
+        }
         if action == Action::Start && self.configuration.has_unfencing() && !self.unfenced.contains(&host) {
             return Err((Rule::Unfencing, format!("{} started on {host:?}, which was not unfenced", resource.id())));
         }
@@ -318,6 +323,12 @@ impl Judge {
             self.unstopped.retain(|(_, own)| *own != host);
             self.to_fence.remove(&host);
         }
+    }
+
+    /// Returns whether a host is cut off from the disks.
+    #[must_use]
+    pub fn is_cut_off(&self, host: Host) -> bool {
+        self.activity.is_cut_off(host)
     }
 
     /// Returns whether a host is cut off from the disks, and still has resources.

@@ -46,7 +46,7 @@ const PATIENT: Pace = Pace::in_seconds(50, 35);
 pub enum Venue {
     /// On real daemons.
     Hosts,
-    /// In the simulator, which also has a unit of systemd, all releases and slow readers.
+    /// In the simulator, which also has a unit of systemd, all releases, slow readers, and fencing that only cuts off the disks.
     Simulator,
 }
 
@@ -98,13 +98,7 @@ impl Configuration {
             has_sets: random.permille(300),
             important: random.permille(300).then(|| random.choose(&resources)),
             resources,
-            devices: random.choose(&[
-                Devices::Shared,
-                Devices::PerHost,
-                Devices::Fallback,
-                Devices::Unfencing,
-                Devices::Storage,
-            ]),
+            devices: random.choose(&[Devices::Shared, Devices::PerHost, Devices::Fallback, Devices::Unfencing]),
             options: choose_pairs(random, &OPTIONS),
             resource_defaults,
             operation_defaults: choose_pairs(random, &OPERATION_DEFAULTS),
@@ -120,6 +114,9 @@ impl Configuration {
             configuration.add_remote_node();
         }
         if venue == Venue::Simulator {
+            if random.permille(200) {
+                configuration.devices = Devices::Storage;
+            }
             configuration.release = random.choose(&[None, None, Some("2.1.7"), Some("3.0.0")]);
             configuration.read_time = random.permille(200).then(|| Duration::from_millis(random.choose(&[2, 10])));
         }

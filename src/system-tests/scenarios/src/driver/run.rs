@@ -189,7 +189,7 @@ impl Run<'_> {
                 watch.hosts.split(host);
                 watch.split.insert(host);
             }
-            Step::CutPath(_) | Step::BadNetwork => return Err(format!("only the simulator has `{step}`")),
+            Step::CutPath(_) | Step::BadNetwork => return Err(format!("only the simulator has `{step}`").into()),
             Step::Heal => {
                 watch.hosts.cluster.lan().heal_all();
                 watch.split.clear();

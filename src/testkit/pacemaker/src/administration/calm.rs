@@ -70,6 +70,16 @@ impl Cluster {
         flaw.or_else(|| self.find_dc_flaw())
     }
 
+    /// Reboots the members that have ended pacemaker because they were fenced from their disks. Nothing else brings them back.
+    pub(super) fn reboot_hosts_without_disks(&mut self) {
+        for node in 0..self.members().len() {
+            let is_cut_off = self.judge.scenario.as_ref().is_some_and(|judge| judge.is_cut_off(Host(node)));
+            if is_cut_off && self.nodes[node].has_power && !self.has_cluster_layer(node) {
+                self.reboot(node);
+            }
+        }
+    }
+
     /// Has an idle DC plan again if its last transition has left work, and returns whether it did. After an empty transition, such
     /// work means that the DC has missed an event.
     pub(crate) fn recheck(&mut self) -> bool {

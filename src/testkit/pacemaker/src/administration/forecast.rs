@@ -4,7 +4,6 @@ use super::Administrator;
 use crate::{
     Cluster,
     judge::{Flaw, Rule},
-    part::Part,
 };
 use core_diagnosis::{Check, Corosync, Fault, Outlook, Surroundings, Votes};
 use core_status::Input;
@@ -16,6 +15,8 @@ use std::{
 
 /// Time in which the cluster has done what it will do about a loss.
 const RECOVERY: Duration = Duration::from_secs(200);
+/// Time after which the failures of any configuration have expired, if they ever do.
+const EXPIRY: Duration = Duration::from_secs(21);
 
 /// Takes the steps of a scenario up to a random calm state, cuts the power of a random node for good, and compares.
 pub(crate) fn run(cluster: &mut Cluster, scenario: &Scenario) -> Result<Duration, Flaw> {
@@ -24,10 +25,8 @@ pub(crate) fn run(cluster: &mut Cluster, scenario: &Scenario) -> Result<Duration
     let steps = if ends.is_empty() { &scenario.steps } else { &scenario.steps[..cluster.random.choose(&ends)] };
     let waited = Administrator::run(cluster, steps)?;
 
-    // A fenced member may still be rebooting. The check cannot know that it will return.
-    if cluster.members().iter().any(|node| !node.is_kept_off && !node.is_running(Part::Controller)) {
-        Administrator::take_steps(cluster, &[Step::Repair, Step::Check].map(|step| (Duration::ZERO, step)))?;
-    }
+    // The check describes the present. A fenced member may still be rebooting, and a failure may be about to expire.
+    Administrator::take_steps(cluster, &[(EXPIRY, Step::Repair), (Duration::ZERO, Step::Check)])?;
 
     let mut outlooks = predict(cluster)?;
     let outlook = outlooks.swap_remove(cluster.random.below(outlooks.len() as u64) as usize);
@@ -66,8 +65,9 @@ fn predict(cluster: &Cluster) -> Result<Vec<Outlook>, Flaw> {
     Ok(check.outlooks().iter().filter(|outlook| matches!(outlook.fault, Fault::Loss { .. })).cloned().collect())
 }
 
-/// Returns the roles in which each resource works on any node. A promoted instance also counts as started.
+/// Returns the roles in which each resource works on any node that has its disks. A promoted instance also counts as started.
 fn services(cluster: &Cluster) -> BTreeSet<(Resource, Role)> {
-    let instances = cluster.nodes.iter().flat_map(|node| &node.resources);
+    let has_disks = |node: &usize| cluster.judge.scenario.as_ref().is_none_or(|judge| !judge.is_cut_off(Host(*node)));
+    let instances = (0..cluster.nodes.len()).filter(has_disks).flat_map(|node| &cluster.nodes[node].resources);
     instances.flat_map(|(resource, role)| [(*resource, *role), (*resource, Role::Started)]).collect()
 }

@@ -164,7 +164,12 @@ impl Administrator<'_> {
                 cluster.agent_faults.misbehaviours.clear();
                 return self.wait_until(|own| Ok(own.cluster.restart_ended_daemons()));
             }
-            Step::Check | Step::CheckAll => return self.wait_until(|own| own.watch(step == Step::CheckAll)),
+            Step::Check | Step::CheckAll => {
+                return self.wait_until(|own| {
+                    own.cluster.reboot_hosts_without_disks();
+                    own.watch(step == Step::CheckAll)
+                });
+            }
             Step::Phase(_) => {}
             _ => unreachable!("a file with `{step}` is refused before it runs"),
         }

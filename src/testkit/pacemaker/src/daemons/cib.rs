@@ -1,6 +1,6 @@
 //! The CIB manager.
 
-use super::readers::Reader;
+use super::readers::{Reader, decode_message};
 use crate::{
     Cluster,
     corosync::{Delivery, Message},
@@ -13,7 +13,7 @@ use core_cib::{
     manager::{Action, Channel, ClientIdentity, Envelope, Host, Manager, Setup, System},
     stored,
 };
-use core_ipc::{ClientId, Flags, TEXT_MAX, decode};
+use core_ipc::{ClientId, Flags};
 use core_messages::cib::{self, CallOptions, Command, Notification, Subscription};
 use core_types::Release;
 use core_values::DateTime;
@@ -71,12 +71,6 @@ impl Host for SchemasOf {
     fn newer_schemas(&self, than: &str) -> Document {
         AnySchema.newer_schemas(than)
     }
-}
-
-/// Returns the XML of an encoded IPC message. Panics if the message is invalid.
-pub(super) fn decode_message(bytes: &[u8]) -> Rc<Document> {
-    let text = decode(bytes, TEXT_MAX).expect("a message").text;
-    Rc::new(Document::parse(&text, Limits::default()).expect("valid XML"))
 }
 
 impl Cluster {

@@ -370,7 +370,9 @@ impl Cluster {
             return;
         }
         let document = command.document("");
-        let key = ExecutorRequest::new(&document).user_data().and_then(TransitionKey::parse);
+        let request = ExecutorRequest::new(&document);
+        // A notification changes nothing, and no later DC would repeat it.
+        let key = request.user_data().filter(|_| request.action() != Some("notify")).and_then(TransitionKey::parse);
         let own = Some((node, self.nodes[node].life(Part::Controller)));
         let leader = if is_leader { own } else { self.nodes[node].leader };
         let expected = leader.map(|(node, life)| controller_id(node, life));

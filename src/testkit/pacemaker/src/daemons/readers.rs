@@ -1,12 +1,12 @@
 //! Clients of the CIB manager that read their events slowly, through the daemons' own queue.
 
-use super::cib::decode_message;
 use crate::{
     Cluster,
     events::{Event, Input},
     part::Part,
 };
-use core_ipc::{ClientId, EventQueue, Flushed, Sent};
+use core_ipc::{ClientId, EventQueue, Flushed, Sent, TEXT_MAX, decode};
+use core_xml::{Document, Limits};
 use std::{rc::Rc, time::Duration};
 
 /// The events that wait for a client.
@@ -15,6 +15,12 @@ pub(crate) struct Reader {
     queue: EventQueue,
     /// Whether it is still working on an event, or a retry is due.
     is_busy: bool,
+}
+
+/// Returns the XML of an encoded IPC message. Panics if the message is invalid.
+pub(super) fn decode_message(bytes: &[u8]) -> Rc<Document> {
+    let text = decode(bytes, TEXT_MAX).expect("a message").text;
+    Rc::new(Document::parse(&text, Limits::default()).expect("valid XML"))
 }
 
 impl Cluster {
