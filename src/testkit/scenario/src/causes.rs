@@ -87,7 +87,7 @@ impl Causes {
             }
             // they also stop with these daemons, or lose their history
             Step::Kill(_, Daemon::Cib | Daemon::Fencer | Daemon::Executor | Daemon::Controller) => {
-                self.is_general |= is_loose
+                self.is_general |= is_loose;
             }
             Step::Freeze(host, daemon) if daemon != Daemon::Corosync => drop(self.hosts.insert(host)),
             // resources that take longer to stop are left to fencing

@@ -303,7 +303,7 @@ impl Generator<'_> {
         match kind {
             Kind::Refresh if is_on => self.add_command(Command::RefreshOn(resource, host)),
             Kind::Move if is_on && self.configuration.resources().contains(&Resource::Machine) => {
-                self.add_slow_migration(member)
+                self.add_slow_migration(member);
             }
             Kind::Refresh => self.add_command(Command::Refresh(one_or_all)),
             Kind::Cleanup => self.add_command(Command::Cleanup(one_or_all)),
