@@ -5,13 +5,13 @@ use crate::records;
 use core_cpg::wire::GroupName;
 use core_types::mar::ResponseHeader;
 use core_types::{CsError, RingId};
+use corosync_client::{
+    Dispatch, EventSource, cfg::Cfg, cmap::Cmap, cpg::Cpg, quorum, quorum::Quorum, votequorum::Votequorum,
+};
 use nix::sched::{CloneFlags, unshare};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
-use sys_corosync::{
-    Dispatch, EventSource, cfg::Cfg, cmap::Cmap, cpg::Cpg, quorum, quorum::Quorum, votequorum::Votequorum,
-};
 use sys_qb::{Accept, Connection, Server, TransportType};
 use zerocopy::IntoBytes;
 

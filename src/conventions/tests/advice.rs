@@ -9,7 +9,7 @@ use std::{
 };
 
 /// The directories below `src` whose messages users see.
-const PRODUCT: [&str; 6] = ["capi", "core", "daemons", "scripts", "sys", "tools"];
+const PRODUCT: [&str; 7] = ["capi", "client", "core", "daemons", "scripts", "sys", "tools"];
 /// The beginnings of the names of programs that are recognized without a "run:" before them.
 const PROGRAMS: [&str; 9] =
     ["crm", "cibadmin", "stonith_admin", "attrd_updater", "corosync-", "cluster-status", "pacemakerd", "pcs", "sbd"];

@@ -7,10 +7,10 @@
 
 use crate::protect;
 use core_types::CsError;
+use corosync_client::{Connection, Dispatch, EVENT_MAX};
 use std::ffi::{c_int, c_void};
 use std::os::fd::RawFd;
 use std::sync::Arc;
-use sys_corosync::{Connection, Dispatch, EVENT_MAX};
 
 /// Milliseconds between checks whether the handle is still live.
 const WAIT_MAX: c_int = 2000;

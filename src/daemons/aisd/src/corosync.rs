@@ -5,11 +5,11 @@ use core_ais_messages::{Error, Name};
 use core_ais_replica::{GROUP, Host, PIECE_MAX, Quorum, Server, Stamp};
 use core_cpg::wire::{GroupName, ipc::FLAG_INITIAL_TOTEM_CONF};
 use core_types::{CsError, mar::track};
+use corosync_client::cmap::{Cmap, GET_MAX};
+use corosync_client::cpg::{Cpg, Event};
+use corosync_client::{Dispatch, EventSource, quorum};
 use std::os::fd::{AsFd, BorrowedFd};
 use std::time::{Duration, Instant};
-use sys_corosync::cmap::{Cmap, GET_MAX};
-use sys_corosync::cpg::{Cpg, Event};
-use sys_corosync::{Dispatch, EventSource, quorum};
 
 /// `CPG_TYPE_AGREED`.
 const AGREED: u32 = 2;

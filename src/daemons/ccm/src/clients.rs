@@ -3,11 +3,11 @@
 use crate::log::Log;
 use core_heartbeat_client::ccm::{Membership, NodeList, Notice};
 use core_types::Level;
+use heartbeat_client::{Stream, Transport};
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use std::io::{self, ErrorKind};
 use std::os::unix::{fs::PermissionsExt, net::UnixListener};
 use std::{fs, os::fd::AsFd, path::PathBuf};
-use sys_heartbeat_client::{Stream, Transport};
 
 /// Maximum number of clients.
 const CLIENTS_MAX: usize = 256;

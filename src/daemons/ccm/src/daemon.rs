@@ -6,12 +6,12 @@ use core_ccm::{Action, CLIENT_NAME, Ccm, Roster, RosterError, Timing};
 use core_heartbeat_client::ccm::SOCKET;
 use core_heartbeat_message::{Message, NodeStatus, api::Request, field};
 use core_types::{Level, Now};
+use heartbeat_client::Client;
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, ppoll};
 use nix::sys::signal::{SigSet, Signal};
 use nix::sys::signalfd::{SfdFlags, SignalFd};
 use std::{io, os::fd::AsFd, time::Instant};
-use sys_heartbeat_client::Client;
 
 /// Number of messages that Heartbeat may queue for this daemon before it disconnects it.
 const QUEUE_LENGTH: u32 = 1024;

@@ -21,6 +21,7 @@ use core_messages::{
 use core_peers::Kind;
 use core_types::{Level, paths};
 use core_xml::{Document, Limits};
+use corosync_client::quorum::Quorum;
 use std::{
     cell::Cell,
     path::Path,
@@ -28,7 +29,6 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
-use sys_corosync::quorum::Quorum;
 use sys_pacemaker_daemon::{
     Alerts, CibEvent, CibQueue, Cluster, ClusterEvent, Connections, Delivery, Environment, Logger, Request, Service,
     USER, exit, option,

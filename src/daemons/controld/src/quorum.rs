@@ -3,7 +3,7 @@
 use crate::machine::Machine;
 use core_peers::Host;
 use core_values::NodeName;
-use sys_corosync::{
+use corosync_client::{
     Dispatch, EventSource,
     quorum::{Event, Model, Quorum},
 };

@@ -191,8 +191,7 @@ async fn connect(endpoint: &Endpoint) -> Result<(Channel, Greeting), ConnectFail
             RemoteLink::encrypted(stream, |stream| Session::with_certificate(stream, identity, &priorities()))
         }
         None => {
-            let key =
-                spawn_blocking(sys_pacemaker_client::find_key).await.map_err(temporary_failure)?.map_err(refused)?;
+            let key = spawn_blocking(pacemaker_client::find_key).await.map_err(temporary_failure)?.map_err(refused)?;
             RemoteLink::encrypted(stream, |stream| {
                 Session::with_key(stream, USER, &key, &priorities(), min_prime_bits())
             })

@@ -3,8 +3,8 @@
 use core_cfg::wire::shutdown;
 use core_types::{CsError, Level};
 use core_values::is_true;
+use corosync_client::{Dispatch, EventSource, cfg::Cfg, cmap::Cmap, cpg::Cpg};
 use std::{rc::Rc, sync::Arc, time::Duration};
-use sys_corosync::{Dispatch, EventSource, cfg::Cfg, cmap::Cmap, cpg::Cpg};
 use sys_pacemaker_daemon::{GROUP, Logger};
 use sys_poll::Readable;
 use tokio::{

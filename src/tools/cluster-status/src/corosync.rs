@@ -3,16 +3,16 @@
 use core_diagnosis::{NetworkFault, Votes};
 use core_icmap::Value;
 use core_types::{CsError, INTERFACE_MAX, mar::track};
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    time::{Duration, Instant},
-};
-use sys_corosync::{
+use corosync_client::{
     Dispatch, EventSource,
     cfg::Cfg,
     cmap::Cmap,
     quorum::{Event, Membership, Model, Quorum},
     votequorum::Votequorum,
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::{Duration, Instant},
 };
 use tokio::{task::spawn_blocking, time::timeout};
 

@@ -8,7 +8,7 @@ use crate::{
 use clap::Parser;
 use core_cpg::wire::{GroupName, ipc::iteration};
 use core_types::{CsError, text::from_bytes};
-use sys_corosync::cpg::Cpg;
+use corosync_client::cpg::Cpg;
 
 /// Lists corosync's closed process groups (CPG), and the processes in them.
 #[derive(Debug, Parser)]

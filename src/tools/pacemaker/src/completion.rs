@@ -4,7 +4,7 @@ use crate::cluster::cib::{Cib, selected_file};
 use clap::{Arg, Command};
 use clap_complete::{ArgValueCandidates, CompleteEnv, CompletionCandidate};
 use core_types::COMPLETION_VARIABLE;
-use sys_pacemaker_client::nearest_release;
+use pacemaker_client::nearest_release;
 
 /// Answers a shell and exits, if this process was started for that.
 pub(crate) fn serve(options: impl Fn() -> Command) {

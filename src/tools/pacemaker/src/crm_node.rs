@@ -18,7 +18,7 @@ use core_messages::{
 };
 use core_types::{Change::NodeToolHasFormats, Release};
 use core_xml::Document;
-use sys_pacemaker_client::{Daemon, RequestError};
+use pacemaker_client::{Daemon, RequestError};
 
 /// Shows the names, ids and membership of nodes, and removes a node from the cluster
 #[derive(Args)]

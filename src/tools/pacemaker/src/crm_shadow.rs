@@ -261,7 +261,7 @@ impl Shadow {
     /// Opens the CIB that the shadow stands in for.
     fn open_real(&self, output: &Output) -> Outcome<Cib> {
         Cib::open(
-            std::env::var_os("CIB_file").filter(sys_pacemaker_client::settings::is_set).map(PathBuf::from),
+            std::env::var_os("CIB_file").filter(pacemaker_client::settings::is_set).map(PathBuf::from),
             Arguments::NAME,
             output.log(),
             self.release,

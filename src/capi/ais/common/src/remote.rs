@@ -2,12 +2,12 @@
 
 use crate::source::Source;
 use crate::types::{SA_TIME_MAX, SaTimeT};
+use ais_client::Client;
 use capi_ffi::{Guard, Lock};
 use core_ais_messages::{CallId, Error, Event, Mode, Reply, Request};
 use core_types::CsError;
 use std::collections::BTreeMap;
 use std::os::fd::RawFd;
-use sys_ais::Client;
 
 /// The code that passes the result of an asynchronous call to its callback.
 type Completion = Box<dyn FnOnce(Result<Reply, CsError>) + Send>;

@@ -1,12 +1,12 @@
 //! Handles and their callback.
 
 use crate::types::*;
+use ais_client::ArmedTimers;
 use capi_ais::types::*;
 use capi_ais::{Library, Source};
 use core_ais_tmr::{Expiration, Timers};
 use core_types::CsError;
 use std::os::fd::RawFd;
-use sys_ais::ArmedTimers;
 
 pub(crate) static LIBRARY: Library<SaTmrCallbacksT, Local> = Library::new(b'A', 1, 1);
 

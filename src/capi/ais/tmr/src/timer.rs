@@ -108,14 +108,14 @@ capi_ffi::export! {
     /// Returns the time since 1970.
     fn saTmrTimeGet(handle: SaTmrHandleT, now: Out<SaTimeT>) {
         LIBRARY.session(handle)?;
-        required(now)?.write(to_time(sys_ais::read_clocks()?.wall));
+        required(now)?.write(to_time(ais_client::read_clocks()?.wall));
         Ok(())
     }
 
     /// Returns the resolution of timers.
     fn saTmrClockTickGet(handle: SaTmrHandleT, tick: Out<SaTimeT>) {
         LIBRARY.session(handle)?;
-        required(tick)?.write(to_time(sys_ais::clock_resolution()?));
+        required(tick)?.write(to_time(ais_client::clock_resolution()?));
         Ok(())
     }
 }

@@ -3,8 +3,8 @@
 use crate::handle::{Connection, ShutdownCallback, connection};
 use capi_ffi::{Events, Frame};
 use core_types::CsError;
+use corosync_client::{Dispatch, EventSource};
 use std::sync::Arc;
-use sys_corosync::{Dispatch, EventSource};
 
 /// The events of this library.
 struct CfgEvents;
@@ -21,7 +21,7 @@ impl Events for CfgEvents {
         connection(handle)
     }
 
-    fn connection(handle: &Connection) -> &sys_corosync::Connection {
+    fn connection(handle: &Connection) -> &corosync_client::Connection {
         handle.cfg.connection()
     }
 

@@ -2,10 +2,10 @@
 
 use capi_ffi::Handles;
 use core_types::CsError;
+use corosync_client::EventSource;
+use corosync_client::cfg::Cfg;
 use std::ffi::c_int;
 use std::sync::Arc;
-use sys_corosync::EventSource;
-use sys_corosync::cfg::Cfg;
 
 /// `corosync_cfg_shutdown_callback_t`: the handle, and the flags of the shutdown request.
 pub(crate) type ShutdownCallback = unsafe extern "C-unwind" fn(u64, u32);

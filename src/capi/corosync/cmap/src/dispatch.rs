@@ -5,10 +5,10 @@ use crate::types::{Callback, NotifyValue};
 use capi_ffi::{Events, Frame};
 use core_types::CsError;
 use core_types::mar::NAME_MAX;
+use corosync_client::cmap::EventValue;
+use corosync_client::{Dispatch, EventSource};
 use std::ffi::c_char;
 use std::sync::Arc;
-use sys_corosync::cmap::EventValue;
-use sys_corosync::{Dispatch, EventSource};
 
 /// The events of this library.
 struct CmapEvents;
@@ -37,7 +37,7 @@ impl Events for CmapEvents {
         connection(handle)
     }
 
-    fn connection(handle: &Connection) -> &sys_corosync::Connection {
+    fn connection(handle: &Connection) -> &corosync_client::Connection {
         handle.cmap.connection()
     }
 

@@ -3,8 +3,8 @@
 use crate::handle::{connection, key};
 use core_icmap::Type;
 use core_types::CsError;
+use corosync_client::cmap::GET_MAX;
 use std::ffi::{c_char, c_void};
-use sys_corosync::cmap::GET_MAX;
 
 /// Buffer size for a number, in bytes, as in the reference. A longer value causes the same error as one of a wrong type.
 const NUMBER_ROOM: usize = 16;

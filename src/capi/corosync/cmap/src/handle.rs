@@ -4,10 +4,10 @@ use crate::types::Callback;
 use capi_ffi::{HandleState, Handles};
 use core_types::CsError;
 use core_types::mar::NAME_MAX;
+use corosync_client::EventSource;
+use corosync_client::cmap::Cmap;
 use std::ffi::{c_char, c_int, c_void};
 use std::sync::Arc;
-use sys_corosync::EventSource;
-use sys_corosync::cmap::Cmap;
 
 /// The connection of a `cmap_handle_t`.
 pub(crate) struct Connection {

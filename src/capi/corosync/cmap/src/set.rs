@@ -3,8 +3,8 @@
 use crate::handle::{connection, key};
 use core_icmap::Type;
 use core_types::CsError;
+use corosync_client::REQUEST_MAX;
 use std::ffi::{c_char, c_void};
-use sys_corosync::REQUEST_MAX;
 
 /// Sets a key to a number.
 ///

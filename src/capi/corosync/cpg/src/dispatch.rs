@@ -5,10 +5,10 @@ use crate::types::{ConfchgFn, CpgAddress, CpgName, CpgRingId, DeliverFn, TotemCo
 use capi_ffi::{Events, Frame};
 use core_cpg::wire::Address;
 use core_types::CsError;
+use corosync_client::cpg::{Bytes, Event};
+use corosync_client::{Dispatch, EventSource};
 use std::ffi::c_void;
 use std::sync::Arc;
-use sys_corosync::cpg::{Bytes, Event};
-use sys_corosync::{Dispatch, EventSource};
 
 /// The events of this library.
 struct CpgEvents;
@@ -37,7 +37,7 @@ impl Events for CpgEvents {
         connection(handle)
     }
 
-    fn connection(handle: &Connection) -> &sys_corosync::Connection {
+    fn connection(handle: &Connection) -> &corosync_client::Connection {
         handle.cpg.connection()
     }
 

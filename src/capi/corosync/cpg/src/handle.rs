@@ -5,11 +5,11 @@ use crate::types::{CpgCallbacks, CpgModelData, CpgModelV1};
 use capi_ffi::{HandleState, Handles, Lock};
 use core_cpg::wire::ipc::FLAG_INITIAL_TOTEM_CONF;
 use core_types::CsError;
+use corosync_client::EventSource;
+use corosync_client::cpg::{ATOMIC_MAX, Cpg};
 use std::collections::BTreeMap;
 use std::ffi::{c_int, c_void};
 use std::sync::Arc;
-use sys_corosync::EventSource;
-use sys_corosync::cpg::{ATOMIC_MAX, Cpg};
 
 /// `CPG_MODEL_V1`, the only supported model.
 const MODEL_V1: u32 = 1;

@@ -1,7 +1,7 @@
 //! `libcpg.so.4`: closed process groups for C programs.
 //!
 //! Counterpart: `lib/cpg.c` (3.1.7), man pages `cpg_*(3)`. Each function checks and converts its arguments and calls
-//! [`sys_corosync::cpg`]. Returns CS_ERR_INVALID_PARAM where the reference crashes on a null pointer.
+//! [`corosync_client::cpg`]. Returns CS_ERR_INVALID_PARAM where the reference crashes on a null pointer.
 
 mod buffers;
 mod dispatch;

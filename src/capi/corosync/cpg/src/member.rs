@@ -3,8 +3,8 @@
 use crate::handle::connection;
 use crate::types::{CpgAddress, CpgName, read_group_name};
 use core_types::CsError;
+use corosync_client::cpg::PIECES_MAX;
 use std::ffi::{c_int, c_uint};
-use sys_corosync::cpg::PIECES_MAX;
 
 capi_ffi::export! {
     version "COROSYNC_CPG_1.0";

@@ -7,8 +7,8 @@ use crate::buffers::{create_mapped_file, remove_file};
 use crate::handle::connection;
 use core_cpg::wire::ipc::{McastRequest, ZcHeader};
 use core_types::CsError;
+use corosync_client::REQUEST_MAX;
 use std::ffi::c_void;
-use sys_corosync::REQUEST_MAX;
 
 /// Size of the headers in front of the caller's bytes.
 const HEADERS_SIZE: usize = size_of::<ZcHeader>() + size_of::<McastRequest>();

@@ -4,9 +4,9 @@ use crate::handle::{Connection, connection};
 use crate::types::{Functions, NodelistV1, NotifyV0, QuorumV1};
 use capi_ffi::{CRingId, Events, Frame};
 use core_types::CsError;
+use corosync_client::quorum::Event;
+use corosync_client::{Dispatch, EventSource};
 use std::sync::Arc;
-use sys_corosync::quorum::Event;
-use sys_corosync::{Dispatch, EventSource};
 
 /// The events of this library.
 struct QuorumEvents;
@@ -31,7 +31,7 @@ impl Events for QuorumEvents {
         connection(handle)
     }
 
-    fn connection(handle: &Connection) -> &sys_corosync::Connection {
+    fn connection(handle: &Connection) -> &corosync_client::Connection {
         handle.quorum.connection()
     }
 

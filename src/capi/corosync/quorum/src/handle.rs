@@ -3,10 +3,10 @@
 use crate::types::{Callbacks, Functions, ModelData, ModelV0, ModelV1};
 use capi_ffi::{HandleState, Handles};
 use core_types::CsError;
+use corosync_client::EventSource;
+use corosync_client::quorum::{Model, Quorum};
 use std::ffi::{c_int, c_void};
 use std::sync::Arc;
-use sys_corosync::EventSource;
-use sys_corosync::quorum::{Model, Quorum};
 
 /// The connection of a `quorum_handle_t`.
 pub(crate) struct Connection {

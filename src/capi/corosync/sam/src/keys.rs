@@ -2,9 +2,9 @@
 
 use crate::state::Recovery;
 use core_types::CsError;
+use corosync_client::cmap::Cmap;
 use std::ffi::c_int;
 use std::time::{SystemTime, UNIX_EPOCH};
-use sys_corosync::cmap::Cmap;
 
 /// `CMAP_VALUETYPE_UINT64`.
 const UINT64: u8 = 8;

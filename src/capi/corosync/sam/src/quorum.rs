@@ -2,12 +2,12 @@
 
 use core_quorum::wire::track;
 use core_types::CsError;
-use std::os::fd::{AsFd, BorrowedFd};
-use std::sync::atomic::{AtomicBool, Ordering};
-use sys_corosync::{
+use corosync_client::{
     Dispatch, EventSource,
     quorum::{Event, Model, Quorum as Service},
 };
+use std::os::fd::{AsFd, BorrowedFd};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// A connection to the quorum service that keeps the latest state.
 pub(crate) struct Quorum {

@@ -5,9 +5,9 @@ use crate::types::{ExpectedVotesNotify, NodelistNotify, QuorumNotify};
 use capi_ffi::{CRingId, Events, Frame};
 use core_types::CsError;
 use core_votequorum::wire::ipc::ListedNode;
+use corosync_client::votequorum::Event;
+use corosync_client::{Dispatch, EventSource};
 use std::sync::Arc;
-use sys_corosync::votequorum::Event;
-use sys_corosync::{Dispatch, EventSource};
 
 /// The events of this library.
 struct VotequorumEvents;
@@ -29,7 +29,7 @@ impl Events for VotequorumEvents {
         connection(handle)
     }
 
-    fn connection(handle: &Connection) -> &sys_corosync::Connection {
+    fn connection(handle: &Connection) -> &corosync_client::Connection {
         handle.votequorum.connection()
     }
 

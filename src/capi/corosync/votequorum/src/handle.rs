@@ -3,10 +3,10 @@
 use crate::types::Callbacks;
 use capi_ffi::{HandleState, Handles};
 use core_types::CsError;
+use corosync_client::EventSource;
+use corosync_client::votequorum::Votequorum;
 use std::ffi::{c_int, c_void};
 use std::sync::Arc;
-use sys_corosync::EventSource;
-use sys_corosync::votequorum::Votequorum;
 
 /// The connection of a `votequorum_handle_t`.
 pub(crate) struct Connection {

@@ -4,8 +4,8 @@ use crate::handle::connection;
 use capi_ffi::CRingId;
 use core_types::CsError;
 use core_votequorum::wire::NameField;
+use corosync_client::votequorum::device_name;
 use std::ffi::{c_char, c_uint};
-use sys_corosync::votequorum::device_name;
 
 /// Returns a caller's device name. Returns CS_ERR_INVALID_PARAM if it is null, empty or too long.
 ///

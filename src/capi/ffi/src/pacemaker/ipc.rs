@@ -7,11 +7,11 @@
 use core_ipc::{DecodeError, Flags, Format, Message, TEXT_MAX, decode};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
+use pacemaker_client::{ConnectError, ReplyError, encode_request, receive_reply};
 use std::cell::Cell;
 use std::ffi::CStr;
 use std::os::fd::{BorrowedFd, RawFd};
 use std::time::{Duration, Instant};
-use sys_pacemaker_client::{ConnectError, ReplyError, encode_request, receive_reply};
 use sys_qb::Client;
 
 const SEND: &CStr = c"crm_ipc_send";
@@ -59,7 +59,7 @@ impl Ipc {
     /// # Errors
     /// An errno if the service can't be reached. `ECONNABORTED` if it is not a daemon of pacemaker.
     pub fn connect(service: &str, least: usize) -> Result<Ipc, Errno> {
-        let client = sys_pacemaker_client::connect(service, least).map_err(|error| match error {
+        let client = pacemaker_client::connect(service, least).map_err(|error| match error {
             ConnectError::System(errno) => {
                 let number = errno as i32;
                 crate::log!(
@@ -182,7 +182,7 @@ impl Ipc {
             Errno::EMSGSIZE
         })?;
         let limit = timeout.map(|timeout| Instant::now() + timeout + Duration::from_secs(1));
-        sys_pacemaker_client::send_request(&self.client, &bytes, limit)?;
+        pacemaker_client::send_request(&self.client, &bytes, limit)?;
         Ok(id)
     }
 

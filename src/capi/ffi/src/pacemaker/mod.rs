@@ -28,6 +28,6 @@ pub use log::{Logger, log_level, log_line, log_line_of, log_remote};
 pub use mainloop::{Priority, Source};
 pub use optional::find_symbol;
 pub use output::{Output, OutputObject};
-pub use sys_pacemaker_client::{Remote, RemoteError, Security};
+pub use pacemaker_client::{Remote, RemoteError, Security};
 pub use tables::{entries, insert, table};
 pub use watch::{Watch, Watched};

@@ -3,8 +3,8 @@
 use crate::membership::Delivery;
 use capi_ffi::{Guard, Lock};
 use core_heartbeat_client::ccm::Tracker;
+use heartbeat_client::ccm::{Connection, FIRST_TIMEOUT};
 use std::{ffi::c_void, io, os::fd::RawFd, time::Instant};
-use sys_heartbeat_client::ccm::{Connection, FIRST_TIMEOUT};
 
 /// A pointer to an `oc_ev_callback_t`.
 pub(crate) type Callback =

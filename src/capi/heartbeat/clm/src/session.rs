@@ -4,9 +4,9 @@ use crate::tracking::{Listener, Scope};
 use crate::types::{CCallbacks, Error};
 use capi_ffi::Lock;
 use core_heartbeat_client::ccm::{EventKind, Snapshot, Tracker};
+use heartbeat_client::ccm::{Connection, FIRST_TIMEOUT};
 use std::sync::Arc;
 use std::{os::fd::RawFd, time::Instant};
-use sys_heartbeat_client::ccm::{Connection, FIRST_TIMEOUT};
 
 /// The membership that any handle has read last, for the function that takes no handle.
 static LATEST: Lock<Option<Arc<Snapshot>>> = Lock::new(None);

@@ -3,13 +3,13 @@
 use crate::message::{HA_OK, HaMsg};
 use core_heartbeat_message::paths;
 use glib_sys::{GHashTable, gboolean};
+use heartbeat_client::Transport;
 use std::{
     ffi::{CString, c_char, c_int, c_uint, c_void},
     io::{self, ErrorKind},
     os::fd::{BorrowedFd, RawFd},
     ptr::{NonNull, null_mut},
 };
-use sys_heartbeat_client::Transport;
 
 const IPC_OK: c_int = 0;
 const IPC_INTR: c_int = 3;

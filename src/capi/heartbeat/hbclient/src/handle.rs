@@ -11,6 +11,7 @@ use crate::{
 };
 use core_heartbeat_client::{Numbering, Settings};
 use core_heartbeat_message::{Message, api::Request, field};
+use heartbeat_client::{Client, Transport};
 use std::{
     cell::{Cell, RefCell, RefMut},
     ffi::c_void,
@@ -19,7 +20,6 @@ use std::{
     rc::Rc,
     str::FromStr,
 };
-use sys_heartbeat_client::{Client, Transport};
 
 /// The number of signals that end a blocking read. Programs for the reference survive a single one, such as `SIGCHLD`.
 const SIGNALS_MAX: usize = 2;

@@ -1,6 +1,6 @@
 //! libhbclient.so.1: the client library of Heartbeat. `include/heartbeat/hb_api.h` describes each function.
 //!
-//! Callers pass libplumb's messages and watch libplumb's channel, so `sys-heartbeat-client` runs over that channel here. A handle belongs
+//! Callers pass libplumb's messages and watch libplumb's channel, so `heartbeat-client` runs over that channel here. A handle belongs
 //! to one thread at a time.
 
 mod callbacks;

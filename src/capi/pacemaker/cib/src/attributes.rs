@@ -80,7 +80,7 @@ impl Caller {
         if let Some(node) = &mut at.node {
             node.is_remote = node_type.is_some_and(|kind| kind.eq_ignore_ascii_case("remote"));
         }
-        let done = at.update(&mut self, value, options, sys_pacemaker_client::nearest_release());
+        let done = at.update(&mut self, value, options, pacemaker_client::nearest_release());
         done.map_or_else(|error| self.report(&error), |()| 0)
     }
 

@@ -28,8 +28,7 @@ pub(crate) fn log_lines(lines: &[LogLine], source: &CStr) {
 /// `pcmk_err_cib_*` code.
 fn write_with_digest(directory: &Path, name: &str, cib: &Cib) -> Result<(), c_int> {
     let (mut lines, now) = (Vec::new(), sys_os::local_time().text());
-    let stored =
-        core_cib::stored::store(cib, &now, core_xml::Escapes::of_release(sys_pacemaker_client::nearest_release()));
+    let stored = core_cib::stored::store(cib, &now, core_xml::Escapes::of_release(pacemaker_client::nearest_release()));
     let written = sys_cib::write((directory, name), &stored, None, &mut None, &mut lines);
     log_lines(&lines, SOURCE);
     written.map_err(Failed::code)

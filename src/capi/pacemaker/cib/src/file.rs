@@ -187,7 +187,7 @@ functions! {
         let Some(open) = own.open.take() else { return 0 };
         let path = own.path.display();
         let mut lines = Vec::new();
-        let saved = open.save(sys_pacemaker_client::nearest_release(), &mut lines);
+        let saved = open.save(pacemaker_client::nearest_release(), &mut lines);
         disk::log_lines(&lines, disk::SOURCE);
         match saved {
             Ok(false) => 0,

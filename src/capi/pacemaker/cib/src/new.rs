@@ -8,17 +8,17 @@ use crate::types::{Cib, variant};
 use crate::{native, object, remote};
 use capi_ffi::pacemaker::{functions, malloc_bytes};
 use core_types::{paths, text::to_bytes};
+use pacemaker_client::Address;
 use std::ffi::{CStr, OsStr, c_char};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::ptr::null_mut;
-use sys_pacemaker_client::Address;
 
 /// Creates the `cib_t` that the environment selects: a shadow CIB, a file, another host's manager, or by default this host's
 /// manager.
 fn from_environment() -> *mut Cib {
     let mut lines = Vec::new();
-    let file = sys_cib::selected_file(&mut lines).filter(sys_pacemaker_client::settings::is_set);
+    let file = sys_cib::selected_file(&mut lines).filter(pacemaker_client::settings::is_set);
     log_lines(&lines, c"cib_utils.c");
     match file {
         Some(path) => file::new_handle(&path),

@@ -73,7 +73,7 @@ functions! {
     /// This function is always safe.
     export fn cib_metadata() -> (), or () => {
         static TEXT: OnceLock<CString> = OnceLock::new();
-        let text = TEXT.get_or_init(|| c_text(&metadata(sys_pacemaker_client::nearest_release())));
+        let text = TEXT.get_or_init(|| c_text(&metadata(pacemaker_client::nearest_release())));
         // SAFETY: printf(3): uses C's own buffer, so that the output stays in order with that of the program
         unsafe { libc::printf(c"%s".as_ptr(), text.as_ptr()) };
     }

@@ -129,7 +129,7 @@ pub(crate) fn finish_patchset(patch: &mut Document, cib: &Cib, options: CallOpti
         patch.set_attribute(
             patch.root(),
             "digest",
-            &patched_digest(cib.document(), core_xml::Escapes::of_release(sys_pacemaker_client::nearest_release())),
+            &patched_digest(cib.document(), core_xml::Escapes::of_release(pacemaker_client::nearest_release())),
         );
     }
     for line in core_cib::patch_lines(patch) {

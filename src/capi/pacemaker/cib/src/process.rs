@@ -245,7 +245,7 @@ functions! {
         // SAFETY: null or nodes, by the caller's contract
         let (last, next, given) = unsafe { (node::read(last), node::read(next), node::read(*place)) };
         let patchset = given.or_else(|| {
-            let created = next?.difference(&last?, &sys_pacemaker_client::nearest_release().feature_set().to_string())?;
+            let created = next?.difference(&last?, &pacemaker_client::nearest_release().feature_set().to_string())?;
             *place = to_c_node(&created);
             Some(created)
         });

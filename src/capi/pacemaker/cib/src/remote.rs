@@ -18,12 +18,12 @@ use core_types::text::from_bytes;
 use core_xml::{Document, Form};
 use glib_sys::{GFALSE, gboolean, gpointer};
 use nix::errno::Errno;
+use pacemaker_client::Address;
 use std::cell::{Cell, RefCell};
 use std::ffi::{CStr, CString, c_char, c_int, c_uint};
 use std::ptr::null_mut;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
-use sys_pacemaker_client::Address;
 use sys_xml::node::XmlNode;
 
 /// Timeout for the reply to a login.

@@ -55,7 +55,7 @@ pub(crate) fn newest() -> String {
 pub(crate) fn is_valid(document: &mut Document, path: &Path) -> bool {
     let root = document.root();
     if document.attribute(root, "validate-with").is_none() {
-        if sys_pacemaker_client::nearest_release().has(Change::SchemaIsRequired) {
+        if pacemaker_client::nearest_release().has(Change::SchemaIsRequired) {
             return false;
         }
         // uses the file's own line numbers if it is plain text
@@ -101,7 +101,7 @@ impl core_cib::Schemas for Installed {
     }
 
     fn release(&self) -> Release {
-        sys_pacemaker_client::nearest_release()
+        pacemaker_client::nearest_release()
     }
 
     fn upgrade(&self, cib: &Document, newest: Option<&str>) -> Result<Option<core_cib::Upgraded>, CibError> {

@@ -96,7 +96,7 @@ functions! {
     /// # Safety
     /// As every function of this library, only one thread at a time may call this.
     export fn createEmptyCib(epoch: c_int) -> *mut XmlNode, or null_mut() => {
-        to_c_node(core_cib::Cib::empty(&crate::schemas::newest(), epoch, sys_pacemaker_client::nearest_release()).document())
+        to_c_node(core_cib::Cib::empty(&crate::schemas::newest(), epoch, pacemaker_client::nearest_release()).document())
     }
 
     /// Applies an event's patchset to a copy of a CIB. Succeeds if the CIB already contains the change.

@@ -11,12 +11,12 @@ use capi_ffi::{call, functions, log, pacemaker::Source};
 use core_messages::programs::message_name;
 use core_types::{CsError, text::to_bytes};
 use glib_sys::gpointer;
+use pacemaker_client::cluster::{ATTEMPTS, retry_while_busy};
 use std::{
     ffi::{c_int, c_uint, c_void},
     ptr::without_provenance_mut,
     sync::atomic::{AtomicUsize, Ordering},
 };
-use sys_pacemaker_client::cluster::{ATTEMPTS, retry_while_busy};
 
 /// `G_PRIORITY_MEDIUM`.
 const PRIORITY: c_int = glib_sys::G_PRIORITY_HIGH / 2;

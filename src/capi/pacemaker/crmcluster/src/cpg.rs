@@ -3,11 +3,11 @@
 use crate::foreign::{self, Callbacks, Handle};
 use capi_ffi::log;
 use core_types::CsError;
+use pacemaker_client::cluster::retry_while_busy;
 use std::{
     ffi::c_int,
     ptr::{null, null_mut},
 };
-use sys_pacemaker_client::cluster::retry_while_busy;
 
 /// A handle of libcpg that is finalized on drop.
 #[derive(Debug)]

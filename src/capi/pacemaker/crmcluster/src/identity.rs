@@ -10,12 +10,12 @@ use capi_ffi::{
     pacemaker::{c_text, log_line_of, malloc_text},
 };
 use core_types::{CsError, LogLine};
+use pacemaker_client::cluster::{NAME_ATTEMPTS, retry_while_busy};
 use std::{
     ffi::{CStr, CString, c_char},
     ptr::{null, null_mut},
     sync::OnceLock,
 };
-use sys_pacemaker_client::cluster::{NAME_ATTEMPTS, retry_while_busy};
 
 /// Logs a line of the layers below.
 pub(crate) fn log_line(line: LogLine) {
@@ -44,7 +44,7 @@ pub(crate) fn local_id(handle: Handle) -> Option<u32> {
 
 /// Returns a node's name in corosync's list. 0 is the local node, whose default is the host's name.
 pub(crate) fn node_name(node: u32) -> Option<String> {
-    let listed = || sys_pacemaker_client::cluster::node_name(if node == 0 { local_id(0)? } else { node }, &log_line);
+    let listed = || pacemaker_client::cluster::node_name(if node == 0 { local_id(0)? } else { node }, &log_line);
     let name = if is_corosync() { listed() } else { None };
     match name {
         None if node == 0 => {

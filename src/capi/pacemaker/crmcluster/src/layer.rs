@@ -32,7 +32,7 @@ pub(crate) fn is_corosync() -> bool {
             call::<_, ()>(|| crm_exit(exit::FATAL.into()));
             return false;
         }
-        None if sys_pacemaker_client::cluster::is_corosync_running() => {
+        None if pacemaker_client::cluster::is_corosync_running() => {
             log!(Info, c"get_cluster_type", "Detected an active 'corosync' cluster");
         }
         None => {

@@ -36,9 +36,7 @@ pub(crate) fn generate(op: Op) -> Option<bool> {
         class => class,
     };
     let generated = match class {
-        Class::Lsb => {
-            sys_agents::script_metadata(&agent, sys_pacemaker_client::nearest_release()).map(String::into_bytes)
-        }
+        Class::Lsb => sys_agents::script_metadata(&agent, pacemaker_client::nearest_release()).map(String::into_bytes),
         Class::Nagios => sys_agents::nagios_metadata(OsStr::new(&agent)),
         _ => return None,
     };

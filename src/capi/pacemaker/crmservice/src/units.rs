@@ -214,7 +214,7 @@ pub(crate) fn exists(name: &str) -> bool {
 fn generate_metadata(bus: &Bus, name: &str, limit: Duration) -> String {
     let description = load_unit(bus, name).and_then(|object| get_property(bus, &object, "Description", limit));
     let description = description.unwrap_or_else(|| format!("Systemd unit file for {name}"));
-    unit_metadata(name, &description, sys_pacemaker_client::nearest_release())
+    unit_metadata(name, &description, pacemaker_client::nearest_release())
 }
 
 /// Starts an action on a unit. Waits for its end if it is synchronous.

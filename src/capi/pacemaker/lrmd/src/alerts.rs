@@ -135,7 +135,7 @@ unsafe fn send_alerts(
 ) -> c_int {
     const FUNCTION: &CStr = c"exec_alert_list";
     common.add("kind", kind.1);
-    common.add("version", &sys_pacemaker_client::nearest_release().version().to_string());
+    common.add("version", &pacemaker_client::nearest_release().version().to_string());
     let now = UNIX_EPOCH.elapsed().unwrap_or_default();
     let (mut sent, mut failed) = (false, false);
     // SAFETY: null or an element of a list, by the caller's contract

@@ -281,7 +281,7 @@ impl Connection {
 /// Returns the release whose version of the protocol this client names. That of 2.1.8 promises schemas to remote nodes, which
 /// the callers of the older library may not have.
 fn own_release() -> Release {
-    if cfg!(pacemaker_3) { sys_pacemaker_client::nearest_release() } else { Release::OLDEST }
+    if cfg!(pacemaker_3) { pacemaker_client::nearest_release() } else { Release::OLDEST }
 }
 
 /// Returns the client id in the reply to a registration. Logs and returns `-EPROTO` if the protocol versions differ or

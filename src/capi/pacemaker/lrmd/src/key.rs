@@ -2,11 +2,11 @@
 
 use capi_ffi::Lock;
 use capi_ffi::pacemaker::{functions, log, results};
+use pacemaker_client::{KeyLocation, key_locations, read_key};
 use std::ffi::{CStr, c_int, c_uint};
 use std::ptr::NonNull;
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
-use sys_pacemaker_client::{KeyLocation, key_locations, read_key};
 use zeroize::Zeroizing;
 
 /// How long a key is used before its file is read again.

@@ -13,6 +13,7 @@ use core_messages::executor::{REMOTE_ID, REMOTE_KIND, call_of, remote_kind, set_
 use core_types::Change;
 use core_xml::Document;
 use glib_sys::{GFALSE, gboolean, gpointer};
+use pacemaker_client::{Connect, connect_tcp, nearest_release};
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::ffi::{CStr, CString, c_int, c_uint};
@@ -22,7 +23,6 @@ use std::rc::Rc;
 use std::sync::Once;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::{Duration, Instant};
-use sys_pacemaker_client::{Connect, connect_tcp, nearest_release};
 use sys_tls::{Certificates, Identity};
 
 /// The TLS identity of this client (`DEFAULT_REMOTE_USERNAME`).

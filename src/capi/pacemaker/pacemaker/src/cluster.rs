@@ -19,6 +19,7 @@ use core_messages::{
 };
 use core_status::Details;
 use core_types::{Change, Release};
+use pacemaker_client::RequestError;
 use std::{
     ffi::{c_char, c_int, c_uint},
     ptr::null_mut,
@@ -29,7 +30,6 @@ use sys_admin::{
     nodes::{self, Asked, DEFAULT_TIMEOUT},
     status::{OPTIONAL_DAEMON_TIMEOUT, Source, Unavailable},
 };
-use sys_pacemaker_client::RequestError;
 use sys_xml::node::XmlNode;
 
 /// Adds the reason why a daemon has not answered, and returns the failure.

@@ -11,13 +11,13 @@ use core_status::Markup;
 use core_types::{Change, LogLine, Release};
 use core_xml::{Document, Limits};
 use glib_sys::GList;
+use pacemaker_client::RequestError;
 use std::{
     ffi::{c_char, c_int},
     fmt::Display,
     ptr::null_mut,
 };
 use sys_admin::cib::{Cib, NO_CIB, selected_file};
-use sys_pacemaker_client::RequestError;
 use sys_xml::node::{self, XmlNode};
 
 const NAME: &str = "libpacemaker";
@@ -99,7 +99,7 @@ impl Place<'_> {
     /// Runs a command, stores its report, and returns its standard code.
     pub(crate) fn fill(self, command: impl FnOnce(&mut Report) -> Outcome) -> c_int {
         let Some(place) = self.0 else { return INVALID.0 };
-        let release = capi_scheduling::library_release(sys_pacemaker_client::nearest_release(), cfg!(pacemaker_3));
+        let release = capi_scheduling::library_release(pacemaker_client::nearest_release(), cfg!(pacemaker_3));
         let mut report =
             Report { markup: Markup::for_result(release, NAME), release, has_operations: false, errors: Vec::new() };
 

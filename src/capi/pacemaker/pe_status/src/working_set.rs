@@ -24,7 +24,7 @@ unsafe extern "C" {
 
 /// Returns the host's release, but none that is older than the library's generation.
 pub(crate) fn release() -> Release {
-    capi_scheduling::library_release(sys_pacemaker_client::nearest_release(), cfg!(pacemaker_3))
+    capi_scheduling::library_release(pacemaker_client::nearest_release(), cfg!(pacemaker_3))
 }
 
 /// Returns whether the library refuses a CIB, and logs why. Since 3.0, that is one with a newer feature set.

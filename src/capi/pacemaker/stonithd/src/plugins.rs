@@ -12,7 +12,7 @@ unsafe extern "C-unwind" {
 
 /// Returns metadata made from a plugin's texts, or `None` if it does not exist.
 pub(crate) fn metadata(name: &str) -> Option<String> {
-    plugins::metadata(name, Some(systole_stonithd_log_plugin), sys_pacemaker_client::nearest_release())
+    plugins::metadata(name, Some(systole_stonithd_log_plugin), pacemaker_client::nearest_release())
 }
 
 functions! {

@@ -38,7 +38,7 @@ fn insert_secrets(resource: &str, parameters: &mut BTreeMap<String, String>) {
 /// Returns 0 or a negative code, and standard output and standard error, which the caller frees.
 fn run_validate_all(agent: &str, device: &BTreeMap<String, String>, timeout: c_int) -> (c_int, [*mut c_char; 2]) {
     let begin = Instant::now();
-    let is_guessed = !sys_pacemaker_client::nearest_release().has(Change::NoDefaultHostArgument);
+    let is_guessed = !pacemaker_client::nearest_release().has(Change::NoDefaultHostArgument);
     let default = if is_guessed { "port" } else { NO_HOST_ARGUMENT };
     let host_argument = if device.contains_key(HOST_ARGUMENT) {
         default

@@ -1,7 +1,7 @@
 //! The timers of one handle of the AIS timer service. They belong to one process, so aisd has no part in them.
 //!
 //! Counterpart: `services/tmr.c` (openais 1.1.4). Timers run on the monotonic clock. A time of day is converted when it
-//! is set. `sys-ais` reads the clocks and wakes the program.
+//! is set. `ais-client` reads the clocks and wakes the program.
 #![forbid(unsafe_code)]
 
 use core_types::CsError;

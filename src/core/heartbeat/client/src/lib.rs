@@ -1,6 +1,6 @@
 //! What a client of Heartbeat decides: which message answers a request, which one is an event, and when an ordered message is due.
 //!
-//! Counterpart: `client_lib.c` of Heartbeat 3.0.6. `sys-heartbeat-client` does the I/O.
+//! Counterpart: `client_lib.c` of Heartbeat 3.0.6. `heartbeat-client` does the I/O.
 #![forbid(unsafe_code)]
 
 pub mod ccm;

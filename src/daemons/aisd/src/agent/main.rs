@@ -8,6 +8,7 @@ mod failure;
 mod process;
 mod settings;
 
+use ais_client::Client;
 use clap::{Parser, ValueEnum};
 use core_ais_messages::amf::{self, Command, HaState, Health, Operation};
 use core_ais_messages::{Error, Mode, Name, Outcome, Reply, Request, TIME_END};
@@ -18,7 +19,6 @@ use std::process::{ExitCode, Stdio};
 use std::sync::mpsc;
 use std::thread;
 use std::time::{Duration, Instant};
-use sys_ais::Client;
 
 /// Time between two checks whether a component that owes a response still runs.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);

@@ -7,9 +7,9 @@ use core_engine::Destination;
 use core_heartbeat_config::{TOTEM_CLIENT, TOTEM_FRAME};
 use core_heartbeat_message::{Message, field};
 use core_types::NodeId;
+use heartbeat_client::Client;
 use std::io;
 use std::os::fd::{AsFd, BorrowedFd};
-use sys_heartbeat_client::Client;
 use sys_knet::Received;
 
 /// The field with the frame.

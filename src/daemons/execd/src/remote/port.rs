@@ -7,6 +7,7 @@ use core_messages::executor::{REMOTE_ID, REMOTE_PORT};
 use core_types::{Change, Level};
 use core_xml::{Document, Limits};
 use nix::sys::socket::{setsockopt, sockopt};
+use pacemaker_client::find_key;
 use std::{
     io,
     net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs},
@@ -14,7 +15,6 @@ use std::{
     rc::Rc,
     time::Duration,
 };
-use sys_pacemaker_client::find_key;
 use sys_pacemaker_daemon::{Logger, RemoteLink, Service};
 use sys_tls::{Certificates, Server};
 use tokio::{

@@ -5,8 +5,8 @@ use core_messages::cib::{CallOptions, Command, Operation};
 use core_schema::files_in;
 use core_types::Level;
 use core_xml::Document;
+use pacemaker_client::CibManager;
 use std::{error::Error, fs, os::unix::fs::PermissionsExt, rc::Rc};
-use sys_pacemaker_client::CibManager;
 use sys_pacemaker_daemon::Service;
 use sys_xml::{Folder, fetched_schema_folder, schema_folder};
 

@@ -16,6 +16,8 @@ use core_types::{
 };
 use core_xml::{Document, Escapes, Form, Limits};
 use nix::errno::Errno;
+use pacemaker_client::RequestError;
+use pacemaker_client::nearest_release;
 use std::{
     collections::BTreeMap,
     ffi::{OsStr, OsString},
@@ -24,8 +26,6 @@ use std::{
     time::Duration,
 };
 use sys_agents::{Catalogue, plugins};
-use sys_pacemaker_client::RequestError;
-use sys_pacemaker_client::nearest_release;
 use sys_process::{Child, Exit, Input, OUTPUT_MAX, Program, SpawnError, Spawner, Stream};
 
 /// Time limit for metadata, and for an answer of systemd.

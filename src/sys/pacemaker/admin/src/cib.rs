@@ -10,12 +10,12 @@ use core_schema::{Acceptance, Refusal, Schemas};
 use core_status::{Input, Status};
 use core_types::Release;
 use core_xml::Document;
+use pacemaker_client::{CibManager, Log, RequestError};
 use std::{
     io::ErrorKind,
     path::{Path, PathBuf},
 };
 use sys_cib::{CibFile, FileError};
-use sys_pacemaker_client::{CibManager, Log, RequestError};
 use sys_xml::Folder;
 
 /// What a failure to open the CIB begins with.
@@ -31,7 +31,7 @@ pub enum Cib {
 
 /// Returns the file that the environment selects in place of a cluster.
 pub fn selected_file() -> Option<PathBuf> {
-    sys_cib::selected_file(&mut Vec::new()).filter(sys_pacemaker_client::settings::is_set)
+    sys_cib::selected_file(&mut Vec::new()).filter(pacemaker_client::settings::is_set)
 }
 
 impl Cib {

@@ -11,8 +11,8 @@ use core_types::Release;
 use core_values::NodeName;
 use core_xml::Document;
 use nix::errno::Errno;
+use pacemaker_client::{Daemon, RequestError};
 use std::time::{Duration, Instant};
-use sys_pacemaker_client::{Daemon, RequestError};
 
 /// Time that the fencer gets beyond a request's timeout, so that it can report that itself.
 const MARGIN: Duration = Duration::from_secs(60);

@@ -17,9 +17,9 @@ use core_status::Markup;
 use core_types::Release;
 use core_values::{NodeName, Notation};
 use nix::errno::Errno;
+use pacemaker_client::RequestError;
 use std::{collections::BTreeMap, time::Duration};
 use sys_agents::plugins;
-use sys_pacemaker_client::RequestError;
 
 /// Timeout for a connection to the fencer.
 pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(18);

@@ -10,8 +10,8 @@ use core_types::{Change::ConnectionErrorsAreShort, Release};
 use core_values::Notation;
 use core_xml::Document;
 use nix::errno::Errno;
+use pacemaker_client::{Daemon, RequestError};
 use std::time::Duration;
-use sys_pacemaker_client::{Daemon, RequestError};
 
 /// Timeout for an answer, if the user sets none.
 pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);

@@ -12,8 +12,8 @@ use core_schema::Refusal;
 use core_status::{Markup, Status};
 use core_types::{Change::SummaryNamesItsSource, Release};
 use nix::errno::Errno;
+use pacemaker_client::{Address, Log, RequestError};
 use std::{path::PathBuf, time::Duration};
-use sys_pacemaker_client::{Address, Log, RequestError};
 
 /// Time limit for a daemon that the report can do without.
 pub const OPTIONAL_DAEMON_TIMEOUT: Duration = Duration::from_secs(5);

@@ -5,12 +5,12 @@ use core_messages::cib::{
     self, CallOptions, CibError, Command, Notification, Operation, Subscription, call_of, output_of, rc_of, socket,
 };
 use core_xml::Document;
+use pacemaker_client::CIB_BUFFER_MIN;
 use std::{
     cell::{Cell, RefCell},
     collections::{BTreeMap, VecDeque},
     rc::Rc,
 };
-use sys_pacemaker_client::CIB_BUFFER_MIN;
 use tokio::sync::Notify;
 
 /// A connection to the CIB manager. Clones share it.

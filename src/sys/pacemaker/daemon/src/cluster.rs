@@ -4,12 +4,12 @@ use crate::{Logger, option};
 use core_cpg::wire::GroupName;
 use core_peers::{Change, HEADER_SIZE, Host, Kind, Members, Outbox, decode, encode, offers_zlib};
 use core_types::{CsError, Level};
+use corosync_client::cpg::{Cpg, Event};
+use corosync_client::{Dispatch, EventSource};
+use pacemaker_client::cluster::{ATTEMPTS, retry_while_busy};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
-use sys_corosync::cpg::{Cpg, Event};
-use sys_corosync::{Dispatch, EventSource};
-use sys_pacemaker_client::cluster::{ATTEMPTS, retry_while_busy};
 use sys_poll::Readable;
 use tokio::sync::Notify;
 use tokio::task::yield_now;
@@ -268,7 +268,7 @@ fn is_corosync(logger: &Logger) -> bool {
             (name, is_corosync)
         }
         None => {
-            let answers = sys_pacemaker_client::cluster::is_corosync_running();
+            let answers = pacemaker_client::cluster::is_corosync_running();
             (if answers { "corosync" } else { "unknown" }.to_owned(), answers)
         }
     };
@@ -284,17 +284,17 @@ fn is_corosync(logger: &Logger) -> bool {
 /// Returns the nodes in corosync's node list. Names may be empty. The list is empty if corosync's map can't be read.
 #[must_use]
 pub fn configured_nodes(logger: &Logger) -> Vec<Host> {
-    sys_pacemaker_client::cluster::configured_nodes(&|line| logger.log_all(&[line]))
+    pacemaker_client::cluster::configured_nodes(&|line| logger.log_all(&[line]))
 }
 
 /// Returns the cluster's name in corosync's configuration.
 #[must_use]
 pub fn cluster_name(logger: &Logger) -> Option<String> {
-    sys_pacemaker_client::cluster::cluster_name(&|line| logger.log_all(&[line]))
+    pacemaker_client::cluster::cluster_name(&|line| logger.log_all(&[line]))
 }
 
 /// Returns a node's name from corosync's node list.
 #[must_use]
 pub fn node_name(node: u32, logger: &Logger) -> Option<String> {
-    sys_pacemaker_client::cluster::node_name(node, &|line| logger.log_all(&[line]))
+    pacemaker_client::cluster::node_name(node, &|line| logger.log_all(&[line]))
 }

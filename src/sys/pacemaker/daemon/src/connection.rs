@@ -3,6 +3,7 @@
 use core_ipc::{EncodeError, Flags, Format, TEXT_MAX, decode};
 use core_xml::{Document, Limits};
 use nix::errno::Errno;
+use pacemaker_client::{connect, encode_request, receive_reply, send_request};
 use std::{
     sync::{
         Arc, Mutex, PoisonError,
@@ -10,7 +11,6 @@ use std::{
     },
     time::{Duration, Instant},
 };
-use sys_pacemaker_client::{connect, encode_request, receive_reply, send_request};
 use sys_poll::Readable;
 use sys_qb::Client;
 use tokio::task::spawn_blocking;

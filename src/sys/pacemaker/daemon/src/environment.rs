@@ -3,8 +3,8 @@
 use crate::reset::PanicAction;
 use core_log::{Facility, Trace};
 use core_types::{Level, paths};
+use pacemaker_client::settings::{applies_to, option, parse_level};
 use std::path::PathBuf;
-use sys_pacemaker_client::settings::{applies_to, option, parse_level};
 use sys_qb::TransportType;
 
 /// A daemon's settings.

@@ -37,6 +37,8 @@ pub use environment::{Environment, STOPPING_VARIABLE, is_respawned, log_variable
 pub use fencer::FencerClient;
 pub use ipc::{Service, bind, serve};
 pub use logger::Logger;
+pub use pacemaker_client::settings::option;
+pub use pacemaker_client::{RELEASE_VARIABLE, message_text, nearest_release};
 pub use permissions::can_write;
 pub use processes::Processes;
 pub use remote::{Ended, RemoteLink};
@@ -44,8 +46,6 @@ pub use remote_clients::{REMOTE_CONNECTIONS_MAX, RemoteClient, Remotes};
 pub use request::{Request, Unreadable};
 pub use reset::{find_process, is_sbd, reset_host, sbd_pid};
 pub use run::{SignalListener, block_on, run};
-pub use sys_pacemaker_client::settings::option;
-pub use sys_pacemaker_client::{RELEASE_VARIABLE, message_text, nearest_release};
 
 use core_types::Release;
 
@@ -53,7 +53,7 @@ use core_types::Release;
 /// [`arguments::Command::execute`] checks this before a daemon runs.
 #[must_use]
 pub fn release() -> Release {
-    sys_pacemaker_client::find_release().unwrap_or_else(|error| {
+    pacemaker_client::find_release().unwrap_or_else(|error| {
         sys_os::print_error(format_args!("Cannot start: {error}\n"));
         std::process::exit(exit::FATAL.into())
     })

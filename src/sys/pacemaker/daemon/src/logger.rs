@@ -3,6 +3,7 @@
 use crate::{Environment, blackbox};
 use core_log::{Trace, level_name};
 use core_types::{Level, LogLine, text::escape_c1};
+use pacemaker_client::settings::{LOG_MODE, share_log_file};
 use std::cell::{Cell, LazyCell};
 use std::ffi::CStr;
 use std::fs::{File, OpenOptions};
@@ -11,7 +12,6 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use sys_os::Syslog;
-use sys_pacemaker_client::settings::{LOG_MODE, share_log_file};
 
 /// The daemon's log.
 pub struct Logger {

@@ -4,8 +4,8 @@ use super::connect;
 use crate::tool::{Explain, Failure, Outcome, Output};
 use core_cfg::wire::{LinkStatusV1, NodeStatusV1, field_text};
 use core_types::{CsError, INTERFACE_MAX, text::from_bytes};
+use corosync_client::cmap::Cmap;
 use std::collections::BTreeMap;
-use sys_corosync::cmap::Cmap;
 
 /// The links of this node.
 pub(super) struct Links {

@@ -10,9 +10,9 @@ use clap::{CommandFactory, Parser};
 use core_cfg::wire::shutdown;
 use core_config::RELOAD_ERROR;
 use core_types::CsError;
+use corosync_client::{cfg::Cfg, cmap::Cmap};
 use links::Links;
 use std::num::NonZeroU32;
-use sys_corosync::{cfg::Cfg, cmap::Cmap};
 
 /// Of these options, the last one counts.
 const COMMANDS: [&str; 7] = ["status", "nodes", "reload", "reopen", "kill", "address", "shutdown"];

@@ -11,15 +11,15 @@ use clap::Parser;
 use core_cmap::wire::{map, track};
 use core_icmap::Value;
 use core_types::text::{from_bytes, to_bytes};
+use corosync_client::{
+    Dispatch, EventSource,
+    cmap::{Cmap, Event},
+};
 use edit::Edit;
 use notation::Style;
 use std::{
     io::{self, BufRead},
     process, thread,
-};
-use sys_corosync::{
-    Dispatch, EventSource,
-    cmap::{Cmap, Event},
 };
 
 /// Of these options, the last one counts.

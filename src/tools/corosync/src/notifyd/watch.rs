@@ -3,16 +3,16 @@
 use core_cmap::wire::{map, track};
 use core_notify::{Event, Node, keys};
 use core_types::{CsError, mar};
-use std::{
-    collections::BTreeMap,
-    sync::mpsc::{self, Receiver, SyncSender},
-    thread,
-};
-use sys_corosync::{
+use corosync_client::{
     Dispatch, EventSource,
     cfg::Cfg,
     cmap::Cmap,
     quorum::{Model, Quorum},
+};
+use std::{
+    collections::BTreeMap,
+    sync::mpsc::{self, Receiver, SyncSender},
+    thread,
 };
 
 /// Events that may wait for the outputs. Further ones wait in Corosync's queues.

@@ -9,14 +9,14 @@ use crate::{
 use clap::{Parser, value_parser};
 use core_types::{COROSYNC_VERSION, mar::track};
 use core_votequorum::wire::ipc::info;
-use report::{Member, Style};
-use std::num::NonZeroU32;
-use sys_corosync::{
+use corosync_client::{
     cfg::Cfg,
     cmap::Cmap,
     quorum::{Membership, Model, Quorum},
     votequorum::Votequorum,
 };
+use report::{Member, Style};
+use std::num::NonZeroU32;
 
 /// Of these options, the last one counts.
 const COMMANDS: [&str; 6] = ["status", "monitor", "list", "expected", "votes", "forget_device"];

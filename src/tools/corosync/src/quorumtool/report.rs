@@ -7,8 +7,8 @@ use core_votequorum::wire::{
     QDEVICE_NODEID, decode_name,
     ipc::{InfoReply, info},
 };
+use corosync_client::quorum::Membership;
 use std::net::IpAddr;
-use sys_corosync::quorum::Membership;
 
 /// How members are shown.
 #[derive(Debug, Args)]

@@ -1,8 +1,8 @@
 //! How a tool, or a step of it, ends.
 
 use core_messages::exit;
+use pacemaker_client::RequestError;
 use std::fmt::Display;
-use sys_pacemaker_client::RequestError;
 
 pub(crate) type Outcome<T = ()> = Result<T, Failure>;
 

@@ -143,7 +143,7 @@ pub(crate) fn run<T: Tool>(words: &[String]) -> u8 {
             return exit::OK;
         }
     };
-    let release = sys_pacemaker_client::nearest_release();
+    let release = pacemaker_client::nearest_release();
     let prefix = T::error_prefix(release);
     let prepared = if wants_version { Ok(()) } else { tool.prepare(&mut line, release) };
     let finished = prepared.and_then(|()| Output::open(line.output, prefix, release)).and_then(|mut output| {

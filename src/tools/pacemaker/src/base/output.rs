@@ -10,12 +10,12 @@ use core_types::{
     text::{escape_c1, to_bytes, to_path},
 };
 use core_xml::{Document, Element, Escapes, Form};
+use pacemaker_client::Log;
 use std::{
     fmt::Display,
     fs::File,
     io::{self, ErrorKind, IsTerminal, Write},
 };
-use sys_pacemaker_client::Log;
 
 /// The exit code of a program that SIGPIPE has ended.
 const READER_IS_GONE: u8 = 141;

@@ -15,11 +15,11 @@ use core_types::{
 };
 use core_xml::Document;
 use nix::errno::Errno;
+use pacemaker_client::{Daemon, RequestError};
 use std::{
     thread,
     time::{Duration, Instant},
 };
-use sys_pacemaker_client::{Daemon, RequestError};
 
 /// The name that stands for the daemon's own node in a query.
 pub(crate) const LOCAL: &str = "localhost";

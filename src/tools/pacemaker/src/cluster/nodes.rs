@@ -7,10 +7,10 @@ use core_messages::{
 };
 use core_types::Release;
 use core_xml::Document;
-use sys_pacemaker_client::Daemon;
+use pacemaker_client::Daemon;
 
+pub(crate) use pacemaker_client::settings::{attribute_owner, node_of_agent as of_agent};
 pub(crate) use sys_admin::nodes::{health, health_line, ping, write_health};
-pub(crate) use sys_pacemaker_client::settings::{attribute_owner, node_of_agent as of_agent};
 
 /// Sends a request to the controller, and returns the connection once it is acknowledged.
 pub(crate) fn send(request: &Document) -> Outcome<Daemon> {

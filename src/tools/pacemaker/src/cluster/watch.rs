@@ -4,8 +4,8 @@ use super::cib::Cib;
 use core_cib::{Follower, Update};
 use core_xml::Document;
 use nix::errno::Errno;
+use pacemaker_client::RequestError;
 use std::time::Duration;
-use sys_pacemaker_client::RequestError;
 
 /// Maximum number of changes that are read at once, so that a busy cluster cannot keep a tool from its other work.
 const CHANGES_MAX: usize = 10_000;

@@ -25,6 +25,7 @@ use nix::{
     poll::{PollFd, PollFlags, poll},
     sys::signal::Signal,
 };
+use pacemaker_client::RequestError;
 use std::{
     ops::ControlFlow,
     os::fd::AsFd,
@@ -32,7 +33,6 @@ use std::{
 };
 use sys_admin::status::{OPTIONAL_DAEMON_TIMEOUT, Snapshot, Source};
 use sys_os::{LockError, LockFile};
-use sys_pacemaker_client::RequestError;
 
 /// Milliseconds for which changes are collected into one report.
 const TICK: u16 = 500;

@@ -8,12 +8,12 @@ use core_messages::{
 };
 use core_schema::{Acceptance, Refusal, Schemas};
 use core_xml::Document;
+use pacemaker_client::{CibManager, RequestError};
 use std::{
     io,
     path::{Path, PathBuf},
 };
 use sys_cib::{FileError, selected_file};
-use sys_pacemaker_client::{CibManager, RequestError};
 use sys_xml::Folder;
 
 /// Where the CIB comes from.
@@ -106,7 +106,7 @@ fn read_file(path: &Path) -> Result<(Document, Origin), InputError> {
 
 /// Returns the CIB that the environment selects: a shadow CIB, a file, or by default that of a running cluster.
 fn read_live() -> Result<(Document, Origin), InputError> {
-    if let Some(path) = selected_file(&mut Vec::new()).filter(sys_pacemaker_client::settings::is_set) {
+    if let Some(path) = selected_file(&mut Vec::new()).filter(pacemaker_client::settings::is_set) {
         return read_file(&path);
     }
     let query = cib::Command::new(Operation::Query, CallOptions::SYNC_CALL | CallOptions::SCOPE_LOCAL);

@@ -8,8 +8,8 @@ use capi_scheduling::{
     library_release,
     objects::{NO_QUORUM_STOP, Scheduler, default_flags},
 };
+use pacemaker_client::nearest_release;
 use std::ptr::null_mut;
-use sys_pacemaker_client::nearest_release;
 use sys_xml::node::XmlNode;
 
 unsafe extern "C-unwind" {

@@ -3,8 +3,8 @@
 use crate::xml::constant;
 use capi_ffi::{functions, pacemaker::results, set};
 use core_messages::exit;
+use pacemaker_client::nearest_release;
 use std::ffi::{c_char, c_int, c_uint};
-use sys_pacemaker_client::nearest_release;
 
 /// The values of `enum pcmk_result_type`.
 const LEGACY: c_uint = 0;

@@ -34,7 +34,7 @@ functions! {
     /// Returns the differences of two trees, or null if there are none.
     export fn diff_xml_object(old: Option<Node>, new: Option<Node>, prunes: gboolean) -> Option<Node>, or None => {
         let diff = Node::new_root(c"diff")?;
-        diff.set(c"crm_feature_set", c_text(&sys_pacemaker_client::nearest_release().feature_set().to_string()));
+        diff.set(c"crm_feature_set", c_text(&pacemaker_client::nearest_release().feature_set().to_string()));
         let halves = [(c"diff-removed", old, new, false, c"removed:top"), (c"diff-added", new, old, true, c"added:top")];
         for (name, left, right, is_complete, marker) in halves {
             let half = diff.append_element(name);

@@ -61,5 +61,5 @@ pub(crate) fn constant(text: &str) -> *const c_char {
 
 /// Returns how this node's release writes values.
 fn escapes() -> Escapes {
-    if cfg!(pacemaker_3) { Escapes::Standard } else { Escapes::of_release(sys_pacemaker_client::nearest_release()) }
+    if cfg!(pacemaker_3) { Escapes::Standard } else { Escapes::of_release(pacemaker_client::nearest_release()) }
 }

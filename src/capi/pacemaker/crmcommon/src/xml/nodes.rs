@@ -40,7 +40,7 @@ functions! {
     /// Prepares libxml2. Finds the release and the schemas, while the program still has its environment and its files.
     export fn crm_xml_init() -> (), or () => {
         live::initialize();
-        let _release = sys_pacemaker_client::nearest_release();
+        let _release = pacemaker_client::nearest_release();
         super::schemas::load();
     }
 

@@ -8,8 +8,8 @@ use super::{
 use capi_ffi::pacemaker::{c_text, functions, log};
 use core_cib::CibError;
 use core_xml::{AttributeOrder, Attributes, Document, PatchError, Version, patch_versions_or};
+use pacemaker_client::nearest_release;
 use std::ffi::c_int;
-use sys_pacemaker_client::nearest_release;
 use sys_xml::live::{Node, Values, apply_patchset};
 
 fn format_of(patchset: &Document) -> c_int {

@@ -58,7 +58,7 @@ functions! {
     export fn pe_pref(options: *mut GHashTable, name: *const c_char) -> *const c_char, or null() => {
         // SAFETY: the module's contract
         let name = unsafe { text(name) }.unwrap_or_default();
-        let Some(option) = find_option(sys_pacemaker_client::nearest_release(), &name) else {
+        let Some(option) = find_option(pacemaker_client::nearest_release(), &name) else {
             log_error("pe_pref", &format!("The scheduler has no option '{name}'"));
             return null();
         };

@@ -9,6 +9,7 @@ use libc::{gid_t, pid_t, uid_t};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use nix::sys::socket::{getsockopt, sockopt::PeerCredentials};
+use pacemaker_client::{default_buffer_size, is_trusted, message_text};
 use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
 use std::ffi::{CStr, CString, c_char, c_int, c_long, c_uint};
@@ -16,7 +17,6 @@ use std::os::fd::{BorrowedFd, RawFd};
 use std::ptr::{NonNull, null, null_mut};
 use std::rc::Rc;
 use std::time::Duration;
-use sys_pacemaker_client::{default_buffer_size, is_trusted, message_text};
 use sys_xml::node::{self, XmlNode};
 
 /// The time for a request if the caller names none.

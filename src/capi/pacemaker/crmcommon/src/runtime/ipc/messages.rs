@@ -5,9 +5,9 @@ use capi_ffi::pacemaker::{functions, log, text};
 use core_messages::client::{self, Call};
 use core_messages::controller::{add_data, empty_reply, task};
 use core_xml::Document;
+use pacemaker_client::nearest_release;
 use std::ffi::c_char;
 use std::ptr::{NonNull, null_mut};
-use sys_pacemaker_client::nearest_release;
 use sys_xml::node::{self, XmlNode};
 
 fn to_element(message: &Document) -> *mut XmlNode {

@@ -13,9 +13,9 @@ pub(super) use connection::Connection;
 use super::system_name;
 use core_messages::client::{self, Call};
 use core_xml::Document;
+use pacemaker_client::nearest_release;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::time::UNIX_EPOCH;
-use sys_pacemaker_client::nearest_release;
 
 /// Returns the name by which the daemons know the program.
 fn client_name() -> String {

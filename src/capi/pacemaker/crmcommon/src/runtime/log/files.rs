@@ -6,11 +6,11 @@ use crate::runtime::Global;
 use capi_ffi::pacemaker::{c_text, log, results::describe};
 use core_types::{paths, text::to_bytes};
 use nix::unistd::{getegid, geteuid};
+use pacemaker_client::settings::{LOG_MODE, option, share_log_file};
 use std::cell::Cell;
 use std::ffi::{CStr, OsStr};
 use std::fs::OpenOptions;
 use std::os::unix::ffi::OsStrExt;
-use sys_pacemaker_client::settings::{LOG_MODE, option, share_log_file};
 
 const FUNCTION: &CStr = c"pcmk__add_logfile";
 /// Maximum length of a line in a file, in bytes.

@@ -5,10 +5,10 @@ use super::{crm_trace_nonlog, level};
 use capi_ffi::pacemaker::{c_text, functions};
 use core_types::Level;
 use glib_sys::{GFALSE, g_quark_from_string, g_quark_to_string, gboolean};
+use pacemaker_client::settings::option;
 use std::ffi::{CStr, c_char};
 use std::sync::atomic::{AtomicU8, Ordering::Relaxed};
 use std::sync::{LazyLock, OnceLock};
-use sys_pacemaker_client::settings::option;
 
 /// The least severe level that goes to syslog.
 pub(super) static SYSLOG_LEVEL: AtomicU8 = AtomicU8::new(Level::Notice as u8);

@@ -9,9 +9,9 @@ use core_messages::DAEMON_USER;
 use core_types::{Level, paths};
 use glib_sys::{GFALSE, GTRUE, gboolean};
 use nix::sys::stat::{Mode, umask};
+use pacemaker_client::settings::{applies_to, option, parse_level};
 use std::ffi::{CStr, c_char, c_int};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use sys_pacemaker_client::settings::{applies_to, option, parse_level};
 
 const FUNCTION: &CStr = c"crm_log_init";
 /// Maximum length of a line for syslog, in bytes.

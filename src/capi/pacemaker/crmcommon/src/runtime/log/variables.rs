@@ -1,7 +1,7 @@
 //! Passes the settings of the log on to agents, in the environment.
 
 use capi_ffi::pacemaker::c_text;
-use sys_pacemaker_client::settings::option;
+use pacemaker_client::settings::option;
 
 pub(super) fn set_variable(name: &str, value: &str) {
     // SAFETY: setenv(3): strings, which are copied; programs start their log before other threads

@@ -4,12 +4,12 @@ use crate::runtime::Global;
 use capi_ffi::pacemaker::{Source, call, functions, log, results::describe, text};
 use glib_sys::{G_IO_ERR, G_IO_HUP, G_IO_NVAL};
 use nix::errno::Errno;
+use pacemaker_client::{default_buffer_size, settings::option};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ffi::{CStr, c_char, c_uint, c_void};
 use std::os::fd::RawFd;
 use std::ptr::null_mut;
-use sys_pacemaker_client::{default_buffer_size, settings::option};
 
 /// `qb_ipcs_service_t`.
 type Service = c_void;

@@ -68,7 +68,7 @@ fn local(seconds: libc::time_t) -> DateTime {
 
 fn now() -> DateTime {
     // SAFETY: time(2) accepts null
-    local(unsafe { libc::time(null_mut()) }).for_release(sys_pacemaker_client::nearest_release())
+    local(unsafe { libc::time(null_mut()) }).for_release(pacemaker_client::nearest_release())
 }
 
 /// Parses a text, and logs it if it is not a valid `kind`.

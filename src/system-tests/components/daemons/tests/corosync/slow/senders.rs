@@ -7,9 +7,9 @@ use crate::slow::machine::in_namespaces;
 use core_cpg::wire::GroupName;
 use core_engine::pace;
 use core_types::CsError;
+use corosync_client::{Dispatch, EventSource, cpg::Cpg};
 use nix::sys::signal::Signal;
 use std::time::{Duration, Instant};
-use sys_corosync::{Dispatch, EventSource, cpg::Cpg};
 use sys_qb::Errno;
 
 /// The size of each message in bytes. Only one fits a client's ring buffer for events.

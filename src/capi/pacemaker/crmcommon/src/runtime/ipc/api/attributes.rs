@@ -9,10 +9,10 @@ use core_messages::{client::check_query_reply, exit};
 use core_xml::Document;
 use glib_sys::GList;
 use nix::errno::Errno;
+use pacemaker_client::{nearest_release, settings::attribute_owner};
 use std::ffi::{c_char, c_int, c_uint};
 use std::ptr::{null, null_mut};
 use std::time::Duration;
-use sys_pacemaker_client::{nearest_release, settings::attribute_owner};
 
 /// `enum pcmk__node_attr_opts`.
 const IS_REMOTE: u32 = 1;

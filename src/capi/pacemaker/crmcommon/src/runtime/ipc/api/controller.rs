@@ -10,8 +10,8 @@ use core_messages::nodes::NodeKey;
 use core_types::leading_integer;
 use core_xml::Document;
 use glib_sys::GList;
+use pacemaker_client::nearest_release;
 use std::ffi::{c_char, c_int, c_uint};
-use sys_pacemaker_client::nearest_release;
 use sys_xml::node::XmlNode;
 
 /// The version of the protocol between a client and the controller.

@@ -4,9 +4,9 @@
 
 use core_peers::Host;
 use core_types::{CsError, Level, LogLine};
+use corosync_client::EventSource;
+use corosync_client::cmap::{Cmap, GET_MAX};
 use std::{thread::sleep, time::Duration};
-use sys_corosync::EventSource;
-use sys_corosync::cmap::{Cmap, GET_MAX};
 
 /// Maximum number of attempts to join a group while corosync is busy.
 pub const ATTEMPTS: u32 = 30;
