@@ -10,8 +10,8 @@ use core_scheduler::Constraints;
 use core_status::Status;
 use core_types::{Change::TicketToolHasFormats, Release};
 use core_values::is_true;
+use pacemaker_admin::tickets::{self, Edit, GRANTED};
 use std::collections::BTreeMap;
-use sys_admin::tickets::{self, Edit, GRANTED};
 
 const NO_TICKET: &str = "Must supply ticket ID with -t";
 

@@ -8,7 +8,7 @@ use clap::Args;
 use core_log::level_name;
 use core_messages::exit;
 use core_types::{Change::VerifyListsProblems, Level, LogLine, Release, text::to_path};
-use sys_admin::verify::{INVALID, problems_in, slips_in};
+use pacemaker_admin::verify::{INVALID, problems_in, slips_in};
 
 /// Checks a whole CIB. Exits with 78 if it has errors or warnings; -V shows the errors, -VV also the warnings
 #[derive(Args)]

@@ -8,8 +8,8 @@ use clap::Args;
 use core_admin::nodes::{Configured, find_configured, write_configured, write_controller, write_dc};
 use core_messages::{exit::NO_DC, launcher::Health, nodes::Pong};
 use core_types::{Change::MissingDcIsAnError, Release};
+use pacemaker_admin::nodes::{Asked, DEFAULT_TIMEOUT};
 use std::time::Duration;
-use sys_admin::nodes::{Asked, DEFAULT_TIMEOUT};
 
 /// Shows the states of the cluster's controllers, and its nodes
 #[derive(Args)]

@@ -29,7 +29,7 @@ mod stonith_admin;
 use base::{Tool, options_of, run};
 use core_messages::exit;
 use crm_attribute::shortcuts;
-use sys_admin::agents;
+use pacemaker_admin::agents;
 use sys_os::{LinkedTool, command_line};
 
 const fn linked<T: Tool>() -> LinkedTool<clap::Command> {

@@ -13,12 +13,12 @@ use core_messages::{
 };
 use core_types::Release;
 use core_values::counted;
+use pacemaker_admin::fencing::{self, CONNECT_TIMEOUT, Names, Validation};
 use pacemaker_client::RequestError;
 use std::{
     thread,
     time::{Duration, Instant},
 };
-use sys_admin::fencing::{self, CONNECT_TIMEOUT, Names, Validation};
 use sys_agents::plugins;
 
 /// Delay between attempts to reach a fencer that starts, for a request to fence.

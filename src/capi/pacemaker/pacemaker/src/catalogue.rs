@@ -7,8 +7,8 @@ use crate::report::{INVALID, Outcome, Place, Report};
 use capi_ffi::{functions, pacemaker::text};
 use core_admin::report::write_code;
 use core_messages::results::{Family, RC_ERROR, RC_UNDETERMINED};
+use pacemaker_admin::{agent_list::AgentList, options::Owner};
 use std::ffi::{c_char, c_int, c_uint};
-use sys_admin::{agent_list::AgentList, options::Owner};
 use sys_xml::node::XmlNode;
 
 /// The bits of `enum pcmk_rc_disp_flags` that affect XML.

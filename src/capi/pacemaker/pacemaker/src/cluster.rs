@@ -19,16 +19,16 @@ use core_messages::{
 };
 use core_status::Details;
 use core_types::{Change, Release};
+use pacemaker_admin::{
+    cib::{NO_CIB, selected_file},
+    nodes::{self, Asked, DEFAULT_TIMEOUT},
+    status::{OPTIONAL_DAEMON_TIMEOUT, Source, Unavailable},
+};
 use pacemaker_client::RequestError;
 use std::{
     ffi::{c_char, c_int, c_uint},
     ptr::null_mut,
     time::Duration,
-};
-use sys_admin::{
-    cib::{NO_CIB, selected_file},
-    nodes::{self, Asked, DEFAULT_TIMEOUT},
-    status::{OPTIONAL_DAEMON_TIMEOUT, Source, Unavailable},
 };
 use sys_xml::node::XmlNode;
 

@@ -17,11 +17,11 @@ use core_types::Change;
 use core_values::DateTime;
 use core_xml::{Document, is_name};
 use glib_sys::GHashTable;
-use std::ffi::{c_char, c_int};
-use sys_admin::{
+use pacemaker_admin::{
     input::{Origin, Xml},
     verify::problems_in,
 };
+use std::ffi::{c_char, c_int};
 use sys_xml::node::{self, XmlNode};
 
 fn check_rules(report: &mut Report, cib: Option<Document>, now: &DateTime, ids: &[String]) -> Outcome {

@@ -15,14 +15,14 @@ use core_messages::{
     results::{Code, RC_ERROR, RC_NO_OUTPUT},
 };
 use glib_sys::{GHashTable, GList};
-use std::{
-    ffi::{c_char, c_int, c_uint},
-    ptr::null_mut,
-};
-use sys_admin::{
+use pacemaker_admin::{
     agents::fence_metadata,
     fencer::Fencer,
     fencing::{self, CONNECT_TIMEOUT, Names, Validation},
+};
+use std::{
+    ffi::{c_char, c_int, c_uint},
+    ptr::null_mut,
 };
 use sys_xml::node::XmlNode;
 

@@ -11,13 +11,13 @@ use core_status::Markup;
 use core_types::{Change, LogLine, Release};
 use core_xml::{Document, Limits};
 use glib_sys::GList;
+use pacemaker_admin::cib::{Cib, NO_CIB, selected_file};
 use pacemaker_client::RequestError;
 use std::{
     ffi::{c_char, c_int},
     fmt::Display,
     ptr::null_mut,
 };
-use sys_admin::cib::{Cib, NO_CIB, selected_file};
 use sys_xml::node::{self, XmlNode};
 
 const NAME: &str = "libpacemaker";

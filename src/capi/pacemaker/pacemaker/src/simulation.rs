@@ -22,13 +22,13 @@ use core_scheduler::Events;
 use core_status::{Details, Input};
 use core_types::text::to_path;
 use glib_sys::{GList, gboolean};
+use pacemaker_admin::{
+    TIMES, cib,
+    simulation::{self, Depth, Host, Item, Phase, Request},
+};
 use std::{
     ffi::{c_char, c_int, c_uint},
     ptr::{NonNull, null_mut},
-};
-use sys_admin::{
-    TIMES, cib,
-    simulation::{self, Depth, Host, Item, Phase, Request},
 };
 use sys_xml::node::{self, XmlNode};
 

@@ -11,13 +11,13 @@ use core_scheduler::Constraints;
 use core_status::Status;
 use core_xml::Document;
 use glib_sys::{GHashTable, GList};
+use pacemaker_admin::{
+    cib::status_of,
+    tickets::{self, Edit},
+};
 use std::{
     collections::BTreeMap,
     ffi::{c_char, c_int},
-};
-use sys_admin::{
-    cib::status_of,
-    tickets::{self, Edit},
 };
 use sys_xml::node::XmlNode;
 

@@ -8,11 +8,11 @@ mod signals;
 pub(crate) use command_line::{CommandLine, duration, given, pair};
 pub(crate) use failure::{Explain, Failure, Outcome};
 pub(crate) use output::{Output, write_list, write_streams};
-pub(crate) use signals::Signals;
-pub(crate) use sys_admin::{
+pub(crate) use pacemaker_admin::{
     TIMES,
     input::{Origin, Xml},
 };
+pub(crate) use signals::Signals;
 
 use clap::{
     Arg, ArgAction, Args, Command, FromArgMatches,

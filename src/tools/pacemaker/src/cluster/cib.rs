@@ -6,7 +6,7 @@ use core_status::Status;
 use core_types::{Change, Release};
 use core_xml::Document;
 
-pub(crate) use sys_admin::cib::{Cib, NO_CIB, empty, schemas, selected_file};
+pub(crate) use pacemaker_admin::cib::{Cib, NO_CIB, empty, schemas, selected_file};
 
 /// The reason why a command needs `--force`, if it has no better one.
 pub(crate) const DANGEROUS: &str = "The supplied command is considered dangerous.";
@@ -41,7 +41,7 @@ pub(crate) fn read(name: &str, label: &str, output: &Output, release: Release) -
 
 /// Reads the cluster's current state from a CIB, which is upgraded if its schema is old.
 pub(crate) fn status_of(cib: Document, release: Release) -> Outcome<Status> {
-    sys_admin::cib::status_of(cib, release).map_err(|refusal| Failure::new(exit::CONFIGURATION, refusal))
+    pacemaker_admin::cib::status_of(cib, release).map_err(|refusal| Failure::new(exit::CONFIGURATION, refusal))
 }
 
 /// Returns the word before the errors of `cibadmin` or `crm_shadow`.

@@ -5,4 +5,4 @@ pub(crate) mod cib;
 pub(crate) mod nodes;
 pub(crate) mod watch;
 
-pub(crate) use sys_admin::fencer;
+pub(crate) use pacemaker_admin::fencer;

@@ -9,8 +9,8 @@ use core_types::Release;
 use core_xml::Document;
 use pacemaker_client::Daemon;
 
+pub(crate) use pacemaker_admin::nodes::{health, health_line, ping, write_health};
 pub(crate) use pacemaker_client::settings::{attribute_owner, node_of_agent as of_agent};
-pub(crate) use sys_admin::nodes::{health, health_line, ping, write_health};
 
 /// Sends a request to the controller, and returns the connection once it is acknowledged.
 pub(crate) fn send(request: &Document) -> Outcome<Daemon> {

@@ -11,8 +11,8 @@ use clap::Args;
 use core_messages::attributes::UTILIZATION;
 use core_types::Release;
 use core_values::Pattern;
+use pacemaker_admin::options::Owner;
 use request::{Basics, Request, promotion_score};
-use sys_admin::options::Owner;
 
 /// Queries and changes options of the cluster and attributes of nodes
 #[derive(Args)]

@@ -25,13 +25,13 @@ use nix::{
     poll::{PollFd, PollFlags, poll},
     sys::signal::Signal,
 };
+use pacemaker_admin::status::{OPTIONAL_DAEMON_TIMEOUT, Snapshot, Source};
 use pacemaker_client::RequestError;
 use std::{
     ops::ControlFlow,
     os::fd::AsFd,
     time::{Duration, Instant},
 };
-use sys_admin::status::{OPTIONAL_DAEMON_TIMEOUT, Snapshot, Source};
 use sys_os::{LockError, LockFile};
 
 /// Milliseconds for which changes are collected into one report.

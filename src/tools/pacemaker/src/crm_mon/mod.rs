@@ -17,14 +17,14 @@ use core_messages::exit;
 use core_types::{Change::SummaryNamesItsSource, Release, text::to_path};
 use display::Display;
 use nix::sys::stat::{Mode, umask};
+use pacemaker_admin::{
+    nodes::Asked,
+    status::{OPTIONAL_DAEMON_TIMEOUT, Snapshot, Source, Unavailable},
+};
 use page::{Format, Page};
 use std::{
     io::{IsTerminal, stdin, stdout},
     time::Duration,
-};
-use sys_admin::{
-    nodes::Asked,
-    status::{OPTIONAL_DAEMON_TIMEOUT, Snapshot, Source, Unavailable},
 };
 
 const NO_CLUSTER: &str = "Connection to cluster failed";

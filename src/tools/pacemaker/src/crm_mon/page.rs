@@ -9,8 +9,8 @@ use core_admin::monitor::{Choice, Monitor};
 use core_messages::exit;
 use core_status::{Markup, Outline, command_line};
 use core_types::Release;
+use pacemaker_admin::status::Snapshot;
 use std::time::Duration;
-use sys_admin::status::Snapshot;
 
 /// The classes are the reference's, so that users' stylesheets fit.
 const STYLE: &str = ".online, .rsc-ok { color: green } .offline, .health_red, .rsc-failed, .warning { color: red } \

@@ -14,8 +14,8 @@ use core_messages::exit;
 use core_status::{Markup, RscFlags, Task, in_hash_order};
 use core_types::Release;
 use core_xml::{Document, Limits};
+use pacemaker_admin::{agent_list::AgentList, options::Owner};
 use std::{collections::BTreeMap, time::Duration};
-use sys_admin::{agent_list::AgentList, options::Owner};
 use sys_process::Input;
 
 /// Time limit for an agent without a resource.

@@ -15,9 +15,9 @@ use core_messages::{
 };
 use core_status::{NodeIndex, RscId, Status};
 use core_xml::Document;
+use pacemaker_admin::nodes;
 use pacemaker_client::{Address, Daemon};
 use std::{collections::HashSet, time::Duration};
-use sys_admin::nodes;
 
 /// Maximum number of requests whose replies are not read yet. Upstream's controller drops a client that has too many.
 const UNREAD_MAX: usize = 100;

@@ -11,7 +11,7 @@ mod text;
 
 pub(crate) use arguments::Arguments;
 pub use input::{InputError, Reader, Source};
-pub use sys_admin::simulation::{Depth, Host, Item, Phase, Report, Request, Sections, simulate};
+pub use pacemaker_admin::simulation::{Depth, Host, Item, Phase, Report, Request, Sections, simulate};
 pub use text::Text;
 
 use crate::base::{CommandLine, Failure, Outcome, Output, Tool};
@@ -19,8 +19,8 @@ use core_log::level_name;
 use core_messages::exit;
 use core_types::{Level, LogLine, Release, text::to_path};
 use core_xml::cib_digest;
+use pacemaker_admin::simulation::write_item;
 use std::fmt::Display;
-use sys_admin::simulation::write_item;
 
 impl Tool for Arguments {
     const NAME: &str = "crm_simulate";

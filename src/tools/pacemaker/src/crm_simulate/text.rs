@@ -4,7 +4,7 @@ use super::{Item, Phase, Sections};
 use core_scheduler::{Step, Tense};
 use core_status::{Outline, Status, printable};
 use core_types::{Change, Release};
-use sys_admin::simulation::status_options;
+use pacemaker_admin::simulation::status_options;
 
 /// A text that is being made.
 #[derive(Clone, Debug)]
