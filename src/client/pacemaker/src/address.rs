@@ -1,17 +1,17 @@
 //! The CIB manager of another host, as the environment names it.
 
 use crate::{
-    daemon::RequestError,
+    error::RequestError,
     release::nearest_release,
-    remote::{Log, Remote, RemoteError, Security},
+    remote::{Log, Remote, RemoteError},
     settings::is_set,
+    stream::Security,
 };
 use core_messages::DAEMON_USER;
 use core_types::{Change, text::to_path};
 use nix::errno::Errno;
 use std::{ffi::CString, fs};
 use sys_os::variable;
-use sys_tls::{Certificates, Identity};
 
 /// The address of a manager, and the login.
 #[derive(Debug)]
@@ -57,8 +57,10 @@ impl Address {
             return connect(Security::None);
         }
         let release = nearest_release();
-        if let Some(files) = Certificates::of_cib_client().filter(|_| release.has(Change::Certificates)) {
-            let identity = Identity::read(&files).map_err(|error| RequestError::because(Errno::ENOKEY, error))?;
+        #[cfg(feature = "tls")]
+        if let Some(files) = sys_tls::Certificates::of_cib_client().filter(|_| release.has(Change::Certificates)) {
+            let identity =
+                sys_tls::Identity::read(&files).map_err(|error| RequestError::because(Errno::ENOKEY, error))?;
             return connect(Security::Certificate(identity));
         }
         match variable("CIB_key_file").filter(|path| !path.is_empty() && release.has(Change::KeysForCibClients)) {

@@ -2,10 +2,11 @@
 
 use crate::{
     address::Address,
-    daemon::{Daemon, RequestError, parse},
+    daemon::{Daemon, parse},
+    error::RequestError,
     remote::{Log, Remote},
-    request::TIMEOUT,
     request::message_text,
+    request::{CALL_TIMEOUT, CIB_BUFFER_MIN},
 };
 use core_messages::{
     cib::{
@@ -17,9 +18,6 @@ use core_messages::{
 use core_xml::Document;
 use nix::errno::Errno;
 use std::time::{Duration, Instant};
-
-/// Size of the IPC buffer that a large CIB needs at least, in bytes. Compressed, it holds the results of 90,000 operations.
-pub const CIB_BUFFER_MIN: usize = 1 << 20;
 
 /// A connection to a CIB manager.
 #[derive(Debug)]
@@ -59,7 +57,7 @@ impl CibManager {
     }
 
     fn over((link, token): (Link, String)) -> CibManager {
-        CibManager { link, token, last_call: 1, timeout: TIMEOUT }
+        CibManager { link, token, last_call: 1, timeout: CALL_TIMEOUT }
     }
 
     /// Returns whether the manager is this host's.
@@ -103,7 +101,7 @@ impl CibManager {
     pub fn subscribe(&mut self) -> Result<(), RequestError> {
         let subscription = Subscription { event: Some(Notification::Diff.name()), enabled: 1 };
         match &mut self.link {
-            Link::Local(daemon) => daemon.call(&subscription.document(CALLBACK)).map(drop),
+            Link::Local(daemon) => Ok(daemon.call(&subscription.document(CALLBACK)).map(drop)?),
             Link::Remote(remote) => Ok(remote.send(message_text(&subscription.document(COMMAND)))?),
         }
     }
@@ -114,10 +112,10 @@ impl CibManager {
     /// The connection is lost.
     pub fn notification(&mut self, time: Duration) -> Result<Option<Document>, RequestError> {
         match &mut self.link {
-            Link::Local(daemon) => daemon.event_within(time),
+            Link::Local(daemon) => Ok(daemon.event_within(time)?),
             Link::Remote(remote) => match remote.receive(time) {
                 Err(Errno::ETIME) => Ok(None),
-                received => parse(received?).map(Some),
+                received => Ok(Some(parse(received?)?)),
             },
         }
     }
@@ -130,6 +128,7 @@ fn token_in(welcome: &Document) -> Result<String, Errno> {
 
 fn register(name: &str) -> Result<(Link, String), RequestError> {
     let mut daemon = Daemon::connect(socket::COMMANDS, CIB_BUFFER_MIN).map_err(|error| {
+        let error = RequestError::from(error);
         // agents search for the words "not connected"
         let not_connected = Code::from(CibError::NotConnected);
         if error == Errno::ECONNREFUSED.into() {
@@ -148,7 +147,7 @@ fn log_in(address: &Address, name: &str, log: Log) -> Result<(Link, String), Req
     let mut remote = address.connect(log)?;
     remote.send(login(user, password.as_deref()).direct_text())?;
     let refused = |_| RequestError::because(Errno::EPROTO, format!("the login of {user} was not accepted"));
-    let token = token_in(&parse(remote.receive(TIMEOUT).map_err(refused)?)?)?;
+    let token = token_in(&parse(remote.receive(CALL_TIMEOUT).map_err(refused)?)?)?;
     remote.send(message_text(&remote_registration(Some(name), &token)))?;
     Ok((Link::Remote(remote), token))
 }

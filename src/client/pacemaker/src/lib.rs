@@ -1,52 +1,51 @@
 //! Connects to pacemaker's daemons, sends requests and waits for replies. Also finds the host's release and
 //! the key for connections to remote nodes.
 //!
+//! [`session`] explains how a daemon's protocol is kept apart from the drivers that move its messages.
+//!
+//! | feature | adds |
+//! |---|---|
+//! | `tokio` | a driver and transports for tokio |
+//! | `tls` | encrypted connections to other hosts; building it needs the headers of GnuTLS, and libclang |
+//!
 //! Counterpart: `crm_ipc_connect()` in `lib/common/ipc_client.c` and `cib__signon_query()` in `lib/cib/cib_utils.c` (2.1.5).
 #![forbid(unsafe_code)]
 
 mod address;
+pub mod blocking;
 mod cib;
 pub mod cluster;
 mod daemon;
+mod error;
+mod inbox;
 mod release;
 mod remote;
 mod remote_key;
 mod request;
+pub mod session;
 pub mod settings;
+mod stream;
+#[cfg(feature = "tokio")]
+pub mod tokio;
 
 pub use address::Address;
-pub use cib::{CIB_BUFFER_MIN, CibManager};
-pub use daemon::{Daemon, RequestError};
+pub use cib::CibManager;
+pub use daemon::Daemon;
+pub use error::{ConnectError, Error, RequestError};
 pub use release::{RELEASE_VARIABLE, ReleaseError, find_release, nearest_release};
-pub use remote::{Connect, Log, Remote, RemoteError, Security, connect_tcp};
+pub use remote::{Connect, Log, Remote, RemoteError, connect_tcp};
 pub use remote_key::{KeyLocation, find_key, key_locations, read_key};
-pub use request::{ReplyError, encode_request, message_text, receive_reply, send_request};
+pub use request::{
+    CALL_TIMEOUT, CIB_BUFFER_MIN, ReplyError, encode_request, message_text, receive_reply, send_request,
+};
+pub use session::CallId;
+pub use stream::Security;
 
 use core_ipc::buffer_size;
 use core_messages::{DAEMON_GROUP, DAEMON_USER};
 use nix::errno::Errno;
 use std::time::Instant;
 use sys_qb::Client;
-
-/// The reason why there is no connection.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum ConnectError {
-    /// The service cannot be reached.
-    #[error("{}", .0.desc())]
-    System(#[from] Errno),
-    /// The process that offers the service does not run as one of pacemaker's daemons.
-    #[error("process has uid {user} (expected {expected_user}) and gid {group} (expected {expected_group})")]
-    Foreign {
-        /// User of the process.
-        user: u32,
-        /// Group of the process.
-        group: u32,
-        /// User of pacemaker's daemons.
-        expected_user: u32,
-        /// Group of pacemaker's daemons.
-        expected_group: u32,
-    },
-}
 
 /// Connects to a daemon's IPC socket, and checks that it runs as root, or as the cluster's user or group. Messages may
 /// have `least` bytes, or more if `PCMK_ipc_buffer` allows it.

@@ -2,17 +2,16 @@
 //!
 //! Counterpart: the client's part of `lib/common/remote.c` (2.1.5).
 
+use crate::stream::{Security, Stream, handshake, protect};
 use core_ipc::{REMOTE_HEADER_SIZE, StreamDecoder, encode_remote};
 use core_types::{Level, LogLine};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use nix::sys::socket::{AddressFamily, SockFlag, SockType, SockaddrStorage, connect, socket};
-use std::ffi::CStr;
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
 use std::os::fd::{AsFd, AsRawFd, RawFd};
 use std::time::{Duration, Instant};
-use sys_tls::{Identity, Session, Stream};
 
 /// Timeout of a TLS handshake.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -28,19 +27,6 @@ pub enum RemoteError {
     Unreachable,
     /// The TLS handshake failed.
     TlsFailed,
-}
-
-/// How a connection is protected.
-#[derive(Debug)]
-pub enum Security<'a> {
-    /// Not at all.
-    None,
-    /// By TLS in which neither side is authenticated.
-    Anonymous,
-    /// By TLS with a key that the server knows for a user.
-    Key(&'a CStr, &'a [u8]),
-    /// By TLS with certificates on both sides.
-    Certificate(Identity),
 }
 
 /// Whether [`connect_tcp`] blocks.
@@ -79,7 +65,10 @@ impl Remote {
     /// [`RemoteError`]; the log has the details.
     pub fn over(stream: TcpStream, security: Security<'_>, log: Log) -> Result<Remote, RemoteError> {
         stream.set_nonblocking(true).map_err(|_| RemoteError::Unreachable)?;
-        let mut stream = protect(stream, security, log)?;
+        let mut stream = protect(stream, security).map_err(|reason| {
+            log(LogLine::new(Level::Error, "pcmk__new_tls_session", reason));
+            RemoteError::TlsFailed
+        })?;
         shake_hands(&mut stream, log)?;
         Ok(Remote { stream, incoming: StreamDecoder::default(), sent: 0, log })
     }
@@ -199,28 +188,11 @@ fn start_connecting(address: SocketAddr) -> io::Result<TcpStream> {
     }
 }
 
-/// Creates the stream's TLS session, if it needs one, with the settings in the environment.
-fn protect(stream: TcpStream, security: Security<'_>, log: Log) -> Result<Stream, RemoteError> {
-    let (priorities, least) = (sys_tls::priorities(), sys_tls::min_prime_bits());
-    let (kind, session) = match security {
-        Security::None => return Ok(Stream::Clear(stream)),
-        Security::Anonymous => ("anonymous", Session::anonymous(stream, &priorities, least)),
-        Security::Key(user, key) => ("PSK", Session::with_key(stream, user, key, &priorities, least)),
-        Security::Certificate(identity) => ("X509", Session::with_certificate(stream, identity, &priorities)),
-    };
-    session.map(Stream::Tls).map_err(|error| {
-        let rc = error.0;
-        let text = format!("Could not initialize {kind} TLS client session: {error} | rc={rc} priority='{priorities}'");
-        log(LogLine::new(Level::Error, "pcmk__new_tls_session", text));
-        RemoteError::TlsFailed
-    })
-}
-
 /// Does the handshake within `HANDSHAKE_TIMEOUT`.
 fn shake_hands(stream: &mut Stream, log: Log) -> Result<(), RemoteError> {
     let limit = Instant::now() + HANDSHAKE_TIMEOUT;
     loop {
-        match stream.handshake() {
+        match handshake(stream) {
             Ok(()) => return Ok(()),
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {

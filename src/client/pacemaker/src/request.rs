@@ -1,6 +1,6 @@
 //! Sends a request to a daemon and waits for its reply. Both steps block.
 
-use crate::nearest_release;
+use crate::{error::Error, release::nearest_release};
 use core_ipc::{DecodeError, EncodeError, Flags, Format, Message, TEXT_MAX, decode, encode};
 use core_xml::{Document, Escapes, Form};
 use nix::errno::Errno;
@@ -9,7 +9,9 @@ use std::time::{Duration, Instant};
 use sys_qb::Client;
 
 /// Timeout for a connection, and for each reply (`PCMK__IPC_TIMEOUT`).
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(120);
+pub const CALL_TIMEOUT: Duration = Duration::from_secs(120);
+/// Size of the IPC buffer that a large CIB needs at least, in bytes. Compressed, it holds the results of 90,000 operations.
+pub const CIB_BUFFER_MIN: usize = 1 << 20;
 /// Delay before a request is sent again to a daemon whose buffer is full.
 const RETRY_DELAY: Duration = Duration::from_millis(1);
 /// Maximum time between checks of the connection while a reply is awaited.
@@ -24,6 +26,16 @@ pub enum ReplyError {
     Lost(Errno),
     /// The daemon sent an invalid message.
     Invalid(DecodeError),
+}
+
+impl From<ReplyError> for Error {
+    fn from(error: ReplyError) -> Error {
+        match error {
+            ReplyError::TimedOut => Error::TimedOut,
+            ReplyError::Lost(_) => Error::Disconnected,
+            ReplyError::Invalid(reason) => Error::invalid(reason),
+        }
+    }
 }
 
 /// Returns the text of a message as the host's release writes it. Up to 2.1.7, values lose their tabs and line breaks.
@@ -96,7 +108,7 @@ pub(crate) fn receive(
                 let mut message = buffer[..length].to_vec();
                 match format.receive(&mut message).then(|| decode(&message, TEXT_MAX)) {
                     // the rest of an event is on its way, and would be unreadable for the next call
-                    None if id.is_none() => deadline = deadline.map(|end| end.max(Instant::now() + TIMEOUT)),
+                    None if id.is_none() => deadline = deadline.map(|end| end.max(Instant::now() + CALL_TIMEOUT)),
                     None => {}
                     Some(Ok(reply)) if !is_late(reply.id) => return Ok(reply),
                     Some(Ok(reply)) => on_late(reply.id),

@@ -29,7 +29,7 @@ pub(crate) async fn serve(machine: Rc<Machine>, changes: Rc<Queue<Document>>) {
             {
                 break;
             }
-            connection = Connection::open(attributes::NAME, machine.buffer, &change).await.map(|(new, _)| new);
+            connection = Connection::open(attributes::NAME, machine.buffer, &change).await.ok().map(|(new, _)| new);
             if connection.is_some() {
                 break;
             }

@@ -25,7 +25,7 @@ impl Executor {
         let mut hello = executor::registration(Some("crmd"), false, sys_pacemaker_daemon::release());
         executor::mark_inheritance(&mut hello);
         for _ in 0..ATTEMPTS {
-            if let Some((connection, reply)) = Connection::open(executor::NAME, buffer, &hello).await {
+            if let Ok((connection, reply)) = Connection::open(executor::NAME, buffer, &hello).await {
                 let Welcome { client, has_inheritance, .. } = Welcome::of(&reply);
                 return Some(Executor {
                     connection,

@@ -18,7 +18,7 @@ use std::{
     rc::Rc,
     time::Duration,
 };
-use sys_pacemaker_daemon::{Ended, RemoteLink};
+use sys_pacemaker_daemon::{Ended, RemoteLink, warn_of_expiry};
 use sys_tls::{Certificates, Identity, Session, is_refusal, min_prime_bits, priorities};
 use tokio::{
     net::{TcpStream, lookup_host},
@@ -151,7 +151,7 @@ async fn serve(
             return machine.handle(|controller, now| controller.handle_remote_connected(&node, Err(failure), now));
         }
     };
-    channel.link.warn_of_expiry(machine.logger());
+    warn_of_expiry(&channel.link, machine.logger());
     let text = format!("TLS connection to Pacemaker Remote server {host}:{port} succeeded");
     machine.log(Level::Info, "lrmd_tcp_connect_cb", &text);
     machine.handle(|controller, now| controller.handle_remote_greeting(&node, greeting, now));

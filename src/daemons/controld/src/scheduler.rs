@@ -52,7 +52,7 @@ pub(crate) async fn serve(machine: Rc<Machine>, requests: Rc<Queue<PlanRequest>>
 async fn connect_and_send(buffer: usize, request: &Document) -> Option<Connection> {
     // The reply to this says whether the scheduler reads zlib. bzip2 would delay a new DC's first transition.
     let hello = scheduler::hello(sys_pacemaker_daemon::release());
-    let (connection, _) = Connection::open(scheduler::NAME, buffer, &hello).await?;
+    let (connection, _) = Connection::open(scheduler::NAME, buffer, &hello).await.ok()?;
     connection.call(2, request, CALL_TIMEOUT).await.ok()?;
     Some(connection)
 }

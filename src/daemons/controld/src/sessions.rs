@@ -56,7 +56,7 @@ async fn serve(
     requests: Rc<Queue<SessionRequest>>,
     send: impl Fn(Document),
 ) {
-    if let Some(connection) = Connection::connect(socket, machine.buffer).await {
+    if let Ok(connection) = Connection::connect(socket, machine.buffer).await {
         let last = Cell::new(0);
         let send = |message: ProxyMessage<'_>| send(message.document());
         let pass_on = async {

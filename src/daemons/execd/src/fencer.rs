@@ -45,7 +45,7 @@ impl Fencer {
                 self.logger.log(Level::Error, "pcmk__ipc_prepare_iov", &error.to_string());
                 no_connection()
             }
-            CallError::Lost => lost,
+            _ => lost,
         }
     }
 }

@@ -36,8 +36,8 @@ fn request(task: &str) -> Document {
 /// Sends a request to the running instance. Returns the connection, or the exit code and the reason of the failure.
 async fn send(task: &str) -> Result<Connection, (u8, &'static str)> {
     match timeout(REPLY_TIMEOUT, Connection::open(launcher::NAME, BUFFER_DEFAULT as usize, &request(task))).await {
-        Ok(Some((connection, _))) => Ok(connection),
-        Ok(None) => Err((exit::DISCONNECT, "Connection refused")),
+        Ok(Ok((connection, _))) => Ok(connection),
+        Ok(Err(_)) => Err((exit::DISCONNECT, "Connection refused")),
         Err(_) => Err((exit::TIMEOUT, "Connection timed out")),
     }
 }

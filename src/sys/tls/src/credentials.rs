@@ -71,6 +71,11 @@ pub(crate) enum Credentials {
     Certificate(ffi::gnutls_certificate_credentials_t),
 }
 
+// SAFETY: credentials belong to no thread
+unsafe impl Send for Credentials {}
+// SAFETY: GnuTLS's manual, "Thread safety": sessions of several threads may share credentials, which only their constructors change
+unsafe impl Sync for Credentials {}
+
 /// Calls a function of GnuTLS that reads files, with their paths. It must return at least `least`.
 fn read_files<const N: usize>(
     paths: [&str; N],

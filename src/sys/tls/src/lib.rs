@@ -23,7 +23,7 @@ use std::io::{self, Read, Write};
 use std::net::TcpStream;
 use std::os::fd::{AsRawFd, RawFd};
 use std::ptr::{null, null_mut};
-use std::rc::Rc;
+use std::sync::Arc;
 
 /// Number of calls without a result after which the caller gets [`io::ErrorKind::Interrupted`], and can do other work.
 const REPEATS_MAX: usize = 64;
@@ -84,11 +84,14 @@ impl Identity {
 pub struct Session {
     session: ffi::gnutls_session_t,
     /// Dropped after the session's end.
-    _credentials: Rc<Credentials>,
+    _credentials: Arc<Credentials>,
     stream: TcpStream,
     /// Whether the handshake is complete, so that the end must be announced.
     is_established: bool,
 }
+
+// SAFETY: GnuTLS's manual, "Thread safety": any thread may use a session, one at a time. This type is not `Sync`.
+unsafe impl Send for Session {}
 
 impl Session {
     /// Creates a client's session over a connected stream, without a handshake. `priorities` are GnuTLS's priorities for
@@ -150,7 +153,7 @@ impl Session {
         least_prime: u32,
     ) -> Result<Session, TlsError> {
         let tls = gnutls()?;
-        let session = Session::new(stream, ffi::GNUTLS_CLIENT, Rc::new(credentials), priorities)?;
+        let session = Session::new(stream, ffi::GNUTLS_CLIENT, Arc::new(credentials), priorities)?;
         if least_prime > 0 {
             // SAFETY: gnutls_dh_set_prime_bits(3): a client's session
             unsafe { tls.gnutls_dh_set_prime_bits(session.session, least_prime) };
@@ -163,7 +166,7 @@ impl Session {
     fn new(
         stream: TcpStream,
         role: c_uint,
-        credentials: Rc<Credentials>,
+        credentials: Arc<Credentials>,
         priorities: &str,
     ) -> Result<Session, TlsError> {
         let tls = gnutls()?;

@@ -4,12 +4,12 @@ use crate::credentials::KeySource;
 use crate::library::gnutls;
 use crate::{Certificates, Credentials, FileError, Session, TlsError, ffi};
 use std::net::TcpStream;
-use std::rc::Rc;
+use std::sync::Arc;
 
 /// What all sessions of a server share.
 #[derive(Debug)]
 pub struct Server {
-    credentials: Rc<Credentials>,
+    credentials: Arc<Credentials>,
     priorities: String,
     key: Option<KeySource>,
 }
@@ -74,7 +74,7 @@ impl Server {
     }
 
     fn with(priorities: &str, credentials: Credentials) -> Server {
-        Server { credentials: Rc::new(credentials), priorities: priorities.to_owned(), key: None }
+        Server { credentials: Arc::new(credentials), priorities: priorities.to_owned(), key: None }
     }
 
     /// Creates a session over an accepted stream, without a handshake.

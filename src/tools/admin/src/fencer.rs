@@ -74,7 +74,7 @@ impl Fencer {
 
     /// Asks for notifications of an event.
     pub fn subscribe(&mut self, event: Event) -> Result<(), RequestError> {
-        self.daemon.call(&fencer::subscription(event.name(), true)).map(drop)
+        Ok(self.daemon.call(&fencer::subscription(event.name(), true)).map(drop)?)
     }
 
     /// Returns the next notification; `None` if none arrives in time.

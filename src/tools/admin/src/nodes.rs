@@ -56,7 +56,7 @@ pub fn describe(id: Option<u32>, timeout: Duration, release: Release) -> Result<
 fn ask(daemon: &str, request: &Document, timeout: Duration) -> Result<Document, RequestError> {
     let mut daemon = Daemon::connect_within(daemon, 0, timeout)?;
     daemon.call(request)?;
-    daemon.event()
+    Ok(daemon.event()?)
 }
 
 /// Returns the state of a node's controller, by default of the DC's.

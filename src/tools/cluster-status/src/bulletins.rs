@@ -20,7 +20,7 @@ const INTERVAL: Duration = Duration::from_secs(4);
 pub(crate) async fn exchange(journal: &journal::Shared, local_name: impl Fn() -> Option<String>) {
     loop {
         if let Some(name) = local_name()
-            && let Some(daemon) = Connection::connect(attributes::NAME, BUFFER).await
+            && let Ok(daemon) = Connection::connect(attributes::NAME, BUFFER).await
         {
             exchange_on(&daemon, journal, &name).await;
         }

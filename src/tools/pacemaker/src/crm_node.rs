@@ -163,5 +163,6 @@ fn remove(name: &str, output: &mut Output, release: Release) -> Outcome {
 fn remove_from_fencer(node: NodeKey<'_>, release: Release) -> Result<(), RequestError> {
     let mut daemon = Daemon::connect(fencer::NAME, 0)?;
     daemon.send(&nodes::forget(fencer::NAME, node, release))?;
-    daemon.call(&fencer::registration(Some(Arguments::NAME))).map(drop)
+    daemon.call(&fencer::registration(Some(Arguments::NAME)))?;
+    Ok(())
 }

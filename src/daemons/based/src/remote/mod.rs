@@ -17,7 +17,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
-use sys_pacemaker_daemon::{REMOTE_CONNECTIONS_MAX, RemoteClient, RemoteLink, Service};
+use sys_pacemaker_daemon::{REMOTE_CONNECTIONS_MAX, RemoteClient, RemoteLink, Service, warn_of_expiry};
 use sys_pam::Pam;
 use sys_tls::Server;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
@@ -143,7 +143,7 @@ async fn serve_client(daemon: Rc<Daemon>, port: Rc<Port>, stream: TcpStream, per
         Err(lines) => return lines.iter().for_each(|line| daemon.log(line.level, line.function, &line.text)),
     };
     drop(permit);
-    link.warn_of_expiry(daemon.connections().logger());
+    warn_of_expiry(&link, daemon.connections().logger());
     if daemon.connections().is_closed() {
         return;
     }

@@ -15,7 +15,7 @@ use std::{
     rc::Rc,
     time::Duration,
 };
-use sys_pacemaker_daemon::{Logger, RemoteLink, Service};
+use sys_pacemaker_daemon::{Logger, RemoteLink, Service, warn_of_expiry};
 use sys_tls::{Certificates, Server};
 use tokio::{
     net::{TcpListener, TcpSocket},
@@ -120,7 +120,7 @@ fn bind(address: SocketAddr) -> io::Result<TcpListener> {
 
 /// Serves a client that has proved its identity, until its connection ends.
 async fn serve_controller(daemon: &Rc<Daemon>, link: &RemoteLink, from: IpAddr) {
-    link.warn_of_expiry(daemon.connections().logger());
+    warn_of_expiry(link, daemon.connections().logger());
     let (id, name) = (daemon.connections().next_id(), from.to_canonical().to_string());
     let Some((uuid, client)) =
         sys_os::uuid().ok().and_then(|uuid| Some((uuid, daemon.remote.controllers.insert(id, &name)?)))

@@ -96,7 +96,7 @@ impl Alerts {
     /// Signs on to the executor. Returns the connection and the client id for its requests; `None` if that fails.
     async fn connect(&self) -> Option<(Connection, String)> {
         let hello = executor::registration(Some(self.name), false, crate::release());
-        let (connection, reply) = Connection::open(executor::NAME, self.buffer, &hello).await?;
+        let (connection, reply) = Connection::open(executor::NAME, self.buffer, &hello).await.ok()?;
         let token = Welcome::of(&reply).client?.to_owned();
         Some((connection, token))
     }

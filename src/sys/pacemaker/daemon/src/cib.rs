@@ -32,7 +32,7 @@ impl Cib {
     /// at least [`CIB_BUFFER_MIN`] bytes.
     async fn connect_to(socket: &'static str, name: &str, buffer: usize) -> Option<Cib> {
         let (connection, reply) =
-            Connection::open(socket, buffer.max(CIB_BUFFER_MIN), &cib::registration(Some(name))).await?;
+            Connection::open(socket, buffer.max(CIB_BUFFER_MIN), &cib::registration(Some(name))).await.ok()?;
         let token = cib::client_id(&reply).ok()??.into();
         Some(Cib { connection, token, last_call: Rc::new(Cell::new(1)) })
     }
@@ -55,7 +55,7 @@ impl Cib {
         let reply = self.connection.call(call, &command.document(call, &self.token), CALL_TIMEOUT).await;
         let reply = reply.map_err(|error| match error {
             CallError::TooLong(_) => CibError::TooLong.rc(),
-            CallError::Lost => CibError::NotConnected.rc(),
+            _ => CibError::NotConnected.rc(),
         })?;
         match rc_of(&reply).filter(|_| call_of(&reply) == Some(call)) {
             Some(0) => Ok(output_of(&reply)),
@@ -144,11 +144,11 @@ impl CibQueue {
                 self.open.borrow_mut().insert(call, number);
                 match self.cib.connection.send(call, &command.document(call, &self.cib.token)).await {
                     Ok(()) => {}
-                    Err(CallError::Lost) => return,
                     Err(CallError::TooLong(_)) => {
                         self.open.borrow_mut().remove(&call);
                         handle(CibEvent::Answer(number, Err(CibError::TooLong.rc())));
                     }
+                    Err(_) => return,
                 }
             }
         };

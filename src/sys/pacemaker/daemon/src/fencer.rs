@@ -14,7 +14,8 @@ pub struct FencerClient {
 impl FencerClient {
     /// Registers with a name, and subscribes to events. `buffer` is the size of the IPC buffer in bytes. Returns `None` if a step fails.
     pub async fn connect(name: &str, buffer: usize, events: &[Event]) -> Option<FencerClient> {
-        let (connection, reply) = Connection::open(fencer::NAME, buffer, &fencer::registration(Some(name))).await?;
+        let (connection, reply) =
+            Connection::open(fencer::NAME, buffer, &fencer::registration(Some(name))).await.ok()?;
         let token = fencer::client_id(&reply)?.to_owned();
         for (id, event) in (2..).zip(events) {
             connection.call(id, &fencer::subscription(event.name(), true), CALL_TIMEOUT).await.ok()?;

@@ -25,7 +25,7 @@ async fn query(daemon: &Connection) -> Option<Reports> {
 
 /// Returns the reports of all nodes. There are none if the daemon does not answer.
 pub(crate) async fn read() -> Reports {
-    let ask = async { query(&Connection::connect(attributes::NAME, BUFFER).await?).await };
+    let ask = async { query(&Connection::connect(attributes::NAME, BUFFER).await.ok()?).await };
     timeout(ANSWER_TIMEOUT, ask).await.ok().flatten().unwrap_or_default()
 }
 
@@ -35,7 +35,7 @@ pub(crate) async fn follow(store: impl Fn(Reports)) {
     let mut last = (Reports::new(), 0);
     loop {
         if daemon.is_none() {
-            daemon = Connection::connect(attributes::NAME, BUFFER).await;
+            daemon = Connection::connect(attributes::NAME, BUFFER).await.ok();
         }
         let answer = match &daemon {
             Some(daemon) => query(daemon).await,
@@ -70,7 +70,7 @@ pub(super) async fn publish(node: &str, is_remote: bool, report: &NodeReport) ->
     };
 
     let exchange = async {
-        let (daemon, _) = Connection::open(attributes::NAME, BUFFER, &attributes::update(&[change])).await?;
+        let (daemon, _) = Connection::open(attributes::NAME, BUFFER, &attributes::update(&[change])).await.ok()?;
         loop {
             let reports = query(&daemon).await?;
             if reports.iter().any(|(name, own)| name.eq_ignore_ascii_case(node) && *own == sent) {

@@ -137,7 +137,7 @@ pub(crate) struct Attributes(Daemon);
 
 impl Attributes {
     pub(crate) fn connect() -> Result<Attributes, RequestError> {
-        Daemon::connect(attributes::NAME, 0).map(Attributes)
+        Ok(Attributes(Daemon::connect(attributes::NAME, 0)?))
     }
 
     /// Sends a request, and waits until it is acknowledged.

@@ -1,9 +1,14 @@
-//! Connections to other daemons of the same node. They never block the event loop: calls run on separate threads.
+//! Connections to the daemons of this host. They never block the event loop: calls run on separate threads.
 
-use core_ipc::{EncodeError, Flags, Format, TEXT_MAX, decode};
+use crate::{
+    connect,
+    daemon::parse,
+    error::Error,
+    request::{CALL_TIMEOUT, encode_request, message_text, receive_reply, send_request},
+};
+use core_ipc::{Flags, Format, TEXT_MAX, decode};
 use core_xml::{Document, Limits};
 use nix::errno::Errno;
-use pacemaker_client::{connect, encode_request, receive_reply, send_request};
 use std::{
     sync::{
         Arc, Mutex, PoisonError,
@@ -15,25 +20,11 @@ use sys_poll::Readable;
 use sys_qb::Client;
 use tokio::task::spawn_blocking;
 
-/// Default timeout for a reply (`PCMK__IPC_TIMEOUT`).
-pub const CALL_TIMEOUT: Duration = Duration::from_secs(120);
-
 /// A request of this length is never split into parts, so it is sent completely or not at all.
 const ONE_PART_MAX: usize = core_ipc::BUFFER_DEFAULT as usize;
 
-/// An error of a call.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum CallError {
-    /// The message exceeds the IPC buffer.
-    #[error(transparent)]
-    TooLong(#[from] EncodeError),
-    /// The daemon has ended, does not read or reply in time, or sent an invalid reply.
-    #[error("no reply")]
-    Lost,
-}
-
 /// A connection to a daemon's socket. Clones share it.
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub struct Connection {
     client: Arc<Client>,
     /// Locked from a call's request to its reply, so that no other call discards that reply. It has the buffer for replies.
@@ -45,10 +36,12 @@ pub struct Connection {
 }
 
 impl Connection {
-    /// Connects to a daemon's socket; `None` if that fails. `buffer` is the minimum size of the IPC buffer in bytes.
-    pub async fn connect(socket: &'static str, buffer: usize) -> Option<Connection> {
-        let client = spawn_blocking(move || connect(socket, buffer)).await.ok()?.ok()?;
-        Some(Connection::new(client))
+    /// Connects to a daemon's socket. `buffer` is the minimum size of the IPC buffer in bytes.
+    ///
+    /// # Errors
+    /// The daemon does not run, or refuses this user.
+    pub async fn connect(socket: &'static str, buffer: usize) -> Result<Connection, Error> {
+        run_blocking(move || Ok(connect(socket, buffer)?)).await.map(Connection::new)
     }
 
     fn new(client: Client) -> Connection {
@@ -60,22 +53,20 @@ impl Connection {
         }
     }
 
-    /// Connects and sends `hello` as the first request. Returns the connection and the reply; `None` if a step fails.
-    pub async fn open(socket: &'static str, buffer: usize, hello: &Document) -> Option<(Connection, Document)> {
+    /// Connects and sends `hello` as the first request. Returns the connection and the reply.
+    ///
+    /// # Errors
+    /// As [`Connection::connect`] and [`Connection::call`].
+    pub async fn open(socket: &'static str, buffer: usize, hello: &Document) -> Result<(Connection, Document), Error> {
         let connection = Connection::connect(socket, buffer).await?;
-        let reply = connection.call(1, hello, CALL_TIMEOUT).await.ok()?;
-        Some((connection, reply))
+        let reply = connection.call(1, hello, CALL_TIMEOUT).await?;
+        Ok((connection, reply))
     }
 
-    /// Returns a message in pacemaker's IPC format. Fails if it does not fit this connection's buffer.
-    fn encode(&self, id: i32, message: &Document, flags: Flags) -> Result<Vec<u8>, EncodeError> {
-        encode_request(&self.client, crate::message_text(message), id, flags)
-    }
-
-    /// Sends an encoded request. Blocks while the daemon has no room for it; `None` if it has none by `deadline`.
-    fn send_now(&self, request: &[u8], deadline: Option<Instant>) -> Option<()> {
+    /// Sends an encoded request. Blocks while the daemon has no room for it, at most until `deadline`.
+    fn send_now(&self, request: &[u8], deadline: Option<Instant>) -> Result<(), Error> {
         let _lock = self.send_lock.lock().unwrap_or_else(PoisonError::into_inner);
-        send_request(&self.client, request, deadline).ok()
+        send_request(&self.client, request, deadline).map_err(Error::unsent)
     }
 
     /// Sends an encoded request if that needs no wait. Waking another thread costs more than sending a short one.
@@ -91,45 +82,60 @@ impl Connection {
     /// earlier call that failed, whose reply may still arrive.
     ///
     /// # Errors
-    /// [`CallError`]
-    pub async fn call(&self, id: i32, message: &Document, timeout: Duration) -> Result<Document, CallError> {
+    /// The request was not sent, or has no valid reply in time.
+    pub async fn call(&self, id: i32, message: &Document, timeout: Duration) -> Result<Document, Error> {
+        self.call_text(id, message_text(message).into_bytes(), timeout).await
+    }
+
+    /// Does the same as [`Connection::call`] with the text of a message.
+    pub(super) async fn call_text(&self, id: i32, text: Vec<u8>, timeout: Duration) -> Result<Document, Error> {
         // bzip2 would delay each transition of a large cluster by seconds
         let mut flags = Flags::CLIENT_RESPONSE | Flags::OFFERS_ZLIB;
         flags.set(Flags::ALLOWS_ZLIB, self.allows_zlib.load(Ordering::Relaxed));
-        let message = self.encode(id, message, flags)?;
+        let message = encode_request(&self.client, text, id, flags)?;
+
         let connection = self.clone();
         let exchange = move || {
             let Connection { client, call_lock, allows_zlib, .. } = &connection;
             let mut buffer = call_lock.lock().unwrap_or_else(PoisonError::into_inner);
-            let deadline = Some(Instant::now() + timeout);
+            let deadline = Instant::now().checked_add(timeout);
             connection.send_now(&message, deadline)?;
-            let reply = receive_reply(client, &mut buffer, id, deadline, drop).ok()?;
+            let reply = receive_reply(client, &mut buffer, id, deadline, drop)?;
             allows_zlib.fetch_or(reply.flags.contains(Flags::ALLOWS_ZLIB), Ordering::Relaxed);
-            Document::parse_owned(reply.text, Limits::default()).ok()
+            parse(reply.text)
         };
-        spawn_blocking(exchange).await.ok().flatten().ok_or(CallError::Lost)
+        run_blocking(exchange).await
     }
 
     /// Sends a request whose result arrives as an event.
     ///
     /// # Errors
-    /// [`CallError`]
-    pub async fn send(&self, id: i32, message: &Document) -> Result<(), CallError> {
+    /// The request was not sent.
+    pub async fn send(&self, id: i32, message: &Document) -> Result<(), Error> {
         self.send_with(id, message, Flags::empty()).await
     }
 
     /// Sends a request with flags. Waits up to [`CALL_TIMEOUT`] for room at the daemon, but not for a reply.
     ///
     /// # Errors
-    /// [`CallError`]
-    pub async fn send_with(&self, id: i32, message: &Document, flags: Flags) -> Result<(), CallError> {
-        let message = self.encode(id, message, flags)?;
-        if self.try_send(&message).is_some() {
+    /// The request was not sent.
+    pub async fn send_with(&self, id: i32, message: &Document, flags: Flags) -> Result<(), Error> {
+        let request = encode_request(&self.client, message_text(message), id, flags)?;
+        self.send_encoded(request, CALL_TIMEOUT).await
+    }
+
+    /// Does the same as [`Connection::send`] with the text of a message, and waits up to `timeout` for room.
+    pub(super) async fn send_text(&self, id: i32, text: Vec<u8>, timeout: Duration) -> Result<(), Error> {
+        let request = encode_request(&self.client, text, id, Flags::empty())?;
+        self.send_encoded(request, timeout).await
+    }
+
+    async fn send_encoded(&self, request: Vec<u8>, timeout: Duration) -> Result<(), Error> {
+        if self.try_send(&request).is_some() {
             return Ok(());
         }
         let connection = self.clone();
-        let send = move || connection.send_now(&message, Some(Instant::now() + CALL_TIMEOUT));
-        spawn_blocking(send).await.ok().flatten().ok_or(CallError::Lost)
+        run_blocking(move || connection.send_now(&request, Instant::now().checked_add(timeout))).await
     }
 
     /// Passes events to a function until the connection is lost. Skips events that can't be decoded.
@@ -139,23 +145,57 @@ impl Connection {
 
     /// Passes events with their flags to a function until the connection is lost. Skips events that can't be decoded.
     pub async fn listen_with_flags(&self, mut handle: impl FnMut(Flags, Document)) {
-        let Ok(readable) = Readable::of(&*self.client) else { return };
-        let (mut bytes, mut format) = (vec![0; self.client.max_message()], Format::default());
-        while let Ok(mut ready) = readable.ready().await {
-            match self.client.event(&mut bytes, 0) {
+        let Some(mut events) = self.events() else { return };
+        while let Some((flags, message)) = events.next().await {
+            handle(flags, message);
+        }
+    }
+
+    /// Returns a reader of this connection's events; `None` if the process is out of descriptors.
+    pub(super) fn events(&self) -> Option<Events> {
+        Some(Events {
+            readable: Readable::of(&*self.client).ok()?,
+            buffer: vec![0; self.client.max_message()],
+            format: Format::default(),
+            client: self.client.clone(),
+        })
+    }
+}
+
+/// The reader of a connection's events.
+#[derive(Debug)]
+pub(super) struct Events {
+    readable: Readable,
+    buffer: Vec<u8>,
+    /// The parts of an event that is not complete yet.
+    format: Format,
+    client: Arc<Client>,
+}
+
+impl Events {
+    /// Waits for the next valid event; `None` if the connection is lost. No event is lost if the future is dropped.
+    pub(super) async fn next(&mut self) -> Option<(Flags, Document)> {
+        loop {
+            let mut ready = self.readable.ready().await.ok()?;
+            match self.client.event(&mut self.buffer, 0) {
                 Ok(length) => {
-                    let mut event = bytes[..length].to_vec();
-                    if format.receive(&mut event)
-                        && let Some((flags, message)) = decode_message(&event)
+                    let mut event = self.buffer[..length].to_vec();
+                    if self.format.receive(&mut event)
+                        && let Some(decoded) = decode_message(&event)
                     {
-                        handle(flags, message);
+                        return Some(decoded);
                     }
                 }
                 Err(Errno::EAGAIN) if self.client.drain_notifications().is_ok() => ready.clear_ready(),
-                Err(_) => return,
+                Err(_) => return None,
             }
         }
     }
+}
+
+/// Runs a step that blocks on another thread. It counts as a lost connection if the runtime shuts down meanwhile.
+async fn run_blocking<T: Send + 'static>(step: impl FnOnce() -> Result<T, Error> + Send + 'static) -> Result<T, Error> {
+    spawn_blocking(step).await.unwrap_or(Err(Error::Disconnected))
 }
 
 /// Returns the flags and the XML of an IPC message; `None` if it is invalid.
@@ -221,7 +261,7 @@ mod tests {
     #[tokio::test]
     async fn a_late_reply_does_not_answer_the_next_call() {
         let (connection, mut daemon) = connect_pair("late");
-        assert_eq!(connection.call(1, &Document::new("first"), PAUSE).await.err(), Some(CallError::Lost));
+        assert_eq!(connection.call(1, &Document::new("first"), PAUSE).await.err(), Some(Error::TimedOut));
         let echo = std::thread::spawn(move || {
             for _ in 0..2 {
                 let request = receive(&mut daemon);

@@ -1,21 +1,16 @@
 //! A connection to another host, for tasks of the event loop.
 
-use crate::Logger;
+use crate::stream::{self, Stream};
 use core_ipc::{REMOTE_HEADER_SIZE, RemoteError, StreamDecoder};
-use core_types::Level;
-use core_values::{DateTime, Notation};
 use nix::sys::socket::{setsockopt, sockopt};
-use std::cell::RefCell;
 use std::io::{self, Read, Write};
 use std::net;
-use sys_tls::{Session, Stream, TlsError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use tokio::io::Interest;
 use tokio::net::TcpStream;
 
 /// Number of bytes to read at a time: the size of a TLS record.
 const READ_SIZE: usize = 16 << 10;
-/// Seconds before a certificate's expiry from which on each connection logs a warning.
-const EXPIRY_NOTICE: i64 = 30 * 24 * 60 * 60;
 
 /// The reason why a connection can no longer be read.
 #[derive(Debug, thiserror::Error)]
@@ -32,10 +27,11 @@ pub enum Ended {
 }
 
 /// A connection to another host.
+#[derive(Debug)]
 pub struct RemoteLink {
     /// Duplicate of the socket that reports when it is ready.
     ready: TcpStream,
-    stream: RefCell<Stream>,
+    stream: Mutex<Stream>,
 }
 
 impl RemoteLink {
@@ -44,16 +40,17 @@ impl RemoteLink {
     /// # Errors
     /// The socket cannot be used.
     pub fn clear(stream: TcpStream) -> io::Result<RemoteLink> {
-        RemoteLink::new(stream, |stream| Ok(Stream::Clear(stream)))
+        RemoteLink::new(stream, |stream| Ok(stream::clear(stream)))
     }
 
     /// Creates a link with a TLS session, which needs a [`handshake`](RemoteLink::handshake). `session` makes it for the stream.
     ///
     /// # Errors
     /// The socket cannot be used, or there is no session.
+    #[cfg(feature = "tls")]
     pub fn encrypted(
         stream: TcpStream,
-        session: impl FnOnce(net::TcpStream) -> Result<Session, TlsError>,
+        session: impl FnOnce(net::TcpStream) -> Result<sys_tls::Session, sys_tls::TlsError>,
     ) -> io::Result<RemoteLink> {
         RemoteLink::new(stream, |stream| session(stream).map(Stream::Tls).map_err(io::Error::other))
     }
@@ -65,7 +62,7 @@ impl RemoteLink {
         setsockopt(&stream, sockopt::KeepAlive, &true)?;
         let stream = stream.into_std()?;
         let ready = TcpStream::from_std(stream.try_clone()?)?;
-        Ok(RemoteLink { ready, stream: RefCell::new(wrap(stream)?) })
+        Ok(RemoteLink { ready, stream: Mutex::new(wrap(stream)?) })
     }
 
     /// Completes the TLS handshake.
@@ -74,17 +71,21 @@ impl RemoteLink {
     /// The connection is lost, or the other host refuses the session.
     pub async fn handshake(&self) -> io::Result<()> {
         // a client sends first
-        self.when_ready(Interest::READABLE | Interest::WRITABLE, Stream::handshake).await
+        self.when_ready(Interest::READABLE | Interest::WRITABLE, stream::handshake).await
     }
 
-    /// Logs a warning if the handshake has used a certificate of this host that expires soon.
-    pub fn warn_of_expiry(&self, logger: &Logger) {
-        if let Stream::Tls(session) = &*self.stream.borrow()
-            && let Some(expiry) = session.certificate_expiry()
-            && let Some(text) = describe_expiry(expiry.cast_signed(), sys_cib::now().timestamp())
-        {
-            logger.log(Level::Warning, "pcmk__tls_check_cert_expiration", &text);
+    /// Returns when this host's certificate expires, in seconds since 1970; `None` if the handshake has used none.
+    #[cfg(feature = "tls")]
+    #[must_use]
+    pub fn certificate_expiry(&self) -> Option<u64> {
+        match &*self.stream() {
+            Stream::Tls(session) => session.certificate_expiry(),
+            Stream::Clear(_) => None,
         }
+    }
+
+    fn stream(&self) -> MutexGuard<'_, Stream> {
+        self.stream.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Performs an operation when the socket is ready. Repeats it while it would block or is interrupted.
@@ -94,7 +95,7 @@ impl RemoteLink {
         mut operation: impl FnMut(&mut Stream) -> io::Result<T>,
     ) -> io::Result<T> {
         loop {
-            match self.ready.async_io(interest, || operation(&mut self.stream.borrow_mut())).await {
+            match self.ready.async_io(interest, || operation(&mut self.stream())).await {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 outcome => return outcome,
             }
@@ -140,22 +141,5 @@ impl RemoteLink {
             }
         }
         Ok(())
-    }
-}
-
-/// Returns the warning about a certificate, or `None` if it is too early for one. Times are seconds since 1970.
-fn describe_expiry(expiry: i64, now: i64) -> Option<String> {
-    let time = DateTime::from_timestamp(expiry).text(Notation::Calendar);
-    (expiry - now <= EXPIRY_NOTICE).then(|| format!("TLS certificate will expire on: {time}"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::describe_expiry;
-
-    #[test]
-    fn warnings_begin_30_days_before_a_certificate_expires() {
-        assert_eq!(describe_expiry(2_592_001, 0), None);
-        assert_eq!(describe_expiry(2_592_001, 1).unwrap(), "TLS certificate will expire on: 1970-01-31 00:00:01Z");
     }
 }
