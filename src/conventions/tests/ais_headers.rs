@@ -48,31 +48,14 @@ fn project_file(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(path)
 }
 
-/// Returns the `export!` block for which a file's `export_common!` stands, if it has one.
-fn expand_common(source: &str) -> Option<String> {
-    let (arguments, _) = source.split_once("export_common! {")?.1.split_once('}')?;
-    let definition = fs::read_to_string(project_file("src/capi/ais/common/src/entry.rs")).expect("the macro");
-    let (pattern, body) = definition.split_once("=> {")?;
-    let mut block = body.replace("\n        ", "\n").replace("$crate::", "");
-    for (parameter, argument) in pattern.split('$').skip(1).zip(arguments.split(',')) {
-        block = block.replace(&format!("${}", parameter.split_once(':')?.0), argument.trim());
-    }
-    Some(block)
-}
-
-/// Returns the comments and signatures in a file's `export!` blocks as plain functions: cbindgen expands no macros.
+/// Returns the comments and signatures of a file's exported functions, with the names that C programmers see.
 fn exported_functions(source: &str) -> String {
-    let source = expand_common(source).unwrap_or_default() + source;
     let mut functions = String::new();
-    for block in source.split("\ncapi_ffi::export! {").skip(1) {
-        let (block, _) = block.split_once("\n}").expect("the end of a block");
-        for item in block.split_terminator("\n    }") {
-            let item = &item[item.find("///").expect("a documented function")..];
-            let (comment, function) = item.split_once("\n    fn ").expect("a function");
-            let (signature, _) = function.split_once('{').expect("a body");
-            let signature = signature.replace(" _", " "); // of unused arguments
-            functions += &format!("{comment}\n#[no_mangle] pub extern \"C\" fn {signature} -> SaAisErrorT {{}}\n");
-        }
+    for item in source.split("\n}\n").filter(|item| item.contains("#[unsafe(no_mangle)]")) {
+        let (head, _) = item.split_once(" -> u32 {").expect("a function that returns an error code");
+        let head = head.rsplit("\n\n").next().unwrap_or(head);
+        let head = head.replace(" _", " "); // of unused arguments
+        functions += &format!("{head} -> SaAisErrorT {{}}\n");
     }
     functions
 }

@@ -15,8 +15,8 @@ use std::process::Command;
 const OTHER_LIBCPG: &str = "SYSTOLE_REFERENCE_LIBCPG";
 
 /// Sets the SONAME `soname` of the `cdylib` that is being built and declares the version `nodes`. The functions' `.symver`
-/// directives (see `capi_ffi::export!`) refer to these nodes. Sets the option `all_functions_versioned` if the system has
-/// the libraries of corosync 3.1.9 or later.
+/// directives (see `capi_ffi::symbol_version`) refer to these nodes. Sets the option `all_functions_versioned` if the system has
+/// the libraries of corosync 3.1.9 or later, which gave a node to the functions that lacked one.
 pub fn shared_library(soname: &str, nodes: &[&str]) {
     println!("cargo:rerun-if-changed=build.rs");
     println!("cargo:rustc-cdylib-link-arg=-Wl,-soname,{soname}");

@@ -217,35 +217,3 @@ fn next_step<L: Events>(
         Err(error) => Err(Err(error)),
     }
 }
-
-/// Exports a library's dispatch function, which calls [`dispatch`](fn@crate::dispatch):
-///
-/// ```ignore
-/// capi_ffi::export_dispatch! {
-///     version "COROSYNC_CPG_1.0";
-///     /// `cpg_dispatch(3)`. ... # Safety ...
-///     fn cpg_dispatch for CpgEvents;
-/// }
-/// ```
-///
-/// `version` and `newer version` mean the same as in [`export!`](crate::export).
-#[macro_export]
-macro_rules! export_dispatch {
-    (newer version $node:literal; $($function:tt)*) => {
-        #[cfg(all_functions_versioned)]
-        $crate::export_dispatch! { version $node; $($function)* }
-        #[cfg(not(all_functions_versioned))]
-        $crate::export_dispatch! { $($function)* }
-    };
-    ($(version $node:literal;)? $(#[$meta:meta])* fn $name:ident for $events:ty;) => {
-        $(#[$meta])*
-        #[unsafe(no_mangle)]
-        pub unsafe extern "C-unwind" fn $name(handle: u64, flags: u32) -> u32 {
-            // SAFETY: this function's contract, passed on
-            unsafe { $crate::dispatch::<$events>(handle, flags) }
-        }
-        $(::core::arch::global_asm!(
-            concat!(".symver ", stringify!($name), ",", stringify!($name), "@@@", $node)
-        );)?
-    };
-}

@@ -18,8 +18,9 @@ mod ring;
 mod thread;
 
 pub use boundary::{call, is_unwinding, protect};
+pub use capi_entry::{entry, symbol_version};
 pub use dispatch::{Events, Frame, Lists, dispatch};
-pub use entry::guard;
+pub use entry::{guard, guarded};
 pub use handle_state::HandleState;
 pub use handles::Handles;
 pub use memory::check_memory;

@@ -4,6 +4,7 @@ use crate::session::{query, update};
 use crate::types::*;
 use capi_ais::types::*;
 use capi_ais::{In, Out, allocate, convert_error, expect_reply, fill, read_bytes, read_list, required, write_optional};
+use capi_ffi::guard;
 use core_ais_messages::ckpt::{Query, Read, SectionId, Update, Write};
 use core_ais_messages::limits::FRAME_MAX;
 use core_ais_messages::{Error, Reply};
@@ -69,21 +70,21 @@ impl SaCkptIOVectorElementT {
     }
 }
 
-capi_ffi::export! {
-    version "OPENAIS_CKPT_B.01.01";
-
-    /// Creates a section with its first data, which must not be null.
-    ///
-    /// An id of SA_CKPT_GENERATED_SECTION_ID is replaced by a new one; release its bytes with free().
-    ///
-    /// SA_AIS_ERR_EXIST: the id is in use, or the checkpoint has only its default section.
-    /// SA_AIS_ERR_NO_SPACE: the checkpoint has `maxSections` sections.
-    fn saCkptSectionCreate(
-        checkpoint: SaCkptCheckpointHandleT,
-        attributes: *mut SaCkptSectionCreationAttributesT,
-        data: *const c_void,
-        size: SaUint32T,
-    ) {
+/// Creates a section with its first data, which must not be null.
+///
+/// An id of SA_CKPT_GENERATED_SECTION_ID is replaced by a new one; release its bytes with free().
+///
+/// SA_AIS_ERR_EXIST: the id is in use, or the checkpoint has only its default section.
+/// SA_AIS_ERR_NO_SPACE: the checkpoint has `maxSections` sections.
+#[capi_ffi::symbol_version("OPENAIS_CKPT_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saCkptSectionCreate(
+    checkpoint: SaCkptCheckpointHandleT,
+    attributes: *mut SaCkptSectionCreationAttributesT,
+    data: *const c_void,
+    size: SaUint32T,
+) -> u32 {
+    guard(|| {
         // SAFETY: ais_overview(3): null or a structure
         let attributes = *unsafe { capi_ffi::input(attributes) }?;
         // SAFETY: ais_overview(3): the id and the data have their sizes
@@ -97,36 +98,48 @@ capi_ffi::export! {
             unsafe { attributes.sectionId.write(SaCkptSectionIdT { idLen: id.len() as u16, id: allocate(&id)? }) };
         }
         Ok(())
-    }
+    })
+}
 
-    /// Deletes a section other than the default section.
-    fn saCkptSectionDelete(checkpoint: SaCkptCheckpointHandleT, id: In<SaCkptSectionIdT>) {
+/// Deletes a section other than the default section.
+#[capi_ffi::symbol_version("OPENAIS_CKPT_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saCkptSectionDelete(checkpoint: SaCkptCheckpointHandleT, id: In<SaCkptSectionIdT>) -> u32 {
+    guard(|| {
         // SAFETY: ais_overview(3): the id has its length
         update(checkpoint, Update::Delete(unsafe { read_id(id) }?)).map(drop)
-    }
+    })
+}
 
-    /// Sets the time at which a section is deleted. With SA_TIME_END it stays.
-    fn saCkptSectionExpirationTimeSet(
-        checkpoint: SaCkptCheckpointHandleT,
-        id: In<SaCkptSectionIdT>,
-        expiration: SaTimeT,
-    ) {
+/// Sets the time at which a section is deleted. With SA_TIME_END it stays.
+#[capi_ffi::symbol_version("OPENAIS_CKPT_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saCkptSectionExpirationTimeSet(
+    checkpoint: SaCkptCheckpointHandleT,
+    id: In<SaCkptSectionIdT>,
+    expiration: SaTimeT,
+) -> u32 {
+    guard(|| {
         // SAFETY: ais_overview(3): the id has its length
         update(checkpoint, Update::SetExpiration(unsafe { read_id(id) }?, expiration)).map(drop)
-    }
+    })
+}
 
-    /// Writes to ranges of sections, which grow as needed.
-    ///
-    /// The write stops at the first bad element and keeps the earlier ones. `failed` gets its index, unless it is null.
-    ///
-    /// SA_AIS_ERR_ACCESS: the checkpoint is not open for writing.
-    /// SA_AIS_ERR_NOT_EXIST: a section does not exist.
-    fn saCkptCheckpointWrite(
-        checkpoint: SaCkptCheckpointHandleT,
-        vector: *const SaCkptIOVectorElementT,
-        count: SaUint32T,
-        failed: Out<SaUint32T>,
-    ) {
+/// Writes to ranges of sections, which grow as needed.
+///
+/// The write stops at the first bad element and keeps the earlier ones. `failed` gets its index, unless it is null.
+///
+/// SA_AIS_ERR_ACCESS: the checkpoint is not open for writing.
+/// SA_AIS_ERR_NOT_EXIST: a section does not exist.
+#[capi_ffi::symbol_version("OPENAIS_CKPT_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saCkptCheckpointWrite(
+    checkpoint: SaCkptCheckpointHandleT,
+    vector: *const SaCkptIOVectorElementT,
+    count: SaUint32T,
+    failed: Out<SaUint32T>,
+) -> u32 {
+    guard(|| {
         // SAFETY: ais_overview(3): the vector has `count` elements
         let elements = unsafe { read_list(non_null(vector)?, count.into()) }?;
         if elements.iter().map(|element| element.dataSize).fold(0, u64::saturating_add) > FRAME_MAX as u64 {
@@ -138,21 +151,25 @@ capi_ffi::export! {
             return Err(CsError::Library);
         };
         report_failure(failure, failed)
-    }
+    })
+}
 
-    /// Reads ranges of sections. It sees every write that has returned on a member of the cluster.
-    ///
-    /// If a `dataBuffer` is null, the library allocates one for the rest of the section; release it with free(). The
-    /// read stops at the first bad element. `failed` gets its index, unless it is null.
-    ///
-    /// SA_AIS_ERR_ACCESS: the checkpoint is not open for reading.
-    /// SA_AIS_ERR_NOT_EXIST: a section does not exist.
-    fn saCkptCheckpointRead(
-        checkpoint: SaCkptCheckpointHandleT,
-        vector: *mut SaCkptIOVectorElementT,
-        count: SaUint32T,
-        failed: Out<SaUint32T>,
-    ) {
+/// Reads ranges of sections. It sees every write that has returned on a member of the cluster.
+///
+/// If a `dataBuffer` is null, the library allocates one for the rest of the section; release it with free(). The
+/// read stops at the first bad element. `failed` gets its index, unless it is null.
+///
+/// SA_AIS_ERR_ACCESS: the checkpoint is not open for reading.
+/// SA_AIS_ERR_NOT_EXIST: a section does not exist.
+#[capi_ffi::symbol_version("OPENAIS_CKPT_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saCkptCheckpointRead(
+    checkpoint: SaCkptCheckpointHandleT,
+    vector: *mut SaCkptIOVectorElementT,
+    count: SaUint32T,
+    failed: Out<SaUint32T>,
+) -> u32 {
+    guard(|| {
         // SAFETY: ais_overview(3): the vector has `count` elements
         let elements = unsafe { read_list(non_null(vector)?, count.into()) }?;
         // SAFETY: ais_overview(3): the ids have their lengths
@@ -165,21 +182,23 @@ capi_ffi::export! {
             unsafe { (*vector.add(index)).store(data) }?;
         }
         report_failure(failure, failed)
-    }
+    })
 }
 
-// openais exports these without a version node.
-capi_ffi::export! {
-    /// Replaces all data of a section. A checkpoint whose `maxSections` is 1 has SA_CKPT_DEFAULT_SECTION_ID from the
-    /// start.
-    fn saCkptSectionOverwrite(
-        checkpoint: SaCkptCheckpointHandleT,
-        id: In<SaCkptSectionIdT>,
-        data: *const c_void,
-        size: SaSizeT,
-    ) {
+// openais exports the following functions without a version node.
+
+/// Replaces all data of a section. A checkpoint whose `maxSections` is 1 has SA_CKPT_DEFAULT_SECTION_ID from the
+/// start.
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saCkptSectionOverwrite(
+    checkpoint: SaCkptCheckpointHandleT,
+    id: In<SaCkptSectionIdT>,
+    data: *const c_void,
+    size: SaSizeT,
+) -> u32 {
+    guard(|| {
         // SAFETY: ais_overview(3): the id and the data have their sizes
         let request = unsafe { Update::Overwrite(read_id(id)?, read_bytes(non_null(data)?, size)?) };
         update(checkpoint, request).map(drop)
-    }
+    })
 }

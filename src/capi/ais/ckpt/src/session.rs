@@ -3,8 +3,8 @@
 use crate::cursor::Cursor;
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Library, Table};
-use capi_ffi::Lock;
+use capi_ais::{Enum, In, InOut, Library, Out, Table};
+use capi_ffi::{Lock, guard};
 use core_ais_messages::Reply;
 use core_ais_messages::Request::Ckpt;
 use core_ais_messages::ckpt::{Query, Request, Update};
@@ -29,16 +29,36 @@ pub(crate) fn query(checkpoint: SaCkptCheckpointHandleT, query: Query) -> Result
 /// Does nothing: all of this library's callbacks are results of calls.
 fn deliver(_: &SaCkptCallbacksT, _: core_ais_messages::Event) {}
 
-capi_ais::export_common! {
-    "OPENAIS_CKPT_B.01.01", LIBRARY, deliver, SaCkptHandleT, SaCkptCallbacksT,
-    saCkptInitialize, saCkptSelectionObjectGet, saCkptDispatch
+/// Creates a handle. `callbacks` may be null. `version` names the wanted version, and is set to the library's.
+///
+/// SA_AIS_ERR_VERSION: the library has another release letter, or a lower major version.
+#[capi_ffi::symbol_version("OPENAIS_CKPT_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saCkptInitialize(
+    handle: Out<SaCkptHandleT>,
+    callbacks: In<SaCkptCallbacksT>,
+    version: InOut<SaVersionT>,
+) -> u32 {
+    guard(|| LIBRARY.initialize(handle, callbacks, version))
 }
 
-capi_ffi::export! {
-    version "OPENAIS_CKPT_B.01.01";
+/// Returns the descriptor that is readable while a callback is pending.
+#[capi_ffi::symbol_version("OPENAIS_CKPT_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saCkptSelectionObjectGet(handle: SaCkptHandleT, object: Out<SaSelectionObjectT>) -> u32 {
+    guard(|| LIBRARY.selection_object(handle, object))
+}
 
-    /// Ends a handle and closes its checkpoints.
-    fn saCkptFinalize(handle: SaCkptHandleT) {
-        LIBRARY.finalize(handle)
-    }
+/// Calls the pending callbacks of a handle. SA_DISPATCH_ONE waits for one.
+#[capi_ffi::symbol_version("OPENAIS_CKPT_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saCkptDispatch(handle: SaCkptHandleT, flags: Enum<SaDispatchFlagsT>) -> u32 {
+    guard(|| LIBRARY.dispatch(handle, flags, deliver))
+}
+
+/// Ends a handle and closes its checkpoints.
+#[capi_ffi::symbol_version("OPENAIS_CKPT_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saCkptFinalize(handle: SaCkptHandleT) -> u32 {
+    guard(|| LIBRARY.finalize(handle))
 }

@@ -2,7 +2,8 @@
 
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Enum, InOut, Library, MemberBuffer, Out, Tracking, expect_reply, required, to_array, wait_for};
+use capi_ais::{Enum, In, InOut, Library, MemberBuffer, Out, Tracking, expect_reply, required, to_array, wait_for};
+use capi_ffi::guard;
 use core_ais_messages::Request::Clm;
 use core_ais_messages::clm::{Node, Request, View};
 use core_ais_messages::{Change, Event, Reply};
@@ -60,27 +61,55 @@ fn deliver(callbacks: &SaClmCallbacksT, event: Event) {
     }
 }
 
-capi_ais::export_common! {
-    "OPENAIS_CLM_B.01.01", LIBRARY, deliver, SaClmHandleT, SaClmCallbacksT,
-    saClmInitialize, saClmSelectionObjectGet, saClmDispatch
+/// Creates a handle. `callbacks` may be null. `version` names the wanted version, and is set to the library's.
+///
+/// SA_AIS_ERR_VERSION: the library has another release letter, or a lower major version.
+#[capi_ffi::symbol_version("OPENAIS_CLM_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saClmInitialize(
+    handle: Out<SaClmHandleT>,
+    callbacks: In<SaClmCallbacksT>,
+    version: InOut<SaVersionT>,
+) -> u32 {
+    guard(|| LIBRARY.initialize(handle, callbacks, version))
 }
 
-capi_ffi::export! {
-    version "OPENAIS_CLM_B.01.01";
+/// Returns the descriptor that is readable while a callback is pending.
+#[capi_ffi::symbol_version("OPENAIS_CLM_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saClmSelectionObjectGet(handle: SaClmHandleT, object: Out<SaSelectionObjectT>) -> u32 {
+    guard(|| LIBRARY.selection_object(handle, object))
+}
 
-    /// Ends a handle and its tracking.
-    fn saClmFinalize(handle: SaClmHandleT) {
-        LIBRARY.finalize(handle)
-    }
+/// Calls the pending callbacks of a handle. SA_DISPATCH_ONE waits for one.
+#[capi_ffi::symbol_version("OPENAIS_CLM_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saClmDispatch(handle: SaClmHandleT, flags: Enum<SaDispatchFlagsT>) -> u32 {
+    guard(|| LIBRARY.dispatch(handle, flags, deliver))
+}
 
-    /// Reports the cluster's members, now or after each change.
-    ///
-    /// `flags` is SA_TRACK_CURRENT, one of SA_TRACK_CHANGES and SA_TRACK_CHANGES_ONLY, or both. The current members are
-    /// stored in `buffer`, or go to the callback if that is null. If its `notification` is null, the library allocates
-    /// the array; release it with free().
-    ///
-    /// SA_AIS_ERR_NO_SPACE: the array is too short. `numberOfItems` is set to the needed length.
-    fn saClmClusterTrack(handle: SaClmHandleT, flags: SaUint8T, buffer: InOut<SaClmClusterNotificationBufferT>) {
+/// Ends a handle and its tracking.
+#[capi_ffi::symbol_version("OPENAIS_CLM_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saClmFinalize(handle: SaClmHandleT) -> u32 {
+    guard(|| LIBRARY.finalize(handle))
+}
+
+/// Reports the cluster's members, now or after each change.
+///
+/// `flags` is SA_TRACK_CURRENT, one of SA_TRACK_CHANGES and SA_TRACK_CHANGES_ONLY, or both. The current members are
+/// stored in `buffer`, or go to the callback if that is null. If its `notification` is null, the library allocates
+/// the array; release it with free().
+///
+/// SA_AIS_ERR_NO_SPACE: the array is too short. `numberOfItems` is set to the needed length.
+#[capi_ffi::symbol_version("OPENAIS_CLM_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saClmClusterTrack(
+    handle: SaClmHandleT,
+    flags: SaUint8T,
+    buffer: InOut<SaClmClusterNotificationBufferT>,
+) -> u32 {
+    guard(|| {
         let session = LIBRARY.session(handle)?;
         let tracking = Tracking::new(flags, buffer, session.callbacks.saClmClusterTrackCallback.is_some())?;
         let view = expect_reply!(Nodes, session.source.call(Clm(Request::Track(tracking.track)))?);
@@ -88,30 +117,49 @@ capi_ffi::export! {
         buffer.viewNumber = view.number;
         // SAFETY: ais_overview(3): the array has `numberOfItems` elements
         unsafe { buffer.store(&list_nodes(&view)) }
-    }
+    })
+}
 
-    /// Ends the reports of saClmClusterTrack().
-    ///
-    /// SA_AIS_ERR_NOT_EXIST: the handle tracks no changes.
-    fn saClmClusterTrackStop(handle: SaClmHandleT) {
-        LIBRARY.session(handle)?.source.run(Clm(Request::TrackStop))
-    }
+/// Ends the reports of saClmClusterTrack().
+///
+/// SA_AIS_ERR_NOT_EXIST: the handle tracks no changes.
+#[capi_ffi::symbol_version("OPENAIS_CLM_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saClmClusterTrackStop(handle: SaClmHandleT) -> u32 {
+    guard(|| LIBRARY.session(handle)?.source.run(Clm(Request::TrackStop)))
+}
 
-    /// Describes a member. `id` may be SA_CLM_LOCAL_NODE_ID.
-    ///
-    /// SA_AIS_ERR_NOT_EXIST: no member has this id.
-    /// SA_AIS_ERR_TIMEOUT: `timeout` is 0 or has passed.
-    fn saClmClusterNodeGet(handle: SaClmHandleT, id: SaClmNodeIdT, timeout: SaTimeT, node: Out<SaClmClusterNodeT>) {
+/// Describes a member. `id` may be SA_CLM_LOCAL_NODE_ID.
+///
+/// SA_AIS_ERR_NOT_EXIST: no member has this id.
+/// SA_AIS_ERR_TIMEOUT: `timeout` is 0 or has passed.
+#[capi_ffi::symbol_version("OPENAIS_CLM_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saClmClusterNodeGet(
+    handle: SaClmHandleT,
+    id: SaClmNodeIdT,
+    timeout: SaTimeT,
+    node: Out<SaClmClusterNodeT>,
+) -> u32 {
+    guard(|| {
         let node = required(node)?;
         if timeout == 0 {
             return Err(CsError::Timeout);
         }
         node.write(node_in(LIBRARY.session(handle)?.source.call_in(wait_for(timeout), Clm(Request::NodeGet(id)))?)?);
         Ok(())
-    }
+    })
+}
 
-    /// Describes a member in a callback. See saClmClusterNodeGet(). After an error, the node has only its id.
-    fn saClmClusterNodeGetAsync(handle: SaClmHandleT, invocation: SaInvocationT, id: SaClmNodeIdT) {
+/// Describes a member in a callback. See saClmClusterNodeGet(). After an error, the node has only its id.
+#[capi_ffi::symbol_version("OPENAIS_CLM_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saClmClusterNodeGetAsync(
+    handle: SaClmHandleT,
+    invocation: SaInvocationT,
+    id: SaClmNodeIdT,
+) -> u32 {
+    guard(|| {
         let session = LIBRARY.session(handle)?;
         let callback = session.callbacks.saClmClusterNodeGetCallback.ok_or(CsError::Init)?;
         session.source.start(Clm(Request::NodeGet(id)), move |outcome| {
@@ -120,5 +168,5 @@ capi_ffi::export! {
             let node = found.unwrap_or_else(|_| describe_node(&unknown, Change::Removed));
             capi_ffi::call(|| callback(invocation, &node, Enum::of(&found)));
         })
-    }
+    })
 }

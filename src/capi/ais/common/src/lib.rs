@@ -4,13 +4,12 @@
 //! and `Finalize`. Its functions check pointers, flags and callbacks, and leave all else to aisd. Errors are `CsError`s,
 //! which have the numbers of `SaAisErrorT`.
 //!
-//! The headers and manual pages are generated from each crate's `types.rs` and `export!` blocks, so their comments are
+//! The headers and manual pages are generated from each crate's `types.rs` and entry points, so their comments are
 //! written for C programmers. See `src/conventions/tests/ais_headers.rs`. The contract of all functions is that of
 //! ais_overview(3): a pointer is null or valid for the size that goes with it, and callbacks are callable.
 
 mod arguments;
 mod buffers;
-mod entry;
 mod library;
 mod remote;
 mod source;

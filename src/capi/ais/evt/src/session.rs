@@ -2,7 +2,8 @@
 
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Library, Table};
+use capi_ais::{Enum, In, InOut, Library, Out, Table};
+use capi_ffi::guard;
 use core_ais_messages::Event;
 use core_ais_messages::evt::Published;
 
@@ -23,16 +24,36 @@ fn deliver(callbacks: &SaEvtCallbacksT, event: Event) {
     }
 }
 
-capi_ais::export_common! {
-    "OPENAIS_EVT_B.01.01", LIBRARY, deliver, SaEvtHandleT, SaEvtCallbacksT,
-    saEvtInitialize, saEvtSelectionObjectGet, saEvtDispatch
+/// Creates a handle. `callbacks` may be null. `version` names the wanted version, and is set to the library's.
+///
+/// SA_AIS_ERR_VERSION: the library has another release letter, or a lower major version.
+#[capi_ffi::symbol_version("OPENAIS_EVT_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saEvtInitialize(
+    handle: Out<SaEvtHandleT>,
+    callbacks: In<SaEvtCallbacksT>,
+    version: InOut<SaVersionT>,
+) -> u32 {
+    guard(|| LIBRARY.initialize(handle, callbacks, version))
 }
 
-capi_ffi::export! {
-    version "OPENAIS_EVT_B.01.01";
+/// Returns the descriptor that is readable while a callback is pending.
+#[capi_ffi::symbol_version("OPENAIS_EVT_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saEvtSelectionObjectGet(handle: SaEvtHandleT, object: Out<SaSelectionObjectT>) -> u32 {
+    guard(|| LIBRARY.selection_object(handle, object))
+}
 
-    /// Ends a handle and closes its channels.
-    fn saEvtFinalize(handle: SaEvtHandleT) {
-        LIBRARY.finalize(handle)
-    }
+/// Calls the pending callbacks of a handle. SA_DISPATCH_ONE waits for one.
+#[capi_ffi::symbol_version("OPENAIS_EVT_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saEvtDispatch(handle: SaEvtHandleT, flags: Enum<SaDispatchFlagsT>) -> u32 {
+    guard(|| LIBRARY.dispatch(handle, flags, deliver))
+}
+
+/// Ends a handle and closes its channels.
+#[capi_ffi::symbol_version("OPENAIS_EVT_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saEvtFinalize(handle: SaEvtHandleT) -> u32 {
+    guard(|| LIBRARY.finalize(handle))
 }

@@ -4,6 +4,7 @@ use crate::session::{LIBRARY, LOCKS};
 use crate::types::*;
 use capi_ais::types::*;
 use capi_ais::{Enum, Out, check_flags, expect_reply, required, wait_for};
+use capi_ffi::guard;
 use core_ais_messages::Reply;
 use core_ais_messages::Request::Lck;
 use core_ais_messages::lck::{Mode, Request, Status, Wish};
@@ -32,24 +33,26 @@ fn resource_of(lock: SaLckLockIdT) -> Result<SaLckResourceHandleT, CsError> {
     LOCKS.parent(lock).map_err(|_| CsError::NotExist)
 }
 
-// openais exports these without a version node.
-capi_ffi::export! {
-    /// Waits for a lock. The caller has it only if the call succeeds and `status` is SA_LCK_LOCK_GRANTED.
-    ///
-    /// The holders that the request waits for get `signal` in their waiter callback. A node without quorum grants
-    /// nothing and loses its locks, but its programs run on: a lock protects shared storage only together with fencing.
-    ///
-    /// SA_AIS_ERR_BAD_HANDLE: the resource is closed, or had a lock when its node lost quorum.
-    /// SA_AIS_ERR_TIMEOUT: the lock was not granted in time, and the request has ended.
-    fn saLckResourceLock(
-        resource: SaLckResourceHandleT,
-        lock: Out<SaLckLockIdT>,
-        mode: Enum<SaLckLockModeT>,
-        flags: SaLckLockFlagsT,
-        signal: SaLckWaiterSignalT,
-        timeout: SaTimeT,
-        status: Out<Enum<SaLckLockStatusT>>,
-    ) {
+// openais exports the following functions without a version node.
+
+/// Waits for a lock. The caller has it only if the call succeeds and `status` is SA_LCK_LOCK_GRANTED.
+///
+/// The holders that the request waits for get `signal` in their waiter callback. A node without quorum grants
+/// nothing and loses its locks, but its programs run on: a lock protects shared storage only together with fencing.
+///
+/// SA_AIS_ERR_BAD_HANDLE: the resource is closed, or had a lock when its node lost quorum.
+/// SA_AIS_ERR_TIMEOUT: the lock was not granted in time, and the request has ended.
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saLckResourceLock(
+    resource: SaLckResourceHandleT,
+    lock: Out<SaLckLockIdT>,
+    mode: Enum<SaLckLockModeT>,
+    flags: SaLckLockFlagsT,
+    signal: SaLckWaiterSignalT,
+    timeout: SaTimeT,
+    status: Out<Enum<SaLckLockStatusT>>,
+) -> u32 {
+    guard(|| {
         let (lock, status) = required(lock.zip(status))?;
         let wish = read_wish(mode, flags, signal)?;
         let session = LIBRARY.owner(resource)?;
@@ -57,21 +60,21 @@ capi_ffi::export! {
         let outcome = session.source.call_in(wait_for(timeout), Lck(Request::Lock { handle: resource, lock, wish }));
         status.write(finish_lock(lock, outcome)?);
         Ok(())
-    }
+    })
 }
 
-capi_ffi::export! {
-    version "OPENAIS_LCK_B.01.01";
-
-    /// Requests a lock with the result in a callback. See saLckResourceLock(). Unlocking withdraws the request.
-    fn saLckResourceLockAsync(
-        resource: SaLckResourceHandleT,
-        invocation: SaInvocationT,
-        lock: Out<SaLckLockIdT>,
-        mode: Enum<SaLckLockModeT>,
-        flags: SaLckLockFlagsT,
-        signal: SaLckWaiterSignalT,
-    ) {
+/// Requests a lock with the result in a callback. See saLckResourceLock(). Unlocking withdraws the request.
+#[capi_ffi::symbol_version("OPENAIS_LCK_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saLckResourceLockAsync(
+    resource: SaLckResourceHandleT,
+    invocation: SaInvocationT,
+    lock: Out<SaLckLockIdT>,
+    mode: Enum<SaLckLockModeT>,
+    flags: SaLckLockFlagsT,
+    signal: SaLckWaiterSignalT,
+) -> u32 {
+    guard(|| {
         let wish = read_wish(mode, flags, signal)?;
         let session = LIBRARY.owner(resource)?;
         let callback = session.callbacks.saLckLockGrantCallback.ok_or(CsError::Init)?;
@@ -84,20 +87,28 @@ capi_ffi::export! {
             }
         });
         started.inspect_err(|_| LOCKS.forget(lock))
-    }
+    })
+}
 
-    /// Releases a lock, or withdraws a request for one.
-    ///
-    /// SA_AIS_ERR_NOT_EXIST: the lock is neither held nor requested.
-    fn saLckResourceUnlock(lock: SaLckLockIdT, timeout: SaTimeT) {
+/// Releases a lock, or withdraws a request for one.
+///
+/// SA_AIS_ERR_NOT_EXIST: the lock is neither held nor requested.
+#[capi_ffi::symbol_version("OPENAIS_LCK_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saLckResourceUnlock(lock: SaLckLockIdT, timeout: SaTimeT) -> u32 {
+    guard(|| {
         let handle = resource_of(lock)?;
         LIBRARY.owner(handle)?.source.call_in(wait_for(timeout), Lck(Request::Unlock { handle, lock }))?;
         LOCKS.forget(lock);
         Ok(())
-    }
+    })
+}
 
-    /// Releases a lock with the result in a callback. See saLckResourceUnlock().
-    fn saLckResourceUnlockAsync(invocation: SaInvocationT, lock: SaLckLockIdT) {
+/// Releases a lock with the result in a callback. See saLckResourceUnlock().
+#[capi_ffi::symbol_version("OPENAIS_LCK_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saLckResourceUnlockAsync(invocation: SaInvocationT, lock: SaLckLockIdT) -> u32 {
+    guard(|| {
         let handle = resource_of(lock)?;
         let session = LIBRARY.owner(handle)?;
         let callback = session.callbacks.saLckResourceUnlockCallback.ok_or(CsError::Init)?;
@@ -107,5 +118,5 @@ capi_ffi::export! {
             }
             capi_ffi::call(|| callback(invocation, Enum::of(&outcome)));
         })
-    }
+    })
 }

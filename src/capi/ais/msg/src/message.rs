@@ -7,6 +7,7 @@ use capi_ais::{
     Enum, In, InOut, Out, allocate, check_flags, expect_reply, fill, free, read_bytes, read_name, required, wait_for,
     write_optional,
 };
+use capi_ffi::guard;
 use core_ais_messages::Reply;
 use core_ais_messages::Request::Msg;
 use core_ais_messages::msg::{Message, Received, Request};
@@ -75,31 +76,40 @@ fn send_async(
     })
 }
 
-capi_ffi::export! {
-    version "OPENAIS_MSG_B.01.01";
-
-    /// Puts a message into a queue, or into the queues that a group chooses.
-    ///
-    /// SA_AIS_ERR_QUEUE_FULL: the queue has no room for this priority.
-    /// SA_AIS_ERR_QUEUE_NOT_AVAILABLE: the group has no queue.
-    /// SA_AIS_ERR_TOO_BIG: the message exceeds the limit of saMsgLimitGet().
-    /// SA_AIS_ERR_TRY_AGAIN: the node has no quorum.
-    fn saMsgMessageSend(handle: SaMsgHandleT, destination: In<SaNameT>, message: In<SaMsgMessageT>, timeout: SaTimeT) {
+/// Puts a message into a queue, or into the queues that a group chooses.
+///
+/// SA_AIS_ERR_QUEUE_FULL: the queue has no room for this priority.
+/// SA_AIS_ERR_QUEUE_NOT_AVAILABLE: the group has no queue.
+/// SA_AIS_ERR_TOO_BIG: the message exceeds the limit of saMsgLimitGet().
+/// SA_AIS_ERR_TRY_AGAIN: the node has no quorum.
+#[capi_ffi::symbol_version("OPENAIS_MSG_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saMsgMessageSend(
+    handle: SaMsgHandleT,
+    destination: In<SaNameT>,
+    message: In<SaMsgMessageT>,
+    timeout: SaTimeT,
+) -> u32 {
+    guard(|| {
         // SAFETY: ais_overview(3): the message's pointers are valid
         let request = Request::Send { to: read_name(destination)?, message: unsafe { read_message(message) }? };
         LIBRARY.session(handle)?.source.call_in(wait_for(timeout), Msg(request)).map(drop)
-    }
+    })
+}
 
-    /// Sends a message. See saMsgMessageSend().
-    ///
-    /// With SA_MSG_MESSAGE_DELIVERED_ACK, the result comes in a callback. Otherwise the call waits for it and returns it.
-    fn saMsgMessageSendAsync(
-        handle: SaMsgHandleT,
-        invocation: SaInvocationT,
-        destination: In<SaNameT>,
-        message: In<SaMsgMessageT>,
-        flags: SaMsgAckFlagsT,
-    ) {
+/// Sends a message. See saMsgMessageSend().
+///
+/// With SA_MSG_MESSAGE_DELIVERED_ACK, the result comes in a callback. Otherwise the call waits for it and returns it.
+#[capi_ffi::symbol_version("OPENAIS_MSG_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saMsgMessageSendAsync(
+    handle: SaMsgHandleT,
+    invocation: SaInvocationT,
+    destination: In<SaNameT>,
+    message: In<SaMsgMessageT>,
+    flags: SaMsgAckFlagsT,
+) -> u32 {
+    guard(|| {
         // openais returns this mistake at once, also with an acknowledgement
         if required(message)?.priority > SA_MSG_MESSAGE_LOWEST_PRIORITY {
             return Err(CsError::InvalidParam);
@@ -107,85 +117,109 @@ capi_ffi::export! {
         // SAFETY: ais_overview(3): the message's pointers are valid
         let message = unsafe { read_message(message) }?;
         send_async(handle, invocation, flags, Request::Send { to: read_name(destination)?, message })
-    }
+    })
+}
 
-    /// Waits for the oldest message of the highest priority, and takes it from a queue.
-    ///
-    /// Set `data`, `size` and `senderName` in `message` first. If `data` is null, the library allocates it; release it
-    /// with saMsgMessageDataFree(). `sent` may be null. Unless `sender` becomes 0, answer with saMsgMessageReply().
-    ///
-    /// SA_AIS_ERR_INTERRUPT: another thread has called saMsgMessageCancel().
-    /// SA_AIS_ERR_NO_SPACE: the buffer is too short. `size` is set to that of the message, which stays in the queue.
-    /// SA_AIS_ERR_TIMEOUT: no message came in time.
-    fn saMsgMessageGet(
-        queue: SaMsgQueueHandleT,
-        message: InOut<SaMsgMessageT>,
-        sent: Out<SaTimeT>,
-        sender: Out<SaMsgSenderIdT>,
-        timeout: SaTimeT,
-    ) {
+/// Waits for the oldest message of the highest priority, and takes it from a queue.
+///
+/// Set `data`, `size` and `senderName` in `message` first. If `data` is null, the library allocates it; release it
+/// with saMsgMessageDataFree(). `sent` may be null. Unless `sender` becomes 0, answer with saMsgMessageReply().
+///
+/// SA_AIS_ERR_INTERRUPT: another thread has called saMsgMessageCancel().
+/// SA_AIS_ERR_NO_SPACE: the buffer is too short. `size` is set to that of the message, which stays in the queue.
+/// SA_AIS_ERR_TIMEOUT: no message came in time.
+#[capi_ffi::symbol_version("OPENAIS_MSG_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saMsgMessageGet(
+    queue: SaMsgQueueHandleT,
+    message: InOut<SaMsgMessageT>,
+    sent: Out<SaTimeT>,
+    sender: Out<SaMsgSenderIdT>,
+    timeout: SaTimeT,
+) -> u32 {
+    guard(|| {
         let (message, sender) = required(message.zip(sender))?;
         let request = Request::Get { handle: queue, room: message.room() };
         let reply = LIBRARY.owner(queue)?.source.call_in(wait_for(timeout), Msg(request))?;
         // SAFETY: ais_overview(3): the message's pointers are valid
         sender.write(unsafe { message.store(reply, sent) }?);
         Ok(())
-    }
+    })
+}
 
-    /// Ends the calls of saMsgMessageGet() that wait for a queue.
-    ///
-    /// SA_AIS_ERR_NOT_EXIST: no call waits.
-    fn saMsgMessageCancel(queue: SaMsgQueueHandleT) {
-        LIBRARY.owner(queue)?.source.run(Msg(Request::Cancel(queue)))
-    }
+/// Ends the calls of saMsgMessageGet() that wait for a queue.
+///
+/// SA_AIS_ERR_NOT_EXIST: no call waits.
+#[capi_ffi::symbol_version("OPENAIS_MSG_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saMsgMessageCancel(queue: SaMsgQueueHandleT) -> u32 {
+    guard(|| LIBRARY.owner(queue)?.source.run(Msg(Request::Cancel(queue))))
+}
 
-    /// Answers a message of saMsgMessageSendReceive().
-    ///
-    /// SA_AIS_ERR_NO_SPACE: the sender's buffer is too short.
-    /// SA_AIS_ERR_NOT_EXIST: the sender no longer waits.
-    fn saMsgMessageReply(handle: SaMsgHandleT, reply: In<SaMsgMessageT>, sender: In<SaMsgSenderIdT>, timeout: SaTimeT) {
+/// Answers a message of saMsgMessageSendReceive().
+///
+/// SA_AIS_ERR_NO_SPACE: the sender's buffer is too short.
+/// SA_AIS_ERR_NOT_EXIST: the sender no longer waits.
+#[capi_ffi::symbol_version("OPENAIS_MSG_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saMsgMessageReply(
+    handle: SaMsgHandleT,
+    reply: In<SaMsgMessageT>,
+    sender: In<SaMsgSenderIdT>,
+    timeout: SaTimeT,
+) -> u32 {
+    guard(|| {
         // SAFETY: ais_overview(3): the reply's pointers are valid
         let request = Request::Reply { sender: *required(sender)?, message: unsafe { read_message(reply) }? };
         LIBRARY.session(handle)?.source.call_in(wait_for(timeout), Msg(request)).map(drop)
-    }
+    })
+}
 
-    /// Answers a message. See saMsgMessageReply(), and saMsgMessageSendAsync() for the flags.
-    fn saMsgMessageReplyAsync(
-        handle: SaMsgHandleT,
-        invocation: SaInvocationT,
-        reply: In<SaMsgMessageT>,
-        sender: In<SaMsgSenderIdT>,
-        flags: SaMsgAckFlagsT,
-    ) {
+/// Answers a message. See saMsgMessageReply(), and saMsgMessageSendAsync() for the flags.
+#[capi_ffi::symbol_version("OPENAIS_MSG_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saMsgMessageReplyAsync(
+    handle: SaMsgHandleT,
+    invocation: SaInvocationT,
+    reply: In<SaMsgMessageT>,
+    sender: In<SaMsgSenderIdT>,
+    flags: SaMsgAckFlagsT,
+) -> u32 {
+    guard(|| {
         // SAFETY: ais_overview(3): the reply's pointers are valid
         let message = unsafe { read_message(reply) }?;
         send_async(handle, invocation, flags, Request::Reply { sender: *required(sender)?, message })
-    }
+    })
 }
 
-// openais exports these without a version node.
-capi_ffi::export! {
-    /// Sends a message and waits for its reply. Prepare `reply` and `sent` as for saMsgMessageGet().
-    fn saMsgMessageSendReceive(
-        handle: SaMsgHandleT,
-        destination: In<SaNameT>,
-        message: *const SaMsgMessageT,
-        reply: *mut SaMsgMessageT,
-        sent: Out<SaTimeT>,
-        timeout: SaTimeT,
-    ) {
+// openais exports the following functions without a version node.
+
+/// Sends a message and waits for its reply. Prepare `reply` and `sent` as for saMsgMessageGet().
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saMsgMessageSendReceive(
+    handle: SaMsgHandleT,
+    destination: In<SaNameT>,
+    message: *const SaMsgMessageT,
+    reply: *mut SaMsgMessageT,
+    sent: Out<SaTimeT>,
+    timeout: SaTimeT,
+) -> u32 {
+    guard(|| {
         // SAFETY: ais_overview(3): both are valid; they may be the same, so the message is copied first
         let (message, reply) = unsafe { (read_message(message.as_ref())?, required(reply.as_mut())?) };
         let request = Request::SendReceive { to: read_name(destination)?, message, room: reply.room() };
         let answer = LIBRARY.session(handle)?.source.call_in(wait_for(timeout), Msg(request))?;
         // SAFETY: ais_overview(3): the reply's pointers are valid
         unsafe { reply.store(answer, sent) }.map(drop)
-    }
+    })
+}
 
-    /// Releases the data that saMsgMessageGet() or saMsgMessageSendReceive() has allocated.
-    fn saMsgMessageDataFree(handle: SaMsgHandleT, data: *mut c_void) {
+/// Releases the data that saMsgMessageGet() or saMsgMessageSendReceive() has allocated.
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saMsgMessageDataFree(handle: SaMsgHandleT, data: *mut c_void) -> u32 {
+    guard(|| {
         LIBRARY.session(handle)?;
         // SAFETY: saMsgMessageDataFree(3): the library has allocated it
         unsafe { free(data) }
-    }
+    })
 }

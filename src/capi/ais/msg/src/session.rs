@@ -3,7 +3,8 @@
 use crate::members::list_members;
 use crate::types::*;
 use capi_ais::types::*;
-use capi_ais::{Enum, Library, Out, convert_error, required};
+use capi_ais::{Enum, In, InOut, Library, Out, convert_error, required};
+use capi_ffi::guard;
 use core_ais_messages::{Event, limits};
 
 pub(crate) static LIBRARY: Library<SaMsgCallbacksT> = Library::new(b'B', 3, 1);
@@ -29,31 +30,60 @@ fn deliver(callbacks: &SaMsgCallbacksT, event: Event) {
     }
 }
 
-capi_ais::export_common! {
-    "OPENAIS_MSG_B.01.01", LIBRARY, deliver, SaMsgHandleT, SaMsgCallbacksT,
-    saMsgInitialize, saMsgSelectionObjectGet, saMsgDispatch
+/// Creates a handle. `callbacks` may be null. `version` names the wanted version, and is set to the library's.
+///
+/// SA_AIS_ERR_VERSION: the library has another release letter, or a lower major version.
+#[capi_ffi::symbol_version("OPENAIS_MSG_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saMsgInitialize(
+    handle: Out<SaMsgHandleT>,
+    callbacks: In<SaMsgCallbacksT>,
+    version: InOut<SaVersionT>,
+) -> u32 {
+    guard(|| LIBRARY.initialize(handle, callbacks, version))
 }
 
-capi_ffi::export! {
-    version "OPENAIS_MSG_B.01.01";
-
-    /// Ends a handle and closes its queues.
-    fn saMsgFinalize(handle: SaMsgHandleT) {
-        LIBRARY.finalize(handle)
-    }
+/// Returns the descriptor that is readable while a callback is pending.
+#[capi_ffi::symbol_version("OPENAIS_MSG_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saMsgSelectionObjectGet(handle: SaMsgHandleT, object: Out<SaSelectionObjectT>) -> u32 {
+    guard(|| LIBRARY.selection_object(handle, object))
 }
 
-// openais exports these without a version node.
-capi_ffi::export! {
-    /// Returns the bytes that the service keeps beside each message. They do not count against a queue's size.
-    fn saMsgMetadataSizeGet(handle: SaMsgHandleT, size: Out<SaUint32T>) {
+/// Calls the pending callbacks of a handle. SA_DISPATCH_ONE waits for one.
+#[capi_ffi::symbol_version("OPENAIS_MSG_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saMsgDispatch(handle: SaMsgHandleT, flags: Enum<SaDispatchFlagsT>) -> u32 {
+    guard(|| LIBRARY.dispatch(handle, flags, deliver))
+}
+
+/// Ends a handle and closes its queues.
+#[capi_ffi::symbol_version("OPENAIS_MSG_B.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saMsgFinalize(handle: SaMsgHandleT) -> u32 {
+    guard(|| LIBRARY.finalize(handle))
+}
+
+// openais exports the following functions without a version node.
+
+/// Returns the bytes that the service keeps beside each message. They do not count against a queue's size.
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saMsgMetadataSizeGet(handle: SaMsgHandleT, size: Out<SaUint32T>) -> u32 {
+    guard(|| {
         LIBRARY.session(handle)?;
         required(size)?.write(limits::OVERHEAD as u32);
         Ok(())
-    }
+    })
+}
 
-    /// Returns a limit of the message service.
-    fn saMsgLimitGet(handle: SaMsgHandleT, limit: Enum<SaMsgLimitIdT>, value: Out<SaLimitValueT>) {
+/// Returns a limit of the message service.
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saMsgLimitGet(
+    handle: SaMsgHandleT,
+    limit: Enum<SaMsgLimitIdT>,
+    value: Out<SaLimitValueT>,
+) -> u32 {
+    guard(|| {
         LIBRARY.session(handle)?;
         let number = match limit.get()? {
             SaMsgLimitIdT::SA_MSG_MAX_PRIORITY_AREA_SIZE_ID => limits::PRIORITY_AREA_MAX,
@@ -65,5 +95,5 @@ capi_ffi::export! {
         };
         required(value)?.write(SaLimitValueT { uint64Value: number as u64 });
         Ok(())
-    }
+    })
 }

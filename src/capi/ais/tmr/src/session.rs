@@ -3,7 +3,8 @@
 use crate::types::*;
 use ais_client::ArmedTimers;
 use capi_ais::types::*;
-use capi_ais::{Library, Source};
+use capi_ais::{Enum, In, InOut, Library, Out, Source};
+use capi_ffi::guard;
 use core_ais_tmr::{Expiration, Timers};
 use core_types::CsError;
 use std::os::fd::RawFd;
@@ -49,15 +50,36 @@ fn deliver(callbacks: &SaTmrCallbacksT, Expiration { id, data, count }: Expirati
     }
 }
 
-capi_ais::export_common! {
-    "OPENAIS_TMR_A.01.01", LIBRARY, deliver, SaTmrHandleT, SaTmrCallbacksT,
-    saTmrInitialize, saTmrSelectionObjectGet, saTmrDispatch
+/// Creates a handle. `callbacks` may be null. `version` names the wanted version, and is set to the library's.
+///
+/// SA_AIS_ERR_VERSION: the library has another release letter, or a lower major version.
+#[capi_ffi::symbol_version("OPENAIS_TMR_A.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saTmrInitialize(
+    handle: Out<SaTmrHandleT>,
+    callbacks: In<SaTmrCallbacksT>,
+    version: InOut<SaVersionT>,
+) -> u32 {
+    guard(|| LIBRARY.initialize(handle, callbacks, version))
+}
+
+/// Returns the descriptor that is readable while a callback is pending.
+#[capi_ffi::symbol_version("OPENAIS_TMR_A.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saTmrSelectionObjectGet(handle: SaTmrHandleT, object: Out<SaSelectionObjectT>) -> u32 {
+    guard(|| LIBRARY.selection_object(handle, object))
+}
+
+/// Calls the pending callbacks of a handle. SA_DISPATCH_ONE waits for one.
+#[capi_ffi::symbol_version("OPENAIS_TMR_A.01.01")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saTmrDispatch(handle: SaTmrHandleT, flags: Enum<SaDispatchFlagsT>) -> u32 {
+    guard(|| LIBRARY.dispatch(handle, flags, deliver))
 }
 
 // openais exports this without a version node.
-capi_ffi::export! {
-    /// Ends a handle and its timers.
-    fn saTmrFinalize(handle: SaTmrHandleT) {
-        LIBRARY.finalize(handle)
-    }
+/// Ends a handle and its timers.
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn saTmrFinalize(handle: SaTmrHandleT) -> u32 {
+    guard(|| LIBRARY.finalize(handle))
 }

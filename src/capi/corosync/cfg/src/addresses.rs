@@ -1,6 +1,7 @@
 //! Returns a node's addresses as socket addresses.
 
 use crate::handle::connection;
+use capi_ffi::guard;
 use core_types::CsError;
 use std::ffi::{c_int, c_uint};
 use std::net::IpAddr;
@@ -34,17 +35,21 @@ impl NodeAddress {
     }
 }
 
-capi_ffi::export! {
-    newer version "COROSYNC_CFG_0.82";
-
-    /// Gets a node's addresses, at most `room` of them. `count` receives the number of all its addresses. Node 0 is the local
-    /// one.
-    ///
-    /// # Safety
-    /// `count` is null or valid for a write, `addresses` null or valid for reads and writes of `room` elements.
-    fn corosync_cfg_get_node_addrs(
-        handle: u64, nodeid: c_uint, room: usize, count: *mut c_int, addresses: *mut NodeAddress,
-    ) {
+/// Gets a node's addresses, at most `room` of them. `count` receives the number of all its addresses. Node 0 is the local
+/// one.
+///
+/// # Safety
+/// `count` is null or valid for a write, `addresses` null or valid for reads and writes of `room` elements.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CFG_0.82"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn corosync_cfg_get_node_addrs(
+    handle: u64,
+    nodeid: c_uint,
+    room: usize,
+    count: *mut c_int,
+    addresses: *mut NodeAddress,
+) -> u32 {
+    guard(|| {
         let connection = connection(handle)?;
         if count.is_null() || (addresses.is_null() && room > 0) {
             return Err(CsError::InvalidParam);
@@ -60,5 +65,5 @@ capi_ffi::export! {
         // SAFETY: valid for a write by this function's contract
         unsafe { capi_ffi::set(count, found.len() as c_int) };
         Ok(())
-    }
+    })
 }

@@ -36,11 +36,13 @@ impl Events for CfgEvents {
     }
 }
 
-capi_ffi::export_dispatch! {
-    version "COROSYNC_CFG_0.82";
-    /// Calls the shutdown callback for each request.
-    ///
-    /// # Safety
-    /// The callback given to `corosync_cfg_initialize` may be called.
-    fn corosync_cfg_dispatch for CfgEvents;
+/// Calls the shutdown callback for each request.
+///
+/// # Safety
+/// The callback given to `corosync_cfg_initialize` may be called.
+#[capi_ffi::symbol_version("COROSYNC_CFG_0.82")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn corosync_cfg_dispatch(handle: u64, flags: u32) -> u32 {
+    // SAFETY: this function's contract, passed on
+    unsafe { capi_ffi::dispatch::<CfgEvents>(handle, flags) }
 }

@@ -1,6 +1,6 @@
 //! Connections with their handles, descriptors and events.
 
-use capi_ffi::Handles;
+use capi_ffi::{Handles, guard};
 use core_types::CsError;
 use corosync_client::EventSource;
 use corosync_client::cfg::Cfg;
@@ -30,15 +30,15 @@ pub(crate) fn connection(handle: u64) -> Result<Arc<Connection>, CsError> {
     HANDLES.get(handle)
 }
 
-capi_ffi::export! {
-    version "COROSYNC_CFG_0.82";
-
-    /// Connects to the local corosync. `callbacks` may be null.
-    ///
-    /// # Safety
-    /// `handle` is null or valid for a write. `callbacks` is null or valid for a read. `corosync_cfg_dispatch` may call the
-    /// functions in it.
-    fn corosync_cfg_initialize(handle: *mut u64, callbacks: *const Callbacks) {
+/// Connects to the local corosync. `callbacks` may be null.
+///
+/// # Safety
+/// `handle` is null or valid for a write. `callbacks` is null or valid for a read. `corosync_cfg_dispatch` may call the
+/// functions in it.
+#[capi_ffi::symbol_version("COROSYNC_CFG_0.82")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn corosync_cfg_initialize(handle: *mut u64, callbacks: *const Callbacks) -> u32 {
+    guard(|| {
         if handle.is_null() {
             return Err(CsError::InvalidParam);
         }
@@ -48,39 +48,49 @@ capi_ffi::export! {
         // SAFETY: valid for a write by this function's contract
         unsafe { capi_ffi::set(handle, HANDLES.insert(Arc::new(connection))) };
         Ok(())
-    }
+    })
+}
 
-    /// Gets the descriptor that is readable when events are waiting.
-    ///
-    /// # Safety
-    /// `fd` is null or valid for a write.
-    fn corosync_cfg_fd_get(handle: u64, fd: *mut c_int) {
+/// Gets the descriptor that is readable when events are waiting.
+///
+/// # Safety
+/// `fd` is null or valid for a write.
+#[capi_ffi::symbol_version("COROSYNC_CFG_0.82")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn corosync_cfg_fd_get(handle: u64, fd: *mut c_int) -> u32 {
+    guard(|| {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
         unsafe { capi_ffi::set_required(fd, connection.cfg.connection().fd()) }
-    }
+    })
+}
 
-    /// Closes a connection. A running dispatch ends after its callback.
-    ///
-    /// # Safety
-    /// None.
-    fn corosync_cfg_finalize(handle: u64) {
-        HANDLES.remove(handle).map(drop)
-    }
+/// Closes a connection. A running dispatch ends after its callback.
+///
+/// # Safety
+/// None.
+#[capi_ffi::symbol_version("COROSYNC_CFG_0.82")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn corosync_cfg_finalize(handle: u64) -> u32 {
+    guard(|| HANDLES.remove(handle).map(drop))
+}
 
-    /// Subscribes to shutdown requests. Ignores `flags`.
-    ///
-    /// # Safety
-    /// None.
-    fn corosync_cfg_trackstart(handle: u64, flags: u8) {
-        connection(handle)?.cfg.track_start(flags)
-    }
+/// Subscribes to shutdown requests. Ignores `flags`.
+///
+/// # Safety
+/// None.
+#[capi_ffi::symbol_version("COROSYNC_CFG_0.82")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn corosync_cfg_trackstart(handle: u64, flags: u8) -> u32 {
+    guard(|| connection(handle)?.cfg.track_start(flags))
+}
 
-    /// Ends the subscription of `corosync_cfg_trackstart`.
-    ///
-    /// # Safety
-    /// None.
-    fn corosync_cfg_trackstop(handle: u64) {
-        connection(handle)?.cfg.track_stop()
-    }
+/// Ends the subscription of `corosync_cfg_trackstart`.
+///
+/// # Safety
+/// None.
+#[capi_ffi::symbol_version("COROSYNC_CFG_0.82")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn corosync_cfg_trackstop(handle: u64) -> u32 {
+    guard(|| connection(handle)?.cfg.track_stop())
 }

@@ -1,6 +1,7 @@
 //! Gets the status of the links of the local node and of others.
 
 use crate::handle::connection;
+use capi_ffi::guard;
 use core_cfg::wire::{NODE_STATUS_V1, NodeStatusV1};
 use core_types::CsError;
 use std::ffi::{c_char, c_uint, c_void};
@@ -50,17 +51,20 @@ impl Drop for Strings {
     }
 }
 
-capi_ffi::export! {
-    version "COROSYNC_CFG_0.82";
-
-    /// Gets the local node's links. Each one has a name (number and address) and a status. The caller frees the strings and both
-    /// arrays.
-    ///
-    /// # Safety
-    /// Each pointer is null or valid for a write.
-    fn corosync_cfg_ring_status_get(
-        handle: u64, names: *mut *mut *mut c_char, statuses: *mut *mut *mut c_char, count: *mut c_uint,
-    ) {
+/// Gets the local node's links. Each one has a name (number and address) and a status. The caller frees the strings and both
+/// arrays.
+///
+/// # Safety
+/// Each pointer is null or valid for a write.
+#[capi_ffi::symbol_version("COROSYNC_CFG_0.82")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn corosync_cfg_ring_status_get(
+    handle: u64,
+    names: *mut *mut *mut c_char,
+    statuses: *mut *mut *mut c_char,
+    count: *mut c_uint,
+) -> u32 {
+    guard(|| {
         let connection = connection(handle)?;
         if names.is_null() || statuses.is_null() || count.is_null() {
             return Err(CsError::InvalidParam);
@@ -75,13 +79,22 @@ capi_ffi::export! {
             capi_ffi::set(statuses, status_texts.into_raw());
         }
         Ok(())
-    }
+    })
+}
 
-    /// Gets a node's links as the local node sees them. `version` must be `CFG_NODE_STATUS_V1`.
-    ///
-    /// # Safety
-    /// `status` is null or valid for a write of a `struct corosync_cfg_node_status_v1`.
-    fn corosync_cfg_node_status_get(handle: u64, nodeid: c_uint, version: c_uint, status: *mut c_void) {
+/// Gets a node's links as the local node sees them. `version` must be `CFG_NODE_STATUS_V1`.
+///
+/// # Safety
+/// `status` is null or valid for a write of a `struct corosync_cfg_node_status_v1`.
+#[capi_ffi::symbol_version("COROSYNC_CFG_0.82")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn corosync_cfg_node_status_get(
+    handle: u64,
+    nodeid: c_uint,
+    version: c_uint,
+    status: *mut c_void,
+) -> u32 {
+    guard(|| {
         if status.is_null() || version != NODE_STATUS_V1 {
             return Err(CsError::InvalidParam);
         }
@@ -89,5 +102,5 @@ capi_ffi::export! {
         // SAFETY: valid for a write of this structure by this function's contract
         unsafe { capi_ffi::set(status.cast::<NodeStatusV1>(), found) };
         Ok(())
-    }
+    })
 }

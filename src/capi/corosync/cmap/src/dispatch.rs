@@ -62,11 +62,13 @@ impl Events for CmapEvents {
     }
 }
 
-capi_ffi::export_dispatch! {
-    newer version "COROSYNC_CMAP_1.0";
-    /// Calls the callbacks of trackers for changed keys.
-    ///
-    /// # Safety
-    /// The functions given to `cmap_track_add` may be called.
-    fn cmap_dispatch for CmapEvents;
+/// Calls the callbacks of trackers for changed keys.
+///
+/// # Safety
+/// The functions given to `cmap_track_add` may be called.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_dispatch(handle: u64, flags: u32) -> u32 {
+    // SAFETY: this function's contract, passed on
+    unsafe { capi_ffi::dispatch::<CmapEvents>(handle, flags) }
 }

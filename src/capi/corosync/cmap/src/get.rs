@@ -1,6 +1,7 @@
 //! Reads the values of keys.
 
 use crate::handle::{connection, key};
+use capi_ffi::{guard, set_required};
 use core_icmap::Type;
 use core_types::CsError;
 use corosync_client::cmap::GET_MAX;
@@ -23,44 +24,151 @@ unsafe fn get_number<const N: usize>(handle: u64, name: *const c_char, kind: Typ
     result.value.try_into().map_err(|_| CsError::Library)
 }
 
-/// Defines a function for each type of number.
-macro_rules! get_numbers {
-    ($($function:ident: $type:ty as $kind:ident),*) => {
-        capi_ffi::export! {newer version "COROSYNC_CMAP_1.0"; $(
-            /// Gets a number of this type.
-            ///
-            /// # Safety
-            /// `key_name` is null or a NUL-terminated string. `value` is null or valid for a write.
-            fn $function(handle: u64, key_name: *const c_char, value: *mut $type) {
-                // SAFETY: a string by this function's contract
-                let bytes = unsafe { get_number(handle, key_name, Type::$kind) }?;
-                if value.is_null() {
-                    return Err(CsError::InvalidParam);
-                }
-                // SAFETY: not null, and valid for a write by this function's contract
-                unsafe { capi_ffi::set(value, <$type>::from_ne_bytes(bytes)) };
-                Ok(())
-            }
-        )*}
-    };
-}
-get_numbers! {
-    cmap_get_int8: i8 as I8, cmap_get_uint8: u8 as U8, cmap_get_int16: i16 as I16, cmap_get_uint16: u16 as U16,
-    cmap_get_int32: i32 as I32, cmap_get_uint32: u32 as U32, cmap_get_int64: i64 as I64, cmap_get_uint64: u64 as U64,
-    cmap_get_float: f32 as Float, cmap_get_double: f64 as Double
+/// Gets an `int8_t`.
+///
+/// # Safety
+/// `key_name` is null or a NUL-terminated string. `value` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_get_int8(handle: u64, key_name: *const c_char, value: *mut i8) -> u32 {
+    guard(|| {
+        // SAFETY: a string and a place by this function's contract
+        unsafe { set_required(value, i8::from_ne_bytes(get_number(handle, key_name, Type::I8)?)) }
+    })
 }
 
-capi_ffi::export! {
-    newer version "COROSYNC_CMAP_1.0";
+/// Gets a `uint8_t`.
+///
+/// # Safety
+/// `key_name` is null or a NUL-terminated string. `value` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_get_uint8(handle: u64, key_name: *const c_char, value: *mut u8) -> u32 {
+    guard(|| {
+        // SAFETY: a string and a place by this function's contract
+        unsafe { set_required(value, u8::from_ne_bytes(get_number(handle, key_name, Type::U8)?)) }
+    })
+}
 
-    /// Gets a value of any type. With a null or empty buffer, gets only its type and length.
-    ///
-    /// # Safety
-    /// `key_name` is null or a NUL-terminated string. `value_len` is null or valid. `value` is null or valid for writes of
-    /// `*value_len` bytes. `kind` is null or valid for a write.
-    fn cmap_get(
-        handle: u64, key_name: *const c_char, value: *mut c_void, value_len: *mut usize, kind: *mut u32,
-    ) {
+/// Gets an `int16_t`.
+///
+/// # Safety
+/// `key_name` is null or a NUL-terminated string. `value` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_get_int16(handle: u64, key_name: *const c_char, value: *mut i16) -> u32 {
+    guard(|| {
+        // SAFETY: a string and a place by this function's contract
+        unsafe { set_required(value, i16::from_ne_bytes(get_number(handle, key_name, Type::I16)?)) }
+    })
+}
+
+/// Gets a `uint16_t`.
+///
+/// # Safety
+/// `key_name` is null or a NUL-terminated string. `value` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_get_uint16(handle: u64, key_name: *const c_char, value: *mut u16) -> u32 {
+    guard(|| {
+        // SAFETY: a string and a place by this function's contract
+        unsafe { set_required(value, u16::from_ne_bytes(get_number(handle, key_name, Type::U16)?)) }
+    })
+}
+
+/// Gets an `int32_t`.
+///
+/// # Safety
+/// `key_name` is null or a NUL-terminated string. `value` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_get_int32(handle: u64, key_name: *const c_char, value: *mut i32) -> u32 {
+    guard(|| {
+        // SAFETY: a string and a place by this function's contract
+        unsafe { set_required(value, i32::from_ne_bytes(get_number(handle, key_name, Type::I32)?)) }
+    })
+}
+
+/// Gets a `uint32_t`.
+///
+/// # Safety
+/// `key_name` is null or a NUL-terminated string. `value` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_get_uint32(handle: u64, key_name: *const c_char, value: *mut u32) -> u32 {
+    guard(|| {
+        // SAFETY: a string and a place by this function's contract
+        unsafe { set_required(value, u32::from_ne_bytes(get_number(handle, key_name, Type::U32)?)) }
+    })
+}
+
+/// Gets an `int64_t`.
+///
+/// # Safety
+/// `key_name` is null or a NUL-terminated string. `value` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_get_int64(handle: u64, key_name: *const c_char, value: *mut i64) -> u32 {
+    guard(|| {
+        // SAFETY: a string and a place by this function's contract
+        unsafe { set_required(value, i64::from_ne_bytes(get_number(handle, key_name, Type::I64)?)) }
+    })
+}
+
+/// Gets a `uint64_t`.
+///
+/// # Safety
+/// `key_name` is null or a NUL-terminated string. `value` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_get_uint64(handle: u64, key_name: *const c_char, value: *mut u64) -> u32 {
+    guard(|| {
+        // SAFETY: a string and a place by this function's contract
+        unsafe { set_required(value, u64::from_ne_bytes(get_number(handle, key_name, Type::U64)?)) }
+    })
+}
+
+/// Gets a `float`.
+///
+/// # Safety
+/// `key_name` is null or a NUL-terminated string. `value` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_get_float(handle: u64, key_name: *const c_char, value: *mut f32) -> u32 {
+    guard(|| {
+        // SAFETY: a string and a place by this function's contract
+        unsafe { set_required(value, f32::from_ne_bytes(get_number(handle, key_name, Type::Float)?)) }
+    })
+}
+
+/// Gets a `double`.
+///
+/// # Safety
+/// `key_name` is null or a NUL-terminated string. `value` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_get_double(handle: u64, key_name: *const c_char, value: *mut f64) -> u32 {
+    guard(|| {
+        // SAFETY: a string and a place by this function's contract
+        unsafe { set_required(value, f64::from_ne_bytes(get_number(handle, key_name, Type::Double)?)) }
+    })
+}
+
+/// Gets a value of any type. With a null or empty buffer, gets only its type and length.
+///
+/// # Safety
+/// `key_name` is null or a NUL-terminated string. `value_len` is null or valid. `value` is null or valid for writes of
+/// `*value_len` bytes. `kind` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_get(
+    handle: u64,
+    key_name: *const c_char,
+    value: *mut c_void,
+    value_len: *mut usize,
+    kind: *mut u32,
+) -> u32 {
+    guard(|| {
         // SAFETY: a string by this function's contract
         let key = unsafe { key(key_name) }?;
         let room = match value.is_null() {
@@ -79,13 +187,17 @@ capi_ffi::export! {
             unsafe { std::ptr::copy_nonoverlapping(result.value.as_ptr(), value.cast(), result.value.len()) };
         }
         Ok(())
-    }
+    })
+}
 
-    /// Gets a string, which the caller frees.
-    ///
-    /// # Safety
-    /// `key_name` is null or a NUL-terminated string. `value` is null or valid for a write.
-    fn cmap_get_string(handle: u64, key_name: *const c_char, value: *mut *mut c_char) {
+/// Gets a string, which the caller frees.
+///
+/// # Safety
+/// `key_name` is null or a NUL-terminated string. `value` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_get_string(handle: u64, key_name: *const c_char, value: *mut *mut c_char) -> u32 {
+    guard(|| {
         // SAFETY: a string by this function's contract
         let key = unsafe { key(key_name) }?;
         let result = connection(handle)?.cmap.get(key, GET_MAX)?;
@@ -105,5 +217,5 @@ capi_ffi::export! {
             capi_ffi::set(value, copy.cast());
         }
         Ok(())
-    }
+    })
 }

@@ -1,7 +1,7 @@
 //! Connections with their handles, descriptors and contexts.
 
 use crate::types::Callback;
-use capi_ffi::{HandleState, Handles};
+use capi_ffi::{HandleState, Handles, guard};
 use core_types::CsError;
 use core_types::mar::NAME_MAX;
 use corosync_client::EventSource;
@@ -38,14 +38,14 @@ fn connect() -> Result<(u64, Arc<Connection>), CsError> {
     Ok((HANDLES.insert(connection.clone()), connection))
 }
 
-capi_ffi::export! {
-    version "COROSYNC_CMAP_1.0";
-
-    /// Connects to the local corosync.
-    ///
-    /// # Safety
-    /// `handle` is null or valid for a write.
-    fn cmap_initialize(handle: *mut u64) {
+/// Connects to the local corosync.
+///
+/// # Safety
+/// `handle` is null or valid for a write.
+#[capi_ffi::symbol_version("COROSYNC_CMAP_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_initialize(handle: *mut u64) -> u32 {
+    guard(|| {
         if handle.is_null() {
             return Err(CsError::InvalidParam);
         }
@@ -53,18 +53,18 @@ capi_ffi::export! {
         // SAFETY: valid for a write by this function's contract
         unsafe { capi_ffi::set(handle, new) };
         Ok(())
-    }
+    })
 }
 
-capi_ffi::export! {
-    newer version "COROSYNC_CMAP_1.0";
-
-    /// Connects to one of corosync's maps. If the map does not exist, returns an error and leaves the handle open, as the
-    /// reference does.
-    ///
-    /// # Safety
-    /// `handle` is null or valid for a write.
-    fn cmap_initialize_map(handle: *mut u64, map: u32) {
+/// Connects to one of corosync's maps. If the map does not exist, returns an error and leaves the handle open, as the
+/// reference does.
+///
+/// # Safety
+/// `handle` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_initialize_map(handle: *mut u64, map: u32) -> u32 {
+    guard(|| {
         if handle.is_null() {
             return Err(CsError::InvalidParam);
         }
@@ -72,42 +72,56 @@ capi_ffi::export! {
         // SAFETY: valid for a write by this function's contract
         unsafe { capi_ffi::set(handle, new) };
         connection.cmap.set_map(map as i32)
-    }
+    })
+}
 
-    /// Closes a connection. A running dispatch ends after its callback.
-    ///
-    /// # Safety
-    /// None.
-    fn cmap_finalize(handle: u64) {
-        HANDLES.remove(handle).map(drop)
-    }
+/// Closes a connection. A running dispatch ends after its callback.
+///
+/// # Safety
+/// None.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_finalize(handle: u64) -> u32 {
+    guard(|| HANDLES.remove(handle).map(drop))
+}
 
-    /// Gets the descriptor that is readable when events are waiting.
-    ///
-    /// # Safety
-    /// `fd` is null or valid for a write.
-    fn cmap_fd_get(handle: u64, fd: *mut c_int) {
+/// Gets the descriptor that is readable when events are waiting.
+///
+/// # Safety
+/// `fd` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_fd_get(handle: u64, fd: *mut c_int) -> u32 {
+    guard(|| {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
         unsafe { capi_ffi::set_required(fd, connection.cmap.connection().fd()) }
-    }
+    })
+}
 
-    /// Gets the context pointer of a handle.
-    ///
-    /// # Safety
-    /// `context` is null or valid for a write.
-    fn cmap_context_get(handle: u64, context: *mut *const c_void) {
+/// Gets the context pointer of a handle.
+///
+/// # Safety
+/// `context` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_context_get(handle: u64, context: *mut *const c_void) -> u32 {
+    guard(|| {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
         unsafe { capi_ffi::set_required(context, connection.handle_state.context().cast_const()) }
-    }
+    })
+}
 
-    /// Sets the context pointer of a handle.
-    ///
-    /// # Safety
-    /// None: the pointer is never dereferenced.
-    fn cmap_context_set(handle: u64, context: *const c_void) {
+/// Sets the context pointer of a handle.
+///
+/// # Safety
+/// None: the pointer is never dereferenced.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CMAP_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cmap_context_set(handle: u64, context: *const c_void) -> u32 {
+    guard(|| {
         connection(handle)?.handle_state.set_context(context.cast_mut());
         Ok(())
-    }
+    })
 }

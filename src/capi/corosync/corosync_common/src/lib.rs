@@ -2,6 +2,7 @@
 //!
 //! Counterpart: `common_lib/error_conversion.c` (3.1.7).
 
+use capi_ffi::guard;
 use core_types::CsError;
 use std::ffi::{CStr, c_char, c_int, c_uint};
 
@@ -56,20 +57,22 @@ pub extern "C" fn cs_strerror(error: c_uint) -> *const c_char {
     error_text(error.cast_signed()).as_ptr()
 }
 
-capi_ffi::export! {
-    /// Converts the result of a libqb call, which is a negative errno in case of an error.
-    ///
-    /// # Safety
-    /// None.
-    fn qb_to_cs_error(result: c_int) {
-        if result >= 0 { Ok(()) } else { Err(CsError::from_errno(result.wrapping_neg())) }
-    }
+/// Converts the result of a libqb call, which is a negative errno in case of an error.
+///
+/// # Safety
+/// None.
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn qb_to_cs_error(result: c_int) -> u32 {
+    guard(|| if result >= 0 { Ok(()) } else { Err(CsError::from_errno(result.wrapping_neg())) })
+}
 
-    /// Converts the result of a handle database, which is a negative errno or 0.
-    ///
-    /// # Safety
-    /// None.
-    fn hdb_error_to_cs(result: c_int) {
+/// Converts the result of a handle database, which is a negative errno or 0.
+///
+/// # Safety
+/// None.
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn hdb_error_to_cs(result: c_int) -> u32 {
+    guard(|| {
         Err(match result.wrapping_neg() {
             0 => return Ok(()),
             libc::EBADF => CsError::BadHandle,
@@ -78,5 +81,5 @@ capi_ffi::export! {
             libc::EACCES => CsError::Access,
             _ => CsError::Library,
         })
-    }
+    })
 }

@@ -86,11 +86,13 @@ impl Events for CpgEvents {
     }
 }
 
-capi_ffi::export_dispatch! {
-    version "COROSYNC_CPG_1.0";
-    /// Calls the callbacks given to `cpg_initialize` for waiting events.
-    ///
-    /// # Safety
-    /// The functions given to `cpg_initialize` are callable.
-    fn cpg_dispatch for CpgEvents;
+/// Calls the callbacks given to `cpg_initialize` for waiting events.
+///
+/// # Safety
+/// The functions given to `cpg_initialize` are callable.
+#[capi_ffi::symbol_version("COROSYNC_CPG_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cpg_dispatch(handle: u64, flags: u32) -> u32 {
+    // SAFETY: this function's contract, passed on
+    unsafe { capi_ffi::dispatch::<CpgEvents>(handle, flags) }
 }

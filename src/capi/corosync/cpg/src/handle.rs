@@ -2,7 +2,7 @@
 
 use crate::buffers::Buffer;
 use crate::types::{CpgCallbacks, CpgModelData, CpgModelV1};
-use capi_ffi::{HandleState, Handles, Lock};
+use capi_ffi::{HandleState, Handles, Lock, guard};
 use core_cpg::wire::ipc::FLAG_INITIAL_TOTEM_CONF;
 use core_types::CsError;
 use corosync_client::EventSource;
@@ -59,15 +59,15 @@ fn initialize(callbacks: CpgModelV1, context: *mut c_void) -> Result<u64, CsErro
     Ok(HANDLES.insert(Arc::new(connection)))
 }
 
-capi_ffi::export! {
-    version "COROSYNC_CPG_1.0";
-
-    /// Connects to the local corosync.
-    ///
-    /// # Safety
-    /// `handle` is null or valid for a write. `callbacks` is null or valid, and its functions are callable until the handle is
-    /// finalised.
-    fn cpg_initialize(handle: *mut u64, callbacks: *mut CpgCallbacks) {
+/// Connects to the local corosync.
+///
+/// # Safety
+/// `handle` is null or valid for a write. `callbacks` is null or valid, and its functions are callable until the handle is
+/// finalised.
+#[capi_ffi::symbol_version("COROSYNC_CPG_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cpg_initialize(handle: *mut u64, callbacks: *mut CpgCallbacks) -> u32 {
+    guard(|| {
         if handle.is_null() {
             return Err(CsError::InvalidParam);
         }
@@ -81,13 +81,17 @@ capi_ffi::export! {
         // SAFETY: valid for a write by this function's contract
         unsafe { capi_ffi::set(handle, new) };
         Ok(())
-    }
+    })
+}
 
-    /// Leaves the group and closes the connection. A running dispatch ends after its callback.
-    ///
-    /// # Safety
-    /// None.
-    fn cpg_finalize(handle: u64) {
+/// Leaves the group and closes the connection. A running dispatch ends after its callback.
+///
+/// # Safety
+/// None.
+#[capi_ffi::symbol_version("COROSYNC_CPG_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cpg_finalize(handle: u64) -> u32 {
+    guard(|| {
         let connection = connection(handle)?;
         if !connection.handle_state.finalize() {
             return Err(CsError::BadHandle);
@@ -98,47 +102,64 @@ capi_ffi::export! {
         }
         HANDLES.remove(handle)?;
         result
-    }
+    })
+}
 
-    /// Gets the descriptor that is readable when events are waiting.
-    ///
-    /// # Safety
-    /// `fd` is null or valid for a write.
-    fn cpg_fd_get(handle: u64, fd: *mut c_int) {
+/// Gets the descriptor that is readable when events are waiting.
+///
+/// # Safety
+/// `fd` is null or valid for a write.
+#[capi_ffi::symbol_version("COROSYNC_CPG_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cpg_fd_get(handle: u64, fd: *mut c_int) -> u32 {
+    guard(|| {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
         unsafe { capi_ffi::set_required(fd, connection.cpg.connection().fd()) }
-    }
+    })
+}
 
-    /// Gets the context pointer of a handle.
-    ///
-    /// # Safety
-    /// `context` is null or valid for a write.
-    fn cpg_context_get(handle: u64, context: *mut *mut c_void) {
+/// Gets the context pointer of a handle.
+///
+/// # Safety
+/// `context` is null or valid for a write.
+#[capi_ffi::symbol_version("COROSYNC_CPG_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cpg_context_get(handle: u64, context: *mut *mut c_void) -> u32 {
+    guard(|| {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
         unsafe { capi_ffi::set_required(context, connection.handle_state.context()) }
-    }
-
-    /// Sets the context pointer of a handle.
-    ///
-    /// # Safety
-    /// None: the pointer is never dereferenced.
-    fn cpg_context_set(handle: u64, context: *mut c_void) {
-        connection(handle)?.handle_state.set_context(context);
-        Ok(())
-    }
+    })
 }
 
-capi_ffi::export! {
-    newer version "COROSYNC_CPG_1.0";
+/// Sets the context pointer of a handle.
+///
+/// # Safety
+/// None: the pointer is never dereferenced.
+#[capi_ffi::symbol_version("COROSYNC_CPG_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cpg_context_set(handle: u64, context: *mut c_void) -> u32 {
+    guard(|| {
+        connection(handle)?.handle_state.set_context(context);
+        Ok(())
+    })
+}
 
-    /// Connects to the local corosync, with callbacks of a model.
-    ///
-    /// # Safety
-    /// `handle` is null or valid for a write. `model_data` is null or a valid `cpg_model_v1_data_t`, and its functions are
-    /// callable until the handle is finalised.
-    fn cpg_model_initialize(handle: *mut u64, model: u32, model_data: *mut CpgModelData, context: *mut c_void) {
+/// Connects to the local corosync, with callbacks of a model.
+///
+/// # Safety
+/// `handle` is null or valid for a write. `model_data` is null or a valid `cpg_model_v1_data_t`, and its functions are
+/// callable until the handle is finalised.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CPG_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cpg_model_initialize(
+    handle: *mut u64,
+    model: u32,
+    model_data: *mut CpgModelData,
+    context: *mut c_void,
+) -> u32 {
+    guard(|| {
         if model != MODEL_V1 || handle.is_null() {
             return Err(CsError::InvalidParam);
         }
@@ -148,25 +169,33 @@ capi_ffi::export! {
         // SAFETY: valid for a write by this function's contract
         unsafe { capi_ffi::set(handle, new) };
         Ok(())
-    }
+    })
+}
 
-    /// Gets the maximum size of a message that is sent without fragmentation.
-    ///
-    /// # Safety
-    /// `size` is null or valid for a write.
-    fn cpg_max_atomic_msgsize_get(handle: u64, size: *mut u32) {
+/// Gets the maximum size of a message that is sent without fragmentation.
+///
+/// # Safety
+/// `size` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CPG_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cpg_max_atomic_msgsize_get(handle: u64, size: *mut u32) -> u32 {
+    guard(|| {
         connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
         unsafe { capi_ffi::set_required(size, ATOMIC_MAX as u32) }
-    }
+    })
+}
 
-    /// Always reports that flow control is disabled, as the reference does.
-    ///
-    /// # Safety
-    /// `state` is null or valid for a write.
-    fn cpg_flow_control_state_get(handle: u64, state: *mut u32) {
+/// Always reports that flow control is disabled, as the reference does.
+///
+/// # Safety
+/// `state` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_CPG_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cpg_flow_control_state_get(handle: u64, state: *mut u32) -> u32 {
+    guard(|| {
         connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
         unsafe { capi_ffi::set_required(state, FLOW_CONTROL_DISABLED) }
-    }
+    })
 }

@@ -70,11 +70,13 @@ impl Events for QuorumEvents {
     }
 }
 
-capi_ffi::export_dispatch! {
-    version "COROSYNC_QUORUM_1.0";
-    /// Calls the callbacks that were given at initialization for waiting events.
-    ///
-    /// # Safety
-    /// Those functions are callable.
-    fn quorum_dispatch for QuorumEvents;
+/// Calls the callbacks that were given at initialization for waiting events.
+///
+/// # Safety
+/// Those functions are callable.
+#[capi_ffi::symbol_version("COROSYNC_QUORUM_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn quorum_dispatch(handle: u64, flags: u32) -> u32 {
+    // SAFETY: this function's contract, passed on
+    unsafe { capi_ffi::dispatch::<QuorumEvents>(handle, flags) }
 }

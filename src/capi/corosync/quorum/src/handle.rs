@@ -1,7 +1,7 @@
 //! Connections with their handles, descriptors and contexts.
 
 use crate::types::{Callbacks, Functions, ModelData, ModelV0, ModelV1};
-use capi_ffi::{HandleState, Handles};
+use capi_ffi::{HandleState, Handles, guard};
 use core_types::CsError;
 use corosync_client::EventSource;
 use corosync_client::quorum::{Model, Quorum};
@@ -29,15 +29,19 @@ fn initialize(model: Model, functions: Functions, context: *mut c_void) -> Resul
     Ok((HANDLES.insert(Arc::new(connection)), kind))
 }
 
-capi_ffi::export! {
-    version "COROSYNC_QUORUM_1.0";
-
-    /// Connects to the local corosync, with callbacks of model v0.
-    ///
-    /// # Safety
-    /// `handle` and `quorum_type` are null or valid for a write. `callbacks` is null or valid for a read, and its function is
-    /// callable until the handle is finalised.
-    fn quorum_initialize(handle: *mut u64, callbacks: *mut Callbacks, quorum_type: *mut u32) {
+/// Connects to the local corosync, with callbacks of model v0.
+///
+/// # Safety
+/// `handle` and `quorum_type` are null or valid for a write. `callbacks` is null or valid for a read, and its function is
+/// callable until the handle is finalised.
+#[capi_ffi::symbol_version("COROSYNC_QUORUM_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn quorum_initialize(
+    handle: *mut u64,
+    callbacks: *mut Callbacks,
+    quorum_type: *mut u32,
+) -> u32 {
+    guard(|| {
         if handle.is_null() {
             return Err(CsError::InvalidParam);
         }
@@ -50,28 +54,34 @@ capi_ffi::export! {
             capi_ffi::set(quorum_type, kind);
         }
         Ok(())
-    }
-
-    /// Closes the connection. A running dispatch ends after its callback.
-    ///
-    /// # Safety
-    /// None.
-    fn quorum_finalize(handle: u64) {
-        HANDLES.remove(handle).map(drop)
-    }
+    })
 }
 
-capi_ffi::export! {
-    newer version "COROSYNC_QUORUM_1.0";
+/// Closes the connection. A running dispatch ends after its callback.
+///
+/// # Safety
+/// None.
+#[capi_ffi::symbol_version("COROSYNC_QUORUM_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn quorum_finalize(handle: u64) -> u32 {
+    guard(|| HANDLES.remove(handle).map(drop))
+}
 
-    /// Connects to the local corosync, with callbacks of a model.
-    ///
-    /// # Safety
-    /// `handle` and `quorum_type` are null or valid for a write. `model_data` is null or valid for a read of the structure that
-    /// belongs to `model`. Its functions are callable until the handle is finalised.
-    fn quorum_model_initialize(
-        handle: *mut u64, model: u32, model_data: *mut ModelData, quorum_type: *mut u32, context: *mut c_void,
-    ) {
+/// Connects to the local corosync, with callbacks of a model.
+///
+/// # Safety
+/// `handle` and `quorum_type` are null or valid for a write. `model_data` is null or valid for a read of the structure that
+/// belongs to `model`. Its functions are callable until the handle is finalised.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_QUORUM_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn quorum_model_initialize(
+    handle: *mut u64,
+    model: u32,
+    model_data: *mut ModelData,
+    quorum_type: *mut u32,
+    context: *mut c_void,
+) -> u32 {
+    guard(|| {
         let model = Model::from_number(model)?;
         if handle.is_null() {
             return Err(CsError::InvalidParam);
@@ -96,34 +106,46 @@ capi_ffi::export! {
             capi_ffi::set(quorum_type, kind);
         }
         Ok(())
-    }
+    })
+}
 
-    /// Gets the descriptor that is readable when events are waiting.
-    ///
-    /// # Safety
-    /// `fd` is null or valid for a write.
-    fn quorum_fd_get(handle: u64, fd: *mut c_int) {
+/// Gets the descriptor that is readable when events are waiting.
+///
+/// # Safety
+/// `fd` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_QUORUM_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn quorum_fd_get(handle: u64, fd: *mut c_int) -> u32 {
+    guard(|| {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
         unsafe { capi_ffi::set_required(fd, connection.quorum.connection().fd()) }
-    }
+    })
+}
 
-    /// Gets the context pointer of a handle.
-    ///
-    /// # Safety
-    /// `context` is null or valid for a write.
-    fn quorum_context_get(handle: u64, context: *mut *const c_void) {
+/// Gets the context pointer of a handle.
+///
+/// # Safety
+/// `context` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_QUORUM_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn quorum_context_get(handle: u64, context: *mut *const c_void) -> u32 {
+    guard(|| {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
         unsafe { capi_ffi::set_required(context, connection.handle_state.context().cast_const()) }
-    }
+    })
+}
 
-    /// Sets the context pointer of a handle.
-    ///
-    /// # Safety
-    /// None: the pointer is never dereferenced.
-    fn quorum_context_set(handle: u64, context: *const c_void) {
+/// Sets the context pointer of a handle.
+///
+/// # Safety
+/// None: the pointer is never dereferenced.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_QUORUM_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn quorum_context_set(handle: u64, context: *const c_void) -> u32 {
+    guard(|| {
         connection(handle)?.handle_state.set_context(context.cast_mut());
         Ok(())
-    }
+    })
 }

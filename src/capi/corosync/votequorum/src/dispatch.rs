@@ -69,11 +69,13 @@ impl Events for VotequorumEvents {
     }
 }
 
-capi_ffi::export_dispatch! {
-    newer version "COROSYNC_VOTEQUORUM_1.0";
-    /// Calls the callbacks given to `votequorum_initialize` for waiting events.
-    ///
-    /// # Safety
-    /// Those functions are callable.
-    fn votequorum_dispatch for VotequorumEvents;
+/// Calls the callbacks given to `votequorum_initialize` for waiting events.
+///
+/// # Safety
+/// Those functions are callable.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_VOTEQUORUM_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn votequorum_dispatch(handle: u64, flags: u32) -> u32 {
+    // SAFETY: this function's contract, passed on
+    unsafe { capi_ffi::dispatch::<VotequorumEvents>(handle, flags) }
 }

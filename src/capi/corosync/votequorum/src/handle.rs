@@ -1,7 +1,7 @@
 //! Connections with their handles, descriptors and contexts.
 
 use crate::types::Callbacks;
-use capi_ffi::{HandleState, Handles};
+use capi_ffi::{HandleState, Handles, guard};
 use core_types::CsError;
 use corosync_client::EventSource;
 use corosync_client::votequorum::Votequorum;
@@ -22,68 +22,75 @@ pub(crate) fn connection(handle: u64) -> Result<Arc<Connection>, CsError> {
     HANDLES.get(handle)
 }
 
-capi_ffi::export! {
-    version "COROSYNC_VOTEQUORUM_1.0";
-
-    /// Connects to the local corosync. `callbacks` may be null.
-    ///
-    /// # Safety
-    /// `handle` is null or valid for a write. `callbacks` is null or valid for a read, and its functions are callable until the
-    /// handle is finalised.
-    fn votequorum_initialize(handle: *mut u64, callbacks: *mut Callbacks) {
+/// Connects to the local corosync. `callbacks` may be null.
+///
+/// # Safety
+/// `handle` is null or valid for a write. `callbacks` is null or valid for a read, and its functions are callable until the
+/// handle is finalised.
+#[capi_ffi::symbol_version("COROSYNC_VOTEQUORUM_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn votequorum_initialize(handle: *mut u64, callbacks: *mut Callbacks) -> u32 {
+    guard(|| {
         if handle.is_null() {
             return Err(CsError::InvalidParam);
         }
         // SAFETY: null or valid for a read by this function's contract
         let callbacks = unsafe { callbacks.as_ref() }.copied().unwrap_or_default();
-        let connection = Connection {
-            votequorum: Votequorum::connect()?,
-            callbacks,
-        handle_state: HandleState::default(),
-        };
+        let connection =
+            Connection { votequorum: Votequorum::connect()?, callbacks, handle_state: HandleState::default() };
         // SAFETY: valid for a write by this function's contract
         unsafe { capi_ffi::set(handle, HANDLES.insert(Arc::new(connection))) };
         Ok(())
-    }
+    })
+}
 
-    /// Closes the connection. A running dispatch ends after its callback.
-    ///
-    /// # Safety
-    /// None.
-    fn votequorum_finalize(handle: u64) {
-        HANDLES.remove(handle).map(drop)
-    }
+/// Closes the connection. A running dispatch ends after its callback.
+///
+/// # Safety
+/// None.
+#[capi_ffi::symbol_version("COROSYNC_VOTEQUORUM_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn votequorum_finalize(handle: u64) -> u32 {
+    guard(|| HANDLES.remove(handle).map(drop))
+}
 
-    /// Gets the context pointer of a handle.
-    ///
-    /// # Safety
-    /// `context` is null or valid for a write.
-    fn votequorum_context_get(handle: u64, context: *mut *mut c_void) {
+/// Gets the context pointer of a handle.
+///
+/// # Safety
+/// `context` is null or valid for a write.
+#[capi_ffi::symbol_version("COROSYNC_VOTEQUORUM_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn votequorum_context_get(handle: u64, context: *mut *mut c_void) -> u32 {
+    guard(|| {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
         unsafe { capi_ffi::set_required(context, connection.handle_state.context()) }
-    }
-
-    /// Sets the context pointer of a handle.
-    ///
-    /// # Safety
-    /// None: the pointer is never dereferenced.
-    fn votequorum_context_set(handle: u64, context: *mut c_void) {
-        connection(handle)?.handle_state.set_context(context);
-        Ok(())
-    }
+    })
 }
 
-capi_ffi::export! {
-    newer version "COROSYNC_VOTEQUORUM_1.0";
+/// Sets the context pointer of a handle.
+///
+/// # Safety
+/// None: the pointer is never dereferenced.
+#[capi_ffi::symbol_version("COROSYNC_VOTEQUORUM_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn votequorum_context_set(handle: u64, context: *mut c_void) -> u32 {
+    guard(|| {
+        connection(handle)?.handle_state.set_context(context);
+        Ok(())
+    })
+}
 
-    /// Gets the descriptor that is readable when events are waiting.
-    ///
-    /// # Safety
-    /// `fd` is null or valid for a write.
-    fn votequorum_fd_get(handle: u64, fd: *mut c_int) {
+/// Gets the descriptor that is readable when events are waiting.
+///
+/// # Safety
+/// `fd` is null or valid for a write.
+#[cfg_attr(all_functions_versioned, capi_ffi::symbol_version("COROSYNC_VOTEQUORUM_1.0"))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn votequorum_fd_get(handle: u64, fd: *mut c_int) -> u32 {
+    guard(|| {
         let connection = connection(handle)?;
         // SAFETY: null or valid for a write by this function's contract
         unsafe { capi_ffi::set_required(fd, connection.votequorum.connection().fd()) }
-    }
+    })
 }

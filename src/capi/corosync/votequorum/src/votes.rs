@@ -1,6 +1,7 @@
 //! Queries, sets and tracks votes.
 
 use crate::handle::connection;
+use capi_ffi::guard;
 use core_types::CsError;
 use core_votequorum::wire::QDEVICE_NAME_MAX;
 use core_votequorum::wire::ipc::InfoReply;
@@ -40,14 +41,14 @@ impl From<InfoReply> for Info {
     }
 }
 
-capi_ffi::export! {
-    version "COROSYNC_VOTEQUORUM_1.0";
-
-    /// Gets information about a node. Node 0 is the local one. `info` is written only on success.
-    ///
-    /// # Safety
-    /// `info` is null or valid for a write.
-    fn votequorum_getinfo(handle: u64, nodeid: c_uint, info: *mut Info) {
+/// Gets information about a node. Node 0 is the local one. `info` is written only on success.
+///
+/// # Safety
+/// `info` is null or valid for a write.
+#[capi_ffi::symbol_version("COROSYNC_VOTEQUORUM_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn votequorum_getinfo(handle: u64, nodeid: c_uint, info: *mut Info) -> u32 {
+    guard(|| {
         let connection = connection(handle)?;
         if info.is_null() {
             return Err(CsError::InvalidParam);
@@ -55,37 +56,45 @@ capi_ffi::export! {
         // SAFETY: valid for a write by this function's contract
         unsafe { capi_ffi::set(info, connection.votequorum.info(nodeid)?.into()) };
         Ok(())
-    }
+    })
+}
 
-    /// Sets the expected votes of all members.
-    ///
-    /// # Safety
-    /// None.
-    fn votequorum_setexpected(handle: u64, expected_votes: c_uint) {
-        connection(handle)?.votequorum.set_expected(expected_votes)
-    }
+/// Sets the expected votes of all members.
+///
+/// # Safety
+/// None.
+#[capi_ffi::symbol_version("COROSYNC_VOTEQUORUM_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn votequorum_setexpected(handle: u64, expected_votes: c_uint) -> u32 {
+    guard(|| connection(handle)?.votequorum.set_expected(expected_votes))
+}
 
-    /// Sets a node's votes.
-    ///
-    /// # Safety
-    /// None.
-    fn votequorum_setvotes(handle: u64, nodeid: c_uint, votes: c_uint) {
-        connection(handle)?.votequorum.set_votes(nodeid, votes)
-    }
+/// Sets a node's votes.
+///
+/// # Safety
+/// None.
+#[capi_ffi::symbol_version("COROSYNC_VOTEQUORUM_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn votequorum_setvotes(handle: u64, nodeid: c_uint, votes: c_uint) -> u32 {
+    guard(|| connection(handle)?.votequorum.set_votes(nodeid, votes))
+}
 
-    /// Subscribes to events, each of which carries `context`. `flags` are `CS_TRACK_*`.
-    ///
-    /// # Safety
-    /// None.
-    fn votequorum_trackstart(handle: u64, context: u64, flags: c_uint) {
-        connection(handle)?.votequorum.track_start(context, flags)
-    }
+/// Subscribes to events, each of which carries `context`. `flags` are `CS_TRACK_*`.
+///
+/// # Safety
+/// None.
+#[capi_ffi::symbol_version("COROSYNC_VOTEQUORUM_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn votequorum_trackstart(handle: u64, context: u64, flags: c_uint) -> u32 {
+    guard(|| connection(handle)?.votequorum.track_start(context, flags))
+}
 
-    /// Ends the subscription.
-    ///
-    /// # Safety
-    /// None.
-    fn votequorum_trackstop(handle: u64) {
-        connection(handle)?.votequorum.track_stop()
-    }
+/// Ends the subscription.
+///
+/// # Safety
+/// None.
+#[capi_ffi::symbol_version("COROSYNC_VOTEQUORUM_1.0")]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn votequorum_trackstop(handle: u64) -> u32 {
+    guard(|| connection(handle)?.votequorum.track_stop())
 }

@@ -16,12 +16,12 @@ mod output;
 mod tables;
 mod watch;
 
-pub use crate::{c_callback, call, functions, is_unwinding, log, optional_function, variadic};
+pub use crate::{c_callback, call, guarded, is_unwinding, jump_to, log, optional_function};
 pub use action::{ActionCallback, ActionResult, CText, ServiceAction};
+pub use capi_entry::entry;
 pub use convert::{c_string, c_text, malloc_bytes, malloc_text, parse, text};
 pub use core_ipc::{Flags as IpcFlags, HEADER_SIZE};
 pub use core_messages::results;
-pub use entry::guarded;
 pub use ipc::{Ipc, dispatch_events};
 pub use lists::{Builder, KeyValue, allocate, copy, free};
 pub use log::{Logger, log_level, log_line, log_line_of, log_remote};

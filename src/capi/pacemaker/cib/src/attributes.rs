@@ -5,7 +5,7 @@
 use crate::convert::{EINVAL, c_text, malloc_text, set_with, text, to_c_node};
 use crate::requests::cib_internal_op;
 use crate::types::Cib;
-use capi_ffi::pacemaker::{Output, OutputObject, functions, results};
+use capi_ffi::pacemaker::{Output, OutputObject, entry, results};
 use core_cib::attribute::{AttributeError, Location, Node, Store};
 use core_messages::{
     cib::{CallOptions, Command},
@@ -115,128 +115,202 @@ fn call_options(options: c_int) -> CallOptions {
     CallOptions::from_bits_retain(options.cast_unsigned())
 }
 
-functions! {
-    /// Sets an attribute, and creates it if necessary. Returns a standard code.
-    ///
-    /// # Safety
-    /// `cib` is null or of this library. `out` is null or a live object. The texts are null or strings.
-    export_2_1 fn cib__update_node_attr(
-        out: *mut OutputObject, cib: *mut Cib, options: c_int, section: *const c_char, node: *const c_char,
-        set_type: *const c_char, set: *const c_char, id: *const c_char, name: *const c_char, value: *const c_char,
-        user: *const c_char, node_type: *const c_char
-    ) -> c_int, or INVALID => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            let (Some(at), Some(value)) = (read_location(section, [node, set_type, set, id, name, user]), text(value)) else {
-                return INVALID;
-            };
-            Caller::new(cib, Output::Object(out)).update(at, &value, text(node_type).as_deref(), call_options(options))
-        }
+/// Sets an attribute, and creates it if necessary. Returns a standard code.
+///
+/// # Safety
+/// `cib` is null or of this library. `out` is null or a live object. The texts are null or strings.
+#[entry(on_panic = INVALID, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib__update_node_attr(
+    out: *mut OutputObject,
+    cib: *mut Cib,
+    options: c_int,
+    section: *const c_char,
+    node: *const c_char,
+    set_type: *const c_char,
+    set: *const c_char,
+    id: *const c_char,
+    name: *const c_char,
+    value: *const c_char,
+    user: *const c_char,
+    node_type: *const c_char,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        let (Some(at), Some(value)) = (read_location(section, [node, set_type, set, id, name, user]), text(value))
+        else {
+            return INVALID;
+        };
+        Caller::new(cib, Output::Object(out)).update(at, &value, text(node_type).as_deref(), call_options(options))
     }
+}
 
-    /// Finds attributes. Returns a standard code.
-    ///
-    /// # Safety
-    /// As `cib__update_node_attr()`; `result` is null or valid for a write.
-    export_2_1 fn cib__get_node_attrs(
-        _out: *mut OutputObject, cib: *mut Cib, section: *const c_char, node: *const c_char, set_type: *const c_char,
-        set: *const c_char, id: *const c_char, name: *const c_char, user: *const c_char, result: *mut *mut XmlNode
-    ) -> c_int, or INVALID => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            capi_ffi::set(result, null_mut());
-            let Some(at) = read_location(section, [node, set_type, set, id, name, user]) else { return INVALID };
-            let found = at.query(&mut Caller::new(cib, Output::Log));
-            found.map(|found| set_with(result, || to_c_node(&found))).map_or_else(Code::standard, |()| 0)
-        }
+/// Finds attributes. Returns a standard code.
+///
+/// # Safety
+/// As `cib__update_node_attr()`; `result` is null or valid for a write.
+#[entry(on_panic = INVALID, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib__get_node_attrs(
+    _out: *mut OutputObject,
+    cib: *mut Cib,
+    section: *const c_char,
+    node: *const c_char,
+    set_type: *const c_char,
+    set: *const c_char,
+    id: *const c_char,
+    name: *const c_char,
+    user: *const c_char,
+    result: *mut *mut XmlNode,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        capi_ffi::set(result, null_mut());
+        let Some(at) = read_location(section, [node, set_type, set, id, name, user]) else { return INVALID };
+        let found = at.query(&mut Caller::new(cib, Output::Log));
+        found.map(|found| set_with(result, || to_c_node(&found))).map_or_else(Code::standard, |()| 0)
     }
+}
 
-    /// Deletes an attribute. Returns a standard code.
-    ///
-    /// # Safety
-    /// As `cib__update_node_attr()`.
-    export_2_1 fn cib__delete_node_attr(
-        out: *mut OutputObject, cib: *mut Cib, options: c_int, section: *const c_char, node: *const c_char,
-        set_type: *const c_char, set: *const c_char, id: *const c_char, name: *const c_char, value: *const c_char,
-        user: *const c_char
-    ) -> c_int, or INVALID => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            let Some(at) = read_location(section, [node, set_type, set, id, name, user]) else { return INVALID };
-            Caller::new(cib, Output::Object(out)).delete(&at, text(value).as_deref(), call_options(options))
-        }
+/// Deletes an attribute. Returns a standard code.
+///
+/// # Safety
+/// As `cib__update_node_attr()`.
+#[entry(on_panic = INVALID, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib__delete_node_attr(
+    out: *mut OutputObject,
+    cib: *mut Cib,
+    options: c_int,
+    section: *const c_char,
+    node: *const c_char,
+    set_type: *const c_char,
+    set: *const c_char,
+    id: *const c_char,
+    name: *const c_char,
+    value: *const c_char,
+    user: *const c_char,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        let Some(at) = read_location(section, [node, set_type, set, id, name, user]) else { return INVALID };
+        Caller::new(cib, Output::Object(out)).delete(&at, text(value).as_deref(), call_options(options))
     }
+}
 
-    /// Gets a field of an attribute's `nvpair`. The caller frees the string.
-    ///
-    /// # Safety
-    /// As `cib__update_node_attr()`; `value` is null or points to null or to a string for free(3).
-    export fn find_nvpair_attr_delegate(
-        cib: *mut Cib, field: *const c_char, section: *const c_char, node: *const c_char, set_type: *const c_char,
-        set: *const c_char, id: *const c_char, name: *const c_char, console: gboolean, value: *mut *mut c_char,
-        user: *const c_char
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            let (Some(at), Some(field)) = (read_location(section, [node, set_type, set, id, name, user]), text(field)) else {
-                return EINVAL;
-            };
-            let mut caller = Caller::new(cib, console_or_log(console));
-            let found = at.find_one(&mut caller).map(|pair| replace_string(value, pair.field(&field)));
-            found.map_or_else(|error| results::rc_to_legacy(caller.report(&error)), |()| 0)
-        }
+/// Gets a field of an attribute's `nvpair`. The caller frees the string.
+///
+/// # Safety
+/// As `cib__update_node_attr()`; `value` is null or points to null or to a string for free(3).
+#[entry(on_panic = EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn find_nvpair_attr_delegate(
+    cib: *mut Cib,
+    field: *const c_char,
+    section: *const c_char,
+    node: *const c_char,
+    set_type: *const c_char,
+    set: *const c_char,
+    id: *const c_char,
+    name: *const c_char,
+    console: gboolean,
+    value: *mut *mut c_char,
+    user: *const c_char,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        let (Some(at), Some(field)) = (read_location(section, [node, set_type, set, id, name, user]), text(field))
+        else {
+            return EINVAL;
+        };
+        let mut caller = Caller::new(cib, console_or_log(console));
+        let found = at.find_one(&mut caller).map(|pair| replace_string(value, pair.field(&field)));
+        found.map_or_else(|error| results::rc_to_legacy(caller.report(&error)), |()| 0)
     }
+}
 
-    /// Like `cib__update_node_attr()`, but returns a negative errno or `pcmk_err` code.
-    ///
-    /// # Safety
-    /// As `cib__update_node_attr()`.
-    export fn update_attr_delegate(
-        cib: *mut Cib, options: c_int, section: *const c_char, node: *const c_char, set_type: *const c_char,
-        set: *const c_char, id: *const c_char, name: *const c_char, value: *const c_char, console: gboolean,
-        user: *const c_char, node_type: *const c_char
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            let (Some(at), Some(value)) = (read_location(section, [node, set_type, set, id, name, user]), text(value)) else {
-                return EINVAL;
-            };
-            let caller = Caller::new(cib, console_or_log(console));
-            results::rc_to_legacy(caller.update(at, &value, text(node_type).as_deref(), call_options(options)))
-        }
+/// Like `cib__update_node_attr()`, but returns a negative errno or `pcmk_err` code.
+///
+/// # Safety
+/// As `cib__update_node_attr()`.
+#[entry(on_panic = EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn update_attr_delegate(
+    cib: *mut Cib,
+    options: c_int,
+    section: *const c_char,
+    node: *const c_char,
+    set_type: *const c_char,
+    set: *const c_char,
+    id: *const c_char,
+    name: *const c_char,
+    value: *const c_char,
+    console: gboolean,
+    user: *const c_char,
+    node_type: *const c_char,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        let (Some(at), Some(value)) = (read_location(section, [node, set_type, set, id, name, user]), text(value))
+        else {
+            return EINVAL;
+        };
+        let caller = Caller::new(cib, console_or_log(console));
+        results::rc_to_legacy(caller.update(at, &value, text(node_type).as_deref(), call_options(options)))
     }
+}
 
-    /// Gets an attribute's value. The caller frees the string.
-    ///
-    /// # Safety
-    /// As `find_nvpair_attr_delegate()`.
-    export fn read_attr_delegate(
-        cib: *mut Cib, section: *const c_char, node: *const c_char, set_type: *const c_char, set: *const c_char,
-        id: *const c_char, name: *const c_char, value: *mut *mut c_char, _console: gboolean, user: *const c_char
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            let Some(at) = read_location(section, [node, set_type, set, id, name, user]) else { return EINVAL };
-            let found = at.find_one(&mut Caller::new(cib, Output::Log)).map(|pair| replace_string(value, pair.field("value")));
-            found.map_or_else(|error| results::rc_to_legacy(error.code().standard()), |()| 0)
-        }
+/// Gets an attribute's value. The caller frees the string.
+///
+/// # Safety
+/// As `find_nvpair_attr_delegate()`.
+#[entry(on_panic = EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn read_attr_delegate(
+    cib: *mut Cib,
+    section: *const c_char,
+    node: *const c_char,
+    set_type: *const c_char,
+    set: *const c_char,
+    id: *const c_char,
+    name: *const c_char,
+    value: *mut *mut c_char,
+    _console: gboolean,
+    user: *const c_char,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        let Some(at) = read_location(section, [node, set_type, set, id, name, user]) else { return EINVAL };
+        let found =
+            at.find_one(&mut Caller::new(cib, Output::Log)).map(|pair| replace_string(value, pair.field("value")));
+        found.map_or_else(|error| results::rc_to_legacy(error.code().standard()), |()| 0)
     }
+}
 
-    /// Like `cib__delete_node_attr()`, but returns a negative errno or `pcmk_err` code.
-    ///
-    /// # Safety
-    /// As `cib__update_node_attr()`.
-    export fn delete_attr_delegate(
-        cib: *mut Cib, options: c_int, section: *const c_char, node: *const c_char, set_type: *const c_char,
-        set: *const c_char, id: *const c_char, name: *const c_char, value: *const c_char, console: gboolean,
-        user: *const c_char
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            let Some(at) = read_location(section, [node, set_type, set, id, name, user]) else { return EINVAL };
-            let caller = Caller::new(cib, console_or_log(console));
-            results::rc_to_legacy(caller.delete(&at, text(value).as_deref(), call_options(options)))
-        }
+/// Like `cib__delete_node_attr()`, but returns a negative errno or `pcmk_err` code.
+///
+/// # Safety
+/// As `cib__update_node_attr()`.
+#[entry(on_panic = EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn delete_attr_delegate(
+    cib: *mut Cib,
+    options: c_int,
+    section: *const c_char,
+    node: *const c_char,
+    set_type: *const c_char,
+    set: *const c_char,
+    id: *const c_char,
+    name: *const c_char,
+    value: *const c_char,
+    console: gboolean,
+    user: *const c_char,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        let Some(at) = read_location(section, [node, set_type, set, id, name, user]) else { return EINVAL };
+        let caller = Caller::new(cib, console_or_log(console));
+        results::rc_to_legacy(caller.delete(&at, text(value).as_deref(), call_options(options)))
     }
 }
 

@@ -6,7 +6,7 @@
 use crate::convert::{EINVAL, UNSUPPORTED, message_field, text, to_c_node};
 use crate::types::variant;
 use crate::types::{CallCallback, CallbackClient, Cib, FreeFunction, NotifyCallback, NotifyClient, Timer};
-use capi_ffi::pacemaker::{c_callback, call as call_user, functions, log, results};
+use capi_ffi::pacemaker::{c_callback, call as call_user, entry, log, results};
 use capi_ffi::{Guard, Lock};
 use core_messages::cib::{CALL_DATA, CibError, Kind, SUBTYPE, call_of, rc_of};
 use core_xml::Document;
@@ -218,256 +218,296 @@ unsafe fn register_call(cib: *mut Cib, call: c_int, registration: Registration) 
     GTRUE
 }
 
-functions! {
-    /// Frees the notification callbacks of a connection.
-    ///
-    /// # Safety
-    /// `cib` is null or of this library.
-    export fn cib_free_notify(cib: *mut Cib) -> (), or () => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { free_notify(cib) };
-    }
+/// Frees the notification callbacks of a connection.
+///
+/// # Safety
+/// `cib` is null or of this library.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_free_notify(cib: *mut Cib) {
+    // SAFETY: the caller's contract, passed on
+    unsafe { free_notify(cib) };
+}
 
-    /// Sets the callback for all replies (`set_op_callback()` of all variants).
-    ///
-    /// # Safety
-    /// `cib` is null or of this library.
-    #[cfg(not(pacemaker_3))]
-    export_2_1 fn cib_client_set_op_callback(cib: *mut Cib, callback: Option<crate::types::OpCallback>) -> c_int, or EINVAL => {
-        // SAFETY: null or of this library, by the caller's contract
-        let Some(cib) = (unsafe { cib.as_mut() }) else { return EINVAL };
-        if callback.is_none() {
-            log!(Info, c"cib_client_set_op_callback", "Un-Setting operation callback");
-        }
-        cib.op_callback = callback;
-        0
+/// Sets the callback for all replies (`set_op_callback()` of all variants).
+///
+/// # Safety
+/// `cib` is null or of this library.
+#[cfg(not(pacemaker_3))]
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn cib_client_set_op_callback(
+    cib: *mut Cib,
+    callback: Option<crate::types::OpCallback>,
+) -> c_int {
+    // SAFETY: null or of this library, by the caller's contract
+    let Some(cib) = (unsafe { cib.as_mut() }) else { return EINVAL };
+    if callback.is_none() {
+        log!(Info, c"cib_client_set_op_callback", "Un-Setting operation callback");
     }
+    cib.op_callback = callback;
+    0
+}
 
-    /// Adds a callback for an event (`add_notify_callback()`). The string `event` must stay valid.
-    ///
-    /// # Safety
-    /// `cib` is null or of this library; `event` is null or a string.
-    export_2_1 fn cib_client_add_notify_callback(
-        cib: *mut Cib, event: *const c_char, callback: Option<NotifyCallback>
-    ) -> c_int, or EINVAL => {
-        if cib.is_null() || event.is_null() {
-            return EINVAL;
-        }
-        // SAFETY: of this library, by the caller's contract
-        if !matches!(unsafe { (*cib).variant }, variant::NATIVE | variant::REMOTE) {
-            return UNSUPPORTED;
-        }
-        let client = NotifyClient { event, object_id: null(), object_type: null(), callback };
-        // SAFETY: items of the list and a similar one
-        let known = unsafe { notify_clients(cib) }
-            .into_iter()
-            .any(|other| unsafe { ciblib_GCompareFunc(other.cast(), (&raw const client).cast()) } == 0);
-        if known {
-            log!(Warning, c"cib_client_add_notify_callback", "Callback already present");
-            return EINVAL;
-        }
-        let client = Box::into_raw(Box::new(client));
-        // SAFETY: g_list_append(): null or a list; the `cib_t` owns the new item
-        unsafe { (*cib).notify_list = glib_sys::g_list_append((*cib).notify_list, client.cast()) };
-        // SAFETY: the caller's contract, passed on
-        unsafe { subscribe(cib, event, 1) };
-        0
+/// Adds a callback for an event (`add_notify_callback()`). The string `event` must stay valid.
+///
+/// # Safety
+/// `cib` is null or of this library; `event` is null or a string.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn cib_client_add_notify_callback(
+    cib: *mut Cib,
+    event: *const c_char,
+    callback: Option<NotifyCallback>,
+) -> c_int {
+    if cib.is_null() || event.is_null() {
+        return EINVAL;
     }
-
-    /// Removes a callback for an event (`del_notify_callback()`).
-    ///
-    /// # Safety
-    /// As `cib_client_add_notify_callback()`.
-    export_2_1 fn cib_client_del_notify_callback(
-        cib: *mut Cib, event: *const c_char, callback: Option<NotifyCallback>
-    ) -> c_int, or EINVAL => {
-        if cib.is_null() || event.is_null() {
-            return EINVAL;
-        }
-        // SAFETY: of this library, by the caller's contract
-        if !matches!(unsafe { (*cib).variant }, variant::NATIVE | variant::REMOTE) {
-            return UNSUPPORTED;
-        }
-        // SAFETY: the caller's contract, passed on
-        if !unsafe { has_callback_for(cib, event) } {
-            return 0;
-        }
-        let wanted = NotifyClient { event, object_id: null(), object_type: null(), callback };
-        // SAFETY: items of the list and a similar one
-        let found = unsafe { notify_clients(cib) }
-            .into_iter()
-            .find(|client| unsafe { ciblib_GCompareFunc(client.cast(), (&raw const wanted).cast()) } == 0);
-        if let Some(client) = found {
-            // SAFETY: g_list_remove(): an item of the list, which nothing else uses
-            unsafe { (*cib).notify_list = glib_sys::g_list_remove((*cib).notify_list, client.cast()) };
-            // SAFETY: an item that `cib_client_add_notify_callback` added
-            drop(unsafe { Box::from_raw(client) });
-        }
-        // SAFETY: the caller's contract, passed on
-        if !unsafe { has_callback_for(cib, event) } {
-            // SAFETY: the same
-            unsafe { subscribe(cib, event, 0) };
-        }
-        0
+    // SAFETY: of this library, by the caller's contract
+    if !matches!(unsafe { (*cib).variant }, variant::NATIVE | variant::REMOTE) {
+        return UNSUPPORTED;
     }
-
-    /// Compares callbacks by event, then by address.
-    ///
-    /// # Safety
-    /// Both are items of a list of notifications.
-    export_2_1 fn ciblib_GCompareFunc(a: *const c_void, b: *const c_void) -> c_int, or 0 => {
-        // SAFETY: items, by the caller's contract
-        let (a, b) = unsafe { (&*a.cast::<NotifyClient>(), &*b.cast::<NotifyClient>()) };
-        if a.event.is_null() || b.event.is_null() {
-            return 0;
-        }
-        // SAFETY: strcmp(3): strings
-        let events = unsafe { libc::strcmp(a.event, b.event) };
-        let address = |client: &NotifyClient| client.callback.map_or(0, |callback| callback as usize);
-        if events == 0 { address(a).cmp(&address(b)) as c_int } else { events }
+    let client = NotifyClient { event, object_id: null(), object_type: null(), callback };
+    // SAFETY: items of the list and a similar one
+    let known = unsafe { notify_clients(cib) }
+        .into_iter()
+        .any(|other| unsafe { ciblib_GCompareFunc(other.cast(), (&raw const client).cast()) } == 0);
+    if known {
+        log!(Warning, c"cib_client_add_notify_callback", "Callback already present");
+        return EINVAL;
     }
+    let client = Box::into_raw(Box::new(client));
+    // SAFETY: g_list_append(): null or a list; the `cib_t` owns the new item
+    unsafe { (*cib).notify_list = glib_sys::g_list_append((*cib).notify_list, client.cast()) };
+    // SAFETY: the caller's contract, passed on
+    unsafe { subscribe(cib, event, 1) };
+    0
+}
 
-    /// Sets the callback for the reply to one call (`register_callback()`). `timeout` is in seconds; 0 stands for no limit.
-    ///
-    /// # Safety
-    /// `cib` is of this library. The callback accepts the data.
-    export_2_1 fn cib_client_register_callback(
-        cib: *mut Cib, call: c_int, timeout: c_int, only_success: gboolean, user_data: *mut c_void,
-        name: *const c_char, callback: Option<CallCallback>
-    ) -> gboolean, or GFALSE => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            register_call(
-                cib, call, Registration { timeout, only_success, user_data, name, callback, free_function: None },
-            )
-        }
+/// Removes a callback for an event (`del_notify_callback()`).
+///
+/// # Safety
+/// As `cib_client_add_notify_callback()`.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn cib_client_del_notify_callback(
+    cib: *mut Cib,
+    event: *const c_char,
+    callback: Option<NotifyCallback>,
+) -> c_int {
+    if cib.is_null() || event.is_null() {
+        return EINVAL;
     }
-
-    /// Like `cib_client_register_callback()`, and frees the data afterwards (`register_callback_full()`).
-    ///
-    /// # Safety
-    /// As `cib_client_register_callback()`; only this library frees the data.
-    export_2_1 fn cib_client_register_callback_full(
-        cib: *mut Cib, call: c_int, timeout: c_int, only_success: gboolean, user_data: *mut c_void,
-        name: *const c_char, callback: Option<CallCallback>, free_function: Option<FreeFunction>
-    ) -> gboolean, or GFALSE => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            register_call(cib, call, Registration { timeout, only_success, user_data, name, callback, free_function })
-        }
+    // SAFETY: of this library, by the caller's contract
+    if !matches!(unsafe { (*cib).variant }, variant::NATIVE | variant::REMOTE) {
+        return UNSUPPORTED;
     }
-
-    /// Removes the callback of one call, or of all.
-    ///
-    /// # Safety
-    /// As every function of this library, only one thread at a time may call this.
-    export fn remove_cib_op_callback(call: c_int, all: gboolean) -> (), or () => {
-        if all == GFALSE {
-            remove_callback(call);
-        } else {
-            remove_all_callbacks();
-        }
+    // SAFETY: the caller's contract, passed on
+    if !unsafe { has_callback_for(cib, event) } {
+        return 0;
     }
-
-    /// Returns the number of pending calls with a callback.
-    ///
-    /// # Safety
-    /// As `remove_cib_op_callback()`.
-    export fn num_cib_op_callbacks() -> c_int, or 0 => {
-        c_int::try_from(lock_calls().len()).unwrap_or(c_int::MAX)
+    let wanted = NotifyClient { event, object_id: null(), object_type: null(), callback };
+    // SAFETY: items of the list and a similar one
+    let found = unsafe { notify_clients(cib) }
+        .into_iter()
+        .find(|client| unsafe { ciblib_GCompareFunc(client.cast(), (&raw const wanted).cast()) } == 0);
+    if let Some(client) = found {
+        // SAFETY: g_list_remove(): an item of the list, which nothing else uses
+        unsafe { (*cib).notify_list = glib_sys::g_list_remove((*cib).notify_list, client.cast()) };
+        // SAFETY: an item that `cib_client_add_notify_callback` added
+        drop(unsafe { Box::from_raw(client) });
     }
-
-    /// Logs the pending calls.
-    ///
-    /// # Safety
-    /// As `remove_cib_op_callback()`.
-    export fn cib_dump_pending_callbacks() -> (), or () => {
-        // SAFETY: the table's items are live; a name is null or a string that its caller keeps
-        let pending: Vec<(c_int, Option<String>)> =
-            lock_calls().iter().map(|(call, pending)| (*call, unsafe { text((*pending.0).id) })).collect();
-        for (call, name) in pending {
-            let name = name.as_deref().unwrap_or("without ID");
-            log!(Debug, c"cib_dump_pending_op", "Call {call} ({name}): pending");
-        }
+    // SAFETY: the caller's contract, passed on
+    if !unsafe { has_callback_for(cib, event) } {
+        // SAFETY: the same
+        unsafe { subscribe(cib, event, 0) };
     }
+    0
+}
 
-    /// Returns the callback of a call, or null.
-    ///
-    /// # Safety
-    /// As `remove_cib_op_callback()`.
-    export_2_1 fn cib__lookup_id(call: c_int) -> *mut CallbackClient, or null_mut() => {
-        lock_calls().get(&call).map_or(null_mut(), |pending| pending.0)
+/// Compares callbacks by event, then by address.
+///
+/// # Safety
+/// Both are items of a list of notifications.
+#[entry(on_panic = 0, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn ciblib_GCompareFunc(a: *const c_void, b: *const c_void) -> c_int {
+    // SAFETY: items, by the caller's contract
+    let (a, b) = unsafe { (&*a.cast::<NotifyClient>(), &*b.cast::<NotifyClient>()) };
+    if a.event.is_null() || b.event.is_null() {
+        return 0;
     }
+    // SAFETY: strcmp(3): strings
+    let events = unsafe { libc::strcmp(a.event, b.event) };
+    let address = |client: &NotifyClient| client.callback.map_or(0, |callback| callback as usize);
+    if events == 0 { address(a).cmp(&address(b)) as c_int } else { events }
+}
 
-    /// Passes a reply to its callback. `message` is null if no reply came; then `result` is the reason.
-    ///
-    /// # Safety
-    /// `cib` is null or of this library. `message` is null or a node.
-    export_2_1 fn cib_native_callback(cib: *mut Cib, message: *mut XmlNode, call: c_int, result: c_int) -> (), or () => {
-        const FUNCTION: &CStr = c"cib_native_callback";
-        let (mut call, mut result, mut output) = (call, result, null_mut());
-        // SAFETY: null or a node, by the caller's contract
-        if let Some(reply) = unsafe { node::attributes_of(message) } {
-            result = rc_of(&reply).unwrap_or(result);
-            call = call_of(&reply).unwrap_or(call);
-            // SAFETY: a node
-            output = unsafe { message_field(message, CALL_DATA) };
-        }
-        if result == CibError::DiffResync.rc() {
-            result = 0;
-        }
-        // SAFETY: null or of this library, by the caller's contract
-        let global = unsafe { cib.as_ref() }.map(Cib::op_callback);
-        // SAFETY: as for every function of this library
-        let client = unsafe { cib__lookup_id(call).as_ref() };
-        let registered = client.map(|client| (client.callback, client.only_success, client.user_data));
-        match registered {
-            Some((Some(callback), only_success, user_data)) if result == 0 || only_success == GFALSE => {
-                // SAFETY: the caller's function with its own data
-                call_user(|| unsafe { callback(message, call, result, output, user_data) });
-            }
-            _ if result != 0 && global == Some(None) => {
-                log!(Warning, FUNCTION, "CIB command failed: {}", results::describe(result));
-            }
-            _ => {}
-        }
-        if registered.is_some() {
-            remove_callback(call);
-        }
-        if let Some(Some(global)) = global {
-            // SAFETY: the caller's function
-            call_user(|| unsafe { global(message, call, result, output) });
-        }
+/// Sets the callback for the reply to one call (`register_callback()`). `timeout` is in seconds; 0 stands for no limit.
+///
+/// # Safety
+/// `cib` is of this library. The callback accepts the data.
+#[entry(on_panic = GFALSE, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn cib_client_register_callback(
+    cib: *mut Cib,
+    call: c_int,
+    timeout: c_int,
+    only_success: gboolean,
+    user_data: *mut c_void,
+    name: *const c_char,
+    callback: Option<CallCallback>,
+) -> gboolean {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        register_call(cib, call, Registration { timeout, only_success, user_data, name, callback, free_function: None })
     }
+}
 
-    /// Calls a notification callback if the message is about its event.
-    ///
-    /// # Safety
-    /// `item` is null or an item of a list of notification callbacks. `message` is null or a node.
-    export_2_1 fn cib_native_notify(item: *mut c_void, message: *mut c_void) -> (), or () => {
-        const FUNCTION: &CStr = c"cib_native_notify";
-        let message: *mut XmlNode = message.cast();
-        if message.is_null() {
-            log!(Warning, FUNCTION, "Skipping callback - NULL message");
-            return;
+/// Like `cib_client_register_callback()`, and frees the data afterwards (`register_callback_full()`).
+///
+/// # Safety
+/// As `cib_client_register_callback()`; only this library frees the data.
+#[entry(on_panic = GFALSE, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn cib_client_register_callback_full(
+    cib: *mut Cib,
+    call: c_int,
+    timeout: c_int,
+    only_success: gboolean,
+    user_data: *mut c_void,
+    name: *const c_char,
+    callback: Option<CallCallback>,
+    free_function: Option<FreeFunction>,
+) -> gboolean {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        register_call(cib, call, Registration { timeout, only_success, user_data, name, callback, free_function })
+    }
+}
+
+/// Removes the callback of one call, or of all.
+///
+/// # Safety
+/// As every function of this library, only one thread at a time may call this.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn remove_cib_op_callback(call: c_int, all: gboolean) {
+    if all == GFALSE {
+        remove_callback(call);
+    } else {
+        remove_all_callbacks();
+    }
+}
+
+/// Returns the number of pending calls with a callback.
+///
+/// # Safety
+/// As `remove_cib_op_callback()`.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn num_cib_op_callbacks() -> c_int {
+    c_int::try_from(lock_calls().len()).unwrap_or(c_int::MAX)
+}
+
+/// Logs the pending calls.
+///
+/// # Safety
+/// As `remove_cib_op_callback()`.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_dump_pending_callbacks() {
+    // SAFETY: the table's items are live; a name is null or a string that its caller keeps
+    let pending: Vec<(c_int, Option<String>)> =
+        lock_calls().iter().map(|(call, pending)| (*call, unsafe { text((*pending.0).id) })).collect();
+    for (call, name) in pending {
+        let name = name.as_deref().unwrap_or("without ID");
+        log!(Debug, c"cib_dump_pending_op", "Call {call} ({name}): pending");
+    }
+}
+
+/// Returns the callback of a call, or null.
+///
+/// # Safety
+/// As `remove_cib_op_callback()`.
+#[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib__lookup_id(call: c_int) -> *mut CallbackClient {
+    lock_calls().get(&call).map_or(null_mut(), |pending| pending.0)
+}
+
+/// Passes a reply to its callback. `message` is null if no reply came; then `result` is the reason.
+///
+/// # Safety
+/// `cib` is null or of this library. `message` is null or a node.
+#[entry(exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_native_callback(cib: *mut Cib, message: *mut XmlNode, call: c_int, result: c_int) {
+    const FUNCTION: &CStr = c"cib_native_callback";
+    let (mut call, mut result, mut output) = (call, result, null_mut());
+    // SAFETY: null or a node, by the caller's contract
+    if let Some(reply) = unsafe { node::attributes_of(message) } {
+        result = rc_of(&reply).unwrap_or(result);
+        call = call_of(&reply).unwrap_or(call);
+        // SAFETY: a node
+        output = unsafe { message_field(message, CALL_DATA) };
+    }
+    if result == CibError::DiffResync.rc() {
+        result = 0;
+    }
+    // SAFETY: null or of this library, by the caller's contract
+    let global = unsafe { cib.as_ref() }.map(Cib::op_callback);
+    // SAFETY: as for every function of this library
+    let client = unsafe { cib__lookup_id(call).as_ref() };
+    let registered = client.map(|client| (client.callback, client.only_success, client.user_data));
+    match registered {
+        Some((Some(callback), only_success, user_data)) if result == 0 || only_success == GFALSE => {
+            // SAFETY: the caller's function with its own data
+            call_user(|| unsafe { callback(message, call, result, output, user_data) });
         }
-        // SAFETY: null or an item, by the caller's contract
-        let Some(client) = (unsafe { item.cast::<NotifyClient>().as_ref() }) else {
-            log!(Warning, FUNCTION, "Skipping callback - NULL callback client");
-            return;
-        };
-        let Some(callback) = client.callback else {
-            log!(Warning, FUNCTION, "Skipping callback - NULL callback");
-            return;
-        };
-        // SAFETY: a node, by the caller's contract, and a string that the caller keeps
-        let (event, wanted) = unsafe { (node::attribute(message, SUBTYPE), text(client.event)) };
-        if let (Some(event), Some(wanted)) = (event, wanted)
-            && event.eq_ignore_ascii_case(&wanted)
-        {
-            let event = crate::convert::c_text(&event);
-            // SAFETY: the caller's function
-            call_user(|| unsafe { callback(event.as_ptr(), message) });
+        _ if result != 0 && global == Some(None) => {
+            log!(Warning, FUNCTION, "CIB command failed: {}", results::describe(result));
         }
+        _ => {}
+    }
+    if registered.is_some() {
+        remove_callback(call);
+    }
+    if let Some(Some(global)) = global {
+        // SAFETY: the caller's function
+        call_user(|| unsafe { global(message, call, result, output) });
+    }
+}
+
+/// Calls a notification callback if the message is about its event.
+///
+/// # Safety
+/// `item` is null or an item of a list of notification callbacks. `message` is null or a node.
+#[entry(exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_native_notify(item: *mut c_void, message: *mut c_void) {
+    const FUNCTION: &CStr = c"cib_native_notify";
+    let message: *mut XmlNode = message.cast();
+    if message.is_null() {
+        log!(Warning, FUNCTION, "Skipping callback - NULL message");
+        return;
+    }
+    // SAFETY: null or an item, by the caller's contract
+    let Some(client) = (unsafe { item.cast::<NotifyClient>().as_ref() }) else {
+        log!(Warning, FUNCTION, "Skipping callback - NULL callback client");
+        return;
+    };
+    let Some(callback) = client.callback else {
+        log!(Warning, FUNCTION, "Skipping callback - NULL callback");
+        return;
+    };
+    // SAFETY: a node, by the caller's contract, and a string that the caller keeps
+    let (event, wanted) = unsafe { (node::attribute(message, SUBTYPE), text(client.event)) };
+    if let (Some(event), Some(wanted)) = (event, wanted)
+        && event.eq_ignore_ascii_case(&wanted)
+    {
+        let event = crate::convert::c_text(&event);
+        // SAFETY: the caller's function
+        call_user(|| unsafe { callback(event.as_ptr(), message) });
     }
 }

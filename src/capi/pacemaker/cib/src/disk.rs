@@ -1,7 +1,7 @@
 //! Reads and writes the cluster's own CIB file with its digest.
 
 use crate::convert::{EINVAL, set, set_with, text, to_c_node};
-use capi_ffi::pacemaker::functions;
+use capi_ffi::pacemaker::entry;
 use core_cib::Cib;
 use core_types::LogLine;
 use std::ffi::{CStr, c_char, c_int};
@@ -34,47 +34,53 @@ fn write_with_digest(directory: &Path, name: &str, cib: &Cib) -> Result<(), c_in
     written.map_err(Failed::code)
 }
 
-functions! {
-    /// Reads a CIB and checks its digest. `digest` is the digest's file; null stands for the default one.
-    ///
-    /// # Safety
-    /// `path` and `digest` are null or strings. `root` is null or valid for a write.
-    export_2_1 fn cib_file_read_and_verify(
-        path: *const c_char, digest: *const c_char, root: *mut *mut XmlNode
-    ) -> c_int, or EINVAL => {
-        // SAFETY: null or strings and valid for a write, by the caller's contract
-        let (path, digest) = unsafe {
-            set(root, null_mut());
-            (text(path), text(digest))
-        };
-        let Some(path) = path.map(PathBuf::from) else { return EINVAL };
-        let digest = digest.map_or_else(|| digest_path(&path), PathBuf::from);
-        let mut lines = Vec::new();
-        let read = read_and_verify(&path, &digest, &mut lines);
-        log_lines(&lines, SOURCE);
-        match read {
-            Ok(document) => {
-                // SAFETY: null or valid for a write, by the caller's contract
-                unsafe { set_with(root, || to_c_node(&document)) };
-                0
-            }
-            Err(ReadError::Io(error)) => -error.raw_os_error().unwrap_or(libc::EIO),
-            Err(ReadError::Content(core_cib::stored::LoadError::Modified)) => -MODIFIED,
-            Err(ReadError::Content(_)) => -CORRUPT,
+/// Reads a CIB and checks its digest. `digest` is the digest's file; null stands for the default one.
+///
+/// # Safety
+/// `path` and `digest` are null or strings. `root` is null or valid for a write.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_file_read_and_verify(
+    path: *const c_char,
+    digest: *const c_char,
+    root: *mut *mut XmlNode,
+) -> c_int {
+    // SAFETY: null or strings and valid for a write, by the caller's contract
+    let (path, digest) = unsafe {
+        set(root, null_mut());
+        (text(path), text(digest))
+    };
+    let Some(path) = path.map(PathBuf::from) else { return EINVAL };
+    let digest = digest.map_or_else(|| digest_path(&path), PathBuf::from);
+    let mut lines = Vec::new();
+    let read = read_and_verify(&path, &digest, &mut lines);
+    log_lines(&lines, SOURCE);
+    match read {
+        Ok(document) => {
+            // SAFETY: null or valid for a write, by the caller's contract
+            unsafe { set_with(root, || to_c_node(&document)) };
+            0
         }
+        Err(ReadError::Io(error)) => -error.raw_os_error().unwrap_or(libc::EIO),
+        Err(ReadError::Content(core_cib::stored::LoadError::Modified)) => -MODIFIED,
+        Err(ReadError::Content(_)) => -CORRUPT,
     }
+}
 
-    /// Backs up the old CIB and writes the new one with its digest. Does not change the node.
-    ///
-    /// # Safety
-    /// `root` is null or a node. The texts are null or strings.
-    export_2_1 fn cib_file_write_with_digest(
-        root: *mut XmlNode, directory: *const c_char, name: *const c_char
-    ) -> c_int, or SAVE => {
-        // SAFETY: null or a node and strings, by the caller's contract
-        let (document, directory, name) = unsafe { (node::read(root), text(directory), text(name)) };
-        let (Some(document), Some(directory), Some(name)) = (document, directory, name) else { return SAVE };
-        let Ok(cib) = Cib::new(document) else { return SAVE };
-        write_with_digest(Path::new(&directory), &name, &cib).err().unwrap_or(0)
-    }
+/// Backs up the old CIB and writes the new one with its digest. Does not change the node.
+///
+/// # Safety
+/// `root` is null or a node. The texts are null or strings.
+#[entry(on_panic = SAVE, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_file_write_with_digest(
+    root: *mut XmlNode,
+    directory: *const c_char,
+    name: *const c_char,
+) -> c_int {
+    // SAFETY: null or a node and strings, by the caller's contract
+    let (document, directory, name) = unsafe { (node::read(root), text(directory), text(name)) };
+    let (Some(document), Some(directory), Some(name)) = (document, directory, name) else { return SAVE };
+    let Ok(cib) = Cib::new(document) else { return SAVE };
+    write_with_digest(Path::new(&directory), &name, &cib).err().unwrap_or(0)
 }

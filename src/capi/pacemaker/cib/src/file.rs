@@ -9,7 +9,7 @@ use crate::perform::{finish_patchset, trace_decisions};
 use crate::requests::read_command;
 use crate::types::{Cib as CibHandle, Dnotify, connection, state, variant};
 use crate::{disk, schemas};
-use capi_ffi::pacemaker::{functions, log, results};
+use capi_ffi::pacemaker::{entry, log, results};
 use core_cib::{CibError, Failure};
 use core_messages::cib::{Command, Operation};
 use core_xml::{Document, Form};
@@ -117,168 +117,193 @@ fn perform(own: &FileCib, request: &Command) -> Outcome {
     }
 }
 
-functions! {
-    /// Gives the id of this `cib_t` for both kinds of requests (`client_id()`).
-    local fn client_ids(
-        cib: *mut CibHandle, for_async: *mut *const c_char, for_sync: *mut *const c_char
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe {
-            let Some(own) = FileCib::of(cib) else { return EINVAL };
-            object::report_ids([for_async, for_sync], [Some(&own.id); 2])
+/// Gives the id of this `cib_t` for both kinds of requests (`client_id()`).
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn client_ids(
+    cib: *mut CibHandle,
+    for_async: *mut *const c_char,
+    for_sync: *mut *const c_char,
+) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe {
+        let Some(own) = FileCib::of(cib) else { return EINVAL };
+        object::report_ids([for_async, for_sync], [Some(&own.id); 2])
+    }
+}
+
+/// Returns `-EPROTONOSUPPORT` for `inputfd()`: a file has no descriptor to poll.
+#[cfg(not(pacemaker_3))]
+#[entry(on_panic = UNSUPPORTED)]
+unsafe extern "C-unwind" fn no_descriptor(_cib: *mut CibHandle) -> c_int {
+    UNSUPPORTED
+}
+
+/// Returns `-EPROTONOSUPPORT` for `register_notification()`: a file sends no events.
+#[entry(on_panic = UNSUPPORTED)]
+unsafe extern "C-unwind" fn no_notification(_cib: *mut CibHandle, _event: *const c_char, _enabled: c_int) -> c_int {
+    UNSUPPORTED
+}
+
+/// Returns `-EPROTONOSUPPORT` for `set_connection_dnotify()`: a file has no connection to lose.
+#[entry(on_panic = UNSUPPORTED)]
+unsafe extern "C-unwind" fn no_dnotify(_cib: *mut CibHandle, _notify: Option<Dnotify>) -> c_int {
+    UNSUPPORTED
+}
+
+/// Reads the file (`signon()` of file variants).
+///
+/// # Safety
+/// `cib` is null or of this library; `name` is null or a string.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_file_signon(cib: *mut CibHandle, name: *const c_char, _kind: c_uint) -> c_int {
+    const FUNCTION: &CStr = c"cib_file_signon";
+    // SAFETY: the caller's contract, passed on
+    let (Some(own), name) = (unsafe { (FileCib::of(cib), text(name)) }) else { return EINVAL };
+    let (path, name) = (own.path.display(), name.as_deref().unwrap_or("(null)"));
+    match own.read() {
+        Ok(open) => {
+            log!(Debug, FUNCTION, "Opened connection to local file '{path}' for {name}");
+            *own.open.borrow_mut() = Some(Rc::new(open));
+            // SAFETY: of this library
+            unsafe {
+                (*cib).state = state::CONNECTED_COMMAND;
+                (*cib).kind = connection::COMMAND;
+            }
+            0
+        }
+        Err(code) => {
+            let reason = results::describe(code);
+            log!(Info, FUNCTION, "Connection to local file '{path}' for {name} failed: {reason}");
+            code
         }
     }
+}
 
-    /// Returns `-EPROTONOSUPPORT` for `inputfd()`: a file has no descriptor to poll.
-    #[cfg(not(pacemaker_3))]
-    local fn no_descriptor(_cib: *mut CibHandle) -> c_int, or UNSUPPORTED => {
-        UNSUPPORTED
-    }
-
-    /// Returns `-EPROTONOSUPPORT` for `register_notification()`: a file sends no events.
-    local fn no_notification(_cib: *mut CibHandle, _event: *const c_char, _enabled: c_int) -> c_int, or UNSUPPORTED => {
-        UNSUPPORTED
-    }
-
-    /// Returns `-EPROTONOSUPPORT` for `set_connection_dnotify()`: a file has no connection to lose.
-    local fn no_dnotify(_cib: *mut CibHandle, _notify: Option<Dnotify>) -> c_int, or UNSUPPORTED => {
-        UNSUPPORTED
-    }
-
-    /// Reads the file (`signon()` of file variants).
-    ///
-    /// # Safety
-    /// `cib` is null or of this library; `name` is null or a string.
-    export_2_1 fn cib_file_signon(cib: *mut CibHandle, name: *const c_char, _kind: c_uint) -> c_int, or EINVAL => {
-        const FUNCTION: &CStr = c"cib_file_signon";
-        // SAFETY: the caller's contract, passed on
-        let (Some(own), name) = (unsafe { (FileCib::of(cib), text(name)) }) else { return EINVAL };
-        let (path, name) = (own.path.display(), name.as_deref().unwrap_or("(null)"));
-        match own.read() {
-            Ok(open) => {
-                log!(Debug, FUNCTION, "Opened connection to local file '{path}' for {name}");
-                *own.open.borrow_mut() = Some(Rc::new(open));
-                // SAFETY: of this library
-                unsafe {
-                    (*cib).state = state::CONNECTED_COMMAND;
-                    (*cib).kind = connection::COMMAND;
-                }
-                0
-            }
-            Err(code) => {
-                let reason = results::describe(code);
-                log!(Info, FUNCTION, "Connection to local file '{path}' for {name} failed: {reason}");
-                code
-            }
+/// Writes the file if the CIB changed (`signoff()` of file variants).
+///
+/// # Safety
+/// `cib` is null or of this library.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_file_signoff(cib: *mut CibHandle) -> c_int {
+    const FUNCTION: &CStr = c"cib_file_signoff";
+    // SAFETY: the caller's contract, passed on
+    let Some(own) = (unsafe { FileCib::of(cib) }) else { return EINVAL };
+    log!(Debug, FUNCTION, "Disconnecting from the CIB manager");
+    // SAFETY: of this library
+    unsafe { object::set_signed_off(cib) };
+    let Some(open) = own.open.take() else { return 0 };
+    let path = own.path.display();
+    let mut lines = Vec::new();
+    let saved = open.save(pacemaker_client::nearest_release(), &mut lines);
+    disk::log_lines(&lines, disk::SOURCE);
+    match saved {
+        Ok(false) => 0,
+        Ok(true) => {
+            log!(Info, FUNCTION, "Wrote CIB to {path}");
+            0
+        }
+        // counts as written, as in the reference
+        Err(reason @ SaveError::Unprivileged) => {
+            log!(Error, c"cib_file_write_live", "{reason}");
+            0
+        }
+        Err(reason) => {
+            log!(Error, FUNCTION, "Could not write CIB to {path}: {reason}");
+            results::ERR_GENERIC
         }
     }
+}
 
-    /// Writes the file if the CIB changed (`signoff()` of file variants).
-    ///
-    /// # Safety
-    /// `cib` is null or of this library.
-    export_2_1 fn cib_file_signoff(cib: *mut CibHandle) -> c_int, or EINVAL => {
-        const FUNCTION: &CStr = c"cib_file_signoff";
-        // SAFETY: the caller's contract, passed on
-        let Some(own) = (unsafe { FileCib::of(cib) }) else { return EINVAL };
-        log!(Debug, FUNCTION, "Disconnecting from the CIB manager");
-        // SAFETY: of this library
-        unsafe { object::set_signed_off(cib) };
-        let Some(open) = own.open.take() else { return 0 };
-        let path = own.path.display();
-        let mut lines = Vec::new();
-        let saved = open.save(pacemaker_client::nearest_release(), &mut lines);
-        disk::log_lines(&lines, disk::SOURCE);
-        match saved {
-            Ok(false) => 0,
-            Ok(true) => {
-                log!(Info, FUNCTION, "Wrote CIB to {path}");
-                0
-            }
-            // counts as written, as in the reference
-            Err(reason @ SaveError::Unprivileged) => {
-                log!(Error, c"cib_file_write_live", "{reason}");
-                0
-            }
-            Err(reason) => {
-                log!(Error, FUNCTION, "Could not write CIB to {path}: {reason}");
-                results::ERR_GENERIC
-            }
+/// Signs off and frees the `cib_t` (`free()` of file variants).
+///
+/// # Safety
+/// `cib` is null or of this library. It is not used any more.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_file_free(cib: *mut CibHandle) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        if FileCib::of(cib).is_none() {
+            return EINVAL;
         }
+        let result = if (*cib).state == state::DISCONNECTED { 0 } else { cib_file_signoff(cib) };
+        if result != 0 {
+            sys_os::print_error(format_args!("Couldn't sign off: {result}\n"));
+        }
+        drop(Box::from_raw((*cib).own.cast::<FileCib>()));
+        object::free(cib);
+        result
     }
+}
 
-    /// Signs off and frees the `cib_t` (`free()` of file variants).
-    ///
-    /// # Safety
-    /// `cib` is null or of this library. It is not used any more.
-    export_2_1 fn cib_file_free(cib: *mut CibHandle) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            if FileCib::of(cib).is_none() {
-                return EINVAL;
-            }
-            let result = if (*cib).state == state::DISCONNECTED { 0 } else { cib_file_signoff(cib) };
-            if result != 0 {
-                sys_os::print_error(format_args!("Couldn't sign off: {result}\n"));
-            }
-            drop(Box::from_raw((*cib).own.cast::<FileCib>()));
-            object::free(cib);
-            result
-        }
-    }
+/// Carries out a request of a file variant for the default user.
+///
+/// # Safety
+/// As `cib_internal_op()`.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_file_perform_op(
+    cib: *mut CibHandle,
+    operation: *const c_char,
+    host: *const c_char,
+    section: *const c_char,
+    data: *mut XmlNode,
+    output: *mut *mut XmlNode,
+    options: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { cib_file_perform_op_delegate(cib, operation, host, section, data, output, options, null()) }
+}
 
-    /// Carries out a request of a file variant for the default user.
-    ///
-    /// # Safety
-    /// As `cib_internal_op()`.
-    export_2_1 fn cib_file_perform_op(
-        cib: *mut CibHandle, operation: *const c_char, host: *const c_char, section: *const c_char, data: *mut XmlNode,
-        output: *mut *mut XmlNode, options: c_int
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { cib_file_perform_op_delegate(cib, operation, host, section, data, output, options, null()) }
+/// Carries out a request of a file variant.
+///
+/// # Safety
+/// As `cib_internal_op()`.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_file_perform_op_delegate(
+    cib: *mut CibHandle,
+    operation: *const c_char,
+    host: *const c_char,
+    section: *const c_char,
+    data: *mut XmlNode,
+    output: *mut *mut XmlNode,
+    options: c_int,
+    user: *const c_char,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let Some(own) = (unsafe { FileCib::of(cib) }) else { return EINVAL };
+    // SAFETY: of this library
+    if unsafe { (*cib).state } == state::DISCONNECTED {
+        if cfg!(pacemaker_3) {
+            // SAFETY: null or valid for a write, by the caller's contract
+            unsafe { set(output, null_mut()) };
+        }
+        return ENOTCONN;
     }
-
-    /// Carries out a request of a file variant.
-    ///
-    /// # Safety
-    /// As `cib_internal_op()`.
-    export_2_1 fn cib_file_perform_op_delegate(
-        cib: *mut CibHandle, operation: *const c_char, host: *const c_char, section: *const c_char, data: *mut XmlNode,
-        output: *mut *mut XmlNode, options: c_int, user: *const c_char
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let Some(own) = (unsafe { FileCib::of(cib) }) else { return EINVAL };
-        // SAFETY: of this library
-        if unsafe { (*cib).state } == state::DISCONNECTED {
-            if cfg!(pacemaker_3) {
-                // SAFETY: null or valid for a write, by the caller's contract
-                unsafe { set(output, null_mut()) };
-            }
-            return ENOTCONN;
-        }
-        // SAFETY: null or valid for a write, by the caller's contract
-        unsafe { set(output, null_mut()) };
-        // SAFETY: the caller's contract, passed on
-        let Some(request) = (unsafe { read_command(operation, host, section, data, options, user) }) else { return EINVAL };
-        if CibFile::operation_of(&request).is_none() {
-            return UNSUPPORTED;
-        }
-        // SAFETY: of this library
-        let (call, callback) = unsafe { ((*cib).next_call(), (*cib).op_callback()) };
-        let done = perform(own, &request);
-        let answer = done.output.as_ref().map_or(null_mut(), to_c_node);
-        if let Some(callback) = callback {
-            // SAFETY: the caller's function
-            capi_ffi::pacemaker::call(|| unsafe { callback(null(), call, done.result, answer) });
-        }
-        if output.is_null() {
-            // SAFETY: null or created above, and not used any more
-            unsafe { sys_xml::node::free(answer) };
-        } else {
-            // SAFETY: valid for a write, by the caller's contract
-            unsafe { set(output, answer) };
-        }
-        done.result
+    // SAFETY: null or valid for a write, by the caller's contract
+    unsafe { set(output, null_mut()) };
+    // SAFETY: the caller's contract, passed on
+    let Some(request) = (unsafe { read_command(operation, host, section, data, options, user) }) else { return EINVAL };
+    if CibFile::operation_of(&request).is_none() {
+        return UNSUPPORTED;
     }
+    // SAFETY: of this library
+    let (call, callback) = unsafe { ((*cib).next_call(), (*cib).op_callback()) };
+    let done = perform(own, &request);
+    let answer = done.output.as_ref().map_or(null_mut(), to_c_node);
+    if let Some(callback) = callback {
+        // SAFETY: the caller's function
+        capi_ffi::pacemaker::call(|| unsafe { callback(null(), call, done.result, answer) });
+    }
+    if output.is_null() {
+        // SAFETY: null or created above, and not used any more
+        unsafe { sys_xml::node::free(answer) };
+    } else {
+        // SAFETY: valid for a write, by the caller's contract
+        unsafe { set(output, answer) };
+    }
+    done.result
 }

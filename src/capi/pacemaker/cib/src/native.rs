@@ -11,7 +11,7 @@ use crate::object::{self, Variant};
 use crate::requests::{client_name, is_consistent, read_command};
 use crate::types::{Cib, Dnotify, connection, state, variant};
 use crate::watch::{Watch, Watched};
-use capi_ffi::pacemaker::{Ipc, dispatch_events, functions, log, results};
+use capi_ffi::pacemaker::{Ipc, dispatch_events, entry, log, results};
 use core_messages::cib::{
     CALLBACK, CallOptions, CibError, Command, Operation, Subscription, call_of, client_id, output_of, rc_of,
     registration, socket,
@@ -264,165 +264,201 @@ fn perform(cib: &mut Cib, native: &Native, request: &Command) -> Result<(c_int, 
     Ok((result, output_of(&reply)))
 }
 
-functions! {
-    /// Gives the id that the manager has assigned, for both kinds of requests (`client_id()`).
-    local fn client_ids(
-        cib: *mut Cib, for_async: *mut *const c_char, for_sync: *mut *const c_char
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe {
-            let Some(own) = Native::of(cib) else { return EINVAL };
-            object::report_ids([for_async, for_sync], [own.token.borrow().as_deref(); 2])
-        }
+/// Gives the id that the manager has assigned, for both kinds of requests (`client_id()`).
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn client_ids(
+    cib: *mut Cib,
+    for_async: *mut *const c_char,
+    for_sync: *mut *const c_char,
+) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe {
+        let Some(own) = Native::of(cib) else { return EINVAL };
+        object::report_ids([for_async, for_sync], [own.token.borrow().as_deref(); 2])
     }
+}
 
-    /// Signs on (`signon()` of native variants).
-    ///
-    /// # Safety
-    /// `cib` is null or of this library; `name` is null or a string.
-    export_2_1 fn cib_native_signon(cib: *mut Cib, name: *const c_char, kind: c_uint) -> c_int, or ENOTCONN => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { cib_native_signon_raw(cib, name, kind, null_mut()) }
+/// Signs on (`signon()` of native variants).
+///
+/// # Safety
+/// `cib` is null or of this library; `name` is null or a string.
+#[entry(on_panic = ENOTCONN, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_native_signon(cib: *mut Cib, name: *const c_char, kind: c_uint) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { cib_native_signon_raw(cib, name, kind, null_mut()) }
+}
+
+/// Signs on (`signon_raw()`). If `event_fd` is not null, it receives the descriptor, and the main loop does not handle the
+/// connection.
+///
+/// # Safety
+/// As `cib_native_signon()`; `event_fd` is null or valid for a write.
+#[entry(on_panic = ENOTCONN, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_native_signon_raw(
+    cib: *mut Cib,
+    name: *const c_char,
+    kind: c_uint,
+    event_fd: *mut c_int,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        let (Some(native), name) = (Native::of(cib), client_name(name)) else { return EINVAL };
+        sign_on(cib, native, name.as_deref(), kind, event_fd).err().unwrap_or(0)
     }
+}
 
-    /// Signs on (`signon_raw()`). If `event_fd` is not null, it receives the descriptor, and the main loop does not handle the
-    /// connection.
-    ///
-    /// # Safety
-    /// As `cib_native_signon()`; `event_fd` is null or valid for a write.
-    export_2_1 fn cib_native_signon_raw(
-        cib: *mut Cib, name: *const c_char, kind: c_uint, event_fd: *mut c_int
-    ) -> c_int, or ENOTCONN => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            let (Some(native), name) = (Native::of(cib), client_name(name)) else { return EINVAL };
-            sign_on(cib, native, name.as_deref(), kind, event_fd).err().unwrap_or(0)
-        }
+/// Signs off (`signoff()` of native variants).
+///
+/// # Safety
+/// `cib` is null or of this library.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_native_signoff(cib: *mut Cib) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let Some(native) = (unsafe { Native::of(cib) }) else { return EINVAL };
+    log!(Debug, c"cib_native_signoff", "Disconnecting from the CIB manager");
+    // SAFETY: of this library
+    unsafe { free_notify(cib) };
+    remove_all_callbacks();
+    let watched = native.unwatch();
+    let ipc = native.ipc.borrow_mut().take();
+    drop(ipc);
+    // SAFETY: of this library
+    unsafe { object::set_signed_off(cib) };
+    // the caller's callback for a lost connection is called for a sign-off, too
+    if let Some(notify) = native.dnotify.get().filter(|_| watched) {
+        // SAFETY: the caller's function
+        capi_ffi::pacemaker::call(|| unsafe { notify(cib.cast()) });
     }
+    0
+}
 
-    /// Signs off (`signoff()` of native variants).
-    ///
-    /// # Safety
-    /// `cib` is null or of this library.
-    export_2_1 fn cib_native_signoff(cib: *mut Cib) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let Some(native) = (unsafe { Native::of(cib) }) else { return EINVAL };
-        log!(Debug, c"cib_native_signoff", "Disconnecting from the CIB manager");
+/// Signs off and frees the `cib_t` (`free()` of native variants).
+///
+/// # Safety
+/// `cib` is null or of this library. It is not used any more.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_native_free(cib: *mut Cib) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        let Some(native) = Native::of(cib) else { return EINVAL };
+        let result = if (*cib).state == state::DISCONNECTED { 0 } else { cib_native_signoff(cib) };
+        native.unwatch();
+        drop(Box::from_raw((*cib).own.cast::<Native>()));
+        object::free(cib);
+        result
+    }
+}
+
+/// Sends a request of a native variant for the default user.
+///
+/// # Safety
+/// As `cib_internal_op()`.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_native_perform_op(
+    cib: *mut Cib,
+    operation: *const c_char,
+    host: *const c_char,
+    section: *const c_char,
+    data: *mut XmlNode,
+    output: *mut *mut XmlNode,
+    options: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { cib_native_perform_op_delegate(cib, operation, host, section, data, output, options, std::ptr::null()) }
+}
+
+/// Sends a request of a native variant. Returns its result, or the call id of an asynchronous request.
+///
+/// # Safety
+/// As `cib_internal_op()`.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_native_perform_op_delegate(
+    cib: *mut Cib,
+    operation: *const c_char,
+    host: *const c_char,
+    section: *const c_char,
+    data: *mut XmlNode,
+    output: *mut *mut XmlNode,
+    options: c_int,
+    user: *const c_char,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let Some(native) = (unsafe { Native::of(cib) }) else { return EINVAL };
+    // SAFETY: of this library
+    if unsafe { (*cib).state } == state::DISCONNECTED {
+        return ENOTCONN;
+    }
+    // SAFETY: null or valid for a write, by the caller's contract
+    unsafe { set(output, null_mut()) };
+    // SAFETY: the caller's contract, passed on
+    let Some(request) = (unsafe { read_command(operation, host, section, data, options, user) }) else {
+        log!(Error, c"cib_native_perform_op_delegate", "No operation specified");
+        return EINVAL;
+    };
+    // SAFETY: of this library; none of the caller's callbacks runs meanwhile
+    let outcome = perform(unsafe { &mut *cib }, native, &request);
+    if !native.is_connected() {
+        log!(Error, c"cib_native_perform_op_delegate", "The CIB manager disconnected");
         // SAFETY: of this library
-        unsafe { free_notify(cib) };
-        remove_all_callbacks();
-        let watched = native.unwatch();
-        let ipc = native.ipc.borrow_mut().take();
-        drop(ipc);
-        // SAFETY: of this library
-        unsafe { object::set_signed_off(cib) };
-        // the caller's callback for a lost connection is called for a sign-off, too
-        if let Some(notify) = native.dnotify.get().filter(|_| watched) {
-            // SAFETY: the caller's function
-            capi_ffi::pacemaker::call(|| unsafe { notify(cib.cast()) });
-        }
-        0
+        unsafe { (*cib).state = state::DISCONNECTED };
     }
-
-    /// Signs off and frees the `cib_t` (`free()` of native variants).
-    ///
-    /// # Safety
-    /// `cib` is null or of this library. It is not used any more.
-    export_2_1 fn cib_native_free(cib: *mut Cib) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            let Some(native) = Native::of(cib) else { return EINVAL };
-            let result = if (*cib).state == state::DISCONNECTED { 0 } else { cib_native_signoff(cib) };
-            native.unwatch();
-            drop(Box::from_raw((*cib).own.cast::<Native>()));
-            object::free(cib);
+    match outcome {
+        Ok((result, found)) => {
+            let wanted = !request.options.contains(CallOptions::DISCARD_REPLY);
+            if let Some(found) = found.filter(|_| wanted) {
+                // SAFETY: null or valid for a write, by the caller's contract
+                unsafe { set_with(output, || to_c_node(&found)) };
+            }
             result
         }
+        Err(code) => code,
     }
+}
 
-    /// Sends a request of a native variant for the default user.
-    ///
-    /// # Safety
-    /// As `cib_internal_op()`.
-    export_2_1 fn cib_native_perform_op(
-        cib: *mut Cib, operation: *const c_char, host: *const c_char, section: *const c_char, data: *mut XmlNode,
-        output: *mut *mut XmlNode, options: c_int
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { cib_native_perform_op_delegate(cib, operation, host, section, data, output, options, std::ptr::null()) }
+/// Sets the callback for a lost connection (`set_connection_dnotify()` of native variants).
+///
+/// # Safety
+/// `cib` is null or of this library.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_native_set_connection_dnotify(cib: *mut Cib, notify: Option<Dnotify>) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    if let Some(native) = unsafe { Native::of(cib) } {
+        native.dnotify.set(notify);
     }
+    0
+}
 
-    /// Sends a request of a native variant. Returns its result, or the call id of an asynchronous request.
-    ///
-    /// # Safety
-    /// As `cib_internal_op()`.
-    export_2_1 fn cib_native_perform_op_delegate(
-        cib: *mut Cib, operation: *const c_char, host: *const c_char, section: *const c_char, data: *mut XmlNode,
-        output: *mut *mut XmlNode, options: c_int, user: *const c_char
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let Some(native) = (unsafe { Native::of(cib) }) else { return EINVAL };
-        // SAFETY: of this library
-        if unsafe { (*cib).state } == state::DISCONNECTED {
-            return ENOTCONN;
-        }
-        // SAFETY: null or valid for a write, by the caller's contract
-        unsafe { set(output, null_mut()) };
-        // SAFETY: the caller's contract, passed on
-        let Some(request) = (unsafe { read_command(operation, host, section, data, options, user) }) else {
-            log!(Error, c"cib_native_perform_op_delegate", "No operation specified");
-            return EINVAL;
-        };
-        // SAFETY: of this library; none of the caller's callbacks runs meanwhile
-        let outcome = perform(unsafe { &mut *cib }, native, &request);
-        if !native.is_connected() {
-            log!(Error, c"cib_native_perform_op_delegate", "The CIB manager disconnected");
-            // SAFETY: of this library
-            unsafe { (*cib).state = state::DISCONNECTED };
-        }
-        match outcome {
-            Ok((result, found)) => {
-                let wanted = !request.options.contains(CallOptions::DISCARD_REPLY);
-                if let Some(found) = found.filter(|_| wanted) {
-                    // SAFETY: null or valid for a write, by the caller's contract
-                    unsafe { set_with(output, || to_c_node(&found)) };
-                }
-                result
-            }
-            Err(code) => code,
-        }
+/// Subscribes to an event, or unsubscribes (`register_notification()` of native variants).
+///
+/// # Safety
+/// `cib` is null or of this library; `event` is null or a string.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_native_register_notification(
+    cib: *mut Cib,
+    event: *const c_char,
+    enabled: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let (Some(native), event) = (unsafe { (Native::of(cib), text(event)) }) else { return EINVAL };
+    // SAFETY: of this library
+    let (now, timeout) = unsafe { ((*cib).state, (*cib).call_timeout) };
+    if now == state::DISCONNECTED {
+        return 0;
     }
-
-    /// Sets the callback for a lost connection (`set_connection_dnotify()` of native variants).
-    ///
-    /// # Safety
-    /// `cib` is null or of this library.
-    export_2_1 fn cib_native_set_connection_dnotify(cib: *mut Cib, notify: Option<Dnotify>) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        if let Some(native) = unsafe { Native::of(cib) } {
-            native.dnotify.set(notify);
-        }
-        0
-    }
-
-    /// Subscribes to an event, or unsubscribes (`register_notification()` of native variants).
-    ///
-    /// # Safety
-    /// `cib` is null or of this library; `event` is null or a string.
-    export_2_1 fn cib_native_register_notification(cib: *mut Cib, event: *const c_char, enabled: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let (Some(native), event) = (unsafe { (Native::of(cib), text(event)) }) else { return EINVAL };
-        // SAFETY: of this library
-        let (now, timeout) = unsafe { ((*cib).state, (*cib).call_timeout) };
-        if now == state::DISCONNECTED {
-            return 0;
-        }
-        let message = Subscription { event: event.as_deref(), enabled }.document(CALLBACK);
-        let limit = u64::try_from(timeout).ok().filter(|limit| *limit > 0).map_or(Duration::from_secs(5), Duration::from_secs);
-        match native.send_for_ack(&message, limit) {
-            Ok(bytes) => bytes,
-            Err(_) => ECOMM,
-        }
+    let message = Subscription { event: event.as_deref(), enabled }.document(CALLBACK);
+    let limit =
+        u64::try_from(timeout).ok().filter(|limit| *limit > 0).map_or(Duration::from_secs(5), Duration::from_secs);
+    match native.send_for_ack(&message, limit) {
+        Ok(bytes) => bytes,
+        Err(_) => ECOMM,
     }
 }
 

@@ -6,7 +6,7 @@ use crate::disk::log_lines;
 use crate::file;
 use crate::types::{Cib, variant};
 use crate::{native, object, remote};
-use capi_ffi::pacemaker::{functions, malloc_bytes};
+use capi_ffi::pacemaker::{entry, malloc_bytes};
 use core_types::{paths, text::to_bytes};
 use pacemaker_client::Address;
 use std::ffi::{CStr, OsStr, c_char};
@@ -34,105 +34,121 @@ fn shadow_file(name: &str) -> PathBuf {
     path
 }
 
-functions! {
-    /// Creates a connection to the CIB that the environment selects.
-    ///
-    /// # Safety
-    /// No other thread changes the environment meanwhile.
-    export fn cib_new() -> *mut Cib, or null_mut() => {
-        from_environment()
-    }
+/// Creates a connection to the CIB that the environment selects.
+///
+/// # Safety
+/// No other thread changes the environment meanwhile.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn cib_new() -> *mut Cib {
+    from_environment()
+}
 
-    /// Like `cib_new()`, but ignores `CIB_shadow`. For pacemaker 2.1, removes it from the environment.
-    ///
-    /// # Safety
-    /// No other thread uses the environment.
-    export fn cib_new_no_shadow() -> *mut Cib, or null_mut() => {
-        const NAME: &str = "CIB_shadow";
-        let shadow = std::env::var_os(NAME);
-        // SAFETY: no other thread uses the environment, by the caller's contract
-        unsafe { std::env::remove_var(NAME) };
-        let cib = from_environment();
-        if let Some(shadow) = shadow.filter(|_| cfg!(pacemaker_3)) {
-            // SAFETY: the same
-            unsafe { std::env::set_var(NAME, shadow) };
-        }
-        cib
+/// Like `cib_new()`, but ignores `CIB_shadow`. For pacemaker 2.1, removes it from the environment.
+///
+/// # Safety
+/// No other thread uses the environment.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_new_no_shadow() -> *mut Cib {
+    const NAME: &str = "CIB_shadow";
+    let shadow = std::env::var_os(NAME);
+    // SAFETY: no other thread uses the environment, by the caller's contract
+    unsafe { std::env::remove_var(NAME) };
+    let cib = from_environment();
+    if let Some(shadow) = shadow.filter(|_| cfg!(pacemaker_3)) {
+        // SAFETY: the same
+        unsafe { std::env::set_var(NAME, shadow) };
     }
+    cib
+}
 
-    /// Creates a `cib_t` without a variant, which cannot connect yet.
-    ///
-    /// # Safety
-    /// As every function of this library, only one thread at a time may call this.
-    export_2_1 fn cib_new_variant() -> *mut Cib, or null_mut() => {
-        object::new_handle(variant::UNDEFINED, null_mut(), |_, _| {})
+/// Creates a `cib_t` without a variant, which cannot connect yet.
+///
+/// # Safety
+/// As every function of this library, only one thread at a time may call this.
+#[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_new_variant() -> *mut Cib {
+    object::new_handle(variant::UNDEFINED, null_mut(), |_, _| {})
+}
+
+/// Creates a connection to this host's manager.
+///
+/// # Safety
+/// As `cib_new_variant()`.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_native_new() -> *mut Cib {
+    native::new_handle()
+}
+
+/// Creates a connection to a file. Null stands for the file that `CIB_file` names.
+///
+/// # Safety
+/// `path` is null or a string.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_file_new(path: *const c_char) -> *mut Cib {
+    if path.is_null() {
+        return std::env::var_os("CIB_file").map_or(null_mut(), |path| file::new_handle(Path::new(&path)));
     }
+    // SAFETY: a string, by the caller's contract
+    let path = unsafe { CStr::from_ptr(path) };
+    file::new_handle(Path::new(<std::ffi::OsStr as std::os::unix::ffi::OsStrExt>::from_bytes(path.to_bytes())))
+}
 
-    /// Creates a connection to this host's manager.
-    ///
-    /// # Safety
-    /// As `cib_new_variant()`.
-    export fn cib_native_new() -> *mut Cib, or null_mut() => {
-        native::new_handle()
+/// Creates a connection to a shadow CIB. Returns null for null.
+///
+/// # Safety
+/// `name` is null or a string.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_shadow_new(name: *const c_char) -> *mut Cib {
+    // SAFETY: null or a string, by the caller's contract
+    match unsafe { text(name) } {
+        Some(name) => file::new_handle(&shadow_file(&name)),
+        None => null_mut(),
     }
+}
 
-    /// Creates a connection to a file. Null stands for the file that `CIB_file` names.
-    ///
-    /// # Safety
-    /// `path` is null or a string.
-    export fn cib_file_new(path: *const c_char) -> *mut Cib, or null_mut() => {
-        if path.is_null() {
-            return std::env::var_os("CIB_file").map_or(null_mut(), |path| file::new_handle(Path::new(&path)));
-        }
-        // SAFETY: a string, by the caller's contract
-        let path = unsafe { CStr::from_ptr(path) };
-        file::new_handle(Path::new(<std::ffi::OsStr as std::os::unix::ffi::OsStrExt>::from_bytes(path.to_bytes())))
-    }
+/// Returns the path of a shadow CIB. The caller frees it.
+///
+/// # Safety
+/// `name` is null or a string.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn get_shadow_file(name: *const c_char) -> *mut c_char {
+    // SAFETY: null or a string, by the caller's contract. printf(3) prints null like this
+    let name = unsafe { text(name) }.unwrap_or_else(|| "(null)".to_owned());
+    malloc_bytes(shadow_file(&name).as_os_str().as_bytes())
+}
 
-    /// Creates a connection to a shadow CIB. Returns null for null.
-    ///
-    /// # Safety
-    /// `name` is null or a string.
-    export fn cib_shadow_new(name: *const c_char) -> *mut Cib, or null_mut() => {
-        // SAFETY: null or a string, by the caller's contract
-        match unsafe { text(name) } {
-            Some(name) => file::new_handle(&shadow_file(&name)),
-            None => null_mut(),
-        }
-    }
+/// Removes all callbacks, also those for calls of other connections.
+///
+/// # Safety
+/// `cib` is null or of this library.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_free_callbacks(cib: *mut Cib) {
+    // SAFETY: null or of this library, by the caller's contract
+    unsafe { free_notify(cib) };
+    remove_all_callbacks();
+}
 
-    /// Returns the path of a shadow CIB. The caller frees it.
-    ///
-    /// # Safety
-    /// `name` is null or a string.
-    export fn get_shadow_file(name: *const c_char) -> *mut c_char, or null_mut() => {
-        // SAFETY: null or a string, by the caller's contract. printf(3) prints null like this
-        let name = unsafe { text(name) }.unwrap_or_else(|| "(null)".to_owned());
-        malloc_bytes(shadow_file(&name).as_os_str().as_bytes())
-    }
-
-    /// Removes all callbacks, also those for calls of other connections.
-    ///
-    /// # Safety
-    /// `cib` is null or of this library.
-    export fn cib_free_callbacks(cib: *mut Cib) -> (), or () => {
-        // SAFETY: null or of this library, by the caller's contract
-        unsafe { free_notify(cib) };
-        remove_all_callbacks();
-    }
-
-    /// Signs off and frees a connection.
-    ///
-    /// # Safety
-    /// `cib` is null or of this library. It is not used any more.
-    export fn cib_delete(cib: *mut Cib) -> (), or () => {
-        // SAFETY: null or of this library, by the caller's contract
-        unsafe { cib_free_callbacks(cib) };
-        // SAFETY: the same; a live `cib_t` has its operations
-        let free = unsafe { cib.as_ref() }.and_then(|cib| unsafe { cib.cmds.as_ref() }).and_then(|cmds| cmds.free);
-        if let Some(free) = free {
-            // SAFETY: the variant's own function
-            unsafe { free(cib) };
-        }
+/// Signs off and frees a connection.
+///
+/// # Safety
+/// `cib` is null or of this library. It is not used any more.
+#[entry]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn cib_delete(cib: *mut Cib) {
+    // SAFETY: null or of this library, by the caller's contract
+    unsafe { cib_free_callbacks(cib) };
+    // SAFETY: the same; a live `cib_t` has its operations
+    let free = unsafe { cib.as_ref() }.and_then(|cib| unsafe { cib.cmds.as_ref() }).and_then(|cmds| cmds.free);
+    if let Some(free) = free {
+        // SAFETY: the variant's own function
+        unsafe { free(cib) };
     }
 }

@@ -1,7 +1,7 @@
 //! The CIB manager's cluster options in GLib's tables. `core_cib::cluster_options` defines the options.
 
 use crate::convert::{c_text, text};
-use capi_ffi::pacemaker::{functions, log};
+use capi_ffi::pacemaker::{entry, log};
 use core_cib::cluster_options::{CLUSTER_OPTIONS, ClusterOption, metadata};
 use core_cib::properties;
 use glib_sys::{GFALSE, GHashTable, GTRUE, gboolean};
@@ -66,58 +66,64 @@ unsafe fn option_value(table: *mut GHashTable, option: &ClusterOption) -> *const
     }
 }
 
-functions! {
-    /// Prints the options' meta-data.
-    ///
-    /// # Safety
-    /// This function is always safe.
-    export fn cib_metadata() -> (), or () => {
-        static TEXT: OnceLock<CString> = OnceLock::new();
-        let text = TEXT.get_or_init(|| c_text(&metadata(pacemaker_client::nearest_release())));
-        // SAFETY: printf(3): uses C's own buffer, so that the output stays in order with that of the program
-        unsafe { libc::printf(c"%s".as_ptr(), text.as_ptr()) };
-    }
+/// Prints the options' meta-data.
+///
+/// # Safety
+/// This function is always safe.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_metadata() {
+    static TEXT: OnceLock<CString> = OnceLock::new();
+    let text = TEXT.get_or_init(|| c_text(&metadata(pacemaker_client::nearest_release())));
+    // SAFETY: printf(3): uses C's own buffer, so that the output stays in order with that of the program
+    unsafe { libc::printf(c"%s".as_ptr(), text.as_ptr()) };
+}
 
-    /// Replaces missing and invalid options in a table with their defaults.
-    ///
-    /// # Safety
-    /// `options` is null or a table of strings that it frees with free(3).
-    export fn verify_cib_options(options: *mut GHashTable) -> (), or () => {
-        for option in &CLUSTER_OPTIONS {
-            // SAFETY: the caller's contract, passed on
-            unsafe { option_value(options, option) };
-        }
+/// Replaces missing and invalid options in a table with their defaults.
+///
+/// # Safety
+/// `options` is null or a table of strings that it frees with free(3).
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn verify_cib_options(options: *mut GHashTable) {
+    for option in &CLUSTER_OPTIONS {
+        // SAFETY: the caller's contract, passed on
+        unsafe { option_value(options, option) };
     }
+}
 
-    /// Returns an option's value, or null for an unknown option.
-    ///
-    /// # Safety
-    /// As `verify_cib_options()`; `name` is null or a string.
-    export fn cib_pref(options: *mut GHashTable, name: *const c_char) -> *const c_char, or null() => {
-        // SAFETY: null or a string, by the caller's contract
-        let Some(name) = (unsafe { text(name) }) else { return null() };
-        match CLUSTER_OPTIONS.iter().find(|option| option.name.eq_ignore_ascii_case(&name)) {
-            // SAFETY: the caller's contract, passed on
-            Some(option) => unsafe { option_value(options, option) },
-            None => null(),
-        }
+/// Returns an option's value, or null for an unknown option.
+///
+/// # Safety
+/// As `verify_cib_options()`; `name` is null or a string.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_pref(options: *mut GHashTable, name: *const c_char) -> *const c_char {
+    // SAFETY: null or a string, by the caller's contract
+    let Some(name) = (unsafe { text(name) }) else { return null() };
+    match CLUSTER_OPTIONS.iter().find(|option| option.name.eq_ignore_ascii_case(&name)) {
+        // SAFETY: the caller's contract, passed on
+        Some(option) => unsafe { option_value(options, option) },
+        None => null(),
     }
+}
 
-    /// Fills a table with the cluster options that are currently in effect in a CIB.
-    ///
-    /// # Safety
-    /// As `verify_cib_options()`; `cib` is null or a node.
-    export fn cib_read_config(options: *mut GHashTable, cib: *mut XmlNode) -> gboolean, or GFALSE => {
-        // SAFETY: null or a node, by the caller's contract
-        let Some(cib) = (unsafe { node::read(cib) }).filter(|_| !options.is_null()) else { return GFALSE };
-        // SAFETY: g_hash_table_remove_all(): a table, by the caller's contract
-        unsafe { glib_sys::g_hash_table_remove_all(options) };
-        for (name, value) in properties(&cib, &sys_cib::now()) {
-            // SAFETY: the caller's contract, passed on
-            unsafe { insert(options, &name, &value) };
-        }
-        // SAFETY: the same
-        unsafe { verify_cib_options(options) };
-        GTRUE
+/// Fills a table with the cluster options that are currently in effect in a CIB.
+///
+/// # Safety
+/// As `verify_cib_options()`; `cib` is null or a node.
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_read_config(options: *mut GHashTable, cib: *mut XmlNode) -> gboolean {
+    // SAFETY: null or a node, by the caller's contract
+    let Some(cib) = (unsafe { node::read(cib) }).filter(|_| !options.is_null()) else { return GFALSE };
+    // SAFETY: g_hash_table_remove_all(): a table, by the caller's contract
+    unsafe { glib_sys::g_hash_table_remove_all(options) };
+    for (name, value) in properties(&cib, &sys_cib::now()) {
+        // SAFETY: the caller's contract, passed on
+        unsafe { insert(options, &name, &value) };
     }
+    // SAFETY: the same
+    unsafe { verify_cib_options(options) };
+    GTRUE
 }

@@ -8,7 +8,7 @@ use crate::convert::{EINVAL, ENOMSG, set, text, to_c_node};
 use crate::schemas::Installed;
 use crate::types::Process;
 use capi_ffi::Lock;
-use capi_ffi::pacemaker::{functions, log};
+use capi_ffi::pacemaker::{entry, log};
 use core_cib::{Access, CallOptions, Change, Cib, Failure, Operation, Options, Origin, Request, Versioning};
 use core_messages::cib::{CLIENT_NAME, ORIGIN, USER};
 use core_types::Level;
@@ -171,90 +171,99 @@ fn commit_change(
     Ok(change)
 }
 
-functions! {
-    /// Runs an operation on a CIB. With `cib_zero_copy`, changes the CIB in place, and restores it after an error. Otherwise,
-    /// `result` is a new CIB that the caller frees.
-    ///
-    /// # Safety
-    /// Texts are null or strings. Nodes are null or live, and nothing else uses them. `function` is null or points to an
-    /// operation that accepts the other arguments. `current` is a CIB's root. `changed`, `result`, `output` and `diff` are null
-    /// or valid for writes.
-    export_2_1 fn cib_perform_op(
-        operation: *const c_char, options: c_int, function: *mut Option<Process>, is_query: gboolean,
-        section: *const c_char, request: *mut XmlNode, input: *mut XmlNode, manage_counters: gboolean,
-        changed: *mut gboolean, current: *mut XmlNode, result: *mut *mut XmlNode, diff: *mut *mut XmlNode,
-        output: *mut *mut XmlNode
-    ) -> c_int, or EINVAL => {
-        if output.is_null() || result.is_null() || changed.is_null() {
-            return ENOMSG;
-        }
-        // SAFETY: valid for writes, by the caller's contract
-        unsafe {
-            set(output, null_mut());
-            set(result, null_mut());
-            set(changed, GFALSE);
-        }
-        // SAFETY: null or valid for a read, by the caller's contract
-        let Some(process) = (unsafe { function.as_ref() }).copied().flatten() else { return EINVAL };
-        // SAFETY: null or a node, by the caller's contract
-        let request_fields = unsafe { node::attributes_of(request) }.unwrap_or_else(|| Document::new("none"));
-        let user = request_fields.attribute(request_fields.root(), USER);
-        let call = Call { operation, options, section, request, input };
-        if is_query != GFALSE {
-            // SAFETY: the caller's contract, passed on
-            return unsafe { run_query(process, call, current, user, result, output) };
-        }
-        // SAFETY: null or a node, by the caller's contract
-        let Some(before) = (unsafe { node::read(current) }) else { return EINVAL };
-        let flags = CallOptions::from_bits_retain(options.cast_unsigned());
-        let in_place = flags.contains(CallOptions::ZERO_COPY);
-        let mut scratch = if in_place { current } else { to_c_node(&before) };
-        // SAFETY: the caller's contract, and either a copy or the caller's CIB
-        let mut code = unsafe { call_operation(process, call, current, &mut scratch, output) };
-        // SAFETY: null or the operation's result, which this function owns
-        let after = unsafe { node::read(scratch) };
-        let mut cib = Cib::with_any_root(before);
-        if code == 0 {
-            // SAFETY: null or a string, by the caller's contract
-            let section = unsafe { text(section) };
-            let versioning = if manage_counters == GFALSE { Versioning::Given } else { Versioning::Managed };
-            let outcome = match &after {
-                Some(after) => commit_change(&mut cib, after, (&request_fields, section.as_deref(), flags), versioning),
-                None => Err(core_cib::CibError::Invalid.into()),
-            };
-            match outcome {
-                Ok(change) => {
-                    // SAFETY: the root of a copy, or of the caller's CIB, which is to be changed in place
-                    if !unsafe { node::overwrite(scratch, cib.document()) } {
-                        code = EINVAL;
-                    }
-                    // SAFETY: valid for writes, by the caller's contract
-                    unsafe {
-                        set(changed, if change.configuration { GTRUE } else { GFALSE });
-                        if !diff.is_null() {
-                            set(diff, change.patch.as_ref().map_or(null_mut(), to_c_node));
-                        }
-                        set(result, scratch);
-                    }
-                    return code;
-                }
-                Err(failure) => code = failure.error.rc(),
-            }
-        }
-        if in_place {
-            // SAFETY: the caller's CIB, which is restored; `code` already reports a failure
-            let _ignored = unsafe { node::overwrite(scratch, cib.document()) };
-        } else if let Some(access) = access(cib.document(), user) {
-            let readable = after.map(Cib::with_any_root).and_then(|after| after.readable_by(&access).ok().flatten());
-            // SAFETY: null or a CIB that this function owns
-            unsafe { node::free(scratch) };
-            scratch = readable.map_or(null_mut(), |readable| to_c_node(readable.document()));
-        }
-        // SAFETY: valid for writes, by the caller's contract
-        unsafe {
-            set(result, scratch);
-            set(diff, null_mut());
-        }
-        code
+/// Runs an operation on a CIB. With `cib_zero_copy`, changes the CIB in place, and restores it after an error. Otherwise,
+/// `result` is a new CIB that the caller frees.
+///
+/// # Safety
+/// Texts are null or strings. Nodes are null or live, and nothing else uses them. `function` is null or points to an
+/// operation that accepts the other arguments. `current` is a CIB's root. `changed`, `result`, `output` and `diff` are null
+/// or valid for writes.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_perform_op(
+    operation: *const c_char,
+    options: c_int,
+    function: *mut Option<Process>,
+    is_query: gboolean,
+    section: *const c_char,
+    request: *mut XmlNode,
+    input: *mut XmlNode,
+    manage_counters: gboolean,
+    changed: *mut gboolean,
+    current: *mut XmlNode,
+    result: *mut *mut XmlNode,
+    diff: *mut *mut XmlNode,
+    output: *mut *mut XmlNode,
+) -> c_int {
+    if output.is_null() || result.is_null() || changed.is_null() {
+        return ENOMSG;
     }
+    // SAFETY: valid for writes, by the caller's contract
+    unsafe {
+        set(output, null_mut());
+        set(result, null_mut());
+        set(changed, GFALSE);
+    }
+    // SAFETY: null or valid for a read, by the caller's contract
+    let Some(process) = (unsafe { function.as_ref() }).copied().flatten() else { return EINVAL };
+    // SAFETY: null or a node, by the caller's contract
+    let request_fields = unsafe { node::attributes_of(request) }.unwrap_or_else(|| Document::new("none"));
+    let user = request_fields.attribute(request_fields.root(), USER);
+    let call = Call { operation, options, section, request, input };
+    if is_query != GFALSE {
+        // SAFETY: the caller's contract, passed on
+        return unsafe { run_query(process, call, current, user, result, output) };
+    }
+    // SAFETY: null or a node, by the caller's contract
+    let Some(before) = (unsafe { node::read(current) }) else { return EINVAL };
+    let flags = CallOptions::from_bits_retain(options.cast_unsigned());
+    let in_place = flags.contains(CallOptions::ZERO_COPY);
+    let mut scratch = if in_place { current } else { to_c_node(&before) };
+    // SAFETY: the caller's contract, and either a copy or the caller's CIB
+    let mut code = unsafe { call_operation(process, call, current, &mut scratch, output) };
+    // SAFETY: null or the operation's result, which this function owns
+    let after = unsafe { node::read(scratch) };
+    let mut cib = Cib::with_any_root(before);
+    if code == 0 {
+        // SAFETY: null or a string, by the caller's contract
+        let section = unsafe { text(section) };
+        let versioning = if manage_counters == GFALSE { Versioning::Given } else { Versioning::Managed };
+        let outcome = match &after {
+            Some(after) => commit_change(&mut cib, after, (&request_fields, section.as_deref(), flags), versioning),
+            None => Err(core_cib::CibError::Invalid.into()),
+        };
+        match outcome {
+            Ok(change) => {
+                // SAFETY: the root of a copy, or of the caller's CIB, which is to be changed in place
+                if !unsafe { node::overwrite(scratch, cib.document()) } {
+                    code = EINVAL;
+                }
+                // SAFETY: valid for writes, by the caller's contract
+                unsafe {
+                    set(changed, if change.configuration { GTRUE } else { GFALSE });
+                    if !diff.is_null() {
+                        set(diff, change.patch.as_ref().map_or(null_mut(), to_c_node));
+                    }
+                    set(result, scratch);
+                }
+                return code;
+            }
+            Err(failure) => code = failure.error.rc(),
+        }
+    }
+    if in_place {
+        // SAFETY: the caller's CIB, which is restored; `code` already reports a failure
+        let _ignored = unsafe { node::overwrite(scratch, cib.document()) };
+    } else if let Some(access) = access(cib.document(), user) {
+        let readable = after.map(Cib::with_any_root).and_then(|after| after.readable_by(&access).ok().flatten());
+        // SAFETY: null or a CIB that this function owns
+        unsafe { node::free(scratch) };
+        scratch = readable.map_or(null_mut(), |readable| to_c_node(readable.document()));
+    }
+    // SAFETY: valid for writes, by the caller's contract
+    unsafe {
+        set(result, scratch);
+        set(diff, null_mut());
+    }
+    code
 }

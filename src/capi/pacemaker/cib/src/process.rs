@@ -5,7 +5,7 @@
 
 use crate::convert::{EINVAL, ENXIO, root_integer, set, set_with, text, to_c_node};
 use crate::schemas::Installed;
-use capi_ffi::pacemaker::{functions, log, results};
+use capi_ffi::pacemaker::{entry, log, results};
 use core_cib::{CallOptions, Cib, CibError, Failure, Operation, Origin, Request};
 use core_messages::cib::{DIGEST, NEWEST_SCHEMA};
 use core_xml::{XPath, v1_changes_configuration};
@@ -125,212 +125,368 @@ unsafe fn query(call: Call) -> c_int {
     }
 }
 
-macro_rules! operations {
-    ($($(#[$meta:meta])* $name:ident($call:ident) $body:block)*) => {
-        functions! {
-            $(
-                $(#[$meta])*
-                ///
-                /// # Safety
-                /// Texts are null or strings. Nodes are null or live, and nothing else uses them meanwhile. `result` points to a
-                /// CIB's root. `answer` is null or valid for a write.
-                export_2_1 fn $name(
-                    _operation: *const c_char, options: c_int, section: *const c_char, request: *mut XmlNode,
-                    input: *mut XmlNode, existing: *mut XmlNode, result: *mut *mut XmlNode, answer: *mut *mut XmlNode
-                ) -> c_int, or EINVAL => {
-                    let $call = Call { options, section, request, input, existing, result, answer };
-                    $body
-                }
-            )*
-        }
-    };
+/// Queries the CIB. `answer` becomes a part of `existing`, or a new node that the caller frees.
+///
+/// # Safety
+/// Texts are null or strings. Nodes are null or live, and nothing else uses them meanwhile. `result` points to a
+/// CIB's root. `answer` is null or valid for a write.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_process_query(
+    _operation: *const c_char,
+    options: c_int,
+    section: *const c_char,
+    request: *mut XmlNode,
+    input: *mut XmlNode,
+    existing: *mut XmlNode,
+    result: *mut *mut XmlNode,
+    answer: *mut *mut XmlNode,
+) -> c_int {
+    let call = Call { options, section, request, input, existing, result, answer };
+    // SAFETY: the caller's contract, passed on
+    unsafe { query(call) }
 }
 
-operations! {
-    /// Queries the CIB. `answer` becomes a part of `existing`, or a new node that the caller frees.
-    cib_process_query(call) {
-        // SAFETY: the caller's contract, passed on
-        unsafe { query(call) }
-    }
-    /// Erases the CIB's content.
-    cib_process_erase(call) {
-        // SAFETY: the caller's contract, passed on
-        unsafe { apply_operation(Operation::Erase, call) }
-    }
-    /// Increments the CIB's epoch.
-    cib_process_bump(call) {
-        // SAFETY: the caller's contract, passed on
-        unsafe { apply_operation(Operation::Bump, call) }
-    }
-    /// Replaces the CIB or a section.
-    cib_process_replace(call) {
-        // SAFETY: the caller's contract, passed on
-        unsafe { apply_operation(Operation::Replace, call) }
-    }
-    /// Creates elements. `answer` lists those that could not be created.
-    cib_process_create(call) {
-        // SAFETY: the caller's contract, passed on
-        unsafe { apply_operation(Operation::Create, call) }
-    }
-    /// Modifies elements.
-    cib_process_modify(call) {
-        // SAFETY: the caller's contract, passed on
-        unsafe { apply_operation(Operation::Modify, call) }
-    }
-    /// Deletes elements.
-    cib_process_delete(call) {
-        // SAFETY: the caller's contract, passed on
-        unsafe { apply_operation(Operation::Delete, call) }
-    }
-    /// Upgrades the CIB to a newer schema.
-    cib_process_upgrade(call) {
-        // SAFETY: the caller's contract, passed on
-        unsafe { apply_operation(Operation::Upgrade, call) }
-    }
-    /// Applies a patchset. Replaces `result`.
-    cib_process_diff(call) {
-        // SAFETY: the caller's contract, passed on
-        unsafe { apply_patchset(call) }
-    }
+/// Erases the CIB's content.
+///
+/// # Safety
+/// Texts are null or strings. Nodes are null or live, and nothing else uses them meanwhile. `result` points to a
+/// CIB's root. `answer` is null or valid for a write.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_process_erase(
+    _operation: *const c_char,
+    options: c_int,
+    section: *const c_char,
+    request: *mut XmlNode,
+    input: *mut XmlNode,
+    existing: *mut XmlNode,
+    result: *mut *mut XmlNode,
+    answer: *mut *mut XmlNode,
+) -> c_int {
+    let call = Call { options, section, request, input, existing, result, answer };
+    // SAFETY: the caller's contract, passed on
+    unsafe { apply_operation(Operation::Erase, call) }
 }
 
-functions! {
-    /// Runs an operation on the elements that the XPath `section` finds.
-    ///
-    /// # Safety
-    /// As for the other operations; `operation` is null or a string.
-    export_2_1 fn cib_process_xpath(
-        operation: *const c_char, options: c_int, section: *const c_char, request: *const XmlNode,
-        input: *mut XmlNode, existing: *mut XmlNode, result: *mut *mut XmlNode, answer: *mut *mut XmlNode
-    ) -> c_int, or EINVAL => {
-        let options = options | CallOptions::XPATH.bits().cast_signed();
-        let call = Call { options, section, request, input, existing, result, answer };
-        // SAFETY: null or a string, by the caller's contract
-        let operation = unsafe { text(operation) }.and_then(|operation| Operation::named(&operation));
-        match operation {
-            // SAFETY: the caller's contract, passed on
-            Some(Operation::Query) => unsafe { query(call) },
+/// Increments the CIB's epoch.
+///
+/// # Safety
+/// Texts are null or strings. Nodes are null or live, and nothing else uses them meanwhile. `result` points to a
+/// CIB's root. `answer` is null or valid for a write.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_process_bump(
+    _operation: *const c_char,
+    options: c_int,
+    section: *const c_char,
+    request: *mut XmlNode,
+    input: *mut XmlNode,
+    existing: *mut XmlNode,
+    result: *mut *mut XmlNode,
+    answer: *mut *mut XmlNode,
+) -> c_int {
+    let call = Call { options, section, request, input, existing, result, answer };
+    // SAFETY: the caller's contract, passed on
+    unsafe { apply_operation(Operation::Bump, call) }
+}
+
+/// Replaces the CIB or a section.
+///
+/// # Safety
+/// Texts are null or strings. Nodes are null or live, and nothing else uses them meanwhile. `result` points to a
+/// CIB's root. `answer` is null or valid for a write.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_process_replace(
+    _operation: *const c_char,
+    options: c_int,
+    section: *const c_char,
+    request: *mut XmlNode,
+    input: *mut XmlNode,
+    existing: *mut XmlNode,
+    result: *mut *mut XmlNode,
+    answer: *mut *mut XmlNode,
+) -> c_int {
+    let call = Call { options, section, request, input, existing, result, answer };
+    // SAFETY: the caller's contract, passed on
+    unsafe { apply_operation(Operation::Replace, call) }
+}
+
+/// Creates elements. `answer` lists those that could not be created.
+///
+/// # Safety
+/// Texts are null or strings. Nodes are null or live, and nothing else uses them meanwhile. `result` points to a
+/// CIB's root. `answer` is null or valid for a write.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_process_create(
+    _operation: *const c_char,
+    options: c_int,
+    section: *const c_char,
+    request: *mut XmlNode,
+    input: *mut XmlNode,
+    existing: *mut XmlNode,
+    result: *mut *mut XmlNode,
+    answer: *mut *mut XmlNode,
+) -> c_int {
+    let call = Call { options, section, request, input, existing, result, answer };
+    // SAFETY: the caller's contract, passed on
+    unsafe { apply_operation(Operation::Create, call) }
+}
+
+/// Modifies elements.
+///
+/// # Safety
+/// Texts are null or strings. Nodes are null or live, and nothing else uses them meanwhile. `result` points to a
+/// CIB's root. `answer` is null or valid for a write.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_process_modify(
+    _operation: *const c_char,
+    options: c_int,
+    section: *const c_char,
+    request: *mut XmlNode,
+    input: *mut XmlNode,
+    existing: *mut XmlNode,
+    result: *mut *mut XmlNode,
+    answer: *mut *mut XmlNode,
+) -> c_int {
+    let call = Call { options, section, request, input, existing, result, answer };
+    // SAFETY: the caller's contract, passed on
+    unsafe { apply_operation(Operation::Modify, call) }
+}
+
+/// Deletes elements.
+///
+/// # Safety
+/// Texts are null or strings. Nodes are null or live, and nothing else uses them meanwhile. `result` points to a
+/// CIB's root. `answer` is null or valid for a write.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_process_delete(
+    _operation: *const c_char,
+    options: c_int,
+    section: *const c_char,
+    request: *mut XmlNode,
+    input: *mut XmlNode,
+    existing: *mut XmlNode,
+    result: *mut *mut XmlNode,
+    answer: *mut *mut XmlNode,
+) -> c_int {
+    let call = Call { options, section, request, input, existing, result, answer };
+    // SAFETY: the caller's contract, passed on
+    unsafe { apply_operation(Operation::Delete, call) }
+}
+
+/// Upgrades the CIB to a newer schema.
+///
+/// # Safety
+/// Texts are null or strings. Nodes are null or live, and nothing else uses them meanwhile. `result` points to a
+/// CIB's root. `answer` is null or valid for a write.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_process_upgrade(
+    _operation: *const c_char,
+    options: c_int,
+    section: *const c_char,
+    request: *mut XmlNode,
+    input: *mut XmlNode,
+    existing: *mut XmlNode,
+    result: *mut *mut XmlNode,
+    answer: *mut *mut XmlNode,
+) -> c_int {
+    let call = Call { options, section, request, input, existing, result, answer };
+    // SAFETY: the caller's contract, passed on
+    unsafe { apply_operation(Operation::Upgrade, call) }
+}
+
+/// Applies a patchset. Replaces `result`.
+///
+/// # Safety
+/// Texts are null or strings. Nodes are null or live, and nothing else uses them meanwhile. `result` points to a
+/// CIB's root. `answer` is null or valid for a write.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_process_diff(
+    _operation: *const c_char,
+    options: c_int,
+    section: *const c_char,
+    request: *mut XmlNode,
+    input: *mut XmlNode,
+    existing: *mut XmlNode,
+    result: *mut *mut XmlNode,
+    answer: *mut *mut XmlNode,
+) -> c_int {
+    let call = Call { options, section, request, input, existing, result, answer };
+    // SAFETY: the caller's contract, passed on
+    unsafe { apply_patchset(call) }
+}
+
+/// Runs an operation on the elements that the XPath `section` finds.
+///
+/// # Safety
+/// As for the other operations; `operation` is null or a string.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_process_xpath(
+    operation: *const c_char,
+    options: c_int,
+    section: *const c_char,
+    request: *const XmlNode,
+    input: *mut XmlNode,
+    existing: *mut XmlNode,
+    result: *mut *mut XmlNode,
+    answer: *mut *mut XmlNode,
+) -> c_int {
+    let options = options | CallOptions::XPATH.bits().cast_signed();
+    let call = Call { options, section, request, input, existing, result, answer };
+    // SAFETY: null or a string, by the caller's contract
+    let operation = unsafe { text(operation) }.and_then(|operation| Operation::named(&operation));
+    match operation {
+        // SAFETY: the caller's contract, passed on
+        Some(Operation::Query) => unsafe { query(call) },
+        // SAFETY: the same
+        Some(Operation::Create) => unsafe { create_at_xpath(call) },
+        Some(operation @ (Operation::Delete | Operation::Modify | Operation::Replace)) => {
             // SAFETY: the same
-            Some(Operation::Create) => unsafe { create_at_xpath(call) },
-            Some(operation @ (Operation::Delete | Operation::Modify | Operation::Replace)) => {
-                // SAFETY: the same
-                unsafe { apply_operation(operation, call) }
-            }
-            _ => 0,
+            unsafe { apply_operation(operation, call) }
         }
+        _ => 0,
     }
+}
 
-    /// Increments a part of the version, or resets it to 1.
-    ///
-    /// # Safety
-    /// `element` is null or an element. `name` is null or a string.
-    export_2_1 fn cib_update_counter(element: *mut XmlNode, name: *const c_char, reset: gboolean) -> c_int, or EINVAL => {
-        // SAFETY: null or an element and a string, by the caller's contract
-        let (Some(about), Some(name)) = (unsafe { (node::attributes_of(element), text(name)) }) else { return EINVAL };
-        let old = if reset == GFALSE { root_integer(&about, &name) } else { None };
-        let next = old.map_or(1, |old| old.wrapping_add(1)).to_string();
+/// Increments a part of the version, or resets it to 1.
+///
+/// # Safety
+/// `element` is null or an element. `name` is null or a string.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_update_counter(element: *mut XmlNode, name: *const c_char, reset: gboolean) -> c_int {
+    // SAFETY: null or an element and a string, by the caller's contract
+    let (Some(about), Some(name)) = (unsafe { (node::attributes_of(element), text(name)) }) else { return EINVAL };
+    let old = if reset == GFALSE { root_integer(&about, &name) } else { None };
+    let next = old.map_or(1, |old| old.wrapping_add(1)).to_string();
+    // SAFETY: an element, by the caller's contract
+    unsafe { node::set_attribute(element, &name, Some(&next)) };
+    0
+}
+
+/// Returns whether a format 1 patchset changes the configuration. If `diff` points to null, creates the patchset from the
+/// differences between two CIBs.
+///
+/// # Safety
+/// `last` and `next` are null or nodes, `diff` is null or points to null or a node.
+#[entry(on_panic = GFALSE, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_config_changed(
+    last: *mut XmlNode,
+    next: *mut XmlNode,
+    diff: *mut *mut XmlNode,
+) -> gboolean {
+    // SAFETY: null, or a pointer to null or a node, by the caller's contract
+    let Some(place) = (unsafe { diff.as_mut() }) else { return GFALSE };
+    // SAFETY: null or nodes, by the caller's contract
+    let (last, next, given) = unsafe { (node::read(last), node::read(next), node::read(*place)) };
+    let patchset = given.or_else(|| {
+        let created = next?.difference(&last?, &pacemaker_client::nearest_release().feature_set().to_string())?;
+        *place = to_c_node(&created);
+        Some(created)
+    });
+    if patchset.is_some_and(|patchset| v1_changes_configuration(&patchset)) { GTRUE } else { GFALSE }
+}
+
+/// Returns whether a patchset changes cluster options.
+///
+/// # Safety
+/// `diff` is null or a node.
+#[entry(on_panic = GFALSE, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_internal_config_changed(diff: *mut XmlNode) -> gboolean {
+    // SAFETY: null or a node, by the caller's contract
+    let Some(diff) = (unsafe { node::read(diff) }) else { return GFALSE };
+    const OPTIONS: &str = "//crm_config | //change[contains(@path,'/crm_config/')]";
+    let found = XPath::parse(OPTIONS).and_then(|xpath| xpath.elements(&diff));
+    if found.is_ok_and(|found| !found.is_empty()) { GTRUE } else { GFALSE }
+}
+
+/// Records in `failed` that an operation failed, with the reason. Returns false if it succeeded.
+///
+/// # Safety
+/// `failed` is null or an element that nothing else uses. `target` is null or a node. `operation` is null or a string.
+#[entry(on_panic = GTRUE, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn update_results(
+    failed: *mut XmlNode,
+    target: *mut XmlNode,
+    operation: *const c_char,
+    code: c_int,
+) -> gboolean {
+    if code == 0 {
+        return GFALSE;
+    }
+    // SAFETY: null or nodes and a string, by the caller's contract
+    let (whole, target, operation) = unsafe { (node::read(failed), node::read(target), text(operation)) };
+    let (reason, operation) = (results::describe(code), operation.unwrap_or_default());
+    if let (Some(mut whole), Some(target)) = (whole, target) {
+        let update = whole.append_element(whole.root(), "failed_update");
+        whole.insert_copy(update, None, &target, target.root());
+        let fields = [
+            ("id", target.id(target.root())),
+            ("object_type", target.name(target.root())),
+            ("operation", Some(operation.as_str())),
+            ("reason", Some(reason.as_str())),
+        ];
+        for (name, value) in fields {
+            if let Some(value) = value {
+                whole.set_attribute(update, name, value);
+            }
+        }
         // SAFETY: an element, by the caller's contract
-        unsafe { node::set_attribute(element, &name, Some(&next)) };
-        0
+        let _ignored = unsafe { node::overwrite(failed, &whole) }; // the result is about the operation only
     }
+    log!(Warning, c"update_results", "Action {operation} failed: {reason} (cde={code})");
+    GTRUE
+}
 
-    /// Returns whether a format 1 patchset changes the configuration. If `diff` points to null, creates the patchset from the
-    /// differences between two CIBs.
-    ///
-    /// # Safety
-    /// `last` and `next` are null or nodes, `diff` is null or points to null or a node.
-    export_2_1 fn cib_config_changed(last: *mut XmlNode, next: *mut XmlNode, diff: *mut *mut XmlNode) -> gboolean, or GFALSE => {
-        // SAFETY: null, or a pointer to null or a node, by the caller's contract
-        let Some(place) = (unsafe { diff.as_mut() }) else { return GFALSE };
-        // SAFETY: null or nodes, by the caller's contract
-        let (last, next, given) = unsafe { (node::read(last), node::read(next), node::read(*place)) };
-        let patchset = given.or_else(|| {
-            let created = next?.difference(&last?, &pacemaker_client::nearest_release().feature_set().to_string())?;
-            *place = to_c_node(&created);
-            Some(created)
-        });
-        if patchset.is_some_and(|patchset| v1_changes_configuration(&patchset)) { GTRUE } else { GFALSE }
-    }
+/// Returns the XPath of a section, or null for an unknown one.
+///
+/// # Safety
+/// `section` is a string, or null for the whole CIB.
+#[entry(on_panic = std::ptr::null(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn get_object_path(section: *const c_char) -> *const c_char {
+    // SAFETY: null or a string, by the caller's contract
+    let section = unsafe { text(section) };
+    section_named(section.as_deref()).map_or(std::ptr::null(), |section| section.path.as_ptr())
+}
 
-    /// Returns whether a patchset changes cluster options.
-    ///
-    /// # Safety
-    /// `diff` is null or a node.
-    export_2_1 fn cib_internal_config_changed(diff: *mut XmlNode) -> gboolean, or GFALSE => {
-        // SAFETY: null or a node, by the caller's contract
-        let Some(diff) = (unsafe { node::read(diff) }) else { return GFALSE };
-        const OPTIONS: &str = "//crm_config | //change[contains(@path,'/crm_config/')]";
-        let found = XPath::parse(OPTIONS).and_then(|xpath| xpath.elements(&diff));
-        if found.is_ok_and(|found| !found.is_empty()) { GTRUE } else { GFALSE }
-    }
+/// Returns the path of a section's parent. Returns null for the whole CIB and for an unknown section.
+///
+/// # Safety
+/// As `get_object_path()`.
+#[entry(on_panic = std::ptr::null(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn get_object_parent(section: *const c_char) -> *const c_char {
+    // SAFETY: null or a string, by the caller's contract
+    let section = unsafe { text(section) };
+    let parent = section_named(section.as_deref()).and_then(|section| section.parent);
+    parent.map_or(std::ptr::null(), CStr::as_ptr)
+}
 
-    /// Records in `failed` that an operation failed, with the reason. Returns false if it succeeded.
-    ///
-    /// # Safety
-    /// `failed` is null or an element that nothing else uses. `target` is null or a node. `operation` is null or a string.
-    export_2_1 fn update_results(
-        failed: *mut XmlNode, target: *mut XmlNode, operation: *const c_char, code: c_int
-    ) -> gboolean, or GTRUE => {
-        if code == 0 {
-            return GFALSE;
-        }
-        // SAFETY: null or nodes and a string, by the caller's contract
-        let (whole, target, operation) = unsafe { (node::read(failed), node::read(target), text(operation)) };
-        let (reason, operation) = (results::describe(code), operation.unwrap_or_default());
-        if let (Some(mut whole), Some(target)) = (whole, target) {
-            let update = whole.append_element(whole.root(), "failed_update");
-            whole.insert_copy(update, None, &target, target.root());
-            let fields = [
-                ("id", target.id(target.root())),
-                ("object_type", target.name(target.root())),
-                ("operation", Some(operation.as_str())),
-                ("reason", Some(reason.as_str())),
-            ];
-            for (name, value) in fields {
-                if let Some(value) = value {
-                    whole.set_attribute(update, name, value);
-                }
-            }
-            // SAFETY: an element, by the caller's contract
-            let _ignored = unsafe { node::overwrite(failed, &whole) }; // the result is about the operation only
-        }
-        log!(Warning, c"update_results", "Action {operation} failed: {reason} (cde={code})");
-        GTRUE
-    }
-
-    /// Returns the XPath of a section, or null for an unknown one.
-    ///
-    /// # Safety
-    /// `section` is a string, or null for the whole CIB.
-    export_2_1 fn get_object_path(section: *const c_char) -> *const c_char, or std::ptr::null() => {
-        // SAFETY: null or a string, by the caller's contract
-        let section = unsafe { text(section) };
-        section_named(section.as_deref()).map_or(std::ptr::null(), |section| section.path.as_ptr())
-    }
-
-    /// Returns the path of a section's parent. Returns null for the whole CIB and for an unknown section.
-    ///
-    /// # Safety
-    /// As `get_object_path()`.
-    export_2_1 fn get_object_parent(section: *const c_char) -> *const c_char, or std::ptr::null() => {
-        // SAFETY: null or a string, by the caller's contract
-        let section = unsafe { text(section) };
-        let parent = section_named(section.as_deref()).and_then(|section| section.parent);
-        parent.map_or(std::ptr::null(), CStr::as_ptr)
-    }
-
-    /// Returns the element of a section, or null if the CIB does not have it.
-    ///
-    /// # Safety
-    /// As `get_object_path()`; `root` is null or a node.
-    export_2_1 fn get_object_root(section: *const c_char, root: *mut XmlNode) -> *mut XmlNode, or null_mut() => {
-        // SAFETY: null or a string and a node, by the caller's contract
-        let (read, section) = unsafe { (node::read_with_nodes(root), text(section)) };
-        let (Some(read), Some(known)) = (read, section_named(section.as_deref())) else { return root };
-        let found = XPath::parse(&known.path.to_string_lossy()).and_then(|xpath| xpath.elements(&read.document));
-        let found = found.ok().and_then(|found| found.first().copied());
-        found.and_then(|found| read.nodes.get(&found).copied()).unwrap_or(null_mut())
-    }
+/// Returns the element of a section, or null if the CIB does not have it.
+///
+/// # Safety
+/// As `get_object_path()`; `root` is null or a node.
+#[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn get_object_root(section: *const c_char, root: *mut XmlNode) -> *mut XmlNode {
+    // SAFETY: null or a string and a node, by the caller's contract
+    let (read, section) = unsafe { (node::read_with_nodes(root), text(section)) };
+    let (Some(read), Some(known)) = (read, section_named(section.as_deref())) else { return root };
+    let found = XPath::parse(&known.path.to_string_lossy()).and_then(|xpath| xpath.elements(&read.document));
+    let found = found.ok().and_then(|found| found.first().copied());
+    found.and_then(|found| read.nodes.get(&found).copied()).unwrap_or(null_mut())
 }
 
 /// Inserts the input into the first element that an XPath finds. Returns `-ENXIO` if the XPath is invalid or finds

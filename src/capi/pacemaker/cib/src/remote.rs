@@ -9,7 +9,7 @@ use crate::object::{self, Variant};
 use crate::requests::{client_name, read_command};
 use crate::types::{Cib, Dnotify, connection, state, variant};
 use crate::watch::{Ready, Watch, Watched};
-use capi_ffi::pacemaker::{Output, OutputObject, Remote, functions, log, log_remote, results};
+use capi_ffi::pacemaker::{Output, OutputObject, Remote, entry, log, log_remote, results};
 use core_messages::cib::{
     COMMAND, CallOptions, CibError, Command, Subscription, call_of, client_id, login, output_of, rc_of,
     remote_registration,
@@ -323,184 +323,223 @@ unsafe fn run_handler(
     }
 }
 
-functions! {
-    /// Gives the ids that the manager has assigned to the two connections (`client_id()`).
-    local fn client_ids(
-        cib: *mut Cib, for_async: *mut *const c_char, for_sync: *mut *const c_char
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe {
-            let Some(own) = RemoteCib::of(cib) else { return EINVAL };
-            object::report_ids([for_async, for_sync], [own.events.token.borrow().as_deref(), own.command.token.borrow().as_deref()])
-        }
+/// Gives the ids that the manager has assigned to the two connections (`client_id()`).
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn client_ids(
+    cib: *mut Cib,
+    for_async: *mut *const c_char,
+    for_sync: *mut *const c_char,
+) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe {
+        let Some(own) = RemoteCib::of(cib) else { return EINVAL };
+        object::report_ids(
+            [for_async, for_sync],
+            [own.events.token.borrow().as_deref(), own.command.token.borrow().as_deref()],
+        )
     }
+}
 
-    /// Creates a connection to another host's manager. Without a password, the user is asked for one at sign-on.
-    ///
-    /// # Safety
-    /// The texts are null or strings.
-    export fn cib_remote_new(
-        server: *const c_char, user: *const c_char, password: *const c_char, port: c_int, encrypted: gboolean
-    ) -> *mut Cib, or null_mut() => {
-        // SAFETY: null or strings, by the caller's contract
-        let (server, user, password) = unsafe { (text(server), text(user), text(password)) };
-        new_handle(Address { server, user, password, port, encrypted: encrypted != GFALSE })
-    }
+/// Creates a connection to another host's manager. Without a password, the user is asked for one at sign-on.
+///
+/// # Safety
+/// The texts are null or strings.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_remote_new(
+    server: *const c_char,
+    user: *const c_char,
+    password: *const c_char,
+    port: c_int,
+    encrypted: gboolean,
+) -> *mut Cib {
+    // SAFETY: null or strings, by the caller's contract
+    let (server, user, password) = unsafe { (text(server), text(user), text(password)) };
+    new_handle(Address { server, user, password, port, encrypted: encrypted != GFALSE })
+}
 
-    /// Signs on (`signon()` of remote variants). Ignores `kind`: the connection is always for commands.
-    ///
-    /// # Safety
-    /// `cib` is null or of this library; `name` is null or a string.
-    export_2_1 fn cib_remote_signon(cib: *mut Cib, name: *const c_char, _kind: c_uint) -> c_int, or ENOTCONN => {
-        const FUNCTION: &CStr = c"cib_remote_signon";
-        // SAFETY: the caller's contract, passed on
-        let (Some(own), name) = (unsafe { (RemoteCib::of(cib), client_name(name)) }) else { return EINVAL };
-        // SAFETY: of this library; the output object is live as long as the tool uses the `cib_t`
-        let signed_on = unsafe { own.sign_on(cib, name.as_deref()) };
-        let (server, port) = (own.address.server.as_deref().unwrap_or("(null)"), own.address.port);
-        let name = name.as_deref().unwrap_or("(null)");
-        match signed_on {
-            Ok(()) => {
-                log!(Info, FUNCTION, "Opened connection to {server}:{port} for {name}");
-                // SAFETY: of this library
-                unsafe {
-                    (*cib).state = state::CONNECTED_COMMAND;
-                    (*cib).kind = connection::COMMAND;
-                }
-                0
+/// Signs on (`signon()` of remote variants). Ignores `kind`: the connection is always for commands.
+///
+/// # Safety
+/// `cib` is null or of this library; `name` is null or a string.
+#[entry(on_panic = ENOTCONN, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_remote_signon(cib: *mut Cib, name: *const c_char, _kind: c_uint) -> c_int {
+    const FUNCTION: &CStr = c"cib_remote_signon";
+    // SAFETY: the caller's contract, passed on
+    let (Some(own), name) = (unsafe { (RemoteCib::of(cib), client_name(name)) }) else { return EINVAL };
+    // SAFETY: of this library; the output object is live as long as the tool uses the `cib_t`
+    let signed_on = unsafe { own.sign_on(cib, name.as_deref()) };
+    let (server, port) = (own.address.server.as_deref().unwrap_or("(null)"), own.address.port);
+    let name = name.as_deref().unwrap_or("(null)");
+    match signed_on {
+        Ok(()) => {
+            log!(Info, FUNCTION, "Opened connection to {server}:{port} for {name}");
+            // SAFETY: of this library
+            unsafe {
+                (*cib).state = state::CONNECTED_COMMAND;
+                (*cib).kind = connection::COMMAND;
             }
-            Err(code) => {
-                own.close();
-                log!(Info, FUNCTION, "Connection to {server}:{port} for {name} failed: {}", results::describe(code));
-                code
-            }
+            0
         }
-    }
-
-    /// Signs off (`signoff()` of remote variants).
-    ///
-    /// # Safety
-    /// `cib` is null or of this library.
-    export_2_1 fn cib_remote_signoff(cib: *mut Cib) -> c_int, or EINVAL => {
-        log!(Debug, c"cib_remote_signoff", "Disconnecting from the CIB manager");
-        // SAFETY: the caller's contract, passed on
-        let Some(own) = (unsafe { RemoteCib::of(cib) }) else { return EINVAL };
-        own.close();
-        // SAFETY: of this library
-        unsafe { object::set_signed_off(cib) };
-        0
-    }
-
-    /// Signs off and frees the `cib_t` (`free()` of remote variants).
-    ///
-    /// # Safety
-    /// `cib` is null or of this library. It is not used any more.
-    export_2_1 fn cib_remote_free(cib: *mut Cib) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            let Some(own) = RemoteCib::of(cib) else { return EINVAL };
+        Err(code) => {
             own.close();
-            drop(Box::from_raw((*cib).own.cast::<RemoteCib>()));
-            object::free(cib);
+            log!(Info, FUNCTION, "Connection to {server}:{port} for {name} failed: {}", results::describe(code));
+            code
         }
-        0
     }
+}
 
-    /// Sends a request of a remote variant. Returns its result, or the call id of an asynchronous request. For pacemaker 2.1,
-    /// `user` counts only after `set_user()`.
-    ///
-    /// # Safety
-    /// As `cib_internal_op()`.
-    export_2_1 fn cib_remote_perform_op(
-        cib: *mut Cib, operation: *const c_char, host: *const c_char, section: *const c_char, data: *mut XmlNode,
-        output: *mut *mut XmlNode, options: c_int, user: *const c_char
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let Some(own) = (unsafe { RemoteCib::of(cib) }) else { return EINVAL };
-        // SAFETY: of this library
-        if unsafe { (*cib).state } == state::DISCONNECTED {
-            return ENOTCONN;
-        }
-        // SAFETY: null or valid for a write, by the caller's contract
-        unsafe { set(output, null_mut()) };
-        // SAFETY: of this library
-        let user = if cfg!(pacemaker_3) || !unsafe { (*cib).user }.is_null() { user } else { std::ptr::null() };
-        // SAFETY: the caller's contract, passed on
-        let Some(request) = (unsafe { read_command(operation, host, section, data, options, user) }) else {
-            log!(Error, PERFORM, "No operation specified");
-            return EINVAL;
-        };
-        // SAFETY: of this library; none of the caller's callbacks runs meanwhile
-        match own.perform(unsafe { &mut *cib }, &request) {
-            Ok((result, found)) => {
-                if let Some(found) = found {
-                    // SAFETY: null or valid for a write, by the caller's contract
-                    unsafe { set_with(output, || to_c_node(&found)) };
-                }
-                result
+/// Signs off (`signoff()` of remote variants).
+///
+/// # Safety
+/// `cib` is null or of this library.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_remote_signoff(cib: *mut Cib) -> c_int {
+    log!(Debug, c"cib_remote_signoff", "Disconnecting from the CIB manager");
+    // SAFETY: the caller's contract, passed on
+    let Some(own) = (unsafe { RemoteCib::of(cib) }) else { return EINVAL };
+    own.close();
+    // SAFETY: of this library
+    unsafe { object::set_signed_off(cib) };
+    0
+}
+
+/// Signs off and frees the `cib_t` (`free()` of remote variants).
+///
+/// # Safety
+/// `cib` is null or of this library. It is not used any more.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_remote_free(cib: *mut Cib) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        let Some(own) = RemoteCib::of(cib) else { return EINVAL };
+        own.close();
+        drop(Box::from_raw((*cib).own.cast::<RemoteCib>()));
+        object::free(cib);
+    }
+    0
+}
+
+/// Sends a request of a remote variant. Returns its result, or the call id of an asynchronous request. For pacemaker 2.1,
+/// `user` counts only after `set_user()`.
+///
+/// # Safety
+/// As `cib_internal_op()`.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_remote_perform_op(
+    cib: *mut Cib,
+    operation: *const c_char,
+    host: *const c_char,
+    section: *const c_char,
+    data: *mut XmlNode,
+    output: *mut *mut XmlNode,
+    options: c_int,
+    user: *const c_char,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let Some(own) = (unsafe { RemoteCib::of(cib) }) else { return EINVAL };
+    // SAFETY: of this library
+    if unsafe { (*cib).state } == state::DISCONNECTED {
+        return ENOTCONN;
+    }
+    // SAFETY: null or valid for a write, by the caller's contract
+    unsafe { set(output, null_mut()) };
+    // SAFETY: of this library
+    let user = if cfg!(pacemaker_3) || !unsafe { (*cib).user }.is_null() { user } else { std::ptr::null() };
+    // SAFETY: the caller's contract, passed on
+    let Some(request) = (unsafe { read_command(operation, host, section, data, options, user) }) else {
+        log!(Error, PERFORM, "No operation specified");
+        return EINVAL;
+    };
+    // SAFETY: of this library; none of the caller's callbacks runs meanwhile
+    match own.perform(unsafe { &mut *cib }, &request) {
+        Ok((result, found)) => {
+            if let Some(found) = found {
+                // SAFETY: null or valid for a write, by the caller's contract
+                unsafe { set_with(output, || to_c_node(&found)) };
             }
-            Err(code) => code,
+            result
         }
+        Err(code) => code,
     }
+}
 
-    /// Handles input on the connection for events. Returns 0, or -1 if the connection has ended.
-    ///
-    /// # Safety
-    /// `cib` is null or of this library.
-    export_2_1 fn cib_remote_callback_dispatch(cib: gpointer) -> c_int, or -1 => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { run_handler(cib.cast(), |own| &own.events, deliver_events) }
-    }
+/// Handles input on the connection for events. Returns 0, or -1 if the connection has ended.
+///
+/// # Safety
+/// `cib` is null or of this library.
+#[entry(on_panic = -1, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_remote_callback_dispatch(cib: gpointer) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { run_handler(cib.cast(), |own| &own.events, deliver_events) }
+}
 
-    /// Handles input on the connection for synchronous requests. Returns 0, or -1 if the connection has ended.
-    ///
-    /// # Safety
-    /// As `cib_remote_callback_dispatch()`.
-    export_2_1 fn cib_remote_command_dispatch(cib: gpointer) -> c_int, or -1 => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { run_handler(cib.cast(), |own| &own.command, discard_late_replies) }
-    }
+/// Handles input on the connection for synchronous requests. Returns 0, or -1 if the connection has ended.
+///
+/// # Safety
+/// As `cib_remote_callback_dispatch()`.
+#[entry(on_panic = -1, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_remote_command_dispatch(cib: gpointer) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { run_handler(cib.cast(), |own| &own.command, discard_late_replies) }
+}
 
-    /// Handles a lost connection.
-    ///
-    /// # Safety
-    /// As `cib_remote_callback_dispatch()`.
-    export_2_1 fn cib_remote_connection_destroy(cib: gpointer) -> (), or () => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { on_connection_lost(cib.cast()) };
-    }
+/// Handles a lost connection.
+///
+/// # Safety
+/// As `cib_remote_callback_dispatch()`.
+#[entry(exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_remote_connection_destroy(cib: gpointer) {
+    // SAFETY: the caller's contract, passed on
+    unsafe { on_connection_lost(cib.cast()) };
+}
 
-    /// Returns the descriptor of the connection for events, or 0 if there is none.
-    #[cfg(not(pacemaker_3))]
-    local fn inputfd(cib: *mut Cib) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let remote = unsafe { RemoteCib::of(cib) }.and_then(|own| own.events.remote().ok());
-        remote.and_then(|remote| remote.try_borrow().ok().map(|remote| remote.fd())).unwrap_or(0)
-    }
+/// Returns the descriptor of the connection for events, or 0 if there is none.
+#[cfg(not(pacemaker_3))]
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn inputfd(cib: *mut Cib) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let remote = unsafe { RemoteCib::of(cib) }.and_then(|own| own.events.remote().ok());
+    remote.and_then(|remote| remote.try_borrow().ok().map(|remote| remote.fd())).unwrap_or(0)
+}
 
-    /// Subscribes to an event, or unsubscribes if `enabled` is 0. Returns 0 even if the message was not sent.
-    local fn register_notification(cib: *mut Cib, event: *const c_char, enabled: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let (Some(own), event) = (unsafe { (RemoteCib::of(cib), text(event)) }) else { return EINVAL };
-        let message = Subscription { event: event.as_deref(), enabled }.document(COMMAND);
-        // a failure is not reported, as in the reference
-        let _ignored = own.events.send(&message);
-        0
-    }
+/// Subscribes to an event, or unsubscribes if `enabled` is 0. Returns 0 even if the message was not sent.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn register_notification(
+    cib: *mut Cib,
+    event: *const c_char,
+    enabled: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let (Some(own), event) = (unsafe { (RemoteCib::of(cib), text(event)) }) else { return EINVAL };
+    let message = Subscription { event: event.as_deref(), enabled }.document(COMMAND);
+    // a failure is not reported, as in the reference
+    let _ignored = own.events.send(&message);
+    0
+}
 
-    /// Returns `-EPROTONOSUPPORT`: remote variants do not report a lost connection.
-    local fn set_connection_dnotify(_cib: *mut Cib, _notify: Option<Dnotify>) -> c_int, or UNSUPPORTED => {
-        UNSUPPORTED
-    }
+/// Returns `-EPROTONOSUPPORT`: remote variants do not report a lost connection.
+#[entry(on_panic = UNSUPPORTED)]
+pub(crate) unsafe extern "C-unwind" fn set_connection_dnotify(_cib: *mut Cib, _notify: Option<Dnotify>) -> c_int {
+    UNSUPPORTED
+}
 
-    /// Sets the output object that prompts for the password of a remote connection. Does nothing for other variants.
-    ///
-    /// # Safety
-    /// `cib` is null or of this library. The object is live as long as the `cib_t` is signed on.
-    export_2_1 fn cib__set_output(cib: *mut Cib, out: *mut OutputObject) -> (), or () => {
-        // SAFETY: the caller's contract, passed on
-        if let Some(own) = unsafe { RemoteCib::of(cib) } {
-            own.output.set(out);
-        }
+/// Sets the output object that prompts for the password of a remote connection. Does nothing for other variants.
+///
+/// # Safety
+/// `cib` is null or of this library. The object is live as long as the `cib_t` is signed on.
+#[entry(exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib__set_output(cib: *mut Cib, out: *mut OutputObject) {
+    // SAFETY: the caller's contract, passed on
+    if let Some(own) = unsafe { RemoteCib::of(cib) } {
+        own.output.set(out);
     }
 }

@@ -7,7 +7,7 @@ use crate::callbacks::{
 use crate::convert::{EINVAL, UNSUPPORTED, c_text, text, to_c_node};
 use crate::transaction;
 use crate::types::{Cib, Operations};
-use capi_ffi::pacemaker::{copy, free, functions};
+use capi_ffi::pacemaker::{copy, entry, free};
 use core_messages::cib::{CallOptions, Command, Operation};
 use core_xml::Document;
 use std::ffi::{CStr, c_char, c_int};
@@ -119,206 +119,278 @@ fn add_options(options: c_int, more: CallOptions) -> c_int {
     options | more.bits().cast_signed()
 }
 
-functions! {
-    /// Commits or drops the transaction (`end_transaction()`). It is closed afterwards, whatever the result is.
-    ///
-    /// # Safety
-    /// `cib` is null or of this library.
-    local fn end_transaction(cib: *mut Cib, commit: bool, options: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, and the transaction's node
-        let send = |data| unsafe { request(cib, Operation::CommitTransaction, RequestTarget { data, ..NO_TARGET }, options) };
+/// Commits or drops the transaction (`end_transaction()`). It is closed afterwards, whatever the result is.
+///
+/// # Safety
+/// `cib` is null or of this library.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn end_transaction(cib: *mut Cib, commit: bool, options: c_int) -> c_int {
+    // SAFETY: the caller's contract, and the transaction's node
+    let send =
+        |data| unsafe { request(cib, Operation::CommitTransaction, RequestTarget { data, ..NO_TARGET }, options) };
+    // SAFETY: the caller's contract, passed on
+    unsafe { transaction::end(cib, commit.then_some(send)) }
+}
+
+/// Has the variant carry out a request, or adds it to the transaction. The user defaults to `CIB_user` in the environment.
+///
+/// # Safety
+/// `cib` is null or of this library. The texts are null or strings. `data` is null or a node. `output` is null or valid for a
+/// write.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn cib_internal_op(
+    cib: *mut Cib,
+    operation: *const c_char,
+    host: *const c_char,
+    section: *const c_char,
+    data: *mut XmlNode,
+    output: *mut *mut XmlNode,
+    options: c_int,
+    user: *const c_char,
+) -> c_int {
+    // SAFETY: null or of this library, by the caller's contract
+    let Some(delegate) = (unsafe { cib.as_ref() }).map(|cib| cib.delegate) else { return EINVAL };
+    let Some(delegate) = delegate else { return UNSUPPORTED };
+    let default_user = if user.is_null() { env_user() } else { None };
+    let user = default_user.as_deref().map_or(user, CStr::as_ptr);
+    if CallOptions::from_bits_retain(options.cast_unsigned()).contains(CallOptions::TRANSACTION) {
         // SAFETY: the caller's contract, passed on
-        unsafe { transaction::end(cib, commit.then_some(send)) }
+        return unsafe {
+            capi_ffi::set(output, null_mut());
+            let request = read_command(operation, host, section, data, options, user);
+            request.map_or(EINVAL, |request| transaction::add(&mut *cib, &request))
+        };
     }
+    // SAFETY: the variant's own function, and the caller's contract
+    unsafe { delegate(cib, operation, host, section, data, output, options, user) }
+}
 
-    /// Has the variant carry out a request, or adds it to the transaction. The user defaults to `CIB_user` in the environment.
-    ///
-    /// # Safety
-    /// `cib` is null or of this library. The texts are null or strings. `data` is null or a node. `output` is null or valid for a
-    /// write.
-    export_2_1 fn cib_internal_op(
-        cib: *mut Cib, operation: *const c_char, host: *const c_char, section: *const c_char, data: *mut XmlNode,
-        output: *mut *mut XmlNode, options: c_int, user: *const c_char
-    ) -> c_int, or EINVAL => {
-        // SAFETY: null or of this library, by the caller's contract
-        let Some(delegate) = (unsafe { cib.as_ref() }).map(|cib| cib.delegate) else { return EINVAL };
-        let Some(delegate) = delegate else { return UNSUPPORTED };
-        let default_user = if user.is_null() { env_user() } else { None };
-        let user = default_user.as_deref().map_or(user, CStr::as_ptr);
-        if CallOptions::from_bits_retain(options.cast_unsigned()).contains(CallOptions::TRANSACTION) {
-            // SAFETY: the caller's contract, passed on
-            return unsafe {
-                capi_ffi::set(output, null_mut());
-                let request = read_command(operation, host, section, data, options, user);
-                request.map_or(EINVAL, |request| transaction::add(&mut *cib, &request))
-            };
-        }
-        // SAFETY: the variant's own function, and the caller's contract
-        unsafe { delegate(cib, operation, host, section, data, output, options, user) }
+/// Returns a request's message. Returns null without a token, or if the options contradict each other.
+///
+/// # Safety
+/// The texts are null or strings. `data` is null or a node.
+#[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cib_create_op(
+    call: c_int,
+    token: *const c_char,
+    operation: *const c_char,
+    host: *const c_char,
+    section: *const c_char,
+    data: *mut XmlNode,
+    options: c_int,
+    user: *const c_char,
+) -> *mut XmlNode {
+    // SAFETY: the caller's contract, passed on
+    let (token, request) = unsafe { (text(token), read_command(operation, host, section, data, options, user)) };
+    match (token, request) {
+        (Some(token), Some(request)) if is_consistent(request.options) => to_c_node(&request.document(call, &token)),
+        _ => null_mut(),
     }
+}
 
-    /// Returns a request's message. Returns null without a token, or if the options contradict each other.
-    ///
-    /// # Safety
-    /// The texts are null or strings. `data` is null or a node.
-    export_2_1 fn cib_create_op(
-        call: c_int, token: *const c_char, operation: *const c_char, host: *const c_char, section: *const c_char,
-        data: *mut XmlNode, options: c_int, user: *const c_char
-    ) -> *mut XmlNode, or null_mut() => {
-        // SAFETY: the caller's contract, passed on
-        let (token, request) = unsafe { (text(token), read_command(operation, host, section, data, options, user)) };
-        match (token, request) {
-            (Some(token), Some(request)) if is_consistent(request.options) => {
-                to_c_node(&request.document(call, &token))
-            }
-            _ => null_mut(),
+/// Sets the user whose access rules apply to later requests. Null stands for `CIB_user` in the environment.
+#[entry]
+pub(crate) unsafe extern "C-unwind" fn set_user(cib: *mut Cib, user: *const c_char) {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h); copied first, because both strings may be the same
+    unsafe {
+        if let Some(cib) = cib.as_mut() {
+            free(std::mem::replace(&mut cib.user, copy(user)));
         }
     }
+}
 
-    /// Sets the user whose access rules apply to later requests. Null stands for `CIB_user` in the environment.
-    local fn set_user(cib: *mut Cib, user: *const c_char) -> (), or () => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h); copied first, because both strings may be the same
-        unsafe {
-            if let Some(cib) = cib.as_mut() {
-                free(std::mem::replace(&mut cib.user, copy(user)));
-            }
+/// Requests the manager's schemas that are newer than `version`. The caller frees `output`.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn fetch_schemas(
+    cib: *mut Cib,
+    output: *mut *mut XmlNode,
+    version: *const c_char,
+    options: c_int,
+) -> c_int {
+    let (operation, mut wanted) = (c_text(Operation::Schemas.name()), Document::new("schema"));
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on; this function owns the data
+    unsafe {
+        if let Some(version) = text(version) {
+            wanted.set_attribute(wanted.root(), "version", &version);
         }
+        let data = to_c_node(&wanted);
+        let result = cib_internal_op(cib, operation.as_ptr(), null(), null(), data, output, options, null());
+        node::free(data);
+        result
     }
+}
 
-    /// Requests the manager's schemas that are newer than `version`. The caller frees `output`.
-    local fn fetch_schemas(
-        cib: *mut Cib, output: *mut *mut XmlNode, version: *const c_char, options: c_int
-    ) -> c_int, or EINVAL => {
-        let (operation, mut wanted) = (c_text(Operation::Schemas.name()), Document::new("schema"));
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on; this function owns the data
-        unsafe {
-            if let Some(version) = text(version) {
-                wanted.set_attribute(wanted.root(), "version", &version);
-            }
-            let data = to_c_node(&wanted);
-            let result = cib_internal_op(cib, operation.as_ptr(), null(), null(), data, output, options, null());
-            node::free(data);
-            result
-        }
-    }
+/// Sends a request that does nothing.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn noop(cib: *mut Cib, options: c_int) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe { request(cib, Operation::Noop, NO_TARGET, options) }
+}
 
-    /// Sends a request that does nothing.
-    local fn noop(cib: *mut Cib, options: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Noop, NO_TARGET, options) }
-    }
+/// Pings the CIB manager; `output` receives its answer.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn ping(cib: *mut Cib, output: *mut *mut XmlNode, options: c_int) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe { request(cib, Operation::Ping, RequestTarget { output, ..NO_TARGET }, options) }
+}
 
-    /// Pings the CIB manager; `output` receives its answer.
-    local fn ping(cib: *mut Cib, output: *mut *mut XmlNode, options: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Ping, RequestTarget { output, ..NO_TARGET }, options) }
-    }
+/// Reads a section, or the whole CIB for null. The caller frees `output`.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn query(
+    cib: *mut Cib,
+    section: *const c_char,
+    output: *mut *mut XmlNode,
+    options: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe { request(cib, Operation::Query, RequestTarget { section, output, ..NO_TARGET }, options) }
+}
 
-    /// Reads a section, or the whole CIB for null. The caller frees `output`.
-    local fn query(cib: *mut Cib, section: *const c_char, output: *mut *mut XmlNode, options: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Query, RequestTarget { section, output, ..NO_TARGET }, options) }
-    }
+/// Reads a section, or the whole CIB for null, from the manager on `host`. The caller frees `output`.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn query_from(
+    cib: *mut Cib,
+    host: *const c_char,
+    section: *const c_char,
+    output: *mut *mut XmlNode,
+    options: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe { request(cib, Operation::Query, RequestTarget { host, section, output, ..NO_TARGET }, options) }
+}
 
-    /// Reads a section, or the whole CIB for null, from the manager on `host`. The caller frees `output`.
-    local fn query_from(
-        cib: *mut Cib, host: *const c_char, section: *const c_char, output: *mut *mut XmlNode, options: c_int
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Query, RequestTarget { host, section, output, ..NO_TARGET }, options) }
-    }
+/// Requests that the CIB be sent to all nodes.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn sync(cib: *mut Cib, section: *const c_char, options: c_int) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe { request(cib, Operation::SyncToAll, RequestTarget { section, ..NO_TARGET }, options) }
+}
 
-    /// Requests that the CIB be sent to all nodes.
-    local fn sync(cib: *mut Cib, section: *const c_char, options: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::SyncToAll, RequestTarget { section, ..NO_TARGET }, options) }
-    }
+/// Requests that the CIB be sent to all nodes, and addresses the request to `host`.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn sync_from(
+    cib: *mut Cib,
+    host: *const c_char,
+    section: *const c_char,
+    options: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe { request(cib, Operation::SyncToAll, RequestTarget { host, section, ..NO_TARGET }, options) }
+}
 
-    /// Requests that the CIB be sent to all nodes, and addresses the request to `host`.
-    local fn sync_from(cib: *mut Cib, host: *const c_char, section: *const c_char, options: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::SyncToAll, RequestTarget { host, section, ..NO_TARGET }, options) }
+/// Queries synchronously whether the local manager is the primary. Returns 0 if it is.
+#[cfg(not(pacemaker_3))]
+#[entry(on_panic = EINVAL)]
+unsafe extern "C-unwind" fn is_primary(cib: *mut Cib) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe {
+        request(cib, Operation::IsPrimary, NO_TARGET, add_options(0, CallOptions::SCOPE_LOCAL | CallOptions::SYNC_CALL))
     }
+}
 
-    /// Queries synchronously whether the local manager is the primary. Returns 0 if it is.
-    #[cfg(not(pacemaker_3))]
-    local fn is_primary(cib: *mut Cib) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe {
-            request(
-                cib, Operation::IsPrimary, NO_TARGET, add_options(0, CallOptions::SCOPE_LOCAL | CallOptions::SYNC_CALL),
-            )
-        }
-    }
+/// Makes the local manager the primary.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn set_primary(cib: *mut Cib, options: c_int) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe { request(cib, Operation::Primary, NO_TARGET, add_options(options, CallOptions::SCOPE_LOCAL)) }
+}
 
-    /// Makes the local manager the primary.
-    local fn set_primary(cib: *mut Cib, options: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Primary, NO_TARGET, add_options(options, CallOptions::SCOPE_LOCAL)) }
-    }
+/// Makes the manager a secondary.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn set_secondary(cib: *mut Cib, options: c_int) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe { request(cib, Operation::Secondary, NO_TARGET, options) }
+}
 
-    /// Makes the manager a secondary.
-    local fn set_secondary(cib: *mut Cib, options: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Secondary, NO_TARGET, options) }
-    }
+/// Returns `-EPROTONOSUPPORT` for the deprecated `set_slave_all()`.
+#[cfg(not(pacemaker_3))]
+#[entry(on_panic = EINVAL)]
+unsafe extern "C-unwind" fn set_all_secondary(_cib: *mut Cib, _options: c_int) -> c_int {
+    UNSUPPORTED
+}
 
-    /// Returns `-EPROTONOSUPPORT` for the deprecated `set_slave_all()`.
-    #[cfg(not(pacemaker_3))]
-    local fn set_all_secondary(_cib: *mut Cib, _options: c_int) -> c_int, or EINVAL => {
-        UNSUPPORTED
-    }
+/// Requests an upgrade of the CIB to the newest schema.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn upgrade(cib: *mut Cib, options: c_int) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe { request(cib, Operation::Upgrade, NO_TARGET, options) }
+}
 
-    /// Requests an upgrade of the CIB to the newest schema.
-    local fn upgrade(cib: *mut Cib, options: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Upgrade, NO_TARGET, options) }
-    }
+/// Requests that the CIB's `epoch` be incremented.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn bump_epoch(cib: *mut Cib, options: c_int) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe { request(cib, Operation::Bump, NO_TARGET, options) }
+}
 
-    /// Requests that the CIB's `epoch` be incremented.
-    local fn bump_epoch(cib: *mut Cib, options: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Bump, NO_TARGET, options) }
-    }
+/// Requests that the elements in `data` be added to a section.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn create(
+    cib: *mut Cib,
+    section: *const c_char,
+    data: *mut XmlNode,
+    options: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe { request(cib, Operation::Create, RequestTarget { section, data, ..NO_TARGET }, options) }
+}
 
-    /// Requests that the elements in `data` be added to a section.
-    local fn create(cib: *mut Cib, section: *const c_char, data: *mut XmlNode, options: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Create, RequestTarget { section, data, ..NO_TARGET }, options) }
-    }
+/// Requests that `data` be merged into the matching element of a section. Also serves as `update()`.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn modify(
+    cib: *mut Cib,
+    section: *const c_char,
+    data: *mut XmlNode,
+    options: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe { request(cib, Operation::Modify, RequestTarget { section, data, ..NO_TARGET }, options) }
+}
 
-    /// Requests that `data` be merged into the matching element of a section. Also serves as `update()`.
-    local fn modify(cib: *mut Cib, section: *const c_char, data: *mut XmlNode, options: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Modify, RequestTarget { section, data, ..NO_TARGET }, options) }
-    }
+/// Requests that a section, or the whole CIB, be replaced with `data`.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn replace(
+    cib: *mut Cib,
+    section: *const c_char,
+    data: *mut XmlNode,
+    options: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe { request(cib, Operation::Replace, RequestTarget { section, data, ..NO_TARGET }, options) }
+}
 
-    /// Requests that a section, or the whole CIB, be replaced with `data`.
-    local fn replace(cib: *mut Cib, section: *const c_char, data: *mut XmlNode, options: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Replace, RequestTarget { section, data, ..NO_TARGET }, options) }
-    }
+/// Requests that the element that matches `data` be deleted from a section.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn remove(
+    cib: *mut Cib,
+    section: *const c_char,
+    data: *mut XmlNode,
+    options: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe { request(cib, Operation::Delete, RequestTarget { section, data, ..NO_TARGET }, options) }
+}
 
-    /// Requests that the element that matches `data` be deleted from a section.
-    local fn remove(cib: *mut Cib, section: *const c_char, data: *mut XmlNode, options: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Delete, RequestTarget { section, data, ..NO_TARGET }, options) }
-    }
+/// Requests that the CIB's content be erased.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn erase(cib: *mut Cib, output: *mut *mut XmlNode, options: c_int) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe { request(cib, Operation::Erase, RequestTarget { output, ..NO_TARGET }, options) }
+}
 
-    /// Requests that the CIB's content be erased.
-    local fn erase(cib: *mut Cib, output: *mut *mut XmlNode, options: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::Erase, RequestTarget { output, ..NO_TARGET }, options) }
-    }
-
-    /// Sends the deprecated absolute delete operation for `data`.
-    #[cfg(not(pacemaker_3))]
-    local fn delete_absolute(
-        cib: *mut Cib, section: *const c_char, data: *mut XmlNode, options: c_int
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
-        unsafe { request(cib, Operation::AbsoluteDelete, RequestTarget { section, data, ..NO_TARGET }, options) }
-    }
+/// Sends the deprecated absolute delete operation for `data`.
+#[cfg(not(pacemaker_3))]
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn delete_absolute(
+    cib: *mut Cib,
+    section: *const c_char,
+    data: *mut XmlNode,
+    options: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract (crm/cib/cib_types.h), passed on
+    unsafe { request(cib, Operation::AbsoluteDelete, RequestTarget { section, data, ..NO_TARGET }, options) }
 }
 
 /// Returns whether the options are consistent: a request that is not broadcast must be local. Pacemaker 3.0 has neither option.

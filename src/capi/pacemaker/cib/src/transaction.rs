@@ -4,7 +4,7 @@
 
 use crate::convert::{EINVAL, ENOTCONN, UNSUPPORTED, to_c_node};
 use crate::types::{Cib, state, variant};
-use capi_ffi::pacemaker::{functions, log, results};
+use capi_ffi::pacemaker::{entry, log, results};
 use core_messages::cib::{Command, Operation, TRANSACTION};
 use core_xml::Document;
 use std::ffi::c_int;
@@ -69,19 +69,23 @@ pub(crate) unsafe fn end(cib: *mut Cib, commit: Option<impl FnOnce(*mut XmlNode)
     result
 }
 
-functions! {
-    /// Opens a transaction (`init_transaction()`). Fails if one is open.
-    ///
-    /// # Safety
-    /// `cib` is null or of this library.
-    local fn begin(cib: *mut Cib) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract
-        let Some(cib) = (unsafe { cib.as_mut() }) else { return EINVAL };
-        if !cib.transaction.is_null() {
-            log!(Error, c"cib_client_init_transaction", "Failed to initialize CIB transaction: {}", results::describe(ALREADY));
-            return ALREADY;
-        }
-        cib.transaction = to_c_node(&Document::new(TRANSACTION));
-        0
+/// Opens a transaction (`init_transaction()`). Fails if one is open.
+///
+/// # Safety
+/// `cib` is null or of this library.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn begin(cib: *mut Cib) -> c_int {
+    // SAFETY: the caller's contract
+    let Some(cib) = (unsafe { cib.as_mut() }) else { return EINVAL };
+    if !cib.transaction.is_null() {
+        log!(
+            Error,
+            c"cib_client_init_transaction",
+            "Failed to initialize CIB transaction: {}",
+            results::describe(ALREADY)
+        );
+        return ALREADY;
     }
+    cib.transaction = to_c_node(&Document::new(TRANSACTION));
+    0
 }

@@ -5,7 +5,7 @@ use crate::{
     foreign::{Cluster, Deliver, Destroy},
     layer::is_corosync,
 };
-use capi_ffi::{functions, log, pacemaker::allocate};
+use capi_ffi::{entry, log, pacemaker::allocate};
 #[cfg(not(pacemaker_3))]
 use generation_2::connect;
 use libc::{EINVAL, ENOTCONN, EPROTONOSUPPORT};
@@ -48,7 +48,7 @@ fn disconnect(cluster: *mut Cluster) {
 mod generation_2 {
     use super::{Cluster, connection, disconnect, is_corosync, log_connected};
     use crate::{identity, membership, messages, nodes};
-    use capi_ffi::{functions, pacemaker::malloc_text};
+    use capi_ffi::{entry, pacemaker::malloc_text};
     use glib_sys::gboolean;
 
     /// Joins the group, stores the local node's names, and returns whether it could.
@@ -71,32 +71,38 @@ mod generation_2 {
         true
     }
 
-    functions! {
-        /// Joins the group, and makes the local node a member.
-        export fn cluster_connect_cpg(cluster: *mut Cluster) -> gboolean, or 0 => {
-            if cluster.is_null() {
-                return 0;
-            }
-            // SAFETY: a structure that lives as long as the connection
-            let Some(joined) = (unsafe { connection::join(cluster) }) else { return 0 };
-            // SAFETY: the same; no callback runs meanwhile
-            let cluster = unsafe { &mut *cluster };
-            cluster.node = joined.node;
-            cluster.group = joined.group;
-            cluster.handle = joined.handle;
-            messages::flush();
-            membership::begin(&joined.group, joined.node);
-            1
+    /// Joins the group, and makes the local node a member.
+    #[entry(on_panic = 0)]
+    #[unsafe(no_mangle)]
+    unsafe extern "C-unwind" fn cluster_connect_cpg(cluster: *mut Cluster) -> gboolean {
+        if cluster.is_null() {
+            return 0;
         }
+        // SAFETY: a structure that lives as long as the connection
+        let Some(joined) = (unsafe { connection::join(cluster) }) else { return 0 };
+        // SAFETY: the same; no callback runs meanwhile
+        let cluster = unsafe { &mut *cluster };
+        cluster.node = joined.node;
+        cluster.group = joined.group;
+        cluster.handle = joined.handle;
+        messages::flush();
+        membership::begin(&joined.group, joined.node);
+        1
+    }
 
-        /// Leaves the group.
-        export fn cluster_disconnect_cpg(cluster: *mut Cluster) -> (), or () => { connection::leave(cluster) }
+    /// Leaves the group.
+    #[entry]
+    #[unsafe(no_mangle)]
+    unsafe extern "C-unwind" fn cluster_disconnect_cpg(cluster: *mut Cluster) {
+        connection::leave(cluster);
+    }
 
-        /// Frees all nodes, and leaves the group.
-        export fn crm_cluster_disconnect(cluster: *mut Cluster) -> (), or () => {
-            if is_corosync() {
-                disconnect(cluster);
-            }
+    /// Frees all nodes, and leaves the group.
+    #[entry]
+    #[unsafe(no_mangle)]
+    unsafe extern "C-unwind" fn crm_cluster_disconnect(cluster: *mut Cluster) {
+        if is_corosync() {
+            disconnect(cluster);
         }
     }
 }
@@ -110,71 +116,89 @@ unsafe fn change(cluster: *mut Cluster, change: impl FnOnce(&mut Cluster)) -> c_
     unsafe { cluster.as_mut() }.map(change).map_or(EINVAL, |()| 0)
 }
 
-functions! {
-    /// Creates a structure without callbacks.
-    export fn pcmk_cluster_new() -> *mut Cluster, or null_mut() => { allocate() }
-
-    /// Frees a structure. Disconnects it if needed, and does not call its `destroy`.
-    export fn pcmk_cluster_free(cluster: *mut Cluster) -> (), or () => {
-        if connection::find(|connection| connection.owner == cluster).is_some() {
-            connection::leave(cluster);
-        }
-        connection::cancel_farewell(cluster);
-        #[cfg(not(pacemaker_3))]
-        // SAFETY: null or from pcmk_cluster_new(), and such a structure owns its strings
-        unsafe {
-            cluster.as_ref().into_iter().flat_map(|own| [own.uuid, own.name]).for_each(|text| libc::free(text.cast()));
-        }
-        // SAFETY: null or from pcmk_cluster_new(), and no connection has it any more
-        unsafe { libc::free(cluster.cast()) };
-    }
-
-    /// Sets the callback for the end of a connection.
-    export fn pcmk_cluster_set_destroy_fn(cluster: *mut Cluster, destroy: Option<Destroy>) -> c_int, or EINVAL => {
-        // SAFETY: null or valid
-        unsafe { change(cluster, |cluster| cluster.destroy = destroy) }
-    }
-
-    /// Sets the callback for messages.
-    export fn pcmk_cpg_set_deliver_fn(cluster: *mut Cluster, deliver: Option<Deliver>) -> c_int, or EINVAL => {
-        // SAFETY: null or valid
-        unsafe { change(cluster, |cluster| cluster.callbacks.deliver = deliver) }
-    }
-
-    /// Sets the callback for changes of the group.
-    export fn pcmk_cpg_set_confchg_fn(cluster: *mut Cluster, on_change: *const c_void) -> c_int, or EINVAL => {
-        // SAFETY: null or valid
-        unsafe { change(cluster, |cluster| cluster.callbacks.change = on_change) }
-    }
-
-    /// Joins the group, and returns a standard code.
-    export fn pcmk_cluster_connect(cluster: *mut Cluster) -> c_int, or ENOTCONN => {
-        if cluster.is_null() {
-            return EINVAL;
-        }
-        if !can_connect() {
-            return EPROTONOSUPPORT;
-        }
-        // SAFETY: a structure that lives as long as the connection
-        if unsafe { connect(cluster) } { 0 } else { ENOTCONN }
-    }
-
-    /// Joins the group, and returns whether it could.
-    export fn crm_cluster_connect(cluster: *mut Cluster) -> glib_sys::gboolean, or 0 => {
-        // SAFETY: null, or a structure that lives as long as the connection
-        (unsafe { pcmk_cluster_connect(cluster) } == 0).into()
-    }
-
-    /// Leaves the group, and returns a standard code.
-    export fn pcmk_cluster_disconnect(cluster: *mut Cluster) -> c_int, or EINVAL => {
-        if !is_corosync() {
-            return EPROTONOSUPPORT;
-        }
-        disconnect(cluster);
-        0
-    }
-
-    /// Has nothing to do: the reference's tables of nodes are internal in 3.0, and no public function shows them.
-    #[cfg(pacemaker_3)]
-    export fn crm_peer_init() -> (), or () => {}
+/// Creates a structure without callbacks.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_cluster_new() -> *mut Cluster {
+    allocate()
 }
+
+/// Frees a structure. Disconnects it if needed, and does not call its `destroy`.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_cluster_free(cluster: *mut Cluster) {
+    if connection::find(|connection| connection.owner == cluster).is_some() {
+        connection::leave(cluster);
+    }
+    connection::cancel_farewell(cluster);
+    #[cfg(not(pacemaker_3))]
+    // SAFETY: null or from pcmk_cluster_new(), and such a structure owns its strings
+    unsafe {
+        cluster.as_ref().into_iter().flat_map(|own| [own.uuid, own.name]).for_each(|text| libc::free(text.cast()));
+    }
+    // SAFETY: null or from pcmk_cluster_new(), and no connection has it any more
+    unsafe { libc::free(cluster.cast()) };
+}
+
+/// Sets the callback for the end of a connection.
+#[entry(on_panic = EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_cluster_set_destroy_fn(cluster: *mut Cluster, destroy: Option<Destroy>) -> c_int {
+    // SAFETY: null or valid
+    unsafe { change(cluster, |cluster| cluster.destroy = destroy) }
+}
+
+/// Sets the callback for messages.
+#[entry(on_panic = EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_cpg_set_deliver_fn(cluster: *mut Cluster, deliver: Option<Deliver>) -> c_int {
+    // SAFETY: null or valid
+    unsafe { change(cluster, |cluster| cluster.callbacks.deliver = deliver) }
+}
+
+/// Sets the callback for changes of the group.
+#[entry(on_panic = EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_cpg_set_confchg_fn(cluster: *mut Cluster, on_change: *const c_void) -> c_int {
+    // SAFETY: null or valid
+    unsafe { change(cluster, |cluster| cluster.callbacks.change = on_change) }
+}
+
+/// Joins the group, and returns a standard code.
+#[entry(on_panic = ENOTCONN)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_cluster_connect(cluster: *mut Cluster) -> c_int {
+    if cluster.is_null() {
+        return EINVAL;
+    }
+    if !can_connect() {
+        return EPROTONOSUPPORT;
+    }
+    // SAFETY: a structure that lives as long as the connection
+    if unsafe { connect(cluster) } { 0 } else { ENOTCONN }
+}
+
+/// Joins the group, and returns whether it could.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_cluster_connect(cluster: *mut Cluster) -> glib_sys::gboolean {
+    // SAFETY: null, or a structure that lives as long as the connection
+    (unsafe { pcmk_cluster_connect(cluster) } == 0).into()
+}
+
+/// Leaves the group, and returns a standard code.
+#[entry(on_panic = EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_cluster_disconnect(cluster: *mut Cluster) -> c_int {
+    if !is_corosync() {
+        return EPROTONOSUPPORT;
+    }
+    disconnect(cluster);
+    0
+}
+
+/// Has nothing to do: the reference's tables of nodes are internal in 3.0, and no public function shows them.
+#[cfg(pacemaker_3)]
+#[entry]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn crm_peer_init() {}

@@ -7,7 +7,7 @@ use crate::{
     foreign::{self, Cluster, Destroy, GroupName, Handle, SourceCallbacks},
     process_wide::ProcessWide,
 };
-use capi_ffi::{call, functions, log, pacemaker::Source};
+use capi_ffi::{call, entry, log, pacemaker::Source};
 use core_messages::programs::message_name;
 use core_types::{CsError, text::to_bytes};
 use glib_sys::gpointer;
@@ -189,27 +189,29 @@ impl Connection {
     }
 }
 
-functions! {
-    /// Passes one event to the user's callbacks. A negative result makes the main loop end the source.
-    local fn on_readable(serial: gpointer) -> c_int, or -1 => {
-        let current = || find(|connection| connection.serial == serial.addr());
-        let Some(connection) = current() else { return -1 };
-        let Some(result) = call(|| foreign::cpg_dispatch(connection.handle, DISPATCH_ONE)) else { return 0 };
-        match (current(), CsError::check(result)) {
-            // a callback has disconnected, which has ended the source
-            (None, _) => return 0,
-            (_, Err(error)) => log!(Error, c"pcmk_cpg_dispatch", "Connection to the CPG API failed: {error}"),
-            (Some(Connection { is_evicted: true, .. }), _) => log!(Error, c"pcmk_cpg_dispatch", "Evicted from CPG membership"),
-            _ => return 0,
+/// Passes one event to the user's callbacks. A negative result makes the main loop end the source.
+#[entry(on_panic = -1)]
+unsafe extern "C-unwind" fn on_readable(serial: gpointer) -> c_int {
+    let current = || find(|connection| connection.serial == serial.addr());
+    let Some(connection) = current() else { return -1 };
+    let Some(result) = call(|| foreign::cpg_dispatch(connection.handle, DISPATCH_ONE)) else { return 0 };
+    match (current(), CsError::check(result)) {
+        // a callback has disconnected, which has ended the source
+        (None, _) => return 0,
+        (_, Err(error)) => log!(Error, c"pcmk_cpg_dispatch", "Connection to the CPG API failed: {error}"),
+        (Some(Connection { is_evicted: true, .. }), _) => {
+            log!(Error, c"pcmk_cpg_dispatch", "Evicted from CPG membership");
         }
-        -1
+        _ => return 0,
     }
+    -1
+}
 
-    /// Ends the connection of a source that has ended.
-    local fn on_end(serial: gpointer) -> (), or () => {
-        if let Some(connection) = take(|connection| connection.serial == serial.addr()) {
-            connection.close();
-            connection.call_destroy();
-        }
+/// Ends the connection of a source that has ended.
+#[entry]
+unsafe extern "C-unwind" fn on_end(serial: gpointer) {
+    if let Some(connection) = take(|connection| connection.serial == serial.addr()) {
+        connection.close();
+        connection.call_destroy();
     }
 }

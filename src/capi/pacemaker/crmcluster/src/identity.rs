@@ -6,7 +6,7 @@ use crate::{
     layer::is_corosync,
 };
 use capi_ffi::{
-    functions, log,
+    entry, log,
     pacemaker::{c_text, log_line_of, malloc_text},
 };
 use core_types::{CsError, LogLine};
@@ -65,15 +65,23 @@ pub(crate) fn local_name() -> &'static CStr {
     NAME.get_or_init(|| c_text(&node_name(0).unwrap_or_default()))
 }
 
-functions! {
-    /// Returns the local node's id, or 0.
-    export fn get_local_nodeid(handle: Handle) -> u32, or 0 => { local_id(handle).unwrap_or(0) }
+/// Returns the local node's id, or 0.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn get_local_nodeid(handle: Handle) -> u32 {
+    local_id(handle).unwrap_or(0)
+}
 
-    /// Returns a node's name for free(3), or null.
-    export fn get_node_name(node: u32) -> *mut c_char, or null_mut() => {
-        node_name(node).map_or(null_mut(), |name| malloc_text(&name))
-    }
+/// Returns a node's name for free(3), or null.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn get_node_name(node: u32) -> *mut c_char {
+    node_name(node).map_or(null_mut(), |name| malloc_text(&name))
+}
 
-    /// Returns the local node's name.
-    export fn get_local_node_name() -> *const c_char, or null() => { local_name().as_ptr() }
+/// Returns the local node's name.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn get_local_node_name() -> *const c_char {
+    local_name().as_ptr()
 }

@@ -1,7 +1,7 @@
 //! Finds out whether the host's cluster layer is corosync.
 
 use crate::foreign::crm_exit;
-use capi_ffi::{call, functions, log};
+use capi_ffi::{call, entry, log};
 use core_messages::exit;
 use std::{
     ffi::{CStr, c_char, c_uint},
@@ -56,24 +56,38 @@ fn name_of(layer: c_uint) -> &'static CStr {
     }
 }
 
-functions! {
-    /// Returns the cluster layer.
-    export fn get_cluster_type() -> c_uint, or UNKNOWN => { current() }
-
-    /// Returns a layer's name.
-    export fn name_for_cluster_type(layer: c_uint) -> *const c_char, or c"invalid".as_ptr() => { name_of(layer).as_ptr() }
+/// Returns the cluster layer.
+#[entry(on_panic = UNKNOWN)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn get_cluster_type() -> c_uint {
+    current()
 }
 
+/// Returns a layer's name.
+#[entry(on_panic = c"invalid".as_ptr())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn name_for_cluster_type(layer: c_uint) -> *const c_char {
+    name_of(layer).as_ptr()
+}
+
+/// Returns whether the cluster layer is corosync.
 #[cfg(not(pacemaker_3))]
-functions! {
-    /// Returns whether the cluster layer is corosync.
-    export fn is_corosync_cluster() -> glib_sys::gboolean, or 0 => { is_corosync().into() }
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn is_corosync_cluster() -> glib_sys::gboolean {
+    is_corosync().into()
 }
 
-functions! {
-    /// Returns the cluster layer.
-    export fn pcmk_get_cluster_layer() -> c_uint, or UNKNOWN => { current() }
+/// Returns the cluster layer.
+#[entry(on_panic = UNKNOWN)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_get_cluster_layer() -> c_uint {
+    current()
+}
 
-    /// Returns a layer's name.
-    export fn pcmk_cluster_layer_text(layer: c_uint) -> *const c_char, or c"invalid".as_ptr() => { name_of(layer).as_ptr() }
+/// Returns a layer's name.
+#[entry(on_panic = c"invalid".as_ptr())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_cluster_layer_text(layer: c_uint) -> *const c_char {
+    name_of(layer).as_ptr()
 }

@@ -8,7 +8,7 @@ use crate::{
     peer::{LOST, MEMBER, Peer},
     process_wide::ProcessWide,
 };
-use capi_ffi::{functions, log};
+use capi_ffi::{entry, log};
 use core_cpg::wire::Address;
 use core_peers::{Change, Host, Members};
 use core_types::text::from_bytes;
@@ -107,34 +107,43 @@ fn lose(node: u32) -> Option<()> {
     Some(())
 }
 
-functions! {
-    /// Sets whether states follow the group.
-    export fn crm_set_autoreap(follows_group: gboolean) -> (), or () => {
-        FOLLOWS_GROUP.store(follows_group != 0, Ordering::Relaxed);
-    }
+/// Sets whether states follow the group.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_set_autoreap(follows_group: gboolean) {
+    FOLLOWS_GROUP.store(follows_group != 0, Ordering::Relaxed);
+}
 
-    /// Handles a change of the group.
-    export fn pcmk_cpg_membership(
-        handle: Handle, group: *const GroupName, members: *const Process, member_count: usize, left: *const Process,
-        left_count: usize, joined: *const Process, joined_count: usize,
-    ) -> (), or () => {
-        // SAFETY: null or a name
-        let Some(group) = (unsafe { group.as_ref() }).copied() else { return };
-        // SAFETY: lists of these lengths
-        let [members, left, joined] =
-            unsafe { [addresses(members, member_count), addresses(left, left_count), addresses(joined, joined_count)] };
-        let own = local_id(handle).unwrap_or(0);
-        for process in left.iter().filter(|process| members.iter().all(|member| member.nodeid != process.nodeid)) {
-            lose(process.nodeid);
-        }
-        for member in members.iter().filter(|member| member.nodeid != own || member.pid == process::id()) {
-            confirm(member.nodeid);
-        }
-        let change = Change { members: &members, left: &left, joined: &joined };
-        let (lines, is_in) = MEMBERS.with(|known| known.get_or_insert_with(|| alone_in(&group, own)).change(change, &name_of));
-        lines.into_iter().for_each(log_line);
-        if !is_in {
-            connection::evict(handle);
-        }
+/// Handles a change of the group.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_cpg_membership(
+    handle: Handle,
+    group: *const GroupName,
+    members: *const Process,
+    member_count: usize,
+    left: *const Process,
+    left_count: usize,
+    joined: *const Process,
+    joined_count: usize,
+) {
+    // SAFETY: null or a name
+    let Some(group) = (unsafe { group.as_ref() }).copied() else { return };
+    // SAFETY: lists of these lengths
+    let [members, left, joined] =
+        unsafe { [addresses(members, member_count), addresses(left, left_count), addresses(joined, joined_count)] };
+    let own = local_id(handle).unwrap_or(0);
+    for process in left.iter().filter(|process| members.iter().all(|member| member.nodeid != process.nodeid)) {
+        lose(process.nodeid);
+    }
+    for member in members.iter().filter(|member| member.nodeid != own || member.pid == process::id()) {
+        confirm(member.nodeid);
+    }
+    let change = Change { members: &members, left: &left, joined: &joined };
+    let (lines, is_in) =
+        MEMBERS.with(|known| known.get_or_insert_with(|| alone_in(&group, own)).change(change, &name_of));
+    lines.into_iter().for_each(log_line);
+    if !is_in {
+        connection::evict(handle);
     }
 }

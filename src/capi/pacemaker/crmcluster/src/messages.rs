@@ -10,7 +10,7 @@ use crate::{
     process_wide::ProcessWide,
 };
 use capi_ffi::{
-    c_str, functions, log,
+    c_str, entry, log,
     pacemaker::{Source, free, malloc_text},
     set,
 };
@@ -80,81 +80,105 @@ fn open(bytes: &[u8], handle: Handle, sender: u32) -> Result<Option<PeerMessage>
     decode(bytes, sender, &own)
 }
 
-functions! {
-    /// Queues a text for a node, or for all.
-    export fn send_cluster_text(class: c_uint, content: *const c_char, is_local: gboolean, node: *const Node, kind: c_uint)
-        -> gboolean, or 0 => {
-        if class != CLASS || kind == FOR_COROSYNC {
-            log!(Error, c"send_cluster_text", "Invalid message class {class} or recipient {kind}");
-            return 0;
-        }
-        // SAFETY: null or a node, and null or a string
-        let (to, content) = unsafe { (Peer::of(node), c_str(content).unwrap_or_default()) };
-        let to = to.map(|peer| Host { node: peer.get().id, name: peer.name().unwrap_or_default().into() });
-        let envelope = Envelope {
-            to: to.as_ref(),
-            to_kind: kind,
-            is_local: is_local != 0,
-            from: &from_bytes(local_name().to_bytes()),
-            from_kind: system_name().and_then(|name| message_kind(&name)).unwrap_or(process::id()),
-            pid: process::id(),
-        };
-        if let Err(error) = OUTBOX.with(|outbox| outbox.get_or_insert_default().push(|id| envelope.encode(content, id))) {
-            log!(Error, c"crm_cs_flush", "{error}");
-            return 0;
-        }
-        if RETRY.with(|retry| retry.is_none()) {
-            flush();
-        }
-        1
+/// Queues a text for a node, or for all.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn send_cluster_text(
+    class: c_uint,
+    content: *const c_char,
+    is_local: gboolean,
+    node: *const Node,
+    kind: c_uint,
+) -> gboolean {
+    if class != CLASS || kind == FOR_COROSYNC {
+        log!(Error, c"send_cluster_text", "Invalid message class {class} or recipient {kind}");
+        return 0;
     }
+    // SAFETY: null or a node, and null or a string
+    let (to, content) = unsafe { (Peer::of(node), c_str(content).unwrap_or_default()) };
+    let to = to.map(|peer| Host { node: peer.get().id, name: peer.name().unwrap_or_default().into() });
+    let envelope = Envelope {
+        to: to.as_ref(),
+        to_kind: kind,
+        is_local: is_local != 0,
+        from: &from_bytes(local_name().to_bytes()),
+        from_kind: system_name().and_then(|name| message_kind(&name)).unwrap_or(process::id()),
+        pid: process::id(),
+    };
+    if let Err(error) = OUTBOX.with(|outbox| outbox.get_or_insert_default().push(|id| envelope.encode(content, id))) {
+        log!(Error, c"crm_cs_flush", "{error}");
+        return 0;
+    }
+    if RETRY.with(|retry| retry.is_none()) {
+        flush();
+    }
+    1
+}
 
-    /// Queues XML for a node, or for all.
-    export fn send_cluster_message(node: *const Node, kind: c_uint, content: *mut XmlNode, _is_ordered: gboolean)
-        -> gboolean, or 0 => {
-        if !crate::layer::is_corosync() {
-            return 0;
-        }
-        // SAFETY: null or an element, whose text is null or a string for free(3); null or a node
-        unsafe {
-            let text = dump_xml_unformatted(content);
-            let is_queued = send_cluster_text(CLASS, text, 0, node, kind);
-            free(text);
-            is_queued
-        }
+/// Queues XML for a node, or for all.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn send_cluster_message(
+    node: *const Node,
+    kind: c_uint,
+    content: *mut XmlNode,
+    _is_ordered: gboolean,
+) -> gboolean {
+    if !crate::layer::is_corosync() {
+        return 0;
     }
+    // SAFETY: null or an element, whose text is null or a string for free(3); null or a node
+    unsafe {
+        let text = dump_xml_unformatted(content);
+        let is_queued = send_cluster_text(CLASS, text, 0, node, kind);
+        free(text);
+        is_queued
+    }
+}
 
-    /// Returns the text of a message for this node, for free(3). Adds its sender to the nodes.
-    export fn pcmk_message_common_cs(
-        handle: Handle, sender: u32, _pid: u32, message: *mut c_void, class: *mut u32, from: *mut *const c_char,
-    ) -> *mut c_char, or null_mut() => {
-        if message.is_null() {
-            return null_mut();
-        }
-        // SAFETY: a message
-        let bytes = unsafe { bytes_of(message) };
-        let opened = open(bytes, handle, sender).unwrap_or_else(|error| {
-            let total = bytes.len();
-            log!(Error, c"pcmk_message_common_cs", "Invalid message (from={sender}, min={HEADER_SIZE}, total={total}): {error}");
-            None
-        });
-        let Some(opened) = opened else { return null_mut() };
-        let peer = nodes::get_or_add(if handle == 0 { 0 } else { sender }, opened.from.as_deref());
-        let name = match opened.from {
-            Some(_) => bytes[SENDER_NAME_AT..].as_ptr().cast(),
-            None => peer.map(|peer| peer.get().name.cast_const()).filter(|name| !name.is_null()).unwrap_or(c"".as_ptr()),
-        };
-        // SAFETY: null, or places for the results
-        unsafe {
-            set(class, CLASS);
-            set(from, name);
-        }
-        malloc_text(&opened.text)
+/// Returns the text of a message for this node, for free(3). Adds its sender to the nodes.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_message_common_cs(
+    handle: Handle,
+    sender: u32,
+    _pid: u32,
+    message: *mut c_void,
+    class: *mut u32,
+    from: *mut *const c_char,
+) -> *mut c_char {
+    if message.is_null() {
+        return null_mut();
     }
+    // SAFETY: a message
+    let bytes = unsafe { bytes_of(message) };
+    let opened = open(bytes, handle, sender).unwrap_or_else(|error| {
+        let total = bytes.len();
+        log!(
+            Error,
+            c"pcmk_message_common_cs",
+            "Invalid message (from={sender}, min={HEADER_SIZE}, total={total}): {error}"
+        );
+        None
+    });
+    let Some(opened) = opened else { return null_mut() };
+    let peer = nodes::get_or_add(if handle == 0 { 0 } else { sender }, opened.from.as_deref());
+    let name = match opened.from {
+        Some(_) => bytes[SENDER_NAME_AT..].as_ptr().cast(),
+        None => peer.map(|peer| peer.get().name.cast_const()).filter(|name| !name.is_null()).unwrap_or(c"".as_ptr()),
+    };
+    // SAFETY: null, or places for the results
+    unsafe {
+        set(class, CLASS);
+        set(from, name);
+    }
+    malloc_text(&opened.text)
+}
 
-    /// Returns the number that stands for a daemon in messages, or 0.
-    export fn text2msg_type(name: *const c_char) -> c_uint, or 0 => {
-        // SAFETY: null or a string
-        message_kind(&from_bytes(unsafe { c_str(name) }.unwrap_or_default())).unwrap_or(0)
-    }
+/// Returns the number that stands for a daemon in messages, or 0.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn text2msg_type(name: *const c_char) -> c_uint {
+    // SAFETY: null or a string
+    message_kind(&from_bytes(unsafe { c_str(name) }.unwrap_or_default())).unwrap_or(0)
 }

@@ -9,7 +9,7 @@ use crate::{
     peer::{Node, ON_CHANGE, OnChange, Peer, Table},
 };
 use capi_ffi::{
-    functions, log,
+    entry, log,
     pacemaker::{malloc_text, text},
 };
 use glib_sys::gboolean;
@@ -105,76 +105,104 @@ pub(crate) fn reap(id: u32, name: Option<&str>) -> usize {
     count
 }
 
-functions! {
-    /// Creates the tables.
-    export fn crm_peer_init() -> (), or () => { create_tables() }
+/// Creates the tables.
+#[entry]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn crm_peer_init() {
+    create_tables();
+}
 
-    /// Frees the tables.
-    export fn crm_peer_destroy() -> (), or () => { destroy_tables() }
+/// Frees the tables.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_peer_destroy() {
+    destroy_tables();
+}
 
-    /// Sets the callback for changes of nodes.
-    export fn crm_set_status_callback(on_change: Option<OnChange>) -> (), or () => {
-        ON_CHANGE.with(|callback| *callback = on_change);
+/// Sets the callback for changes of nodes.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_set_status_callback(on_change: Option<OnChange>) {
+    ON_CHANGE.with(|callback| *callback = on_change);
+}
+
+/// Returns a node, and adds it if it is new.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_get_peer(id: c_uint, name: *const c_char) -> *mut Node {
+    // SAFETY: null or a string
+    get_or_add(id, unsafe { text(name) }.as_deref()).map_or(null_mut(), Peer::as_ptr)
+}
+
+/// Returns a known remote node, or else a node of the cluster.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_get_peer_full(id: c_uint, name: *const c_char, flags: c_int) -> *mut Node {
+    create_tables();
+    // SAFETY: null or a string
+    let name = unsafe { text(name) };
+    let remote = name.as_deref().filter(|_| flags & IN_REMOTE != 0).and_then(|name| Table::Remote.lookup(name));
+    let in_cluster = || if flags & IN_CLUSTER == 0 { None } else { get_or_add(id, name.as_deref()) };
+    remote.or_else(in_cluster).map_or(null_mut(), Peer::as_ptr)
+}
+
+/// Returns a node's id in the CIB, or null.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_peer_uuid(node: *mut Node) -> *const c_char {
+    // SAFETY: null or a node
+    unsafe { Peer::of(node) }.map_or(null(), uuid_of)
+}
+
+/// Returns the name of the node with an id in the CIB, or null.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_peer_uname(uuid: *const c_char) -> *const c_char {
+    // SAFETY: null or a string
+    let Some(wanted) = (unsafe { text(uuid) }) else { return null() };
+    if Table::Remote.lookup(&wanted).is_some() {
+        return uuid;
     }
+    let by_uuid = Table::Cluster.peers().find(|peer| peer.uuid().is_some_and(|own| own.eq_ignore_ascii_case(&wanted)));
+    let by_id = || with_id(wanted.parse().ok()?).filter(|peer| !uuid_of(*peer).is_null());
+    by_uuid.or_else(by_id).map_or(null(), |peer| peer.get().name)
+}
 
-    /// Returns a node, and adds it if it is new.
-    export fn crm_get_peer(id: c_uint, name: *const c_char) -> *mut Node, or null_mut() => {
-        // SAFETY: null or a string
-        get_or_add(id, unsafe { text(name) }.as_deref()).map_or(null_mut(), Peer::as_ptr)
-    }
+/// Sets an attribute to a node's id in the CIB.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn set_uuid(element: *mut XmlNode, name: *const c_char, node: *mut Node) {
+    // SAFETY: null or an element, a string and a node; crm_xml_add() ignores null
+    unsafe { crm_xml_add(element, name, crm_peer_uuid(node)) };
+}
 
-    /// Returns a known remote node, or else a node of the cluster.
-    export fn crm_get_peer_full(id: c_uint, name: *const c_char, flags: c_int) -> *mut Node, or null_mut() => {
-        create_tables();
-        // SAFETY: null or a string
-        let name = unsafe { text(name) };
-        let remote = name.as_deref().filter(|_| flags & IN_REMOTE != 0).and_then(|name| Table::Remote.lookup(name));
-        let in_cluster = || if flags & IN_CLUSTER == 0 { None } else { get_or_add(id, name.as_deref()) };
-        remote.or_else(in_cluster).map_or(null_mut(), Peer::as_ptr)
-    }
+/// Returns whether a node of the cluster is a member with a process in the group.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_is_peer_active(node: *const Node) -> gboolean {
+    // SAFETY: null or a node
+    unsafe { Peer::of(node) }.is_some_and(is_active).into()
+}
 
-    /// Returns a node's id in the CIB, or null.
-    export fn crm_peer_uuid(node: *mut Node) -> *const c_char, or null() => {
-        // SAFETY: null or a node
-        unsafe { Peer::of(node) }.map_or(null(), uuid_of)
-    }
+/// Does the same for any node.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_is_corosync_peer_active(node: *const Node) -> gboolean {
+    // SAFETY: null or a node
+    unsafe { Peer::of(node) }.is_some_and(Peer::is_active).into()
+}
 
-    /// Returns the name of the node with an id in the CIB, or null.
-    export fn crm_peer_uname(uuid: *const c_char) -> *const c_char, or null() => {
-        // SAFETY: null or a string
-        let Some(wanted) = (unsafe { text(uuid) }) else { return null() };
-        if Table::Remote.lookup(&wanted).is_some() {
-            return uuid;
-        }
-        let by_uuid = Table::Cluster.peers().find(|peer| peer.uuid().is_some_and(|own| own.eq_ignore_ascii_case(&wanted)));
-        let by_id = || with_id(wanted.parse().ok()?).filter(|peer| !uuid_of(*peer).is_null());
-        by_uuid.or_else(by_id).map_or(null(), |peer| peer.get().name)
-    }
+/// Returns the number of active nodes.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_active_peers() -> c_uint {
+    Table::Cluster.peers().filter(|peer| is_active(*peer)).count() as c_uint
+}
 
-    /// Sets an attribute to a node's id in the CIB.
-    export fn set_uuid(element: *mut XmlNode, name: *const c_char, node: *mut Node) -> (), or () => {
-        // SAFETY: null or an element, a string and a node; crm_xml_add() ignores null
-        unsafe { crm_xml_add(element, name, crm_peer_uuid(node)) };
-    }
-
-    /// Returns whether a node of the cluster is a member with a process in the group.
-    export fn crm_is_peer_active(node: *const Node) -> gboolean, or 0 => {
-        // SAFETY: null or a node
-        unsafe { Peer::of(node) }.is_some_and(is_active).into()
-    }
-
-    /// Does the same for any node.
-    export fn crm_is_corosync_peer_active(node: *const Node) -> gboolean, or 0 => {
-        // SAFETY: null or a node
-        unsafe { Peer::of(node) }.is_some_and(Peer::is_active).into()
-    }
-
-    /// Returns the number of active nodes.
-    export fn crm_active_peers() -> c_uint, or 0 => { Table::Cluster.peers().filter(|peer| is_active(*peer)).count() as c_uint }
-
-    /// Frees inactive nodes.
-    export fn reap_crm_member(id: u32, name: *const c_char) -> c_uint, or 0 => {
-        // SAFETY: null or a string
-        reap(id, unsafe { text(name) }.as_deref()) as c_uint
-    }
+/// Frees inactive nodes.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn reap_crm_member(id: u32, name: *const c_char) -> c_uint {
+    // SAFETY: null or a string
+    reap(id, unsafe { text(name) }.as_deref()) as c_uint
 }

@@ -4,7 +4,7 @@ use crate::{
     nodes::create_tables,
     peer::{LOST, MEMBER, Node, Peer, Table},
 };
-use capi_ffi::{functions, pacemaker::text};
+use capi_ffi::{entry, pacemaker::text};
 use core_peers::remote_nodes;
 use std::{
     collections::HashSet,
@@ -17,34 +17,42 @@ fn get_or_add(name: &str) -> Option<Peer> {
     Table::Remote.lookup(name).or_else(|| Table::Remote.add(name)?.set_name(name))
 }
 
-functions! {
-    /// Returns a remote node, and adds it if it is new.
-    export fn crm_remote_peer_get(name: *const c_char) -> *mut Node, or null_mut() => {
-        // SAFETY: null or a string
-        unsafe { text(name) }.and_then(|name| get_or_add(&name)).map_or(null_mut(), Peer::as_ptr)
-    }
+/// Returns a remote node, and adds it if it is new.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_remote_peer_get(name: *const c_char) -> *mut Node {
+    // SAFETY: null or a string
+    unsafe { text(name) }.and_then(|name| get_or_add(&name)).map_or(null_mut(), Peer::as_ptr)
+}
 
-    /// Frees a remote node.
-    export fn crm_remote_peer_cache_remove(name: *const c_char) -> (), or () => {
-        // SAFETY: null or a string
-        let unwanted = unsafe { text(name) }.and_then(|name| Table::Remote.lookup(&name));
-        Table::Remote.remove(|peer| Some(peer) == unwanted);
-    }
+/// Frees a remote node.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_remote_peer_cache_remove(name: *const c_char) {
+    // SAFETY: null or a string
+    let unwanted = unsafe { text(name) }.and_then(|name| Table::Remote.lookup(&name));
+    Table::Remote.remove(|peer| Some(peer) == unwanted);
+}
 
-    /// Returns the number of remote nodes.
-    export fn crm_remote_peer_cache_size() -> c_int, or 0 => { Table::Remote.peers().count() as c_int }
+/// Returns the number of remote nodes.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_remote_peer_cache_size() -> c_int {
+    Table::Remote.peers().count() as c_int
+}
 
-    /// Makes the table hold the remote nodes of a CIB, with their states.
-    export fn crm_remote_peer_cache_refresh(cib: *mut XmlNode) -> (), or () => {
-        create_tables();
-        // SAFETY: null or an element
-        let cib = unsafe { node::read(cib) };
-        let mut names = HashSet::new();
-        for found in cib.iter().flat_map(remote_nodes).filter(|found| names.insert(found.name.to_ascii_lowercase())) {
-            if let (Some(peer), Some(is_member)) = (get_or_add(found.name), found.is_member) {
-                peer.set_state(if is_member { MEMBER } else { LOST });
-            }
+/// Makes the table hold the remote nodes of a CIB, with their states.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_remote_peer_cache_refresh(cib: *mut XmlNode) {
+    create_tables();
+    // SAFETY: null or an element
+    let cib = unsafe { node::read(cib) };
+    let mut names = HashSet::new();
+    for found in cib.iter().flat_map(remote_nodes).filter(|found| names.insert(found.name.to_ascii_lowercase())) {
+        if let (Some(peer), Some(is_member)) = (get_or_add(found.name), found.is_member) {
+            peer.set_state(if is_member { MEMBER } else { LOST });
         }
-        Table::Remote.remove(|peer| !peer.uuid().is_some_and(|name| names.contains(&name.to_ascii_lowercase())));
     }
+    Table::Remote.remove(|peer| !peer.uuid().is_some_and(|name| names.contains(&name.to_ascii_lowercase())));
 }

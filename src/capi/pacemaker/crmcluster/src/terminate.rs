@@ -1,7 +1,7 @@
 //! Deprecated functions that have a node fenced (`cluster/compat.h`). They load libstonithd on first use, so that sbd, which locks
 //! all its memory, does not get it with this library.
 
-use capi_ffi::{functions, log};
+use capi_ffi::{entry, log};
 use std::ffi::{c_char, c_int, c_void};
 
 /// Seconds that the fencing may take.
@@ -29,17 +29,22 @@ unsafe fn turn_off(node: c_int, name: *const c_char) -> c_int {
     unsafe { kick(node.cast_unsigned(), name, TIMEOUT, true) }
 }
 
-functions! {
-    /// Has a node turned off.
-    export fn crm_terminate_member(node: c_int, name: *const c_char, _unused: *mut c_void) -> c_int, or -libc::EINVAL => {
-        // SAFETY: null or a string
-        unsafe { turn_off(node, name) }
-    }
+/// Has a node turned off.
+#[entry(on_panic = -libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_terminate_member(node: c_int, name: *const c_char, _unused: *mut c_void) -> c_int {
+    // SAFETY: null or a string
+    unsafe { turn_off(node, name) }
+}
 
-    /// Does the same.
-    export fn crm_terminate_member_no_mainloop(node: c_int, name: *const c_char, _unused: *mut c_int)
-        -> c_int, or -libc::EINVAL => {
-        // SAFETY: null or a string
-        unsafe { turn_off(node, name) }
-    }
+/// Does the same.
+#[entry(on_panic = -libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_terminate_member_no_mainloop(
+    node: c_int,
+    name: *const c_char,
+    _unused: *mut c_int,
+) -> c_int {
+    // SAFETY: null or a string
+    unsafe { turn_off(node, name) }
 }

@@ -3,7 +3,7 @@
 use crate::agents::AGENTS;
 use crate::types::Op;
 use crate::{results, run, schedule};
-use capi_ffi::pacemaker::{ServiceAction, c_text, functions, log, text};
+use capi_ffi::pacemaker::{ServiceAction, c_text, entry, log, text};
 use core_agents::{Agent, Class, ExecStatus, Outcome, ocf};
 use glib_sys::GHashTable;
 use std::ffi::{CStr, CString, c_char, c_int, c_uint, c_void};
@@ -123,156 +123,197 @@ fn destroy_table(table: *mut GHashTable) {
     }
 }
 
-functions! {
-    /// Creates an action on a resource. If it cannot be carried out, its result is set.
-    ///
-    /// # Safety
-    /// The texts are null or strings. `params` is null or a table of strings; the action takes ownership of it.
-    export_2_1 fn services__create_resource_action(
-        name: *const c_char, standard: *const c_char, provider: *const c_char, agent: *const c_char,
-        action: *const c_char, interval_ms: c_uint, timeout: c_int, params: *mut GHashTable, flags: c_uint
-    ) -> *mut ServiceAction, or null_mut() => {
-        // SAFETY: null or strings, by the caller's contract
-        let [name, standard, provider, agent, action] =
-            [name, standard, provider, agent, action].map(|given| unsafe { text(given) });
-        let op = new_action();
-        op.interval_ms.set(interval_ms);
-        op.timeout.set(timeout);
-        op.flags.set(flags);
-        op.sequence.set(SEQUENCE.fetch_add(1, Ordering::Relaxed).wrapping_add(1));
-        op.params.set(params);
-        if !standard.as_deref().is_some_and(|standard| Class::of(standard).has_parameters()) {
-            free_parameters(op);
-        }
-        prepare(op, &ActionSpec {
+/// Creates an action on a resource. If it cannot be carried out, its result is set.
+///
+/// # Safety
+/// The texts are null or strings. `params` is null or a table of strings; the action takes ownership of it.
+#[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn services__create_resource_action(
+    name: *const c_char,
+    standard: *const c_char,
+    provider: *const c_char,
+    agent: *const c_char,
+    action: *const c_char,
+    interval_ms: c_uint,
+    timeout: c_int,
+    params: *mut GHashTable,
+    flags: c_uint,
+) -> *mut ServiceAction {
+    // SAFETY: null or strings, by the caller's contract
+    let [name, standard, provider, agent, action] =
+        [name, standard, provider, agent, action].map(|given| unsafe { text(given) });
+    let op = new_action();
+    op.interval_ms.set(interval_ms);
+    op.timeout.set(timeout);
+    op.flags.set(flags);
+    op.sequence.set(SEQUENCE.fetch_add(1, Ordering::Relaxed).wrapping_add(1));
+    op.params.set(params);
+    if !standard.as_deref().is_some_and(|standard| Class::of(standard).has_parameters()) {
+        free_parameters(op);
+    }
+    prepare(
+        op,
+        &ActionSpec {
             resource: name.as_deref().unwrap_or_default(),
             standard: standard.as_deref(),
             provider: provider.as_deref(),
             agent: agent.as_deref(),
             action: action.as_deref().unwrap_or_default(),
-        });
-        op.as_ptr()
-    }
+        },
+    );
+    op.as_ptr()
+}
 
-    /// Like `services__create_resource_action()`, but returns null if the action cannot be carried out.
-    ///
-    /// # Safety
-    /// As `services__create_resource_action()`.
-    export fn resources_action_create(
-        name: *const c_char, standard: *const c_char, provider: *const c_char, agent: *const c_char,
-        action: *const c_char, interval_ms: c_uint, timeout: c_int, params: *mut GHashTable, flags: c_uint
-    ) -> *mut ServiceAction, or null_mut() => {
-        // SAFETY: the caller's contract, passed on; the new action is live
+/// Like `services__create_resource_action()`, but returns null if the action cannot be carried out.
+///
+/// # Safety
+/// As `services__create_resource_action()`.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn resources_action_create(
+    name: *const c_char,
+    standard: *const c_char,
+    provider: *const c_char,
+    agent: *const c_char,
+    action: *const c_char,
+    interval_ms: c_uint,
+    timeout: c_int,
+    params: *mut GHashTable,
+    flags: c_uint,
+) -> *mut ServiceAction {
+    // SAFETY: the caller's contract, passed on; the new action is live
+    unsafe {
+        let action_ptr = services__create_resource_action(
+            name,
+            standard,
+            provider,
+            agent,
+            action,
+            interval_ms,
+            timeout,
+            params,
+            flags,
+        );
+        let Some(op) = Op::of(action_ptr) else { return null_mut() };
+        if op.rc.get() != ocf::UNKNOWN {
+            schedule::services_action_free(action_ptr);
+            return null_mut();
+        }
+        results::set(op, &Outcome::new(ocf::OK, ExecStatus::Done));
+        action_ptr
+    }
+}
+
+/// Creates an action of an init script.
+///
+/// # Safety
+/// The texts are null or strings.
+#[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn services_action_create(
+    name: *const c_char,
+    action: *const c_char,
+    interval_ms: c_uint,
+    timeout: c_int,
+) -> *mut ServiceAction {
+    // SAFETY: the caller's contract, passed on
+    unsafe { resources_action_create(name, c"lsb".as_ptr(), null(), name, action, interval_ms, timeout, null_mut(), 0) }
+}
+
+/// Creates an action that runs any program.
+///
+/// # Safety
+/// `exec` is null or a string; `args` is null or an array of strings that ends with null.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn services_action_create_generic(
+    exec: *const c_char,
+    args: *const *const c_char,
+) -> *mut ServiceAction {
+    let op = new_action();
+    let private = op.private();
+    // SAFETY: null or a string, by the caller's contract
+    *private.exec.borrow_mut() = (!exec.is_null()).then(|| unsafe { CStr::from_ptr(exec) }.to_owned());
+    let mut arguments = private.arguments.borrow_mut();
+    let mut at = args;
+    // SAFETY: null, or an item of the array up to its null
+    while let Some(argument) = unsafe { at.as_ref() }.filter(|argument| !argument.is_null()) {
+        if arguments.len() == ARGUMENTS_MAX {
+            let reason = "Too many arguments";
+            // SAFETY: null or a string
+            let exec = unsafe { text(exec) }.unwrap_or_default();
+            log!(Info, c"services_action_create_generic", "Cannot prepare action for '{exec}': {reason}");
+            results::set(op, &Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::ErrorHard, reason));
+            break;
+        }
+        // SAFETY: a string of the array, which has another item after this one
         unsafe {
-            let action_ptr = services__create_resource_action(
-                name, standard, provider, agent, action, interval_ms, timeout, params, flags,
-            );
-            let Some(op) = Op::of(action_ptr) else { return null_mut() };
-            if op.rc.get() != ocf::UNKNOWN {
-                schedule::services_action_free(action_ptr);
-                return null_mut();
-            }
-            results::set(op, &Outcome::new(ocf::OK, ExecStatus::Done));
-            action_ptr
+            arguments.push(CStr::from_ptr(*argument).to_owned());
+            at = at.add(1);
         }
     }
+    op.as_ptr()
+}
 
-    /// Creates an action of an init script.
-    ///
-    /// # Safety
-    /// The texts are null or strings.
-    export_2_1 fn services_action_create(
-        name: *const c_char, action: *const c_char, interval_ms: c_uint, timeout: c_int
-    ) -> *mut ServiceAction, or null_mut() => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            resources_action_create(
-                name, c"lsb".as_ptr(), null(), name, action, interval_ms, timeout, null_mut(), 0,
-            )
-        }
+/// Creates an action that runs an alert agent.
+///
+/// # Safety
+/// The texts are null or strings. `params` is null or a table of strings; the action takes ownership of it.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn services_alert_create(
+    id: *const c_char,
+    exec: *const c_char,
+    timeout: c_int,
+    params: *mut GHashTable,
+    sequence: c_int,
+    cb_data: *mut c_void,
+) -> *mut ServiceAction {
+    // SAFETY: the caller's contract, passed on; the new action is live
+    let Some(op) = (unsafe { Op::of(services_action_create_generic(exec, null())) }) else { return null_mut() };
+    if !id.is_null() {
+        // SAFETY: a string, by the caller's contract
+        op.id.set(unsafe { CStr::from_ptr(id) }.to_bytes());
     }
+    op.standard.set(Class::Alert.name().as_bytes());
+    op.timeout.set(timeout);
+    op.params.set(params);
+    op.sequence.set(sequence);
+    op.cb_data.set(cb_data);
+    op.as_ptr()
+}
 
-    /// Creates an action that runs any program.
-    ///
-    /// # Safety
-    /// `exec` is null or a string; `args` is null or an array of strings that ends with null.
-    export fn services_action_create_generic(
-        exec: *const c_char, args: *const *const c_char
-    ) -> *mut ServiceAction, or null_mut() => {
-        let op = new_action();
-        let private = op.private();
-        // SAFETY: null or a string, by the caller's contract
-        *private.exec.borrow_mut() = (!exec.is_null()).then(|| unsafe { CStr::from_ptr(exec) }.to_owned());
-        let mut arguments = private.arguments.borrow_mut();
-        let mut at = args;
-        // SAFETY: null, or an item of the array up to its null
-        while let Some(argument) = unsafe { at.as_ref() }.filter(|argument| !argument.is_null()) {
-            if arguments.len() == ARGUMENTS_MAX {
-                let reason = "Too many arguments";
-                // SAFETY: null or a string
-                let exec = unsafe { text(exec) }.unwrap_or_default();
-                log!(Info, c"services_action_create_generic", "Cannot prepare action for '{exec}': {reason}");
-                results::set(op, &Outcome::with_reason(ocf::UNKNOWN_ERROR, ExecStatus::ErrorHard, reason));
-                break;
-            }
-            // SAFETY: a string of the array, which has another item after this one
-            unsafe {
-                arguments.push(CStr::from_ptr(*argument).to_owned());
-                at = at.add(1);
-            }
+/// Sets the user that an action runs as. Has an effect only if this process runs as root.
+///
+/// # Safety
+/// `action` is null or of this library; `user` is null or a string.
+#[entry(on_panic = -libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn services_action_user(action: *mut ServiceAction, user: *const c_char) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let (Some(op), Some(user)) = (unsafe { (Op::of(action), text(user)) }) else { return -libc::EINVAL };
+    let code = match sys_os::user_ids(&user) {
+        Ok(Some(ids)) => {
+            op.private().user.set(Some(ids));
+            return 0;
         }
-        op.as_ptr()
-    }
+        Ok(None) => -libc::EINVAL,
+        Err(errno) => -(errno as c_int),
+    };
+    log!(Info, c"crm_user_lookup", "User {user} lookup: {}", capi_ffi::pacemaker::results::describe(code));
+    code
+}
 
-    /// Creates an action that runs an alert agent.
-    ///
-    /// # Safety
-    /// The texts are null or strings. `params` is null or a table of strings; the action takes ownership of it.
-    export fn services_alert_create(
-        id: *const c_char, exec: *const c_char, timeout: c_int, params: *mut GHashTable, sequence: c_int,
-        cb_data: *mut c_void
-    ) -> *mut ServiceAction, or null_mut() => {
-        // SAFETY: the caller's contract, passed on; the new action is live
-        let Some(op) = (unsafe { Op::of(services_action_create_generic(exec, null())) }) else { return null_mut() };
-        if !id.is_null() {
-            // SAFETY: a string, by the caller's contract
-            op.id.set(unsafe { CStr::from_ptr(id) }.to_bytes());
-        }
-        op.standard.set(Class::Alert.name().as_bytes());
-        op.timeout.set(timeout);
-        op.params.set(params);
-        op.sequence.set(sequence);
-        op.cb_data.set(cb_data);
-        op.as_ptr()
-    }
-
-    /// Sets the user that an action runs as. Has an effect only if this process runs as root.
-    ///
-    /// # Safety
-    /// `action` is null or of this library; `user` is null or a string.
-    export fn services_action_user(action: *mut ServiceAction, user: *const c_char) -> c_int, or -libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let (Some(op), Some(user)) = (unsafe { (Op::of(action), text(user)) }) else { return -libc::EINVAL };
-        let code = match sys_os::user_ids(&user) {
-            Ok(Some(ids)) => {
-                op.private().user.set(Some(ids));
-                return 0;
-            }
-            Ok(None) => -libc::EINVAL,
-            Err(errno) => -(errno as c_int),
-        };
-        log!(Info, c"crm_user_lookup", "User {user} lookup: {}", capi_ffi::pacemaker::results::describe(code));
-        code
-    }
-
-    /// Stops reading an action's output and waiting for systemd's replies.
-    ///
-    /// # Safety
-    /// `action` is null or of this library.
-    export fn services_action_cleanup(action: *mut ServiceAction) -> (), or () => {
-        // SAFETY: the caller's contract, passed on
-        if let Some(op) = unsafe { Op::of(action) } {
-            run::stop_listening(op);
-        }
+/// Stops reading an action's output and waiting for systemd's replies.
+///
+/// # Safety
+/// `action` is null or of this library.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn services_action_cleanup(action: *mut ServiceAction) {
+    // SAFETY: the caller's contract, passed on
+    if let Some(op) = unsafe { Op::of(action) } {
+        run::stop_listening(op);
     }
 }

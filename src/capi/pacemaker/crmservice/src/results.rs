@@ -1,7 +1,7 @@
 //! Results of actions.
 
 use crate::types::{Op, class_named};
-use capi_ffi::pacemaker::{ServiceAction, functions, log, text};
+use capi_ffi::pacemaker::{ServiceAction, entry, log, text};
 use core_agents::{Class, ExecStatus, Outcome, ocf};
 use std::ffi::{CString, c_char, c_int};
 use std::ptr::{null, null_mut};
@@ -35,73 +35,88 @@ pub(crate) fn exec_error_outcome(op: Op, errno: i32) -> Outcome {
     op.class().unavailable(&action, &name, errno, &capi_ffi::pacemaker::results::describe(errno))
 }
 
-functions! {
-    /// Sets an action's result.
-    ///
-    /// # Safety
-    /// `action` is null or of this library; `reason` is null or a string.
-    export_2_1 fn services__set_result(
-        action: *mut ServiceAction, agent_status: c_int, exec_status: c_int, reason: *const c_char
-    ) -> (), or () => {
-        // SAFETY: the caller's contract, passed on
-        let Some(op) = (unsafe { Op::of(action) }) else { return };
-        op.rc.set(agent_status);
-        op.status.set(exec_status);
-        // SAFETY: null or a string, by the caller's contract
-        set_reason(op, (!reason.is_null()).then(|| unsafe { std::ffi::CStr::from_ptr(reason) }.to_owned()));
-    }
-
-    /// Returns the reason for an action's result, or null if there is none.
-    ///
-    /// # Safety
-    /// `action` is null or of this library. The text stays until the next result.
-    export_2_1 fn services__exit_reason(action: *mut ServiceAction) -> *const c_char, or null() => {
-        // SAFETY: the caller's contract, passed on
-        let Some(op) = (unsafe { Op::of(action) }) else { return null() };
-        op.private().exit_reason.borrow().as_ref().map_or(null(), |reason| reason.as_ptr())
-    }
-
-    /// Returns an action's standard output and removes it from the action. The caller frees it.
-    ///
-    /// # Safety
-    /// `action` is null or of this library.
-    export_2_1 fn services__grab_stdout(action: *mut ServiceAction) -> *mut c_char, or null_mut() => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { Op::of(action) }.map_or(null_mut(), |op| op.stdout_data.take())
-    }
-
-    /// Like `services__grab_stdout()`, for standard error.
-    ///
-    /// # Safety
-    /// `action` is null or of this library.
-    export_2_1 fn services__grab_stderr(action: *mut ServiceAction) -> *mut c_char, or null_mut() => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { Op::of(action) }.map_or(null_mut(), |op| op.stderr_data.take())
-    }
-
-    /// Converts an agent's exit status to an OCF exit status.
-    ///
-    /// # Safety
-    /// The texts are null or strings.
-    export fn services_result2ocf(
-        standard: *const c_char, action: *const c_char, exit_status: c_int
-    ) -> c_int, or ocf::UNKNOWN_ERROR => {
-        // SAFETY: null or strings, by the caller's contract
-        let (standard, action) = unsafe { (text(standard), text(action)) };
-        let class = standard.as_deref().map_or(Class::Other, class_named);
-        if !matches!(class, Class::Ocf | Class::Systemd | Class::Nagios | Class::Lsb) {
-            let standard = standard.as_deref().unwrap_or("unspecified");
-            log!(Warning, c"services_result2ocf", "Treating result from unknown standard '{standard}' as OCF");
-        }
-        class.to_ocf(action.as_deref().unwrap_or_default(), exit_status)
-    }
+/// Sets an action's result.
+///
+/// # Safety
+/// `action` is null or of this library; `reason` is null or a string.
+#[entry(exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn services__set_result(
+    action: *mut ServiceAction,
+    agent_status: c_int,
+    exec_status: c_int,
+    reason: *const c_char,
+) {
+    // SAFETY: the caller's contract, passed on
+    let Some(op) = (unsafe { Op::of(action) }) else { return };
+    op.rc.set(agent_status);
+    op.status.set(exec_status);
+    // SAFETY: null or a string, by the caller's contract
+    set_reason(op, (!reason.is_null()).then(|| unsafe { std::ffi::CStr::from_ptr(reason) }.to_owned()));
 }
 
+/// Returns the reason for an action's result, or null if there is none.
+///
+/// # Safety
+/// `action` is null or of this library. The text stays until the next result.
+#[entry(on_panic = null(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn services__exit_reason(action: *mut ServiceAction) -> *const c_char {
+    // SAFETY: the caller's contract, passed on
+    let Some(op) = (unsafe { Op::of(action) }) else { return null() };
+    op.private().exit_reason.borrow().as_ref().map_or(null(), |reason| reason.as_ptr())
+}
+
+/// Returns an action's standard output and removes it from the action. The caller frees it.
+///
+/// # Safety
+/// `action` is null or of this library.
+#[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn services__grab_stdout(action: *mut ServiceAction) -> *mut c_char {
+    // SAFETY: the caller's contract, passed on
+    unsafe { Op::of(action) }.map_or(null_mut(), |op| op.stdout_data.take())
+}
+
+/// Like `services__grab_stdout()`, for standard error.
+///
+/// # Safety
+/// `action` is null or of this library.
+#[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn services__grab_stderr(action: *mut ServiceAction) -> *mut c_char {
+    // SAFETY: the caller's contract, passed on
+    unsafe { Op::of(action) }.map_or(null_mut(), |op| op.stderr_data.take())
+}
+
+/// Converts an agent's exit status to an OCF exit status.
+///
+/// # Safety
+/// The texts are null or strings.
+#[entry(on_panic = ocf::UNKNOWN_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn services_result2ocf(
+    standard: *const c_char,
+    action: *const c_char,
+    exit_status: c_int,
+) -> c_int {
+    // SAFETY: null or strings, by the caller's contract
+    let (standard, action) = unsafe { (text(standard), text(action)) };
+    let class = standard.as_deref().map_or(Class::Other, class_named);
+    if !matches!(class, Class::Ocf | Class::Systemd | Class::Nagios | Class::Lsb) {
+        let standard = standard.as_deref().unwrap_or("unspecified");
+        log!(Warning, c"services_result2ocf", "Treating result from unknown standard '{standard}' as OCF");
+    }
+    class.to_ocf(action.as_deref().unwrap_or_default(), exit_status)
+}
+
+/// Like `services__set_result()`, with a format and its arguments in place of the reason.
+///
+/// # Safety
+/// `action` is null or of this library; format and arguments are printf(3)'s.
 #[cfg(not(pacemaker_3))]
-capi_ffi::variadic! {
-    /// Like `services__set_result()`, with a format and its arguments in place of the reason.
-    ///
-    /// # Safety
-    /// `action` is null or of this library; format and arguments are printf(3)'s.
-    export fn services__format_result => systole_services_format_result;
+#[unsafe(no_mangle)]
+#[unsafe(naked)]
+unsafe extern "C" fn services__format_result() {
+    capi_ffi::jump_to!(systole_services_format_result);
 }

@@ -4,7 +4,7 @@
 
 use crate::types::{Callback, NON_BLOCKED, Op, Progress};
 use crate::{metadata, results, run, units};
-use capi_ffi::pacemaker::{ServiceAction, Source, functions, log, text};
+use capi_ffi::pacemaker::{ServiceAction, Source, entry, log, text};
 use capi_ffi::{Guard, Lock};
 use core_agents::{ActionQueues, Class, ocf};
 use glib_sys::{GFALSE, GTRUE, gboolean};
@@ -178,118 +178,138 @@ unsafe fn find_recurring(name: *const c_char, action: *const c_char, interval: c
     lock_queues().recurring.get(&CString::new(format!("{name}_{action}_{interval}")).ok()?).copied()
 }
 
-functions! {
-    /// Runs an action beside the main loop. Returns false if a recurring action could not start; it will be retried.
-    ///
-    /// # Safety
-    /// `op` is null or of this library. The callback accepts it.
-    export fn services_action_async(op: *mut ServiceAction, action_callback: Option<Callback>) -> gboolean, or GTRUE => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { services_action_async_fork_notify(op, action_callback, None) }
-    }
+/// Runs an action beside the main loop. Returns false if a recurring action could not start; it will be retried.
+///
+/// # Safety
+/// `op` is null or of this library. The callback accepts it.
+#[entry(on_panic = GTRUE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn services_action_async(
+    op: *mut ServiceAction,
+    action_callback: Option<Callback>,
+) -> gboolean {
+    // SAFETY: the caller's contract, passed on
+    unsafe { services_action_async_fork_notify(op, action_callback, None) }
+}
 
-    /// Like `services_action_async()`. Also calls the second callback when the process has started.
-    ///
-    /// # Safety
-    /// `op` is null or of this library. The callbacks accept it.
-    export fn services_action_async_fork_notify(
-        op: *mut ServiceAction, action_callback: Option<Callback>, action_fork_callback: Option<Callback>
-    ) -> gboolean, or GTRUE => {
-        // SAFETY: the caller's contract, passed on
-        let Some(op) = (unsafe { Op::of(op) }) else { return GTRUE };
-        op.synchronous.set(0);
-        let private = op.private();
-        private.callback.set(action_callback.or(private.callback.get()));
-        private.fork_callback.set(action_fork_callback.or(private.fork_callback.get()));
-        if start_or_queue(op).is_ok() { GTRUE } else { GFALSE }
-    }
+/// Like `services_action_async()`. Also calls the second callback when the process has started.
+///
+/// # Safety
+/// `op` is null or of this library. The callbacks accept it.
+#[entry(on_panic = GTRUE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn services_action_async_fork_notify(
+    op: *mut ServiceAction,
+    action_callback: Option<Callback>,
+    action_fork_callback: Option<Callback>,
+) -> gboolean {
+    // SAFETY: the caller's contract, passed on
+    let Some(op) = (unsafe { Op::of(op) }) else { return GTRUE };
+    op.synchronous.set(0);
+    let private = op.private();
+    private.callback.set(action_callback.or(private.callback.get()));
+    private.fork_callback.set(action_fork_callback.or(private.fork_callback.get()));
+    if start_or_queue(op).is_ok() { GTRUE } else { GFALSE }
+}
 
-    /// Runs an alert agent beside the main loop.
-    ///
-    /// # Safety
-    /// `action` is null or of this library. The callback accepts it.
-    export fn services_alert_async(action: *mut ServiceAction, cb: Option<Callback>) -> gboolean, or GTRUE => {
-        // SAFETY: the caller's contract, passed on
-        let Some(op) = (unsafe { Op::of(action) }) else { return GTRUE };
-        op.synchronous.set(0);
-        op.private().callback.set(cb);
-        if execute_with(run::start, op).is_ok() { GTRUE } else { GFALSE }
-    }
+/// Runs an alert agent beside the main loop.
+///
+/// # Safety
+/// `action` is null or of this library. The callback accepts it.
+#[entry(on_panic = GTRUE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn services_alert_async(action: *mut ServiceAction, cb: Option<Callback>) -> gboolean {
+    // SAFETY: the caller's contract, passed on
+    let Some(op) = (unsafe { Op::of(action) }) else { return GTRUE };
+    op.synchronous.set(0);
+    op.private().callback.set(cb);
+    if execute_with(run::start, op).is_ok() { GTRUE } else { GFALSE }
+}
 
-    /// Runs an action and waits for its end. Returns whether it succeeded.
-    ///
-    /// # Safety
-    /// `op` is null or of this library.
-    export fn services_action_sync(op: *mut ServiceAction) -> gboolean, or GFALSE => {
-        // SAFETY: the caller's contract, passed on
-        let Some(op) = (unsafe { Op::of(op) }) else { return GFALSE };
-        op.synchronous.set(1);
-        let is_metadata = op.action.text().is_some_and(|action| action.eq_ignore_ascii_case("meta-data"));
-        let generated = if is_metadata { metadata::generate(op) } else { None };
-        let succeeded = generated.unwrap_or_else(|| execute(op).is_ok());
-        if succeeded { GTRUE } else { GFALSE }
-    }
+/// Runs an action and waits for its end. Returns whether it succeeded.
+///
+/// # Safety
+/// `op` is null or of this library.
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn services_action_sync(op: *mut ServiceAction) -> gboolean {
+    // SAFETY: the caller's contract, passed on
+    let Some(op) = (unsafe { Op::of(op) }) else { return GFALSE };
+    op.synchronous.set(1);
+    let is_metadata = op.action.text().is_some_and(|action| action.eq_ignore_ascii_case("meta-data"));
+    let generated = if is_metadata { metadata::generate(op) } else { None };
+    let succeeded = generated.unwrap_or_else(|| execute(op).is_ok());
+    if succeeded { GTRUE } else { GFALSE }
+}
 
-    /// Cancels a recurring action. Notifies its caller and frees it. Returns false if there is no such action.
-    ///
-    /// # Safety
-    /// The texts are null or strings.
-    export fn services_action_cancel(
-        name: *const c_char, action: *const c_char, interval_ms: c_uint
-    ) -> gboolean, or GFALSE => {
-        // SAFETY: the caller's contract, passed on
-        let Some(op) = (unsafe { find_recurring(name, action, interval_ms) }) else { return GFALSE };
-        op.cancel.set(1);
-        stop_recurring(op);
-        if op.private().is_finishing.get() {
+/// Cancels a recurring action. Notifies its caller and frees it. Returns false if there is no such action.
+///
+/// # Safety
+/// The texts are null or strings.
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn services_action_cancel(
+    name: *const c_char,
+    action: *const c_char,
+    interval_ms: c_uint,
+) -> gboolean {
+    // SAFETY: the caller's contract, passed on
+    let Some(op) = (unsafe { find_recurring(name, action, interval_ms) }) else { return GFALSE };
+    op.cancel.set(1);
+    stop_recurring(op);
+    if op.private().is_finishing.get() {
+        return GTRUE;
+    }
+    if is_in_flight(op) {
+        let (name, pid) = (op.name(), op.pid.get());
+        log!(Info, c"services_action_cancel", "Terminating in-flight op {name}[{pid}] early because it was cancelled");
+        if run::cancel(op) {
             return GTRUE;
         }
-        if is_in_flight(op) {
-            let (name, pid) = (op.name(), op.pid.get());
-            log!(Info, c"services_action_cancel",
-                "Terminating in-flight op {name}[{pid}] early because it was cancelled");
-            if run::cancel(op) {
-                return GTRUE;
-            }
-        }
-        results::set_cancelled(op);
-        op.call(op.private().callback.get());
-        lock_queues().actions.remove(op);
-        // SAFETY: of this library, and no table contains it any more
-        unsafe { services_action_free(op.as_ptr()) };
-        start_blocked();
-        GTRUE
     }
+    results::set_cancelled(op);
+    op.call(op.private().callback.get());
+    lock_queues().actions.remove(op);
+    // SAFETY: of this library, and no table contains it any more
+    unsafe { services_action_free(op.as_ptr()) };
+    start_blocked();
+    GTRUE
+}
 
-    /// Runs a recurring action at once, unless it is already running or blocked.
-    ///
-    /// # Safety
-    /// The texts are null or strings.
-    export fn services_action_kick(
-        name: *const c_char, action: *const c_char, interval_ms: c_uint
-    ) -> gboolean, or GFALSE => {
-        // SAFETY: the caller's contract, passed on
-        let Some(op) = (unsafe { find_recurring(name, action, interval_ms) }) else { return GFALSE };
-        let is_blocked = lock_queues().actions.is_blocked(op);
-        if !is_blocked && !is_in_flight(op) {
-            run_again(op);
-        }
-        GTRUE
+/// Runs a recurring action at once, unless it is already running or blocked.
+///
+/// # Safety
+/// The texts are null or strings.
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn services_action_kick(
+    name: *const c_char,
+    action: *const c_char,
+    interval_ms: c_uint,
+) -> gboolean {
+    // SAFETY: the caller's contract, passed on
+    let Some(op) = (unsafe { find_recurring(name, action, interval_ms) }) else { return GFALSE };
+    let is_blocked = lock_queues().actions.is_blocked(op);
+    if !is_blocked && !is_in_flight(op) {
+        run_again(op);
     }
+    GTRUE
+}
 
-    /// Frees an action. Refuses if it is running, blocked or recurring: such an action must be cancelled.
-    ///
-    /// # Safety
-    /// `action` is null or of this library. It is not used any more.
-    export fn services_action_free(action: *mut ServiceAction) -> (), or () => {
-        // SAFETY: the caller's contract, passed on
-        let Some(op) = (unsafe { Op::of(action) }) else { return };
-        if is_known(op) {
-            log!(Error, c"services_action_free", "Not freeing action {}: it is running, blocked or recurring", op.name());
-            return;
-        }
-        run::detach(op);
-        // SAFETY: the caller does not use it any more, and no table contains it
-        unsafe { op.free() };
+/// Frees an action. Refuses if it is running, blocked or recurring: such an action must be cancelled.
+///
+/// # Safety
+/// `action` is null or of this library. It is not used any more.
+#[entry]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn services_action_free(action: *mut ServiceAction) {
+    // SAFETY: the caller's contract, passed on
+    let Some(op) = (unsafe { Op::of(action) }) else { return };
+    if is_known(op) {
+        log!(Error, c"services_action_free", "Not freeing action {}: it is running, blocked or recurring", op.name());
+        return;
     }
+    run::detach(op);
+    // SAFETY: the caller does not use it any more, and no table contains it
+    unsafe { op.free() };
 }

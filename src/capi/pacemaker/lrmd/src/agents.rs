@@ -4,7 +4,7 @@ use crate::connection::EINVAL;
 use crate::foreign;
 use crate::lists::Names;
 use crate::types::{List, Lrmd};
-use capi_ffi::pacemaker::{functions, log, text};
+use capi_ffi::pacemaker::{entry, log, text};
 use glib_sys::GList;
 use std::ffi::{CStr, CString, c_char, c_int};
 
@@ -78,62 +78,70 @@ fn provider_has_agent(provider: &CStr, agent: &CStr) -> bool {
     agents.iter().any(|own| own.to_bytes().eq_ignore_ascii_case(agent.to_bytes()))
 }
 
-functions! {
-    /// Appends the agents of a standard and a provider to a list; a null standard stands for all, including fence
-    /// agents. Returns their number, or `-EPROTONOSUPPORT` if there are none.
-    ///
-    /// # Safety
-    /// `list` is null or points to a list. The texts are null or strings.
-    local fn list_agents(
-        _lrmd: *mut Lrmd, list: *mut *mut List, standard: *const c_char, provider: *const c_char
-    ) -> c_int, or EINVAL => {
-        // SAFETY: null or a string, by the caller's contract
-        let named = unsafe { text(standard) };
-        let only_fencing = named.as_deref().is_some_and(|name| name.eq_ignore_ascii_case("stonith"));
-        let mut names = Vec::new();
-        if !only_fencing {
-            // SAFETY: null or strings, by the caller's contract
-            names = unsafe { service_agents(standard, provider) };
-        }
-        if only_fencing || named.is_none() {
-            names.append(&mut fence_agents());
-        }
-        if names.is_empty() {
-            let name = named.as_deref().unwrap_or("(null)");
-            log!(Notice, c"lrmd_api_list_agents", "No agents found for class {name}");
-            return -libc::EPROTONOSUPPORT;
-        }
-        // SAFETY: the caller's contract, passed on
-        unsafe { append_names(list, &names) }
+/// Appends the agents of a standard and a provider to a list; a null standard stands for all, including fence
+/// agents. Returns their number, or `-EPROTONOSUPPORT` if there are none.
+///
+/// # Safety
+/// `list` is null or points to a list. The texts are null or strings.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn list_agents(
+    _lrmd: *mut Lrmd,
+    list: *mut *mut List,
+    standard: *const c_char,
+    provider: *const c_char,
+) -> c_int {
+    // SAFETY: null or a string, by the caller's contract
+    let named = unsafe { text(standard) };
+    let only_fencing = named.as_deref().is_some_and(|name| name.eq_ignore_ascii_case("stonith"));
+    let mut names = Vec::new();
+    if !only_fencing {
+        // SAFETY: null or strings, by the caller's contract
+        names = unsafe { service_agents(standard, provider) };
     }
+    if only_fencing || named.is_none() {
+        names.append(&mut fence_agents());
+    }
+    if names.is_empty() {
+        let name = named.as_deref().unwrap_or("(null)");
+        log!(Notice, c"lrmd_api_list_agents", "No agents found for class {name}");
+        return -libc::EPROTONOSUPPORT;
+    }
+    // SAFETY: the caller's contract, passed on
+    unsafe { append_names(list, &names) }
+}
 
-    /// Appends the OCF providers that have `agent`, or all for null, to a list. Returns their number.
-    ///
-    /// # Safety
-    /// `agent` is null or a string. `list` is null or points to a list.
-    local fn list_ocf_providers(_lrmd: *mut Lrmd, agent: *const c_char, list: *mut *mut List) -> c_int, or EINVAL => {
-        // SAFETY: resources_list_providers(): a string; this function owns the list
-        let mut names = unsafe { take_names(foreign::resources_list_providers(OCF.as_ptr())) };
-        if !agent.is_null() {
-            // SAFETY: a string, by the caller's contract
-            let agent = unsafe { CStr::from_ptr(agent) };
-            names.retain(|provider| provider_has_agent(provider, agent));
-        }
-        // SAFETY: the caller's contract, passed on
-        unsafe { append_names(list, &names) }
+/// Appends the OCF providers that have `agent`, or all for null, to a list. Returns their number.
+///
+/// # Safety
+/// `agent` is null or a string. `list` is null or points to a list.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn list_ocf_providers(
+    _lrmd: *mut Lrmd,
+    agent: *const c_char,
+    list: *mut *mut List,
+) -> c_int {
+    // SAFETY: resources_list_providers(): a string; this function owns the list
+    let mut names = unsafe { take_names(foreign::resources_list_providers(OCF.as_ptr())) };
+    if !agent.is_null() {
+        // SAFETY: a string, by the caller's contract
+        let agent = unsafe { CStr::from_ptr(agent) };
+        names.retain(|provider| provider_has_agent(provider, agent));
     }
+    // SAFETY: the caller's contract, passed on
+    unsafe { append_names(list, &names) }
+}
 
-    /// Appends this host's standards to a list, including `stonith` if it has fence agents. Returns their number.
-    ///
-    /// # Safety
-    /// `list` is null or points to a list.
-    local fn list_standards(_lrmd: *mut Lrmd, list: *mut *mut List) -> c_int, or EINVAL => {
-        // SAFETY: resources_list_standards(): this function owns the list
-        let mut names = unsafe { take_names(foreign::resources_list_standards()) };
-        if !fence_agents().is_empty() {
-            names.push(STONITH.to_owned());
-        }
-        // SAFETY: the caller's contract, passed on
-        unsafe { append_names(list, &names) }
+/// Appends this host's standards to a list, including `stonith` if it has fence agents. Returns their number.
+///
+/// # Safety
+/// `list` is null or points to a list.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn list_standards(_lrmd: *mut Lrmd, list: *mut *mut List) -> c_int {
+    // SAFETY: resources_list_standards(): this function owns the list
+    let mut names = unsafe { take_names(foreign::resources_list_standards()) };
+    if !fence_agents().is_empty() {
+        names.push(STONITH.to_owned());
     }
+    // SAFETY: the caller's contract, passed on
+    unsafe { append_names(list, &names) }
 }

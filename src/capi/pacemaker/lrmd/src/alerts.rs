@@ -1,7 +1,7 @@
 //! Sends alerts: the executor runs alert agents when something has happened in the cluster.
 
 use crate::types::{Event, Lrmd};
-use capi_ffi::pacemaker::{Builder, KeyValue, c_text, functions, log, results, text};
+use capi_ffi::pacemaker::{Builder, KeyValue, c_text, entry, log, results, text};
 use core_agents::{ExecStatus, ocf};
 use core_values::expand_fraction;
 use glib_sys::{GHashTable, GList, gpointer};
@@ -228,76 +228,99 @@ unsafe fn operation_variables(node: *const c_char, event: *mut Event) -> Option<
     Some(variables)
 }
 
-functions! {
-    /// Sends alerts about a changed node attribute. Returns 0, -1 if some alerts failed, or -2 if all failed.
-    ///
-    /// # Safety
-    /// `lrmd` is null or of this library; `list` is null or a list of alerts; the texts are null or strings.
-    export fn lrmd_send_attribute_alert(
-        lrmd: *mut Lrmd, list: *mut GList, node: *const c_char, id: u32, name: *const c_char, value: *const c_char
-    ) -> c_int, or ALL_FAILED => {
-        if lrmd.is_null() {
-            return ALL_FAILED;
-        }
-        // SAFETY: the caller's contract
-        unsafe {
-            let mut variables = variables_of([("node", node)]);
-            variables.add("nodeid", &id.cast_signed().to_string());
-            variables.0.append(&mut variables_of([("attribute_name", name), ("attribute_value", value)]).0);
-            let name: Option<CString> = if name.is_null() { None } else { Some(CStr::from_ptr(name).to_owned()) };
-            send_alerts(lrmd, list, ATTRIBUTE, name.as_deref(), variables)
-        }
+/// Sends alerts about a changed node attribute. Returns 0, -1 if some alerts failed, or -2 if all failed.
+///
+/// # Safety
+/// `lrmd` is null or of this library; `list` is null or a list of alerts; the texts are null or strings.
+#[entry(on_panic = ALL_FAILED)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd_send_attribute_alert(
+    lrmd: *mut Lrmd,
+    list: *mut GList,
+    node: *const c_char,
+    id: u32,
+    name: *const c_char,
+    value: *const c_char,
+) -> c_int {
+    if lrmd.is_null() {
+        return ALL_FAILED;
     }
-
-    /// Sends alerts about a node that joined or left. Returns the same as `lrmd_send_attribute_alert()`.
-    ///
-    /// # Safety
-    /// As `lrmd_send_attribute_alert()`.
-    export fn lrmd_send_node_alert(
-        lrmd: *mut Lrmd, list: *mut GList, node: *const c_char, id: u32, state: *const c_char
-    ) -> c_int, or ALL_FAILED => {
-        if lrmd.is_null() {
-            return ALL_FAILED;
-        }
-        // SAFETY: the caller's contract
-        unsafe {
-            let mut variables = variables_of([("node", node), ("desc", state)]);
-            variables.add("nodeid", &id.cast_signed().to_string());
-            send_alerts(lrmd, list, NODE, None, variables)
-        }
+    // SAFETY: the caller's contract
+    unsafe {
+        let mut variables = variables_of([("node", node)]);
+        variables.add("nodeid", &id.cast_signed().to_string());
+        variables.0.append(&mut variables_of([("attribute_name", name), ("attribute_value", value)]).0);
+        let name: Option<CString> = if name.is_null() { None } else { Some(CStr::from_ptr(name).to_owned()) };
+        send_alerts(lrmd, list, ATTRIBUTE, name.as_deref(), variables)
     }
+}
 
-    /// Sends alerts about a fencing result. Returns the same as `lrmd_send_attribute_alert()`.
-    ///
-    /// # Safety
-    /// As `lrmd_send_attribute_alert()`.
-    export fn lrmd_send_fencing_alert(
-        lrmd: *mut Lrmd, list: *mut GList, target: *const c_char, task: *const c_char, description: *const c_char, code: c_int
-    ) -> c_int, or ALL_FAILED => {
-        if lrmd.is_null() {
-            return ALL_FAILED;
-        }
-        // SAFETY: the caller's contract
-        unsafe {
-            let mut variables = variables_of([("node", target), ("task", task), ("desc", description)]);
-            variables.add("rc", &code.to_string());
-            send_alerts(lrmd, list, FENCING, None, variables)
-        }
+/// Sends alerts about a node that joined or left. Returns the same as `lrmd_send_attribute_alert()`.
+///
+/// # Safety
+/// As `lrmd_send_attribute_alert()`.
+#[entry(on_panic = ALL_FAILED)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd_send_node_alert(
+    lrmd: *mut Lrmd,
+    list: *mut GList,
+    node: *const c_char,
+    id: u32,
+    state: *const c_char,
+) -> c_int {
+    if lrmd.is_null() {
+        return ALL_FAILED;
     }
+    // SAFETY: the caller's contract
+    unsafe {
+        let mut variables = variables_of([("node", node), ("desc", state)]);
+        variables.add("nodeid", &id.cast_signed().to_string());
+        send_alerts(lrmd, list, NODE, None, variables)
+    }
+}
 
-    /// Sends alerts about an operation's result. Returns the same as `lrmd_send_attribute_alert()`.
-    ///
-    /// # Safety
-    /// As `lrmd_send_attribute_alert()`; `event` is an event of this library.
-    export fn lrmd_send_resource_alert(
-        lrmd: *mut Lrmd, list: *mut GList, node: *const c_char, event: *mut Event
-    ) -> c_int, or ALL_FAILED => {
-        if lrmd.is_null() || event.is_null() {
-            return ALL_FAILED;
-        }
-        // SAFETY: the caller's contract
-        unsafe {
-            operation_variables(node, event).map_or(0, |variables| send_alerts(lrmd, list, RESOURCE, None, variables))
-        }
+/// Sends alerts about a fencing result. Returns the same as `lrmd_send_attribute_alert()`.
+///
+/// # Safety
+/// As `lrmd_send_attribute_alert()`.
+#[entry(on_panic = ALL_FAILED)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd_send_fencing_alert(
+    lrmd: *mut Lrmd,
+    list: *mut GList,
+    target: *const c_char,
+    task: *const c_char,
+    description: *const c_char,
+    code: c_int,
+) -> c_int {
+    if lrmd.is_null() {
+        return ALL_FAILED;
+    }
+    // SAFETY: the caller's contract
+    unsafe {
+        let mut variables = variables_of([("node", target), ("task", task), ("desc", description)]);
+        variables.add("rc", &code.to_string());
+        send_alerts(lrmd, list, FENCING, None, variables)
+    }
+}
+
+/// Sends alerts about an operation's result. Returns the same as `lrmd_send_attribute_alert()`.
+///
+/// # Safety
+/// As `lrmd_send_attribute_alert()`; `event` is an event of this library.
+#[entry(on_panic = ALL_FAILED)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd_send_resource_alert(
+    lrmd: *mut Lrmd,
+    list: *mut GList,
+    node: *const c_char,
+    event: *mut Event,
+) -> c_int {
+    if lrmd.is_null() || event.is_null() {
+        return ALL_FAILED;
+    }
+    // SAFETY: the caller's contract
+    unsafe {
+        operation_variables(node, event).map_or(0, |variables| send_alerts(lrmd, list, RESOURCE, None, variables))
     }
 }

@@ -1,7 +1,7 @@
 //! Creates events from notifications, and copies and frees them for callers.
 
 use crate::types::{Event, EventCallback, EventTime, event};
-use capi_ffi::pacemaker::{allocate, c_text, copy, free, functions, insert, malloc_text, table};
+use capi_ffi::pacemaker::{allocate, c_text, copy, entry, free, insert, malloc_text, table};
 use core_messages::executor::{self as messages, Operation, ResultNotice};
 use core_xml::Document;
 use glib_sys::{GHashTable, gpointer};
@@ -109,100 +109,112 @@ unsafe fn replace(place: &mut *mut c_char, text: *const c_char) {
     unsafe { free(old) };
 }
 
-functions! {
-    /// Creates an event.
-    ///
-    /// # Safety
-    /// The texts are null or strings.
-    export fn lrmd_new_event(resource: *const c_char, action: *const c_char, interval: c_uint) -> *mut Event, or null_mut() => {
-        let event = allocate::<Event>();
-        // SAFETY: null, or cleared and not shared yet
-        if let Some(event) = unsafe { event.as_mut() } {
-            // SAFETY: null or strings, by the caller's contract
-            unsafe {
-                event.resource = copy(resource);
-                event.action = copy(action);
-            }
-            event.interval = interval;
-        }
-        event
-    }
-
-    /// Returns a copy of an event.
-    ///
-    /// # Safety
-    /// `event` is null or an event of this library.
-    export fn lrmd_copy_event(event: *mut Event) -> *mut Event, or null_mut() => {
-        let new = allocate::<Event>();
-        // SAFETY: null or an event; null, or cleared and not shared yet
-        let (Some(old), false) = (unsafe { event.as_ref() }, new.is_null()) else { return null_mut() };
-        // SAFETY: a structure of numbers and of pointers, which are replaced by copies
+/// Creates an event.
+///
+/// # Safety
+/// The texts are null or strings.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd_new_event(
+    resource: *const c_char,
+    action: *const c_char,
+    interval: c_uint,
+) -> *mut Event {
+    let event = allocate::<Event>();
+    // SAFETY: null, or cleared and not shared yet
+    if let Some(event) = unsafe { event.as_mut() } {
+        // SAFETY: null or strings, by the caller's contract
         unsafe {
-            new.copy_from_nonoverlapping(old, 1);
-            let new = &mut *new;
-            for (to, from) in [
-                (&mut new.resource, old.resource),
-                (&mut new.action, old.action),
-                (&mut new.user_data, old.user_data),
-                (&mut new.output, old.output),
-                (&mut new.remote_name, old.remote_name),
-                (&mut new.exit_reason, old.exit_reason),
-            ] {
-                *to = copy(from);
-            }
-            if !old.parameters.is_null() {
-                new.parameters = table();
-                glib_sys::g_hash_table_foreach(old.parameters, Some(copy_pair), new.parameters.cast());
-            }
+            event.resource = copy(resource);
+            event.action = copy(action);
         }
-        new
+        event.interval = interval;
     }
+    event
+}
 
-    /// Frees an event.
-    ///
-    /// # Safety
-    /// `event` is null, or was made by `lrmd_new_event()` or `lrmd_copy_event()`. It is not used any more.
-    export fn lrmd_free_event(event: *mut Event) -> (), or () => {
-        // SAFETY: null or an event, by the caller's contract
-        let Some(own) = (unsafe { event.as_ref() }) else { return };
-        // SAFETY: the event owns its strings and its table
-        unsafe {
-            for text in [own.resource, own.action, own.user_data, own.remote_name] {
-                free(text);
-            }
-            let parameters = own.parameters;
-            lrmd__reset_result(event);
-            if !parameters.is_null() {
-                glib_sys::g_hash_table_destroy(parameters);
-            }
-            libc::free(event.cast());
+/// Returns a copy of an event.
+///
+/// # Safety
+/// `event` is null or an event of this library.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd_copy_event(event: *mut Event) -> *mut Event {
+    let new = allocate::<Event>();
+    // SAFETY: null or an event; null, or cleared and not shared yet
+    let (Some(old), false) = (unsafe { event.as_ref() }, new.is_null()) else { return null_mut() };
+    // SAFETY: a structure of numbers and of pointers, which are replaced by copies
+    unsafe {
+        new.copy_from_nonoverlapping(old, 1);
+        let new = &mut *new;
+        for (to, from) in [
+            (&mut new.resource, old.resource),
+            (&mut new.action, old.action),
+            (&mut new.user_data, old.user_data),
+            (&mut new.output, old.output),
+            (&mut new.remote_name, old.remote_name),
+            (&mut new.exit_reason, old.exit_reason),
+        ] {
+            *to = copy(from);
+        }
+        if !old.parameters.is_null() {
+            new.parameters = table();
+            glib_sys::g_hash_table_foreach(old.parameters, Some(copy_pair), new.parameters.cast());
         }
     }
+    new
+}
 
-    /// Sets an event's result.
-    ///
-    /// # Safety
-    /// `event` is null or an event; `reason` is null or a string.
-    export_2_1 fn lrmd__set_result(event: *mut Event, code: c_int, status: c_int, reason: *const c_char) -> (), or () => {
-        // SAFETY: null or an event, by the caller's contract
-        let Some(event) = (unsafe { event.as_mut() }) else { return };
-        event.code = code;
-        event.status = status;
-        // SAFETY: the event's own string; null or a string
-        unsafe { replace(&mut event.exit_reason, reason) };
-    }
-
-    /// Frees the exit reason and the output in an event.
-    ///
-    /// # Safety
-    /// `event` is null or an event.
-    export_2_1 fn lrmd__reset_result(event: *mut Event) -> (), or () => {
-        // SAFETY: null or an event, by the caller's contract
-        let Some(event) = (unsafe { event.as_mut() }) else { return };
-        // SAFETY: the event's own strings
-        unsafe {
-            replace(&mut event.exit_reason, std::ptr::null());
-            replace(&mut event.output, std::ptr::null());
+/// Frees an event.
+///
+/// # Safety
+/// `event` is null, or was made by `lrmd_new_event()` or `lrmd_copy_event()`. It is not used any more.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd_free_event(event: *mut Event) {
+    // SAFETY: null or an event, by the caller's contract
+    let Some(own) = (unsafe { event.as_ref() }) else { return };
+    // SAFETY: the event owns its strings and its table
+    unsafe {
+        for text in [own.resource, own.action, own.user_data, own.remote_name] {
+            free(text);
         }
+        let parameters = own.parameters;
+        lrmd__reset_result(event);
+        if !parameters.is_null() {
+            glib_sys::g_hash_table_destroy(parameters);
+        }
+        libc::free(event.cast());
+    }
+}
+
+/// Sets an event's result.
+///
+/// # Safety
+/// `event` is null or an event; `reason` is null or a string.
+#[entry(exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd__set_result(event: *mut Event, code: c_int, status: c_int, reason: *const c_char) {
+    // SAFETY: null or an event, by the caller's contract
+    let Some(event) = (unsafe { event.as_mut() }) else { return };
+    event.code = code;
+    event.status = status;
+    // SAFETY: the event's own string; null or a string
+    unsafe { replace(&mut event.exit_reason, reason) };
+}
+
+/// Frees the exit reason and the output in an event.
+///
+/// # Safety
+/// `event` is null or an event.
+#[entry(exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd__reset_result(event: *mut Event) {
+    // SAFETY: null or an event, by the caller's contract
+    let Some(event) = (unsafe { event.as_mut() }) else { return };
+    // SAFETY: the event's own strings
+    unsafe {
+        replace(&mut event.exit_reason, std::ptr::null());
+        replace(&mut event.output, std::ptr::null());
     }
 }

@@ -1,7 +1,7 @@
 //! Finds the key that remote executors and their clients share.
 
 use capi_ffi::Lock;
-use capi_ffi::pacemaker::{functions, log, results};
+use capi_ffi::pacemaker::{entry, log, results};
 use pacemaker_client::{KeyLocation, key_locations, read_key};
 use std::ffi::{CStr, c_int, c_uint};
 use std::ptr::NonNull;
@@ -101,22 +101,22 @@ fn to_gnutls_datum(key: &[u8]) -> Result<Datum, c_int> {
     Ok(Datum { data, size })
 }
 
-functions! {
-    /// Returns a copy of the key, for `gnutls_free()`.
-    ///
-    /// # Safety
-    /// `key` is null or valid for a write.
-    export_2_1 fn lrmd__init_remote_key(key: *mut Datum) -> c_int, or libc::ENOKEY => {
-        if key.is_null() {
-            return libc::ENOKEY;
+/// Returns a copy of the key, for `gnutls_free()`.
+///
+/// # Safety
+/// `key` is null or valid for a write.
+#[entry(on_panic = libc::ENOKEY, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd__init_remote_key(key: *mut Datum) -> c_int {
+    if key.is_null() {
+        return libc::ENOKEY;
+    }
+    match load_key().and_then(|found| to_gnutls_datum(&found)) {
+        Ok(found) => {
+            // SAFETY: valid for a write, by the caller's contract
+            unsafe { key.write(found) };
+            0
         }
-        match load_key().and_then(|found| to_gnutls_datum(&found)) {
-            Ok(found) => {
-                // SAFETY: valid for a write, by the caller's contract
-                unsafe { key.write(found) };
-                0
-            }
-            Err(code) => code,
-        }
+        Err(code) => code,
     }
 }

@@ -1,7 +1,7 @@
 //! Lists that C callers hold: names, and keys with values.
 
 use crate::types::List;
-use capi_ffi::pacemaker::{Builder, KeyValue, allocate, copy, free, functions};
+use capi_ffi::pacemaker::{Builder, KeyValue, allocate, copy, entry, free};
 use std::ffi::{CStr, c_char};
 
 /// Returns the keys and values in a list.
@@ -41,54 +41,62 @@ impl Names {
     }
 }
 
-functions! {
-    /// Appends a pair and returns the list's first element.
-    ///
-    /// # Safety
-    /// `head` is null or a list of this library; `key` and `value` are strings.
-    export fn lrmd_key_value_add(head: *mut KeyValue, key: *const c_char, value: *const c_char) -> *mut KeyValue, or head => {
-        let mut head = head;
-        if !key.is_null() && !value.is_null() {
-            // SAFETY: a local variable, the caller's list, strings
-            unsafe { Builder::pairs(&raw mut head).pair(Some(CStr::from_ptr(key)), Some(CStr::from_ptr(value))) };
-        }
-        head
+/// Appends a pair and returns the list's first element.
+///
+/// # Safety
+/// `head` is null or a list of this library; `key` and `value` are strings.
+#[entry(on_panic = head)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd_key_value_add(
+    head: *mut KeyValue,
+    key: *const c_char,
+    value: *const c_char,
+) -> *mut KeyValue {
+    let mut head = head;
+    if !key.is_null() && !value.is_null() {
+        // SAFETY: a local variable, the caller's list, strings
+        unsafe { Builder::pairs(&raw mut head).pair(Some(CStr::from_ptr(key)), Some(CStr::from_ptr(value))) };
     }
+    head
+}
 
-    /// Frees a list of pairs.
-    ///
-    /// # Safety
-    /// `head` is null or a list of this library. It is not used any more.
-    export fn lrmd_key_value_freeall(head: *mut KeyValue) -> (), or () => {
-        let mut head = head;
-        // SAFETY: null or an element, by the caller's contract
-        while let Some(element) = unsafe { head.as_ref() } {
-            let next = element.next;
-            // SAFETY: free(3): allocated with malloc(3), and not used any more
-            unsafe {
-                free(element.key);
-                free(element.value);
-                libc::free(head.cast());
-            }
-            head = next;
+/// Frees a list of pairs.
+///
+/// # Safety
+/// `head` is null or a list of this library. It is not used any more.
+#[entry]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn lrmd_key_value_freeall(head: *mut KeyValue) {
+    let mut head = head;
+    // SAFETY: null or an element, by the caller's contract
+    while let Some(element) = unsafe { head.as_ref() } {
+        let next = element.next;
+        // SAFETY: free(3): allocated with malloc(3), and not used any more
+        unsafe {
+            free(element.key);
+            free(element.value);
+            libc::free(head.cast());
         }
+        head = next;
     }
+}
 
-    /// Frees a list of names.
-    ///
-    /// # Safety
-    /// As `lrmd_key_value_freeall()`.
-    export fn lrmd_list_freeall(head: *mut List) -> (), or () => {
-        let mut head = head;
-        // SAFETY: null or an element, by the caller's contract
-        while let Some(element) = unsafe { head.as_ref() } {
-            let next = element.next;
-            // SAFETY: free(3): allocated with malloc(3), and not used any more
-            unsafe {
-                free(element.value);
-                libc::free(head.cast());
-            }
-            head = next;
+/// Frees a list of names.
+///
+/// # Safety
+/// As `lrmd_key_value_freeall()`.
+#[entry]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn lrmd_list_freeall(head: *mut List) {
+    let mut head = head;
+    // SAFETY: null or an element, by the caller's contract
+    while let Some(element) = unsafe { head.as_ref() } {
+        let next = element.next;
+        // SAFETY: free(3): allocated with malloc(3), and not used any more
+        unsafe {
+            free(element.value);
+            libc::free(head.cast());
         }
+        head = next;
     }
 }

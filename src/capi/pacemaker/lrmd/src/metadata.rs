@@ -6,7 +6,7 @@ use crate::foreign;
 use crate::lists::{lrmd_key_value_freeall, pairs};
 use crate::types::{Lrmd, ResourceInfo};
 use capi_ffi::pacemaker::{
-    ActionCallback, ActionResult, KeyValue, ServiceAction, copy, free, functions, guarded, insert, log, table, text,
+    ActionCallback, ActionResult, KeyValue, ServiceAction, copy, entry, free, guarded, insert, log, table, text,
 };
 use core_agents::{ExecStatus, ocf};
 use glib_sys::GHashTable;
@@ -193,75 +193,88 @@ unsafe fn start_metadata_action(resource: &ResourceInfo, recipient: Recipient) -
     0
 }
 
-functions! {
-    /// Calls `get_metadata_params()` of the connection's function table without parameters.
-    ///
-    /// # Safety
-    /// `lrmd` is of this library. The texts are null or strings. `output` is null or valid for a write.
-    local fn get_metadata(
-        lrmd: *mut Lrmd, standard: *const c_char, provider: *const c_char, kind: *const c_char,
-        output: *mut *mut c_char, options: c_uint
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on; a caller may have replaced the function in its table
-        unsafe {
-            let operations = lrmd.as_ref().and_then(|lrmd| lrmd.operations.as_ref());
-            let function = operations.and_then(|operations| operations.get_metadata_params).unwrap_or(get_metadata_params);
-            function(lrmd, standard, provider, kind, output, options, null_mut())
-        }
+/// Calls `get_metadata_params()` of the connection's function table without parameters.
+///
+/// # Safety
+/// `lrmd` is of this library. The texts are null or strings. `output` is null or valid for a write.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn get_metadata(
+    lrmd: *mut Lrmd,
+    standard: *const c_char,
+    provider: *const c_char,
+    kind: *const c_char,
+    output: *mut *mut c_char,
+    options: c_uint,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on; a caller may have replaced the function in its table
+    unsafe {
+        let operations = lrmd.as_ref().and_then(|lrmd| lrmd.operations.as_ref());
+        let function = operations.and_then(|operations| operations.get_metadata_params).unwrap_or(get_metadata_params);
+        function(lrmd, standard, provider, kind, output, options, null_mut())
     }
+}
 
-    /// Gets an agent's meta-data on this host, synchronously, and writes it to `output`; the caller frees it. Fence
-    /// agents do not get `parameters`. Returns 0 or a negative code.
-    ///
-    /// # Safety
-    /// The texts are null or strings. `output` is null or valid for a write. `parameters` is null or a list, which is freed.
-    local fn get_metadata_params(
-        _lrmd: *mut Lrmd, standard: *const c_char, provider: *const c_char, kind: *const c_char,
-        output: *mut *mut c_char, _options: c_uint, parameters: *mut KeyValue
-    ) -> c_int, or EINVAL => {
-        let is_complete = !standard.is_null() && !kind.is_null() && !output.is_null();
-        // SAFETY: a string
-        if !is_complete || unsafe { CStr::from_ptr(standard) }.to_bytes().eq_ignore_ascii_case(STONITH.to_bytes()) {
-            // SAFETY: the caller's contract, passed on
-            return unsafe {
-                lrmd_key_value_freeall(parameters);
-                if is_complete { fence_agent_metadata(provider, kind, output) } else { EINVAL }
-            };
-        }
-        let parameter_table = table();
+/// Gets an agent's meta-data on this host, synchronously, and writes it to `output`; the caller frees it. Fence
+/// agents do not get `parameters`. Returns 0 or a negative code.
+///
+/// # Safety
+/// The texts are null or strings. `output` is null or valid for a write. `parameters` is null or a list, which is freed.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn get_metadata_params(
+    _lrmd: *mut Lrmd,
+    standard: *const c_char,
+    provider: *const c_char,
+    kind: *const c_char,
+    output: *mut *mut c_char,
+    _options: c_uint,
+    parameters: *mut KeyValue,
+) -> c_int {
+    let is_complete = !standard.is_null() && !kind.is_null() && !output.is_null();
+    // SAFETY: a string
+    if !is_complete || unsafe { CStr::from_ptr(standard) }.to_bytes().eq_ignore_ascii_case(STONITH.to_bytes()) {
         // SAFETY: the caller's contract, passed on
-        unsafe {
-            for (key, value) in pairs(parameters) {
-                insert(parameter_table, key.as_ptr(), value.as_ptr());
-            }
+        return unsafe {
             lrmd_key_value_freeall(parameters);
-            resource_agent_metadata([standard, provider, kind], parameter_table, output)
-        }
-    }
-
-    /// Runs an agent for its meta-data. Always calls the callback, either at once or from the main loop. Returns a standard
-    /// result code.
-    ///
-    /// # Safety
-    /// `resource` is null or of this library; `data` is the callback's.
-    export_2_1 fn lrmd__metadata_async(
-        resource: *mut ResourceInfo, callback: Option<ActionCallback>, data: *mut c_void
-    ) -> c_int, or libc::EINVAL => {
-        let Some(callback) = callback else { return libc::EINVAL };
-        let recipient = Recipient { callback, data };
-        // SAFETY: null or of this library, by the caller's contract
-        let resource = unsafe { resource.as_ref() };
-        let Some(resource) = resource.filter(|resource| !resource.standard.is_null() && !resource.kind.is_null()) else {
-            recipient.report_failure(ocf::NOT_CONFIGURED, ExecStatus::ErrorFatal, c"Invalid resource specification");
-            return libc::EINVAL;
+            if is_complete { fence_agent_metadata(provider, kind, output) } else { EINVAL }
         };
-        // SAFETY: strings; stonith__metadata_async() calls the caller's function
-        unsafe {
-            if CStr::from_ptr(resource.standard) == STONITH {
-                let request = || foreign::stonith__metadata_async(resource.kind, TIMEOUT / 1000, Some(callback), data);
-                return capi_ffi::pacemaker::call(request).unwrap_or(libc::ECANCELED);
-            }
-            start_metadata_action(resource, recipient)
+    }
+    let parameter_table = table();
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        for (key, value) in pairs(parameters) {
+            insert(parameter_table, key.as_ptr(), value.as_ptr());
         }
+        lrmd_key_value_freeall(parameters);
+        resource_agent_metadata([standard, provider, kind], parameter_table, output)
+    }
+}
+
+/// Runs an agent for its meta-data. Always calls the callback, either at once or from the main loop. Returns a standard
+/// result code.
+///
+/// # Safety
+/// `resource` is null or of this library; `data` is the callback's.
+#[entry(on_panic = libc::EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd__metadata_async(
+    resource: *mut ResourceInfo,
+    callback: Option<ActionCallback>,
+    data: *mut c_void,
+) -> c_int {
+    let Some(callback) = callback else { return libc::EINVAL };
+    let recipient = Recipient { callback, data };
+    // SAFETY: null or of this library, by the caller's contract
+    let resource = unsafe { resource.as_ref() };
+    let Some(resource) = resource.filter(|resource| !resource.standard.is_null() && !resource.kind.is_null()) else {
+        recipient.report_failure(ocf::NOT_CONFIGURED, ExecStatus::ErrorFatal, c"Invalid resource specification");
+        return libc::EINVAL;
+    };
+    // SAFETY: strings; stonith__metadata_async() calls the caller's function
+    unsafe {
+        if CStr::from_ptr(resource.standard) == STONITH {
+            let request = || foreign::stonith__metadata_async(resource.kind, TIMEOUT / 1000, Some(callback), data);
+            return capi_ffi::pacemaker::call(request).unwrap_or(libc::ECANCELED);
+        }
+        start_metadata_action(resource, recipient)
     }
 }

@@ -6,7 +6,7 @@ use crate::local::Local;
 use crate::operations;
 use crate::remote::Remote;
 use crate::types::{Lrmd, ProxyCallback};
-use capi_ffi::pacemaker::{allocate, functions, log};
+use capi_ffi::pacemaker::{allocate, entry, log};
 use core_messages::executor::RELAY;
 use std::ffi::{CStr, CString, c_char, c_int, c_void};
 use std::ptr::null_mut;
@@ -48,111 +48,130 @@ unsafe fn new_handle_for(name: *const c_char, server: *const c_char, port: c_int
     new_handle(Some((name, server, port)))
 }
 
-functions! {
-    /// Creates a connection to an executor. Returns a standard result code.
-    ///
-    /// # Safety
-    /// `api` is null or valid for a write. The names are null or strings.
-    export_2_1 fn lrmd__new(
-        api: *mut *mut Lrmd, name: *const c_char, server: *const c_char, port: c_int
-    ) -> c_int, or libc::ENOMEM => {
-        if api.is_null() {
-            return libc::EINVAL;
-        }
-        // SAFETY: valid for a write, and null or strings, by the caller's contract
-        unsafe {
-            *api = new_handle_for(name, server, port);
-            if (*api).is_null() { libc::ENOMEM } else { 0 }
-        }
+/// Creates a connection to an executor. Returns a standard result code.
+///
+/// # Safety
+/// `api` is null or valid for a write. The names are null or strings.
+#[entry(on_panic = libc::ENOMEM, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd__new(
+    api: *mut *mut Lrmd,
+    name: *const c_char,
+    server: *const c_char,
+    port: c_int,
+) -> c_int {
+    if api.is_null() {
+        return libc::EINVAL;
     }
+    // SAFETY: valid for a write, and null or strings, by the caller's contract
+    unsafe {
+        *api = new_handle_for(name, server, port);
+        if (*api).is_null() { libc::ENOMEM } else { 0 }
+    }
+}
 
-    /// Creates a connection to this host's executor.
-    ///
-    /// # Safety
-    /// As every function of this library, only one thread at a time may call this.
-    export fn lrmd_api_new() -> *mut Lrmd, or null_mut() => {
-        new_handle(None)
-    }
+/// Creates a connection to this host's executor.
+///
+/// # Safety
+/// As every function of this library, only one thread at a time may call this.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd_api_new() -> *mut Lrmd {
+    new_handle(None)
+}
 
-    /// Creates a connection to a remote node's executor.
-    ///
-    /// # Safety
-    /// The names are null or strings.
-    export fn lrmd_remote_api_new(name: *const c_char, server: *const c_char, port: c_int) -> *mut Lrmd, or null_mut() => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { new_handle_for(name, server, port) }
-    }
+/// Creates a connection to a remote node's executor.
+///
+/// # Safety
+/// The names are null or strings.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd_remote_api_new(name: *const c_char, server: *const c_char, port: c_int) -> *mut Lrmd {
+    // SAFETY: the caller's contract, passed on
+    unsafe { new_handle_for(name, server, port) }
+}
 
-    /// Disconnects, which is reported with an event, and frees the object.
-    ///
-    /// # Safety
-    /// `lrmd` is null or of this library. It is not used any more.
-    export fn lrmd_api_delete(lrmd: *mut Lrmd) -> (), or () => {
-        // SAFETY: null or of this library, by the caller's contract
-        let Some(connection) = (unsafe { Connection::of(lrmd) }) else { return };
-        connection.disconnect();
-        connection.clear_handle();
-        // SAFETY: created by `new_handle`, and not used any more
-        unsafe {
-            drop(Box::from_raw((*lrmd).operations));
-            drop(Rc::from_raw((*lrmd).own.cast::<Connection>()));
-            libc::free(lrmd.cast());
-        }
+/// Disconnects, which is reported with an event, and frees the object.
+///
+/// # Safety
+/// `lrmd` is null or of this library. It is not used any more.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd_api_delete(lrmd: *mut Lrmd) {
+    // SAFETY: null or of this library, by the caller's contract
+    let Some(connection) = (unsafe { Connection::of(lrmd) }) else { return };
+    connection.disconnect();
+    connection.clear_handle();
+    // SAFETY: created by `new_handle`, and not used any more
+    unsafe {
+        drop(Box::from_raw((*lrmd).operations));
+        drop(Rc::from_raw((*lrmd).own.cast::<Connection>()));
+        libc::free(lrmd.cast());
     }
+}
 
-    /// Returns whether an event is waiting, for callers without a main loop.
-    ///
-    /// # Safety
-    /// `lrmd` is null or of this library.
-    export fn lrmd_poll(lrmd: *mut Lrmd, _timeout: c_int) -> c_int, or ENOTCONN => {
-        // SAFETY: null or of this library, by the caller's contract
-        let Some(connection) = (unsafe { Connection::of(lrmd) }) else { return ENOTCONN };
-        connection.poll()
-    }
+/// Returns whether an event is waiting, for callers without a main loop.
+///
+/// # Safety
+/// `lrmd` is null or of this library.
+#[entry(on_panic = ENOTCONN)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd_poll(lrmd: *mut Lrmd, _timeout: c_int) -> c_int {
+    // SAFETY: null or of this library, by the caller's contract
+    let Some(connection) = (unsafe { Connection::of(lrmd) }) else { return ENOTCONN };
+    connection.poll()
+}
 
-    /// Handles all waiting events, for callers without a main loop. Returns whether the connection is still open.
-    ///
-    /// # Safety
-    /// `lrmd` is null or of this library.
-    export fn lrmd_dispatch(lrmd: *mut Lrmd) -> bool, or false => {
-        // SAFETY: null or of this library, by the caller's contract
-        let Some(connection) = (unsafe { Connection::of(lrmd) }) else { return false };
-        connection.dispatch();
-        let connected = connection.is_connected();
-        if !connected {
-            log!(Error, c"lrmd_dispatch", "Connection closed");
-        }
-        connected
+/// Handles all waiting events, for callers without a main loop. Returns whether the connection is still open.
+///
+/// # Safety
+/// `lrmd` is null or of this library.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd_dispatch(lrmd: *mut Lrmd) -> bool {
+    // SAFETY: null or of this library, by the caller's contract
+    let Some(connection) = (unsafe { Connection::of(lrmd) }) else { return false };
+    connection.dispatch();
+    let connected = connection.is_connected();
+    if !connected {
+        log!(Error, c"lrmd_dispatch", "Connection closed");
     }
+    connected
+}
 
-    /// Sets the callback for messages of a remote node's clients.
-    ///
-    /// # Safety
-    /// `lrmd` is null or of this library.
-    export_2_1 fn lrmd_internal_set_proxy_callback(
-        lrmd: *mut Lrmd, data: *mut c_void, callback: Option<ProxyCallback>
-    ) -> (), or () => {
-        // SAFETY: null or of this library, by the caller's contract
-        if let Some(connection) = unsafe { Connection::of(lrmd) } {
-            connection.proxy.set(callback.map(|callback| (callback, data)));
-        }
+/// Sets the callback for messages of a remote node's clients.
+///
+/// # Safety
+/// `lrmd` is null or of this library.
+#[entry(exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd_internal_set_proxy_callback(
+    lrmd: *mut Lrmd,
+    data: *mut c_void,
+    callback: Option<ProxyCallback>,
+) {
+    // SAFETY: null or of this library, by the caller's contract
+    if let Some(connection) = unsafe { Connection::of(lrmd) } {
+        connection.proxy.set(callback.map(|callback| (callback, data)));
     }
+}
 
-    /// Sends a message to a remote node's client.
-    ///
-    /// # Safety
-    /// `lrmd` is null or of this library. `message` is null or a node, to which an attribute is added.
-    export_2_1 fn lrmd_internal_proxy_send(lrmd: *mut Lrmd, message: *mut XmlNode) -> c_int, or EINVAL => {
-        // SAFETY: null or of this library, by the caller's contract
-        let Some(connection) = (unsafe { Connection::of(lrmd) }) else { return ENOTCONN };
-        if message.is_null() {
-            return EINVAL;
-        }
-        // SAFETY: a node, by the caller's contract
-        let document = unsafe {
-            sys_xml::node::set_attribute(message, RELAY.0, Some(RELAY.1));
-            sys_xml::node::read(message)
-        };
-        document.map_or(EINVAL, |document| connection.post(&document).unwrap_or_else(|code| code))
+/// Sends a message to a remote node's client.
+///
+/// # Safety
+/// `lrmd` is null or of this library. `message` is null or a node, to which an attribute is added.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd_internal_proxy_send(lrmd: *mut Lrmd, message: *mut XmlNode) -> c_int {
+    // SAFETY: null or of this library, by the caller's contract
+    let Some(connection) = (unsafe { Connection::of(lrmd) }) else { return ENOTCONN };
+    if message.is_null() {
+        return EINVAL;
     }
+    // SAFETY: a node, by the caller's contract
+    let document = unsafe {
+        sys_xml::node::set_attribute(message, RELAY.0, Some(RELAY.1));
+        sys_xml::node::read(message)
+    };
+    document.map_or(EINVAL, |document| connection.post(&document).unwrap_or_else(|code| code))
 }

@@ -3,7 +3,7 @@
 
 use crate::lists::lrmd_list_freeall;
 use crate::types::List;
-use capi_ffi::pacemaker::{OutputObject, functions, text};
+use capi_ffi::pacemaker::{OutputObject, entry, text};
 use std::ffi::{CStr, CString, c_char, c_int, c_void};
 use std::ptr::null;
 use sys_xml::node;
@@ -77,72 +77,80 @@ unsafe fn non_empty<'a>(text: *const c_char) -> Option<&'a CStr> {
     text.filter(|text| !text.is_empty())
 }
 
-functions! {
-    /// Prints names as a list with a title, and frees them.
-    ///
-    /// # Safety
-    /// `out` is a live object; `items` is null or a list of this library; `title` is a string.
-    local fn list(out: *mut OutputObject, items: *mut List, title: *const c_char) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract
-        unsafe {
-            OutputObject::list(out, CStr::from_ptr(title), names(items));
-            lrmd_list_freeall(items);
-        }
-        0
+/// Prints names as a list with a title, and frees them.
+///
+/// # Safety
+/// `out` is a live object; `items` is null or a list of this library; `title` is a string.
+#[entry(on_panic = libc::EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn list(out: *mut OutputObject, items: *mut List, title: *const c_char) -> c_int {
+    // SAFETY: the caller's contract
+    unsafe {
+        OutputObject::list(out, CStr::from_ptr(title), names(items));
+        lrmd_list_freeall(items);
     }
+    0
+}
 
-    /// Prints the XML of `alternatives-list`: the providers that have `agent`. Frees the list.
-    ///
-    /// # Safety
-    /// As for `list`; `agent` is null or a string.
-    local fn providers_for(out: *mut OutputObject, items: *mut List, agent: *const c_char) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract
-        unsafe {
-            begin_parent(out, c"providers", &[("for", agent)]);
-            add_name_elements(out, items, c"provider")
-        }
+/// Prints the XML of `alternatives-list`: the providers that have `agent`. Frees the list.
+///
+/// # Safety
+/// As for `list`; `agent` is null or a string.
+#[entry(on_panic = libc::EINVAL)]
+unsafe extern "C-unwind" fn providers_for(out: *mut OutputObject, items: *mut List, agent: *const c_char) -> c_int {
+    // SAFETY: the caller's contract
+    unsafe {
+        begin_parent(out, c"providers", &[("for", agent)]);
+        add_name_elements(out, items, c"provider")
     }
+}
 
-    /// Prints `agents-list`, as XML or as a list titled with the provider or else the standard. Frees the list.
-    ///
-    /// # Safety
-    /// As for `list`; the texts are null or strings.
-    local fn agents(
-        out: *mut OutputObject, items: *mut List, standard: *const c_char, provider: *const c_char, xml: bool
-    ) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract
-        unsafe {
-            let provider = non_empty(provider);
-            if xml {
-                let provider = provider.map_or(null(), CStr::as_ptr);
-                begin_parent(out, c"agents", &[("standard", standard), ("provider", provider)]);
-                return add_name_elements(out, items, c"agent");
-            }
-            let named = provider.or_else(|| non_empty(standard)).unwrap_or_default();
-            let title = CString::new([named.to_bytes(), b" agents"].concat()).unwrap_or_default();
-            list(out, items, title.as_ptr())
+/// Prints `agents-list`, as XML or as a list titled with the provider or else the standard. Frees the list.
+///
+/// # Safety
+/// As for `list`; the texts are null or strings.
+#[entry(on_panic = libc::EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn agents(
+    out: *mut OutputObject,
+    items: *mut List,
+    standard: *const c_char,
+    provider: *const c_char,
+    xml: bool,
+) -> c_int {
+    // SAFETY: the caller's contract
+    unsafe {
+        let provider = non_empty(provider);
+        if xml {
+            let provider = provider.map_or(null(), CStr::as_ptr);
+            begin_parent(out, c"agents", &[("standard", standard), ("provider", provider)]);
+            return add_name_elements(out, items, c"agent");
         }
+        let named = provider.or_else(|| non_empty(standard)).unwrap_or_default();
+        let title = CString::new([named.to_bytes(), b" agents"].concat()).unwrap_or_default();
+        list(out, items, title.as_ptr())
     }
+}
 
-    /// Prints the XML of `providers-list`: OCF providers, with `agent` as an attribute unless it is null. Frees the
-    /// list.
-    ///
-    /// # Safety
-    /// As for `list`; `agent` is null or a string.
-    local fn providers(out: *mut OutputObject, items: *mut List, agent: *const c_char) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract
-        unsafe {
-            begin_parent(out, c"providers", &[("standard", c"ocf".as_ptr()), ("agent", agent)]);
-            add_name_elements(out, items, c"provider")
-        }
+/// Prints the XML of `providers-list`: OCF providers, with `agent` as an attribute unless it is null. Frees the
+/// list.
+///
+/// # Safety
+/// As for `list`; `agent` is null or a string.
+#[entry(on_panic = libc::EINVAL)]
+unsafe extern "C-unwind" fn providers(out: *mut OutputObject, items: *mut List, agent: *const c_char) -> c_int {
+    // SAFETY: the caller's contract
+    unsafe {
+        begin_parent(out, c"providers", &[("standard", c"ocf".as_ptr()), ("agent", agent)]);
+        add_name_elements(out, items, c"provider")
     }
+}
 
-    /// Registers this library's messages with an output object.
-    ///
-    /// # Safety
-    /// `out` is a live object.
-    export fn lrmd__register_messages(out: *mut OutputObject) -> (), or () => {
-        // SAFETY: a live object, by the caller's contract
-        unsafe { OutputObject::register_messages(out, systole_lrmd_messages(&raw const RENDERERS)) };
-    }
+/// Registers this library's messages with an output object.
+///
+/// # Safety
+/// `out` is a live object.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn lrmd__register_messages(out: *mut OutputObject) {
+    // SAFETY: a live object, by the caller's contract
+    unsafe { OutputObject::register_messages(out, systole_lrmd_messages(&raw const RENDERERS)) };
 }

@@ -3,7 +3,7 @@
 
 use crate::connection::Connection;
 use crate::types::Lrmd;
-use capi_ffi::pacemaker::{IpcFlags, allocate, copy, free, functions, log, parse, results, text};
+use capi_ffi::pacemaker::{IpcFlags, allocate, copy, entry, free, log, parse, results, text};
 use core_messages::executor::{
     PROXY_PAYLOAD, PROXY_USER, ProxyMessage, ProxyOperation, ProxyRequest, RELAYED_ROLE, lacks_node,
 };
@@ -252,175 +252,191 @@ unsafe fn find_proxy(session: *const c_char) -> *mut Proxy {
     }
 }
 
-functions! {
-    /// Allows a remote node to shut down.
-    ///
-    /// # Safety
-    /// `lrmd` is null or of this library.
-    export fn remote_proxy_ack_shutdown(lrmd: *mut Lrmd) -> (), or () => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { send_to_remote(lrmd, ProxyMessage::ShutdownAccepted) };
-    }
+/// Allows a remote node to shut down.
+///
+/// # Safety
+/// `lrmd` is null or of this library.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn remote_proxy_ack_shutdown(lrmd: *mut Lrmd) {
+    // SAFETY: the caller's contract, passed on
+    unsafe { send_to_remote(lrmd, ProxyMessage::ShutdownAccepted) };
+}
 
-    /// Reports to a remote node that its shutdown request will not be handled.
-    ///
-    /// # Safety
-    /// `lrmd` is null or of this library.
-    export fn remote_proxy_nack_shutdown(lrmd: *mut Lrmd) -> (), or () => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { send_to_remote(lrmd, ProxyMessage::ShutdownRefused) };
-    }
+/// Reports to a remote node that its shutdown request will not be handled.
+///
+/// # Safety
+/// `lrmd` is null or of this library.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn remote_proxy_nack_shutdown(lrmd: *mut Lrmd) {
+    // SAFETY: the caller's contract, passed on
+    unsafe { send_to_remote(lrmd, ProxyMessage::ShutdownRefused) };
+}
 
-    /// Sends a daemon's event to its client.
-    ///
-    /// # Safety
-    /// `proxy` is null or live. `event` is null or a node.
-    export fn remote_proxy_relay_event(proxy: *mut Proxy, event: *mut XmlNode) -> (), or () => {
-        // SAFETY: null or live, null or a node, by the caller's contract
-        unsafe {
-            let (Some(proxy), Some(payload)) = (proxy.as_ref(), node::read(event)) else { return };
+/// Sends a daemon's event to its client.
+///
+/// # Safety
+/// `proxy` is null or live. `event` is null or a node.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn remote_proxy_relay_event(proxy: *mut Proxy, event: *mut XmlNode) {
+    // SAFETY: null or live, null or a node, by the caller's contract
+    unsafe {
+        let (Some(proxy), Some(payload)) = (proxy.as_ref(), node::read(event)) else { return };
+        send_to_remote(proxy.lrmd, ProxyMessage::Event { session: text(proxy.session).as_deref(), payload: &payload });
+    }
+}
+
+/// Sends a daemon's reply to its client.
+///
+/// # Safety
+/// As `remote_proxy_relay_event()`.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn remote_proxy_relay_response(proxy: *mut Proxy, reply: *mut XmlNode, id: c_int) {
+    // SAFETY: null or live, null or a node, by the caller's contract
+    unsafe {
+        let (Some(proxy), Some(payload)) = (proxy.as_ref(), node::read(reply)) else { return };
+        send_response(proxy, &payload, id);
+    }
+}
+
+/// Frees a proxy that was removed from the table.
+///
+/// # Safety
+/// `proxy` is null or made by `remote_proxy_new()`. It is not used any more.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn remote_proxy_free(proxy: gpointer) {
+    // SAFETY: null or a proxy, by the caller's contract
+    unsafe {
+        if let Some(own) = proxy.cast::<Proxy>().as_ref() {
+            free(own.node);
+            free(own.session);
+            libc::free(proxy);
+        }
+    }
+}
+
+/// Passes a daemon's message on to its client.
+///
+/// # Safety
+/// `buffer` is a string. `proxy` is live.
+#[entry(on_panic = 1)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn remote_proxy_dispatch(buffer: *const c_char, _length: isize, proxy: gpointer) -> c_int {
+    // SAFETY: the caller's contract
+    unsafe {
+        let Some(payload) = text(buffer).and_then(|text| parse(&text)) else {
+            log!(Warning, c"remote_proxy_dispatch", "Received a NULL msg from IPC service.");
+            return 1;
+        };
+        let Some(proxy) = proxy.cast::<Proxy>().as_mut() else { return 1 };
+        let flags = crm_ipc_buffer_flags(proxy.ipc);
+        if flags & IpcFlags::PROXIED_RELAY_RESPONSE.bits() != 0 {
+            let id = std::mem::take(&mut proxy.last_request);
+            send_response(proxy, &payload, id.cast_signed());
+        } else {
             send_to_remote(
                 proxy.lrmd,
                 ProxyMessage::Event { session: text(proxy.session).as_deref(), payload: &payload },
             );
         }
     }
+    1
+}
 
-    /// Sends a daemon's reply to its client.
-    ///
-    /// # Safety
-    /// As `remote_proxy_relay_event()`.
-    export fn remote_proxy_relay_response(proxy: *mut Proxy, reply: *mut XmlNode, id: c_int) -> (), or () => {
-        // SAFETY: null or live, null or a node, by the caller's contract
-        unsafe {
-            let (Some(proxy), Some(payload)) = (proxy.as_ref(), node::read(reply)) else { return };
-            send_response(proxy, &payload, id);
+/// Handles the end of a daemon's connection: reports it to the client, and removes the proxy from the table.
+///
+/// # Safety
+/// `proxy` is null or live. Its table frees it.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn remote_proxy_disconnected(proxy: gpointer) {
+    // SAFETY: null or live, by the caller's contract
+    unsafe {
+        let Some(proxy) = proxy.cast::<Proxy>().as_mut() else { return };
+        proxy.source = null_mut();
+        proxy.ipc = null_mut();
+        let lrmd = std::mem::replace(&mut proxy.lrmd, null_mut());
+        if !lrmd.is_null() {
+            send_destroy(lrmd, proxy.session);
+        }
+        let (table, session) = (proxy_table, proxy.session);
+        if !table.is_null() {
+            glib_sys::g_hash_table_remove(table, session.cast());
         }
     }
+}
 
-    /// Frees a proxy that was removed from the table.
-    ///
-    /// # Safety
-    /// `proxy` is null or made by `remote_proxy_new()`. It is not used any more.
-    export fn remote_proxy_free(proxy: gpointer) -> (), or () => {
-        // SAFETY: null or a proxy, by the caller's contract
-        unsafe {
-            if let Some(own) = proxy.cast::<Proxy>().as_ref() {
-                free(own.node);
-                free(own.session);
-                libc::free(proxy);
-            }
+/// Connects a remote node's client to a daemon.
+///
+/// # Safety
+/// `lrmd` is of this library. `callbacks` points to the connection's callbacks. The texts are null or strings.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn remote_proxy_new(
+    lrmd: *mut Lrmd,
+    callbacks: *mut IpcCallbacks,
+    node_name: *const c_char,
+    session: *const c_char,
+    channel: *const c_char,
+) -> *mut Proxy {
+    const LOW: c_int = glib_sys::G_PRIORITY_LOW;
+    // SAFETY: the caller's contract
+    unsafe {
+        if channel.is_null() {
+            log!(Error, c"remote_proxy_new", "No channel specified to proxy");
+            send_destroy(lrmd, session);
+            return null_mut();
         }
-    }
-
-    /// Passes a daemon's message on to its client.
-    ///
-    /// # Safety
-    /// `buffer` is a string. `proxy` is live.
-    export fn remote_proxy_dispatch(buffer: *const c_char, _length: isize, proxy: gpointer) -> c_int, or 1 => {
-        // SAFETY: the caller's contract
-        unsafe {
-            let Some(payload) = text(buffer).and_then(|text| parse(&text)) else {
-                log!(Warning, c"remote_proxy_dispatch", "Received a NULL msg from IPC service.");
-                return 1;
-            };
-            let Some(proxy) = proxy.cast::<Proxy>().as_mut() else { return 1 };
-            let flags = crm_ipc_buffer_flags(proxy.ipc);
-            if flags & IpcFlags::PROXIED_RELAY_RESPONSE.bits() != 0 {
-                let id = std::mem::take(&mut proxy.last_request);
-                send_response(proxy, &payload, id.cast_signed());
-            } else {
-                send_to_remote(
-                    proxy.lrmd,
-                    ProxyMessage::Event { session: text(proxy.session).as_deref(), payload: &payload },
-                );
-            }
-        }
-        1
-    }
-
-    /// Handles the end of a daemon's connection: reports it to the client, and removes the proxy from the table.
-    ///
-    /// # Safety
-    /// `proxy` is null or live. Its table frees it.
-    export fn remote_proxy_disconnected(proxy: gpointer) -> (), or () => {
-        // SAFETY: null or live, by the caller's contract
-        unsafe {
-            let Some(proxy) = proxy.cast::<Proxy>().as_mut() else { return };
-            proxy.source = null_mut();
-            proxy.ipc = null_mut();
-            let lrmd = std::mem::replace(&mut proxy.lrmd, null_mut());
-            if !lrmd.is_null() {
-                send_destroy(lrmd, proxy.session);
-            }
-            let (table, session) = (proxy_table, proxy.session);
-            if !table.is_null() {
-                glib_sys::g_hash_table_remove(table, session.cast());
-            }
-        }
-    }
-
-    /// Connects a remote node's client to a daemon.
-    ///
-    /// # Safety
-    /// `lrmd` is of this library. `callbacks` points to the connection's callbacks. The texts are null or strings.
-    export fn remote_proxy_new(
-        lrmd: *mut Lrmd, callbacks: *mut IpcCallbacks, node_name: *const c_char, session: *const c_char,
-        channel: *const c_char
-    ) -> *mut Proxy, or null_mut() => {
-        const LOW: c_int = glib_sys::G_PRIORITY_LOW;
-        // SAFETY: the caller's contract
-        unsafe {
-            if channel.is_null() {
-                log!(Error, c"remote_proxy_new", "No channel specified to proxy");
+        let place = allocate::<Proxy>();
+        let Some(proxy) = place.as_mut() else { return null_mut() };
+        proxy.node = copy(node_name);
+        proxy.session = copy(session);
+        proxy.lrmd = lrmd;
+        if is_controller(crm_system_name) && is_controller(channel) {
+            proxy.is_local = GTRUE;
+        } else {
+            proxy.source = mainloop_add_ipc_client(channel, LOW, 0, place.cast(), callbacks);
+            proxy.ipc = mainloop_get_ipc_client(proxy.source);
+            if proxy.source.is_null() {
+                remote_proxy_free(place.cast());
                 send_destroy(lrmd, session);
                 return null_mut();
             }
-            let place = allocate::<Proxy>();
-            let Some(proxy) = place.as_mut() else { return null_mut() };
-            proxy.node = copy(node_name);
-            proxy.session = copy(session);
-            proxy.lrmd = lrmd;
-            if is_controller(crm_system_name) && is_controller(channel) {
-                proxy.is_local = GTRUE;
-            } else {
-                proxy.source = mainloop_add_ipc_client(channel, LOW, 0, place.cast(), callbacks);
-                proxy.ipc = mainloop_get_ipc_client(proxy.source);
-                if proxy.source.is_null() {
-                    remote_proxy_free(place.cast());
-                    send_destroy(lrmd, session);
-                    return null_mut();
-                }
-            }
-            let table = proxy_table;
-            if !table.is_null() {
-                glib_sys::g_hash_table_insert(table, proxy.session.cast(), place.cast());
-            }
-            place
         }
+        let table = proxy_table;
+        if !table.is_null() {
+            glib_sys::g_hash_table_insert(table, proxy.session.cast(), place.cast());
+        }
+        place
     }
+}
 
-    /// Handles a message of a remote node's client.
-    ///
-    /// # Safety
-    /// `lrmd` is of this library. `node_name` is a string. `relayed` is a node, which is changed.
-    export fn remote_proxy_cb(lrmd: *mut Lrmd, node_name: *const c_char, relayed: *mut XmlNode) -> (), or () => {
-        // SAFETY: the caller's contract
-        unsafe {
-            let Some(message) = node::attributes_of(relayed) else { return };
-            let Some(ProxyRequest { operation, session, id, flags }) = ProxyRequest::of(&message) else { return };
-            let session = capi_ffi::pacemaker::c_text(session);
-            let proxy = find_proxy(session.as_ptr());
-            match operation {
-                ProxyOperation::Destroy => disconnect(proxy),
-                ProxyOperation::Request => {
-                    handle_request(lrmd, proxy, node_name, relayed, (session.as_ptr(), id, flags));
-                }
-                // the caller handles these itself
-                ProxyOperation::Open(_) => log!(Error, c"remote_proxy_cb", "Unknown proxy operation: new"),
-                ProxyOperation::Shutdown => log!(Error, c"remote_proxy_cb", "Unknown proxy operation: shutdown_req"),
-                ProxyOperation::Other(name) => log!(Error, c"remote_proxy_cb", "Unknown proxy operation: {name}"),
+/// Handles a message of a remote node's client.
+///
+/// # Safety
+/// `lrmd` is of this library. `node_name` is a string. `relayed` is a node, which is changed.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn remote_proxy_cb(lrmd: *mut Lrmd, node_name: *const c_char, relayed: *mut XmlNode) {
+    // SAFETY: the caller's contract
+    unsafe {
+        let Some(message) = node::attributes_of(relayed) else { return };
+        let Some(ProxyRequest { operation, session, id, flags }) = ProxyRequest::of(&message) else { return };
+        let session = capi_ffi::pacemaker::c_text(session);
+        let proxy = find_proxy(session.as_ptr());
+        match operation {
+            ProxyOperation::Destroy => disconnect(proxy),
+            ProxyOperation::Request => {
+                handle_request(lrmd, proxy, node_name, relayed, (session.as_ptr(), id, flags));
             }
+            // the caller handles these itself
+            ProxyOperation::Open(_) => log!(Error, c"remote_proxy_cb", "Unknown proxy operation: new"),
+            ProxyOperation::Shutdown => log!(Error, c"remote_proxy_cb", "Unknown proxy operation: shutdown_req"),
+            ProxyOperation::Other(name) => log!(Error, c"remote_proxy_cb", "Unknown proxy operation: {name}"),
         }
     }
 }

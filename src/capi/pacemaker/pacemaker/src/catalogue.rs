@@ -4,7 +4,7 @@
 //! Each pointer is null or as `pacemaker.h` describes it.
 
 use crate::report::{INVALID, Outcome, Place, Report};
-use capi_ffi::{functions, pacemaker::text};
+use capi_ffi::{entry, pacemaker::text};
 use core_admin::report::write_code;
 use core_messages::results::{Family, RC_ERROR, RC_UNDETERMINED};
 use pacemaker_admin::{agent_list::AgentList, options::Owner};
@@ -34,85 +34,104 @@ fn list_names(report: &mut Report, list: AgentList<'_>) -> Outcome {
     Ok(())
 }
 
-functions! {
-    /// Explains a result code.
-    export fn pcmk_show_result_code(
-        xml: *mut *mut XmlNode, code: c_int, kind: c_uint, flags: u32,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let place = unsafe { Place::clear(xml) };
+/// Explains a result code.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_show_result_code(
+    xml: *mut *mut XmlNode,
+    code: c_int,
+    kind: c_uint,
+    flags: u32,
+) -> c_int {
+    // SAFETY: the module's contract
+    let place = unsafe { Place::clear(xml) };
 
-        place.fill(|report| {
-            let Some(family) = Family::of(kind) else {
-                return Err(report.fail(RC_UNDETERMINED, format_args!("Error looking up result code {code}")));
-            };
-            add_code(report, family, code, flags);
-            Ok(())
-        })
-    }
+    place.fill(|report| {
+        let Some(family) = Family::of(kind) else {
+            return Err(report.fail(RC_UNDETERMINED, format_args!("Error looking up result code {code}")));
+        };
+        add_code(report, family, code, flags);
+        Ok(())
+    })
+}
 
-    /// Explains all result codes of a kind.
-    export fn pcmk_list_result_codes(xml: *mut *mut XmlNode, kind: c_uint, flags: u32) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let place = unsafe { Place::clear(xml) };
+/// Explains all result codes of a kind.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_list_result_codes(xml: *mut *mut XmlNode, kind: c_uint, flags: u32) -> c_int {
+    // SAFETY: the module's contract
+    let place = unsafe { Place::clear(xml) };
 
-        place.fill(|report| {
-            let Some(family) = Family::of(kind) else {
-                // the stray x is upstream's
-                let message = format!("Failed to get result code bounds for result code type {kind:#010x}x");
-                return Err(report.fail(RC_UNDETERMINED, message));
-            };
-            family.codes(report.release).for_each(|code| add_code(report, family, code, flags));
-            Ok(())
-        })
-    }
+    place.fill(|report| {
+        let Some(family) = Family::of(kind) else {
+            // the stray x is upstream's
+            let message = format!("Failed to get result code bounds for result code type {kind:#010x}x");
+            return Err(report.fail(RC_UNDETERMINED, message));
+        };
+        family.codes(report.release).for_each(|code| add_code(report, family, code, flags));
+        Ok(())
+    })
+}
 
-    /// Describes the cluster's options.
-    export fn pcmk_list_cluster_options(xml: *mut *mut XmlNode, _all: bool) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let place = unsafe { Place::clear(xml) };
-        list_options(place, Owner::Cluster)
-    }
+/// Describes the cluster's options.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_list_cluster_options(xml: *mut *mut XmlNode, _all: bool) -> c_int {
+    // SAFETY: the module's contract
+    let place = unsafe { Place::clear(xml) };
+    list_options(place, Owner::Cluster)
+}
 
-    /// Describes the parameters that all fence devices have.
-    export fn pcmk_list_fencing_params(xml: *mut *mut XmlNode, _all: bool) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let place = unsafe { Place::clear(xml) };
-        list_options(place, Owner::FenceDevice)
-    }
+/// Describes the parameters that all fence devices have.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_list_fencing_params(xml: *mut *mut XmlNode, _all: bool) -> c_int {
+    // SAFETY: the module's contract
+    let place = unsafe { Place::clear(xml) };
+    list_options(place, Owner::FenceDevice)
+}
 
-    /// Describes the meta-attributes of primitives.
-    export fn pcmk_list_primitive_meta(xml: *mut *mut XmlNode, _all: bool) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let place = unsafe { Place::clear(xml) };
-        list_options(place, Owner::Primitive)
-    }
+/// Describes the meta-attributes of primitives.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_list_primitive_meta(xml: *mut *mut XmlNode, _all: bool) -> c_int {
+    // SAFETY: the module's contract
+    let place = unsafe { Place::clear(xml) };
+    list_options(place, Owner::Primitive)
+}
 
-    /// Lists the standards of agents.
-    export fn pcmk_list_standards(xml: *mut *mut XmlNode) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let place = unsafe { Place::clear(xml) };
-        place.fill(|report| list_names(report, AgentList::Standards))
-    }
+/// Lists the standards of agents.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_list_standards(xml: *mut *mut XmlNode) -> c_int {
+    // SAFETY: the module's contract
+    let place = unsafe { Place::clear(xml) };
+    place.fill(|report| list_names(report, AgentList::Standards))
+}
 
-    /// Lists the OCF providers: all, or those with an agent.
-    export fn pcmk_list_providers(xml: *mut *mut XmlNode, name: *const c_char) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (name, place) = unsafe { (text(name), Place::clear(xml)) };
-        place.fill(|report| list_names(report, AgentList::Providers(name.as_deref())))
-    }
+/// Lists the OCF providers: all, or those with an agent.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_list_providers(xml: *mut *mut XmlNode, name: *const c_char) -> c_int {
+    // SAFETY: the module's contract
+    let (name, place) = unsafe { (text(name), Place::clear(xml)) };
+    place.fill(|report| list_names(report, AgentList::Providers(name.as_deref())))
+}
 
-    /// Lists the OCF providers with an agent.
-    export fn pcmk_list_alternatives(xml: *mut *mut XmlNode, name: *const c_char) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (name, place) = unsafe { (text(name), Place::clear(xml)) };
-        place.fill(|report| list_names(report, AgentList::Alternatives(&name.ok_or(INVALID)?)))
-    }
+/// Lists the OCF providers with an agent.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_list_alternatives(xml: *mut *mut XmlNode, name: *const c_char) -> c_int {
+    // SAFETY: the module's contract
+    let (name, place) = unsafe { (text(name), Place::clear(xml)) };
+    place.fill(|report| list_names(report, AgentList::Alternatives(&name.ok_or(INVALID)?)))
+}
 
-    /// Lists the agents of a standard or a provider.
-    export fn pcmk_list_agents(xml: *mut *mut XmlNode, name: *const c_char) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (name, place) = unsafe { (text(name), Place::clear(xml)) };
-        place.fill(|report| list_names(report, AgentList::agents_of(&name.ok_or(INVALID)?)))
-    }
+/// Lists the agents of a standard or a provider.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_list_agents(xml: *mut *mut XmlNode, name: *const c_char) -> c_int {
+    // SAFETY: the module's contract
+    let (name, place) = unsafe { (text(name), Place::clear(xml)) };
+    place.fill(|report| list_names(report, AgentList::agents_of(&name.ok_or(INVALID)?)))
 }

@@ -5,7 +5,7 @@
 
 use crate::report::{Failure, Outcome, Place, Report, client_name, log};
 use capi_ffi::{
-    functions,
+    entry,
     pacemaker::{malloc_text, text},
     set,
 };
@@ -80,99 +80,125 @@ fn show_status(report: &mut Report) -> Outcome {
     Ok(())
 }
 
-functions! {
-    /// Reports all that `crm_mon` can show.
-    export fn pcmk_status(xml: *mut *mut XmlNode) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let place = unsafe { Place::clear(xml) };
-        place.fill(show_status)
-    }
+/// Reports all that `crm_mon` can show.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_status(xml: *mut *mut XmlNode) -> c_int {
+    // SAFETY: the module's contract
+    let place = unsafe { Place::clear(xml) };
+    place.fill(show_status)
+}
 
-    /// Lists the configured nodes of some kinds.
-    export fn pcmk_list_nodes(xml: *mut *mut XmlNode, kinds: *const c_char) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (kinds, place) = unsafe { (text(kinds), Place::clear(xml)) };
+/// Lists the configured nodes of some kinds.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_list_nodes(xml: *mut *mut XmlNode, kinds: *const c_char) -> c_int {
+    // SAFETY: the module's contract
+    let (kinds, place) = unsafe { (text(kinds), Place::clear(xml)) };
 
-        place.fill(|report| {
-            let cib = report.read_cib()?;
-            let nodes = find_configured(&cib, &kinds.unwrap_or_default()).map_err(|error| report.fail(RC_ERROR, error))?;
-            write_configured(&nodes, &mut report.markup);
+    place.fill(|report| {
+        let cib = report.read_cib()?;
+        let nodes = find_configured(&cib, &kinds.unwrap_or_default()).map_err(|error| report.fail(RC_ERROR, error))?;
+        write_configured(&nodes, &mut report.markup);
+        Ok(())
+    })
+}
+
+/// Reports the state of a node's controller, by default of the DC's.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_controller_status(
+    xml: *mut *mut XmlNode,
+    node: *const c_char,
+    timeout: c_uint,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (node, place) = unsafe { (text(node), Place::clear(xml)) };
+
+    place.fill(|report| {
+        let pong = ping(report, node.as_deref(), timeout)?;
+        write_controller(&pong, node.is_none(), &mut report.markup);
+        Ok(())
+    })
+}
+
+/// Reports which node is the DC.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_designated_controller(xml: *mut *mut XmlNode, timeout: c_uint) -> c_int {
+    // SAFETY: the module's contract
+    let place = unsafe { Place::clear(xml) };
+
+    place.fill(|report| {
+        let pong = ping(report, None, timeout)?;
+        write_dc(&pong, &mut report.markup);
+        if pong.host.is_empty() && report.release.has(Change::MissingDcIsAnError) {
+            Err(Failure(RC_NO_DC))
+        } else {
             Ok(())
-        })
-    }
-
-    /// Reports the state of a node's controller, by default of the DC's.
-    export fn pcmk_controller_status(
-        xml: *mut *mut XmlNode, node: *const c_char, timeout: c_uint,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (node, place) = unsafe { (text(node), Place::clear(xml)) };
-
-        place.fill(|report| {
-            let pong = ping(report, node.as_deref(), timeout)?;
-            write_controller(&pong, node.is_none(), &mut report.markup);
-            Ok(())
-        })
-    }
-
-    /// Reports which node is the DC.
-    export fn pcmk_designated_controller(xml: *mut *mut XmlNode, timeout: c_uint) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let place = unsafe { Place::clear(xml) };
-
-        place.fill(|report| {
-            let pong = ping(report, None, timeout)?;
-            write_dc(&pong, &mut report.markup);
-            if pong.host.is_empty() && report.release.has(Change::MissingDcIsAnError) { Err(Failure(RC_NO_DC)) } else { Ok(()) }
-        })
-    }
-
-    /// Reports the state of the local pacemakerd.
-    export fn pcmk_pacemakerd_status(
-        xml: *mut *mut XmlNode, client: *const c_char, timeout: c_uint,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (client, place) = unsafe { (text(client), Place::clear(xml)) };
-
-        place.fill(|report| {
-            let client = client.unwrap_or_else(client_name);
-            let health = ask(report, Asked::Launcher, timeout, |timeout, release| nodes::health(&client, timeout, release))?;
-            nodes::write_health(&health, &mut report.markup);
-            Ok(())
-        })
-    }
-
-    /// Stores what the controller knows about a node. After a failure, the strings are null.
-    export fn pcmk_query_node_info(
-        xml: *mut *mut XmlNode, id: *mut u32, name: *mut *mut c_char, uuid: *mut *mut c_char, state: *mut *mut c_char,
-        has_quorum: *mut bool, is_remote: *mut bool, is_shown: bool, timeout: c_uint,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (wanted, place) = unsafe { (id.as_ref().copied(), Place::clear(xml)) };
-
-        let mut strings = [None, None, None];
-        let code = place.fill(|report| {
-            let describe = |timeout, release| nodes::describe(wanted.filter(|id| *id != 0), timeout, release);
-            let node = ask(report, Asked::Controller("local node"), timeout, describe)?;
-            let node = node.ok_or_else(|| report.fail(RC_NODE_UNKNOWN, "Node is not known to cluster"))?;
-            if is_shown {
-                write_info(&node, &mut report.markup);
-            }
-
-            // SAFETY: null, or places for the results
-            unsafe {
-                set(id, node.id);
-                set(has_quorum, node.has_quorum);
-                set(is_remote, node.is_remote);
-            }
-            strings = [Some(node.name), node.uuid, node.state];
-            Ok(())
-        });
-
-        for (place, string) in [name, uuid, state].into_iter().zip(strings).filter(|(place, _)| !place.is_null()) {
-            // SAFETY: a place for a string that the caller frees
-            unsafe { set(place, string.as_deref().map_or(null_mut(), malloc_text)) };
         }
-        code
+    })
+}
+
+/// Reports the state of the local pacemakerd.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_pacemakerd_status(
+    xml: *mut *mut XmlNode,
+    client: *const c_char,
+    timeout: c_uint,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (client, place) = unsafe { (text(client), Place::clear(xml)) };
+
+    place.fill(|report| {
+        let client = client.unwrap_or_else(client_name);
+        let health =
+            ask(report, Asked::Launcher, timeout, |timeout, release| nodes::health(&client, timeout, release))?;
+        nodes::write_health(&health, &mut report.markup);
+        Ok(())
+    })
+}
+
+/// Stores what the controller knows about a node. After a failure, the strings are null.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_query_node_info(
+    xml: *mut *mut XmlNode,
+    id: *mut u32,
+    name: *mut *mut c_char,
+    uuid: *mut *mut c_char,
+    state: *mut *mut c_char,
+    has_quorum: *mut bool,
+    is_remote: *mut bool,
+    is_shown: bool,
+    timeout: c_uint,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (wanted, place) = unsafe { (id.as_ref().copied(), Place::clear(xml)) };
+
+    let mut strings = [None, None, None];
+    let code = place.fill(|report| {
+        let describe = |timeout, release| nodes::describe(wanted.filter(|id| *id != 0), timeout, release);
+        let node = ask(report, Asked::Controller("local node"), timeout, describe)?;
+        let node = node.ok_or_else(|| report.fail(RC_NODE_UNKNOWN, "Node is not known to cluster"))?;
+        if is_shown {
+            write_info(&node, &mut report.markup);
+        }
+
+        // SAFETY: null, or places for the results
+        unsafe {
+            set(id, node.id);
+            set(has_quorum, node.has_quorum);
+            set(is_remote, node.is_remote);
+        }
+        strings = [Some(node.name), node.uuid, node.state];
+        Ok(())
+    });
+
+    for (place, string) in [name, uuid, state].into_iter().zip(strings).filter(|(place, _)| !place.is_null()) {
+        // SAFETY: a place for a string that the caller frees
+        unsafe { set(place, string.as_deref().map_or(null_mut(), malloc_text)) };
     }
+    code
 }

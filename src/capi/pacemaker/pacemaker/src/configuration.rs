@@ -4,7 +4,7 @@
 //! Each pointer is null or as `pacemaker.h` describes it.
 
 use crate::report::{Failure, INVALID, Outcome, Place, Report, log};
-use capi_ffi::{functions, pacemaker::text};
+use capi_ffi::{entry, pacemaker::text};
 #[cfg(pacemaker_3)]
 use capi_scheduling::objects::{Node, Resource, name_of, source_of};
 #[cfg(not(pacemaker_3))]
@@ -107,65 +107,80 @@ impl Instance {
     }
 }
 
-functions! {
-    /// Tells whether rules are in effect. Returns the last result other than 0.
-    export fn pcmk_check_rules(
-        xml: *mut *mut XmlNode, cib: *mut XmlNode, date: *const Time, ids: *const *const c_char,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (input, date, place) = unsafe { (node::read(cib), read_time(date), Place::clear(xml)) };
+/// Tells whether rules are in effect. Returns the last result other than 0.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_check_rules(
+    xml: *mut *mut XmlNode,
+    cib: *mut XmlNode,
+    date: *const Time,
+    ids: *const *const c_char,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (input, date, place) = unsafe { (node::read(cib), read_time(date), Place::clear(xml)) };
 
-        if ids.is_null() {
-            return place.fill(|_| Ok(()));
-        }
-
-        // SAFETY: strings up to the first null
-        let ids: Vec<String> = (0..usize::MAX).map_while(|index| unsafe { text(*ids.add(index)) }).collect();
-        place.fill(|report| {
-            // unreadable input must not be taken for a request to check the cluster's CIB
-            let input = if cib.is_null() { None } else { Some(input.ok_or(INVALID)?) };
-            let now = date.unwrap_or_else(sys_cib::now).for_release(report.release);
-            check_rules(report, input, &now, &ids)
-        })
+    if ids.is_null() {
+        return place.fill(|_| Ok(()));
     }
 
-    /// Checks a CIB against its schema, and with the scheduler.
-    export fn pcmk_verify(xml: *mut *mut XmlNode, source: *const c_char) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (source, place) = unsafe { (text(source), Place::clear(xml)) };
-        place.fill(|report| verify(report, source.as_deref()))
-    }
+    // SAFETY: strings up to the first null
+    let ids: Vec<String> = (0..usize::MAX).map_while(|index| unsafe { text(*ids.add(index)) }).collect();
+    place.fill(|report| {
+        // unreadable input must not be taken for a request to check the cluster's CIB
+        let input = if cib.is_null() { None } else { Some(input.ok_or(INVALID)?) };
+        let now = date.unwrap_or_else(sys_cib::now).for_release(report.release);
+        check_rules(report, input, &now, &ids)
+    })
+}
 
-    /// Removes a resource from the CIB.
-    export fn pcmk_resource_delete(
-        xml: *mut *mut XmlNode, id: *const c_char, kind: *const c_char,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (id, kind, place) = unsafe { (text(id), text(kind), Place::clear(xml)) };
+/// Checks a CIB against its schema, and with the scheduler.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_verify(xml: *mut *mut XmlNode, source: *const c_char) -> c_int {
+    // SAFETY: the module's contract
+    let (source, place) = unsafe { (text(source), Place::clear(xml)) };
+    place.fill(|report| verify(report, source.as_deref()))
+}
 
-        place.fill(|report| report.with_cib(|_, cib| {
+/// Removes a resource from the CIB.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_resource_delete(
+    xml: *mut *mut XmlNode,
+    id: *const c_char,
+    kind: *const c_char,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (id, kind, place) = unsafe { (text(id), text(kind), Place::clear(xml)) };
+
+    place.fill(|report| {
+        report.with_cib(|_, cib| {
             let kind = kind.filter(|kind| is_name(kind)).ok_or(INVALID)?;
             Ok(cib.delete_resource(&kind, &id.ok_or(INVALID)?)?)
-        }))
-    }
-
-    /// Reports the digests of a primitive on a node. Early releases of 2.1 declare the scheduler as a fifth parameter, which upstream
-    /// ignores too.
-    export fn pcmk_resource_digests(
-        xml: *mut *mut XmlNode, rsc: *mut Resource, node: *const Node, overrides: *mut GHashTable,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (instance, overrides, place) =
-            unsafe { (Instance::read(rsc, node), strings_in(overrides), Place::clear(xml)) };
-
-        place.fill(|report| {
-            let Instance { cib, now, resource, node } = instance.ok_or(INVALID)?;
-            let status = Status::read(Input::new(cib, now, report.release));
-            let rsc = status.resources.ids().find(|rsc| status[*rsc].id == resource).ok_or(INVALID)?;
-            let node = status.nodes.find(&node).ok_or(INVALID)?;
-
-            Digests::of(&status, rsc, node, &overrides).ok_or(Failure(libc::EOPNOTSUPP))?.write(&mut report.markup);
-            Ok(())
         })
-    }
+    })
+}
+
+/// Reports the digests of a primitive on a node. Early releases of 2.1 declare the scheduler as a fifth parameter, which upstream
+/// ignores too.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_resource_digests(
+    xml: *mut *mut XmlNode,
+    rsc: *mut Resource,
+    node: *const Node,
+    overrides: *mut GHashTable,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (instance, overrides, place) = unsafe { (Instance::read(rsc, node), strings_in(overrides), Place::clear(xml)) };
+
+    place.fill(|report| {
+        let Instance { cib, now, resource, node } = instance.ok_or(INVALID)?;
+        let status = Status::read(Input::new(cib, now, report.release));
+        let rsc = status.resources.ids().find(|rsc| status[*rsc].id == resource).ok_or(INVALID)?;
+        let node = status.nodes.find(&node).ok_or(INVALID)?;
+
+        Digests::of(&status, rsc, node, &overrides).ok_or(Failure(libc::EOPNOTSUPP))?.write(&mut report.markup);
+        Ok(())
+    })
 }

@@ -5,7 +5,7 @@
 
 use crate::report::{Failure, INVALID, Outcome, Place, Report, client_name, texts_in};
 use capi_ffi::{
-    functions,
+    entry,
     pacemaker::{malloc_text, text},
     set,
 };
@@ -55,140 +55,183 @@ fn change_level(place: Place<'_>, request: Option<Request>) -> c_int {
     })
 }
 
-functions! {
-    /// Fences a node, and waits for the result. `delay` is in seconds.
-    export fn pcmk_request_fencing(
-        xml: *mut *mut XmlNode, target: *const c_char, action: *const c_char, client: *const c_char, timeout: c_uint,
-        tolerance: c_uint, delay: c_int, reason: *mut *mut c_char,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (target, action, client, place) = unsafe { (text(target), text(action), text(client), Place::clear(xml)) };
+/// Fences a node, and waits for the result. `delay` is in seconds.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_request_fencing(
+    xml: *mut *mut XmlNode,
+    target: *const c_char,
+    action: *const c_char,
+    client: *const c_char,
+    timeout: c_uint,
+    tolerance: c_uint,
+    delay: c_int,
+    reason: *mut *mut c_char,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (target, action, client, place) = unsafe { (text(target), text(action), text(client), Place::clear(xml)) };
 
-        let mut explanation = None;
-        let code = with_fencer_as(&client.unwrap_or_else(client_name), place, |_, fencer| {
-            let (target, action) = target.zip(action).ok_or(INVALID)?;
-            let outcome = fencer.fence(&target, &action, [seconds(timeout), seconds(tolerance), delay])?;
+    let mut explanation = None;
+    let code = with_fencer_as(&client.unwrap_or_else(client_name), place, |_, fencer| {
+        let (target, action) = target.zip(action).ok_or(INVALID)?;
+        let outcome = fencer.fence(&target, &action, [seconds(timeout), seconds(tolerance), delay])?;
 
-            explanation.clone_from(&outcome.reason);
-            if outcome.is_success() { Ok(()) } else { Err(Code::new(errno::of(&outcome)).into()) }
-        });
+        explanation.clone_from(&outcome.reason);
+        if outcome.is_success() { Ok(()) } else { Err(Code::new(errno::of(&outcome)).into()) }
+    });
 
-        if !reason.is_null() {
-            // SAFETY: a place for a string that the caller frees
-            unsafe { set(reason, explanation.as_deref().map_or(null_mut(), malloc_text)) };
+    if !reason.is_null() {
+        // SAFETY: a place for a string that the caller frees
+        unsafe { set(reason, explanation.as_deref().map_or(null_mut(), malloc_text)) };
+    }
+    code
+}
+
+/// Reports or erases the history of a node, or of all. The fencer answers at once, so the timeout has no use.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_fence_history(
+    xml: *mut *mut XmlNode,
+    target: *const c_char,
+    _timeout: c_uint,
+    _is_quiet: bool,
+    verbosity: c_int,
+    is_broadcast: bool,
+    is_cleanup: bool,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (target, place) = unsafe { (text(target), Place::clear(xml)) };
+
+    with_fencer(place, |report, fencer| {
+        let mut options = Options::empty();
+        options.set(Options::BROADCAST, is_broadcast);
+        options.set(Options::CLEANUP, is_cleanup);
+
+        let history = fencer.history(target.as_deref().filter(|node| *node != "*"), options, report.release)?;
+        if !is_cleanup {
+            fencing::write_entries(&history, &fencing::select_entries(&history, verbosity != 0), &mut report.markup);
         }
-        code
-    }
+        Ok(())
+    })
+}
 
-    /// Reports or erases the history of a node, or of all. The fencer answers at once, so the timeout has no use.
-    export fn pcmk_fence_history(
-        xml: *mut *mut XmlNode, target: *const c_char, _timeout: c_uint, _is_quiet: bool, verbosity: c_int,
-        is_broadcast: bool, is_cleanup: bool,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (target, place) = unsafe { (text(target), Place::clear(xml)) };
+/// Reports when a node was last fenced.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_fence_last(xml: *mut *mut XmlNode, target: *const c_char, is_id: bool) -> c_int {
+    // SAFETY: the module's contract
+    let (target, place) = unsafe { (text(target), Place::clear(xml)) };
 
-        with_fencer(place, |report, fencer| {
-            let mut options = Options::empty();
-            options.set(Options::BROADCAST, is_broadcast);
-            options.set(Options::CLEANUP, is_cleanup);
+    place.fill(|report| {
+        let Some(target) = target else { return Ok(()) };
+        let last = Fencer::connect(&client_name(), CONNECT_TIMEOUT)
+            .and_then(|mut fencer| fencing::find_last(&mut fencer, &target, is_id, report.release));
 
-            let history = fencer.history(target.as_deref().filter(|node| *node != "*"), options, report.release)?;
-            if !is_cleanup {
-                fencing::write_entries(&history, &fencing::select_entries(&history, verbosity != 0), &mut report.markup);
-            }
-            Ok(())
-        })
-    }
+        // as upstream, treat a missing fencer like an empty history
+        fencing::write_last(&target, last.ok().flatten().ok_or(Failure(RC_NO_OUTPUT))?, &mut report.markup);
+        Ok(())
+    })
+}
 
-    /// Reports when a node was last fenced.
-    export fn pcmk_fence_last(xml: *mut *mut XmlNode, target: *const c_char, is_id: bool) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (target, place) = unsafe { (text(target), Place::clear(xml)) };
+/// Lists this host's fence agents.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_fence_installed(xml: *mut *mut XmlNode, _timeout: c_uint) -> c_int {
+    // SAFETY: the module's contract
+    let place = unsafe { Place::clear(xml) };
+    list(place, |_| Ok(Names::installed()))
+}
 
-        place.fill(|report| {
-            let Some(target) = target else { return Ok(()) };
-            let last = Fencer::connect(&client_name(), CONNECT_TIMEOUT)
-                .and_then(|mut fencer| fencing::find_last(&mut fencer, &target, is_id, report.release));
+/// Lists the devices that can fence a node, or all.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_fence_registered(
+    xml: *mut *mut XmlNode,
+    target: *const c_char,
+    timeout: c_uint,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (target, place) = unsafe { (text(target), Place::clear(xml)) };
+    list(place, |fencer| Ok(Names::registered(fencer, target.as_deref(), seconds(timeout))?))
+}
 
-            // as upstream, treat a missing fencer like an empty history
-            fencing::write_last(&target, last.ok().flatten().ok_or(Failure(RC_NO_OUTPUT))?, &mut report.markup);
-            Ok(())
-        })
-    }
+/// Lists the nodes that a device reports.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_fence_list_targets(
+    xml: *mut *mut XmlNode,
+    device: *const c_char,
+    timeout: c_uint,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (device, place) = unsafe { (text(device), Place::clear(xml)) };
+    list(place, |fencer| Ok(Names::targets(fencer, &device.ok_or(INVALID)?, seconds(timeout))?))
+}
 
-    /// Lists this host's fence agents.
-    export fn pcmk_fence_installed(xml: *mut *mut XmlNode, _timeout: c_uint) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let place = unsafe { Place::clear(xml) };
-        list(place, |_| Ok(Names::installed()))
-    }
+/// Reports a fence agent's metadata.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_fence_metadata(
+    xml: *mut *mut XmlNode,
+    agent: *const c_char,
+    timeout: c_uint,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (agent, place) = unsafe { (text(agent), Place::clear(xml)) };
 
-    /// Lists the devices that can fence a node, or all.
-    export fn pcmk_fence_registered(
-        xml: *mut *mut XmlNode, target: *const c_char, timeout: c_uint,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (target, place) = unsafe { (text(target), Place::clear(xml)) };
-        list(place, |fencer| Ok(Names::registered(fencer, target.as_deref(), seconds(timeout))?))
-    }
+    with_fencer(place, |report, _| {
+        let metadata = fence_metadata(&agent.ok_or(INVALID)?, fencing::agent_timeout(seconds(timeout)))?;
+        report.markup.verbatim_element("metadata", &metadata);
+        Ok(())
+    })
+}
 
-    /// Lists the nodes that a device reports.
-    export fn pcmk_fence_list_targets(
-        xml: *mut *mut XmlNode, device: *const c_char, timeout: c_uint,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (device, place) = unsafe { (text(device), Place::clear(xml)) };
-        list(place, |fencer| Ok(Names::targets(fencer, &device.ok_or(INVALID)?, seconds(timeout))?))
-    }
+/// Has a fence agent check a device's parameters.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_fence_validate(
+    xml: *mut *mut XmlNode,
+    agent: *const c_char,
+    device: *const c_char,
+    parameters: *mut GHashTable,
+    timeout: c_uint,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (agent, device, parameters, place) =
+        unsafe { (text(agent), text(device), strings_in(parameters), Place::clear(xml)) };
 
-    /// Reports a fence agent's metadata.
-    export fn pcmk_fence_metadata(
-        xml: *mut *mut XmlNode, agent: *const c_char, timeout: c_uint,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (agent, place) = unsafe { (text(agent), Place::clear(xml)) };
+    with_fencer(place, |report, _| {
+        let agent = agent.ok_or(INVALID)?;
+        let validation = Validation::run(&agent, parameters, seconds(timeout));
 
-        with_fencer(place, |report, _| {
-            let metadata = fence_metadata(&agent.ok_or(INVALID)?, fencing::agent_timeout(seconds(timeout)))?;
-            report.markup.verbatim_element("metadata", &metadata);
-            Ok(())
-        })
-    }
+        validation.write(device.as_deref(), validation.error.map_or(0, Code::standard), &mut report.markup);
+        validation.error.map_or(Ok(()), |code| Err(code.into()))
+    })
+}
 
-    /// Has a fence agent check a device's parameters.
-    export fn pcmk_fence_validate(
-        xml: *mut *mut XmlNode, agent: *const c_char, device: *const c_char, parameters: *mut GHashTable,
-        timeout: c_uint,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (agent, device, parameters, place) =
-            unsafe { (text(agent), text(device), strings_in(parameters), Place::clear(xml)) };
+/// Adds a fencing level.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_fence_register_level(
+    xml: *mut *mut XmlNode,
+    target: *const c_char,
+    index: c_int,
+    devices: *mut GList,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (target, devices, place) = unsafe { (text(target), texts_in(devices), Place::clear(xml)) };
+    change_level(place, target.map(|target| Request::AddLevel(fencing::level(&target, index, devices))))
+}
 
-        with_fencer(place, |report, _| {
-            let agent = agent.ok_or(INVALID)?;
-            let validation = Validation::run(&agent, parameters, seconds(timeout));
-
-            validation.write(device.as_deref(), validation.error.map_or(0, Code::standard), &mut report.markup);
-            validation.error.map_or(Ok(()), |code| Err(code.into()))
-        })
-    }
-
-    /// Adds a fencing level.
-    export fn pcmk_fence_register_level(
-        xml: *mut *mut XmlNode, target: *const c_char, index: c_int, devices: *mut GList,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (target, devices, place) = unsafe { (text(target), texts_in(devices), Place::clear(xml)) };
-        change_level(place, target.map(|target| Request::AddLevel(fencing::level(&target, index, devices))))
-    }
-
-    /// Removes a fencing level.
-    export fn pcmk_fence_unregister_level(
-        xml: *mut *mut XmlNode, target: *const c_char, index: c_int,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (target, place) = unsafe { (text(target), Place::clear(xml)) };
-        change_level(place, target.map(|target| Request::RemoveLevel(fencing::level(&target, index, Vec::new()))))
-    }
+/// Removes a fencing level.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_fence_unregister_level(
+    xml: *mut *mut XmlNode,
+    target: *const c_char,
+    index: c_int,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (target, place) = unsafe { (text(target), Place::clear(xml)) };
+    change_level(place, target.map(|target| Request::RemoveLevel(fencing::level(&target, index, Vec::new()))))
 }

@@ -5,7 +5,7 @@
 
 use crate::report::{Failure, INVALID, Outcome, Place, Report, texts_in};
 use capi_ffi::{
-    functions,
+    entry,
     pacemaker::{free, text},
 };
 #[cfg(pacemaker_3)]
@@ -225,42 +225,50 @@ unsafe fn refill(scheduler: *mut Scheduler, cluster: &Input) {
     }
 }
 
-functions! {
-    /// Reports what the cluster would do after some events.
-    export fn pcmk_simulate(
-        xml: *mut *mut XmlNode, scheduler: *mut Scheduler, injections: *const Injections, flags: c_uint,
-        sections: c_uint, date: *const c_char, input_file: *const c_char, graph_file: *const c_char,
-        dot_file: *const c_char,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (events, place) = unsafe { (injections.as_ref().map(|injections| injections.read()), Place::clear(xml)) };
+/// Reports what the cluster would do after some events.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_simulate(
+    xml: *mut *mut XmlNode,
+    scheduler: *mut Scheduler,
+    injections: *const Injections,
+    flags: c_uint,
+    sections: c_uint,
+    date: *const c_char,
+    input_file: *const c_char,
+    graph_file: *const c_char,
+    dot_file: *const c_char,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (events, place) = unsafe { (injections.as_ref().map(|injections| injections.read()), Place::clear(xml)) };
 
-        // SAFETY: null or strings
-        let [date, input_file, graph_file, dot_file] = [date, input_file, graph_file, dot_file].map(|c| unsafe { text(c) });
-        let job = Job { flags, sections, date, input_file, graph_file, dot_file };
+    // SAFETY: null or strings
+    let [date, input_file, graph_file, dot_file] = [date, input_file, graph_file, dot_file].map(|c| unsafe { text(c) });
+    let job = Job { flags, sections, date, input_file, graph_file, dot_file };
 
-        place.fill(|report| {
-            if scheduler.is_null() {
-                return Err(INVALID);
-            }
-            // SAFETY: the module's contract
-            job.run(events.unwrap_or_default(), report, |cluster| unsafe { refill(scheduler, cluster) })
-        })
-    }
-
-    /// Frees injections with their lists and strings.
-    export fn pcmk_free_injections(injections: *mut Injections) -> (), or () => {
-        // SAFETY: the module's contract; the caller no longer uses any part
-        unsafe {
-            let Some(all) = injections.as_ref() else { return };
-            let tickets = [all.ticket_grant, all.ticket_revoke, all.ticket_standby, all.ticket_activate];
-            for list in [all.node_up, all.node_down, all.node_fail, all.op_inject, all.op_fail].into_iter().chain(tickets) {
-                glib_sys::g_list_free_full(list, Some(glib_sys::g_free));
-            }
-
-            free(all.watchdog);
-            free(all.quorum);
-            libc::free(injections.cast());
+    place.fill(|report| {
+        if scheduler.is_null() {
+            return Err(INVALID);
         }
+        // SAFETY: the module's contract
+        job.run(events.unwrap_or_default(), report, |cluster| unsafe { refill(scheduler, cluster) })
+    })
+}
+
+/// Frees injections with their lists and strings.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_free_injections(injections: *mut Injections) {
+    // SAFETY: the module's contract; the caller no longer uses any part
+    unsafe {
+        let Some(all) = injections.as_ref() else { return };
+        let tickets = [all.ticket_grant, all.ticket_revoke, all.ticket_standby, all.ticket_activate];
+        for list in [all.node_up, all.node_down, all.node_fail, all.op_inject, all.op_fail].into_iter().chain(tickets) {
+            glib_sys::g_list_free_full(list, Some(glib_sys::g_free));
+        }
+
+        free(all.watchdog);
+        free(all.quorum);
+        libc::free(injections.cast());
     }
 }

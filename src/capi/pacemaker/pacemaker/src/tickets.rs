@@ -4,7 +4,7 @@
 //! Each pointer is null or as `pacemaker.h` describes it.
 
 use crate::report::{Failure, INVALID, Outcome, Place, Report, texts_in};
-use capi_ffi::{functions, pacemaker::text};
+use capi_ffi::{entry, pacemaker::text};
 use capi_scheduling::strings_in;
 use core_messages::results::{RC_DUPLICATE_ID, RC_ERROR};
 use core_scheduler::Constraints;
@@ -48,83 +48,110 @@ fn change(report: &mut Report, id: Option<String>, edit: &Edit<'_>, is_forced: b
     })
 }
 
-functions! {
-    /// Reports whether a ticket is granted, or all tickets.
-    export fn pcmk_ticket_info(xml: *mut *mut XmlNode, id: *const c_char) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (id, place) = unsafe { (text(id), Place::clear(xml)) };
+/// Reports whether a ticket is granted, or all tickets.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_ticket_info(xml: *mut *mut XmlNode, id: *const c_char) -> c_int {
+    // SAFETY: the module's contract
+    let (id, place) = unsafe { (text(id), Place::clear(xml)) };
 
-        place.fill(|report| {
-            let status = read_status(report.read_cib()?, report)?;
-            tickets::write_summaries(&tickets::select(&status, id.as_deref())?, &mut report.markup);
-            Ok(())
-        })
-    }
+    place.fill(|report| {
+        let status = read_status(report.read_cib()?, report)?;
+        tickets::write_summaries(&tickets::select(&status, id.as_deref())?, &mut report.markup);
+        Ok(())
+    })
+}
 
-    /// Reports the stored state of a ticket, or of all.
-    export fn pcmk_ticket_state(xml: *mut *mut XmlNode, id: *const c_char) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (id, place) = unsafe { (text(id), Place::clear(xml)) };
+/// Reports the stored state of a ticket, or of all.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_ticket_state(xml: *mut *mut XmlNode, id: *const c_char) -> c_int {
+    // SAFETY: the module's contract
+    let (id, place) = unsafe { (text(id), Place::clear(xml)) };
 
-        place.fill(|report| report.with_cib(|report, cib| {
+    place.fill(|report| {
+        report.with_cib(|report, cib| {
             let found = tickets::find_states(cib, id.as_deref())?;
             tickets::write_states(&found, &mut report.markup);
             if found.len() > 1 { Err(Failure(RC_DUPLICATE_ID)) } else { Ok(()) }
-        }))
-    }
+        })
+    })
+}
 
-    /// Reports the constraints that depend on a ticket, or on any.
-    export fn pcmk_ticket_constraints(xml: *mut *mut XmlNode, id: *const c_char) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (id, place) = unsafe { (text(id), Place::clear(xml)) };
+/// Reports the constraints that depend on a ticket, or on any.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_ticket_constraints(xml: *mut *mut XmlNode, id: *const c_char) -> c_int {
+    // SAFETY: the module's contract
+    let (id, place) = unsafe { (text(id), Place::clear(xml)) };
 
-        place.fill(|report| report.with_cib(|report, cib| {
+    place.fill(|report| {
+        report.with_cib(|report, cib| {
             tickets::write_constraints(&tickets::find_constraints(cib, id.as_deref())?, &mut report.markup);
             Ok(())
-        }))
-    }
-
-    /// Reports a ticket's attribute, or else a default.
-    export fn pcmk_ticket_get_attr(
-        xml: *mut *mut XmlNode, id: *const c_char, name: *const c_char, default: *const c_char,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (id, name, default, place) = unsafe { (text(id), text(name), text(default), Place::clear(xml)) };
-
-        place.fill(|report| {
-            let status = read_status(report.read_cib()?, report)?;
-            let (id, name) = id.zip(name).ok_or(INVALID)?;
-            let value = tickets::find_attribute(&status, &id, &name).or(default.as_deref()).ok_or(UNKNOWN)?;
-
-            tickets::write_attribute(&id, &name, value, &mut report.markup);
-            Ok(())
         })
-    }
+    })
+}
 
-    /// Sets attributes of a ticket.
-    export fn pcmk_ticket_set_attr(
-        xml: *mut *mut XmlNode, id: *const c_char, values: *mut GHashTable, is_forced: bool,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (id, values, place) = unsafe { (text(id), strings_in(values), Place::clear(xml)) };
-        place.fill(|report| change(report, id, &Edit { values: &values, removed: &[] }, is_forced))
-    }
+/// Reports a ticket's attribute, or else a default.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_ticket_get_attr(
+    xml: *mut *mut XmlNode,
+    id: *const c_char,
+    name: *const c_char,
+    default: *const c_char,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (id, name, default, place) = unsafe { (text(id), text(name), text(default), Place::clear(xml)) };
 
-    /// Removes attributes of a ticket.
-    export fn pcmk_ticket_remove_attr(
-        xml: *mut *mut XmlNode, id: *const c_char, names: *mut GList, is_forced: bool,
-    ) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (id, names, place) = unsafe { (text(id), texts_in(names), Place::clear(xml)) };
-        place.fill(|report| change(report, id, &Edit { values: &BTreeMap::new(), removed: &names }, is_forced))
-    }
+    place.fill(|report| {
+        let status = read_status(report.read_cib()?, report)?;
+        let (id, name) = id.zip(name).ok_or(INVALID)?;
+        let value = tickets::find_attribute(&status, &id, &name).or(default.as_deref()).ok_or(UNKNOWN)?;
 
-    /// Removes a ticket's state.
-    export fn pcmk_ticket_delete(xml: *mut *mut XmlNode, id: *const c_char, is_forced: bool) -> c_int, or RC_ERROR => {
-        // SAFETY: the module's contract
-        let (id, place) = unsafe { (text(id), Place::clear(xml)) };
+        tickets::write_attribute(&id, &name, value, &mut report.markup);
+        Ok(())
+    })
+}
 
-        place.fill(|report| report.with_cib(|report, cib| {
+/// Sets attributes of a ticket.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_ticket_set_attr(
+    xml: *mut *mut XmlNode,
+    id: *const c_char,
+    values: *mut GHashTable,
+    is_forced: bool,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (id, values, place) = unsafe { (text(id), strings_in(values), Place::clear(xml)) };
+    place.fill(|report| change(report, id, &Edit { values: &values, removed: &[] }, is_forced))
+}
+
+/// Removes attributes of a ticket.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_ticket_remove_attr(
+    xml: *mut *mut XmlNode,
+    id: *const c_char,
+    names: *mut GList,
+    is_forced: bool,
+) -> c_int {
+    // SAFETY: the module's contract
+    let (id, names, place) = unsafe { (text(id), texts_in(names), Place::clear(xml)) };
+    place.fill(|report| change(report, id, &Edit { values: &BTreeMap::new(), removed: &names }, is_forced))
+}
+
+/// Removes a ticket's state.
+#[entry(on_panic = RC_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_ticket_delete(xml: *mut *mut XmlNode, id: *const c_char, is_forced: bool) -> c_int {
+    // SAFETY: the module's contract
+    let (id, place) = unsafe { (text(id), Place::clear(xml)) };
+
+    place.fill(|report| {
+        report.with_cib(|report, cib| {
             let id = id.ok_or(INVALID)?;
             if !is_forced && read_status(cib.query(None)?, report)?.tickets.get(&id).ok_or(UNKNOWN)?.is_granted {
                 return Err(NEEDS_FORCE);
@@ -132,6 +159,6 @@ functions! {
 
             tickets::delete(cib, &id)?;
             Ok(())
-        }))
-    }
+        })
+    })
 }

@@ -6,7 +6,7 @@
 
 use crate::layout::{self, Node, Resource, WorkingSet};
 use crate::snapshot::Snapshot;
-use capi_ffi::functions;
+use capi_ffi::entry;
 use capi_ffi::pacemaker::malloc_text;
 use capi_scheduling::{insert_text, look_up, string_table};
 use core_status::{NodeIndex, RscId, Status};
@@ -83,36 +83,54 @@ pub(crate) fn add_instance_meta(meta: &mut BTreeMap<String, String>, number: Opt
     }
 }
 
-functions! {
-    /// Returns a resource's parameters on a node, or without one. The resource owns the table.
-    export fn pe_rsc_params(rsc: *mut Resource, node: *const Node, set: *mut WorkingSet) -> *mut GHashTable, or null_mut() => {
-        // SAFETY: the module's contract
-        unsafe {
-            let Some((snapshot, rsc)) = Snapshot::of(rsc).filter(|_| !set.is_null()) else { return null_mut() };
-            cached_parameters(snapshot, rsc, snapshot.id_of(node))
+/// Returns a resource's parameters on a node, or without one. The resource owns the table.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pe_rsc_params(
+    rsc: *mut Resource,
+    node: *const Node,
+    set: *mut WorkingSet,
+) -> *mut GHashTable {
+    // SAFETY: the module's contract
+    unsafe {
+        let Some((snapshot, rsc)) = Snapshot::of(rsc).filter(|_| !set.is_null()) else { return null_mut() };
+        cached_parameters(snapshot, rsc, snapshot.id_of(node))
+    }
+}
+
+/// Adds a resource's parameters on a node to a table. Known names keep their values.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn get_rsc_attributes(
+    table: *mut GHashTable,
+    rsc: *const Resource,
+    node: *const Node,
+    _set: *mut WorkingSet,
+) {
+    // SAFETY: the module's contract
+    unsafe {
+        if let Some((snapshot, rsc)) = Snapshot::of(rsc) {
+            add_missing(table, &snapshot.status.parameters(rsc, snapshot.id_of(node)));
         }
     }
+}
 
-    /// Adds a resource's parameters on a node to a table. Known names keep their values.
-    export fn get_rsc_attributes(table: *mut GHashTable, rsc: *const Resource, node: *const Node, _set: *mut WorkingSet) -> (), or () => {
-        // SAFETY: the module's contract
-        unsafe {
-            if let Some((snapshot, rsc)) = Snapshot::of(rsc) {
-                add_missing(table, &snapshot.status.parameters(rsc, snapshot.id_of(node)));
-            }
-        }
-    }
-
-    /// Does the same with its meta-attributes. In 3.0, their rules cannot refer to the node.
-    export fn get_meta_attributes(table: *mut GHashTable, rsc: *const Resource, node: *const Node, _set: *mut WorkingSet) -> (), or () => {
-        // SAFETY: the module's contract
-        let Some((snapshot, rsc)) = (unsafe { Snapshot::of(rsc) }) else { return };
-        let status = &snapshot.status;
-        // SAFETY: the same
-        let mut meta = status.meta_on(rsc, unsafe { snapshot.id_of(node) }.filter(|_| !cfg!(pacemaker_3)));
-        // the member of a cloned group inherits the maximum
-        add_instance_meta(&mut meta, status[rsc].instance, status[rsc].parent.and_then(|parent| clone_max(status, parent)));
-        // SAFETY: the same
-        unsafe { add_missing(table, &meta) };
-    }
+/// Does the same with its meta-attributes. In 3.0, their rules cannot refer to the node.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn get_meta_attributes(
+    table: *mut GHashTable,
+    rsc: *const Resource,
+    node: *const Node,
+    _set: *mut WorkingSet,
+) {
+    // SAFETY: the module's contract
+    let Some((snapshot, rsc)) = (unsafe { Snapshot::of(rsc) }) else { return };
+    let status = &snapshot.status;
+    // SAFETY: the same
+    let mut meta = status.meta_on(rsc, unsafe { snapshot.id_of(node) }.filter(|_| !cfg!(pacemaker_3)));
+    // the member of a cloned group inherits the maximum
+    add_instance_meta(&mut meta, status[rsc].instance, status[rsc].parent.and_then(|parent| clone_max(status, parent)));
+    // SAFETY: the same
+    unsafe { add_missing(table, &meta) };
 }

@@ -7,7 +7,7 @@ use crate::layout::WorkingSet;
 use crate::snapshot::Snapshot;
 use crate::working_set::release;
 use capi_ffi::pacemaker::{c_text, text};
-use capi_ffi::{functions, set};
+use capi_ffi::{entry, set};
 use capi_scheduling::{items, list_of};
 use core_status::{History, HistoryEntry, Input, Status};
 use core_values::DateTime;
@@ -75,52 +75,58 @@ fn nodes_with_history(status: &Status) -> Vec<&str> {
     names.filter(|name| is_all || whole.nodes.find(name).is_some_and(|node| whole[node].online)).collect()
 }
 
-functions! {
-    /// Returns the elements of the operations of a resource on a node. Null stands for all. Skips offline nodes without fencing.
-    export fn find_operations(
-        rsc: *const c_char, node: *const c_char, is_active_only: gboolean, set: *mut WorkingSet,
-    ) -> *mut GList, or null_mut() => {
-        // SAFETY: the module's contract; a snapshot lives until its working set is reset
-        unsafe {
-            let Some(Snapshot { status, .. }) = Snapshot::newest(set).as_ref() else { return null_mut() };
-            let (wanted_rsc, wanted_node) = (text(rsc), text(node));
-            let is_rsc = |wanted: &str, id: &str| if cfg!(pacemaker_3) { wanted == id } else { wanted.eq_ignore_ascii_case(id) };
-            let counted = nodes_with_history(status);
-            let mut found = Vec::new();
-            for state in elements_at((*set).input, &["status"], "node_state") {
-                let Some(name) = node::attribute(state, "uname") else { continue };
-                let counts = counted.iter().any(|counted| counted.eq_ignore_ascii_case(&name));
-                if !counts || wanted_node.as_ref().is_some_and(|wanted| !wanted.eq_ignore_ascii_case(&name)) {
-                    continue;
-                }
-                for history in elements_at(state, &["lrm", "lrm_resources"], "lrm_resource") {
-                    let id = node::attribute(history, "id").unwrap_or_default();
-                    if wanted_rsc.as_ref().is_none_or(|wanted| is_rsc(wanted, &id)) {
-                        let labels = [(c"resource", &*id), (c"uname", &*name)];
-                        found.extend(operations_in(status, history, labels, is_active_only != GFALSE));
-                    }
+/// Returns the elements of the operations of a resource on a node. Null stands for all. Skips offline nodes without fencing.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn find_operations(
+    rsc: *const c_char,
+    node: *const c_char,
+    is_active_only: gboolean,
+    set: *mut WorkingSet,
+) -> *mut GList {
+    // SAFETY: the module's contract; a snapshot lives until its working set is reset
+    unsafe {
+        let Some(Snapshot { status, .. }) = Snapshot::newest(set).as_ref() else { return null_mut() };
+        let (wanted_rsc, wanted_node) = (text(rsc), text(node));
+        let is_rsc =
+            |wanted: &str, id: &str| if cfg!(pacemaker_3) { wanted == id } else { wanted.eq_ignore_ascii_case(id) };
+        let counted = nodes_with_history(status);
+        let mut found = Vec::new();
+        for state in elements_at((*set).input, &["status"], "node_state") {
+            let Some(name) = node::attribute(state, "uname") else { continue };
+            let counts = counted.iter().any(|counted| counted.eq_ignore_ascii_case(&name));
+            if !counts || wanted_node.as_ref().is_some_and(|wanted| !wanted.eq_ignore_ascii_case(&name)) {
+                continue;
+            }
+            for history in elements_at(state, &["lrm", "lrm_resources"], "lrm_resource") {
+                let id = node::attribute(history, "id").unwrap_or_default();
+                if wanted_rsc.as_ref().is_none_or(|wanted| is_rsc(wanted, &id)) {
+                    let labels = [(c"resource", &*id), (c"uname", &*name)];
+                    found.extend(operations_in(status, history, labels, is_active_only != GFALSE));
                 }
             }
-            list_of(found)
         }
+        list_of(found)
     }
+}
 
-    /// Finds the places of the last start and the last stop in a list of operations. -1 means that there is none.
-    export fn calculate_active_ops(operations: *const GList, start: *mut c_int, stop: *mut c_int) -> (), or () => {
-        let mut list = Document::new("lrm_resource");
-        // SAFETY: the module's contract
-        for operation in unsafe { items(operations).map(|operation| node::attributes_of(operation)) } {
-            let operation = operation.unwrap_or_else(|| Document::new("none"));
-            list.insert_copy(list.root(), None, &operation, operation.root());
-        }
-        let input = Input::new(list, DateTime::EPOCH, release());
-        let entries = input.cib.elements(input.cib.root()).filter_map(|element| HistoryEntry::read(&input, element));
-        let history = History::of_sorted(entries.collect());
-        let place = |index: Option<usize>| c_int::try_from(input.cib.position(history.entries[index?].element)).ok();
-        // SAFETY: the module's contract
-        unsafe {
-            set(start, place(history.start).unwrap_or(-1));
-            set(stop, place(history.last_stop).unwrap_or(-1));
-        }
+/// Finds the places of the last start and the last stop in a list of operations. -1 means that there is none.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn calculate_active_ops(operations: *const GList, start: *mut c_int, stop: *mut c_int) {
+    let mut list = Document::new("lrm_resource");
+    // SAFETY: the module's contract
+    for operation in unsafe { items(operations).map(|operation| node::attributes_of(operation)) } {
+        let operation = operation.unwrap_or_else(|| Document::new("none"));
+        list.insert_copy(list.root(), None, &operation, operation.root());
+    }
+    let input = Input::new(list, DateTime::EPOCH, release());
+    let entries = input.cib.elements(input.cib.root()).filter_map(|element| HistoryEntry::read(&input, element));
+    let history = History::of_sorted(entries.collect());
+    let place = |index: Option<usize>| c_int::try_from(input.cib.position(history.entries[index?].element)).ok();
+    // SAFETY: the module's contract
+    unsafe {
+        set(start, place(history.start).unwrap_or(-1));
+        set(stop, place(history.last_stop).unwrap_or(-1));
     }
 }

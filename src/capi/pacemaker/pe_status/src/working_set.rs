@@ -8,7 +8,7 @@ use crate::flags;
 use crate::layout::{self, WorkingSet};
 use crate::snapshot::Snapshot;
 use capi_ffi::pacemaker::{allocate, log_line_of};
-use capi_ffi::{functions, log};
+use capi_ffi::{entry, log};
 use capi_scheduling::objects::{NO_QUORUM_STOP, default_flags};
 use core_status::{Input, Status};
 use core_types::Release;
@@ -51,87 +51,97 @@ fn report(status: &Status) {
     }
 }
 
-functions! {
-    /// Creates an empty working set. Returns null if there is no memory.
-    export fn pe_new_working_set() -> *mut WorkingSet, or null_mut() => {
-        let set = allocate();
-        // SAFETY: null or a cleared structure
-        unsafe { set_working_set_defaults(set) };
-        set
-    }
+/// Creates an empty working set. Returns null if there is no memory.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pe_new_working_set() -> *mut WorkingSet {
+    let set = allocate();
+    // SAFETY: null or a cleared structure
+    unsafe { set_working_set_defaults(set) };
+    set
+}
 
-    /// Frees a working set with its content.
-    export fn pe_free_working_set(set: *mut WorkingSet) -> (), or () => {
-        // SAFETY: the module's contract; `pe_new_working_set` uses calloc(3)
-        unsafe {
-            pe_reset_working_set(set);
-            libc::free(set.cast());
-        }
+/// Frees a working set with its content.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pe_free_working_set(set: *mut WorkingSet) {
+    // SAFETY: the module's contract; `pe_new_working_set` uses calloc(3)
+    unsafe {
+        pe_reset_working_set(set);
+        libc::free(set.cast());
     }
+}
 
-    /// Makes a structure an empty working set, without freeing anything. Keeps the field `priv`.
-    export fn set_working_set_defaults(set: *mut WorkingSet) -> (), or () => {
-        if set.is_null() {
-            return;
-        }
-        let empty = WorkingSet { flags: default_flags(release()), no_quorum_policy: NO_QUORUM_STOP, ..layout::empty() };
-        // SAFETY: memory for the structure; it may be uninitialised, so `priv` is copied as bytes
-        unsafe {
-            let private = (&raw mut (*set).private).cast::<std::mem::MaybeUninit<*mut ()>>();
-            let kept = private.read();
-            set.write(empty);
-            private.write(kept);
-        }
+/// Makes a structure an empty working set, without freeing anything. Keeps the field `priv`.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn set_working_set_defaults(set: *mut WorkingSet) {
+    if set.is_null() {
+        return;
     }
+    let empty = WorkingSet { flags: default_flags(release()), no_quorum_policy: NO_QUORUM_STOP, ..layout::empty() };
+    // SAFETY: memory for the structure; it may be uninitialised, so `priv` is copied as bytes
+    unsafe {
+        let private = (&raw mut (*set).private).cast::<std::mem::MaybeUninit<*mut ()>>();
+        let kept = private.read();
+        set.write(empty);
+        private.write(kept);
+    }
+}
 
-    /// Frees the content of a working set, including its input and its time, and makes it empty.
-    export fn pe_reset_working_set(set: *mut WorkingSet) -> (), or () => {
-        // SAFETY: the module's contract
-        unsafe {
-            let Some(fields) = set.as_mut() else { return };
-            layout::clear_results(fields);
-            layout::clear_inputs(fields);
-            Snapshot::free_all(set);
-            set_working_set_defaults(set);
-        }
+/// Frees the content of a working set, including its input and its time, and makes it empty.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pe_reset_working_set(set: *mut WorkingSet) {
+    // SAFETY: the module's contract
+    unsafe {
+        let Some(fields) = set.as_mut() else { return };
+        layout::clear_results(fields);
+        layout::clear_inputs(fields);
+        Snapshot::free_all(set);
+        set_working_set_defaults(set);
     }
+}
 
-    /// An older name of [`pe_reset_working_set`].
-    export fn cleanup_calculations(set: *mut WorkingSet) -> (), or () => {
-        // SAFETY: the module's contract
-        unsafe { pe_reset_working_set(set) };
-    }
+/// An older name of [`pe_reset_working_set`].
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cleanup_calculations(set: *mut WorkingSet) {
+    // SAFETY: the module's contract
+    unsafe { pe_reset_working_set(set) };
+}
 
-    /// Fills a working set from its input. Returns false without an input, and if that is refused or too complex.
-    export fn cluster_status(set: *mut WorkingSet) -> gboolean, or GFALSE => {
-        // SAFETY: the module's contract
-        let Some(fields) = (unsafe { set.as_mut() }) else { return GFALSE };
-        // SAFETY: the same
-        let read = unsafe { node::read_with_nodes(fields.input) };
-        let Some(node::Read { document, nodes }) = read.filter(|read| !is_refused(&read.document)) else { return GFALSE };
-        // SAFETY: the same
-        let mut input = Input::new(document, unsafe { layout::time_of(fields) }, release());
-        input.time_text = Some(sys_os::text_of_time);
-        input.assumes_fence_device = fields.flags & flags::HAS_FENCE_DEVICE != 0;
-        input.is_configuration_only = fields.flags & flags::QUICK_LOCATION != 0;
-        let mut status = Status::read(input);
-        status.report_complexity();
-        report(&status);
-        // SAFETY: the snapshot lives until the working set is reset
-        let snapshot = unsafe { &*Snapshot::keep(status, set) };
-        // SAFETY: the module's contract, and a new snapshot of its input
-        unsafe {
-            layout::clear_results(fields);
-            fields.dc_node = snapshot.node(snapshot.status.dc);
-            fields.flags = flags::of_cluster(&snapshot.status, fields.flags);
-            fields.no_quorum_policy = flags::quorum_policy(snapshot.status.options.no_quorum_policy);
-            fields.nodes = snapshot.node_list(&snapshot.status.nodes.to_vec());
-            #[cfg(pacemaker_3)]
-            {
-                fields.private = Some(pe_reset_working_set);
-            }
-            layout::fill(set, snapshot, &nodes);
+/// Fills a working set from its input. Returns false without an input, and if that is refused or too complex.
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cluster_status(set: *mut WorkingSet) -> gboolean {
+    // SAFETY: the module's contract
+    let Some(fields) = (unsafe { set.as_mut() }) else { return GFALSE };
+    // SAFETY: the same
+    let read = unsafe { node::read_with_nodes(fields.input) };
+    let Some(node::Read { document, nodes }) = read.filter(|read| !is_refused(&read.document)) else { return GFALSE };
+    // SAFETY: the same
+    let mut input = Input::new(document, unsafe { layout::time_of(fields) }, release());
+    input.time_text = Some(sys_os::text_of_time);
+    input.assumes_fence_device = fields.flags & flags::HAS_FENCE_DEVICE != 0;
+    input.is_configuration_only = fields.flags & flags::QUICK_LOCATION != 0;
+    let mut status = Status::read(input);
+    status.report_complexity();
+    report(&status);
+    // SAFETY: the snapshot lives until the working set is reset
+    let snapshot = unsafe { &*Snapshot::keep(status, set) };
+    // SAFETY: the module's contract, and a new snapshot of its input
+    unsafe {
+        layout::clear_results(fields);
+        fields.dc_node = snapshot.node(snapshot.status.dc);
+        fields.flags = flags::of_cluster(&snapshot.status, fields.flags);
+        fields.no_quorum_policy = flags::quorum_policy(snapshot.status.options.no_quorum_policy);
+        fields.nodes = snapshot.node_list(&snapshot.status.nodes.to_vec());
+        #[cfg(pacemaker_3)]
+        {
+            fields.private = Some(pe_reset_working_set);
         }
-        (!snapshot.status.is_too_complex()).into()
+        layout::fill(set, snapshot, &nodes);
     }
+    (!snapshot.status.is_too_complex()).into()
 }

@@ -6,7 +6,7 @@
 use crate::client::EINVAL;
 use crate::foreign;
 use capi_ffi::pacemaker::{
-    ActionCallback, ActionResult, ServiceAction, Source, c_text, call, entries, free, functions, guarded, insert, log,
+    ActionCallback, ActionResult, ServiceAction, Source, c_text, call, entries, entry, free, guarded, insert, log,
     table, text,
 };
 use core_agents::{ExecStatus, FenceAction, ocf, output_lines};
@@ -296,76 +296,91 @@ unsafe fn table_to_map(table: *mut GHashTable) -> BTreeMap<String, String> {
     entries.map(|(name, value)| (text(&name), value.map_or_else(String::new, |value| text(&value)))).collect()
 }
 
-functions! {
-    /// Creates an action. `params` has the device's parameters, `port_map` the names that it uses for nodes. `host_arg` is the
-    /// agent's parameter for the target.
-    ///
-    /// # Safety
-    /// The texts are null or strings. The tables are null or tables of strings.
-    export_2_1 fn stonith__action_create(
-        agent: *const c_char, action: *const c_char, target: *const c_char, node_id: u32, timeout: c_int,
-        params: *mut GHashTable, port_map: *mut GHashTable, host_arg: *const c_char
-    ) -> *mut Action, or null_mut() => {
-        // SAFETY: the caller's contract, passed on
-        let [agent, action, target, host_argument] = [agent, action, target, host_arg].map(|each| unsafe { text(each) });
-        let (agent, action) = (agent.unwrap_or_default(), action.unwrap_or_default());
-        // SAFETY: the same
-        let (device, ports) = unsafe { (table_to_map(params), table_to_map(port_map)) };
-        let fence = FenceAction {
-            agent: &agent,
-            action: &action,
-            target: target.as_deref(),
-            node_id: Some(node_id).filter(|id| *id != 0),
-            host_argument: host_argument.as_deref().unwrap_or("port"),
-        };
-        if let (Some(id), Some(target)) = (fence.node_id, &target) {
-            log!(Info, c"make_args", "Passing '{id}' as nodeid with fence action '{action}' targeting {target}");
-        }
-        let mut new = Action::new(&agent, &action, fence.parameters(&device, &ports, &BTreeMap::new()), timeout);
-        if let Some(attempts) = device.get(&format!("pcmk_{action}_retries")) {
-            new.attempts_max = attempts.trim().parse().unwrap_or(0);
-        }
-        Box::into_raw(Box::new(new))
+/// Creates an action. `params` has the device's parameters, `port_map` the names that it uses for nodes. `host_arg` is the
+/// agent's parameter for the target.
+///
+/// # Safety
+/// The texts are null or strings. The tables are null or tables of strings.
+#[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn stonith__action_create(
+    agent: *const c_char,
+    action: *const c_char,
+    target: *const c_char,
+    node_id: u32,
+    timeout: c_int,
+    params: *mut GHashTable,
+    port_map: *mut GHashTable,
+    host_arg: *const c_char,
+) -> *mut Action {
+    // SAFETY: the caller's contract, passed on
+    let [agent, action, target, host_argument] = [agent, action, target, host_arg].map(|each| unsafe { text(each) });
+    let (agent, action) = (agent.unwrap_or_default(), action.unwrap_or_default());
+    // SAFETY: the same
+    let (device, ports) = unsafe { (table_to_map(params), table_to_map(port_map)) };
+    let fence = FenceAction {
+        agent: &agent,
+        action: &action,
+        target: target.as_deref(),
+        node_id: Some(node_id).filter(|id| *id != 0),
+        host_argument: host_argument.as_deref().unwrap_or("port"),
+    };
+    if let (Some(id), Some(target)) = (fence.node_id, &target) {
+        log!(Info, c"make_args", "Passing '{id}' as nodeid with fence action '{action}' targeting {target}");
     }
-
-    /// Frees an action that is not running.
-    ///
-    /// # Safety
-    /// `action` is null or was created by `stonith__action_create()`. It is not used any more.
-    export_2_1 fn stonith__destroy_action(action: *mut Action) -> (), or () => {
-        if !action.is_null() {
-            // SAFETY: created by Box::into_raw(), and not used any more, by the caller's contract
-            drop(unsafe { Box::from_raw(action) });
-        }
+    let mut new = Action::new(&agent, &action, fence.parameters(&device, &ports, &BTreeMap::new()), timeout);
+    if let Some(attempts) = device.get(&format!("pcmk_{action}_retries")) {
+        new.attempts_max = attempts.trim().parse().unwrap_or(0);
     }
+    Box::into_raw(Box::new(new))
+}
 
-    /// Returns the result of an action, which lives as long as the action.
-    ///
-    /// # Safety
-    /// `action` is null or was created by `stonith__action_create()`.
-    export_2_1 fn stonith__action_result(action: *mut Action) -> *mut ActionResult, or null_mut() => {
-        if action.is_null() {
-            return null_mut();
-        }
-        // SAFETY: live, by the caller's contract
-        unsafe { &raw mut (*action).result }
+/// Frees an action that is not running.
+///
+/// # Safety
+/// `action` is null or was created by `stonith__action_create()`. It is not used any more.
+#[entry(exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn stonith__destroy_action(action: *mut Action) {
+    if !action.is_null() {
+        // SAFETY: created by Box::into_raw(), and not used any more, by the caller's contract
+        drop(unsafe { Box::from_raw(action) });
     }
+}
 
-    /// Starts an action in the main loop, which frees it after the callback `ended`. Returns a negative errno if it was not
-    /// started. Then the caller frees it.
-    ///
-    /// # Safety
-    /// `action` is null or was created by `stonith__action_create()`. The callbacks accept the data.
-    export_2_1 fn stonith__execute_async(
-        action: *mut Action, data: *mut c_void, ended: Option<ActionCallback>, forked: Option<ForkCallback>
-    ) -> c_int, or EINVAL => {
-        if action.is_null() {
-            return EINVAL;
-        }
-        // SAFETY: live, by the caller's contract
-        unsafe {
-            (*action).caller = Some(Caller { ended, forked, data });
-            start_attempt(action).err().unwrap_or(0)
-        }
+/// Returns the result of an action, which lives as long as the action.
+///
+/// # Safety
+/// `action` is null or was created by `stonith__action_create()`.
+#[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith__action_result(action: *mut Action) -> *mut ActionResult {
+    if action.is_null() {
+        return null_mut();
+    }
+    // SAFETY: live, by the caller's contract
+    unsafe { &raw mut (*action).result }
+}
+
+/// Starts an action in the main loop, which frees it after the callback `ended`. Returns a negative errno if it was not
+/// started. Then the caller frees it.
+///
+/// # Safety
+/// `action` is null or was created by `stonith__action_create()`. The callbacks accept the data.
+#[entry(on_panic = EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn stonith__execute_async(
+    action: *mut Action,
+    data: *mut c_void,
+    ended: Option<ActionCallback>,
+    forked: Option<ForkCallback>,
+) -> c_int {
+    if action.is_null() {
+        return EINVAL;
+    }
+    // SAFETY: live, by the caller's contract
+    unsafe {
+        (*action).caller = Some(Caller { ended, forked, data });
+        start_attempt(action).err().unwrap_or(0)
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::client::EINVAL;
 use crate::types::Stonith;
-use capi_ffi::pacemaker::{Builder, KeyValue, functions, log, text};
+use capi_ffi::pacemaker::{Builder, KeyValue, entry, log, text};
 use core_messages::fencer::provider_namespace;
 use std::ffi::{CStr, CString, c_char, c_int, c_uint};
 use std::os::unix::ffi::OsStringExt;
@@ -84,73 +84,84 @@ fn names(namespace: Namespace) -> Vec<CString> {
     names
 }
 
-functions! {
-    /// Appends the names of this host's agents to a list. Returns their number.
-    ///
-    /// # Safety
-    /// `namespace` is null or a string; `agents` is null or points to a list.
-    local fn list_agents(
-        _st: *mut Stonith, _options: c_int, namespace: *const c_char, agents: *mut *mut KeyValue, _timeout: c_int
-    ) -> c_int, or EINVAL => {
-        if agents.is_null() {
-            return -libc::EFAULT;
-        }
-        // SAFETY: null or a string, by the caller's contract
-        let names = names(Namespace::named(unsafe { text(namespace) }.as_deref()));
-        // SAFETY: points to a list, by the caller's contract
-        let mut list = unsafe { Builder::pairs(agents) };
-        names.iter().for_each(|name| list.pair(None, Some(name)));
-        c_int::try_from(names.len()).unwrap_or(c_int::MAX)
+/// Appends the names of this host's agents to a list. Returns their number.
+///
+/// # Safety
+/// `namespace` is null or a string; `agents` is null or points to a list.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn list_agents(
+    _st: *mut Stonith,
+    _options: c_int,
+    namespace: *const c_char,
+    agents: *mut *mut KeyValue,
+    _timeout: c_int,
+) -> c_int {
+    if agents.is_null() {
+        return -libc::EFAULT;
     }
+    // SAFETY: null or a string, by the caller's contract
+    let names = names(Namespace::named(unsafe { text(namespace) }.as_deref()));
+    // SAFETY: points to a list, by the caller's contract
+    let mut list = unsafe { Builder::pairs(agents) };
+    names.iter().for_each(|name| list.pair(None, Some(name)));
+    c_int::try_from(names.len()).unwrap_or(c_int::MAX)
+}
 
-    /// Returns whether an agent is in the list of this host's agents.
-    ///
-    /// # Safety
-    /// `agent` is null or a string.
-    export fn stonith_agent_exists(agent: *const c_char, _timeout: c_int) -> bool, or false => {
-        if agent.is_null() {
-            return false;
-        }
-        // SAFETY: a string, by the caller's contract
-        let agent = unsafe { CStr::from_ptr(agent) };
-        names(Namespace::Any).iter().any(|name| name.as_c_str() == agent)
+/// Returns whether an agent is in the list of this host's agents.
+///
+/// # Safety
+/// `agent` is null or a string.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith_agent_exists(agent: *const c_char, _timeout: c_int) -> bool {
+    if agent.is_null() {
+        return false;
     }
+    // SAFETY: a string, by the caller's contract
+    let agent = unsafe { CStr::from_ptr(agent) };
+    names(Namespace::Any).iter().any(|name| name.as_c_str() == agent)
+}
 
-    /// Returns the namespace with a name.
-    ///
-    /// # Safety
-    /// `name` is null or a string.
-    export fn stonith_text2namespace(name: *const c_char) -> c_uint, or Namespace::Invalid as c_uint => {
-        // SAFETY: the caller's contract, passed on
-        Namespace::named(unsafe { text(name) }.as_deref()) as c_uint
-    }
+/// Returns the namespace with a name.
+///
+/// # Safety
+/// `name` is null or a string.
+#[entry(on_panic = Namespace::Invalid as c_uint)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith_text2namespace(name: *const c_char) -> c_uint {
+    // SAFETY: the caller's contract, passed on
+    Namespace::named(unsafe { text(name) }.as_deref()) as c_uint
+}
 
-    /// Returns a namespace's name.
-    ///
-    /// # Safety
-    /// Always safe.
-    export fn stonith_namespace2text(namespace: c_uint) -> *const c_char, or null() => {
-        Namespace::of(namespace).c_name().as_ptr()
-    }
+/// Returns a namespace's name.
+///
+/// # Safety
+/// Always safe.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith_namespace2text(namespace: c_uint) -> *const c_char {
+    Namespace::of(namespace).c_name().as_ptr()
+}
 
-    /// Returns the namespace in which an agent exists.
-    ///
-    /// # Safety
-    /// The texts are null or strings.
-    export fn stonith_get_namespace(
-        agent: *const c_char, name: *const c_char
-    ) -> c_uint, or Namespace::Invalid as c_uint => {
-        // SAFETY: the caller's contract, passed on
-        let (agent, name) = unsafe { (text(agent), text(name)) };
-        Namespace::of_agent(agent.as_deref().unwrap_or_default(), name.as_deref()) as c_uint
-    }
+/// Returns the namespace in which an agent exists.
+///
+/// # Safety
+/// The texts are null or strings.
+#[entry(on_panic = Namespace::Invalid as c_uint)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith_get_namespace(agent: *const c_char, name: *const c_char) -> c_uint {
+    // SAFETY: the caller's contract, passed on
+    let (agent, name) = unsafe { (text(agent), text(name)) };
+    Namespace::of_agent(agent.as_deref().unwrap_or_default(), name.as_deref()) as c_uint
+}
 
-    /// Returns the name of the namespace in which an agent exists.
-    ///
-    /// # Safety
-    /// As `stonith_get_namespace()`.
-    export_2_1 fn get_stonith_provider(agent: *const c_char, provider: *const c_char) -> *const c_char, or null() => {
-        // SAFETY: the caller's contract, passed on
-        Namespace::of(unsafe { stonith_get_namespace(agent, provider) }).c_name().as_ptr()
-    }
+/// Returns the name of the namespace in which an agent exists.
+///
+/// # Safety
+/// As `stonith_get_namespace()`.
+#[entry(on_panic = null(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn get_stonith_provider(agent: *const c_char, provider: *const c_char) -> *const c_char {
+    // SAFETY: the caller's contract, passed on
+    Namespace::of(unsafe { stonith_get_namespace(agent, provider) }).c_name().as_ptr()
 }

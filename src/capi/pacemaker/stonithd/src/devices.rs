@@ -4,7 +4,7 @@ use crate::agents::Namespace;
 use crate::client::{Answer, Client, EINVAL};
 use crate::lists::pairs;
 use crate::types::Stonith;
-use capi_ffi::pacemaker::{Builder, KeyValue, c_text, functions, malloc_text, text};
+use capi_ffi::pacemaker::{Builder, KeyValue, c_text, entry, malloc_text, text};
 use core_messages::fencer::{Device, Offers, Request};
 use core_values::NodeName;
 use std::ffi::{c_char, c_int, c_uint};
@@ -56,113 +56,144 @@ unsafe fn execute(
     )
 }
 
-functions! {
-    /// Removes a device from the fencer. Returns the same as [`send`].
-    ///
-    /// # Safety
-    /// `st` is null or of this library; `id` is null or a string.
-    local fn remove_device(st: *mut Stonith, options: c_int, id: *const c_char) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let (Some(client), Some(id)) = (unsafe { (Client::of(st), text(id)) }) else { return EINVAL };
-        send(&client, Request::RemoveDevice(id), options, 0)
-    }
+/// Removes a device from the fencer. Returns the same as [`send`].
+///
+/// # Safety
+/// `st` is null or of this library; `id` is null or a string.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn remove_device(st: *mut Stonith, options: c_int, id: *const c_char) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let (Some(client), Some(id)) = (unsafe { (Client::of(st), text(id)) }) else { return EINVAL };
+    send(&client, Request::RemoveDevice(id), options, 0)
+}
 
-    /// Registers a device with the fencer. A null namespace is detected from the agent. Returns the same as [`send`].
-    ///
-    /// # Safety
-    /// `st` is null or of this library. The texts are null or strings. `params` is null or a list.
-    local fn register_device(
-        st: *mut Stonith, options: c_int, id: *const c_char, namespace: *const c_char, agent: *const c_char,
-        params: *const KeyValue
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let (client, id, namespace, agent) = unsafe { (Client::of(st), text(id), text(namespace), text(agent)) };
-        let (Some(client), Some(id), Some(agent)) = (client, id, agent) else { return EINVAL };
-        // SAFETY: the caller's contract, passed on
-        let device = unsafe { build_device(id, Namespace::named(namespace.as_deref()), agent, params, None) };
-        send(&client, Request::AddDevice(device), options, 0)
-    }
+/// Registers a device with the fencer. A null namespace is detected from the agent. Returns the same as [`send`].
+///
+/// # Safety
+/// `st` is null or of this library. The texts are null or strings. `params` is null or a list.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn register_device(
+    st: *mut Stonith,
+    options: c_int,
+    id: *const c_char,
+    namespace: *const c_char,
+    agent: *const c_char,
+    params: *const KeyValue,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let (client, id, namespace, agent) = unsafe { (Client::of(st), text(id), text(namespace), text(agent)) };
+    let (Some(client), Some(id), Some(agent)) = (client, id, agent) else { return EINVAL };
+    // SAFETY: the caller's contract, passed on
+    let device = unsafe { build_device(id, Namespace::named(namespace.as_deref()), agent, params, None) };
+    send(&client, Request::AddDevice(device), options, 0)
+}
 
-    /// Runs a device's `list` action. For a synchronous call, `output` receives the agent's output, which the caller
-    /// frees. Returns the same as [`send`].
-    ///
-    /// # Safety
-    /// `st` is null or of this library; `id` is null or a string; `output` is null or valid for a write.
-    local fn list(
-        st: *mut Stonith, options: c_int, id: *const c_char, output: *mut *mut c_char, timeout: c_int
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let answer = match unsafe { execute(st, options, [id, null()], "list", timeout) } {
-            Ok(answer) => answer,
-            Err(code) => return code,
-        };
-        if let Answer::Done(result, _) = &answer
-            && let Some(text) = &result.output
-        {
-            // SAFETY: null or valid for a write, by the caller's contract
-            unsafe { capi_ffi::set_with(output, || malloc_text(text)) };
-        }
-        answer.code()
+/// Runs a device's `list` action. For a synchronous call, `output` receives the agent's output, which the caller
+/// frees. Returns the same as [`send`].
+///
+/// # Safety
+/// `st` is null or of this library; `id` is null or a string; `output` is null or valid for a write.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn list(
+    st: *mut Stonith,
+    options: c_int,
+    id: *const c_char,
+    output: *mut *mut c_char,
+    timeout: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let answer = match unsafe { execute(st, options, [id, null()], "list", timeout) } {
+        Ok(answer) => answer,
+        Err(code) => return code,
+    };
+    if let Answer::Done(result, _) = &answer
+        && let Some(text) = &result.output
+    {
+        // SAFETY: null or valid for a write, by the caller's contract
+        unsafe { capi_ffi::set_with(output, || malloc_text(text)) };
     }
+    answer.code()
+}
 
-    /// Runs a device's `monitor` action. Returns the same as [`send`].
-    ///
-    /// # Safety
-    /// `st` is null or of this library; `id` is null or a string.
-    local fn monitor(st: *mut Stonith, options: c_int, id: *const c_char, timeout: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { execute(st, options, [id, null()], "monitor", timeout) }.map_or_else(|code| code, |answer| answer.code())
-    }
+/// Runs a device's `monitor` action. Returns the same as [`send`].
+///
+/// # Safety
+/// `st` is null or of this library; `id` is null or a string.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn monitor(
+    st: *mut Stonith,
+    options: c_int,
+    id: *const c_char,
+    timeout: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { execute(st, options, [id, null()], "monitor", timeout) }.map_or_else(|code| code, |answer| answer.code())
+}
 
-    /// Runs a device's `status` action for the node `target`. Returns the same as [`send`].
-    ///
-    /// # Safety
-    /// `st` is null or of this library. The texts are null or strings.
-    local fn status(
-        st: *mut Stonith, options: c_int, id: *const c_char, target: *const c_char, timeout: c_int
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { execute(st, options, [id, target], "status", timeout) }.map_or_else(|code| code, |answer| answer.code())
-    }
+/// Runs a device's `status` action for the node `target`. Returns the same as [`send`].
+///
+/// # Safety
+/// `st` is null or of this library. The texts are null or strings.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn status(
+    st: *mut Stonith,
+    options: c_int,
+    id: *const c_char,
+    target: *const c_char,
+    timeout: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { execute(st, options, [id, target], "status", timeout) }.map_or_else(|code| code, |answer| answer.code())
+}
 
-    /// Appends the ids of the devices that can fence a node, or of all devices, to a list. Returns their number.
-    ///
-    /// # Safety
-    /// `st` is null or of this library; `target` is null or a string; `devices` is null or points to a list.
-    local fn query(
-        st: *mut Stonith, options: c_int, target: *const c_char, devices: *mut *mut KeyValue, timeout: c_int
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let (Some(client), target) = (unsafe { (Client::of(st), text(target)) }) else { return EINVAL };
-        if devices.is_null() {
-            return EINVAL;
-        }
-        let answer = match client.request(Request::Query { target: target.map(NodeName::from) }, options, timeout) {
-            Ok(answer) if answer.code() >= 0 => answer,
-            Ok(answer) => return answer.code(),
-            Err(code) => return code,
-        };
-        let Answer::Done(_, reply) = answer else { return 0 };
-        let found = Offers::of(&reply).map_or_else(Vec::new, |offers| offers.devices);
-        // SAFETY: points to a list, by the caller's contract
-        let mut list = unsafe { Builder::pairs(devices) };
-        found.iter().for_each(|device| list.pair(None, Some(&c_text(&device.id))));
-        c_int::try_from(found.len()).unwrap_or(c_int::MAX)
+/// Appends the ids of the devices that can fence a node, or of all devices, to a list. Returns their number.
+///
+/// # Safety
+/// `st` is null or of this library; `target` is null or a string; `devices` is null or points to a list.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn query(
+    st: *mut Stonith,
+    options: c_int,
+    target: *const c_char,
+    devices: *mut *mut KeyValue,
+    timeout: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let (Some(client), target) = (unsafe { (Client::of(st), text(target)) }) else { return EINVAL };
+    if devices.is_null() {
+        return EINVAL;
     }
+    let answer = match client.request(Request::Query { target: target.map(NodeName::from) }, options, timeout) {
+        Ok(answer) if answer.code() >= 0 => answer,
+        Ok(answer) => return answer.code(),
+        Err(code) => return code,
+    };
+    let Answer::Done(_, reply) = answer else { return 0 };
+    let found = Offers::of(&reply).map_or_else(Vec::new, |offers| offers.devices);
+    // SAFETY: points to a list, by the caller's contract
+    let mut list = unsafe { Builder::pairs(devices) };
+    found.iter().for_each(|device| list.pair(None, Some(&c_text(&device.id))));
+    c_int::try_from(found.len()).unwrap_or(c_int::MAX)
+}
 
-    /// Creates the definition of a device. The caller frees the node.
-    ///
-    /// # Safety
-    /// The texts are null or strings. `params` is null or a list.
-    export_2_1 fn create_device_registration_xml(
-        id: *const c_char, namespace: c_uint, agent: *const c_char, params: *const KeyValue, provides: *const c_char
-    ) -> *mut XmlNode, or null_mut() => {
-        // SAFETY: the caller's contract, passed on
-        let (Some(id), Some(agent), provides) = (unsafe { (text(id), text(agent), text(provides)) }) else {
-            return null_mut();
-        };
-        // SAFETY: the same
-        let device = unsafe { build_device(id, Namespace::of(namespace), agent, params, provides) };
-        node::create(&device.element()).map_or(null_mut(), |node| node.as_ptr())
-    }
+/// Creates the definition of a device. The caller frees the node.
+///
+/// # Safety
+/// The texts are null or strings. `params` is null or a list.
+#[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn create_device_registration_xml(
+    id: *const c_char,
+    namespace: c_uint,
+    agent: *const c_char,
+    params: *const KeyValue,
+    provides: *const c_char,
+) -> *mut XmlNode {
+    // SAFETY: the caller's contract, passed on
+    let (Some(id), Some(agent), provides) = (unsafe { (text(id), text(agent), text(provides)) }) else {
+        return null_mut();
+    };
+    // SAFETY: the same
+    let device = unsafe { build_device(id, Namespace::of(namespace), agent, params, provides) };
+    node::create(&device.element()).map_or(null_mut(), |node| node.as_ptr())
 }

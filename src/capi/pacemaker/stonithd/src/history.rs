@@ -4,7 +4,7 @@
 
 use crate::client::{Answer, Client, EINVAL};
 use crate::types::{History, Stonith};
-use capi_ffi::pacemaker::{Builder, allocate, free, functions, malloc_text, text};
+use capi_ffi::pacemaker::{Builder, allocate, entry, free, malloc_text, text};
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{HistoryEntry, Options, Request, State, history_in, sort_history};
 use core_values::NodeName;
@@ -92,118 +92,137 @@ pub(crate) unsafe fn later_success(failed: *const History, list: *mut History) -
     }
 }
 
-functions! {
-    /// Queries the fencing operations on `target`, or on all nodes for null, always synchronously. The caller frees the
-    /// list. Returns 0 or a negative errno.
-    ///
-    /// # Safety
-    /// `st` is null or of this library; `target` is null or a string; `history` is null or valid for a write.
-    local fn history(
-        st: *mut Stonith, options: c_int, target: *const c_char, history: *mut *mut History, timeout: c_int
-    ) -> c_int, or EINVAL => {
-        // SAFETY: null or valid for a write, by the caller's contract
-        unsafe { capi_ffi::set(history, null_mut()) };
-        // SAFETY: the caller's contract, passed on
-        let (Some(client), target) = (unsafe { (Client::of(st), text(target)) }) else { return EINVAL };
-        let options = options | Options::SYNCHRONOUS.bits();
-        let answer = match client.request(Request::History { target: target.map(NodeName::from) }, options, timeout) {
-            Ok(answer) => answer,
-            Err(code) => return code,
-        };
-        if let (Answer::Done(result, reply), false) = (&answer, history.is_null())
-            && result.is_success()
-        {
-            // SAFETY: points to the empty list above; elements are of this library
-            let mut list = unsafe { Builder::new(history, |element| &raw mut (*element).next) };
-            history_in(reply).iter().for_each(|entry| list.push(to_c_history(entry)));
+/// Queries the fencing operations on `target`, or on all nodes for null, always synchronously. The caller frees the
+/// list. Returns 0 or a negative errno.
+///
+/// # Safety
+/// `st` is null or of this library; `target` is null or a string; `history` is null or valid for a write.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn history(
+    st: *mut Stonith,
+    options: c_int,
+    target: *const c_char,
+    history: *mut *mut History,
+    timeout: c_int,
+) -> c_int {
+    // SAFETY: null or valid for a write, by the caller's contract
+    unsafe { capi_ffi::set(history, null_mut()) };
+    // SAFETY: the caller's contract, passed on
+    let (Some(client), target) = (unsafe { (Client::of(st), text(target)) }) else { return EINVAL };
+    let options = options | Options::SYNCHRONOUS.bits();
+    let answer = match client.request(Request::History { target: target.map(NodeName::from) }, options, timeout) {
+        Ok(answer) => answer,
+        Err(code) => return code,
+    };
+    if let (Answer::Done(result, reply), false) = (&answer, history.is_null())
+        && result.is_success()
+    {
+        // SAFETY: points to the empty list above; elements are of this library
+        let mut list = unsafe { Builder::new(history, |element| &raw mut (*element).next) };
+        history_in(reply).iter().for_each(|entry| list.push(to_c_history(entry)));
+    }
+    answer.code()
+}
+
+/// Frees a list of operations.
+///
+/// # Safety
+/// `history` is null or a list of this library. It is not used any more.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith_history_free(history: *mut History) {
+    let mut list = history;
+    // SAFETY: null or an element, by the caller's contract
+    while let Some(element) = unsafe { list.as_ref() } {
+        let History { target, action, origin, delegate, client, exit_reason, next, .. } = *element;
+        // SAFETY: null or allocated with malloc(3), and not used any more
+        unsafe {
+            [target, action, origin, delegate, client, exit_reason].into_iter().for_each(|text| free(text));
+            libc::free(list.cast());
         }
-        answer.code()
+        list = next;
     }
+}
 
-    /// Frees a list of operations.
-    ///
-    /// # Safety
-    /// `history` is null or a list of this library. It is not used any more.
-    export fn stonith_history_free(history: *mut History) -> (), or () => {
-        let mut list = history;
-        // SAFETY: null or an element, by the caller's contract
-        while let Some(element) = unsafe { list.as_ref() } {
-            let History { target, action, origin, delegate, client, exit_reason, next, .. } = *element;
-            // SAFETY: null or allocated with malloc(3), and not used any more
-            unsafe {
-                [target, action, origin, delegate, client, exit_reason].into_iter().for_each(|text| free(text));
-                libc::free(list.cast());
-            }
-            list = next;
-        }
+/// Sorts a list: pending operations first, then the others, from the last one that ended to the first. Returns its first
+/// element.
+///
+/// # Safety
+/// `history` is null or a list.
+#[entry(on_panic = history, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith__sort_history(history: *mut History) -> *mut History {
+    // SAFETY: the caller's contract, passed on; elements are live
+    let mut sorted: Vec<_> = unsafe { elements(history) }.collect();
+    // SAFETY: elements are live
+    sort_history(&mut sorted, |each| unsafe { has_ended(&**each).then(|| ((**each).completed, (**each).nanoseconds)) });
+    let mut next = null_mut();
+    for element in sorted.into_iter().rev() {
+        // SAFETY: elements are live, and nothing else uses them
+        unsafe { (*element).next = next };
+        next = element;
     }
+    next
+}
 
-    /// Sorts a list: pending operations first, then the others, from the last one that ended to the first. Returns its first
-    /// element.
-    ///
-    /// # Safety
-    /// `history` is null or a list.
-    export_2_1 fn stonith__sort_history(history: *mut History) -> *mut History, or history => {
-        // SAFETY: the caller's contract, passed on; elements are live
-        let mut sorted: Vec<_> = unsafe { elements(history) }.collect();
-        // SAFETY: elements are live
-        sort_history(&mut sorted, |each| unsafe { has_ended(&**each).then(|| ((**each).completed, (**each).nanoseconds)) });
-        let mut next = null_mut();
-        for element in sorted.into_iter().rev() {
-            // SAFETY: elements are live, and nothing else uses them
-            unsafe { (*element).next = next };
-            next = element;
-        }
-        next
-    }
+/// Returns the name of the node that later succeeded with an operation that failed, or null. The list is sorted.
+///
+/// # Safety
+/// `event` is an element of the list `history`.
+#[entry(on_panic = null(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith__later_succeeded(event: *mut History, history: *mut History) -> *const c_char {
+    // SAFETY: the caller's contract, passed on
+    if event.is_null() { null() } else { unsafe { later_success(event, history) } }
+}
 
-    /// Returns the name of the node that later succeeded with an operation that failed, or null. The list is sorted.
-    ///
-    /// # Safety
-    /// `event` is an element of the list `history`.
-    export_2_1 fn stonith__later_succeeded(event: *mut History, history: *mut History) -> *const c_char, or null() => {
-        // SAFETY: the caller's contract, passed on
-        if event.is_null() { null() } else { unsafe { later_success(event, history) } }
-    }
+/// Returns the first operation for which a function returns true, or null.
+///
+/// # Safety
+/// `history` is null or a list. The function accepts the data.
+#[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith__first_matching_event(
+    history: *mut History,
+    matches: Option<Matches>,
+    data: *mut c_void,
+) -> *mut History {
+    let Some(matches) = matches else { return null_mut() };
+    // SAFETY: the caller's function
+    let is_match = |event: &*mut History| capi_ffi::pacemaker::call(|| unsafe { matches(*event, data) }) == Some(true);
+    // SAFETY: the caller's contract, passed on
+    unsafe { elements(history) }.find(is_match).unwrap_or(null_mut())
+}
 
-    /// Returns the first operation for which a function returns true, or null.
-    ///
-    /// # Safety
-    /// `history` is null or a list. The function accepts the data.
-    export_2_1 fn stonith__first_matching_event(
-        history: *mut History, matches: Option<Matches>, data: *mut c_void
-    ) -> *mut History, or null_mut() => {
-        let Some(matches) = matches else { return null_mut() };
-        // SAFETY: the caller's function
-        let is_match = |event: &*mut History| capi_ffi::pacemaker::call(|| unsafe { matches(*event, data) }) == Some(true);
-        // SAFETY: the caller's contract, passed on
-        unsafe { elements(history) }.find(is_match).unwrap_or(null_mut())
-    }
+/// Returns whether an operation has not ended.
+///
+/// # Safety
+/// `event` is live.
+#[entry(on_panic = false, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith__event_state_pending(event: *mut History, _data: *mut c_void) -> bool {
+    // SAFETY: null or live, by the caller's contract
+    unsafe { event.as_ref() }.is_some_and(|event| !has_ended(event))
+}
 
-    /// Returns whether an operation has not ended.
-    ///
-    /// # Safety
-    /// `event` is live.
-    export_2_1 fn stonith__event_state_pending(event: *mut History, _data: *mut c_void) -> bool, or false => {
-        // SAFETY: null or live, by the caller's contract
-        unsafe { event.as_ref() }.is_some_and(|event| !has_ended(event))
-    }
+/// Returns whether an operation has the state that is given in place of the data.
+///
+/// # Safety
+/// `event` is live.
+#[entry(on_panic = false, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith__event_state_eq(event: *mut History, data: *mut c_void) -> bool {
+    // SAFETY: null or live, by the caller's contract
+    unsafe { event.as_ref() }.is_some_and(|event| event.state == data.addr() as c_int)
+}
 
-    /// Returns whether an operation has the state that is given in place of the data.
-    ///
-    /// # Safety
-    /// `event` is live.
-    export_2_1 fn stonith__event_state_eq(event: *mut History, data: *mut c_void) -> bool, or false => {
-        // SAFETY: null or live, by the caller's contract
-        unsafe { event.as_ref() }.is_some_and(|event| event.state == data.addr() as c_int)
-    }
-
-    /// Returns whether an operation has another state than the one that is given in place of the data.
-    ///
-    /// # Safety
-    /// `event` is live.
-    export_2_1 fn stonith__event_state_neq(event: *mut History, data: *mut c_void) -> bool, or false => {
-        // SAFETY: null or live, by the caller's contract
-        unsafe { event.as_ref() }.is_some_and(|event| event.state != data.addr() as c_int)
-    }
+/// Returns whether an operation has another state than the one that is given in place of the data.
+///
+/// # Safety
+/// `event` is live.
+#[entry(on_panic = false, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith__event_state_neq(event: *mut History, data: *mut c_void) -> bool {
+    // SAFETY: null or live, by the caller's contract
+    unsafe { event.as_ref() }.is_some_and(|event| event.state != data.addr() as c_int)
 }

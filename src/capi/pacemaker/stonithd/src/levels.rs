@@ -4,7 +4,7 @@ use crate::client::{Client, EINVAL};
 use crate::devices::send;
 use crate::lists::pairs;
 use crate::types::Stonith;
-use capi_ffi::pacemaker::{KeyValue, functions, text};
+use capi_ffi::pacemaker::{KeyValue, entry, text};
 use core_messages::fencer::{Level, Request, Target};
 use std::ffi::{c_char, c_int};
 use std::ptr::{null, null_mut};
@@ -41,79 +41,109 @@ unsafe fn send_level_request(
     send(&client, make(level), options, 0)
 }
 
-functions! {
-    /// Removes level `index` from the fencing topology of a node.
-    ///
-    /// # Safety
-    /// `st` is null or of this library; `node` is null or a string.
-    local fn remove_level(st: *mut Stonith, options: c_int, node: *const c_char, index: c_int) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            send_level_request(
-                st, options, read_level([node, null(), null(), null()], index, null()), Request::RemoveLevel,
-            )
-        }
+/// Removes level `index` from the fencing topology of a node.
+///
+/// # Safety
+/// `st` is null or of this library; `node` is null or a string.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn remove_level(
+    st: *mut Stonith,
+    options: c_int,
+    node: *const c_char,
+    index: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        send_level_request(st, options, read_level([node, null(), null(), null()], index, null()), Request::RemoveLevel)
     }
+}
 
-    /// Registers level `index` in the fencing topology of a node. The values in `devices` are the ids of its devices.
-    ///
-    /// # Safety
-    /// `st` is null or of this library; `node` is null or a string; `devices` is null or a list.
-    local fn register_level(
-        st: *mut Stonith, options: c_int, node: *const c_char, index: c_int, devices: *const KeyValue
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            send_level_request(
-                st, options, read_level([node, null(), null(), null()], index, devices), Request::AddLevel,
-            )
-        }
+/// Registers level `index` in the fencing topology of a node. The values in `devices` are the ids of its devices.
+///
+/// # Safety
+/// `st` is null or of this library; `node` is null or a string; `devices` is null or a list.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn register_level(
+    st: *mut Stonith,
+    options: c_int,
+    node: *const c_char,
+    index: c_int,
+    devices: *const KeyValue,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        send_level_request(st, options, read_level([node, null(), null(), null()], index, devices), Request::AddLevel)
     }
+}
 
-    /// Removes a topology level. Its target is the first that is given of a node, a pattern, and an attribute with a
-    /// value.
-    ///
-    /// # Safety
-    /// `st` is null or of this library. The texts are null or strings.
-    local fn remove_level_full(
-        st: *mut Stonith, options: c_int, node: *const c_char, pattern: *const c_char, attribute: *const c_char,
-        value: *const c_char, index: c_int
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            send_level_request(
-                st, options, read_level([node, pattern, attribute, value], index, null()), Request::RemoveLevel,
-            )
-        }
+/// Removes a topology level. Its target is the first that is given of a node, a pattern, and an attribute with a
+/// value.
+///
+/// # Safety
+/// `st` is null or of this library. The texts are null or strings.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn remove_level_full(
+    st: *mut Stonith,
+    options: c_int,
+    node: *const c_char,
+    pattern: *const c_char,
+    attribute: *const c_char,
+    value: *const c_char,
+    index: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        send_level_request(
+            st,
+            options,
+            read_level([node, pattern, attribute, value], index, null()),
+            Request::RemoveLevel,
+        )
     }
+}
 
-    /// Registers a topology level. Its target is the first that is given of a node, a pattern, and an attribute with a
-    /// value.
-    ///
-    /// # Safety
-    /// `st` is null or of this library. The texts are null or strings. `devices` is null or a list.
-    local fn register_level_full(
-        st: *mut Stonith, options: c_int, node: *const c_char, pattern: *const c_char, attribute: *const c_char,
-        value: *const c_char, index: c_int, devices: *const KeyValue
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            send_level_request(
-                st, options, read_level([node, pattern, attribute, value], index, devices), Request::AddLevel,
-            )
-        }
+/// Registers a topology level. Its target is the first that is given of a node, a pattern, and an attribute with a
+/// value.
+///
+/// # Safety
+/// `st` is null or of this library. The texts are null or strings. `devices` is null or a list.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn register_level_full(
+    st: *mut Stonith,
+    options: c_int,
+    node: *const c_char,
+    pattern: *const c_char,
+    attribute: *const c_char,
+    value: *const c_char,
+    index: c_int,
+    devices: *const KeyValue,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        send_level_request(
+            st,
+            options,
+            read_level([node, pattern, attribute, value], index, devices),
+            Request::AddLevel,
+        )
     }
+}
 
-    /// Creates the definition of a level. Returns null without a target. The caller frees the node.
-    ///
-    /// # Safety
-    /// The texts are null or strings. `devices` is null or a list.
-    export_2_1 fn create_level_registration_xml(
-        node: *const c_char, pattern: *const c_char, attribute: *const c_char, value: *const c_char, index: c_int,
-        devices: *const KeyValue
-    ) -> *mut XmlNode, or null_mut() => {
-        // SAFETY: the caller's contract, passed on
-        let level = unsafe { read_level([node, pattern, attribute, value], index, devices) };
-        level.and_then(|level| node::create(&level.element())).map_or(null_mut(), |node| node.as_ptr())
-    }
+/// Creates the definition of a level. Returns null without a target. The caller frees the node.
+///
+/// # Safety
+/// The texts are null or strings. `devices` is null or a list.
+#[entry(on_panic = null_mut(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn create_level_registration_xml(
+    node: *const c_char,
+    pattern: *const c_char,
+    attribute: *const c_char,
+    value: *const c_char,
+    index: c_int,
+    devices: *const KeyValue,
+) -> *mut XmlNode {
+    // SAFETY: the caller's contract, passed on
+    let level = unsafe { read_level([node, pattern, attribute, value], index, devices) };
+    level.and_then(|level| node::create(&level.element())).map_or(null_mut(), |node| node.as_ptr())
 }

@@ -8,9 +8,7 @@ use crate::client::EINVAL;
 use crate::plugins;
 use crate::results::{CResult, legacy_code_of_agent};
 use crate::types::Stonith;
-use capi_ffi::pacemaker::{
-    ActionCallback, call, free, functions, log, malloc_text, parse, results::legacy_to_rc, text,
-};
+use capi_ffi::pacemaker::{ActionCallback, call, entry, free, log, malloc_text, parse, results::legacy_to_rc, text};
 use core_agents::{AgentDescription, ExecStatus, Outcome, complete_fence_metadata};
 use core_messages::fencer::{FenceResult, Supports, code};
 use core_xml::{Document, Form};
@@ -105,80 +103,92 @@ fn report(result: &FenceResult, callback: ActionCallback, data: *mut c_void) {
     call(|| unsafe { callback(0, result, data) });
 }
 
-functions! {
-    /// Gets an agent's metadata on this host, synchronously; the caller frees `output`. `timeout` is in seconds;
-    /// [`TIMEOUT`] applies unless it is positive. Returns 0 or a negative code.
-    ///
-    /// # Safety
-    /// The texts are null or strings; `output` is null or valid for a write.
-    local fn metadata(
-        _st: *mut Stonith, _options: c_int, agent: *const c_char, namespace: *const c_char, output: *mut *mut c_char,
-        timeout: c_int
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let (Some(agent), namespace) = (unsafe { (text(agent), text(namespace)) }) else { return EINVAL };
-        let namespace = Namespace::of_agent(&agent, namespace.as_deref());
-        match metadata_text(&agent, namespace, if timeout > 0 { timeout } else { TIMEOUT }) {
-            // SAFETY: valid for a write, by the caller's contract
-            Ok(text) if !output.is_null() => unsafe { output.write(text) },
-            // SAFETY: not used any more
-            Ok(text) => unsafe { free(text) },
-            Err(code) => return code,
-        }
-        0
+/// Gets an agent's metadata on this host, synchronously; the caller frees `output`. `timeout` is in seconds;
+/// [`TIMEOUT`] applies unless it is positive. Returns 0 or a negative code.
+///
+/// # Safety
+/// The texts are null or strings; `output` is null or valid for a write.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn metadata(
+    _st: *mut Stonith,
+    _options: c_int,
+    agent: *const c_char,
+    namespace: *const c_char,
+    output: *mut *mut c_char,
+    timeout: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let (Some(agent), namespace) = (unsafe { (text(agent), text(namespace)) }) else { return EINVAL };
+    let namespace = Namespace::of_agent(&agent, namespace.as_deref());
+    match metadata_text(&agent, namespace, if timeout > 0 { timeout } else { TIMEOUT }) {
+        // SAFETY: valid for a write, by the caller's contract
+        Ok(text) if !output.is_null() => unsafe { output.write(text) },
+        // SAFETY: not used any more
+        Ok(text) => unsafe { free(text) },
+        Err(code) => return code,
     }
+    0
+}
 
-    /// Gets the unchanged metadata of an agent. Always calls the callback, either at once or from the main loop. Returns a
-    /// standard result code.
-    ///
-    /// # Safety
-    /// `agent` is null or a string. The callback accepts the data.
-    export_2_1 fn stonith__metadata_async(
-        agent: *const c_char, timeout: c_int, callback: Option<ActionCallback>, data: *mut c_void
-    ) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let (name, Some(callback)) = (unsafe { text(agent) }.unwrap_or_default(), callback) else { return libc::EINVAL };
-        match Namespace::of_agent(&name, None) {
-            Namespace::Program => {
-                // SAFETY: strings; no tables
-                let action = unsafe {
-                    stonith__action_create(agent, METADATA.as_ptr(), null(), 0, timeout, null_mut(), null_mut(), null())
-                };
-                // SAFETY: a new action; the caller's contract
-                let code = unsafe { stonith__execute_async(action, data, Some(callback), None) };
-                if code != 0 {
-                    report(&Outcome::new(code::ERROR, ExecStatus::Error).into(), callback, data);
-                    // SAFETY: the action was not started, and is not used any more
-                    unsafe { stonith__destroy_action(action) };
-                }
-                legacy_to_rc(code)
+/// Gets the unchanged metadata of an agent. Always calls the callback, either at once or from the main loop. Returns a
+/// standard result code.
+///
+/// # Safety
+/// `agent` is null or a string. The callback accepts the data.
+#[entry(on_panic = libc::EINVAL, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith__metadata_async(
+    agent: *const c_char,
+    timeout: c_int,
+    callback: Option<ActionCallback>,
+    data: *mut c_void,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let (name, Some(callback)) = (unsafe { text(agent) }.unwrap_or_default(), callback) else { return libc::EINVAL };
+    match Namespace::of_agent(&name, None) {
+        Namespace::Program => {
+            // SAFETY: strings; no tables
+            let action = unsafe {
+                stonith__action_create(agent, METADATA.as_ptr(), null(), 0, timeout, null_mut(), null_mut(), null())
+            };
+            // SAFETY: a new action; the caller's contract
+            let code = unsafe { stonith__execute_async(action, data, Some(callback), None) };
+            if code != 0 {
+                report(&Outcome::new(code::ERROR, ExecStatus::Error).into(), callback, data);
+                // SAFETY: the action was not started, and is not used any more
+                unsafe { stonith__destroy_action(action) };
             }
-            Namespace::Plugin => {
-                report(&FenceResult { output: plugins::metadata(&name), ..FenceResult::success() }, callback, data);
-                0
-            }
-            _ => {
-                let reason = format!("No such agent '{name}'");
-                report(&Outcome::with_reason(NO_AGENT, ExecStatus::ErrorHard, reason).into(), callback, data);
-                libc::ENOENT
-            }
+            legacy_to_rc(code)
+        }
+        Namespace::Plugin => {
+            report(&FenceResult { output: plugins::metadata(&name), ..FenceResult::success() }, callback, data);
+            0
+        }
+        _ => {
+            let reason = format!("No such agent '{name}'");
+            report(&Outcome::with_reason(NO_AGENT, ExecStatus::ErrorHard, reason).into(), callback, data);
+            libc::ENOENT
         }
     }
+}
 
-    /// Adds to flags (`enum st_device_flags`) by which parameter a device's agent gets its target.
-    ///
-    /// # Safety
-    /// `flags` is null or valid for a read and a write. `metadata` is null or a node.
-    export_2_1 fn stonith__device_parameter_flags(
-        flags: *mut u32, _device: *const c_char, metadata: *mut XmlNode
-    ) -> (), or () => {
-        // SAFETY: the caller's contract, passed on
-        let (Some(flags), Some(metadata)) = (unsafe { (flags.as_mut(), node::read(metadata)) }) else { return };
-        let description = describe(&metadata);
-        for (name, supported) in [("plug", Supports::PLUG), ("port", Supports::PORT)] {
-            if description.has_parameter(name) {
-                *flags |= supported.bits().cast_unsigned();
-            }
+/// Adds to flags (`enum st_device_flags`) by which parameter a device's agent gets its target.
+///
+/// # Safety
+/// `flags` is null or valid for a read and a write. `metadata` is null or a node.
+#[entry(exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith__device_parameter_flags(
+    flags: *mut u32,
+    _device: *const c_char,
+    metadata: *mut XmlNode,
+) {
+    // SAFETY: the caller's contract, passed on
+    let (Some(flags), Some(metadata)) = (unsafe { (flags.as_mut(), node::read(metadata)) }) else { return };
+    let description = describe(&metadata);
+    for (name, supported) in [("plug", Supports::PLUG), ("port", Supports::PORT)] {
+        if description.has_parameter(name) {
+            *flags |= supported.bits().cast_unsigned();
         }
     }
 }

@@ -5,7 +5,7 @@
 use crate::descriptions::{describe, format_time};
 use crate::history::{elements, later_success, to_entry};
 use crate::types::History;
-use capi_ffi::pacemaker::{OutputObject, c_text, call, functions, text};
+use capi_ffi::pacemaker::{OutputObject, c_text, call, entry, text};
 use core_messages::fencer::State;
 use glib_sys::GList;
 use std::ffi::{CStr, c_char, c_int, c_uint, c_void};
@@ -140,140 +140,157 @@ fn format_ctime(time: libc::time_t) -> String {
     formatted.unwrap_or_default().trim_end().to_owned()
 }
 
-functions! {
-    /// Prints the fencing operations that `arguments` selects, as a list with a title. Returns [`NO_OUTPUT`] if there
-    /// are none. For the full history in XML, prints only the status if its request failed.
-    ///
-    /// # Safety
-    /// `out` is a live object. `arguments` is live, with lists that are null or live.
-    local fn list(out: *mut OutputObject, arguments: *const ListArguments) -> c_int, or libc::EINVAL => {
-        // SAFETY: live, by the caller's contract
-        let arguments = unsafe { &*arguments };
-        let (kind, title) = match arguments.kind {
-            0 => (Kind::Failed, c"Failed Fencing Actions"),
-            1 => (Kind::Others, c"Fencing History"),
-            2 => (Kind::All, c"Fencing History"),
-            _ => (Kind::Pending, c"Pending Fencing Actions"),
-        };
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            if kind == Kind::All && arguments.code != 0 && OutputObject::format(out) == c"xml" {
-                add_element(out, c"fence_history", &[("status", Some(&arguments.code.to_string()))]);
-                return 0;
-            }
-            let selected = select_operations(kind, arguments);
-            let (Some(message), false) = ((*out).message, selected.is_empty()) else { return NO_OUTPUT };
-            if arguments.spacer {
-                OutputObject::print_spacer(out);
-            }
-            OutputObject::begin_list(out, title);
-            let is_full = c_int::from(arguments.sections & ALL_SECTIONS == ALL_SECTIONS);
-            for event in selected {
-                let later = later_success(event, arguments.history);
-                let options = arguments.options;
-                call(|| message(out, c"stonith-event".as_ptr(), event, is_full, 0, later, options));
-                OutputObject::count_item(out);
-            }
-            OutputObject::end_list(out);
+/// Prints the fencing operations that `arguments` selects, as a list with a title. Returns [`NO_OUTPUT`] if there
+/// are none. For the full history in XML, prints only the status if its request failed.
+///
+/// # Safety
+/// `out` is a live object. `arguments` is live, with lists that are null or live.
+#[entry(on_panic = libc::EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn list(out: *mut OutputObject, arguments: *const ListArguments) -> c_int {
+    // SAFETY: live, by the caller's contract
+    let arguments = unsafe { &*arguments };
+    let (kind, title) = match arguments.kind {
+        0 => (Kind::Failed, c"Failed Fencing Actions"),
+        1 => (Kind::Others, c"Fencing History"),
+        2 => (Kind::All, c"Fencing History"),
+        _ => (Kind::Pending, c"Pending Fencing Actions"),
+    };
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        if kind == Kind::All && arguments.code != 0 && OutputObject::format(out) == c"xml" {
+            add_element(out, c"fence_history", &[("status", Some(&arguments.code.to_string()))]);
+            return 0;
         }
-        0
-    }
-
-    /// Prints one fencing operation in the object's format. With `only_time`, text output has only the completion time
-    /// in seconds since 1970.
-    ///
-    /// # Safety
-    /// `out` is a live object; `event` is live; `later` is null or a string.
-    local fn event(
-        out: *mut OutputObject, event: *mut History, is_full: bool, only_time: bool, later: *const c_char, options: u32
-    ) -> c_int, or libc::EINVAL => {
-        // SAFETY: live, by the caller's contract
-        let event = unsafe { &*event };
-        // SAFETY: the caller's contract, passed on
-        let (format, later) = unsafe { (OutputObject::format(out), text(later)) };
-        let state = State::of(event.state);
-        // SAFETY: null or strings; a live object
-        unsafe {
-            if format == c"xml" {
-                print_xml_event(out, event);
-            } else if format == c"html" {
-                let class = match state {
-                    State::Done => c"successful-stonith-event",
-                    State::Failed => c"failed-stonith-event",
-                    _ => c"pending-stonith-event",
-                };
-                let described = c_text(&describe(event, is_full, later.as_deref(), options));
-                OutputObject::item(out, Some(class), &described);
-            } else if only_time {
-                OutputObject::print(out, &c_text(&format!("{}\n", event.completed)));
-            } else {
-                print_line(out, &describe(event, is_full, later.as_deref(), options));
-            }
+        let selected = select_operations(kind, arguments);
+        let (Some(message), false) = ((*out).message, selected.is_empty()) else { return NO_OUTPUT };
+        if arguments.spacer {
+            OutputObject::print_spacer(out);
         }
-        0
-    }
-
-    /// Prints when a node was last fenced. `when` is 0 for never; then XML and HTML get nothing and [`NO_OUTPUT`] is
-    /// returned.
-    ///
-    /// # Safety
-    /// `out` is a live object; `target` is null or a string.
-    local fn last_fenced(out: *mut OutputObject, target: *const c_char, when: libc::time_t) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            let (format, target) = (OutputObject::format(out), text(target).unwrap_or_default());
-            let is_text = format != c"xml" && format != c"html";
-            if when == 0 && !is_text {
-                return NO_OUTPUT;
-            }
-            if when == 0 {
-                print_line(out, &format!("Node {target} has never been fenced"));
-            } else if format == c"xml" {
-                add_element(out, c"last-fenced", &[("target", Some(&target)), ("when", Some(&format_time(when)))]);
-            } else {
-                // in HTML, the line end is part of the text
-                let end = if is_text { "" } else { "\n" };
-                print_line(out, &format!("Node {target} last fenced at: {}{end}", format_ctime(when)));
-            }
+        OutputObject::begin_list(out, title);
+        let is_full = c_int::from(arguments.sections & ALL_SECTIONS == ALL_SECTIONS);
+        for event in selected {
+            let later = later_success(event, arguments.history);
+            let options = arguments.options;
+            call(|| message(out, c"stonith-event".as_ptr(), event, is_full, 0, later, options));
+            OutputObject::count_item(out);
         }
-        0
+        OutputObject::end_list(out);
     }
+    0
+}
 
-    /// Prints the result and the output of an agent's validation. Returns `code`, which is 0 for a success.
-    ///
-    /// # Safety
-    /// `out` is a live object. The texts are null or strings.
-    local fn validation(
-        out: *mut OutputObject, agent: *const c_char, device: *const c_char, stdout: *const c_char, stderr: *const c_char,
-        code: c_int
-    ) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            let (agent, device) = (text(agent).unwrap_or_default(), text(device));
-            if OutputObject::format(out) == c"xml" {
-                let valid = if code == 0 { "true" } else { "false" };
-                let attributes = [("agent", Some(&*agent)), ("valid", Some(valid)), ("device", device.as_deref())];
-                OutputObject::enter_element(out, add_element(out, c"validate", &attributes).cast());
-                OutputObject::print_program_output(out, code, stdout, stderr);
-                OutputObject::leave_element(out);
-                return code;
-            }
-            let device = device.map_or_else(String::new, |device| format!(" on {device}"));
-            let result = if code == 0 { "succeeded" } else { "failed" };
-            print_line(out, &format!("Validation of {agent}{device} {result}"));
+/// Prints one fencing operation in the object's format. With `only_time`, text output has only the completion time
+/// in seconds since 1970.
+///
+/// # Safety
+/// `out` is a live object; `event` is live; `later` is null or a string.
+#[entry(on_panic = libc::EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn event(
+    out: *mut OutputObject,
+    event: *mut History,
+    is_full: bool,
+    only_time: bool,
+    later: *const c_char,
+    options: u32,
+) -> c_int {
+    // SAFETY: live, by the caller's contract
+    let event = unsafe { &*event };
+    // SAFETY: the caller's contract, passed on
+    let (format, later) = unsafe { (OutputObject::format(out), text(later)) };
+    let state = State::of(event.state);
+    // SAFETY: null or strings; a live object
+    unsafe {
+        if format == c"xml" {
+            print_xml_event(out, event);
+        } else if format == c"html" {
+            let class = match state {
+                State::Done => c"successful-stonith-event",
+                State::Failed => c"failed-stonith-event",
+                _ => c"pending-stonith-event",
+            };
+            let described = c_text(&describe(event, is_full, later.as_deref(), options));
+            OutputObject::item(out, Some(class), &described);
+        } else if only_time {
+            OutputObject::print(out, &c_text(&format!("{}\n", event.completed)));
+        } else {
+            print_line(out, &describe(event, is_full, later.as_deref(), options));
+        }
+    }
+    0
+}
+
+/// Prints when a node was last fenced. `when` is 0 for never; then XML and HTML get nothing and [`NO_OUTPUT`] is
+/// returned.
+///
+/// # Safety
+/// `out` is a live object; `target` is null or a string.
+#[entry(on_panic = libc::EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn last_fenced(
+    out: *mut OutputObject,
+    target: *const c_char,
+    when: libc::time_t,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        let (format, target) = (OutputObject::format(out), text(target).unwrap_or_default());
+        let is_text = format != c"xml" && format != c"html";
+        if when == 0 && !is_text {
+            return NO_OUTPUT;
+        }
+        if when == 0 {
+            print_line(out, &format!("Node {target} has never been fenced"));
+        } else if format == c"xml" {
+            add_element(out, c"last-fenced", &[("target", Some(&target)), ("when", Some(&format_time(when)))]);
+        } else {
+            // in HTML, the line end is part of the text
+            let end = if is_text { "" } else { "\n" };
+            print_line(out, &format!("Node {target} last fenced at: {}{end}", format_ctime(when)));
+        }
+    }
+    0
+}
+
+/// Prints the result and the output of an agent's validation. Returns `code`, which is 0 for a success.
+///
+/// # Safety
+/// `out` is a live object. The texts are null or strings.
+#[entry(on_panic = libc::EINVAL)]
+unsafe extern "C-unwind" fn validation(
+    out: *mut OutputObject,
+    agent: *const c_char,
+    device: *const c_char,
+    stdout: *const c_char,
+    stderr: *const c_char,
+    code: c_int,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        let (agent, device) = (text(agent).unwrap_or_default(), text(device));
+        if OutputObject::format(out) == c"xml" {
+            let valid = if code == 0 { "true" } else { "false" };
+            let attributes = [("agent", Some(&*agent)), ("valid", Some(valid)), ("device", device.as_deref())];
+            OutputObject::enter_element(out, add_element(out, c"validate", &attributes).cast());
             OutputObject::print_program_output(out, code, stdout, stderr);
+            OutputObject::leave_element(out);
+            return code;
         }
-        code
+        let device = device.map_or_else(String::new, |device| format!(" on {device}"));
+        let result = if code == 0 { "succeeded" } else { "failed" };
+        print_line(out, &format!("Validation of {agent}{device} {result}"));
+        OutputObject::print_program_output(out, code, stdout, stderr);
     }
+    code
+}
 
-    /// Registers this library's messages with an output object.
-    ///
-    /// # Safety
-    /// `out` is a live object.
-    export fn stonith__register_messages(out: *mut OutputObject) -> (), or () => {
-        // SAFETY: a live object, by the caller's contract
-        unsafe { OutputObject::register_messages(out, systole_stonithd_messages(&raw const RENDERERS)) };
-    }
+/// Registers this library's messages with an output object.
+///
+/// # Safety
+/// `out` is a live object.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith__register_messages(out: *mut OutputObject) {
+    // SAFETY: a live object, by the caller's contract
+    unsafe { OutputObject::register_messages(out, systole_stonithd_messages(&raw const RENDERERS)) };
 }
 
 /// Adds a `fence_event` element for one fencing operation to XML output.

@@ -1,6 +1,6 @@
 //! Linux-HA plugins, with their lines in the caller's log.
 
-use capi_ffi::pacemaker::functions;
+use capi_ffi::pacemaker::entry;
 use std::ffi::{c_char, c_int, c_uint};
 use std::ptr::null;
 use sys_agents::plugins;
@@ -15,12 +15,12 @@ pub(crate) fn metadata(name: &str) -> Option<String> {
     plugins::metadata(name, Some(systole_stonithd_log_plugin), pacemaker_client::nearest_release())
 }
 
-functions! {
-    /// Describes a result code of the library that loads plugins. Exists only because the reference has it.
-    ///
-    /// # Safety
-    /// Always safe.
-    export_2_1 fn i_hate_pils(code: c_int) -> *const c_char, or null() => {
-        plugins::describe(code).unwrap_or(null())
-    }
+/// Describes a result code of the library that loads plugins. Exists only because the reference has it.
+///
+/// # Safety
+/// Always safe.
+#[entry(on_panic = null(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn i_hate_pils(code: c_int) -> *const c_char {
+    plugins::describe(code).unwrap_or(null())
 }

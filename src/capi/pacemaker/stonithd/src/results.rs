@@ -3,7 +3,7 @@
 //! Counterpart: parts of `lib/fencing/st_actions.c` (2.1.5).
 
 use crate::types::{CallbackData, Event};
-use capi_ffi::pacemaker::{ActionResult, c_text, functions, results::rc_to_legacy, text};
+use capi_ffi::pacemaker::{ActionResult, c_text, entry, results::rc_to_legacy, text};
 use core_agents::{ExecStatus, Outcome};
 use core_messages::fencer::{FenceResult, errno};
 use std::ffi::{CString, c_char, c_int, c_void};
@@ -94,75 +94,89 @@ unsafe fn result_of_event<'a>(event: *const Event) -> Option<&'a ActionResult> {
     unsafe { result_in_opaque(event.as_ref()?.result) }
 }
 
-functions! {
-    /// Returns the exit status of a call.
-    ///
-    /// # Safety
-    /// `data` is null or a callback's, which has not returned.
-    export_2_1 fn stonith__exit_status(data: *const CallbackData) -> c_int, or NO_RESULT => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { result_of_call(data) }.map_or(NO_RESULT, |result| result.exit_status)
-    }
+/// Returns the exit status of a call.
+///
+/// # Safety
+/// `data` is null or a callback's, which has not returned.
+#[entry(on_panic = NO_RESULT, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith__exit_status(data: *const CallbackData) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { result_of_call(data) }.map_or(NO_RESULT, |result| result.exit_status)
+}
 
-    /// Returns the execution status of a call.
-    ///
-    /// # Safety
-    /// As `stonith__exit_status()`.
-    export_2_1 fn stonith__execution_status(data: *const CallbackData) -> c_int, or ExecStatus::Unknown as c_int => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { result_of_call(data) }.map_or(ExecStatus::Unknown as c_int, |result| result.execution_status)
-    }
+/// Returns the execution status of a call.
+///
+/// # Safety
+/// As `stonith__exit_status()`.
+#[entry(on_panic = ExecStatus::Unknown as c_int, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith__execution_status(data: *const CallbackData) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { result_of_call(data) }.map_or(ExecStatus::Unknown as c_int, |result| result.execution_status)
+}
 
-    /// Returns the exit reason of a call, or null.
-    ///
-    /// # Safety
-    /// As `stonith__exit_status()`.
-    export_2_1 fn stonith__exit_reason(data: *const CallbackData) -> *const c_char, or null() => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { result_of_call(data) }.map_or(null(), |result| result.exit_reason)
-    }
+/// Returns the exit reason of a call, or null.
+///
+/// # Safety
+/// As `stonith__exit_status()`.
+#[entry(on_panic = null(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith__exit_reason(data: *const CallbackData) -> *const c_char {
+    // SAFETY: the caller's contract, passed on
+    unsafe { result_of_call(data) }.map_or(null(), |result| result.exit_reason)
+}
 
-    /// Returns the exit status in an event.
-    ///
-    /// # Safety
-    /// `event` is null or a callback's, which has not returned.
-    export_2_1 fn stonith__event_exit_status(event: *const Event) -> c_int, or NO_RESULT => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { result_of_event(event) }.map_or(NO_RESULT, |result| result.exit_status)
-    }
+/// Returns the exit status in an event.
+///
+/// # Safety
+/// `event` is null or a callback's, which has not returned.
+#[entry(on_panic = NO_RESULT, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn stonith__event_exit_status(event: *const Event) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { result_of_event(event) }.map_or(NO_RESULT, |result| result.exit_status)
+}
 
-    /// Returns the execution status in an event.
-    ///
-    /// # Safety
-    /// As `stonith__event_exit_status()`.
-    export_2_1 fn stonith__event_execution_status(event: *const Event) -> c_int, or ExecStatus::Unknown as c_int => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { result_of_event(event) }.map_or(ExecStatus::Unknown as c_int, |result| result.execution_status)
-    }
+/// Returns the execution status in an event.
+///
+/// # Safety
+/// As `stonith__event_exit_status()`.
+#[entry(on_panic = ExecStatus::Unknown as c_int, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn stonith__event_execution_status(event: *const Event) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { result_of_event(event) }.map_or(ExecStatus::Unknown as c_int, |result| result.execution_status)
+}
 
-    /// Returns the exit reason in an event, or null.
-    ///
-    /// # Safety
-    /// As `stonith__event_exit_status()`.
-    export_2_1 fn stonith__event_exit_reason(event: *const Event) -> *const c_char, or null() => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { result_of_event(event) }.map_or(null(), |result| result.exit_reason)
-    }
+/// Returns the exit reason in an event, or null.
+///
+/// # Safety
+/// As `stonith__event_exit_status()`.
+#[entry(on_panic = null(), exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn stonith__event_exit_reason(event: *const Event) -> *const c_char {
+    // SAFETY: the caller's contract, passed on
+    unsafe { result_of_event(event) }.map_or(null(), |result| result.exit_reason)
+}
 
-    /// Returns the standard code for an agent's result.
-    ///
-    /// # Safety
-    /// `result` is a live result.
-    export_2_1 fn stonith__result2rc(result: *const ActionResult) -> c_int, or RC_ERROR => {
-        // SAFETY: null or live, by the caller's contract
-        unsafe { result.as_ref().map_or(RC_ERROR, |result| standard_code(result)) }
-    }
+/// Returns the standard code for an agent's result.
+///
+/// # Safety
+/// `result` is a live result.
+#[entry(on_panic = RC_ERROR, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith__result2rc(result: *const ActionResult) -> c_int {
+    // SAFETY: null or live, by the caller's contract
+    unsafe { result.as_ref().map_or(RC_ERROR, |result| standard_code(result)) }
+}
 
-    /// Returns the execution status for a legacy result, which is 0 or a negative errno.
-    ///
-    /// # Safety
-    /// Always safe.
-    export_2_1 fn stonith__legacy2status(code: c_int) -> c_int, or ExecStatus::Error as c_int => {
-        errno::outcome(code.saturating_neg().max(0)).status as c_int
-    }
+/// Returns the execution status for a legacy result, which is 0 or a negative errno.
+///
+/// # Safety
+/// Always safe.
+#[entry(on_panic = ExecStatus::Error as c_int, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith__legacy2status(code: c_int) -> c_int {
+    errno::outcome(code.saturating_neg().max(0)).status as c_int
 }

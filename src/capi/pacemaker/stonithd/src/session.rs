@@ -6,7 +6,7 @@
 use crate::client::{Answer, Client, ENOTCONN};
 use crate::new::{stonith_api_delete, stonith_api_new};
 use crate::types::Stonith;
-use capi_ffi::pacemaker::{c_text, functions, log, results::describe, text};
+use capi_ffi::pacemaker::{c_text, entry, log, results::describe, text};
 use core_agents::targets_in;
 use core_messages::fencer::{Options, Request, State, history_in};
 use glib_sys::{GFALSE, GTRUE, gboolean};
@@ -147,69 +147,78 @@ fn uses_watchdog_fencing(client: &Client, node: &str) -> bool {
     }
 }
 
-functions! {
-    /// Fences a node, given by its id or its name, and waits for the end. Returns 0 or a negative errno.
-    ///
-    /// # Safety
-    /// `name` is null or a string.
-    export fn stonith_api_kick(node: u32, name: *const c_char, timeout: c_int, off: bool) -> c_int, or -libc::EPROTO => {
-        // SAFETY: openlog(3): a string that lives as long as the library
-        unsafe { libc::openlog(c"stonith-api".as_ptr(), libc::LOG_CONS | libc::LOG_NDELAY | libc::LOG_PID, libc::LOG_DAEMON) };
-        // SAFETY: the caller's contract, passed on
-        let node = Node { id: node, name: unsafe { text(name) } };
-        kick(&node, timeout, if off { "off" } else { "reboot" })
-    }
+/// Fences a node, given by its id or its name, and waits for the end. Returns 0 or a negative errno.
+///
+/// # Safety
+/// `name` is null or a string.
+#[entry(on_panic = -libc::EPROTO)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith_api_kick(node: u32, name: *const c_char, timeout: c_int, off: bool) -> c_int {
+    // SAFETY: openlog(3): a string that lives as long as the library
+    unsafe {
+        libc::openlog(c"stonith-api".as_ptr(), libc::LOG_CONS | libc::LOG_NDELAY | libc::LOG_PID, libc::LOG_DAEMON);
+    };
+    // SAFETY: the caller's contract, passed on
+    let node = Node { id: node, name: unsafe { text(name) } };
+    kick(&node, timeout, if off { "off" } else { "reboot" })
+}
 
-    /// Returns when a node, given by its id or its name, was last fenced successfully, or 0. If `in_progress` is set, returns the
-    /// current time if the node is being fenced, and else 0.
-    ///
-    /// # Safety
-    /// `name` is null or a string.
-    export fn stonith_api_time(node: u32, name: *const c_char, in_progress: bool) -> libc::time_t, or 0 => {
-        const FUNCTION: &str = "stonith_api_time";
-        // SAFETY: the caller's contract, passed on
-        let node = Node { id: node, name: unsafe { text(name) } };
-        let described = node.describe();
-        match last_fenced(&node, in_progress) {
-            Ok(0) => 0,
-            Ok(when) => {
-                write_syslog(libc::LOG_INFO, FUNCTION, &format!("Node {described} last kicked at: {when}"));
-                when
-            }
-            Err(code) => {
-                let line = format!("Could not retrieve fence history for {described}: {} ({code})", describe(code));
-                write_syslog(libc::LOG_ERR, FUNCTION, &line);
-                0
-            }
+/// Returns when a node, given by its id or its name, was last fenced successfully, or 0. If `in_progress` is set, returns the
+/// current time if the node is being fenced, and else 0.
+///
+/// # Safety
+/// `name` is null or a string.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith_api_time(node: u32, name: *const c_char, in_progress: bool) -> libc::time_t {
+    const FUNCTION: &str = "stonith_api_time";
+    // SAFETY: the caller's contract, passed on
+    let node = Node { id: node, name: unsafe { text(name) } };
+    let described = node.describe();
+    match last_fenced(&node, in_progress) {
+        Ok(0) => 0,
+        Ok(when) => {
+            write_syslog(libc::LOG_INFO, FUNCTION, &format!("Node {described} last kicked at: {when}"));
+            when
+        }
+        Err(code) => {
+            let line = format!("Could not retrieve fence history for {described}: {} ({code})", describe(code));
+            write_syslog(libc::LOG_ERR, FUNCTION, &line);
+            0
         }
     }
+}
 
-    /// Returns whether a node fences itself by its watchdog.
-    ///
-    /// # Safety
-    /// `node` is null or a string.
-    export_2_1 fn stonith__watchdog_fencing_enabled_for_node(node: *const c_char) -> gboolean, or GFALSE => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { stonith__watchdog_fencing_enabled_for_node_api(null_mut(), node) }
-    }
+/// Returns whether a node fences itself by its watchdog.
+///
+/// # Safety
+/// `node` is null or a string.
+#[entry(on_panic = GFALSE, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith__watchdog_fencing_enabled_for_node(node: *const c_char) -> gboolean {
+    // SAFETY: the caller's contract, passed on
+    unsafe { stonith__watchdog_fencing_enabled_for_node_api(null_mut(), node) }
+}
 
-    /// Like `stonith__watchdog_fencing_enabled_for_node()`, with an existing connection. Connects it if necessary.
-    ///
-    /// # Safety
-    /// `st` is null or of this library; `node` is null or a string.
-    export_2_1 fn stonith__watchdog_fencing_enabled_for_node_api(
-        st: *mut Stonith, node: *const c_char
-    ) -> gboolean, or GFALSE => {
-        // SAFETY: the caller's contract, passed on
-        let (client, node) = unsafe { (Client::of(st), text(node).unwrap_or_default()) };
-        let result = match client {
-            // SAFETY: null
-            Some(client) if client.is_connected() || unsafe { client.connect(Some(NAME), null_mut()) }.is_ok() => {
-                uses_watchdog_fencing(&client, &node)
-            }
-            Some(_) => false,
-            None => Session::open().is_ok_and(|session| uses_watchdog_fencing(&session.client, &node)),
-        };
-        if result { GTRUE } else { GFALSE }
-    }
+/// Like `stonith__watchdog_fencing_enabled_for_node()`, with an existing connection. Connects it if necessary.
+///
+/// # Safety
+/// `st` is null or of this library; `node` is null or a string.
+#[entry(on_panic = GFALSE, exported_if = not(pacemaker_3))]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stonith__watchdog_fencing_enabled_for_node_api(
+    st: *mut Stonith,
+    node: *const c_char,
+) -> gboolean {
+    // SAFETY: the caller's contract, passed on
+    let (client, node) = unsafe { (Client::of(st), text(node).unwrap_or_default()) };
+    let result = match client {
+        // SAFETY: null
+        Some(client) if client.is_connected() || unsafe { client.connect(Some(NAME), null_mut()) }.is_ok() => {
+            uses_watchdog_fencing(&client, &node)
+        }
+        Some(_) => false,
+        None => Session::open().is_ok_and(|session| uses_watchdog_fencing(&session.client, &node)),
+    };
+    if result { GTRUE } else { GFALSE }
 }

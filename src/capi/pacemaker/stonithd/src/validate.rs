@@ -9,7 +9,7 @@ use crate::lists::pairs;
 use crate::metadata::{self, TIMEOUT};
 use crate::results::legacy_code_of_agent;
 use crate::types::Stonith;
-use capi_ffi::pacemaker::{KeyValue, free, functions, log, malloc_text, text};
+use capi_ffi::pacemaker::{KeyValue, entry, free, log, malloc_text, text};
 use capi_ffi::set;
 use core_agents::{FenceAction, HOST_ARGUMENT, NO_HOST_ARGUMENT, SECRET, is_pacemaker_parameter};
 use core_types::{Change, text::from_vec};
@@ -61,47 +61,53 @@ fn run_validate_all(agent: &str, device: &BTreeMap<String, String>, timeout: c_i
     (unsafe { legacy_code_of_agent(action.result()) }, action.take_output())
 }
 
-functions! {
-    /// Validates a device's parameters with its agent on this host, synchronously. The caller frees both outputs.
-    /// Returns 0 or a negative code, such as `-EOPNOTSUPP` for a Linux-HA plugin.
-    ///
-    /// # Safety
-    /// The texts are null or strings; `params` is null or a list. `output` and `error_output` are null or valid for a write.
-    local fn validate(
-        _st: *mut Stonith, _options: c_int, resource: *const c_char, namespace: *const c_char, agent: *const c_char,
-        params: *const KeyValue, timeout: c_int, output: *mut *mut c_char, error_output: *mut *mut c_char
-    ) -> c_int, or EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let [resource, namespace, agent] = [resource, namespace, agent].map(|each| unsafe { text(each) });
-        let Some(agent) = agent else { return EINVAL };
-        // SAFETY: the same
-        let given = unsafe { pairs(params) };
-        let mut device: BTreeMap<String, String> = given.filter_map(|(name, value)| Some((name?, value?))).collect();
-        device.retain(|name, _| name == HOST_ARGUMENT || !is_pacemaker_parameter(name));
-        if let Some(resource) = resource {
-            insert_secrets(&resource, &mut device);
-        }
-        let namespace = Namespace::of_agent(&agent, namespace.as_deref());
-        let (code, texts) = match namespace {
-            Namespace::Program => run_validate_all(&agent, &device, if timeout > 0 { timeout } else { TIMEOUT }),
-            Namespace::Plugin => {
-                log!(Error, FUNCTION, "Cannot validate Linux-HA fence agents");
-                (-libc::EOPNOTSUPP, [null_mut(); 2])
-            }
-            _ => {
-                let (code, reason) = if namespace == Namespace::Invalid {
-                    (-libc::ENOENT, format!("Agent {agent} not found"))
-                } else {
-                    (-libc::EOPNOTSUPP, format!("Agent {agent} does not support validation"))
-                };
-                log!(Error, FUNCTION, "{reason}");
-                (code, [null_mut(), malloc_text(&reason)])
-            }
-        };
-        for (place, text) in [output, error_output].into_iter().zip(texts) {
-            // SAFETY: null or valid for a write, by the caller's contract; a text that nothing else owns
-            unsafe { if place.is_null() { free(text) } else { set(place, text) } };
-        }
-        code
+/// Validates a device's parameters with its agent on this host, synchronously. The caller frees both outputs.
+/// Returns 0 or a negative code, such as `-EOPNOTSUPP` for a Linux-HA plugin.
+///
+/// # Safety
+/// The texts are null or strings; `params` is null or a list. `output` and `error_output` are null or valid for a write.
+#[entry(on_panic = EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn validate(
+    _st: *mut Stonith,
+    _options: c_int,
+    resource: *const c_char,
+    namespace: *const c_char,
+    agent: *const c_char,
+    params: *const KeyValue,
+    timeout: c_int,
+    output: *mut *mut c_char,
+    error_output: *mut *mut c_char,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let [resource, namespace, agent] = [resource, namespace, agent].map(|each| unsafe { text(each) });
+    let Some(agent) = agent else { return EINVAL };
+    // SAFETY: the same
+    let given = unsafe { pairs(params) };
+    let mut device: BTreeMap<String, String> = given.filter_map(|(name, value)| Some((name?, value?))).collect();
+    device.retain(|name, _| name == HOST_ARGUMENT || !is_pacemaker_parameter(name));
+    if let Some(resource) = resource {
+        insert_secrets(&resource, &mut device);
     }
+    let namespace = Namespace::of_agent(&agent, namespace.as_deref());
+    let (code, texts) = match namespace {
+        Namespace::Program => run_validate_all(&agent, &device, if timeout > 0 { timeout } else { TIMEOUT }),
+        Namespace::Plugin => {
+            log!(Error, FUNCTION, "Cannot validate Linux-HA fence agents");
+            (-libc::EOPNOTSUPP, [null_mut(); 2])
+        }
+        _ => {
+            let (code, reason) = if namespace == Namespace::Invalid {
+                (-libc::ENOENT, format!("Agent {agent} not found"))
+            } else {
+                (-libc::EOPNOTSUPP, format!("Agent {agent} does not support validation"))
+            };
+            log!(Error, FUNCTION, "{reason}");
+            (code, [null_mut(), malloc_text(&reason)])
+        }
+    };
+    for (place, text) in [output, error_output].into_iter().zip(texts) {
+        // SAFETY: null or valid for a write, by the caller's contract; a text that nothing else owns
+        unsafe { if place.is_null() { free(text) } else { set(place, text) } };
+    }
+    code
 }

@@ -2,10 +2,6 @@
 //!
 //! A C file includes the header, then declares every exported function and every callback type again as in the crate. The
 //! compiler rejects a second declaration with other types.
-//!
-//! The functions are exported with a macro, so cbindgen needs the expanded source. Stable compilers accept
-//! `-Zunpretty=expanded` only if RUSTC_BOOTSTRAP is set. Here it only prints text, in a separate target folder, and nothing
-//! that is built there is used.
 
 use std::{fs, path::Path, process::Command};
 use xtask::{Result, declarations, layout, run, tally::Tally};
@@ -109,11 +105,10 @@ impl Library {
     /// Compiles the crate's prototypes together with the library's header. Returns an error if they conflict or a
     /// function is missing. Writes its files to `folder`.
     fn check_prototypes(&self, folder: &Path) -> Result<()> {
-        let rust = folder.join(format!("{}.rs", self.name));
-        let c = rust.with_extension("c");
+        let rust = layout::root().join("src/capi/corosync").join(self.name);
+        let c = folder.join(self.name).with_extension("c");
         let write =
             |path: &Path, text: &str| fs::write(path, text).map_err(|error| format!("{}: {error}", path.display()));
-        write(&rust, &expand_macros(self.name, folder)?)?;
         let text = self.c_source(&rust)?;
         write(&c, &text)?;
         self.check_complete(&text)?;
@@ -123,7 +118,7 @@ impl Library {
     }
 
     /// Returns a C file that includes the header and declares its functions and callback types again, as in the Rust
-    /// file `source`.
+    /// crate in the directory `source`.
     fn c_source(&self, source: &Path) -> Result<String> {
         let mut text = format!("#include <corosync/{}>\n", self.header);
         for (rust, c) in self.structures {
@@ -158,17 +153,9 @@ impl Library {
         };
         config.export.exclude = self.structures.iter().map(|(rust, _)| (*rust).to_owned()).collect();
         config.export.include = self.callbacks.iter().map(|(rust, _)| (*rust).to_owned()).collect();
-        let bindings = cbindgen::Builder::new().with_config(config).with_src(source).generate();
+        let bindings = cbindgen::Builder::new().with_config(config).with_src(source.join("src/lib.rs")).generate();
         let mut text = Vec::new();
         bindings.map_err(|error| format!("cbindgen: {}: {error}", source.display()))?.write(&mut text);
         Ok(String::from_utf8_lossy(&text).into_owned())
     }
-}
-
-/// Returns a crate's source with expanded macros.
-fn expand_macros(library: &str, folder: &Path) -> Result<String> {
-    let mut cargo = run::cargo();
-    cargo.env("RUSTC_BOOTSTRAP", "1").args(["rustc", "--quiet", "--lib", "--profile", "check", "--package"]);
-    cargo.arg(format!("capi-{library}")).arg("--target-dir").arg(folder).args(["--", "-Zunpretty=expanded"]);
-    run::output(&mut cargo)
 }

@@ -4,7 +4,7 @@
 //! only wants a core dump, unless that is a daemon. sbd is none, and its end resets the node. So here a child dumps the core.
 
 use super::{log, mainloop, system_name};
-use capi_ffi::pacemaker::{functions, guarded, log, text};
+use capi_ffi::pacemaker::{entry, guarded, log, text};
 use core_messages::exit;
 use glib_sys::{GFALSE, gboolean};
 use nix::{errno::Errno, sys::wait::waitpid, unistd};
@@ -71,27 +71,31 @@ extern "C-unwind" fn crm_exit(status: c_int) -> ! {
     unsafe { libc::exit(status.into()) }
 }
 
-functions! {
-    /// Reports a condition that does not hold. Ends the process unless `do_fork` is true.
-    ///
-    /// # Safety
-    /// The texts are null or strings.
-    export fn crm_abort(
-        file: *const c_char, function: *const c_char, line: c_int, condition: *const c_char, do_core: gboolean,
-        do_fork: gboolean
-    ) -> (), or () => {
-        // SAFETY: null or strings, by the caller's contract
-        let texts = [file, function, condition].map(|part| unsafe { text(part) });
-        let [file, function, condition] = texts.each_ref().map(|part| part.as_deref().unwrap_or("(null)"));
-        let violation = Violation { file, function, line, condition };
-        if do_fork == GFALSE {
-            violation.log();
-            std::process::abort();
-        } else if do_core == GFALSE {
-            violation.log();
-        } else {
-            violation.dump_core();
-        }
+/// Reports a condition that does not hold. Ends the process unless `do_fork` is true.
+///
+/// # Safety
+/// The texts are null or strings.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_abort(
+    file: *const c_char,
+    function: *const c_char,
+    line: c_int,
+    condition: *const c_char,
+    do_core: gboolean,
+    do_fork: gboolean,
+) {
+    // SAFETY: null or strings, by the caller's contract
+    let texts = [file, function, condition].map(|part| unsafe { text(part) });
+    let [file, function, condition] = texts.each_ref().map(|part| part.as_deref().unwrap_or("(null)"));
+    let violation = Violation { file, function, line, condition };
+    if do_fork == GFALSE {
+        violation.log();
+        std::process::abort();
+    } else if do_core == GFALSE {
+        violation.log();
+    } else {
+        violation.dump_core();
     }
 }
 
@@ -99,12 +103,12 @@ unsafe extern "C-unwind" {
     safe fn crm_xml_cleanup();
 }
 
-functions! {
-    /// Frees what the library keeps for the process, for a program that does not end with `crm_exit()`.
-    export fn pcmk_common_cleanup() -> (), or () => {
-        crm_xml_cleanup();
-        close();
-        // SAFETY: null or from malloc(3), and only one thread uses the library
-        unsafe { libc::free((&raw mut super::crm_system_name).replace(std::ptr::null_mut()).cast()) };
-    }
+/// Frees what the library keeps for the process, for a program that does not end with `crm_exit()`.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_common_cleanup() {
+    crm_xml_cleanup();
+    close();
+    // SAFETY: null or from malloc(3), and only one thread uses the library
+    unsafe { libc::free((&raw mut super::crm_system_name).replace(std::ptr::null_mut()).cast()) };
 }

@@ -3,7 +3,7 @@
 //! # Safety
 //! Each pointer is null or as these headers describe it. Tables have strings.
 
-use capi_ffi::functions;
+use capi_ffi::entry;
 use capi_ffi::pacemaker::results::{RC_UNPACK_ERROR, RC_UNSATISFIED};
 use capi_ffi::pacemaker::text;
 use capi_scheduling::{Fragment, Subject, Time, captures, lasting_text, read_time, role_of, strings_in};
@@ -53,56 +53,82 @@ impl RuleInput {
     }
 }
 
-functions! {
-    /// Returns the name of a role.
-    export fn pcmk_role_text(role: c_uint) -> *const c_char, or null() => { lasting_text(role_of(role).name()) }
-
-    /// Returns the role with a name. Null and other names are the unknown role.
-    export fn pcmk_parse_role(name: *const c_char) -> c_uint, or 0 => {
-        // SAFETY: the module's contract
-        unsafe { text(name) }.and_then(|name| Role::parse(&name)).unwrap_or_default() as c_uint
-    }
-
-    /// Returns 0 if a rule is true, or else why not. Lowers `next_change` to the time at which that may change.
-    export fn pcmk_evaluate_rule(rule: *const XmlNode, input: *const RuleInput, next_change: *mut Time) -> c_int, or RC_UNPACK_ERROR => {
-        // SAFETY: the module's contract
-        let Some((rule, input)) = (unsafe { Fragment::read(rule, null()).zip(input.as_ref()) }) else { return libc::EINVAL };
-        if !is_valid_rule(&rule.document, rule.element) {
-            return RC_UNPACK_ERROR;
-        }
-        // SAFETY: the same
-        let holds = unsafe { input.read().evaluate(next_change, |context| context.matches(&rule.document, rule.element)) };
-        if holds { 0 } else { RC_UNSATISFIED }
-    }
+/// Returns the name of a role.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_role_text(role: c_uint) -> *const c_char {
+    lasting_text(role_of(role).name())
 }
 
+/// Returns the role with a name. Null and other names are the unknown role.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_parse_role(name: *const c_char) -> c_uint {
+    // SAFETY: the module's contract
+    unsafe { text(name) }.and_then(|name| Role::parse(&name)).unwrap_or_default() as c_uint
+}
+
+/// Returns 0 if a rule is true, or else why not. Lowers `next_change` to the time at which that may change.
+#[entry(on_panic = RC_UNPACK_ERROR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_evaluate_rule(
+    rule: *const XmlNode,
+    input: *const RuleInput,
+    next_change: *mut Time,
+) -> c_int {
+    // SAFETY: the module's contract
+    let Some((rule, input)) = (unsafe { Fragment::read(rule, null()).zip(input.as_ref()) }) else {
+        return libc::EINVAL;
+    };
+    if !is_valid_rule(&rule.document, rule.element) {
+        return RC_UNPACK_ERROR;
+    }
+    // SAFETY: the same
+    let holds = unsafe { input.read().evaluate(next_change, |context| context.matches(&rule.document, rule.element)) };
+    if holds { 0 } else { RC_UNSATISFIED }
+}
+
+/// Returns the name of a task.
 #[cfg(not(pacemaker_3))]
-functions! {
-    /// Returns the name of a task.
-    export fn pcmk_action_text(task: c_uint) -> *const c_char, or null() => { capi_scheduling::names::task_name(task) }
-
-    /// Returns the task with a name, or 0.
-    export fn pcmk_parse_action(name: *const c_char) -> c_uint, or 0 => {
-        // SAFETY: the module's contract
-        capi_scheduling::names::task_number(&unsafe { text(name) }.unwrap_or_default())
-    }
-
-    /// Returns the name of a reaction to a failure.
-    export fn pcmk_on_fail_text(reaction: c_uint) -> *const c_char, or null() => { capi_scheduling::names::reaction_name(reaction) }
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_action_text(task: c_uint) -> *const c_char {
+    capi_scheduling::names::task_name(task)
 }
 
+/// Returns the task with a name, or 0.
+#[cfg(not(pacemaker_3))]
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_parse_action(name: *const c_char) -> c_uint {
+    // SAFETY: the module's contract
+    capi_scheduling::names::task_number(&unsafe { text(name) }.unwrap_or_default())
+}
+
+/// Returns the name of a reaction to a failure.
+#[cfg(not(pacemaker_3))]
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_on_fail_text(reaction: c_uint) -> *const c_char {
+    capi_scheduling::names::reaction_name(reaction)
+}
+
+/// Adds the values in those sets of `parent` that are in effect to a table, unless it has them. New in 3.0.1.
 #[cfg(pacemaker_3)]
-functions! {
-    /// Adds the values in those sets of `parent` that are in effect to a table, unless it has them. New in 3.0.1.
-    export fn pcmk_unpack_nvpair_blocks(
-        parent: *const XmlNode, name: *const c_char, first: *const c_char, input: *const RuleInput, table: *mut GHashTable,
-        next_change: *mut Time,
-    ) -> (), or () => {
-        // SAFETY: the module's contract; an input has only pointers and numbers, for which 0 means "none"
-        unsafe {
-            let Some(parent) = Fragment::read(parent, null()) else { return };
-            let sets = capi_scheduling::Sets { parent, name: text(name), first: text(first), overwrites: false };
-            sets.merge_into(table, &input.as_ref().unwrap_or(&std::mem::zeroed()).read(), next_change);
-        }
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_unpack_nvpair_blocks(
+    parent: *const XmlNode,
+    name: *const c_char,
+    first: *const c_char,
+    input: *const RuleInput,
+    table: *mut GHashTable,
+    next_change: *mut Time,
+) {
+    // SAFETY: the module's contract; an input has only pointers and numbers, for which 0 means "none"
+    unsafe {
+        let Some(parent) = Fragment::read(parent, null()) else { return };
+        let sets = capi_scheduling::Sets { parent, name: text(name), first: text(first), overwrites: false };
+        sets.merge_into(table, &input.as_ref().unwrap_or(&std::mem::zeroed()).read(), next_change);
     }
 }

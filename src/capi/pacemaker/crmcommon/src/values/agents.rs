@@ -1,7 +1,7 @@
 //! Classes and names of agents (`agents.h`).
 
 use capi_ffi::{
-    functions,
+    entry,
     pacemaker::{malloc_text, text},
     set,
 };
@@ -39,48 +39,61 @@ fn capabilities(class: Class) -> u32 {
     bits.into_iter().enumerate().map(|(place, is_set)| u32::from(is_set) << place).sum()
 }
 
-functions! {
-    /// Returns the properties of a class.
-    export fn pcmk_get_ra_caps(class: *const c_char) -> u32, or 0 => {
-        // SAFETY: null or a string
-        unsafe { text(class) }.map_or(0, |class| capabilities(class_of(&class)))
-    }
-
-    /// Returns an agent's full name for free(3), or null.
-    export fn crm_generate_ra_key(class: *const c_char, provider: *const c_char, kind: *const c_char)
-        -> *mut c_char, or null_mut() => {
-        // SAFETY: null or strings
-        let [class, provider, kind] = [class, provider, kind].map(|part| unsafe { text(part) }.unwrap_or_default());
-        AgentName::new(&class, &provider, &kind).map_or(null_mut(), |name| malloc_text(&name.to_string()))
-    }
-
-    /// Splits an agent's full name into strings for free(3). They are null after an error.
-    export fn crm_parse_agent_spec(name: *const c_char, class: *mut *mut c_char, provider: *mut *mut c_char, kind: *mut *mut c_char)
-        -> c_int, or -libc::EINVAL => {
-        let places = [class, provider, kind];
-        // SAFETY: null or a string
-        let Some(name) = unsafe { text(name) }.filter(|_| !places.contains(&null_mut())) else { return -libc::EINVAL };
-        let name = AgentName::parse(&name);
-        let parts = name.map(|name| [Some(name.class), name.provider, Some(name.kind)]).unwrap_or_default();
-        for (place, part) in places.into_iter().zip(parts) {
-            // SAFETY: a place for the result
-            unsafe { set(place, part.map_or(null_mut(), malloc_text)) };
-        }
-        if name.is_some() { 0 } else { -libc::EINVAL }
-    }
-
-    /// Returns whether a parameter of a fence device is for pacemaker.
-    export fn pcmk_stonith_param(name: *const c_char) -> bool, or false => {
-        // SAFETY: null or a string
-        unsafe { text(name) }.is_some_and(|name| is_pacemaker_parameter(&name))
-    }
+/// Returns the properties of a class.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_get_ra_caps(class: *const c_char) -> u32 {
+    // SAFETY: null or a string
+    unsafe { text(class) }.map_or(0, |class| capabilities(class_of(&class)))
 }
 
-#[cfg(not(pacemaker_3))]
-functions! {
-    /// Returns whether a class has providers.
-    export fn crm_provider_required(class: *const c_char) -> bool, or false => {
-        // SAFETY: null or a string
-        unsafe { text(class) }.is_some_and(|class| Class::of(&class).has_providers())
+/// Returns an agent's full name for free(3), or null.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_generate_ra_key(
+    class: *const c_char,
+    provider: *const c_char,
+    kind: *const c_char,
+) -> *mut c_char {
+    // SAFETY: null or strings
+    let [class, provider, kind] = [class, provider, kind].map(|part| unsafe { text(part) }.unwrap_or_default());
+    AgentName::new(&class, &provider, &kind).map_or(null_mut(), |name| malloc_text(&name.to_string()))
+}
+
+/// Splits an agent's full name into strings for free(3). They are null after an error.
+#[entry(on_panic = -libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_parse_agent_spec(
+    name: *const c_char,
+    class: *mut *mut c_char,
+    provider: *mut *mut c_char,
+    kind: *mut *mut c_char,
+) -> c_int {
+    let places = [class, provider, kind];
+    // SAFETY: null or a string
+    let Some(name) = unsafe { text(name) }.filter(|_| !places.contains(&null_mut())) else { return -libc::EINVAL };
+    let name = AgentName::parse(&name);
+    let parts = name.map(|name| [Some(name.class), name.provider, Some(name.kind)]).unwrap_or_default();
+    for (place, part) in places.into_iter().zip(parts) {
+        // SAFETY: a place for the result
+        unsafe { set(place, part.map_or(null_mut(), malloc_text)) };
     }
+    if name.is_some() { 0 } else { -libc::EINVAL }
+}
+
+/// Returns whether a parameter of a fence device is for pacemaker.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_stonith_param(name: *const c_char) -> bool {
+    // SAFETY: null or a string
+    unsafe { text(name) }.is_some_and(|name| is_pacemaker_parameter(&name))
+}
+
+/// Returns whether a class has providers.
+#[cfg(not(pacemaker_3))]
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_provider_required(class: *const c_char) -> bool {
+    // SAFETY: null or a string
+    unsafe { text(class) }.is_some_and(|class| Class::of(&class).has_providers())
 }

@@ -2,7 +2,7 @@
 
 use super::agents::class_of;
 use capi_ffi::{
-    functions, log,
+    entry, log,
     pacemaker::{c_text, malloc_text, text},
     set, set_with,
 };
@@ -98,117 +98,160 @@ fn is_probe_entry(entry: Node) -> bool {
     entry.value(c"operation").is_some_and(|task| is_probe(&task.to_string_lossy(), interval))
 }
 
-functions! {
-    /// Splits an operation's key. The results are null and 0 if it is invalid.
-    export fn parse_op_key(key: *const c_char, resource: *mut *mut c_char, task: *mut *mut c_char, interval: *mut c_uint)
-        -> gboolean, or 0 => {
-        // SAFETY: null or a string
-        let key = unsafe { text(key) }.unwrap_or_default();
-        let parts = split_operation_key(&key);
-        // SAFETY: null, or places for the results
-        unsafe {
-            set_with(resource, || parts.map_or(null_mut(), |(resource, ..)| malloc_text(resource)));
-            set_with(task, || parts.map_or(null_mut(), |(_, task, _)| malloc_text(task)));
-            set(interval, parts.map_or(0, |(.., interval)| interval));
-        }
-        parts.is_some().into()
+/// Splits an operation's key. The results are null and 0 if it is invalid.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn parse_op_key(
+    key: *const c_char,
+    resource: *mut *mut c_char,
+    task: *mut *mut c_char,
+    interval: *mut c_uint,
+) -> gboolean {
+    // SAFETY: null or a string
+    let key = unsafe { text(key) }.unwrap_or_default();
+    let parts = split_operation_key(&key);
+    // SAFETY: null, or places for the results
+    unsafe {
+        set_with(resource, || parts.map_or(null_mut(), |(resource, ..)| malloc_text(resource)));
+        set_with(task, || parts.map_or(null_mut(), |(_, task, _)| malloc_text(task)));
+        set(interval, parts.map_or(0, |(.., interval)| interval));
     }
+    parts.is_some().into()
+}
 
-    /// Splits a transition key.
-    export fn decode_transition_key(
-        key: *const c_char, uuid: *mut *mut c_char, transition: *mut c_int, action: *mut c_int, expected_code: *mut c_int,
-    ) -> gboolean, or 0 => {
-        // SAFETY: null or a string, and null or places for the results
-        unsafe { KeyPlaces { uuid, transition, action, expected_code }.decode(&text(key).unwrap_or_default()) }.into()
-    }
+/// Splits a transition key.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn decode_transition_key(
+    key: *const c_char,
+    uuid: *mut *mut c_char,
+    transition: *mut c_int,
+    action: *mut c_int,
+    expected_code: *mut c_int,
+) -> gboolean {
+    // SAFETY: null or a string, and null or places for the results
+    unsafe { KeyPlaces { uuid, transition, action, expected_code }.decode(&text(key).unwrap_or_default()) }.into()
+}
 
-    /// Splits a result with its transition key.
-    export fn decode_transition_magic(
-        magic: *const c_char, uuid: *mut *mut c_char, transition: *mut c_int, action: *mut c_int, status: *mut c_int,
-        code: *mut c_int, expected_code: *mut c_int,
-    ) -> gboolean, or 0 => {
-        // SAFETY: null or a string
-        let magic = unsafe { text(magic) }.unwrap_or_default();
-        let Some((found_status, found_code, key)) = TransitionKey::split_magic(&magic) else {
-            log!(Warning, c"decode_transition_magic", "Transition information '{magic}' incomplete");
-            return 0;
-        };
-        // SAFETY: null, or places for the results
-        unsafe {
-            set(status, found_status);
-            set(code, found_code);
-            KeyPlaces { uuid, transition, action, expected_code }.decode(key).into()
-        }
-    }
-
-    /// Returns the exit code that an operation's transition key expects.
-    export fn rsc_op_expected_rc(event: *const Event) -> c_int, or -1 => {
-        // SAFETY: null or an event, whose data are null or a string
-        let key = unsafe { event.as_ref().and_then(|event| text(event.user_data)) };
-        key.map_or(0, |key| TransitionKey::parse_expected_code(&key).unwrap_or(-1))
-    }
-
-    /// Returns whether an operation has failed.
-    export fn did_rsc_op_fail(event: *const Event, expected_code: c_int) -> gboolean, or 1 => {
-        // SAFETY: null or an event
-        unsafe { event.as_ref() }.is_none_or(|event| has_failed(ExecStatus::of(event.status), event.code, expected_code)).into()
-    }
-
-    /// Returns whether an operation's entry needs the agent's metadata.
-    export fn crm_op_needs_metadata(class: *const c_char, task: *const c_char) -> bool, or false => {
-        // SAFETY: null or strings
-        let (class, task) = unsafe { (text(class), text(task)) };
-        (class.is_some() || task.is_some())
-            && class.is_none_or(|class| class_of(&class).has_parameters())
-            && task.is_none_or(|task| records_parameters(&task))
-    }
-
-    /// Creates the element that configures an operation.
-    export fn crm_create_op_xml(
-        parent: Option<Node>, prefix: *const c_char, task: *const c_char, interval: *const c_char, timeout: *const c_char,
-    ) -> Option<Node>, or None => {
-        // SAFETY: null or strings
-        let [prefix, task, interval, timeout] = [prefix, task, interval, timeout].map(|part| unsafe { text(part) });
-        let (Some(prefix), Some(task), Some(interval)) = (prefix, task, interval) else { return None };
-        let operation = parent.map_or_else(|| Node::new_root(c"op"), |parent| parent.append_element(c"op"))?;
-        let id = valid_id(&format!("{prefix}-{task}-{interval}"));
-        for (name, value) in [(c"id", Some(id)), (c"interval", Some(interval)), (c"name", Some(task)), (c"timeout", timeout)] {
-            if let Some(value) = value {
-                operation.set(name, c_text(&value));
-            }
-        }
-        Some(operation)
-    }
-
-    /// Returns whether an action is a probe.
-    export fn pcmk_is_probe(task: *const c_char, interval: c_uint) -> bool, or false => {
-        // SAFETY: null or a string
-        unsafe { text(task) }.is_some_and(|task| is_probe(&task, interval))
-    }
-
-    /// Returns whether an entry of a history is a probe.
-    export fn pcmk_xe_is_probe(entry: Option<Node>) -> bool, or false => { entry.is_some_and(is_probe_entry) }
-
-    /// Returns whether an entry is a probe that shows that the resource cannot run on its node.
-    export fn pcmk_xe_mask_probe_failure(entry: Option<Node>) -> bool, or false => {
-        let field = |name| entry.and_then(|entry| number(entry, name)?.try_into().ok()).unwrap_or(0);
-        entry.is_some_and(is_probe_entry) && is_impossible(field(c"op-status"), field(c"rc-code"))
+/// Splits a result with its transition key.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn decode_transition_magic(
+    magic: *const c_char,
+    uuid: *mut *mut c_char,
+    transition: *mut c_int,
+    action: *mut c_int,
+    status: *mut c_int,
+    code: *mut c_int,
+    expected_code: *mut c_int,
+) -> gboolean {
+    // SAFETY: null or a string
+    let magic = unsafe { text(magic) }.unwrap_or_default();
+    let Some((found_status, found_code, key)) = TransitionKey::split_magic(&magic) else {
+        log!(Warning, c"decode_transition_magic", "Transition information '{magic}' incomplete");
+        return 0;
+    };
+    // SAFETY: null, or places for the results
+    unsafe {
+        set(status, found_status);
+        set(code, found_code);
+        KeyPlaces { uuid, transition, action, expected_code }.decode(key).into()
     }
 }
 
-functions! {
-    /// Returns the name of a meta-attribute's parameter for free(3).
-    export fn crm_meta_name(name: *const c_char) -> *mut c_char, or null_mut() => {
-        // SAFETY: null or a string
-        unsafe { text(name) }.map_or(null_mut(), |name| malloc_text(&core_values::meta_parameter(&name)))
-    }
+/// Returns the exit code that an operation's transition key expects.
+#[entry(on_panic = -1)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn rsc_op_expected_rc(event: *const Event) -> c_int {
+    // SAFETY: null or an event, whose data are null or a string
+    let key = unsafe { event.as_ref().and_then(|event| text(event.user_data)) };
+    key.map_or(0, |key| TransitionKey::parse_expected_code(&key).unwrap_or(-1))
+}
 
-    /// Returns the value of a meta-attribute's parameter in a table.
-    export fn crm_meta_value(table: *mut glib_sys::GHashTable, name: *const c_char) -> *const c_char, or std::ptr::null() => {
-        // SAFETY: null or a string
-        let Some(name) = unsafe { text(name) }.filter(|_| !table.is_null()) else { return std::ptr::null() };
-        let key = c_text(&core_values::meta_parameter(&name));
-        // SAFETY: g_hash_table_lookup(): a table with strings as keys
-        unsafe { glib_sys::g_hash_table_lookup(table, key.as_ptr().cast()) }.cast()
+/// Returns whether an operation has failed.
+#[entry(on_panic = 1)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn did_rsc_op_fail(event: *const Event, expected_code: c_int) -> gboolean {
+    // SAFETY: null or an event
+    unsafe { event.as_ref() }
+        .is_none_or(|event| has_failed(ExecStatus::of(event.status), event.code, expected_code))
+        .into()
+}
+
+/// Returns whether an operation's entry needs the agent's metadata.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_op_needs_metadata(class: *const c_char, task: *const c_char) -> bool {
+    // SAFETY: null or strings
+    let (class, task) = unsafe { (text(class), text(task)) };
+    (class.is_some() || task.is_some())
+        && class.is_none_or(|class| class_of(&class).has_parameters())
+        && task.is_none_or(|task| records_parameters(&task))
+}
+
+/// Creates the element that configures an operation.
+#[entry(on_panic = None)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_create_op_xml(
+    parent: Option<Node>,
+    prefix: *const c_char,
+    task: *const c_char,
+    interval: *const c_char,
+    timeout: *const c_char,
+) -> Option<Node> {
+    // SAFETY: null or strings
+    let [prefix, task, interval, timeout] = [prefix, task, interval, timeout].map(|part| unsafe { text(part) });
+    let (Some(prefix), Some(task), Some(interval)) = (prefix, task, interval) else { return None };
+    let operation = parent.map_or_else(|| Node::new_root(c"op"), |parent| parent.append_element(c"op"))?;
+    let id = valid_id(&format!("{prefix}-{task}-{interval}"));
+    for (name, value) in
+        [(c"id", Some(id)), (c"interval", Some(interval)), (c"name", Some(task)), (c"timeout", timeout)]
+    {
+        if let Some(value) = value {
+            operation.set(name, c_text(&value));
+        }
     }
+    Some(operation)
+}
+
+/// Returns whether an action is a probe.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_is_probe(task: *const c_char, interval: c_uint) -> bool {
+    // SAFETY: null or a string
+    unsafe { text(task) }.is_some_and(|task| is_probe(&task, interval))
+}
+
+/// Returns whether an entry of a history is a probe.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_xe_is_probe(entry: Option<Node>) -> bool {
+    entry.is_some_and(is_probe_entry)
+}
+
+/// Returns whether an entry is a probe that shows that the resource cannot run on its node.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_xe_mask_probe_failure(entry: Option<Node>) -> bool {
+    let field = |name| entry.and_then(|entry| number(entry, name)?.try_into().ok()).unwrap_or(0);
+    entry.is_some_and(is_probe_entry) && is_impossible(field(c"op-status"), field(c"rc-code"))
+}
+
+/// Returns the name of a meta-attribute's parameter for free(3).
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_meta_name(name: *const c_char) -> *mut c_char {
+    // SAFETY: null or a string
+    unsafe { text(name) }.map_or(null_mut(), |name| malloc_text(&core_values::meta_parameter(&name)))
+}
+
+/// Returns the value of a meta-attribute's parameter in a table.
+#[entry(on_panic = std::ptr::null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_meta_value(table: *mut glib_sys::GHashTable, name: *const c_char) -> *const c_char {
+    // SAFETY: null or a string
+    let Some(name) = unsafe { text(name) }.filter(|_| !table.is_null()) else { return std::ptr::null() };
+    let key = c_text(&core_values::meta_parameter(&name));
+    // SAFETY: g_hash_table_lookup(): a table with strings as keys
+    unsafe { glib_sys::g_hash_table_lookup(table, key.as_ptr().cast()) }.cast()
 }

@@ -1,6 +1,6 @@
 //! Booleans, scores, lengths of time and versions in strings (`util.h`; `strings.h` and `scores.h` of 3.0).
 
-use capi_ffi::{functions, log, pacemaker::text, set, variadic};
+use capi_ffi::{entry, jump_to, log, pacemaker::text, set};
 use core_values::{format_score, is_infinity, is_minus_infinity, is_true, parse_boolean, parse_interval, parse_millis};
 use glib_sys::gboolean;
 use std::{
@@ -28,111 +28,134 @@ fn without_sign(time: &str) -> &str {
     unsigned.filter(|_| cfg!(pacemaker_3)).unwrap_or(time)
 }
 
-variadic! {
-    /// Formats a string for free(3).
-    export fn crm_strdup_printf => systole_strdup_printf;
+/// Formats a string for free(3).
+#[unsafe(no_mangle)]
+#[unsafe(naked)]
+unsafe extern "C" fn crm_strdup_printf() {
+    jump_to!(systole_strdup_printf);
 }
 
-functions! {
-    /// Returns whether a text means true.
-    export fn crm_is_true(value: *const c_char) -> gboolean, or 0 => {
-        // SAFETY: null or a string
-        unsafe { text(value) }.is_some_and(|value| is_true(&value)).into()
-    }
+/// Returns whether a text means true.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_is_true(value: *const c_char) -> gboolean {
+    // SAFETY: null or a string
+    unsafe { text(value) }.is_some_and(|value| is_true(&value)).into()
+}
 
-    /// Stores the boolean in a text and returns 1, or returns -1.
-    export fn crm_str_to_boolean(value: *const c_char, result: *mut c_int) -> c_int, or -1 => {
-        // SAFETY: null or a string
-        let Some(value) = unsafe { text(value) }.and_then(|value| parse_boolean(&value)) else { return -1 };
-        // SAFETY: null, or a place for the result
-        unsafe { set(result, value.into()) };
-        1
-    }
+/// Stores the boolean in a text and returns 1, or returns -1.
+#[entry(on_panic = -1)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_str_to_boolean(value: *const c_char, result: *mut c_int) -> c_int {
+    // SAFETY: null or a string
+    let Some(value) = unsafe { text(value) }.and_then(|value| parse_boolean(&value)) else { return -1 };
+    // SAFETY: null, or a place for the result
+    unsafe { set(result, value.into()) };
+    1
+}
 
-    /// Converts a length of time to milliseconds, or returns -1.
-    export fn crm_get_msec(input: *const c_char) -> c_longlong, or -1 => {
-        // SAFETY: null or a string
-        unsafe { text(input) }.and_then(|input| parse_millis(without_sign(&input))).map_or(-1, |millis| millis.max(-1))
-    }
+/// Converts a length of time to milliseconds, or returns -1.
+#[entry(on_panic = -1)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_get_msec(input: *const c_char) -> c_longlong {
+    // SAFETY: null or a string
+    unsafe { text(input) }.and_then(|input| parse_millis(without_sign(&input))).map_or(-1, |millis| millis.max(-1))
+}
 
-    /// Converts a text to a score.
-    export fn char2score(score: *const c_char) -> c_int, or 0 => {
-        // SAFETY: null or a string
-        let score = unsafe { text(score) }.unwrap_or_default();
-        if cfg!(pacemaker_3) { core_values::try_parse_score(&score).unwrap_or(0) } else { core_values::parse_score(&score) }
-    }
+/// Converts a text to a score.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn char2score(score: *const c_char) -> c_int {
+    // SAFETY: null or a string
+    let score = unsafe { text(score) }.unwrap_or_default();
+    if cfg!(pacemaker_3) { core_values::try_parse_score(&score).unwrap_or(0) } else { core_values::parse_score(&score) }
+}
 
-    /// Returns a score as a text that the next call overwrites.
-    export fn pcmk_readable_score(score: c_int) -> *const c_char, or c"0".as_ptr() => {
-        static BUFFER: [AtomicU8; SCORE_SIZE] = [const { AtomicU8::new(0) }; SCORE_SIZE];
-        for (place, byte) in BUFFER.iter().zip(format_score(score).bytes().chain([0])) {
-            place.store(byte, Ordering::Relaxed);
-        }
-        BUFFER.as_ptr().cast()
+/// Returns a score as a text that the next call overwrites.
+#[entry(on_panic = c"0".as_ptr())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_readable_score(score: c_int) -> *const c_char {
+    static BUFFER: [AtomicU8; SCORE_SIZE] = [const { AtomicU8::new(0) }; SCORE_SIZE];
+    for (place, byte) in BUFFER.iter().zip(format_score(score).bytes().chain([0])) {
+        place.store(byte, Ordering::Relaxed);
     }
+    BUFFER.as_ptr().cast()
+}
 
-    /// Returns whether a text is the highest score.
-    export fn pcmk_str_is_infinity(score: *const c_char) -> bool, or false => {
-        // SAFETY: null or a string
-        unsafe { text(score) }.is_some_and(|score| is_infinity(&score))
-    }
+/// Returns whether a text is the highest score.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_str_is_infinity(score: *const c_char) -> bool {
+    // SAFETY: null or a string
+    unsafe { text(score) }.is_some_and(|score| is_infinity(&score))
+}
 
-    /// Returns whether a text is the lowest score.
-    export fn pcmk_str_is_minus_infinity(score: *const c_char) -> bool, or false => {
-        // SAFETY: null or a string
-        unsafe { text(score) }.is_some_and(|score| is_minus_infinity(&score))
-    }
+/// Returns whether a text is the lowest score.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_str_is_minus_infinity(score: *const c_char) -> bool {
+    // SAFETY: null or a string
+    unsafe { text(score) }.is_some_and(|score| is_minus_infinity(&score))
+}
 
-    /// Compares two versions. Null is the lowest.
-    export fn compare_version(one: *const c_char, other: *const c_char) -> c_int, or 0 => {
-        // SAFETY: null or strings
-        match unsafe { (text(one), text(other)) } {
-            (Some(one), Some(other)) => core_xml::compare_versions(&one, &other) as c_int,
-            (one, other) => one.is_some().cmp(&other.is_some()) as c_int,
-        }
+/// Compares two versions. Null is the lowest.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn compare_version(one: *const c_char, other: *const c_char) -> c_int {
+    // SAFETY: null or strings
+    match unsafe { (text(one), text(other)) } {
+        (Some(one), Some(other)) => core_xml::compare_versions(&one, &other) as c_int,
+        (one, other) => one.is_some().cmp(&other.is_some()) as c_int,
     }
 }
 
+/// Converts an interval to milliseconds. Sets `errno`, also to 0.
 #[cfg(not(pacemaker_3))]
-functions! {
-    /// Converts an interval to milliseconds. Sets `errno`, also to 0.
-    export fn crm_parse_interval_spec(input: *const c_char) -> c_uint, or 0 => {
-        // SAFETY: null or a string
-        let found = interval(unsafe { text(input) }.as_deref());
-        nix::errno::Errno::set_raw(if found.is_some() { 0 } else { libc::EINVAL });
-        found.unwrap_or(0)
-    }
-
-    /// Adds two scores.
-    export fn pcmk__add_scores(one: c_int, other: c_int) -> c_int, or 0 => { core_values::add_scores(one, other) }
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_parse_interval_spec(input: *const c_char) -> c_uint {
+    // SAFETY: null or a string
+    let found = interval(unsafe { text(input) }.as_deref());
+    nix::errno::Errno::set_raw(if found.is_some() { 0 } else { libc::EINVAL });
+    found.unwrap_or(0)
 }
 
-functions! {
-    /// Converts an interval to milliseconds, and stores them.
-    export fn pcmk_parse_interval_spec(input: *const c_char, result: *mut c_uint) -> c_int, or libc::EINVAL => {
-        // SAFETY: null or a string
-        let found = interval(unsafe { text(input) }.as_deref());
-        // SAFETY: null, or a place for the result
-        unsafe { set(result, found.unwrap_or(0)) };
-        if found.is_some() { 0 } else { libc::EINVAL }
-    }
-
-    /// Converts a text to a score, and stores that or the default.
-    export fn pcmk_parse_score(score: *const c_char, result: *mut c_int, default: c_int) -> c_int, or libc::EINVAL => {
-        let default = default.clamp(-core_values::INFINITY, core_values::INFINITY);
-        // SAFETY: null or a string
-        let found = unsafe { text(score) }.map_or(Some(default), |score| core_values::try_parse_score(&score));
-        // SAFETY: null, or a place for the result
-        unsafe { set(result, found.unwrap_or(default)) };
-        if found.is_some() { 0 } else { core_messages::results::RC_BAD_INPUT }
-    }
+/// Adds two scores.
+#[cfg(not(pacemaker_3))]
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk__add_scores(one: c_int, other: c_int) -> c_int {
+    core_values::add_scores(one, other)
 }
 
+/// Converts an interval to milliseconds, and stores them.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_parse_interval_spec(input: *const c_char, result: *mut c_uint) -> c_int {
+    // SAFETY: null or a string
+    let found = interval(unsafe { text(input) }.as_deref());
+    // SAFETY: null, or a place for the result
+    unsafe { set(result, found.unwrap_or(0)) };
+    if found.is_some() { 0 } else { libc::EINVAL }
+}
+
+/// Converts a text to a score, and stores that or the default.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_parse_score(score: *const c_char, result: *mut c_int, default: c_int) -> c_int {
+    let default = default.clamp(-core_values::INFINITY, core_values::INFINITY);
+    // SAFETY: null or a string
+    let found = unsafe { text(score) }.map_or(Some(default), |score| core_values::try_parse_score(&score));
+    // SAFETY: null, or a place for the result
+    unsafe { set(result, found.unwrap_or(default)) };
+    if found.is_some() { 0 } else { core_messages::results::RC_BAD_INPUT }
+}
+
+/// The name under which the public macro `LRMD_SUPPORTS_SCHEMA_XFER` calls [`compare_version`] since 3.0.2.
 #[cfg(pacemaker_3)]
-functions! {
-    /// The name under which the public macro `LRMD_SUPPORTS_SCHEMA_XFER` calls [`compare_version`] since 3.0.2.
-    export fn pcmk__compare_versions(one: *const c_char, other: *const c_char) -> c_int, or 0 => {
-        // SAFETY: null or strings
-        unsafe { compare_version(one, other) }
-    }
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk__compare_versions(one: *const c_char, other: *const c_char) -> c_int {
+    // SAFETY: null or strings
+    unsafe { compare_version(one, other) }
 }

@@ -1,7 +1,7 @@
 //! Users, the host, the environment and checksums (`util.h`).
 
 use capi_ffi::{
-    functions, log,
+    entry, log,
     pacemaker::{copy, malloc_text, results, text},
     set,
 };
@@ -34,89 +34,103 @@ unsafe fn store_ids(name: &str, user: *mut uid_t, group: *mut gid_t) -> c_int {
     }
 }
 
-functions! {
-    /// Stores a user's ids.
-    export fn crm_user_lookup(name: *const c_char, user: *mut uid_t, group: *mut gid_t) -> c_int, or -libc::EINVAL => {
-        // SAFETY: null or a string, and null or places for the results
-        unsafe { store_ids(&text(name).unwrap_or_default(), user, group) }
-    }
+/// Stores a user's ids.
+#[entry(on_panic = -libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_user_lookup(name: *const c_char, user: *mut uid_t, group: *mut gid_t) -> c_int {
+    // SAFETY: null or a string, and null or places for the results
+    unsafe { store_ids(&text(name).unwrap_or_default(), user, group) }
+}
 
-    /// Stores the ids of the cluster's user.
-    export fn pcmk_daemon_user(user: *mut uid_t, group: *mut gid_t) -> c_int, or -libc::EINVAL => {
-        // SAFETY: null, or places for the results
-        unsafe { store_ids(DAEMON_USER, user, group) }
-    }
+/// Stores the ids of the cluster's user.
+#[entry(on_panic = -libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_daemon_user(user: *mut uid_t, group: *mut gid_t) -> c_int {
+    // SAFETY: null, or places for the results
+    unsafe { store_ids(DAEMON_USER, user, group) }
+}
 
-    /// Returns whether a name is that of a daemon.
-    export fn crm_is_daemon_name(name: *const c_char) -> bool, or false => {
-        // SAFETY: null or a string
-        let given = unsafe { text(name) }.unwrap_or_default();
-        let name = message_name(&given);
-        matches!(name, "attrd" | "cib" | "crmd" | "dc" | "lrmd" | "pacemakerd" | "stonith-ng" | "stonithd" | "tengine")
-            || (cfg!(pacemaker_3) && matches!(name, "pengine" | "pacemaker-remoted"))
-    }
+/// Returns whether a name is that of a daemon.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_is_daemon_name(name: *const c_char) -> bool {
+    // SAFETY: null or a string
+    let given = unsafe { text(name) }.unwrap_or_default();
+    let name = message_name(&given);
+    matches!(name, "attrd" | "cib" | "crmd" | "dc" | "lrmd" | "pacemakerd" | "stonith-ng" | "stonithd" | "tengine")
+        || (cfg!(pacemaker_3) && matches!(name, "pengine" | "pacemaker-remoted"))
+}
 
-    /// Returns the name of the attribute with a resource's promotion score for free(3), or null.
-    export fn pcmk_promotion_score_name(resource: *const c_char) -> *mut c_char, or null_mut() => {
-        // SAFETY: null or a string
-        let mut resources = unsafe { text(resource) }.into_iter().chain(sys_os::variable("OCF_RESOURCE_INSTANCE"));
-        let resource = resources.find(|resource| !resource.is_empty() || !cfg!(pacemaker_3));
-        resource.map_or(null_mut(), |resource| malloc_text(&core_values::promotion_attribute(&resource)))
-    }
+/// Returns the name of the attribute with a resource's promotion score for free(3), or null.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_promotion_score_name(resource: *const c_char) -> *mut c_char {
+    // SAFETY: null or a string
+    let mut resources = unsafe { text(resource) }.into_iter().chain(sys_os::variable("OCF_RESOURCE_INSTANCE"));
+    let resource = resources.find(|resource| !resource.is_empty() || !cfg!(pacemaker_3));
+    resource.map_or(null_mut(), |resource| malloc_text(&core_values::promotion_attribute(&resource)))
+}
 
-    /// Returns the port of remote nodes.
-    export fn crm_default_remote_port() -> c_int, or REMOTE_PORT.into() => {
-        let older = || sys_os::variable("HA_remote_port").filter(|_| cfg!(pacemaker_3));
-        let Some(value) = sys_os::variable("PCMK_remote_port").or_else(older) else { return REMOTE_PORT.into() };
-        let port = leading_integer(&value).and_then(|(port, _)| u16::try_from(port).ok()).filter(|port| *port > 0);
-        if port.is_none() {
-            log!(
-                Warning,
-                c"crm_default_remote_port",
-                "Environment variable PCMK_remote_port has invalid value '{value}', using {REMOTE_PORT} instead"
-            );
-        }
-        port.unwrap_or(REMOTE_PORT).into()
+/// Returns the port of remote nodes.
+#[entry(on_panic = REMOTE_PORT.into())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_default_remote_port() -> c_int {
+    let older = || sys_os::variable("HA_remote_port").filter(|_| cfg!(pacemaker_3));
+    let Some(value) = sys_os::variable("PCMK_remote_port").or_else(older) else { return REMOTE_PORT.into() };
+    let port = leading_integer(&value).and_then(|(port, _)| u16::try_from(port).ok()).filter(|port| *port > 0);
+    if port.is_none() {
+        log!(
+            Warning,
+            c"crm_default_remote_port",
+            "Environment variable PCMK_remote_port has invalid value '{value}', using {REMOTE_PORT} instead"
+        );
     }
+    port.unwrap_or(REMOTE_PORT).into()
+}
 
-    /// Returns the MD5 checksum of a string for free(3).
-    export fn crm_md5sum(content: *const c_char) -> *mut c_char, or null_mut() => {
-        let content = match content.is_null() {
-            true if cfg!(pacemaker_3) => return null_mut(),
-            true => c"".as_ptr(),
-            false => content,
-        };
-        // SAFETY: g_compute_checksum_for_string(): a string; returns null or a string for g_free()
-        unsafe {
-            let sum = glib_sys::g_compute_checksum_for_string(glib_sys::G_CHECKSUM_MD5, content, -1);
-            let result = copy(sum);
-            glib_sys::g_free(sum.cast());
-            result
-        }
+/// Returns the MD5 checksum of a string for free(3).
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_md5sum(content: *const c_char) -> *mut c_char {
+    let content = match content.is_null() {
+        true if cfg!(pacemaker_3) => return null_mut(),
+        true => c"".as_ptr(),
+        false => content,
+    };
+    // SAFETY: g_compute_checksum_for_string(): a string; returns null or a string for g_free()
+    unsafe {
+        let sum = glib_sys::g_compute_checksum_for_string(glib_sys::G_CHECKSUM_MD5, content, -1);
+        let result = copy(sum);
+        glib_sys::g_free(sum.cast());
+        result
     }
+}
 
-    /// Returns a random UUID for free(3).
-    export fn crm_generate_uuid() -> *mut c_char, or null_mut() => {
-        sys_os::uuid().map_or(null_mut(), |uuid| malloc_text(&uuid))
-    }
+/// Returns a random UUID for free(3).
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_generate_uuid() -> *mut c_char {
+    sys_os::uuid().map_or(null_mut(), |uuid| malloc_text(&uuid))
+}
 
-    /// Ignores SIGPIPE, and initialises GnuTLS if the process has it. If it is loaded later, it initialises itself.
-    export fn crm_gnutls_global_init() -> (), or () => {
-        // SAFETY: signal(2) with a disposition that runs no code; dlsym(3) returns null or GnuTLS's function of this type
-        unsafe {
-            libc::signal(libc::SIGPIPE, libc::SIG_IGN);
-            let found = libc::dlsym(libc::RTLD_DEFAULT, c"gnutls_global_init".as_ptr());
-            if let Some(init) = std::mem::transmute::<*mut c_void, Option<unsafe extern "C" fn() -> c_int>>(found) {
-                init();
-            }
+/// Ignores SIGPIPE, and initialises GnuTLS if the process has it. If it is loaded later, it initialises itself.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_gnutls_global_init() {
+    // SAFETY: signal(2) with a disposition that runs no code; dlsym(3) returns null or GnuTLS's function of this type
+    unsafe {
+        libc::signal(libc::SIGPIPE, libc::SIG_IGN);
+        let found = libc::dlsym(libc::RTLD_DEFAULT, c"gnutls_global_init".as_ptr());
+        if let Some(init) = std::mem::transmute::<*mut c_void, Option<unsafe extern "C" fn() -> c_int>>(found) {
+            init();
         }
     }
 }
 
+/// Returns the host's name for free(3), or null.
 #[cfg(not(pacemaker_3))]
-functions! {
-    /// Returns the host's name for free(3), or null.
-    export fn pcmk_hostname() -> *mut c_char, or null_mut() => {
-        sys_os::node_name().map_or(null_mut(), |name| malloc_text(&name))
-    }
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_hostname() -> *mut c_char {
+    sys_os::node_name().map_or(null_mut(), |name| malloc_text(&name))
 }

@@ -1,7 +1,7 @@
 //! Reads and writes attributes, also as numbers and times.
 
 use super::{Text, decode};
-use capi_ffi::pacemaker::{c_text, copy, functions, log, results, variadic};
+use capi_ffi::pacemaker::{c_text, copy, entry, jump_to, log, results};
 use core_xml::sanitize_id;
 use libc::{time_t, timeval};
 use std::{
@@ -83,118 +83,162 @@ fn value(node: Option<Node>, name: Text) -> *const c_char {
     node.zip(name.get()).map_or(null(), |(node, name)| node.value_ptr(name))
 }
 
-functions! {
-    /// Sets an attribute. Returns the stored value, or null if an argument is null.
-    export fn crm_xml_add(node: Option<Node>, name: Text, value: Text) -> *const c_char, or null() => {
-        add(node, name, value.get())
-    }
+/// Sets an attribute. Returns the stored value, or null if an argument is null.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_xml_add(node: Option<Node>, name: Text, value: Text) -> *const c_char {
+    add(node, name, value.get())
+}
 
-    /// Sets an attribute, or removes it if the value is null.
-    #[cfg(not(pacemaker_3))]
-    export fn crm_xml_replace(node: Option<Node>, name: Text, value: Text) -> *const c_char, or null() => {
-        match (node, name.get().filter(|name| !name.is_empty()), value.get()) {
-            (Some(node), Some(name), Some(value)) => node.set(name, value),
-            (Some(node), Some(name), None) => {
-                node.unset(name);
-                null()
-            }
-            _ => null(),
-        }
-    }
-
-    /// Removes an attribute.
-    #[cfg(not(pacemaker_3))]
-    export fn xml_remove_prop(node: Option<Node>, name: Text) -> (), or () => {
-        if let Some((node, name)) = node.zip(name.get()) {
+/// Sets an attribute, or removes it if the value is null.
+#[cfg(not(pacemaker_3))]
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_xml_replace(node: Option<Node>, name: Text, value: Text) -> *const c_char {
+    match (node, name.get().filter(|name| !name.is_empty()), value.get()) {
+        (Some(node), Some(name), Some(value)) => node.set(name, value),
+        (Some(node), Some(name), None) => {
             node.unset(name);
+            null()
         }
-    }
-
-    /// Sets an attribute to a number.
-    export fn crm_xml_add_int(node: Option<Node>, name: Text, value: c_int) -> *const c_char, or null() => {
-        add_number(node, name, value)
-    }
-
-    /// Sets an attribute to a long number.
-    export fn crm_xml_add_ll(node: Option<Node>, name: Text, value: c_longlong) -> *const c_char, or null() => {
-        add_number(node, name, value)
-    }
-
-    /// Sets an attribute to a number of milliseconds.
-    export fn crm_xml_add_ms(node: Option<Node>, name: Text, value: c_uint) -> *const c_char, or null() => {
-        add_number(node, name, value)
-    }
-
-    /// Stores a time in two attributes. Returns the stored seconds.
-    export fn crm_xml_add_timeval(
-        node: Option<Node>, seconds: Text, microseconds: Text, time: Option<&timeval>
-    ) -> *const c_char, or null() => {
-        let Some(time) = time else { return null() };
-        if !add_number(node, seconds, time.tv_sec).is_null() {
-            add_number(node, microseconds, time.tv_usec);
-        }
-        value(node, seconds)
-    }
-
-    /// Returns an attribute's value, or null.
-    export fn crm_element_value(node: Option<Node>, name: Text) -> *const c_char, or null() => {
-        value(node, name)
-    }
-
-    /// Returns a copy of an attribute's value for free(3), or null.
-    export fn crm_element_value_copy(node: Option<Node>, name: Text) -> *mut c_char, or null_mut() => {
-        // SAFETY: null or a string
-        unsafe { copy(value(node, name)) }
-    }
-
-    /// Reads a number. An invalid one is stored as -1.
-    export fn crm_element_value_int(node: Option<Node>, name: Text, place: Option<&mut c_int>) -> c_int, or -1 => {
-        let read = number(node, name);
-        store(place, read, (!matches!(read, Err(NoNumber::Missing))).then_some(-1))
-    }
-
-    /// Reads a long number.
-    export fn crm_element_value_ll(node: Option<Node>, name: Text, place: Option<&mut c_longlong>) -> c_int, or -1 => {
-        let read = number(node, name);
-        store(place, read, read.err().and_then(NoNumber::substitute))
-    }
-
-    /// Reads a number of milliseconds. A missing attribute counts as 0, and an invalid one is stored as 0.
-    export fn crm_element_value_ms(node: Option<Node>, name: Text, place: Option<&mut c_uint>) -> c_int, or -1 => {
-        let read = number(node, name);
-        store(place, if matches!(read, Err(NoNumber::Missing)) { Ok(0) } else { read }, Some(0))
-    }
-
-    /// Reads a time in seconds. Stores nothing for an invalid one.
-    export fn crm_element_value_epoch(node: Option<Node>, name: Text, place: Option<&mut time_t>) -> c_int, or -1 => {
-        store(place, number(node, name), None)
-    }
-
-    /// Reads a time from two attributes. The parts from the first missing or invalid one on are 0.
-    export fn crm_element_value_timeval(
-        node: Option<Node>, seconds: Text, microseconds: Text, place: Option<&mut timeval>
-    ) -> c_int, or -libc::EINVAL => {
-        let Some(time) = place else { return -libc::EINVAL };
-        *time = timeval { tv_sec: 0, tv_usec: 0 };
-        for (part, name) in [(&mut time.tv_sec, seconds), (&mut time.tv_usec, microseconds)] {
-            match number(node, name) {
-                Ok(number) => *part = number,
-                Err(error) => return error.code(),
-            }
-        }
-        0
-    }
-
-    /// Replaces the characters that ids cannot contain, in place.
-    export fn crm_xml_sanitize_id(id: *mut c_char) -> (), or () => {
-        let Some(clean) = Text(id).decoded().map(|id| c_text(&sanitize_id(&id))) else { return };
-        let length = Text(id).get().map_or(0, CStr::count_bytes).min(clean.count_bytes());
-        // SAFETY: a writable string of at least this length, by the header's contract
-        unsafe { id.copy_from_nonoverlapping(clean.as_ptr(), length) };
+        _ => null(),
     }
 }
 
-variadic! {
-    /// Sets an element's id from a format.
-    export fn crm_xml_set_id => systole_xml_set_id;
+/// Removes an attribute.
+#[cfg(not(pacemaker_3))]
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn xml_remove_prop(node: Option<Node>, name: Text) {
+    if let Some((node, name)) = node.zip(name.get()) {
+        node.unset(name);
+    }
+}
+
+/// Sets an attribute to a number.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_xml_add_int(node: Option<Node>, name: Text, value: c_int) -> *const c_char {
+    add_number(node, name, value)
+}
+
+/// Sets an attribute to a long number.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_xml_add_ll(node: Option<Node>, name: Text, value: c_longlong) -> *const c_char {
+    add_number(node, name, value)
+}
+
+/// Sets an attribute to a number of milliseconds.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_xml_add_ms(node: Option<Node>, name: Text, value: c_uint) -> *const c_char {
+    add_number(node, name, value)
+}
+
+/// Stores a time in two attributes. Returns the stored seconds.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_xml_add_timeval(
+    node: Option<Node>,
+    seconds: Text,
+    microseconds: Text,
+    time: Option<&timeval>,
+) -> *const c_char {
+    let Some(time) = time else { return null() };
+    if !add_number(node, seconds, time.tv_sec).is_null() {
+        add_number(node, microseconds, time.tv_usec);
+    }
+    value(node, seconds)
+}
+
+/// Returns an attribute's value, or null.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn crm_element_value(node: Option<Node>, name: Text) -> *const c_char {
+    value(node, name)
+}
+
+/// Returns a copy of an attribute's value for free(3), or null.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_element_value_copy(node: Option<Node>, name: Text) -> *mut c_char {
+    // SAFETY: null or a string
+    unsafe { copy(value(node, name)) }
+}
+
+/// Reads a number. An invalid one is stored as -1.
+#[entry(on_panic = -1)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_element_value_int(node: Option<Node>, name: Text, place: Option<&mut c_int>) -> c_int {
+    let read = number(node, name);
+    store(place, read, (!matches!(read, Err(NoNumber::Missing))).then_some(-1))
+}
+
+/// Reads a long number.
+#[entry(on_panic = -1)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_element_value_ll(
+    node: Option<Node>,
+    name: Text,
+    place: Option<&mut c_longlong>,
+) -> c_int {
+    let read = number(node, name);
+    store(place, read, read.err().and_then(NoNumber::substitute))
+}
+
+/// Reads a number of milliseconds. A missing attribute counts as 0, and an invalid one is stored as 0.
+#[entry(on_panic = -1)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_element_value_ms(node: Option<Node>, name: Text, place: Option<&mut c_uint>) -> c_int {
+    let read = number(node, name);
+    store(place, if matches!(read, Err(NoNumber::Missing)) { Ok(0) } else { read }, Some(0))
+}
+
+/// Reads a time in seconds. Stores nothing for an invalid one.
+#[entry(on_panic = -1)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_element_value_epoch(
+    node: Option<Node>,
+    name: Text,
+    place: Option<&mut time_t>,
+) -> c_int {
+    store(place, number(node, name), None)
+}
+
+/// Reads a time from two attributes. The parts from the first missing or invalid one on are 0.
+#[entry(on_panic = -libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_element_value_timeval(
+    node: Option<Node>,
+    seconds: Text,
+    microseconds: Text,
+    place: Option<&mut timeval>,
+) -> c_int {
+    let Some(time) = place else { return -libc::EINVAL };
+    *time = timeval { tv_sec: 0, tv_usec: 0 };
+    for (part, name) in [(&mut time.tv_sec, seconds), (&mut time.tv_usec, microseconds)] {
+        match number(node, name) {
+            Ok(number) => *part = number,
+            Err(error) => return error.code(),
+        }
+    }
+    0
+}
+
+/// Replaces the characters that ids cannot contain, in place.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_xml_sanitize_id(id: *mut c_char) {
+    let Some(clean) = Text(id).decoded().map(|id| c_text(&sanitize_id(&id))) else { return };
+    let length = Text(id).get().map_or(0, CStr::count_bytes).min(clean.count_bytes());
+    // SAFETY: a writable string of at least this length, by the header's contract
+    unsafe { id.copy_from_nonoverlapping(clean.as_ptr(), length) };
+}
+
+/// Sets an element's id from a format.
+#[unsafe(no_mangle)]
+#[unsafe(naked)]
+unsafe extern "C" fn crm_xml_set_id() {
+    jump_to!(systole_xml_set_id);
 }

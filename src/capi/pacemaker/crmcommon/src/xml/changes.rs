@@ -4,7 +4,7 @@
 //! changes that are made with libxml2's own functions, too, but cannot refuse any.
 
 use super::Text;
-use capi_ffi::pacemaker::functions;
+use capi_ffi::pacemaker::entry;
 use core_cib::{Access, Cib};
 use core_xml::{AttributeOrder, Document};
 use sys_xml::{
@@ -125,77 +125,104 @@ fn compare(old: Node, new: Node, order: AttributeOrder) -> Option<()> {
     Some(())
 }
 
-functions! {
-    /// Starts to track the changes of a node's document, and optionally to check them against a user's rules.
-    export fn xml_track_changes(node: Option<Node>, user: Text, rules: Option<Node>, is_checked: bool) -> (), or () => {
-        let Some((root, mut document)) = node.and_then(Node::root).and_then(|root| Some((root, root.read()?))) else {
-            return;
-        };
-        document.track();
-        let access = is_checked.then(|| access(rules.or(node), &user.decoded().unwrap_or_default()));
-        root.attach(State::Tracked(Box::new(Tracking { baseline: Baseline::new(root, document), access, is_denied: false })));
-    }
+/// Starts to track the changes of a node's document, and optionally to check them against a user's rules.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn xml_track_changes(node: Option<Node>, user: Text, rules: Option<Node>, is_checked: bool) {
+    let Some((root, mut document)) = node.and_then(Node::root).and_then(|root| Some((root, root.read()?))) else {
+        return;
+    };
+    document.track();
+    let access = is_checked.then(|| access(rules.or(node), &user.decoded().unwrap_or_default()));
+    root.attach(State::Tracked(Box::new(Tracking {
+        baseline: Baseline::new(root, document),
+        access,
+        is_denied: false,
+    })));
+}
 
-    /// Forgets the tracked changes, and ends tracking.
-    export fn xml_accept_changes(node: Option<Node>) -> (), or () => {
-        if let Some(node) = node {
-            node.attach(State::Accepted);
-        }
+/// Forgets the tracked changes, and ends tracking.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn xml_accept_changes(node: Option<Node>) {
+    if let Some(node) = node {
+        node.attach(State::Accepted);
     }
+}
 
-    /// Returns whether changes are tracked.
-    export fn xml_tracking_changes(node: Option<Node>) -> bool, or false => {
-        with_tracking(node, |_, _| ()).is_some()
-    }
+/// Returns whether changes are tracked.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn xml_tracking_changes(node: Option<Node>) -> bool {
+    with_tracking(node, |_, _| ()).is_some()
+}
 
-    /// Returns whether a document is new or has tracked changes.
-    export fn xml_document_dirty(node: Option<Node>) -> bool, or true => {
-        match node.and_then(Node::root).map(changes) {
-            Some(Changes::New) => true,
-            Some(Changes::Tracked(document)) => document.is_dirty(),
-            Some(Changes::Unknown) | None => false,
-        }
+/// Returns whether a document is new or has tracked changes.
+#[entry(on_panic = true)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn xml_document_dirty(node: Option<Node>) -> bool {
+    match node.and_then(Node::root).map(changes) {
+        Some(Changes::New) => true,
+        Some(Changes::Tracked(document)) => document.is_dirty(),
+        Some(Changes::Unknown) | None => false,
     }
+}
 
-    /// Tracks the differences from an older element.
-    export fn xml_calculate_changes(old: Option<Node>, new: Option<Node>) -> (), or () => {
-        old.zip(new).and_then(|(old, new)| compare(old, new, AttributeOrder::Significant));
-    }
+/// Tracks the differences from an older element.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn xml_calculate_changes(old: Option<Node>, new: Option<Node>) {
+    old.zip(new).and_then(|(old, new)| compare(old, new, AttributeOrder::Significant));
+}
 
-    /// Does the same, but ignores the order of attributes.
-    export fn xml_calculate_significant_changes(old: Option<Node>, new: Option<Node>) -> (), or () => {
-        old.zip(new).and_then(|(old, new)| compare(old, new, AttributeOrder::Ignored));
-    }
+/// Does the same, but ignores the order of attributes.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn xml_calculate_significant_changes(old: Option<Node>, new: Option<Node>) {
+    old.zip(new).and_then(|(old, new)| compare(old, new, AttributeOrder::Ignored));
+}
 
-    /// Returns whether access rules apply to a user.
-    export fn pcmk_acl_required(user: Text) -> bool, or true => {
-        user.decoded().is_some_and(|user| Access::is_needed_by(&user))
-    }
+/// Returns whether access rules apply to a user.
+#[entry(on_panic = true)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_acl_required(user: Text) -> bool {
+    user.decoded().is_some_and(|user| Access::is_needed_by(&user))
+}
 
-    /// Returns whether a document's changes are checked.
-    export fn xml_acl_enabled(node: Option<Node>) -> bool, or false => {
-        with_tracking(node, |tracking, _| tracking.access.is_some()).unwrap_or(false)
-    }
+/// Returns whether a document's changes are checked.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn xml_acl_enabled(node: Option<Node>) -> bool {
+    with_tracking(node, |tracking, _| tracking.access.is_some()).unwrap_or(false)
+}
 
-    /// Checks the changes so far, and no later ones.
-    export fn xml_acl_disable(node: Option<Node>) -> (), or () => {
-        end_checks(node);
-    }
+/// Checks the changes so far, and no later ones.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn xml_acl_disable(node: Option<Node>) {
+    end_checks(node);
+}
 
-    /// Returns whether a change is forbidden.
-    export fn xml_acl_denied(node: Option<Node>) -> bool, or true => {
-        with_tracking(node, Tracking::check).unwrap_or(false)
-    }
+/// Returns whether a change is forbidden.
+#[entry(on_panic = true)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn xml_acl_denied(node: Option<Node>) -> bool {
+    with_tracking(node, Tracking::check).unwrap_or(false)
+}
 
-    /// Copies what a user may read. Returns false if no rules apply to the user.
-    export fn xml_acl_filtered_copy(
-        user: Text, rules: Option<Node>, node: Option<Node>, result: Option<&mut Option<Node>>
-    ) -> bool, or true => {
-        let Some(result) = result else { return true };
-        *result = None;
-        let Some((node, user)) = node.zip(user.decoded().filter(|user| Access::is_needed_by(user))) else { return false };
-        let readable = node.read().and_then(|all| Cib::preserving_text(all).readable_by(&access(rules, &user)).ok()?);
-        *result = readable.and_then(|readable| Node::from_document(readable.document()));
-        true
-    }
+/// Copies what a user may read. Returns false if no rules apply to the user.
+#[entry(on_panic = true)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn xml_acl_filtered_copy(
+    user: Text,
+    rules: Option<Node>,
+    node: Option<Node>,
+    result: Option<&mut Option<Node>>,
+) -> bool {
+    let Some(result) = result else { return true };
+    *result = None;
+    let Some((node, user)) = node.zip(user.decoded().filter(|user| Access::is_needed_by(user))) else { return false };
+    let readable = node.read().and_then(|all| Cib::preserving_text(all).readable_by(&access(rules, &user)).ok()?);
+    *result = readable.and_then(|readable| Node::from_document(readable.document()));
+    true
 }

@@ -1,7 +1,7 @@
 //! Digests of trees. The caller frees them with free(3).
 
 use super::{Text, escapes, nodes::sorted};
-use capi_ffi::pacemaker::{functions, malloc_text};
+use capi_ffi::pacemaker::{entry, malloc_text};
 use core_xml::{Attributes, compact_digest, compare_versions, disk_digest};
 use glib_sys::gboolean;
 use std::{ffi::c_char, ptr::null_mut};
@@ -44,22 +44,29 @@ fn to_c(digest: Option<String>) -> *mut c_char {
     digest.map_or(null_mut(), |digest| malloc_text(&digest))
 }
 
-functions! {
-    /// Returns the digest that is stored beside a CIB on disk.
-    export fn calculate_on_disk_digest(cib: Option<Node>) -> *mut c_char, or null_mut() => {
-        to_c(cib.and_then(|cib| old_digest(cib, false)))
-    }
+/// Returns the digest that is stored beside a CIB on disk.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn calculate_on_disk_digest(cib: Option<Node>) -> *mut c_char {
+    to_c(cib.and_then(|cib| old_digest(cib, false)))
+}
 
-    /// Returns the digest of an operation's parameters.
-    export fn calculate_operation_digest(parameters: Option<Node>, _feature_set: Text) -> *mut c_char, or null_mut() => {
-        to_c(parameters.and_then(|parameters| old_digest(parameters, true)))
-    }
+/// Returns the digest of an operation's parameters.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn calculate_operation_digest(parameters: Option<Node>, _feature_set: Text) -> *mut c_char {
+    to_c(parameters.and_then(|parameters| old_digest(parameters, true)))
+}
 
-    /// Returns the digest that nodes with a feature set compare.
-    export fn calculate_xml_versioned_digest(
-        node: Option<Node>, sort: gboolean, filter: gboolean, feature_set: Text
-    ) -> *mut c_char, or null_mut() => {
-        let attributes = if filter == 0 { Attributes::All } else { Attributes::Content };
-        to_c(node.and_then(|node| versioned_digest(node, sort != 0, attributes, feature_set.decoded().as_deref())))
-    }
+/// Returns the digest that nodes with a feature set compare.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn calculate_xml_versioned_digest(
+    node: Option<Node>,
+    sort: gboolean,
+    filter: gboolean,
+    feature_set: Text,
+) -> *mut c_char {
+    let attributes = if filter == 0 { Attributes::All } else { Attributes::Content };
+    to_c(node.and_then(|node| versioned_digest(node, sort != 0, attributes, feature_set.decoded().as_deref())))
 }

@@ -4,7 +4,7 @@ use super::{
     Text, decode,
     nodes::{create, free_xml},
 };
-use capi_ffi::pacemaker::{c_text, functions, log, malloc_text};
+use capi_ffi::pacemaker::{c_text, entry, log, malloc_text};
 use core_values::evaluate_increment;
 use glib_sys::{GFALSE, GTRUE, gboolean};
 use std::{
@@ -64,191 +64,245 @@ pub(super) unsafe fn prune(top: Node) -> bool {
     is_empty(top)
 }
 
-functions! {
-    /// Creates an element below a parent, or in a new document.
-    export fn create_xml_node(parent: Option<Node>, name: Text) -> Option<Node>, or None => {
-        create(parent, name.get()?)
-    }
+/// Creates an element below a parent, or in a new document.
+#[entry(on_panic = None)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn create_xml_node(parent: Option<Node>, name: Text) -> Option<Node> {
+    create(parent, name.get()?)
+}
 
-    /// Creates an element with text.
-    export fn pcmk_create_xml_text_node(parent: Option<Node>, name: Text, text: Text) -> Option<Node>, or None => {
-        create_with_text(parent, name, text)
-    }
+/// Creates an element with text.
+#[entry(on_panic = None)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_create_xml_text_node(parent: Option<Node>, name: Text, text: Text) -> Option<Node> {
+    create_with_text(parent, name, text)
+}
 
-    /// Creates an element with text, a class and an id.
-    export fn pcmk_create_html_node(
-        parent: Option<Node>, name: Text, id: Text, class: Text, text: Text
-    ) -> Option<Node>, or None => {
-        let element = create_with_text(parent, name, text)?;
-        for (name, value) in [(c"class", class.get()), (c"id", id.get())] {
-            if let Some(value) = value {
-                element.set(name, value);
+/// Creates an element with text, a class and an id.
+#[entry(on_panic = None)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_create_html_node(
+    parent: Option<Node>,
+    name: Text,
+    id: Text,
+    class: Text,
+    text: Text,
+) -> Option<Node> {
+    let element = create_with_text(parent, name, text)?;
+    for (name, value) in [(c"class", class.get()), (c"id", id.get())] {
+        if let Some(value) = value {
+            element.set(name, value);
+        }
+    }
+    Some(element)
+}
+
+/// Appends a copy of a node. Without a parent, the copy gets a document of its own.
+#[entry(on_panic = None)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn add_node_copy(parent: Option<Node>, node: Option<Node>) -> Option<Node> {
+    parent.map_or_else(|| node?.copy(), |parent| parent.append_copy(node?))
+}
+
+/// Appends a copy of a node, and frees the original.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn add_node_nocopy(parent: Option<Node>, _name: Text, node: Option<Node>) -> c_int {
+    if let Some((parent, node)) = parent.zip(node) {
+        parent.append_copy(node);
+    }
+    // SAFETY: not used again, by the header's contract
+    unsafe { free_xml(node) };
+    1
+}
+
+/// `free_xml()` for GLib's containers.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_destroy_xml(node: Option<Node>) {
+    // SAFETY: not used again, by the header's contract
+    unsafe { free_xml(node) };
+}
+
+/// Appends a field with a copy of a node to a message.
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn add_message_xml(message: Option<Node>, field: Text, node: Option<Node>) -> gboolean {
+    let holder = message.and_then(|message| create(Some(message), field.get()?));
+    if let Some((holder, node)) = holder.zip(node) {
+        holder.append_copy(node);
+    }
+    GTRUE
+}
+
+/// Returns the node in a message's field.
+#[entry(on_panic = None)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn get_message_xml(message: Option<Node>, field: Text) -> Option<Node> {
+    contents(message?.elements().find(|child| field.get().is_none_or(|field| child.name() == field))).next()
+}
+
+/// Returns a node's document. Creates one if there is none.
+#[entry(on_panic = None)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn getDocPtr(node: Option<Node>) -> Option<Node> {
+    node.map(Node::document)
+}
+
+/// Returns whether a node has any content.
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn xml_has_children(node: Option<Node>) -> gboolean {
+    node.and_then(Node::first_child).is_some().into()
+}
+
+/// Returns a node's path as in patchsets, for free(3).
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn xml_get_path(node: Option<Node>) -> *mut c_char {
+    let Some(node) = node else { return null_mut() };
+    let step = |node: Node| match node.value(c"id") {
+        Some(id) => format!("{}[@id='{}']", decode(node.name()), decode(&id)),
+        None => decode(node.name()).into_owned(),
+    };
+    let mut steps: Vec<String> = node.ancestors().filter(|node| !node.is_document()).map(step).collect();
+    steps.reverse();
+    malloc_text(&format!("/{}", steps.join("/")))
+}
+
+/// Returns the first child element with a name, or with any.
+#[entry(on_panic = None)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn first_named_child(parent: Option<Node>, name: Text) -> Option<Node> {
+    parent?.elements().find(|child| name.get().is_none_or(|name| child.name() == name))
+}
+
+/// Returns the next sibling element with the same name.
+#[entry(on_panic = None)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_next_same_xml(node: Option<Node>) -> Option<Node> {
+    let node = node?;
+    successors(node.next(), |next| next.next()).find(|next| next.is_element() && next.name() == node.name())
+}
+
+/// Returns the first child with a name. Logs a warning if there must be one.
+#[entry(on_panic = None)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn find_xml_node(parent: Option<Node>, name: Text, must_find: gboolean) -> Option<Node> {
+    let name = name.get()?;
+    let found = contents(parent).find(|child| child.name() == name);
+    if found.is_none() && must_find != 0 {
+        let parent = parent.as_ref().map_or(c"NULL", Node::name);
+        log!(Warning, c"find_xml_node", "Could not find {} in {}.", decode(name), decode(parent));
+    }
+    found
+}
+
+/// Returns the first child with a name and an id, each of which may be left open.
+#[entry(on_panic = None)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn find_entity(parent: Option<Node>, name: Text, id: Text) -> Option<Node> {
+    let has_id = |child: &Node| id.get().is_none_or(|id| child.value(c"id").as_deref() == Some(id));
+    contents(parent).filter(|child| name.get().is_none_or(|name| child.name() == name)).find(has_id)
+}
+
+/// Collects copies of the matching nodes from `top` down. Returns their number.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn find_xml_children(
+    copies: Option<&mut Option<Node>>,
+    top: Option<Node>,
+    name: Text,
+    field: Text,
+    value: Text,
+    enters_matches: gboolean,
+) -> c_int {
+    let Some((copies, top)) = copies.zip(top) else { return 0 };
+    let matches = |node: Node| {
+        let has_value = |value| field.get().is_some_and(|field| has_value_ignoring_case(node, field, value));
+        !node.is_text()
+            && name.get().is_none_or(|name| is_same_ignoring_case(node.name(), name))
+            && value.get().is_none_or(has_value)
+    };
+    let found: Vec<Node> =
+        top.walk_into(|node| enters_matches != 0 || !matches(node)).filter(|node| matches(*node)).collect();
+    if !found.is_empty() {
+        *copies = copies.or_else(|| Node::new_root(c"find_xml_children"));
+    }
+    let copied = found.into_iter().filter_map(|node| copies.as_ref()?.append_copy(node));
+    c_int::try_from(copied.count()).unwrap_or(c_int::MAX)
+}
+
+/// Sets an attribute, and evaluates an increment.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn expand_plus_plus(node: Option<Node>, name: Text, value: Text) {
+    if let (Some(node), Some(name), Some(value)) = (node, name.get(), value.get()) {
+        assign(node, name, value);
+    }
+}
+
+/// Does the same for all attributes of another element.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn copy_in_properties(target: Option<Node>, source: Option<Node>) {
+    let Some((target, source)) = target.zip(source) else { return };
+    source.attributes().iter().for_each(|(name, value)| assign(target, name, value));
+}
+
+/// Evaluates the increments in a tree, starting from 0.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn fix_plus_plus_recursive(top: Option<Node>) {
+    for node in top.into_iter().flat_map(Node::walk) {
+        for (name, value) in node.attributes() {
+            if let Some(sum) = evaluate_increment(&decode(&name), None, &decode(&value)) {
+                node.set(&name, c_text(&sum));
             }
         }
-        Some(element)
     }
+}
 
-    /// Appends a copy of a node. Without a parent, the copy gets a document of its own.
-    export fn add_node_copy(parent: Option<Node>, node: Option<Node>) -> Option<Node>, or None => {
-        parent.map_or_else(|| node?.copy(), |parent| parent.append_copy(node?))
-    }
+/// Merges an element into the first one with its name and id. Returns whether there is one.
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn update_xml_child(top: Option<Node>, update: Option<Node>) -> gboolean {
+    let Some((top, update)) = top.zip(update) else { return GFALSE };
+    let id = update.value(c"id");
+    let found = top.walk().find(|node| node.is_element() && node.name() == update.name() && node.value(c"id") == id);
+    let Some((mirror, data)) = found.and_then(Mirror::whole).zip(update.read()) else { return GFALSE };
+    // SAFETY: a merge deletes nothing
+    let merged = unsafe { mirror.change(Values::Plain, |target| core_cib::merge_into(target, target.root(), &data)) };
+    merged.is_ok().into()
+}
 
-    /// Appends a copy of a node, and frees the original.
-    export fn add_node_nocopy(parent: Option<Node>, _name: Text, node: Option<Node>) -> c_int, or 0 => {
-        if let Some((parent, node)) = parent.zip(node) {
-            parent.append_copy(node);
-        }
-        // SAFETY: not used again, by the header's contract
-        unsafe { free_xml(node) };
-        1
-    }
+/// Replaces or deletes the first element that `update` refers to. Returns whether there is one.
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn replace_xml_child(
+    parent: Option<Node>,
+    top: Option<Node>,
+    update: Option<Node>,
+    delete_only: gboolean,
+) -> gboolean {
+    let Some((top, update)) = top.zip(update) else { return GFALSE };
+    let (id, wanted) = (update.value(c"id"), if delete_only == 0 { Vec::new() } else { update.attributes() });
+    let is_target = |node: &Node| {
+        is_same_ignoring_case(node.name(), update.name())
+            && (id.is_none() || node.value(c"id") == id)
+            && wanted.iter().all(|(name, value)| has_value_ignoring_case(*node, name, value))
+    };
+    let mut candidates = top.walk().skip(parent.is_none().into()).filter(|node| !node.is_text());
+    let Some(found) = candidates.find(is_target) else { return GFALSE };
+    // SAFETY: not used again, by the header's contract
+    unsafe { if delete_only == 0 { found.replace_by_copy(update) } else { found.free() } };
+    GTRUE
+}
 
-    /// `free_xml()` for GLib's containers.
-    export fn crm_destroy_xml(node: Option<Node>) -> (), or () => {
-        // SAFETY: not used again, by the header's contract
-        unsafe { free_xml(node) };
-    }
-
-    /// Appends a field with a copy of a node to a message.
-    export fn add_message_xml(message: Option<Node>, field: Text, node: Option<Node>) -> gboolean, or GFALSE => {
-        let holder = message.and_then(|message| create(Some(message), field.get()?));
-        if let Some((holder, node)) = holder.zip(node) {
-            holder.append_copy(node);
-        }
-        GTRUE
-    }
-
-    /// Returns the node in a message's field.
-    export fn get_message_xml(message: Option<Node>, field: Text) -> Option<Node>, or None => {
-        contents(message?.elements().find(|child| field.get().is_none_or(|field| child.name() == field))).next()
-    }
-
-    /// Returns a node's document. Creates one if there is none.
-    export fn getDocPtr(node: Option<Node>) -> Option<Node>, or None => {
-        node.map(Node::document)
-    }
-
-    /// Returns whether a node has any content.
-    export fn xml_has_children(node: Option<Node>) -> gboolean, or GFALSE => {
-        node.and_then(Node::first_child).is_some().into()
-    }
-
-    /// Returns a node's path as in patchsets, for free(3).
-    export fn xml_get_path(node: Option<Node>) -> *mut c_char, or null_mut() => {
-        let Some(node) = node else { return null_mut() };
-        let step = |node: Node| match node.value(c"id") {
-            Some(id) => format!("{}[@id='{}']", decode(node.name()), decode(&id)),
-            None => decode(node.name()).into_owned(),
-        };
-        let mut steps: Vec<String> = node.ancestors().filter(|node| !node.is_document()).map(step).collect();
-        steps.reverse();
-        malloc_text(&format!("/{}", steps.join("/")))
-    }
-
-    /// Returns the first child element with a name, or with any.
-    export fn first_named_child(parent: Option<Node>, name: Text) -> Option<Node>, or None => {
-        parent?.elements().find(|child| name.get().is_none_or(|name| child.name() == name))
-    }
-
-    /// Returns the next sibling element with the same name.
-    export fn crm_next_same_xml(node: Option<Node>) -> Option<Node>, or None => {
-        let node = node?;
-        successors(node.next(), |next| next.next()).find(|next| next.is_element() && next.name() == node.name())
-    }
-
-    /// Returns the first child with a name. Logs a warning if there must be one.
-    export fn find_xml_node(parent: Option<Node>, name: Text, must_find: gboolean) -> Option<Node>, or None => {
-        let name = name.get()?;
-        let found = contents(parent).find(|child| child.name() == name);
-        if found.is_none() && must_find != 0 {
-            let parent = parent.as_ref().map_or(c"NULL", Node::name);
-            log!(Warning, c"find_xml_node", "Could not find {} in {}.", decode(name), decode(parent));
-        }
-        found
-    }
-
-    /// Returns the first child with a name and an id, each of which may be left open.
-    export fn find_entity(parent: Option<Node>, name: Text, id: Text) -> Option<Node>, or None => {
-        let has_id = |child: &Node| id.get().is_none_or(|id| child.value(c"id").as_deref() == Some(id));
-        contents(parent).filter(|child| name.get().is_none_or(|name| child.name() == name)).find(has_id)
-    }
-
-    /// Collects copies of the matching nodes from `top` down. Returns their number.
-    export fn find_xml_children(
-        copies: Option<&mut Option<Node>>, top: Option<Node>, name: Text, field: Text, value: Text, enters_matches: gboolean
-    ) -> c_int, or 0 => {
-        let Some((copies, top)) = copies.zip(top) else { return 0 };
-        let matches = |node: Node| {
-            let has_value = |value| field.get().is_some_and(|field| has_value_ignoring_case(node, field, value));
-            !node.is_text()
-                && name.get().is_none_or(|name| is_same_ignoring_case(node.name(), name))
-                && value.get().is_none_or(has_value)
-        };
-        let found: Vec<Node> =
-            top.walk_into(|node| enters_matches != 0 || !matches(node)).filter(|node| matches(*node)).collect();
-        if !found.is_empty() {
-            *copies = copies.or_else(|| Node::new_root(c"find_xml_children"));
-        }
-        let copied = found.into_iter().filter_map(|node| copies.as_ref()?.append_copy(node));
-        c_int::try_from(copied.count()).unwrap_or(c_int::MAX)
-    }
-
-    /// Sets an attribute, and evaluates an increment.
-    export fn expand_plus_plus(node: Option<Node>, name: Text, value: Text) -> (), or () => {
-        if let (Some(node), Some(name), Some(value)) = (node, name.get(), value.get()) {
-            assign(node, name, value);
-        }
-    }
-
-    /// Does the same for all attributes of another element.
-    export fn copy_in_properties(target: Option<Node>, source: Option<Node>) -> (), or () => {
-        let Some((target, source)) = target.zip(source) else { return };
-        source.attributes().iter().for_each(|(name, value)| assign(target, name, value));
-    }
-
-    /// Evaluates the increments in a tree, starting from 0.
-    export fn fix_plus_plus_recursive(top: Option<Node>) -> (), or () => {
-        for node in top.into_iter().flat_map(Node::walk) {
-            for (name, value) in node.attributes() {
-                if let Some(sum) = evaluate_increment(&decode(&name), None, &decode(&value)) {
-                    node.set(&name, c_text(&sum));
-                }
-            }
-        }
-    }
-
-    /// Merges an element into the first one with its name and id. Returns whether there is one.
-    export fn update_xml_child(top: Option<Node>, update: Option<Node>) -> gboolean, or GFALSE => {
-        let Some((top, update)) = top.zip(update) else { return GFALSE };
-        let id = update.value(c"id");
-        let found = top.walk().find(|node| node.is_element() && node.name() == update.name() && node.value(c"id") == id);
-        let Some((mirror, data)) = found.and_then(Mirror::whole).zip(update.read()) else { return GFALSE };
-        // SAFETY: a merge deletes nothing
-        let merged = unsafe { mirror.change(Values::Plain, |target| core_cib::merge_into(target, target.root(), &data)) };
-        merged.is_ok().into()
-    }
-
-    /// Replaces or deletes the first element that `update` refers to. Returns whether there is one.
-    export fn replace_xml_child(
-        parent: Option<Node>, top: Option<Node>, update: Option<Node>, delete_only: gboolean
-    ) -> gboolean, or GFALSE => {
-        let Some((top, update)) = top.zip(update) else { return GFALSE };
-        let (id, wanted) = (update.value(c"id"), if delete_only == 0 { Vec::new() } else { update.attributes() });
-        let is_target = |node: &Node| {
-            is_same_ignoring_case(node.name(), update.name())
-                && (id.is_none() || node.value(c"id") == id)
-                && wanted.iter().all(|(name, value)| has_value_ignoring_case(*node, name, value))
-        };
-        let mut candidates = top.walk().skip(parent.is_none().into()).filter(|node| !node.is_text());
-        let Some(found) = candidates.find(is_target) else { return GFALSE };
-        // SAFETY: not used again, by the header's contract
-        unsafe { if delete_only == 0 { found.replace_by_copy(update) } else { found.free() } };
-        GTRUE
-    }
-
-    /// Deletes the descendants that say nothing. Returns whether the node itself says nothing.
-    export fn can_prune_leaf(top: Option<Node>) -> gboolean, or GFALSE => {
-        // SAFETY: deleted nodes are not used again, by the header's contract
-        top.is_none_or(|top| unsafe { prune(top) }).into()
-    }
+/// Deletes the descendants that say nothing. Returns whether the node itself says nothing.
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn can_prune_leaf(top: Option<Node>) -> gboolean {
+    // SAFETY: deleted nodes are not used again, by the header's contract
+    top.is_none_or(|top| unsafe { prune(top) }).into()
 }

@@ -1,6 +1,6 @@
 //! Copies and frees trees.
 
-use capi_ffi::pacemaker::functions;
+use capi_ffi::pacemaker::entry;
 use glib_sys::gboolean;
 use sys_xml::live::{self, Node};
 
@@ -36,42 +36,52 @@ pub(super) fn sorted(top: Node, parent: Option<Node>, is_recursive: bool) -> Opt
     Some(result)
 }
 
-functions! {
-    /// Prepares libxml2. Finds the release and the schemas, while the program still has its environment and its files.
-    export fn crm_xml_init() -> (), or () => {
-        live::initialize();
-        let _release = pacemaker_client::nearest_release();
-        super::schemas::load();
-    }
+/// Prepares libxml2. Finds the release and the schemas, while the program still has its environment and its files.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_xml_init() {
+    live::initialize();
+    let _release = pacemaker_client::nearest_release();
+    super::schemas::load();
+}
 
-    /// Frees the schemas. libxml2 stays usable, because other libraries of the program may still need it.
-    export fn crm_xml_cleanup() -> (), or () => {
-        super::schemas::unload();
-    }
+/// Frees the schemas. libxml2 stays usable, because other libraries of the program may still need it.
+#[entry]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn crm_xml_cleanup() {
+    super::schemas::unload();
+}
 
-    /// Copies a node into a new document.
-    export fn copy_xml(node: Option<Node>) -> Option<Node>, or None => {
-        node?.copy()
-    }
+/// Copies a node into a new document.
+#[entry(on_panic = None)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn copy_xml(node: Option<Node>) -> Option<Node> {
+    node?.copy()
+}
 
-    /// Copies an element with sorted attributes.
-    export fn sorted_xml(node: Option<Node>, parent: Option<Node>, recursive: gboolean) -> Option<Node>, or None => {
-        sorted(node?, parent, recursive != 0)
-    }
+/// Copies an element with sorted attributes.
+#[entry(on_panic = None)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn sorted_xml(node: Option<Node>, parent: Option<Node>, recursive: gboolean) -> Option<Node> {
+    sorted(node?, parent, recursive != 0)
+}
 
-    /// Frees a node, and its document if it is the root.
-    export fn free_xml(node: Option<Node>) -> (), or () => {
-        if let Some(node) = node {
-            // SAFETY: not used again, by the header's contract
-            unsafe { node.free() };
-        }
+/// Frees a node, and its document if it is the root.
+#[entry]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn free_xml(node: Option<Node>) {
+    if let Some(node) = node {
+        // SAFETY: not used again, by the header's contract
+        unsafe { node.free() };
     }
+}
 
-    /// Frees a node, but never its document.
-    export fn pcmk_free_xml_subtree(node: Option<Node>) -> (), or () => {
-        if let Some(node) = node {
-            // SAFETY: not used again, by the header's contract
-            unsafe { node.remove() };
-        }
+/// Frees a node, but never its document.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_free_xml_subtree(node: Option<Node>) {
+    if let Some(node) = node {
+        // SAFETY: not used again, by the header's contract
+        unsafe { node.remove() };
     }
 }

@@ -1,7 +1,7 @@
 //! Names with values: in GLib's lists and tables, as attributes, and as `<nvpair>` elements.
 
 use super::{Text, decode, nodes::create};
-use capi_ffi::pacemaker::{allocate, c_text, copy, free, functions, insert, table};
+use capi_ffi::pacemaker::{allocate, c_text, copy, entry, free, insert, table};
 use glib_sys::{GHashTable, GSList, gconstpointer, gpointer};
 use std::{
     ffi::{CStr, c_char, c_int},
@@ -79,90 +79,116 @@ fn create_pair(parent: Option<Node>, id: Text, name: Text, value: Text) -> Optio
     Some(pair)
 }
 
-functions! {
-    /// Adds a pair to the front of a list. Adds nothing without a name.
-    export fn pcmk_prepend_nvpair(list: *mut GSList, name: Text, value: Text) -> *mut GSList, or list => {
-        // SAFETY: a list of pairs, by the header's contract
-        name.get().map_or(list, |name| unsafe { prepend(list, name, value.get()) })
-    }
+/// Adds a pair to the front of a list. Adds nothing without a name.
+#[entry(on_panic = list)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_prepend_nvpair(list: *mut GSList, name: Text, value: Text) -> *mut GSList {
+    // SAFETY: a list of pairs, by the header's contract
+    name.get().map_or(list, |name| unsafe { prepend(list, name, value.get()) })
+}
 
-    /// Frees a list with its pairs.
-    export fn pcmk_free_nvpairs(list: *mut GSList) -> (), or () => {
-        // SAFETY: a list of pairs that is not used again, by the header's contract
-        unsafe { glib_sys::g_slist_free_full(list, Some(free_pair)) };
-    }
+/// Frees a list with its pairs.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_free_nvpairs(list: *mut GSList) {
+    // SAFETY: a list of pairs that is not used again, by the header's contract
+    unsafe { glib_sys::g_slist_free_full(list, Some(free_pair)) };
+}
 
-    /// Sorts a list of pairs by name.
-    export fn pcmk_sort_nvpairs(list: *mut GSList) -> *mut GSList, or list => {
-        // SAFETY: a list of pairs, by the header's contract
-        unsafe { glib_sys::g_slist_sort(list, Some(compare_pairs)) }
-    }
+/// Sorts a list of pairs by name.
+#[entry(on_panic = list)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_sort_nvpairs(list: *mut GSList) -> *mut GSList {
+    // SAFETY: a list of pairs, by the header's contract
+    unsafe { glib_sys::g_slist_sort(list, Some(compare_pairs)) }
+}
 
-    /// Returns a new list with an element's attributes, the last one first.
-    export fn pcmk_xml_attrs2nvpairs(element: Option<Node>) -> *mut GSList, or null_mut() => {
-        let attributes = element.map(Node::attributes).unwrap_or_default();
-        // SAFETY: a list of pairs
-        attributes.iter().fold(null_mut(), |list, (name, value)| unsafe { prepend(list, name, Some(value)) })
-    }
+/// Returns a new list with an element's attributes, the last one first.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_xml_attrs2nvpairs(element: Option<Node>) -> *mut GSList {
+    let attributes = element.map(Node::attributes).unwrap_or_default();
+    // SAFETY: a list of pairs
+    attributes.iter().fold(null_mut(), |list, (name, value)| unsafe { prepend(list, name, Some(value)) })
+}
 
-    /// Sets an attribute for each pair that has a value.
-    export fn pcmk_nvpairs2xml_attrs(list: Option<&GSList>, element: Option<Node>) -> (), or () => {
-        // SAFETY: a list of pairs, by the header's contract
-        let pairs = unsafe { successors(list, |entry| entry.next.as_ref()).filter_map(|entry| entry.data.cast::<Pair>().as_ref()) };
-        for pair in pairs {
-            if let Some((element, name)) = element.zip(Text(pair.name).get()) {
-                set_if_given(element, name, Text(pair.value).get());
-            }
+/// Sets an attribute for each pair that has a value.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_nvpairs2xml_attrs(list: Option<&GSList>, element: Option<Node>) {
+    // SAFETY: a list of pairs, by the header's contract
+    let pairs =
+        unsafe { successors(list, |entry| entry.next.as_ref()).filter_map(|entry| entry.data.cast::<Pair>().as_ref()) };
+    for pair in pairs {
+        if let Some((element, name)) = element.zip(Text(pair.name).get()) {
+            set_if_given(element, name, Text(pair.value).get());
         }
     }
+}
 
-    /// Creates an `<nvpair>`. Returns null if it would have neither an id nor a name.
-    export fn crm_create_nvpair_xml(parent: Option<Node>, id: Text, name: Text, value: Text) -> Option<Node>, or None => {
-        create_pair(parent, id, name, value)
-    }
+/// Creates an `<nvpair>`. Returns null if it would have neither an id nor a name.
+#[entry(on_panic = None)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_create_nvpair_xml(
+    parent: Option<Node>,
+    id: Text,
+    name: Text,
+    value: Text,
+) -> Option<Node> {
+    create_pair(parent, id, name, value)
+}
 
-    /// Appends a table's entry as an `<nvpair>` whose id is its name.
-    export fn hash2nvpair(name: Text, value: Text, parent: Option<Node>) -> (), or () => {
-        if parent.is_some() {
-            create_pair(parent, name, name, value);
-        }
+/// Appends a table's entry as an `<nvpair>` whose id is its name.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn hash2nvpair(name: Text, value: Text, parent: Option<Node>) {
+    if parent.is_some() {
+        create_pair(parent, name, name, value);
     }
+}
 
-    /// Adds a table's entry as an attribute, unless that exists.
-    export fn hash2field(name: Text, value: Text, element: Option<Node>) -> (), or () => {
-        if let Some(name) = name.get() {
-            set_if_missing(element, name, value);
-        }
+/// Adds a table's entry as an attribute, unless that exists.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn hash2field(name: Text, value: Text, element: Option<Node>) {
+    if let Some(name) = name.get() {
+        set_if_missing(element, name, value);
     }
+}
 
-    /// Does the same with the name that agents get for a meta attribute. Skips the names of the cluster's own attributes.
-    export fn hash2metafield(name: Text, value: Text, element: Option<Node>) -> (), or () => {
-        if let Some(name) = name.decoded().filter(|name| !name.contains(['#', ':'])) {
-            set_if_missing(element, &c_text(&core_values::meta_parameter(&name)), value);
-        }
+/// Does the same with the name that agents get for a meta attribute. Skips the names of the cluster's own attributes.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn hash2metafield(name: Text, value: Text, element: Option<Node>) {
+    if let Some(name) = name.decoded().filter(|name| !name.contains(['#', ':'])) {
+        set_if_missing(element, &c_text(&core_values::meta_parameter(&name)), value);
     }
+}
 
-    /// Like `hash2field()`, but a name that begins with a digit gets a `<param>`, because no attribute can have it.
-    export fn hash2smartfield(name: Text, value: Text, element: Option<Node>) -> (), or () => {
-        let Some(name) = name.get() else { return };
-        if !name.to_bytes().first().is_some_and(u8::is_ascii_digit) {
-            set_if_missing(element, name, value);
-        } else if let Some(parameter) = element.and_then(|element| element.append_element(c"param")) {
-            parameter.set(c"name", name);
-            set_if_given(parameter, c"value", value.get());
-        }
+/// Like `hash2field()`, but a name that begins with a digit gets a `<param>`, because no attribute can have it.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn hash2smartfield(name: Text, value: Text, element: Option<Node>) {
+    let Some(name) = name.get() else { return };
+    if !name.to_bytes().first().is_some_and(u8::is_ascii_digit) {
+        set_if_missing(element, name, value);
+    } else if let Some(parameter) = element.and_then(|element| element.append_element(c"param")) {
+        parameter.set(c"name", name);
+        set_if_given(parameter, c"value", value.get());
     }
+}
 
-    /// Returns a new table with the attributes and `<param>` elements of the child `<attributes>`.
-    export fn xml2list(parent: Option<Node>) -> *mut GHashTable, or null_mut() => {
-        let pairs = table();
-        let holder = parent.and_then(|parent| parent.elements().find(|child| child.name() == c"attributes"));
-        let parameters = holder.into_iter().flat_map(Node::elements).filter(|child| child.name() == c"param");
-        let parameters = parameters.filter_map(|parameter| parameter.value(c"name").zip(parameter.value(c"value")));
-        for (name, value) in holder.into_iter().flat_map(Node::attributes).chain(parameters) {
-            // SAFETY: the new table, and strings
-            unsafe { insert(pairs, name.as_ptr(), value.as_ptr()) };
-        }
-        pairs
+/// Returns a new table with the attributes and `<param>` elements of the child `<attributes>`.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn xml2list(parent: Option<Node>) -> *mut GHashTable {
+    let pairs = table();
+    let holder = parent.and_then(|parent| parent.elements().find(|child| child.name() == c"attributes"));
+    let parameters = holder.into_iter().flat_map(Node::elements).filter(|child| child.name() == c"param");
+    let parameters = parameters.filter_map(|parameter| parameter.value(c"name").zip(parameter.value(c"value")));
+    for (name, value) in holder.into_iter().flat_map(Node::attributes).chain(parameters) {
+        // SAFETY: the new table, and strings
+        unsafe { insert(pairs, name.as_ptr(), value.as_ptr()) };
     }
+    pairs
 }

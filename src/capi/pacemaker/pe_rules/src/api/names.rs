@@ -3,7 +3,7 @@
 //! # Safety
 //! Each pointer is null or as the header describes it.
 
-use capi_ffi::functions;
+use capi_ffi::entry;
 use capi_ffi::pacemaker::{log_line_of, text};
 use capi_scheduling::names::{reaction_name, task_name, task_number};
 use capi_scheduling::{insert_text, lasting_text, look_up, role_of};
@@ -26,54 +26,73 @@ fn log_error(function: &str, text: &str) {
     log_line_of(Level::Error, function, c"common.c", text);
 }
 
-functions! {
-    /// Returns the name of a task.
-    export fn task2text(task: c_uint) -> *const c_char, or null() => { task_name(task) }
+/// Returns the name of a task.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn task2text(task: c_uint) -> *const c_char {
+    task_name(task)
+}
 
-    /// Returns the task with a name, or `no_action`. Ignores case.
-    export fn text2task(name: *const c_char) -> c_uint, or 0 => {
-        // SAFETY: the module's contract
-        task_number(&unsafe { text(name) }.unwrap_or_default())
+/// Returns the task with a name, or `no_action`. Ignores case.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn text2task(name: *const c_char) -> c_uint {
+    // SAFETY: the module's contract
+    task_number(&unsafe { text(name) }.unwrap_or_default())
+}
+
+/// Returns the name of a role.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn role2text(role: c_uint) -> *const c_char {
+    lasting_text(role_of(role).name())
+}
+
+/// Returns the role with a name. Logs an invalid one.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn text2role(name: *const c_char) -> c_uint {
+    // SAFETY: the module's contract
+    let name = unsafe { text(name) }.unwrap_or_default();
+    let role = Role::parse(&name);
+    if role.is_none() {
+        log_error("text2role", &format!("Unknown role: {name}"));
     }
+    role.unwrap_or_default() as c_uint
+}
 
-    /// Returns the name of a role.
-    export fn role2text(role: c_uint) -> *const c_char, or null() => { lasting_text(role_of(role).name()) }
+/// Returns the name of a reaction to a failure.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn fail2text(reaction: c_uint) -> *const c_char {
+    reaction_name(reaction)
+}
 
-    /// Returns the role with a name. Logs an invalid one.
-    export fn text2role(name: *const c_char) -> c_uint, or 0 => {
-        // SAFETY: the module's contract
-        let name = unsafe { text(name) }.unwrap_or_default();
-        let role = Role::parse(&name);
-        if role.is_none() {
-            log_error("text2role", &format!("Unknown role: {name}"));
-        }
-        role.unwrap_or_default() as c_uint
+/// Returns a cluster option's value in a table, which gets the default in place of a missing or invalid one. Returns null for
+/// an option that the scheduler does not know.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pe_pref(options: *mut GHashTable, name: *const c_char) -> *const c_char {
+    // SAFETY: the module's contract
+    let name = unsafe { text(name) }.unwrap_or_default();
+    let Some(option) = find_option(pacemaker_client::nearest_release(), &name) else {
+        log_error("pe_pref", &format!("The scheduler has no option '{name}'"));
+        return null();
+    };
+    // SAFETY: null or a table of strings, by the module's contract
+    let value: *const c_char = unsafe { look_up(options, option.name) };
+    // SAFETY: null or one of these strings
+    match unsafe { text(value) } {
+        Some(text) if option.accepts(&text) => return value,
+        Some(text) => log_error(
+            "pe_pref",
+            &format!("Using default value for cluster option '{name}' because '{text}' is invalid"),
+        ),
+        None => {}
     }
-
-    /// Returns the name of a reaction to a failure.
-    export fn fail2text(reaction: c_uint) -> *const c_char, or null() => { reaction_name(reaction) }
-
-    /// Returns a cluster option's value in a table, which gets the default in place of a missing or invalid one. Returns null for
-    /// an option that the scheduler does not know.
-    export fn pe_pref(options: *mut GHashTable, name: *const c_char) -> *const c_char, or null() => {
+    if !options.is_null() {
         // SAFETY: the module's contract
-        let name = unsafe { text(name) }.unwrap_or_default();
-        let Some(option) = find_option(pacemaker_client::nearest_release(), &name) else {
-            log_error("pe_pref", &format!("The scheduler has no option '{name}'"));
-            return null();
-        };
-        // SAFETY: null or a table of strings, by the module's contract
-        let value: *const c_char = unsafe { look_up(options, option.name) };
-        // SAFETY: null or one of these strings
-        match unsafe { text(value) } {
-            Some(text) if option.accepts(&text) => return value,
-            Some(text) => log_error("pe_pref", &format!("Using default value for cluster option '{name}' because '{text}' is invalid")),
-            None => {}
-        }
-        if !options.is_null() {
-            // SAFETY: the module's contract
-            unsafe { insert_text(options, option.name, option.default) };
-        }
-        lasting_text(option.default)
+        unsafe { insert_text(options, option.name, option.default) };
     }
+    lasting_text(option.default)
 }

@@ -4,7 +4,7 @@
 //! Each pointer is null or as crm/pengine/rules.h describes it. Tables have strings, which they free with free(3).
 
 use super::subject::RuleData;
-use capi_ffi::functions;
+use capi_ffi::entry;
 use capi_ffi::pacemaker::text;
 use capi_scheduling::{Fragment, Sets, Time};
 use core_rules::Context;
@@ -41,33 +41,55 @@ pub(super) unsafe fn matches(rule: *const XmlNode, data: *const RuleData, next_c
     result.unwrap_or(!cfg!(pacemaker_3)).into()
 }
 
-functions! {
-    /// Adds the values in those sets of `parent` that are in effect to a table.
-    export fn pe_eval_nvpairs(
-        top: *const XmlNode, parent: *const XmlNode, set_name: *const c_char, data: *const RuleData, table: *mut GHashTable,
-        first: *const c_char, overwrite: gboolean, next_change: *mut Time,
-    ) -> (), or () => {
-        let top = if cfg!(pacemaker_3) { null() } else { top };
-        // SAFETY: the module's contract
-        let (parent, set_name, first) = unsafe { (Fragment::read(parent, top), text(set_name), text(first)) };
-        let Some(parent) = parent else { return };
-        let sets = Sets { parent, name: set_name, first, overwrites: overwrite != GFALSE };
-        // SAFETY: the module's contract
-        unsafe { sets.merge_into(table, &RuleData::read(data), next_change) };
-    }
+/// Adds the values in those sets of `parent` that are in effect to a table.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pe_eval_nvpairs(
+    top: *const XmlNode,
+    parent: *const XmlNode,
+    set_name: *const c_char,
+    data: *const RuleData,
+    table: *mut GHashTable,
+    first: *const c_char,
+    overwrite: gboolean,
+    next_change: *mut Time,
+) {
+    let top = if cfg!(pacemaker_3) { null() } else { top };
+    // SAFETY: the module's contract
+    let (parent, set_name, first) = unsafe { (Fragment::read(parent, top), text(set_name), text(first)) };
+    let Some(parent) = parent else { return };
+    let sets = Sets { parent, name: set_name, first, overwrites: overwrite != GFALSE };
+    // SAFETY: the module's contract
+    unsafe { sets.merge_into(table, &RuleData::read(data), next_change) };
+}
 
-    /// Does the same for a node and a time.
-    export fn pe_unpack_nvpairs(
-        top: *const XmlNode, parent: *const XmlNode, set_name: *const c_char, node: *mut GHashTable, table: *mut GHashTable,
-        first: *const c_char, overwrite: gboolean, now: *const Time, next_change: *mut Time,
-    ) -> (), or () => {
-        // SAFETY: the module's contract
-        unsafe { pe_eval_nvpairs(top, parent, set_name, &RuleData::new(node, now), table, first, overwrite, next_change) };
-    }
+/// Does the same for a node and a time.
+#[entry]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn pe_unpack_nvpairs(
+    top: *const XmlNode,
+    parent: *const XmlNode,
+    set_name: *const c_char,
+    node: *mut GHashTable,
+    table: *mut GHashTable,
+    first: *const c_char,
+    overwrite: gboolean,
+    now: *const Time,
+    next_change: *mut Time,
+) {
+    // SAFETY: the module's contract
+    unsafe { pe_eval_nvpairs(top, parent, set_name, &RuleData::new(node, now), table, first, overwrite, next_change) };
+}
 
-    /// Returns whether a rule is true for a node, a role and a time.
-    export fn test_rule(rule: *const XmlNode, node: *mut GHashTable, role: c_uint, now: *const Time) -> gboolean, or GFALSE => {
-        // SAFETY: the module's contract
-        unsafe { matches(rule, &RuleData { role, ..RuleData::new(node, now) }, null_mut()) }
-    }
+/// Returns whether a rule is true for a node, a role and a time.
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn test_rule(
+    rule: *const XmlNode,
+    node: *mut GHashTable,
+    role: c_uint,
+    now: *const Time,
+) -> gboolean {
+    // SAFETY: the module's contract
+    unsafe { matches(rule, &RuleData { role, ..RuleData::new(node, now) }, null_mut()) }
 }

@@ -8,7 +8,7 @@ use super::{Node, Resource, WorkingSet, clear_resource, cluster::add_counts, id_
 use crate::attributes::cached_parameters;
 use crate::find::{pe_find_node_id, search_of};
 use crate::snapshot::Snapshot;
-use capi_ffi::functions;
+use capi_ffi::entry;
 use capi_ffi::pacemaker::{c_text, copy, log_line_of, text};
 use capi_scheduling::{items, look_up};
 use core_status::{Details, Kind, Markup, Outline, RscId, Status, View};
@@ -85,128 +85,146 @@ fn describe(status: &Status, rsc: RscId, options: c_long) -> String {
     outline.into_text()
 }
 
-functions! {
-    /// Returns whether a resource is valid. `cluster_status()` has read it with all its parts, so nothing is left to do.
-    local fn unpack(rsc: *mut Resource, _set: *mut WorkingSet) -> gboolean, or GFALSE => {
-        // SAFETY: the module's contract
-        unsafe { Snapshot::of(rsc) }.is_some().into()
-    }
+/// Returns whether a resource is valid. `cluster_status()` has read it with all its parts, so nothing is left to do.
+#[entry(on_panic = GFALSE)]
+unsafe extern "C-unwind" fn unpack(rsc: *mut Resource, _set: *mut WorkingSet) -> gboolean {
+    // SAFETY: the module's contract
+    unsafe { Snapshot::of(rsc) }.is_some().into()
+}
 
-    /// Finds a resource in the tree below `top`. With a node, it must be active there, or nowhere, as the flags say.
-    local fn find_rsc(top: *mut Resource, name: *const c_char, node: *const Node, flags: c_uint) -> *mut Resource, or null_mut() => {
-        // SAFETY: the module's contract
-        let Some(((snapshot, top), name)) = (unsafe { Snapshot::of(top).zip(text(name)) }) else { return null_mut() };
-        // SAFETY: the same
-        let wanted = unsafe { snapshot.id_of(node) };
-        let is_in_place = |rsc: RscId| match &snapshot.status[rsc].running_on[..] {
-            _ if node.is_null() => true,
-            [] => flags & FIND_INACTIVE != 0,
-            nodes => flags & FIND_CURRENT != 0 && wanted.is_some_and(|wanted| nodes.contains(&wanted)),
-        };
-        snapshot.resource(snapshot.status.resources.search(top, &name, search_of(flags), &is_in_place))
-    }
+/// Finds a resource in the tree below `top`. With a node, it must be active there, or nowhere, as the flags say.
+#[entry(on_panic = null_mut())]
+unsafe extern "C-unwind" fn find_rsc(
+    top: *mut Resource,
+    name: *const c_char,
+    node: *const Node,
+    flags: c_uint,
+) -> *mut Resource {
+    // SAFETY: the module's contract
+    let Some(((snapshot, top), name)) = (unsafe { Snapshot::of(top).zip(text(name)) }) else { return null_mut() };
+    // SAFETY: the same
+    let wanted = unsafe { snapshot.id_of(node) };
+    let is_in_place = |rsc: RscId| match &snapshot.status[rsc].running_on[..] {
+        _ if node.is_null() => true,
+        [] => flags & FIND_INACTIVE != 0,
+        nodes => flags & FIND_CURRENT != 0 && wanted.is_some_and(|wanted| nodes.contains(&wanted)),
+    };
+    snapshot.resource(snapshot.status.resources.search(top, &name, search_of(flags), &is_in_place))
+}
 
-    /// Returns a copy of a parameter on a node, else of a meta-attribute, or null.
-    local fn parameter(
-        rsc: *mut Resource, node: *mut Node, _create: gboolean, name: *const c_char, _set: *mut WorkingSet,
-    ) -> *mut c_char, or null_mut() => {
-        // SAFETY: the module's contract; both tables have strings
+/// Returns a copy of a parameter on a node, else of a meta-attribute, or null.
+#[entry(on_panic = null_mut())]
+unsafe extern "C-unwind" fn parameter(
+    rsc: *mut Resource,
+    node: *mut Node,
+    _create: gboolean,
+    name: *const c_char,
+    _set: *mut WorkingSet,
+) -> *mut c_char {
+    // SAFETY: the module's contract; both tables have strings
+    unsafe {
+        let Some(((snapshot, id), name)) = Snapshot::of(rsc).zip(text(name)) else { return null_mut() };
+        let value: *const c_char = look_up(cached_parameters(snapshot, id, snapshot.id_of(node)), &name);
+        copy(if value.is_null() { look_up((*rsc).meta, &name) } else { value })
+    }
+}
+
+/// Writes a resource's state to a stream, or logs it at a level. Each line begins with `prefix`.
+#[entry]
+unsafe extern "C-unwind" fn print(rsc: *mut Resource, prefix: *const c_char, options: c_long, target: *mut c_void) {
+    // SAFETY: the module's contract
+    let (found, prefix) = unsafe { (Snapshot::of(rsc), text(prefix)) };
+    let Some((snapshot, rsc)) = found.filter(|_| !target.is_null()) else { return };
+    let prefix = prefix.unwrap_or_else(|| " ".to_owned());
+    let description = describe(&snapshot.status, rsc, options);
+    let lines: Vec<String> = description.lines().map(|line| format!("{prefix}{line}")).collect();
+    if options & (PRINT_HTML | PRINT_TEXT | PRINT_XML) != 0 {
+        let end = if lines.is_empty() || options & PRINT_NO_NEWLINE != 0 { "" } else { "\n" };
+        // SAFETY: fputs(3): a string, and a stream for these options
+        unsafe { libc::fputs(c_text(&(lines.join("\n") + end)).as_ptr(), target.cast()) };
+    } else if options & PRINT_LOG != 0 {
+        // SAFETY: an int for this option
+        let priority = unsafe { target.cast::<c_int>().read() };
+        let level = LEVELS.into_iter().find(|level| *level as c_int == priority).unwrap_or(Level::Trace);
+        lines.iter().for_each(|line| log_line_of(level, "common_print", c"native.c", line));
+    }
+}
+
+/// Returns whether any part of a resource is active, or every part.
+#[entry(on_panic = GFALSE)]
+unsafe extern "C-unwind" fn active(rsc: *mut Resource, all: gboolean) -> gboolean {
+    // SAFETY: the module's contract
+    unsafe { Snapshot::of(rsc) }.is_some_and(|(snapshot, rsc)| snapshot.status.is_active(rsc, all != GFALSE)).into()
+}
+
+/// Returns a resource's current or next role.
+#[entry(on_panic = 0)]
+pub(crate) unsafe extern "C-unwind" fn state(rsc: *const Resource, is_current: gboolean) -> c_uint {
+    // SAFETY: the module's contract
+    unsafe { Snapshot::of(rsc) }
+        .map_or(0, |(snapshot, rsc)| snapshot.status.resources.role(rsc, is_current != GFALSE) as c_uint)
+}
+
+/// Finds the nodes to which a resource is assigned (0), where it is active (1), or also pending (2). Appends those to a list
+/// that it lacks. Returns the node if there is only one.
+#[entry(on_panic = null_mut())]
+unsafe extern "C-unwind" fn location(rsc: *const Resource, list: *mut *mut GList, kind: c_int) -> *mut Node {
+    // SAFETY: the module's contract
+    let Some((snapshot, rsc)) = (unsafe { Snapshot::of(rsc) }) else { return null_mut() };
+    let resources = &snapshot.status.resources;
+    let nodes = match kind {
+        0 => resources.assigned_nodes(rsc),
+        2 => resources.active_or_pending_nodes(rsc),
+        _ => resources.active_nodes(rsc),
+    };
+    for node in nodes.iter().map(|node| snapshot.node(*node)) {
+        // SAFETY: null or the address of a list of nodes by the module's contract, and a node of the snapshot
         unsafe {
-            let Some(((snapshot, id), name)) = Snapshot::of(rsc).zip(text(name)) else { return null_mut() };
-            let value: *const c_char = look_up(cached_parameters(snapshot, id, snapshot.id_of(node)), &name);
-            copy(if value.is_null() { look_up((*rsc).meta, &name) } else { value })
-        }
-    }
-
-    /// Writes a resource's state to a stream, or logs it at a level. Each line begins with `prefix`.
-    local fn print(rsc: *mut Resource, prefix: *const c_char, options: c_long, target: *mut c_void) -> (), or () => {
-        // SAFETY: the module's contract
-        let (found, prefix) = unsafe { (Snapshot::of(rsc), text(prefix)) };
-        let Some((snapshot, rsc)) = found.filter(|_| !target.is_null()) else { return };
-        let prefix = prefix.unwrap_or_else(|| " ".to_owned());
-        let description = describe(&snapshot.status, rsc, options);
-        let lines: Vec<String> = description.lines().map(|line| format!("{prefix}{line}")).collect();
-        if options & (PRINT_HTML | PRINT_TEXT | PRINT_XML) != 0 {
-            let end = if lines.is_empty() || options & PRINT_NO_NEWLINE != 0 { "" } else { "\n" };
-            // SAFETY: fputs(3): a string, and a stream for these options
-            unsafe { libc::fputs(c_text(&(lines.join("\n") + end)).as_ptr(), target.cast()) };
-        } else if options & PRINT_LOG != 0 {
-            // SAFETY: an int for this option
-            let priority = unsafe { target.cast::<c_int>().read() };
-            let level = LEVELS.into_iter().find(|level| *level as c_int == priority).unwrap_or(Level::Trace);
-            lines.iter().for_each(|line| log_line_of(level, "common_print", c"native.c", line));
-        }
-    }
-
-    /// Returns whether any part of a resource is active, or every part.
-    local fn active(rsc: *mut Resource, all: gboolean) -> gboolean, or GFALSE => {
-        // SAFETY: the module's contract
-        unsafe { Snapshot::of(rsc) }.is_some_and(|(snapshot, rsc)| snapshot.status.is_active(rsc, all != GFALSE)).into()
-    }
-
-    /// Returns a resource's current or next role.
-    local fn state(rsc: *const Resource, is_current: gboolean) -> c_uint, or 0 => {
-        // SAFETY: the module's contract
-        unsafe { Snapshot::of(rsc) }.map_or(0, |(snapshot, rsc)| snapshot.status.resources.role(rsc, is_current != GFALSE) as c_uint)
-    }
-
-    /// Finds the nodes to which a resource is assigned (0), where it is active (1), or also pending (2). Appends those to a list
-    /// that it lacks. Returns the node if there is only one.
-    local fn location(rsc: *const Resource, list: *mut *mut GList, kind: c_int) -> *mut Node, or null_mut() => {
-        // SAFETY: the module's contract
-        let Some((snapshot, rsc)) = (unsafe { Snapshot::of(rsc) }) else { return null_mut() };
-        let resources = &snapshot.status.resources;
-        let nodes = match kind {
-            0 => resources.assigned_nodes(rsc),
-            2 => resources.active_or_pending_nodes(rsc),
-            _ => resources.active_nodes(rsc),
-        };
-        for node in nodes.iter().map(|node| snapshot.node(*node)) {
-            // SAFETY: null or the address of a list of nodes by the module's contract, and a node of the snapshot
-            unsafe {
-                if !list.is_null() && pe_find_node_id(*list, id_of(&*node)).is_null() {
-                    *list = glib_sys::g_list_append(*list, node.cast());
-                }
-            }
-        }
-        if let [only] = nodes[..] { snapshot.node(only) } else { null_mut() }
-    }
-
-    /// Frees what a resource and its parts own. Their structures go with the working set.
-    local fn free(rsc: *mut Resource) -> (), or () => {
-        // SAFETY: the module's contract; the caller no longer uses the resource
-        unsafe {
-            if let Some((snapshot, rsc)) = Snapshot::of(rsc) {
-                snapshot.status.resources.visit_tree(rsc, &mut |part| clear_resource(snapshot.resource(part)));
-            }
-        }
-    }
-
-    /// Adds the primitives in a resource to the counts of its working set.
-    local fn count(rsc: *mut Resource) -> (), or () => {
-        // SAFETY: the module's contract; `cluster` is the resource's working set
-        unsafe {
-            if let Some((snapshot, id)) = Snapshot::of(rsc) {
-                add_counts(&mut *(*rsc).cluster, snapshot.status.counts_in(&[id]));
+            if !list.is_null() && pe_find_node_id(*list, id_of(&*node)).is_null() {
+                *list = glib_sys::g_list_append(*list, node.cast());
             }
         }
     }
+    if let [only] = nodes[..] { snapshot.node(only) } else { null_mut() }
+}
 
-    /// Returns whether a list of ids has neither `*`, nor the resource, nor a part of it. With `checks_parent`, what contains the
-    /// resource counts, too.
-    local fn is_filtered(rsc: *mut Resource, ids: *mut GList, checks_parent: gboolean) -> gboolean, or GTRUE => {
-        // SAFETY: the module's contract
-        let Some((Snapshot { status, .. }, rsc)) = (unsafe { Snapshot::of(rsc) }) else { return GTRUE };
-        // SAFETY: the same
-        let ids: Vec<String> = unsafe { items(ids).filter_map(|id| text(id)) }.collect();
-        let resources = ids.iter().all(|id| id != "*").then_some(&ids[..]);
-        let view = View { resources, ..View::new(status, Details::empty()) };
-        let is_in_wanted = match status[rsc].kind {
-            _ if checks_parent == GFALSE => false,
-            Kind::Primitive => view.concerns(rsc),
-            Kind::Group(_) => view.includes(rsc),
-            _ => false,
-        };
-        (!is_in_wanted && !view.mentions(rsc)).into()
+/// Frees what a resource and its parts own. Their structures go with the working set.
+#[entry]
+pub(crate) unsafe extern "C-unwind" fn free(rsc: *mut Resource) {
+    // SAFETY: the module's contract; the caller no longer uses the resource
+    unsafe {
+        if let Some((snapshot, rsc)) = Snapshot::of(rsc) {
+            snapshot.status.resources.visit_tree(rsc, &mut |part| clear_resource(snapshot.resource(part)));
+        }
     }
+}
+
+/// Adds the primitives in a resource to the counts of its working set.
+#[entry]
+pub(crate) unsafe extern "C-unwind" fn count(rsc: *mut Resource) {
+    // SAFETY: the module's contract; `cluster` is the resource's working set
+    unsafe {
+        if let Some((snapshot, id)) = Snapshot::of(rsc) {
+            add_counts(&mut *(*rsc).cluster, snapshot.status.counts_in(&[id]));
+        }
+    }
+}
+
+/// Returns whether a list of ids has neither `*`, nor the resource, nor a part of it. With `checks_parent`, what contains the
+/// resource counts, too.
+#[entry(on_panic = GTRUE)]
+unsafe extern "C-unwind" fn is_filtered(rsc: *mut Resource, ids: *mut GList, checks_parent: gboolean) -> gboolean {
+    // SAFETY: the module's contract
+    let Some((Snapshot { status, .. }, rsc)) = (unsafe { Snapshot::of(rsc) }) else { return GTRUE };
+    // SAFETY: the same
+    let ids: Vec<String> = unsafe { items(ids).filter_map(|id| text(id)) }.collect();
+    let resources = ids.iter().all(|id| id != "*").then_some(&ids[..]);
+    let view = View { resources, ..View::new(status, Details::empty()) };
+    let is_in_wanted = match status[rsc].kind {
+        _ if checks_parent == GFALSE => false,
+        Kind::Primitive => view.concerns(rsc),
+        Kind::Group(_) => view.includes(rsc),
+        _ => false,
+    };
+    (!is_in_wanted && !view.mentions(rsc)).into()
 }

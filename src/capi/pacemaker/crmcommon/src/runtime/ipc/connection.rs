@@ -1,7 +1,7 @@
 //! `crm_ipc_t`: a connection to any daemon, with the last message that it has received.
 
 use crate::runtime::{fail_with, log};
-use capi_ffi::pacemaker::{HEADER_SIZE, Ipc, c_string, c_text, functions, log, parse};
+use capi_ffi::pacemaker::{HEADER_SIZE, Ipc, c_string, c_text, entry, log, parse};
 use core_ipc::{Flags, Message};
 use core_types::text::to_bytes;
 use core_xml::Document;
@@ -135,141 +135,181 @@ fn negative(errno: Errno) -> c_int {
 }
 
 // The functions that take a connection take null or one that has not been freed.
-functions! {
-    /// Returns the size of a connection's buffers in bytes.
-    export fn crm_ipc_default_buffer_size() -> c_uint, or 0 => { default_buffer_size() }
 
-    /// Creates an object that is not connected yet. It has no buffer until then.
-    ///
-    /// # Safety
-    /// `name` is null or a string.
-    export fn crm_ipc_new(name: *const c_char, least: usize) -> *mut Connection, or null_mut() => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { c_string(name) }.map_or(null_mut(), |name| Box::into_raw(Box::new(Connection::new(name, least))))
+/// Returns the size of a connection's buffers in bytes.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_ipc_default_buffer_size() -> c_uint {
+    default_buffer_size()
+}
+
+/// Creates an object that is not connected yet. It has no buffer until then.
+///
+/// # Safety
+/// `name` is null or a string.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_ipc_new(name: *const c_char, least: usize) -> *mut Connection {
+    // SAFETY: the caller's contract, passed on
+    unsafe { c_string(name) }.map_or(null_mut(), |name| Box::into_raw(Box::new(Connection::new(name, least))))
+}
+
+/// Connects, or sets errno.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_ipc_connect(connection: Option<&Connection>) -> bool {
+    connection.map_or(Err(Errno::ENOTCONN), Connection::connect).map_or_else(|errno| fail_with(errno, false), |()| true)
+}
+
+/// Disconnects.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_ipc_close(connection: Option<&Connection>) {
+    if let Some(connection) = connection {
+        connection.close();
     }
+}
 
-    /// Connects, or sets errno.
-    export fn crm_ipc_connect(connection: Option<&Connection>) -> bool, or false => {
-        connection.map_or(Err(Errno::ENOTCONN), Connection::connect).map_or_else(|errno| fail_with(errno, false), |()| true)
-    }
-
-    /// Disconnects.
-    export fn crm_ipc_close(connection: Option<&Connection>) -> (), or () => {
-        if let Some(connection) = connection {
-            connection.close();
-        }
-    }
-
-    /// Disconnects, and frees the object.
-    ///
-    /// # Safety
-    /// `connection` is null, or of `crm_ipc_new()` and not used again.
-    export fn crm_ipc_destroy(connection: *mut Connection) -> (), or () => {
-        if !connection.is_null() {
-            // SAFETY: the caller's contract
-            drop(unsafe { Box::from_raw(connection) });
-        }
-    }
-
-    /// Returns the name of the daemon's socket.
-    export fn crm_ipc_name(connection: Option<&Connection>) -> *const c_char, or null() => {
-        connection.map_or(null(), |connection| connection.name.as_ptr())
-    }
-
-    /// Returns whether the daemon is there.
-    export fn crm_ipc_connected(connection: Option<&Connection>) -> bool, or false => {
-        connection.is_some_and(Connection::is_connected)
-    }
-
-    /// Returns the descriptor that is readable when an event waits, or `-EINVAL`.
-    export fn crm_ipc_get_fd(connection: Option<&Connection>) -> c_int, or -libc::EINVAL => {
-        connection.and_then(Connection::fd).unwrap_or_else(|| {
-            let name = connection.map_or("unspecified".into(), Connection::name);
-            log!(Error, c"crm_ipc_get_fd", "Could not obtain file descriptor for {name} IPC");
-            fail_with(Errno::EINVAL, -libc::EINVAL)
-        })
-    }
-
-    /// Returns 1 if an event waits, 0 if none does, or a negative errno.
-    export fn crm_ipc_ready(connection: Option<&Connection>) -> c_int, or -libc::ENOTCONN => {
-        let Some(connection) = connection else { return -libc::ENOTCONN };
-        connection.ipc().map_or(Err(Errno::ENOTCONN), |ipc| ipc.has_event()).map_or_else(negative, c_int::from)
-    }
-
-    /// Receives an event. Returns its length with the NUL, or a negative errno.
-    export fn crm_ipc_read(connection: Option<&Connection>) -> c_long, or (-libc::ENOMSG).into() => {
-        let length = connection.map_or(Err(Errno::ENOMSG), Connection::read);
-        length.map_or_else(|errno| negative(errno).into(), |length| length as c_long)
-    }
-
-    /// Returns the text of the last event or reply. It stays until the next one.
-    export fn crm_ipc_buffer(connection: Option<&Connection>) -> *const c_char, or null() => {
-        connection.map_or(null(), |connection| connection.text.borrow().as_ptr())
-    }
-
-    /// Returns the flags of the last event or reply.
-    export fn crm_ipc_buffer_flags(connection: Option<&Connection>) -> u32, or 0 => {
-        connection.map_or(0, |connection| connection.flags.get().bits())
-    }
-
-    /// Sends a request. Returns the size of its reply, or else its own, or a negative errno.
-    ///
-    /// # Safety
-    /// `request` is null or an element, `reply` null or a place for one.
-    export fn crm_ipc_send(
-        connection: Option<&Connection>, request: *const XmlNode, flags: c_uint, milliseconds: i32, reply: *mut *mut XmlNode
-    ) -> c_int, or -libc::EINVAL => {
-        const FUNCTION: &CStr = c"crm_ipc_send";
-        let Some(connection) = connection else {
-            log!(Notice, FUNCTION, "Can't send IPC request without connection (bug?)");
-            return -libc::ENOTCONN;
-        };
-        // SAFETY: null or an element, by the caller's contract
-        let Some(request) = (unsafe { node::read(request) }) else {
-            return if connection.is_connected() { -libc::EINVAL } else { -libc::ENOTCONN };
-        };
-        let timeout = u64::try_from(milliseconds).ok().map(Duration::from_millis);
-        let timeout = timeout.map(|timeout| if timeout.is_zero() { DEFAULT_TIMEOUT } else { timeout });
-        let flags = Flags::from_bits_retain(flags);
-        connection.send(&request, flags, timeout).map_or_else(negative, |sent| {
-            if flags & (Flags::CLIENT_RESPONSE | Flags::PROXIED) == Flags::CLIENT_RESPONSE && !reply.is_null() {
-                // SAFETY: a place for an element, by the caller's contract
-                unsafe { reply.write(sent.reply.as_ref().and_then(node::create).map_or(null_mut(), NonNull::as_ptr)) };
-            }
-            sent.size.try_into().unwrap_or(c_int::MAX)
-        })
-    }
-
-    /// Returns 1 if a socket's peer is root or has one of these ids, 0 if not, or a negative errno.
-    ///
-    /// # Safety
-    /// The pointers are null or places for the peer's ids.
-    export fn crm_ipc_is_authentic_process(
-        socket: c_int, user: uid_t, group: gid_t, found_process: *mut pid_t, found_user: *mut uid_t, found_group: *mut gid_t
-    ) -> c_int, or -libc::EINVAL => {
-        if socket < 0 {
-            return -libc::EBADF;
-        }
-        // SAFETY: the caller's descriptor, for one system call, and the caller's places
-        unsafe {
-            getsockopt(&BorrowedFd::borrow_raw(socket), PeerCredentials).map_or_else(negative, |peer| {
-                capi_ffi::set(found_process, peer.pid());
-                capi_ffi::set(found_user, peer.uid());
-                capi_ffi::set(found_group, peer.gid());
-                is_trusted((peer.uid(), peer.gid()), (user, group)).into()
-            })
-        }
-    }
-
-    /// Frees an array with a message's header and text, and both of them.
-    ///
-    /// # Safety
-    /// `event` is null, or it and both parts are from malloc(3).
-    export fn pcmk_free_ipc_event(event: *mut [libc::iovec; 2]) -> (), or () => {
+/// Disconnects, and frees the object.
+///
+/// # Safety
+/// `connection` is null, or of `crm_ipc_new()` and not used again.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_ipc_destroy(connection: *mut Connection) {
+    if !connection.is_null() {
         // SAFETY: the caller's contract
-        unsafe {
-            event.as_ref().into_iter().flatten().for_each(|part| libc::free(part.iov_base));
-            libc::free(event.cast());
+        drop(unsafe { Box::from_raw(connection) });
+    }
+}
+
+/// Returns the name of the daemon's socket.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_ipc_name(connection: Option<&Connection>) -> *const c_char {
+    connection.map_or(null(), |connection| connection.name.as_ptr())
+}
+
+/// Returns whether the daemon is there.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_ipc_connected(connection: Option<&Connection>) -> bool {
+    connection.is_some_and(Connection::is_connected)
+}
+
+/// Returns the descriptor that is readable when an event waits, or `-EINVAL`.
+#[entry(on_panic = -libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_ipc_get_fd(connection: Option<&Connection>) -> c_int {
+    connection.and_then(Connection::fd).unwrap_or_else(|| {
+        let name = connection.map_or("unspecified".into(), Connection::name);
+        log!(Error, c"crm_ipc_get_fd", "Could not obtain file descriptor for {name} IPC");
+        fail_with(Errno::EINVAL, -libc::EINVAL)
+    })
+}
+
+/// Returns 1 if an event waits, 0 if none does, or a negative errno.
+#[entry(on_panic = -libc::ENOTCONN)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_ipc_ready(connection: Option<&Connection>) -> c_int {
+    let Some(connection) = connection else { return -libc::ENOTCONN };
+    connection.ipc().map_or(Err(Errno::ENOTCONN), |ipc| ipc.has_event()).map_or_else(negative, c_int::from)
+}
+
+/// Receives an event. Returns its length with the NUL, or a negative errno.
+#[entry(on_panic = (-libc::ENOMSG).into())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_ipc_read(connection: Option<&Connection>) -> c_long {
+    let length = connection.map_or(Err(Errno::ENOMSG), Connection::read);
+    length.map_or_else(|errno| negative(errno).into(), |length| length as c_long)
+}
+
+/// Returns the text of the last event or reply. It stays until the next one.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_ipc_buffer(connection: Option<&Connection>) -> *const c_char {
+    connection.map_or(null(), |connection| connection.text.borrow().as_ptr())
+}
+
+/// Returns the flags of the last event or reply.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_ipc_buffer_flags(connection: Option<&Connection>) -> u32 {
+    connection.map_or(0, |connection| connection.flags.get().bits())
+}
+
+/// Sends a request. Returns the size of its reply, or else its own, or a negative errno.
+///
+/// # Safety
+/// `request` is null or an element, `reply` null or a place for one.
+#[entry(on_panic = -libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_ipc_send(
+    connection: Option<&Connection>,
+    request: *const XmlNode,
+    flags: c_uint,
+    milliseconds: i32,
+    reply: *mut *mut XmlNode,
+) -> c_int {
+    const FUNCTION: &CStr = c"crm_ipc_send";
+    let Some(connection) = connection else {
+        log!(Notice, FUNCTION, "Can't send IPC request without connection (bug?)");
+        return -libc::ENOTCONN;
+    };
+    // SAFETY: null or an element, by the caller's contract
+    let Some(request) = (unsafe { node::read(request) }) else {
+        return if connection.is_connected() { -libc::EINVAL } else { -libc::ENOTCONN };
+    };
+    let timeout = u64::try_from(milliseconds).ok().map(Duration::from_millis);
+    let timeout = timeout.map(|timeout| if timeout.is_zero() { DEFAULT_TIMEOUT } else { timeout });
+    let flags = Flags::from_bits_retain(flags);
+    connection.send(&request, flags, timeout).map_or_else(negative, |sent| {
+        if flags & (Flags::CLIENT_RESPONSE | Flags::PROXIED) == Flags::CLIENT_RESPONSE && !reply.is_null() {
+            // SAFETY: a place for an element, by the caller's contract
+            unsafe { reply.write(sent.reply.as_ref().and_then(node::create).map_or(null_mut(), NonNull::as_ptr)) };
         }
+        sent.size.try_into().unwrap_or(c_int::MAX)
+    })
+}
+
+/// Returns 1 if a socket's peer is root or has one of these ids, 0 if not, or a negative errno.
+///
+/// # Safety
+/// The pointers are null or places for the peer's ids.
+#[entry(on_panic = -libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_ipc_is_authentic_process(
+    socket: c_int,
+    user: uid_t,
+    group: gid_t,
+    found_process: *mut pid_t,
+    found_user: *mut uid_t,
+    found_group: *mut gid_t,
+) -> c_int {
+    if socket < 0 {
+        return -libc::EBADF;
+    }
+    // SAFETY: the caller's descriptor, for one system call, and the caller's places
+    unsafe {
+        getsockopt(&BorrowedFd::borrow_raw(socket), PeerCredentials).map_or_else(negative, |peer| {
+            capi_ffi::set(found_process, peer.pid());
+            capi_ffi::set(found_user, peer.uid());
+            capi_ffi::set(found_group, peer.gid());
+            is_trusted((peer.uid(), peer.gid()), (user, group)).into()
+        })
+    }
+}
+
+/// Frees an array with a message's header and text, and both of them.
+///
+/// # Safety
+/// `event` is null, or it and both parts are from malloc(3).
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_free_ipc_event(event: *mut [libc::iovec; 2]) {
+    // SAFETY: the caller's contract
+    unsafe {
+        event.as_ref().into_iter().flatten().for_each(|part| libc::free(part.iov_base));
+        libc::free(event.cast());
     }
 }

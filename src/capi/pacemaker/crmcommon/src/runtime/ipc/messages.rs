@@ -1,7 +1,7 @@
 //! Creates messages for programs that send them themselves. Only 2.1 has these functions.
 
 use super::request;
-use capi_ffi::pacemaker::{functions, log, text};
+use capi_ffi::pacemaker::{entry, log, text};
 use core_messages::client::{self, Call};
 use core_messages::controller::{add_data, empty_reply, task};
 use core_xml::Document;
@@ -15,49 +15,72 @@ fn to_element(message: &Document) -> *mut XmlNode {
 }
 
 // In all of these functions, texts are null or strings, and nodes null or elements. The caller frees the result.
-functions! {
-    /// Creates a request with a copy of `data`.
-    export fn create_request_adv(
-        task: *const c_char, data: *const XmlNode, host: *const c_char, to: *const c_char, client: *const c_char,
-        client_id: *const c_char, origin: *const c_char
-    ) -> *mut XmlNode, or null_mut() => {
-        // SAFETY: the caller's contract, passed on
-        let (texts, data) = unsafe { ([task, host, to, client, client_id, origin].map(|part| text(part)), node::read(data)) };
-        let [task, host, to, client, client_id, origin] = texts.each_ref().map(Option::as_deref);
-        if client.or(client_id).is_none() {
-            log!(Error, c"create_request_adv", "Cannot create IPC request: No originating system specified");
-        }
-        to_element(&request(&Call { task, to, host, client, client_id, origin }, data.as_ref()))
-    }
 
-    /// Creates the reply to a request, with a copy of `data`. Returns null for what is no message.
-    export fn create_reply_adv(request: *const XmlNode, data: *const XmlNode, origin: *const c_char) -> *mut XmlNode, or null_mut() => {
-        // SAFETY: the caller's contract, passed on
-        let (request, data, origin) = unsafe { (node::attributes_of(request), node::read(data), text(origin)) };
-        let Some(request) = request.filter(|request| client::subtype_of(request).is_some()) else {
-            log!(Error, c"create_reply_adv", "Cannot create new_message, no message type in original message");
-            return null_mut();
-        };
-        let mut reply = empty_reply(&request, origin.as_deref(), nearest_release());
-        if let Some(data) = data {
-            add_data(&mut reply, &data, data.root());
-        }
-        to_element(&reply)
+/// Creates a request with a copy of `data`.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn create_request_adv(
+    task: *const c_char,
+    data: *const XmlNode,
+    host: *const c_char,
+    to: *const c_char,
+    client: *const c_char,
+    client_id: *const c_char,
+    origin: *const c_char,
+) -> *mut XmlNode {
+    // SAFETY: the caller's contract, passed on
+    let (texts, data) =
+        unsafe { ([task, host, to, client, client_id, origin].map(|part| text(part)), node::read(data)) };
+    let [task, host, to, client, client_id, origin] = texts.each_ref().map(Option::as_deref);
+    if client.or(client_id).is_none() {
+        log!(Error, c"create_request_adv", "Cannot create IPC request: No originating system specified");
     }
+    to_element(&request(&Call { task, to, host, client, client_id, origin }, data.as_ref()))
+}
 
-    /// Creates a client's first request to the controller. Returns null if a text is missing or empty.
-    export fn create_hello_message(
-        client_id: *const c_char, client: *const c_char, major: *const c_char, minor: *const c_char
-    ) -> *mut XmlNode, or null_mut() => {
-        // SAFETY: the caller's contract, passed on
-        let texts = [client_id, client, major, minor].map(|part| unsafe { text(part) }.filter(|part| !part.is_empty()));
-        let [client_id, client, major, minor] = texts.each_ref().map(Option::as_deref);
-        let (Some(id), Some(name), Some(major), Some(minor)) = (client_id, client, major, minor) else {
-            let (name, id) = (client.unwrap_or("unknown client"), client_id.unwrap_or("unknown"));
-            log!(Error, c"create_hello_message", "Could not create IPC hello message from {name} (UUID {id}): missing information");
-            return null_mut();
-        };
-        let call = Call { task: Some(task::HELLO), client, client_id, origin: Some("create_hello_message"), ..Call::default() };
-        to_element(&request(&call, Some(&client::hello_data(name, id, [major, minor]))))
+/// Creates the reply to a request, with a copy of `data`. Returns null for what is no message.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn create_reply_adv(
+    request: *const XmlNode,
+    data: *const XmlNode,
+    origin: *const c_char,
+) -> *mut XmlNode {
+    // SAFETY: the caller's contract, passed on
+    let (request, data, origin) = unsafe { (node::attributes_of(request), node::read(data), text(origin)) };
+    let Some(request) = request.filter(|request| client::subtype_of(request).is_some()) else {
+        log!(Error, c"create_reply_adv", "Cannot create new_message, no message type in original message");
+        return null_mut();
+    };
+    let mut reply = empty_reply(&request, origin.as_deref(), nearest_release());
+    if let Some(data) = data {
+        add_data(&mut reply, &data, data.root());
     }
+    to_element(&reply)
+}
+
+/// Creates a client's first request to the controller. Returns null if a text is missing or empty.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn create_hello_message(
+    client_id: *const c_char,
+    client: *const c_char,
+    major: *const c_char,
+    minor: *const c_char,
+) -> *mut XmlNode {
+    // SAFETY: the caller's contract, passed on
+    let texts = [client_id, client, major, minor].map(|part| unsafe { text(part) }.filter(|part| !part.is_empty()));
+    let [client_id, client, major, minor] = texts.each_ref().map(Option::as_deref);
+    let (Some(id), Some(name), Some(major), Some(minor)) = (client_id, client, major, minor) else {
+        let (name, id) = (client.unwrap_or("unknown client"), client_id.unwrap_or("unknown"));
+        log!(
+            Error,
+            c"create_hello_message",
+            "Could not create IPC hello message from {name} (UUID {id}): missing information"
+        );
+        return null_mut();
+    };
+    let call =
+        Call { task: Some(task::HELLO), client, client_id, origin: Some("create_hello_message"), ..Call::default() };
+    to_element(&request(&call, Some(&client::hello_data(name, id, [major, minor]))))
 }

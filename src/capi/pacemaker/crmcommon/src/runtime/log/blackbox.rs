@@ -3,7 +3,7 @@
 use super::filter;
 use super::qb::{self, Setting, Site, Target};
 use crate::runtime::{mainloop::set_handler, system_name};
-use capi_ffi::pacemaker::{c_text, functions, log};
+use capi_ffi::pacemaker::{c_text, entry, log};
 use core_types::{Level, paths};
 use libc::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGTRAP};
 use std::ffi::{CString, c_char, c_int, c_void};
@@ -86,37 +86,45 @@ pub(crate) fn store(signal: c_int, site: Option<&Site>) {
     Target::BLACKBOX.set(Setting::IsEnabled, true);
 }
 
-functions! {
-    /// Stores the blackbox after an error, and without a limit after anything more severe.
-    local fn on_alarm(_target: Target, site: *const Site, _time: *mut c_void, _line: *const c_char) -> (), or () => {
-        // SAFETY: qb_log_custom_open(3): the line's call site
-        let site = unsafe { site.as_ref() };
-        let is_critical = site.is_some_and(|site| site.level < Level::Error as u8);
-        store(if is_critical { SIGTRAP } else { 0 }, site);
-    }
+/// Stores the blackbox after an error, and without a limit after anything more severe.
+#[entry]
+unsafe extern "C-unwind" fn on_alarm(_target: Target, site: *const Site, _time: *mut c_void, _line: *const c_char) {
+    // SAFETY: qb_log_custom_open(3): the line's call site
+    let site = unsafe { site.as_ref() };
+    let is_critical = site.is_some_and(|site| site.level < Level::Error as u8);
+    store(if is_critical { SIGTRAP } else { 0 }, site);
+}
 
-    /// Handles a daemon's SIGTRAP in the main loop.
-    local fn on_request(signal: c_int) -> (), or () => {
-        enable();
-        store(signal, None);
-    }
+/// Handles a daemon's SIGTRAP in the main loop.
+#[entry]
+pub(crate) unsafe extern "C-unwind" fn on_request(signal: c_int) {
+    enable();
+    store(signal, None);
+}
 
-    /// Starts the blackbox.
-    export fn crm_enable_blackbox(_signal: c_int) -> (), or () => { enable() }
+/// Starts the blackbox.
+#[entry]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn crm_enable_blackbox(_signal: c_int) {
+    enable();
+}
 
-    /// Stops the blackbox.
-    export fn crm_disable_blackbox(_signal: c_int) -> (), or () => {
-        if Target::BLACKBOX.is_enabled() {
-            switch(false);
-        }
+/// Stops the blackbox.
+#[entry]
+#[unsafe(no_mangle)]
+pub(crate) unsafe extern "C-unwind" fn crm_disable_blackbox(_signal: c_int) {
+    if Target::BLACKBOX.is_enabled() {
+        switch(false);
     }
+}
 
-    /// Stores the blackbox.
-    ///
-    /// # Safety
-    /// `site` is null or a call site.
-    export fn crm_write_blackbox(signal: c_int, site: *const Site) -> (), or () => {
-        // SAFETY: the caller's contract
-        store(signal, unsafe { site.as_ref() });
-    }
+/// Stores the blackbox.
+///
+/// # Safety
+/// `site` is null or a call site.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_write_blackbox(signal: c_int, site: *const Site) {
+    // SAFETY: the caller's contract
+    store(signal, unsafe { site.as_ref() });
 }

@@ -67,14 +67,14 @@ pub(super) fn add(named: Option<&str>) -> bool {
     true
 }
 
+/// Logs to one more file.
+///
+/// # Safety
+/// `path` is null or a string.
 #[cfg(not(pacemaker_3))]
-capi_ffi::functions! {
-    /// Logs to one more file.
-    ///
-    /// # Safety
-    /// `path` is null or a string.
-    export fn crm_add_logfile(path: *const std::ffi::c_char) -> glib_sys::gboolean, or glib_sys::GFALSE => {
-        // SAFETY: the caller's contract, passed on
-        add(unsafe { capi_ffi::pacemaker::text(path) }.as_deref()).into()
-    }
+#[capi_ffi::entry(on_panic = glib_sys::GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_add_logfile(path: *const std::ffi::c_char) -> glib_sys::gboolean {
+    // SAFETY: the caller's contract, passed on
+    add(unsafe { capi_ffi::pacemaker::text(path) }.as_deref()).into()
 }

@@ -2,7 +2,7 @@
 
 use super::qb::{self, Site, Target};
 use super::{crm_trace_nonlog, level};
-use capi_ffi::pacemaker::{c_text, functions};
+use capi_ffi::pacemaker::{c_text, entry};
 use core_types::Level;
 use glib_sys::{GFALSE, g_quark_from_string, g_quark_to_string, gboolean};
 use pacemaker_client::settings::option;
@@ -100,15 +100,18 @@ pub(super) fn apply() {
     qb::qb_log_filter_fn_set(on_site);
 }
 
-functions! {
-    /// Selects the targets of a call site for libqb. Must not log.
-    local fn on_site(site: *mut Site) -> (), or () => {
-        // SAFETY: qb_log_filter_fn_set(3): a call site that the function may change
-        select_targets(unsafe { &mut *site });
-    }
+/// Selects the targets of a call site for libqb. Must not log.
+#[entry]
+unsafe extern "C-unwind" fn on_site(site: *mut Site) {
+    // SAFETY: qb_log_filter_fn_set(3): a call site that the function may change
+    select_targets(unsafe { &mut *site });
+}
 
-    /// Decides again where the lines of all call sites go.
-    export fn crm_update_callsites() -> (), or () => { apply() }
+/// Decides again where the lines of all call sites go.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_update_callsites() {
+    apply();
 }
 
 /// Sets a call site's level and tags, and returns whether any target takes its lines. Programs call this for each line of the

@@ -1,7 +1,7 @@
 //! Passes GLib's messages to the log. 2.1 takes those of all domains, 3.0 only those of pacemaker and of GLib itself.
 
 use crate::runtime::{Global, end::Violation};
-use capi_ffi::pacemaker::{c_callback, functions, log_line, text};
+use capi_ffi::pacemaker::{c_callback, entry, log_line, text};
 use core_types::Level;
 use glib_sys::{GLogFunc, GLogLevelFlags, gpointer};
 use std::cell::Cell;
@@ -50,33 +50,39 @@ fn level_of(flags: GLogLevelFlags) -> Level {
     }
 }
 
-functions! {
-    /// Logs one of GLib's messages. A critical one shows a bug, and leaves a core dump unless somebody is debugging.
-    local fn on_message(domain: *const c_char, flags: GLogLevelFlags, message: *const c_char, _data: gpointer) -> (), or () => {
-        const FUNCTION: &CStr = c"crm_glib_handler";
-        // SAFETY: GLogFunc: null or strings
-        let [domain, message] = [domain, message].map(|part| unsafe { text(part) }.unwrap_or_else(|| "(null)".to_owned()));
-        let level = level_of(flags);
-        if level == Level::Critical && super::level() < Level::Debug as u32 {
-            let (function, line) = (&*FUNCTION.to_string_lossy(), line!().cast_signed());
-            Violation { file: file!(), function, line, condition: &message }.dump_core();
-        }
-        log_line(level, FUNCTION, c"logging.c", line!(), &format!("{domain}: {message}"));
+/// Logs one of GLib's messages. A critical one shows a bug, and leaves a core dump unless somebody is debugging.
+#[entry]
+unsafe extern "C-unwind" fn on_message(
+    domain: *const c_char,
+    flags: GLogLevelFlags,
+    message: *const c_char,
+    _data: gpointer,
+) {
+    const FUNCTION: &CStr = c"crm_glib_handler";
+    // SAFETY: GLogFunc: null or strings
+    let [domain, message] = [domain, message].map(|part| unsafe { text(part) }.unwrap_or_else(|| "(null)".to_owned()));
+    let level = level_of(flags);
+    if level == Level::Critical && super::level() < Level::Debug as u32 {
+        let (function, line) = (&*FUNCTION.to_string_lossy(), line!().cast_signed());
+        Violation { file: file!(), function, line, condition: &message }.dump_core();
     }
+    log_line(level, FUNCTION, c"logging.c", line!(), &format!("{domain}: {message}"));
+}
 
-    /// Lets GLib handle its messages again.
-    export fn crm_log_deinit() -> (), or () => {
-        match TAKEN.take() {
-            None => {}
-            Some(Taken::All(previous)) => {
-                // SAFETY: g_log_set_default_handler(): the previous handler; GLib does not tell its data
-                unsafe { glib_sys::g_log_set_default_handler(previous, null_mut()) };
-            }
-            Some(Taken::Domains(ids)) => {
-                for (domain, id) in DOMAINS.into_iter().zip(ids) {
-                    // SAFETY: g_log_remove_handler(): a handler of this domain
-                    unsafe { glib_sys::g_log_remove_handler(domain.as_ptr(), id) };
-                }
+/// Lets GLib handle its messages again.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_log_deinit() {
+    match TAKEN.take() {
+        None => {}
+        Some(Taken::All(previous)) => {
+            // SAFETY: g_log_set_default_handler(): the previous handler; GLib does not tell its data
+            unsafe { glib_sys::g_log_set_default_handler(previous, null_mut()) };
+        }
+        Some(Taken::Domains(ids)) => {
+            for (domain, id) in DOMAINS.into_iter().zip(ids) {
+                // SAFETY: g_log_remove_handler(): a handler of this domain
+                unsafe { glib_sys::g_log_remove_handler(domain.as_ptr(), id) };
             }
         }
     }

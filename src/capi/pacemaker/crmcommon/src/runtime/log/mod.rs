@@ -14,7 +14,7 @@ mod variables;
 pub(super) use blackbox::store as store_blackbox;
 pub(super) use setup::is_daemon;
 
-use capi_ffi::pacemaker::{c_string, functions, log, text};
+use capi_ffi::pacemaker::{c_string, entry, log, text};
 use core_types::Level;
 use qb::{Setting, Target};
 use std::ffi::{CString, c_char, c_int, c_uint};
@@ -99,58 +99,78 @@ fn lines(output: &[u8]) -> impl Iterator<Item = CString> {
     lines.filter_map(|line| CString::new(line).ok())
 }
 
-functions! {
-    /// Returns the least severe level that is logged.
-    export fn get_crm_log_level() -> c_uint, or 0 => { level() }
+/// Returns the least severe level that is logged.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn get_crm_log_level() -> c_uint {
+    level()
+}
 
-    /// Sets that level, and returns the previous one.
-    export fn set_crm_log_level(level: c_uint) -> c_uint, or 0 => { set_level(level) }
+/// Sets that level, and returns the previous one.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn set_crm_log_level(level: c_uint) -> c_uint {
+    set_level(level)
+}
 
-    /// Sets whether the log goes to standard error.
-    export fn crm_enable_stderr(enable: c_int) -> (), or () => { enable_stderr(enable != 0) }
+/// Sets whether the log goes to standard error.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_enable_stderr(enable: c_int) {
+    enable_stderr(enable != 0);
+}
 
-    /// Enables standard error, or else logs one more level.
-    export fn crm_bump_log_level(_argc: c_int, _argv: *const *const c_char) -> (), or () => {
-        if Target::STDERR.is_enabled() {
-            set_level(level().saturating_add(1));
-        } else {
-            enable_stderr(true);
-        }
+/// Enables standard error, or else logs one more level.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_bump_log_level(_argc: c_int, _argv: *const *const c_char) {
+    if Target::STDERR.is_enabled() {
+        set_level(level().saturating_add(1));
+    } else {
+        enable_stderr(true);
     }
+}
 
-    /// Logs the command line, once in a process.
-    ///
-    /// # Safety
-    /// The arguments are those of main(), or 0 and null.
-    export fn crm_log_args(argc: c_int, argv: *const *const c_char) -> (), or () => {
-        // SAFETY: the caller's contract, passed on
-        log_arguments(&unsafe { arguments(argc, argv) });
-    }
+/// Logs the command line, once in a process.
+///
+/// # Safety
+/// The arguments are those of main(), or 0 and null.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_log_args(argc: c_int, argv: *const *const c_char) {
+    // SAFETY: the caller's contract, passed on
+    log_arguments(&unsafe { arguments(argc, argv) });
+}
 
-    /// Logs each line of a text after a prefix, as if from the given place.
-    ///
-    /// # Safety
-    /// `file` and `function` are strings, the other texts are null or strings.
-    export fn crm_log_output_fn(
-        file: *const c_char, function: *const c_char, line: c_int, level: c_int, prefix: *const c_char,
-        output: *const c_char
-    ) -> (), or () => {
-        // SAFETY: null or strings, by the caller's contract
-        let (prefix, output) = unsafe { (c_string(prefix).unwrap_or_else(|| c"(null)".into()), c_string(output)) };
-        let level = match level.clamp(0, NEVER.into()) as u8 {
-            NEVER => return,
-            level if level == STDOUT || output.is_some() => level,
-            _ => Level::Trace as u8,
-        };
-        for part in lines(output.as_deref().unwrap_or(c"-- empty --").to_bytes()) {
-            let (line, prefix, part) = (line.cast_unsigned(), prefix.as_ptr(), part.as_ptr());
-            // SAFETY: both formats take two strings; the place is the caller's
-            unsafe {
-                if level == STDOUT {
-                    libc::printf(c"%s [ %s ]\n".as_ptr(), prefix, part);
-                } else {
-                    qb::qb_log_from_external_source(function, file, c"%s [ %s ]".as_ptr(), level, line, 0, prefix, part);
-                }
+/// Logs each line of a text after a prefix, as if from the given place.
+///
+/// # Safety
+/// `file` and `function` are strings, the other texts are null or strings.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_log_output_fn(
+    file: *const c_char,
+    function: *const c_char,
+    line: c_int,
+    level: c_int,
+    prefix: *const c_char,
+    output: *const c_char,
+) {
+    // SAFETY: null or strings, by the caller's contract
+    let (prefix, output) = unsafe { (c_string(prefix).unwrap_or_else(|| c"(null)".into()), c_string(output)) };
+    let level = match level.clamp(0, NEVER.into()) as u8 {
+        NEVER => return,
+        level if level == STDOUT || output.is_some() => level,
+        _ => Level::Trace as u8,
+    };
+    for part in lines(output.as_deref().unwrap_or(c"-- empty --").to_bytes()) {
+        let (line, prefix, part) = (line.cast_unsigned(), prefix.as_ptr(), part.as_ptr());
+        // SAFETY: both formats take two strings; the place is the caller's
+        unsafe {
+            if level == STDOUT {
+                libc::printf(c"%s [ %s ]\n".as_ptr(), prefix, part);
+            } else {
+                qb::qb_log_from_external_source(function, file, c"%s [ %s ]".as_ptr(), level, line, 0, prefix, part);
             }
         }
     }

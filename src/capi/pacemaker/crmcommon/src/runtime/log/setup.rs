@@ -4,7 +4,7 @@ use super::qb::{self, Setting, Target};
 use super::variables::{publish, set_variable};
 use super::{arguments, blackbox, crm_log_level, crm_trace_nonlog, enable_stderr, files, filter, glib, log_arguments};
 use crate::runtime::{crm_system_name, mainloop, system_name};
-use capi_ffi::pacemaker::{c_text, functions, log, malloc_text, results::describe, text};
+use capi_ffi::pacemaker::{c_text, entry, log, malloc_text, results::describe, text};
 use core_messages::DAEMON_USER;
 use core_types::{Level, paths};
 use glib_sys::{GFALSE, GTRUE, gboolean};
@@ -159,41 +159,49 @@ fn prepare_daemon() {
     mainloop::add_signal(libc::SIGTRAP, Some(blackbox::on_request));
 }
 
-functions! {
-    /// Starts the log without a target.
-    ///
-    /// # Safety
-    /// `entity` is null or a string. The arguments are those of main(), or 0 and null.
-    export fn crm_log_preinit(entity: *const c_char, argc: c_int, argv: *const *const c_char) -> (), or () => {
-        // SAFETY: the caller's contract, passed on
-        let (entity, arguments) = unsafe { (text(entity), arguments(argc, argv)) };
-        start(entity.as_deref(), &arguments);
-    }
-
-    /// Starts the log, and opens its targets.
-    ///
-    /// # Safety
-    /// As for `crm_log_preinit()`.
-    export fn crm_log_init(
-        entity: *const c_char, level: u8, daemon: gboolean, to_stderr: gboolean, argc: c_int,
-        argv: *const *const c_char, quiet: gboolean
-    ) -> gboolean, or GFALSE => {
-        // SAFETY: the caller's contract, passed on
-        let (entity, arguments) = unsafe { (text(entity), arguments(argc, argv)) };
-        let wishes = Wishes { level, is_daemon: daemon != GFALSE, has_stderr: to_stderr != GFALSE, has_syslog: quiet == GFALSE };
-        wishes.open(entity.as_deref(), &arguments);
-        GTRUE
-    }
+/// Starts the log without a target.
+///
+/// # Safety
+/// `entity` is null or a string. The arguments are those of main(), or 0 and null.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_log_preinit(entity: *const c_char, argc: c_int, argv: *const *const c_char) {
+    // SAFETY: the caller's contract, passed on
+    let (entity, arguments) = unsafe { (text(entity), arguments(argc, argv)) };
+    start(entity.as_deref(), &arguments);
 }
 
+/// Starts the log, and opens its targets.
+///
+/// # Safety
+/// As for `crm_log_preinit()`.
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_log_init(
+    entity: *const c_char,
+    level: u8,
+    daemon: gboolean,
+    to_stderr: gboolean,
+    argc: c_int,
+    argv: *const *const c_char,
+    quiet: gboolean,
+) -> gboolean {
+    // SAFETY: the caller's contract, passed on
+    let (entity, arguments) = unsafe { (text(entity), arguments(argc, argv)) };
+    let wishes =
+        Wishes { level, is_daemon: daemon != GFALSE, has_stderr: to_stderr != GFALSE, has_syslog: quiet == GFALSE };
+    wishes.open(entity.as_deref(), &arguments);
+    GTRUE
+}
+
+/// Starts a tool's log.
+///
+/// # Safety
+/// `entity` is null or a string.
 #[cfg(not(pacemaker_3))]
-functions! {
-    /// Starts a tool's log.
-    ///
-    /// # Safety
-    /// `entity` is null or a string.
-    export fn crm_log_cli_init(entity: *const c_char) -> gboolean, or GFALSE => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { crm_log_init(entity, Level::Error as u8, GFALSE, GFALSE, 0, std::ptr::null(), GTRUE) }
-    }
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_log_cli_init(entity: *const c_char) -> gboolean {
+    // SAFETY: the caller's contract, passed on
+    unsafe { crm_log_init(entity, Level::Error as u8, GFALSE, GFALSE, 0, std::ptr::null(), GTRUE) }
 }

@@ -2,7 +2,7 @@
 
 use super::signal;
 use crate::runtime::Global;
-use capi_ffi::pacemaker::{Source, c_string, call, functions, is_unwinding, log, results::describe};
+use capi_ffi::pacemaker::{Source, c_string, call, entry, is_unwinding, log, results::describe};
 use glib_sys::{GFALSE, gboolean, gpointer};
 use libc::pid_t;
 use nix::errno::Errno;
@@ -140,67 +140,99 @@ fn add(child: Child, timeout: c_int) {
 }
 
 // The functions that take a child take null or one whose callback has not returned yet.
-functions! {
-    /// Handles SIGCHLD in the main loop.
-    local fn on_signal(_signal: c_int) -> (), or () => { collect_all() }
 
-    /// Waits for a child that leads a process group.
-    ///
-    /// # Safety
-    /// `name` is null or a string.
-    export fn mainloop_child_add(
-        pid: pid_t, timeout: c_int, name: *const c_char, data: gpointer, callback: Option<Callback>
-    ) -> (), or () => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { mainloop_child_add_with_flags(pid, timeout, name, data, 0, callback) }
-    }
+/// Handles SIGCHLD in the main loop.
+#[entry]
+pub(crate) unsafe extern "C-unwind" fn on_signal(_signal: c_int) {
+    collect_all();
+}
 
-    /// Waits for a child. Kills it after `timeout` milliseconds, unless that is 0.
-    ///
-    /// # Safety
-    /// `name` is null or a string.
-    export fn mainloop_child_add_with_flags(
-        pid: pid_t, timeout: c_int, name: *const c_char, data: gpointer, flags: c_uint, callback: Option<Callback>
-    ) -> (), or () => {
-        // SAFETY: the caller's contract, passed on
-        let name = unsafe { c_string(name) };
-        let (has_group, data) = (flags & LEAVES_GROUP == 0, Cell::new(data));
-        add(Child { pid, name, has_group, callback, data, has_timed_out: Cell::new(false), timer: Cell::new(None) }, timeout);
-    }
+/// Waits for a child that leads a process group.
+///
+/// # Safety
+/// `name` is null or a string.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_child_add(
+    pid: pid_t,
+    timeout: c_int,
+    name: *const c_char,
+    data: gpointer,
+    callback: Option<Callback>,
+) {
+    // SAFETY: the caller's contract, passed on
+    unsafe { mainloop_child_add_with_flags(pid, timeout, name, data, 0, callback) }
+}
 
-    /// Kills a child, and calls its callback. If it has ended already, the main loop calls that.
-    export fn mainloop_child_kill(pid: pid_t) -> gboolean, or GFALSE => {
-        let Some(child) = find(|child| child.pid == pid) else { return GFALSE };
-        let is_gone = match child.kill() {
-            Ok(()) => child.collect(0),
-            Err(Errno::ESRCH) => true,
-            Err(_) => child.collect(libc::WNOHANG),
-        };
-        is_gone.into()
-    }
+/// Waits for a child. Kills it after `timeout` milliseconds, unless that is 0.
+///
+/// # Safety
+/// `name` is null or a string.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_child_add_with_flags(
+    pid: pid_t,
+    timeout: c_int,
+    name: *const c_char,
+    data: gpointer,
+    flags: c_uint,
+    callback: Option<Callback>,
+) {
+    // SAFETY: the caller's contract, passed on
+    let name = unsafe { c_string(name) };
+    let (has_group, data) = (flags & LEAVES_GROUP == 0, Cell::new(data));
+    add(
+        Child { pid, name, has_group, callback, data, has_timed_out: Cell::new(false), timer: Cell::new(None) },
+        timeout,
+    );
+}
 
-    /// Returns a child's process id.
-    export fn mainloop_child_pid(child: Option<&Child>) -> pid_t, or 0 => { child.map_or(0, |child| child.pid) }
+/// Kills a child, and calls its callback. If it has ended already, the main loop calls that.
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_child_kill(pid: pid_t) -> gboolean {
+    let Some(child) = find(|child| child.pid == pid) else { return GFALSE };
+    let is_gone = match child.kill() {
+        Ok(()) => child.collect(0),
+        Err(Errno::ESRCH) => true,
+        Err(_) => child.collect(libc::WNOHANG),
+    };
+    is_gone.into()
+}
 
-    /// Returns a child's description.
-    export fn mainloop_child_name(child: Option<&Child>) -> *const c_char, or null() => {
-        child.and_then(|child| child.name.as_ref()).map_or(null(), |name| name.as_ptr())
-    }
+/// Returns a child's process id.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_child_pid(child: Option<&Child>) -> pid_t {
+    child.map_or(0, |child| child.pid)
+}
 
-    /// Returns whether a child was killed because its time was up.
-    export fn mainloop_child_timeout(child: Option<&Child>) -> c_int, or 0 => {
-        child.is_some_and(|child| child.has_timed_out.get()).into()
-    }
+/// Returns a child's description.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_child_name(child: Option<&Child>) -> *const c_char {
+    child.and_then(|child| child.name.as_ref()).map_or(null(), |name| name.as_ptr())
+}
 
-    /// Returns the user's data of a child.
-    export fn mainloop_child_userdata(child: Option<&Child>) -> gpointer, or null_mut() => {
-        child.map_or(null_mut(), |child| child.data.get())
-    }
+/// Returns whether a child was killed because its time was up.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_child_timeout(child: Option<&Child>) -> c_int {
+    child.is_some_and(|child| child.has_timed_out.get()).into()
+}
 
-    /// Sets the user's data of a child to null.
-    export fn mainloop_clear_child_userdata(child: Option<&Child>) -> (), or () => {
-        if let Some(child) = child {
-            child.data.set(null_mut());
-        }
+/// Returns the user's data of a child.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_child_userdata(child: Option<&Child>) -> gpointer {
+    child.map_or(null_mut(), |child| child.data.get())
+}
+
+/// Sets the user's data of a child to null.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_clear_child_userdata(child: Option<&Child>) {
+    if let Some(child) = child {
+        child.data.set(null_mut());
     }
 }

@@ -2,7 +2,7 @@
 //! own functions runs.
 
 use crate::runtime::{fail_with, ipc::Connection, log};
-use capi_ffi::pacemaker::{Source, c_string, call, functions, is_unwinding, log, results::describe};
+use capi_ffi::pacemaker::{Source, c_string, call, entry, is_unwinding, log, results::describe};
 use glib_sys::{G_IO_ERR, G_IO_HUP, G_IO_IN, G_IO_NVAL, GIOCondition, gpointer};
 use nix::errno::Errno;
 use std::cell::RefCell;
@@ -139,63 +139,79 @@ fn connect(
     Ok(Io::for_connection(&Rc::new(connection), priority, on_event, destroyer(&callbacks, data)))
 }
 
-functions! {
-    /// Watches a descriptor, which stays the caller's. The reference uses the name only to trace.
-    export fn mainloop_add_fd(
-        _name: *const c_char, priority: c_int, fd: c_int, data: gpointer, callbacks: Option<&Callbacks<OnInput>>
-    ) -> *const Io, or null() => {
-        if fd < 0 {
-            return fail_with(Errno::EINVAL, null());
-        }
-        let callbacks = callbacks.copied().unwrap_or(Callbacks { dispatch: None, destroy: None });
-        let on_input = move |_: &Io| {
-            // SAFETY: the user's function and data
-            callbacks.dispatch.and_then(|dispatch| call(|| unsafe { dispatch(data) })).is_none_or(|result| result >= 0)
-        };
-        Io::add(fd, priority, None, on_input, destroyer(&callbacks, data)).as_ptr()
+/// Watches a descriptor, which stays the caller's. The reference uses the name only to trace.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_add_fd(
+    _name: *const c_char,
+    priority: c_int,
+    fd: c_int,
+    data: gpointer,
+    callbacks: Option<&Callbacks<OnInput>>,
+) -> *const Io {
+    if fd < 0 {
+        return fail_with(Errno::EINVAL, null());
     }
+    let callbacks = callbacks.copied().unwrap_or(Callbacks { dispatch: None, destroy: None });
+    let on_input = move |_: &Io| {
+        // SAFETY: the user's function and data
+        callbacks.dispatch.and_then(|dispatch| call(|| unsafe { dispatch(data) })).is_none_or(|result| result >= 0)
+    };
+    Io::add(fd, priority, None, on_input, destroyer(&callbacks, data)).as_ptr()
+}
 
-    /// Removes a source.
-    ///
-    /// # Safety
-    /// `io` is null, or a source whose `destroy` has not returned yet.
-    export fn mainloop_del_fd(io: *const Io) -> (), or () => {
-        // SAFETY: the caller's contract; the reference ends before the source frees the object
-        let source = unsafe { io.as_ref() }.and_then(|io| io.source.take());
-        drop(source);
-    }
+/// Removes a source.
+///
+/// # Safety
+/// `io` is null, or a source whose `destroy` has not returned yet.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_del_fd(io: *const Io) {
+    // SAFETY: the caller's contract; the reference ends before the source frees the object
+    let source = unsafe { io.as_ref() }.and_then(|io| io.source.take());
+    drop(source);
+}
 
-    /// Connects to a daemon, and waits for its events.
-    ///
-    /// # Safety
-    /// `name` is null or a string.
-    export fn mainloop_add_ipc_client(
-        name: *const c_char, priority: c_int, least: usize, data: gpointer, callbacks: Option<&Callbacks<OnEvent>>
-    ) -> *const Io, or null() => {
-        // SAFETY: the caller's contract, passed on
-        let (Some(name), Some(callbacks)) = (unsafe { c_string(name) }, callbacks) else {
-            return fail_with(Errno::EINVAL, null());
-        };
-        match connect(Connection::new(name, least), priority, data, *callbacks) {
-            Ok(io) => io.as_ptr(),
-            Err(errno) => fail_with(errno, null()),
-        }
+/// Connects to a daemon, and waits for its events.
+///
+/// # Safety
+/// `name` is null or a string.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_add_ipc_client(
+    name: *const c_char,
+    priority: c_int,
+    least: usize,
+    data: gpointer,
+    callbacks: Option<&Callbacks<OnEvent>>,
+) -> *const Io {
+    // SAFETY: the caller's contract, passed on
+    let (Some(name), Some(callbacks)) = (unsafe { c_string(name) }, callbacks) else {
+        return fail_with(Errno::EINVAL, null());
+    };
+    match connect(Connection::new(name, least), priority, data, *callbacks) {
+        Ok(io) => io.as_ptr(),
+        Err(errno) => fail_with(errno, null()),
     }
+}
 
-    /// Returns the connection of a source.
-    ///
-    /// # Safety
-    /// As for `mainloop_del_fd()`.
-    export fn mainloop_get_ipc_client(io: Option<&Io>) -> *const Connection, or null() => {
-        io.and_then(|io| io.connection.as_ref()).map_or(null(), Rc::as_ptr)
-    }
+/// Returns the connection of a source.
+///
+/// # Safety
+/// As for `mainloop_del_fd()`.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_get_ipc_client(io: Option<&Io>) -> *const Connection {
+    io.and_then(|io| io.connection.as_ref()).map_or(null(), Rc::as_ptr)
+}
 
-    /// Ends a connection, and removes its source.
-    ///
-    /// # Safety
-    /// As for `mainloop_del_fd()`.
-    export fn mainloop_del_ipc_client(io: *const Io) -> (), or () => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { mainloop_del_fd(io) }
-    }
+/// Ends a connection, and removes its source.
+///
+/// # Safety
+/// As for `mainloop_del_fd()`.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_del_ipc_client(io: *const Io) {
+    // SAFETY: the caller's contract, passed on
+    unsafe { mainloop_del_fd(io) }
 }

@@ -13,7 +13,7 @@ mod trigger;
 pub(super) use descriptor::Io;
 pub(super) use signal::{add as add_signal, remove_all as remove_signals, set_handler};
 
-use capi_ffi::pacemaker::{Source, call, functions};
+use capi_ffi::pacemaker::{Source, call, entry};
 use glib_sys::{GFALSE, GMainContext, GMainLoop, GTRUE, gboolean};
 use std::ffi::c_uint;
 use std::time::Instant;
@@ -32,42 +32,46 @@ unsafe fn iterate(main_loop: *mut GMainLoop, may_block: gboolean) -> Option<bool
     call(|| unsafe { g_main_context_iteration(glib_sys::g_main_loop_get_context(main_loop), may_block) } != GFALSE)
 }
 
-functions! {
-    /// Dispatches ready sources at most `count` times, and then ends a running main loop.
-    ///
-    /// # Safety
-    /// `main_loop` is null or a main loop.
-    export fn pcmk_quit_main_loop(main_loop: *mut GMainLoop, count: c_uint) -> (), or () => {
-        // SAFETY: a main loop, by the caller's contract
-        unsafe {
-            if main_loop.is_null() || glib_sys::g_main_loop_is_running(main_loop) == GFALSE {
-                return;
-            }
-            for _ in 0..count {
-                if iterate(main_loop, GFALSE) != Some(true) {
-                    break;
-                }
-            }
-            glib_sys::g_main_loop_quit(main_loop);
+/// Dispatches ready sources at most `count` times, and then ends a running main loop.
+///
+/// # Safety
+/// `main_loop` is null or a main loop.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_quit_main_loop(main_loop: *mut GMainLoop, count: c_uint) {
+    // SAFETY: a main loop, by the caller's contract
+    unsafe {
+        if main_loop.is_null() || glib_sys::g_main_loop_is_running(main_loop) == GFALSE {
+            return;
         }
-    }
-
-    /// Dispatches sources for at most `milliseconds`, as long as `check` returns true for the remaining time.
-    ///
-    /// # Safety
-    /// `main_loop` is null or a main loop.
-    export fn pcmk_drain_main_loop(
-        main_loop: *mut GMainLoop, milliseconds: c_uint, check: Option<unsafe extern "C-unwind" fn(c_uint) -> bool>
-    ) -> (), or () => {
-        let Some(check) = check.filter(|_| !main_loop.is_null()) else { return };
-        let start = Instant::now();
-        let limit = Source::after(milliseconds, || {});
-        while limit.is_live() {
-            let left = milliseconds.saturating_sub(start.elapsed().as_millis().try_into().unwrap_or(c_uint::MAX));
-            // SAFETY: the caller's function and main loop
-            if call(|| unsafe { check(left) }) != Some(true) || unsafe { iterate(main_loop, GTRUE) }.is_none() {
+        for _ in 0..count {
+            if iterate(main_loop, GFALSE) != Some(true) {
                 break;
             }
+        }
+        glib_sys::g_main_loop_quit(main_loop);
+    }
+}
+
+/// Dispatches sources for at most `milliseconds`, as long as `check` returns true for the remaining time.
+///
+/// # Safety
+/// `main_loop` is null or a main loop.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_drain_main_loop(
+    main_loop: *mut GMainLoop,
+    milliseconds: c_uint,
+    check: Option<unsafe extern "C-unwind" fn(c_uint) -> bool>,
+) {
+    let Some(check) = check.filter(|_| !main_loop.is_null()) else { return };
+    let start = Instant::now();
+    let limit = Source::after(milliseconds, || {});
+    while limit.is_live() {
+        let left = milliseconds.saturating_sub(start.elapsed().as_millis().try_into().unwrap_or(c_uint::MAX));
+        // SAFETY: the caller's function and main loop
+        if call(|| unsafe { check(left) }) != Some(true) || unsafe { iterate(main_loop, GTRUE) }.is_none() {
+            break;
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Runs a program's own IPC server in the main loop. The server is libqb's, because the program's functions take libqb's types.
 
 use crate::runtime::Global;
-use capi_ffi::pacemaker::{Source, call, functions, log, results::describe, text};
+use capi_ffi::pacemaker::{Source, call, entry, log, results::describe, text};
 use glib_sys::{G_IO_ERR, G_IO_HUP, G_IO_NVAL};
 use nix::errno::Errno;
 use pacemaker_client::{default_buffer_size, settings::option};
@@ -80,70 +80,96 @@ fn transport(wanted: c_uint) -> c_uint {
     chosen.map_or(if wanted == NATIVE { SHARED_MEMORY } else { wanted }, |(number, _)| number)
 }
 
-functions! {
-    /// Starts to watch a descriptor for libqb.
-    local fn add(priority: c_uint, fd: RawFd, events: i32, data: *mut c_void, dispatch: Dispatch) -> i32, or -libc::EINVAL => {
-        if is_watched(fd) { -libc::EEXIST } else { watch(priority, fd, events, data, dispatch) }
-    }
+/// Starts to watch a descriptor for libqb.
+#[entry(on_panic = -libc::EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn add(
+    priority: c_uint,
+    fd: RawFd,
+    events: i32,
+    data: *mut c_void,
+    dispatch: Dispatch,
+) -> i32 {
+    if is_watched(fd) { -libc::EEXIST } else { watch(priority, fd, events, data, dispatch) }
+}
 
-    /// Changes the priority or the events of such a descriptor.
-    local fn change(priority: c_uint, fd: RawFd, events: i32, data: *mut c_void, dispatch: Dispatch) -> i32, or -libc::EINVAL => {
-        if is_watched(fd) { watch(priority, fd, events, data, dispatch) } else { -libc::ENOENT }
-    }
+/// Changes the priority or the events of such a descriptor.
+#[entry(on_panic = -libc::EINVAL)]
+pub(crate) unsafe extern "C-unwind" fn change(
+    priority: c_uint,
+    fd: RawFd,
+    events: i32,
+    data: *mut c_void,
+    dispatch: Dispatch,
+) -> i32 {
+    if is_watched(fd) { watch(priority, fd, events, data, dispatch) } else { -libc::ENOENT }
+}
 
-    /// Stops watching it.
-    local fn remove(fd: RawFd) -> i32, or 0 => {
-        SOURCES.borrow_mut().remove(&fd);
-        0
-    }
+/// Stops watching it.
+#[entry(on_panic = 0)]
+pub(crate) unsafe extern "C-unwind" fn remove(fd: RawFd) -> i32 {
+    SOURCES.borrow_mut().remove(&fd);
+    0
+}
 
-    /// Starts a server with the medium priority.
-    ///
-    /// # Safety
-    /// `name` is a string, and `handlers` a `struct qb_ipcs_service_handlers`.
-    export fn mainloop_add_ipc_server(name: *const c_char, kind: c_uint, handlers: *mut c_void) -> *mut Service, or null_mut() => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { mainloop_add_ipc_server_with_prio(name, kind, handlers, MEDIUM) }
-    }
+/// Starts a server with the medium priority.
+///
+/// # Safety
+/// `name` is a string, and `handlers` a `struct qb_ipcs_service_handlers`.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_add_ipc_server(
+    name: *const c_char,
+    kind: c_uint,
+    handlers: *mut c_void,
+) -> *mut Service {
+    // SAFETY: the caller's contract, passed on
+    unsafe { mainloop_add_ipc_server_with_prio(name, kind, handlers, MEDIUM) }
+}
 
-    /// Starts a server.
-    ///
-    /// # Safety
-    /// As for `mainloop_add_ipc_server()`.
-    export fn mainloop_add_ipc_server_with_prio(
-        name: *const c_char, kind: c_uint, handlers: *mut c_void, priority: c_uint
-    ) -> *mut Service, or null_mut() => {
-        const FUNCTION: &CStr = c"mainloop_add_ipc_server_with_prio";
-        let report = |verb, code: i32| {
-            // SAFETY: a string, by the caller's contract
-            let name = unsafe { text(name) }.unwrap_or_default();
-            log!(Error, FUNCTION, "Could not {verb} {name} IPC server: {} ({code})", describe(code));
-            null_mut()
-        };
-        // SAFETY: the caller's contract; libqb copies the name and both sets of functions, and frees a server that fails to run
-        unsafe {
-            let service = qb_ipcs_create(name, 0, transport(kind), handlers);
-            if service.is_null() {
-                return report("create", Errno::last_raw());
-            }
-            if let LOW | HIGH = priority {
-                qb_ipcs_request_rate_limit(service, if priority == LOW { SLOW } else { FAST });
-            }
-            qb_ipcs_enforce_buffer_size(service, default_buffer_size());
-            qb_ipcs_poll_handlers_set(service, &PollHandlers { add_job: None, add, change, remove });
-            let code = qb_ipcs_run(service);
-            if code < 0 { report("start", code) } else { service }
+/// Starts a server.
+///
+/// # Safety
+/// As for `mainloop_add_ipc_server()`.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_add_ipc_server_with_prio(
+    name: *const c_char,
+    kind: c_uint,
+    handlers: *mut c_void,
+    priority: c_uint,
+) -> *mut Service {
+    const FUNCTION: &CStr = c"mainloop_add_ipc_server_with_prio";
+    let report = |verb, code: i32| {
+        // SAFETY: a string, by the caller's contract
+        let name = unsafe { text(name) }.unwrap_or_default();
+        log!(Error, FUNCTION, "Could not {verb} {name} IPC server: {} ({code})", describe(code));
+        null_mut()
+    };
+    // SAFETY: the caller's contract; libqb copies the name and both sets of functions, and frees a server that fails to run
+    unsafe {
+        let service = qb_ipcs_create(name, 0, transport(kind), handlers);
+        if service.is_null() {
+            return report("create", Errno::last_raw());
         }
-    }
-
-    /// Stops and frees a server.
-    ///
-    /// # Safety
-    /// `service` is null, or a server that is not used again.
-    export fn mainloop_del_ipc_server(service: *mut Service) -> (), or () => {
-        if !service.is_null() {
-            // SAFETY: the caller's contract; libqb calls the user's functions for the clients that are left
-            call(|| unsafe { qb_ipcs_destroy(service) });
+        if let LOW | HIGH = priority {
+            qb_ipcs_request_rate_limit(service, if priority == LOW { SLOW } else { FAST });
         }
+        qb_ipcs_enforce_buffer_size(service, default_buffer_size());
+        qb_ipcs_poll_handlers_set(service, &PollHandlers { add_job: None, add, change, remove });
+        let code = qb_ipcs_run(service);
+        if code < 0 { report("start", code) } else { service }
+    }
+}
+
+/// Stops and frees a server.
+///
+/// # Safety
+/// `service` is null, or a server that is not used again.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_del_ipc_server(service: *mut Service) {
+    if !service.is_null() {
+        // SAFETY: the caller's contract; libqb calls the user's functions for the clients that are left
+        call(|| unsafe { qb_ipcs_destroy(service) });
     }
 }

@@ -1,7 +1,7 @@
 //! Signals. Their handler only sets a trigger, and the main loop calls the user's function.
 
 use super::trigger::{Action, Handler, Trigger};
-use capi_ffi::pacemaker::{functions, log, results::describe};
+use capi_ffi::pacemaker::{entry, log, results::describe};
 use glib_sys::{G_PRIORITY_HIGH, GFALSE, gboolean};
 use libc::sighandler_t;
 use nix::errno::Errno;
@@ -88,37 +88,45 @@ pub(crate) fn remove_all() {
     TRIGGERS.iter().for_each(clear);
 }
 
-functions! {
-    /// Installs an ordinary signal handler. Returns the previous one, or `SIG_ERR`.
-    ///
-    /// # Safety
-    /// `handler` is as for signal(2).
-    export fn crm_signal_handler(signal: c_int, handler: sighandler_t) -> sighandler_t, or libc::SIG_ERR => {
-        install(signal, handler).unwrap_or(libc::SIG_ERR)
-    }
-
-    /// Lets the main loop call a function after a signal.
-    export fn mainloop_add_signal(signal: c_int, handler: Option<Handler>) -> gboolean, or GFALSE => {
-        add(signal, handler).into()
-    }
-
-    /// Restores a signal's default action.
-    export fn mainloop_destroy_signal(signal: c_int) -> gboolean, or GFALSE => {
-        let slot = checked_slot(signal, c"mainloop_destroy_signal");
-        slot.filter(|_| install(signal, libc::SIG_DFL).is_some()).map(clear).is_some().into()
-    }
-
-    /// Frees the sources of all signals.
-    export fn mainloop_cleanup() -> (), or () => { remove_all() }
+/// Installs an ordinary signal handler. Returns the previous one, or `SIG_ERR`.
+///
+/// # Safety
+/// `handler` is as for signal(2).
+#[entry(on_panic = libc::SIG_ERR)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_signal_handler(signal: c_int, handler: sighandler_t) -> sighandler_t {
+    install(signal, handler).unwrap_or(libc::SIG_ERR)
 }
 
+/// Lets the main loop call a function after a signal.
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_add_signal(signal: c_int, handler: Option<Handler>) -> gboolean {
+    add(signal, handler).into()
+}
+
+/// Restores a signal's default action.
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_destroy_signal(signal: c_int) -> gboolean {
+    let slot = checked_slot(signal, c"mainloop_destroy_signal");
+    slot.filter(|_| install(signal, libc::SIG_DFL).is_some()).map(clear).is_some().into()
+}
+
+/// Frees the sources of all signals.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_cleanup() {
+    remove_all();
+}
+
+/// Installs an ordinary signal handler.
+///
+/// # Safety
+/// `handler` is as for signal(2).
 #[cfg(not(pacemaker_3))]
-functions! {
-    /// Installs an ordinary signal handler.
-    ///
-    /// # Safety
-    /// `handler` is as for signal(2).
-    export fn crm_signal(signal: c_int, handler: sighandler_t) -> gboolean, or GFALSE => {
-        install(signal, handler).is_some().into()
-    }
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_signal(signal: c_int, handler: sighandler_t) -> gboolean {
+    install(signal, handler).is_some().into()
 }

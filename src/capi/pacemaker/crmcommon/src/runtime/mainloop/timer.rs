@@ -1,6 +1,6 @@
 //! Timers that can be stopped and started again.
 
-use capi_ffi::pacemaker::{Source, call, functions};
+use capi_ffi::pacemaker::{Source, call, entry};
 use glib_sys::{GFALSE, gboolean, gpointer};
 use std::cell::{Cell, RefCell};
 use std::ffi::{c_char, c_uint};
@@ -46,52 +46,67 @@ impl Timer {
 }
 
 // All of these functions take null or a timer that has not been freed.
-functions! {
-    /// Creates a timer that does not run yet. The reference uses the name only to trace.
-    export fn mainloop_timer_add(
-        _name: *const c_char, period: c_uint, repeats: bool, callback: Option<Callback>, data: gpointer
-    ) -> *const Timer, or null() => {
-        Rc::into_raw(Rc::new_cyclic(|itself| {
-            let (itself, period) = (itself.clone(), Cell::new(period));
-            Timer { itself, period, repeats, callback, data, source: RefCell::new(None) }
-        }))
-    }
 
-    /// Starts a timer's period anew, unless that is 0.
-    export fn mainloop_timer_start(timer: Option<&Timer>) -> (), or () => {
-        if let Some(timer) = timer {
-            timer.start();
-        }
-    }
+/// Creates a timer that does not run yet. The reference uses the name only to trace.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_timer_add(
+    _name: *const c_char,
+    period: c_uint,
+    repeats: bool,
+    callback: Option<Callback>,
+    data: gpointer,
+) -> *const Timer {
+    Rc::into_raw(Rc::new_cyclic(|itself| {
+        let (itself, period) = (itself.clone(), Cell::new(period));
+        Timer { itself, period, repeats, callback, data, source: RefCell::new(None) }
+    }))
+}
 
-    /// Stops a timer.
-    export fn mainloop_timer_stop(timer: Option<&Timer>) -> (), or () => {
-        drop(timer.and_then(|timer| timer.source.take()));
+/// Starts a timer's period anew, unless that is 0.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_timer_start(timer: Option<&Timer>) {
+    if let Some(timer) = timer {
+        timer.start();
     }
+}
 
-    /// Returns whether a timer waits for the end of its period.
-    export fn mainloop_timer_running(timer: Option<&Timer>) -> bool, or false => {
-        timer.is_some_and(Timer::is_running)
+/// Stops a timer.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_timer_stop(timer: Option<&Timer>) {
+    drop(timer.and_then(|timer| timer.source.take()));
+}
+
+/// Returns whether a timer waits for the end of its period.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_timer_running(timer: Option<&Timer>) -> bool {
+    timer.is_some_and(Timer::is_running)
+}
+
+/// Sets a timer's period, and returns the previous one.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_timer_set_period(timer: Option<&Timer>, period: c_uint) -> c_uint {
+    let Some(timer) = timer else { return 0 };
+    let previous = timer.period.replace(period);
+    if previous != period && timer.is_running() {
+        timer.start();
     }
+    previous
+}
 
-    /// Sets a timer's period, and returns the previous one.
-    export fn mainloop_timer_set_period(timer: Option<&Timer>, period: c_uint) -> c_uint, or 0 => {
-        let Some(timer) = timer else { return 0 };
-        let previous = timer.period.replace(period);
-        if previous != period && timer.is_running() {
-            timer.start();
-        }
-        previous
-    }
-
-    /// Stops and frees a timer.
-    ///
-    /// # Safety
-    /// `timer` is null, or a timer that is not used again.
-    export fn mainloop_timer_del(timer: *const Timer) -> (), or () => {
-        if !timer.is_null() {
-            // SAFETY: the user's reference, by the caller's contract
-            drop(unsafe { Rc::from_raw(timer) }.source.take());
-        }
+/// Stops and frees a timer.
+///
+/// # Safety
+/// `timer` is null, or a timer that is not used again.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_timer_del(timer: *const Timer) {
+    if !timer.is_null() {
+        // SAFETY: the user's reference, by the caller's contract
+        drop(unsafe { Rc::from_raw(timer) }.source.take());
     }
 }

@@ -1,6 +1,6 @@
 //! Triggers: sources that run once after they were set. Signal handlers may set them.
 
-use capi_ffi::pacemaker::{c_callback, call, functions, log, text};
+use capi_ffi::pacemaker::{c_callback, call, entry, log, text};
 use glib_sys::{
     G_SOURCE_CONTINUE, G_SOURCE_REMOVE, GFALSE, GSource, GSourceFunc, GSourceFuncs, GTRUE, gboolean, gpointer,
 };
@@ -137,36 +137,49 @@ unsafe extern "C" fn mainloop_set_trigger(trigger: *const Trigger) {
     }
 }
 
-functions! {
-    /// Runs a trigger for GLib.
-    local fn dispatch(source: *mut GSource, _callback: GSourceFunc, _data: gpointer) -> gboolean, or G_SOURCE_CONTINUE => {
-        // SAFETY: GSourceFuncs: a source with these functions, which GLib keeps meanwhile
-        if unsafe { &*source.cast::<Trigger>() }.run() { G_SOURCE_CONTINUE } else { G_SOURCE_REMOVE }
-    }
+/// Runs a trigger for GLib.
+#[entry(on_panic = G_SOURCE_CONTINUE)]
+pub(crate) unsafe extern "C-unwind" fn dispatch(
+    source: *mut GSource,
+    _callback: GSourceFunc,
+    _data: gpointer,
+) -> gboolean {
+    // SAFETY: GSourceFuncs: a source with these functions, which GLib keeps meanwhile
+    if unsafe { &*source.cast::<Trigger>() }.run() { G_SOURCE_CONTINUE } else { G_SOURCE_REMOVE }
+}
 
-    /// Creates a trigger.
-    export fn mainloop_add_trigger(priority: c_int, function: Option<Dispatch>, data: gpointer) -> *mut Trigger, or null_mut() => {
-        Trigger::add(priority, Action::Call(function, data))
-    }
+/// Creates a trigger.
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_add_trigger(
+    priority: c_int,
+    function: Option<Dispatch>,
+    data: gpointer,
+) -> *mut Trigger {
+    Trigger::add(priority, Action::Call(function, data))
+}
 
-    /// Lets a trigger run again whose function has returned a negative number.
-    ///
-    /// # Safety
-    /// `trigger` is null or a trigger.
-    export fn mainloop_trigger_complete(trigger: *const Trigger) -> (), or () => {
-        // SAFETY: the caller's contract
-        if let Some(trigger) = unsafe { trigger.as_ref() } {
-            trigger.is_busy.set(false);
-        }
+/// Lets a trigger run again whose function has returned a negative number.
+///
+/// # Safety
+/// `trigger` is null or a trigger.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_trigger_complete(trigger: *const Trigger) {
+    // SAFETY: the caller's contract
+    if let Some(trigger) = unsafe { trigger.as_ref() } {
+        trigger.is_busy.set(false);
     }
+}
 
-    /// Frees a trigger.
-    ///
-    /// # Safety
-    /// `trigger` is null, or a trigger that is not used again.
-    export fn mainloop_destroy_trigger(trigger: *mut Trigger) -> gboolean, or GFALSE => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { Trigger::destroy(trigger) };
-        GTRUE
-    }
+/// Frees a trigger.
+///
+/// # Safety
+/// `trigger` is null, or a trigger that is not used again.
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn mainloop_destroy_trigger(trigger: *mut Trigger) -> gboolean {
+    // SAFETY: the caller's contract, passed on
+    unsafe { Trigger::destroy(trigger) };
+    GTRUE
 }

@@ -2,7 +2,7 @@
 
 use super::{Time, value};
 use capi_ffi::{
-    functions,
+    entry,
     pacemaker::{c_text, malloc_text, text},
     set,
 };
@@ -73,107 +73,163 @@ fn week_date(time: Time) -> Option<[i64; 3]> {
     Some([year.into(), week.into(), day.number_from_monday().into()])
 }
 
-functions! {
-    /// Returns whether an object has a value.
-    export fn crm_time_is_defined(time: *const Time) -> bool, or false => {
-        // SAFETY: null or a time
-        !matches!(unsafe { value(time) }, None | Some(Time::Undefined))
+/// Returns whether an object has a value.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_time_is_defined(time: *const Time) -> bool {
+    // SAFETY: null or a time
+    !matches!(unsafe { value(time) }, None | Some(Time::Undefined))
+}
+
+/// Returns whether an object has a valid day of the year and time of day.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_time_check(time: *const Time) -> bool {
+    // SAFETY: null or a time
+    unsafe { value(time) }.map(Time::span).is_some_and(|span| {
+        let days = 365 + i64::from(calendar::is_leap_year(span.years as i32));
+        (1..=days).contains(&span.days) && span == span.with_whole_days()
+    })
+}
+
+/// Returns a text for free(3).
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_time_as_string(time: *const Time, flags: c_int) -> *mut c_char {
+    // SAFETY: null or a time
+    malloc_text(&unsafe { value(time) }.unwrap_or(Time::Undefined).text(flags))
+}
+
+/// Logs or prints that text.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_time_log_alias(
+    level: c_int,
+    file: *const c_char,
+    function: *const c_char,
+    line: c_int,
+    prefix: *const c_char,
+    time: *const Time,
+    flags: c_int,
+) {
+    // SAFETY: null or a string, and null or a time
+    let (prefix, time) = unsafe { (text(prefix), value(time).unwrap_or(Time::Undefined)) };
+    let words = c_text(&(prefix.map(|prefix| prefix + ": ").unwrap_or_default() + &time.text(flags)));
+    match u8::try_from(level.max(0)).unwrap_or(LOG_NEVER) {
+        LOG_NEVER => {}
+        // SAFETY: puts(3): a string
+        LOG_STDOUT => drop(unsafe { libc::puts(words.as_ptr()) }),
+        // SAFETY: strings, and a format that takes one
+        level => unsafe {
+            qb_log_from_external_source(function, file, c"%s".as_ptr(), level, line.cast_unsigned(), 0, words.as_ptr());
+        },
     }
+}
 
-    /// Returns whether an object has a valid day of the year and time of day.
-    export fn crm_time_check(time: *const Time) -> bool, or false => {
-        // SAFETY: null or a time
-        unsafe { value(time) }.map(Time::span).is_some_and(|span| {
-            let days = 365 + i64::from(calendar::is_leap_year(span.years as i32));
-            (1..=days).contains(&span.days) && span == span.with_whole_days()
-        })
-    }
+/// Compares two times. Null is the earliest.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_time_compare(one: *const Time, other: *const Time) -> c_int {
+    // SAFETY: null or times
+    let [one, other] = [one, other].map(|time| unsafe { value(time) }.map(Time::rank));
+    one.cmp(&other) as c_int
+}
 
-    /// Returns a text for free(3).
-    export fn crm_time_as_string(time: *const Time, flags: c_int) -> *mut c_char, or null_mut() => {
-        // SAFETY: null or a time
-        malloc_text(&unsafe { value(time) }.unwrap_or(Time::Undefined).text(flags))
-    }
+/// Stores the time of day.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_time_get_timeofday(
+    time: *const Time,
+    hour: *mut u32,
+    minute: *mut u32,
+    second: *mut u32,
+) -> c_int {
+    // SAFETY: null or a time, and null or places for the results
+    unsafe { store(time, [hour, minute, second], time_of_day) }
+}
 
-    /// Logs or prints that text.
-    export fn crm_time_log_alias(
-        level: c_int, file: *const c_char, function: *const c_char, line: c_int, prefix: *const c_char, time: *const Time,
-        flags: c_int,
-    ) -> (), or () => {
-        // SAFETY: null or a string, and null or a time
-        let (prefix, time) = unsafe { (text(prefix), value(time).unwrap_or(Time::Undefined)) };
-        let words = c_text(&(prefix.map(|prefix| prefix + ": ").unwrap_or_default() + &time.text(flags)));
-        match u8::try_from(level.max(0)).unwrap_or(LOG_NEVER) {
-            LOG_NEVER => {}
-            // SAFETY: puts(3): a string
-            LOG_STDOUT => drop(unsafe { libc::puts(words.as_ptr()) }),
-            // SAFETY: strings, and a format that takes one
-            level => unsafe {
-                qb_log_from_external_source(function, file, c"%s".as_ptr(), level, line.cast_unsigned(), 0, words.as_ptr());
-            },
-        }
-    }
+/// Stores the offset from UTC. (The reference stores the time of day by mistake.)
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_time_get_timezone(time: *const Time, hours: *mut u32, minutes: *mut u32) -> c_int {
+    // SAFETY: null or a time, and null or places for the results
+    unsafe { store(time, [hours, minutes], zone) }
+}
 
-    /// Compares two times. Null is the earliest.
-    export fn crm_time_compare(one: *const Time, other: *const Time) -> c_int, or 0 => {
-        // SAFETY: null or times
-        let [one, other] = [one, other].map(|time| unsafe { value(time) }.map(Time::rank));
-        one.cmp(&other) as c_int
-    }
+/// Stores the date.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_time_get_gregorian(
+    time: *const Time,
+    year: *mut u32,
+    month: *mut u32,
+    day: *mut u32,
+) -> c_int {
+    // SAFETY: null or a time, and null or places for the results
+    unsafe { store(time, [year, month, day], calendar_date) }
+}
 
-    /// Stores the time of day.
-    export fn crm_time_get_timeofday(time: *const Time, hour: *mut u32, minute: *mut u32, second: *mut u32) -> c_int, or 0 => {
-        // SAFETY: null or a time, and null or places for the results
-        unsafe { store(time, [hour, minute, second], time_of_day) }
-    }
+/// Stores the year and the number of the day in it.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_time_get_ordinal(time: *const Time, year: *mut u32, day: *mut u32) -> c_int {
+    // SAFETY: null or a time, and null or places for the results
+    unsafe { store(time, [year, day], |time| Some([time.span().years, time.span().days])) }
+}
 
-    /// Stores the offset from UTC. (The reference stores the time of day by mistake.)
-    export fn crm_time_get_timezone(time: *const Time, hours: *mut u32, minutes: *mut u32) -> c_int, or 0 => {
-        // SAFETY: null or a time, and null or places for the results
-        unsafe { store(time, [hours, minutes], zone) }
-    }
+/// Stores the date as a week and its day.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_time_get_isoweek(
+    time: *const Time,
+    year: *mut u32,
+    week: *mut u32,
+    day: *mut u32,
+) -> c_int {
+    // SAFETY: null or a time, and null or places for the results
+    unsafe { store(time, [year, week, day], week_date) }
+}
 
-    /// Stores the date.
-    export fn crm_time_get_gregorian(time: *const Time, year: *mut u32, month: *mut u32, day: *mut u32) -> c_int, or 0 => {
-        // SAFETY: null or a time, and null or places for the results
-        unsafe { store(time, [year, month, day], calendar_date) }
-    }
+/// Returns the seconds since the year 1.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_time_get_seconds(time: *const Time) -> c_longlong {
+    // SAFETY: null or a time
+    unsafe { value(time) }.map_or(0, Time::seconds)
+}
 
-    /// Stores the year and the number of the day in it.
-    export fn crm_time_get_ordinal(time: *const Time, year: *mut u32, day: *mut u32) -> c_int, or 0 => {
-        // SAFETY: null or a time, and null or places for the results
-        unsafe { store(time, [year, day], |time| Some([time.span().years, time.span().days])) }
-    }
+/// Returns the seconds since 1970.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_time_get_seconds_since_epoch(time: *const Time) -> c_longlong {
+    // SAFETY: null or a time
+    unsafe { value(time) }.map_or(0, |time| time.seconds() - DateTime::SECONDS_BEFORE_EPOCH)
+}
 
-    /// Stores the date as a week and its day.
-    export fn crm_time_get_isoweek(time: *const Time, year: *mut u32, week: *mut u32, day: *mut u32) -> c_int, or 0 => {
-        // SAFETY: null or a time, and null or places for the results
-        unsafe { store(time, [year, week, day], week_date) }
-    }
+/// Returns the day of the week on which a year begins.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_time_january1_weekday(year: c_int) -> c_int {
+    calendar::first_weekday(year).into()
+}
 
-    /// Returns the seconds since the year 1.
-    export fn crm_time_get_seconds(time: *const Time) -> c_longlong, or 0 => {
-        // SAFETY: null or a time
-        unsafe { value(time) }.map_or(0, Time::seconds)
-    }
+/// Returns the number of weeks in a year.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_time_weeks_in_year(year: c_int) -> c_int {
+    calendar::weeks_in_year(year).into()
+}
 
-    /// Returns the seconds since 1970.
-    export fn crm_time_get_seconds_since_epoch(time: *const Time) -> c_longlong, or 0 => {
-        // SAFETY: null or a time
-        unsafe { value(time) }.map_or(0, |time| time.seconds() - DateTime::SECONDS_BEFORE_EPOCH)
-    }
+/// Returns the length of a month, or 0. For 3.0, there are no years before 1.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_time_days_in_month(month: c_int, year: c_int) -> c_int {
+    calendar::days_in_month(month, year).filter(|_| year > 0 || !cfg!(pacemaker_3)).unwrap_or(0).into()
+}
 
-    /// Returns the day of the week on which a year begins.
-    export fn crm_time_january1_weekday(year: c_int) -> c_int, or 0 => { calendar::first_weekday(year).into() }
-
-    /// Returns the number of weeks in a year.
-    export fn crm_time_weeks_in_year(year: c_int) -> c_int, or 0 => { calendar::weeks_in_year(year).into() }
-
-    /// Returns the length of a month, or 0. For 3.0, there are no years before 1.
-    export fn crm_time_days_in_month(month: c_int, year: c_int) -> c_int, or 0 => {
-        calendar::days_in_month(month, year).filter(|_| year > 0 || !cfg!(pacemaker_3)).unwrap_or(0).into()
-    }
-
-    /// Returns whether a year has 366 days.
-    export fn crm_time_leapyear(year: c_int) -> bool, or false => { calendar::is_leap_year(year) }
+/// Returns whether a year has 366 days.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_time_leapyear(year: c_int) -> bool {
+    calendar::is_leap_year(year)
 }

@@ -4,7 +4,7 @@
 mod text;
 
 use super::{Text, escapes};
-use capi_ffi::pacemaker::{functions, log};
+use capi_ffi::pacemaker::{entry, log};
 use core_types::text::to_path;
 use core_xml::Form;
 use std::{fs::File, io, os::unix::fs::OpenOptionsExt};
@@ -23,22 +23,22 @@ fn write(node: Node, file: File, compress: bool) -> io::Result<usize> {
     sys_cib::write_content(file, &core_types::text::to_bytes(&dump(node, Form::Formatted)), compress)
 }
 
-functions! {
-    /// Writes a tree to a file for debugging. Without a name, creates a temporary file that only this user can read.
-    export fn save_xml_to_file(node: Option<Node>, description: Text, name: Text) -> (), or () => {
-        let Some(node) = node else { return };
-        let (path, file) = if let Some(path) = name.decoded().as_deref().map(to_path) {
-            let file = File::create(&path);
-            (path, file)
-        } else {
-            let path = sys_cib::temporary_folder().join(sys_os::uuid().unwrap_or_default());
-            let file = File::options().write(true).create_new(true).mode(0o600).open(&path);
-            (path, file)
-        };
-        let (description, path) = (description.decoded().unwrap_or_default(), path.display());
-        log!(Info, c"save_xml_to_file", "Saving {description} to {path}");
-        if let Err(error) = file.and_then(|file| write(node, file, false)) {
-            log!(Error, c"save_xml_to_file", "Could not write {path}: {}", sys_cib::os_error(&error));
-        }
+/// Writes a tree to a file for debugging. Without a name, creates a temporary file that only this user can read.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn save_xml_to_file(node: Option<Node>, description: Text, name: Text) {
+    let Some(node) = node else { return };
+    let (path, file) = if let Some(path) = name.decoded().as_deref().map(to_path) {
+        let file = File::create(&path);
+        (path, file)
+    } else {
+        let path = sys_cib::temporary_folder().join(sys_os::uuid().unwrap_or_default());
+        let file = File::options().write(true).create_new(true).mode(0o600).open(&path);
+        (path, file)
+    };
+    let (description, path) = (description.decoded().unwrap_or_default(), path.display());
+    log!(Info, c"save_xml_to_file", "Saving {description} to {path}");
+    if let Err(error) = file.and_then(|file| write(node, file, false)) {
+        log!(Error, c"save_xml_to_file", "Could not write {path}: {}", sys_cib::os_error(&error));
     }
 }

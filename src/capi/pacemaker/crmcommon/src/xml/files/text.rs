@@ -2,7 +2,7 @@
 
 use super::{dump, write};
 use crate::xml::Text;
-use capi_ffi::pacemaker::{functions, log, malloc_bytes, malloc_text};
+use capi_ffi::pacemaker::{entry, log, malloc_bytes, malloc_text};
 use core_types::text::to_path;
 use core_xml::Form;
 use glib_sys::gboolean;
@@ -53,66 +53,87 @@ fn size_or_errno(written: io::Result<usize>, name: Text) -> c_int {
     }
 }
 
-functions! {
-    /// Parses a string.
-    export fn string2xml(text: Text) -> Option<Node>, or None => {
-        parse(text.get()?.to_bytes(), "a string", None)
-    }
+/// Parses a string.
+#[entry(on_panic = None)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn string2xml(text: Text) -> Option<Node> {
+    parse(text.get()?.to_bytes(), "a string", None)
+}
 
-    /// Parses standard input.
-    export fn stdin2xml() -> Option<Node>, or None => {
-        parse(&read_standard_input(), "standard input", None)
-    }
+/// Parses standard input.
+#[entry(on_panic = None)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn stdin2xml() -> Option<Node> {
+    parse(&read_standard_input(), "standard input", None)
+}
 
-    /// Parses a file, which may be compressed, and drops its text. Null and `-` stand for standard input.
-    export fn filename2xml(name: Text) -> Option<Node>, or None => {
-        let source = name.decoded().unwrap_or("-".into());
-        let content = sys_cib::read_content(&to_path(&source))
-            .inspect_err(|error| log!(Error, c"filename2xml", "Could not read {source}: {}", sys_cib::os_error(error)))
-            .ok()?;
-        let root = parse(&content, &source, name.get())?;
-        for text in root.walk().filter(|node| node.is_text()) {
-            // SAFETY: a node of the new tree that has no children; the walk has already found its successor
-            unsafe { text.remove() };
-        }
-        Some(root)
+/// Parses a file, which may be compressed, and drops its text. Null and `-` stand for standard input.
+#[entry(on_panic = None)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn filename2xml(name: Text) -> Option<Node> {
+    let source = name.decoded().unwrap_or("-".into());
+    let content = sys_cib::read_content(&to_path(&source))
+        .inspect_err(|error| log!(Error, c"filename2xml", "Could not read {source}: {}", sys_cib::os_error(error)))
+        .ok()?;
+    let root = parse(&content, &source, name.get())?;
+    for text in root.walk().filter(|node| node.is_text()) {
+        // SAFETY: a node of the new tree that has no children; the walk has already found its successor
+        unsafe { text.remove() };
     }
+    Some(root)
+}
 
-    /// Returns a tree in one line, for free(3).
-    export fn dump_xml_unformatted(node: Option<Node>) -> *mut c_char, or null_mut() => {
-        malloc_text(&node.map(|node| dump(node, Form::Compact)).unwrap_or_default())
-    }
+/// Returns a tree in one line, for free(3).
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn dump_xml_unformatted(node: Option<Node>) -> *mut c_char {
+    malloc_text(&node.map(|node| dump(node, Form::Compact)).unwrap_or_default())
+}
 
-    /// Returns a tree with one line for each tag, for free(3).
-    export fn dump_xml_formatted(node: Option<Node>) -> *mut c_char, or null_mut() => {
-        malloc_text(&node.map(|node| dump(node, Form::Formatted)).unwrap_or_default())
-    }
+/// Returns a tree with one line for each tag, for free(3).
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn dump_xml_formatted(node: Option<Node>) -> *mut c_char {
+    malloc_text(&node.map(|node| dump(node, Form::Formatted)).unwrap_or_default())
+}
 
-    /// Returns a tree with its text as libxml2 writes it, for free(3).
-    export fn dump_xml_formatted_with_text(node: Option<Node>) -> *mut c_char, or null_mut() => {
-        malloc_bytes(&node.map(|node| [node.to_text(), vec![b'\n']].concat()).unwrap_or_default())
-    }
+/// Returns a tree with its text as libxml2 writes it, for free(3).
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn dump_xml_formatted_with_text(node: Option<Node>) -> *mut c_char {
+    malloc_bytes(&node.map(|node| [node.to_text(), vec![b'\n']].concat()).unwrap_or_default())
+}
 
-    /// Returns a value with the escapes of pacemaker 2.1.5, for free(3).
-    export fn crm_xml_escape(text: Text) -> *mut c_char, or null_mut() => {
-        text.decoded().map_or(null_mut(), |text| malloc_text(&core_xml::escaped(&text)))
-    }
+/// Returns a value with the escapes of pacemaker 2.1.5, for free(3).
+#[entry(on_panic = null_mut())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn crm_xml_escape(text: Text) -> *mut c_char {
+    text.decoded().map_or(null_mut(), |text| malloc_text(&core_xml::escaped(&text)))
+}
 
-    /// Writes a tree to a file. Returns the file's size or a negative errno.
-    export fn write_xml_file(node: Option<Node>, name: Text, compress: gboolean) -> c_int, or -libc::EIO => {
-        let Some((node, path)) = node.zip(name.decoded()) else { return -libc::EINVAL };
-        size_or_errno(File::create(to_path(&path)).and_then(|file| write(node, file, compress != 0)), name)
-    }
+/// Writes a tree to a file. Returns the file's size or a negative errno.
+#[entry(on_panic = -libc::EIO)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn write_xml_file(node: Option<Node>, name: Text, compress: gboolean) -> c_int {
+    let Some((node, path)) = node.zip(name.decoded()) else { return -libc::EINVAL };
+    size_or_errno(File::create(to_path(&path)).and_then(|file| write(node, file, compress != 0)), name)
+}
 
-    /// Does the same with a descriptor, and closes it.
-    export fn write_xml_fd(node: Option<Node>, name: Text, descriptor: c_int, compress: gboolean) -> c_int, or -libc::EIO => {
-        let Some(node) = node.filter(|_| descriptor > 0) else { return -libc::EINVAL };
-        // SAFETY: fcntl(2): only reads the flags, and accepts any number
-        match unsafe { libc::fcntl(descriptor, libc::F_GETFL) } {
-            ..0 => -libc::EBADF,
-            flags if flags & libc::O_ACCMODE == libc::O_RDONLY => -libc::EINVAL,
-            // SAFETY: an open descriptor that the caller gives up, by the header's contract
-            _ => size_or_errno(write(node, unsafe { File::from_raw_fd(descriptor) }, compress != 0), name),
-        }
+/// Does the same with a descriptor, and closes it.
+#[entry(on_panic = -libc::EIO)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn write_xml_fd(
+    node: Option<Node>,
+    name: Text,
+    descriptor: c_int,
+    compress: gboolean,
+) -> c_int {
+    let Some(node) = node.filter(|_| descriptor > 0) else { return -libc::EINVAL };
+    // SAFETY: fcntl(2): only reads the flags, and accepts any number
+    match unsafe { libc::fcntl(descriptor, libc::F_GETFL) } {
+        ..0 => -libc::EBADF,
+        flags if flags & libc::O_ACCMODE == libc::O_RDONLY => -libc::EINVAL,
+        // SAFETY: an open descriptor that the caller gives up, by the header's contract
+        _ => size_or_errno(write(node, unsafe { File::from_raw_fd(descriptor) }, compress != 0), name),
     }
 }

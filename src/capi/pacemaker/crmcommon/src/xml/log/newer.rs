@@ -2,7 +2,7 @@
 
 use super::copy_of;
 use crate::xml::{Text, escapes};
-use capi_ffi::pacemaker::{Logger, functions};
+use capi_ffi::pacemaker::{Logger, entry};
 use core_xml::Outline;
 use sys_xml::live::Node;
 
@@ -16,20 +16,28 @@ fn log_tree(logger: &Logger, text: Text, node: Option<Node>) {
     }
 }
 
-functions! {
-    /// Logs a tree with a text before each tag.
-    export fn pcmk_log_xml_as(
-        file: Text, function: Text, line: u32, tags: u32, level: u8, text: Text, node: Option<Node>
-    ) -> (), or () => {
-        let Some(logger) = Logger::at(level.into(), function.get().unwrap_or_default()) else { return };
-        log_tree(&logger.called_from(file.get(), line, tags), text, node);
-    }
+/// Logs a tree with a text before each tag.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_log_xml_as(
+    file: Text,
+    function: Text,
+    line: u32,
+    tags: u32,
+    level: u8,
+    text: Text,
+    node: Option<Node>,
+) {
+    let Some(logger) = Logger::at(level.into(), function.get().unwrap_or_default()) else { return };
+    log_tree(&logger.called_from(file.get(), line, tags), text, node);
+}
 
-    /// Does the same in its own name.
-    #[cfg(not(pacemaker_3))]
-    export fn pcmk_log_xml_impl(level: u8, text: Text, node: Option<Node>) -> (), or () => {
-        if let Some(logger) = Logger::at(level.into(), c"pcmk_log_xml_impl") {
-            log_tree(&logger, text, node);
-        }
+/// Does the same in its own name.
+#[cfg(not(pacemaker_3))]
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_log_xml_impl(level: u8, text: Text, node: Option<Node>) {
+    if let Some(logger) = Logger::at(level.into(), c"pcmk_log_xml_impl") {
+        log_tree(&logger, text, node);
     }
 }

@@ -6,7 +6,7 @@ use crate::xml::{
     changes::{Changes, changes},
     escapes,
 };
-use capi_ffi::pacemaker::{Logger, functions};
+use capi_ffi::pacemaker::{Logger, entry};
 use core_types::Level;
 use core_xml::Outline;
 use std::ffi::c_int;
@@ -51,37 +51,48 @@ fn tree_lines(node: Node, outline: Outline<'_>, options: c_int) -> Option<Vec<St
     }
 }
 
-functions! {
-    /// Logs a tree, its tracked changes, or a half of a format 1 patchset.
-    export fn log_data_element(
-        level: c_int, file: Text, function: Text, line: c_int, prefix: Text, node: Option<Node>, depth: c_int, options: c_int
-    ) -> (), or () => {
-        let Some(logger) = Logger::at(level, function.get().unwrap_or_default()) else { return };
-        let logger = logger.called_from(file.get(), line.cast_unsigned(), 0);
-        let prefix = prefix.decoded().unwrap_or_default();
-        let level = (options & FORMATTED != 0).then(|| usize::try_from(depth).unwrap_or(0));
-        let outline = Outline { level, escapes: escapes(), ..Outline::new(&prefix) };
-        let lines = match node {
-            None => Some(vec![format!("{prefix}: No data to dump as XML")]),
-            Some(node) if options & DIRTY_ADD != 0 => change_lines(node, outline, false),
-            Some(node) => tree_lines(node, outline, options),
-        };
-        lines.iter().flatten().for_each(|line| logger.write(line));
-    }
+/// Logs a tree, its tracked changes, or a half of a format 1 patchset.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn log_data_element(
+    level: c_int,
+    file: Text,
+    function: Text,
+    line: c_int,
+    prefix: Text,
+    node: Option<Node>,
+    depth: c_int,
+    options: c_int,
+) {
+    let Some(logger) = Logger::at(level, function.get().unwrap_or_default()) else { return };
+    let logger = logger.called_from(file.get(), line.cast_unsigned(), 0);
+    let prefix = prefix.decoded().unwrap_or_default();
+    let level = (options & FORMATTED != 0).then(|| usize::try_from(depth).unwrap_or(0));
+    let outline = Outline { level, escapes: escapes(), ..Outline::new(&prefix) };
+    let lines = match node {
+        None => Some(vec![format!("{prefix}: No data to dump as XML")]),
+        Some(node) if options & DIRTY_ADD != 0 => change_lines(node, outline, false),
+        Some(node) => tree_lines(node, outline, options),
+    };
+    lines.iter().flatten().for_each(|line| logger.write(line));
+}
 
-    /// Logs the tracked changes of a document.
-    export fn xml_log_changes(level: u8, function: Text, node: Option<Node>) -> (), or () => {
-        let Some((logger, node)) = Logger::at(level.into(), function.get().unwrap_or_default()).zip(node) else { return };
-        let lines = change_lines(node, Outline { escapes: escapes(), ..Outline::new("+ ") }, true);
-        lines.iter().flatten().for_each(|line| logger.write(line));
-    }
+/// Logs the tracked changes of a document.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn xml_log_changes(level: u8, function: Text, node: Option<Node>) {
+    let Some((logger, node)) = Logger::at(level.into(), function.get().unwrap_or_default()).zip(node) else { return };
+    let lines = change_lines(node, Outline { escapes: escapes(), ..Outline::new("+ ") }, true);
+    lines.iter().flatten().for_each(|line| logger.write(line));
+}
 
-    /// Logs a patchset. Below `LOG_DEBUG`, leaves out the unchanged parts of format 1.
-    export fn xml_log_patchset(level: u8, function: Text, patchset: Option<Node>) -> (), or () => {
-        let Some(logger) = Logger::at(level.into(), function.get().unwrap_or_default()) else { return };
-        let Some(patchset) = patchset.and_then(Node::read) else { return };
-        let is_short = level < Level::Debug as u8 || function.get().is_none();
-        let lines = core_cib::patch_lines_for(&patchset, &function.decoded().unwrap_or_default(), is_short);
-        lines.iter().for_each(|line| logger.write(line));
-    }
+/// Logs a patchset. Below `LOG_DEBUG`, leaves out the unchanged parts of format 1.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn xml_log_patchset(level: u8, function: Text, patchset: Option<Node>) {
+    let Some(logger) = Logger::at(level.into(), function.get().unwrap_or_default()) else { return };
+    let Some(patchset) = patchset.and_then(Node::read) else { return };
+    let is_short = level < Level::Debug as u8 || function.get().is_none();
+    let lines = core_cib::patch_lines_for(&patchset, &function.decoded().unwrap_or_default(), is_short);
+    lines.iter().for_each(|line| logger.write(line));
 }

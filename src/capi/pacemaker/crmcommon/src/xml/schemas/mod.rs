@@ -5,7 +5,7 @@ mod validation;
 
 use super::decode;
 use capi_ffi::Spare;
-use capi_ffi::pacemaker::{functions, log, log_line_of};
+use capi_ffi::pacemaker::{entry, log, log_line_of};
 use core_schema::{Acceptance, Line, Schemas};
 use core_types::Level;
 use core_xml::Document;
@@ -108,25 +108,31 @@ fn make_usable(cib: &mut Node, to_log: bool) -> Result<(), Unusable> {
     }
 }
 
-functions! {
-    /// Upgrades a CIB if its schema is too old. Returns whether it can be used.
-    export fn cli_config_update(cib: Option<&mut Option<Node>>, schema: Option<&mut c_int>, to_log: gboolean) -> gboolean, or GFALSE => {
-        let Some(Some(cib)) = cib else { return GFALSE };
-        let is_usable = make_usable(cib, to_log != 0).is_ok();
-        if let Some(schema) = schema {
-            *schema = number(with_schemas(true, |schemas| schema_of(*cib, schemas)));
-        }
-        is_usable.into()
+/// Upgrades a CIB if its schema is too old. Returns whether it can be used.
+#[entry(on_panic = GFALSE)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn cli_config_update(
+    cib: Option<&mut Option<Node>>,
+    schema: Option<&mut c_int>,
+    to_log: gboolean,
+) -> gboolean {
+    let Some(Some(cib)) = cib else { return GFALSE };
+    let is_usable = make_usable(cib, to_log != 0).is_ok();
+    if let Some(schema) = schema {
+        *schema = number(with_schemas(true, |schemas| schema_of(*cib, schemas)));
     }
+    is_usable.into()
+}
 
-    /// Does the same, and returns a standard code.
-    export fn pcmk_update_configured_schema(cib: Option<&mut Option<Node>>) -> c_int, or libc::EINVAL => {
-        const CIB_CORRUPT: c_int = -1007;
-        let Some(cib) = cib else { return libc::EINVAL };
-        match cib.as_mut().map_or(Err(Unusable::NoSchema), |cib| make_usable(cib, true)) {
-            Ok(()) => 0,
-            Err(Unusable::NoSchema) => CIB_CORRUPT,
-            Err(Unusable::TooOld) => capi_ffi::pacemaker::results::legacy_to_rc(core_cib::CibError::Transform.rc()),
-        }
+/// Does the same, and returns a standard code.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_update_configured_schema(cib: Option<&mut Option<Node>>) -> c_int {
+    const CIB_CORRUPT: c_int = -1007;
+    let Some(cib) = cib else { return libc::EINVAL };
+    match cib.as_mut().map_or(Err(Unusable::NoSchema), |cib| make_usable(cib, true)) {
+        Ok(()) => 0,
+        Err(Unusable::NoSchema) => CIB_CORRUPT,
+        Err(Unusable::TooOld) => capi_ffi::pacemaker::results::legacy_to_rc(core_cib::CibError::Transform.rc()),
     }
 }

@@ -3,7 +3,7 @@
 use super::event::{Storage, status_of};
 use super::{Api, Daemon, Dispatch, Expect, code_of};
 use crate::runtime::log::is_daemon;
-use capi_ffi::pacemaker::{functions, log, results::describe, text};
+use capi_ffi::pacemaker::{entry, log, results::describe, text};
 use core_messages::attributes::{self, Change, Failures, Task};
 use core_messages::{client::check_query_reply, exit};
 use core_xml::Document;
@@ -125,72 +125,112 @@ unsafe fn update(api: *const Api, changes: &[Change]) -> c_int {
 }
 
 // In all of these functions, `api` is null or an object that has not been freed, and texts are null or strings.
-functions! {
-    /// Asks for an attribute's value on a node, or on all.
-    export fn pcmk__attrd_api_query(api: *const Api, node: *const c_char, name: *const c_char, _options: u32) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let (Ok(api), Some(name), host) = (unsafe { (Api::of(api), text(name), host(node)) }) else { return libc::EINVAL };
-        code_of(api.send(&attributes::query(&name, host.as_deref()), Expect::Reply))
-    }
 
-    /// Changes an attribute.
-    export fn pcmk__attrd_api_update(
-        api: *const Api, node: *const c_char, name: *const c_char, value: *const c_char, dampening: *const c_char,
-        set: *const c_char, user: *const c_char, options: u32
-    ) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { update(api, change(&Pair { node, name, value }, [dampening, set, user], options).as_slice()) }
-    }
+/// Asks for an attribute's value on a node, or on all.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk__attrd_api_query(
+    api: *const Api,
+    node: *const c_char,
+    name: *const c_char,
+    _options: u32,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let (Ok(api), Some(name), host) = (unsafe { (Api::of(api), text(name), host(node)) }) else { return libc::EINVAL };
+    code_of(api.send(&attributes::query(&name, host.as_deref()), Expect::Reply))
+}
 
-    /// Changes several attributes. Only a daemon does that in one request: a tool on a remote node may talk to an older cluster.
-    ///
-    /// # Safety
-    /// `pairs` is a list of `pcmk__attrd_query_pair_t`.
-    export fn pcmk__attrd_api_update_list(
-        api: *const Api, pairs: Option<&GList>, dampening: *const c_char, set: *const c_char, user: *const c_char, options: u32
-    ) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract; the callback may free the object, so it is kept for all requests
-        unsafe {
-            let _kept = Api::of(api);
-            let items = std::iter::successors(pairs, |item| item.next.as_ref());
-            let changes = items.map(|item| change(item.data.cast::<Pair>().as_ref()?, [dampening, set, user], options));
-            let Some(changes) = changes.collect::<Option<Vec<Change>>>().filter(|changes| !changes.is_empty()) else {
-                return libc::EINVAL;
-            };
-            let codes = changes.chunks(if is_daemon() { changes.len() } else { 1 }).map(|changes| update(api, changes));
-            codes.fold(0, |failure, code| if failure == 0 { code } else { failure })
-        }
-    }
+/// Changes an attribute.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk__attrd_api_update(
+    api: *const Api,
+    node: *const c_char,
+    name: *const c_char,
+    value: *const c_char,
+    dampening: *const c_char,
+    set: *const c_char,
+    user: *const c_char,
+    options: u32,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { update(api, change(&Pair { node, name, value }, [dampening, set, user], options).as_slice()) }
+}
 
-    /// Removes an attribute's value on a node.
-    export fn pcmk__attrd_api_delete(api: *const Api, node: *const c_char, name: *const c_char, options: u32) -> c_int, or libc::EINVAL => {
-        let options = (options & !SETS_DAMPENING) | SETS_VALUE;
-        // SAFETY: the caller's contract, passed on
-        unsafe { pcmk__attrd_api_update(api, node, name, null(), null(), null(), null(), options) }
+/// Changes several attributes. Only a daemon does that in one request: a tool on a remote node may talk to an older cluster.
+///
+/// # Safety
+/// `pairs` is a list of `pcmk__attrd_query_pair_t`.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk__attrd_api_update_list(
+    api: *const Api,
+    pairs: Option<&GList>,
+    dampening: *const c_char,
+    set: *const c_char,
+    user: *const c_char,
+    options: u32,
+) -> c_int {
+    // SAFETY: the caller's contract; the callback may free the object, so it is kept for all requests
+    unsafe {
+        let _kept = Api::of(api);
+        let items = std::iter::successors(pairs, |item| item.next.as_ref());
+        let changes = items.map(|item| change(item.data.cast::<Pair>().as_ref()?, [dampening, set, user], options));
+        let Some(changes) = changes.collect::<Option<Vec<Change>>>().filter(|changes| !changes.is_empty()) else {
+            return libc::EINVAL;
+        };
+        let codes = changes.chunks(if is_daemon() { changes.len() } else { 1 }).map(|changes| update(api, changes));
+        codes.fold(0, |failure, code| if failure == 0 { code } else { failure })
     }
+}
 
-    /// Removes fail counts.
-    export fn pcmk__attrd_api_clear_failures(
-        api: *const Api, node: *const c_char, resource: *const c_char, operation: *const c_char, interval: *const c_char,
-        user: *const c_char, options: u32
-    ) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            let [resource, operation, interval, user] = [resource, operation, interval, user].map(|part| text(part));
-            let failures = Failures { host: host(node), resource, operation, interval, user, is_remote: options & IS_REMOTE != 0 };
-            send(api, &failures.document(), Expect::Reply)
-        }
-    }
+/// Removes an attribute's value on a node.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk__attrd_api_delete(
+    api: *const Api,
+    node: *const c_char,
+    name: *const c_char,
+    options: u32,
+) -> c_int {
+    let options = (options & !SETS_DAMPENING) | SETS_VALUE;
+    // SAFETY: the caller's contract, passed on
+    unsafe { pcmk__attrd_api_update(api, node, name, null(), null(), null(), null(), options) }
+}
 
-    /// Removes a node with all its values.
-    export fn pcmk__attrd_api_purge(api: *const Api, node: *const c_char) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { send(api, &attributes::command(Task::RemovePeer, host(node).as_deref()), Expect::Nothing) }
+/// Removes fail counts.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk__attrd_api_clear_failures(
+    api: *const Api,
+    node: *const c_char,
+    resource: *const c_char,
+    operation: *const c_char,
+    interval: *const c_char,
+    user: *const c_char,
+    options: u32,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        let [resource, operation, interval, user] = [resource, operation, interval, user].map(|part| text(part));
+        let failures =
+            Failures { host: host(node), resource, operation, interval, user, is_remote: options & IS_REMOTE != 0 };
+        send(api, &failures.document(), Expect::Reply)
     }
+}
 
-    /// Has all values written to the CIB.
-    export fn pcmk__attrd_api_refresh(api: *const Api, node: *const c_char) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { send(api, &attributes::command(Task::Refresh, host(node).as_deref()), Expect::Reply) }
-    }
+/// Removes a node with all its values.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk__attrd_api_purge(api: *const Api, node: *const c_char) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { send(api, &attributes::command(Task::RemovePeer, host(node).as_deref()), Expect::Nothing) }
+}
+
+/// Has all values written to the CIB.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk__attrd_api_refresh(api: *const Api, node: *const c_char) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { send(api, &attributes::command(Task::Refresh, host(node).as_deref()), Expect::Reply) }
 }

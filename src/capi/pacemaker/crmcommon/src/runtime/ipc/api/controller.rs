@@ -3,7 +3,7 @@
 use super::event::{Storage, Zeroed, status_of};
 use super::{Api, Expect, code_of};
 use crate::runtime::ipc::{client_name, own_request};
-use capi_ffi::pacemaker::{functions, text};
+use capi_ffi::pacemaker::{entry, text};
 use core_messages::client::{self, Answer, Call, ControllerAnswer, Fault, HistoryChange};
 use core_messages::controller::{NAME, part, task};
 use core_messages::nodes::NodeKey;
@@ -154,58 +154,90 @@ unsafe fn history_change(resource: [*const c_char; 5], is_only_in_cib: bool) -> 
 }
 
 // In all of these functions, `api` is null or an object that has not been freed, and texts are null or strings.
-functions! {
-    /// Asks for the state of a node's controller, by default of the DC's.
-    export fn pcmk_controld_api_ping(api: *const Api, host: *const c_char) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { ask(api, &request(task::PING, text(host).as_deref(), None)) }
-    }
 
-    /// Asks about the node with corosync's id, or for 0 about the local one.
-    export fn pcmk_controld_api_node_info(api: *const Api, id: u32) -> c_int, or libc::EINVAL => {
-        let mut request = request(task::NODE_INFO, None, None);
-        if id > 0 {
-            NodeKey::Id(id).write(&mut request);
-        }
-        // SAFETY: the caller's contract, passed on
-        unsafe { ask(api, &request) }
-    }
+/// Asks for the state of a node's controller, by default of the DC's.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_controld_api_ping(api: *const Api, host: *const c_char) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { ask(api, &request(task::PING, text(host).as_deref(), None)) }
+}
 
-    /// Asks for all nodes that the controller knows from corosync.
-    export fn pcmk_controld_api_list_nodes(api: *const Api) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { ask(api, &request(task::LIST_NODES, None, None)) }
+/// Asks about the node with corosync's id, or for 0 about the local one.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_controld_api_node_info(api: *const Api, id: u32) -> c_int {
+    let mut request = request(task::NODE_INFO, None, None);
+    if id > 0 {
+        NodeKey::Id(id).write(&mut request);
     }
+    // SAFETY: the caller's contract, passed on
+    unsafe { ask(api, &request) }
+}
 
-    /// Has a node forget and probe all resources.
-    export fn pcmk_controld_api_reprobe(api: *const Api, target: *const c_char, router: *const c_char) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { ask_about_node(api, task::REPROBE, [target, router], client::reprobe_data()) }
-    }
+/// Asks for all nodes that the controller knows from corosync.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_controld_api_list_nodes(api: *const Api) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { ask(api, &request(task::LIST_NODES, None, None)) }
+}
 
-    /// Records a failure of a resource on a node.
-    export fn pcmk_controld_api_fail(
-        api: *const Api, target: *const c_char, router: *const c_char, id: *const c_char, long_id: *const c_char,
-        class: *const c_char, provider: *const c_char, agent: *const c_char
-    ) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { ask_about_node(api, task::FAIL, [target, router], history_change([id, long_id, class, provider, agent], false)) }
-    }
+/// Has a node forget and probe all resources.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_controld_api_reprobe(
+    api: *const Api,
+    target: *const c_char,
+    router: *const c_char,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { ask_about_node(api, task::REPROBE, [target, router], client::reprobe_data()) }
+}
 
-    /// Removes a resource's history on a node.
-    export fn pcmk_controld_api_refresh(
-        api: *const Api, target: *const c_char, router: *const c_char, id: *const c_char, long_id: *const c_char,
-        class: *const c_char, provider: *const c_char, agent: *const c_char, is_only_in_cib: bool
-    ) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe {
-            let data = history_change([id, long_id, class, provider, agent], is_only_in_cib);
-            ask_about_node(api, task::DELETE, [target, router], data)
-        }
+/// Records a failure of a resource on a node.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_controld_api_fail(
+    api: *const Api,
+    target: *const c_char,
+    router: *const c_char,
+    id: *const c_char,
+    long_id: *const c_char,
+    class: *const c_char,
+    provider: *const c_char,
+    agent: *const c_char,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        ask_about_node(api, task::FAIL, [target, router], history_change([id, long_id, class, provider, agent], false))
     }
+}
 
-    /// Returns the number of requests whose answers the callback has not had yet.
-    export fn pcmk_controld_api_replies_expected(api: Option<&Api>) -> c_uint, or 0 => {
-        api.map_or(0, |api| api.unanswered.get())
+/// Removes a resource's history on a node.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_controld_api_refresh(
+    api: *const Api,
+    target: *const c_char,
+    router: *const c_char,
+    id: *const c_char,
+    long_id: *const c_char,
+    class: *const c_char,
+    provider: *const c_char,
+    agent: *const c_char,
+    is_only_in_cib: bool,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe {
+        let data = history_change([id, long_id, class, provider, agent], is_only_in_cib);
+        ask_about_node(api, task::DELETE, [target, router], data)
     }
+}
+
+/// Returns the number of requests whose answers the callback has not had yet.
+#[entry(on_panic = 0)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_controld_api_replies_expected(api: Option<&Api>) -> c_uint {
+    api.map_or(0, |api| api.unanswered.get())
 }

@@ -3,7 +3,7 @@
 use super::event::{Storage, Zeroed, status_of};
 use super::{Api, Expect, code_of};
 use crate::runtime::ipc::own_request;
-use capi_ffi::pacemaker::{functions, results::RC_ERROR, text};
+use capi_ffi::pacemaker::{entry, results::RC_ERROR, text};
 use core_messages::client::{Answer, Call, Fault, LauncherAnswer};
 use core_messages::{
     controller::task,
@@ -96,27 +96,34 @@ unsafe fn ask(api: *const Api, task: &str, client: *const c_char) -> c_int {
 }
 
 // In all of these functions, `api` is null or an object that has not been freed, and texts are null or strings.
-functions! {
-    /// Asks for pacemakerd's state.
-    export fn pcmk_pacemakerd_api_ping(api: *const Api, client: *const c_char) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { ask(api, task::PING, client) }
-    }
 
-    /// Asks pacemakerd to stop all daemons.
-    export fn pcmk_pacemakerd_api_shutdown(api: *const Api, client: *const c_char) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        unsafe { ask(api, STOP, client) }
-    }
+/// Asks for pacemakerd's state.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_pacemakerd_api_ping(api: *const Api, client: *const c_char) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { ask(api, task::PING, client) }
+}
 
-    /// Returns the state with this name.
-    export fn pcmk_pacemakerd_api_daemon_state_text2enum(name: *const c_char) -> c_int, or INVALID => {
-        // SAFETY: the caller's contract, passed on
-        state_named(unsafe { text(name) }.as_deref())
-    }
+/// Asks pacemakerd to stop all daemons.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_pacemakerd_api_shutdown(api: *const Api, client: *const c_char) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    unsafe { ask(api, STOP, client) }
+}
 
-    /// Returns a state's name.
-    export fn pcmk_pacemakerd_api_daemon_state_enum2text(state: c_int) -> *const c_char, or c"invalid".as_ptr() => {
-        usize::try_from(state).ok().and_then(|state| STATES.get(state)).unwrap_or(&c"invalid").as_ptr()
-    }
+/// Returns the state with this name.
+#[entry(on_panic = INVALID)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_pacemakerd_api_daemon_state_text2enum(name: *const c_char) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    state_named(unsafe { text(name) }.as_deref())
+}
+
+/// Returns a state's name.
+#[entry(on_panic = c"invalid".as_ptr())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_pacemakerd_api_daemon_state_enum2text(state: c_int) -> *const c_char {
+    usize::try_from(state).ok().and_then(|state| STATES.get(state)).unwrap_or(&c"invalid").as_ptr()
 }

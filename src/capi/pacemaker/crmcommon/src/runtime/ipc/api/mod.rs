@@ -13,7 +13,7 @@ mod scheduler;
 use super::connection::{Connection, DEFAULT_TIMEOUT};
 use super::own_request;
 use crate::runtime::mainloop::Io;
-use capi_ffi::pacemaker::{call, functions, is_unwinding, log, parse, results, text};
+use capi_ffi::pacemaker::{call, entry, is_unwinding, log, parse, results, text};
 use core_ipc::Flags;
 use core_messages::client::{self, Call};
 use core_messages::{self as messages, exit, nodes::NodeKey};
@@ -298,102 +298,135 @@ impl Api {
 }
 
 // The functions that take an object take null or one that has not been freed.
-functions! {
-    /// Creates an object that is not connected yet.
-    ///
-    /// # Safety
-    /// `place` is null or a place for it.
-    export fn pcmk_new_ipc_api(place: *mut *const Api, server: c_uint) -> c_int, or libc::ENOMEM => {
-        if place.is_null() {
-            return libc::EINVAL;
-        }
-        let api = Daemon::of(server).map_or(null(), |daemon| Rc::into_raw(Api::new(daemon)));
-        // SAFETY: the caller's contract
-        unsafe { place.write(api) };
-        if api.is_null() { libc::EOPNOTSUPP } else { 0 }
+
+/// Creates an object that is not connected yet.
+///
+/// # Safety
+/// `place` is null or a place for it.
+#[entry(on_panic = libc::ENOMEM)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_new_ipc_api(place: *mut *const Api, server: c_uint) -> c_int {
+    if place.is_null() {
+        return libc::EINVAL;
     }
+    let api = Daemon::of(server).map_or(null(), |daemon| Rc::into_raw(Api::new(daemon)));
+    // SAFETY: the caller's contract
+    unsafe { place.write(api) };
+    if api.is_null() { libc::EOPNOTSUPP } else { 0 }
+}
 
-    /// Disconnects and frees an object.
-    export fn pcmk_free_ipc_api(api: *const Api) -> (), or () => {
-        // SAFETY: the caller's contract; the callback may free an object again while it hears of its end
-        if let Some(api) = unsafe { Api::of(api) }.ok().filter(|api| !api.is_freed.replace(true)) {
-            api.disconnect();
-            // SAFETY: the user's reference, which is given up once
-            unsafe { Rc::decrement_strong_count(Rc::as_ptr(&api)) };
-        }
+/// Disconnects and frees an object.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_free_ipc_api(api: *const Api) {
+    // SAFETY: the caller's contract; the callback may free an object again while it hears of its end
+    if let Some(api) = unsafe { Api::of(api) }.ok().filter(|api| !api.is_freed.replace(true)) {
+        api.disconnect();
+        // SAFETY: the user's reference, which is given up once
+        unsafe { Rc::decrement_strong_count(Rc::as_ptr(&api)) };
     }
+}
 
-    /// Sets an object's callback.
-    export fn pcmk_register_ipc_callback(api: Option<&Api>, callback: Option<Callback>, data: *mut c_void) -> (), or () => {
-        if let Some(api) = api {
-            api.callback.set(callback);
-            api.data.set(data);
-        }
+/// Sets an object's callback.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_register_ipc_callback(
+    api: Option<&Api>,
+    callback: Option<Callback>,
+    data: *mut c_void,
+) {
+    if let Some(api) = api {
+        api.callback.set(callback);
+        api.data.set(data);
     }
+}
 
-    /// Connects, unless there is a connection.
-    export fn pcmk_connect_ipc(api: *const Api, dispatch: c_uint) -> c_int, or libc::ENOTCONN => {
-        let dispatch = [Dispatch::MainLoop, Dispatch::OnDemand, Dispatch::DuringRequest].get(dispatch as usize).copied();
-        // SAFETY: the caller's contract, passed on
-        let (Ok(api), Some(dispatch)) = (unsafe { Api::of(api) }, dispatch) else { return libc::EINVAL };
-        let mut result = api.connect(dispatch);
-        if !cfg!(pacemaker_3) {
-            return code_of(result);
-        }
-        if let Err(Errno::EAGAIN | Errno::EALREADY) = result {
-            std::thread::sleep(RETRY_DELAY);
-            result = api.connect(dispatch);
-        }
-        let code = if result == Err(Errno::ECONNABORTED) { results::RC_UNAUTHORIZED } else { code_of(result) };
-        if code != 0 {
-            log!(Error, c"pcmk_connect_ipc", "Connection to {} failed: {}", api.daemon.title(), results::describe_standard(code));
-        }
-        code
+/// Connects, unless there is a connection.
+#[entry(on_panic = libc::ENOTCONN)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_connect_ipc(api: *const Api, dispatch: c_uint) -> c_int {
+    let dispatch = [Dispatch::MainLoop, Dispatch::OnDemand, Dispatch::DuringRequest].get(dispatch as usize).copied();
+    // SAFETY: the caller's contract, passed on
+    let (Ok(api), Some(dispatch)) = (unsafe { Api::of(api) }, dispatch) else { return libc::EINVAL };
+    let mut result = api.connect(dispatch);
+    if !cfg!(pacemaker_3) {
+        return code_of(result);
     }
-
-    /// Disconnects, and tells the callback.
-    export fn pcmk_disconnect_ipc(api: *const Api) -> (), or () => {
-        // SAFETY: the caller's contract, passed on
-        if let Ok(api) = unsafe { Api::of(api) } {
-            api.disconnect();
-        }
+    if let Err(Errno::EAGAIN | Errno::EALREADY) = result {
+        std::thread::sleep(RETRY_DELAY);
+        result = api.connect(dispatch);
     }
-
-    /// Returns whether there is a connection.
-    export fn pcmk_ipc_is_connected(api: Option<&Api>) -> bool, or false => { api.is_some_and(Api::is_connected) }
-
-    /// Waits for an answer, for `pcmk_dispatch_ipc()`.
-    export fn pcmk_poll_ipc(api: Option<&Api>, milliseconds: c_int) -> c_int, or libc::EINVAL => {
-        let Some(api) = api.filter(|api| api.dispatch.get() == Dispatch::OnDemand) else { return libc::EINVAL };
-        code_of(api.connection().map_or(Err(Errno::ENOTCONN), |connection| connection.wait(milliseconds)))
+    let code = if result == Err(Errno::ECONNABORTED) { results::RC_UNAUTHORIZED } else { code_of(result) };
+    if code != 0 {
+        log!(
+            Error,
+            c"pcmk_connect_ipc",
+            "Connection to {} failed: {}",
+            api.daemon.title(),
+            results::describe_standard(code)
+        );
     }
+    code
+}
 
-    /// Passes all waiting answers to the callback.
-    export fn pcmk_dispatch_ipc(api: *const Api) -> (), or () => {
-        // SAFETY: the caller's contract, passed on
-        let Ok(api) = (unsafe { Api::of(api) }) else { return };
-        while let Some(connection) = api.connection().filter(|_| !is_unwinding()) {
-            match connection.read() {
-                Ok(_) => { api.handle_event(&connection); }
-                Err(Errno::EBADMSG) if connection.is_connected() => {}
-                Err(_) => break,
+/// Disconnects, and tells the callback.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_disconnect_ipc(api: *const Api) {
+    // SAFETY: the caller's contract, passed on
+    if let Ok(api) = unsafe { Api::of(api) } {
+        api.disconnect();
+    }
+}
+
+/// Returns whether there is a connection.
+#[entry(on_panic = false)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_ipc_is_connected(api: Option<&Api>) -> bool {
+    api.is_some_and(Api::is_connected)
+}
+
+/// Waits for an answer, for `pcmk_dispatch_ipc()`.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_poll_ipc(api: Option<&Api>, milliseconds: c_int) -> c_int {
+    let Some(api) = api.filter(|api| api.dispatch.get() == Dispatch::OnDemand) else { return libc::EINVAL };
+    code_of(api.connection().map_or(Err(Errno::ENOTCONN), |connection| connection.wait(milliseconds)))
+}
+
+/// Passes all waiting answers to the callback.
+#[entry]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_dispatch_ipc(api: *const Api) {
+    // SAFETY: the caller's contract, passed on
+    let Ok(api) = (unsafe { Api::of(api) }) else { return };
+    while let Some(connection) = api.connection().filter(|_| !is_unwinding()) {
+        match connection.read() {
+            Ok(_) => {
+                api.handle_event(&connection);
             }
+            Err(Errno::EBADMSG) if connection.is_connected() => {}
+            Err(_) => break,
         }
     }
+}
 
-    /// Returns the daemon's name for users, or that of its socket.
-    export fn pcmk_ipc_name(api: Option<&Api>, is_for_users: bool) -> *const c_char, or null() => {
-        let (socket, title) = api.map(|api| api.daemon.names()).unzip();
-        if is_for_users { title.unwrap_or(c"Pacemaker").as_ptr() } else { socket.map_or(null(), CStr::as_ptr) }
-    }
+/// Returns the daemon's name for users, or that of its socket.
+#[entry(on_panic = null())]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_ipc_name(api: Option<&Api>, is_for_users: bool) -> *const c_char {
+    let (socket, title) = api.map(|api| api.daemon.names()).unzip();
+    if is_for_users { title.unwrap_or(c"Pacemaker").as_ptr() } else { socket.map_or(null(), CStr::as_ptr) }
+}
 
-    /// Asks the daemon to forget a node.
-    ///
-    /// # Safety
-    /// `name` is null or a string.
-    export fn pcmk_ipc_purge_node(api: *const Api, name: *const c_char, id: u32) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let (api, name) = unsafe { (Api::of(api), text(name)) };
-        code_of(api.and_then(|api| api.forget_node(name.as_deref(), id)))
-    }
+/// Asks the daemon to forget a node.
+///
+/// # Safety
+/// `name` is null or a string.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_ipc_purge_node(api: *const Api, name: *const c_char, id: u32) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let (api, name) = unsafe { (Api::of(api), text(name)) };
+    code_of(api.and_then(|api| api.forget_node(name.as_deref(), id)))
 }

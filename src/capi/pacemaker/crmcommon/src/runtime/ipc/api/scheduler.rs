@@ -3,7 +3,7 @@
 use super::event::{Storage, Zeroed, status_of};
 use super::{Api, Expect, code_of};
 use crate::runtime::ipc::own_request;
-use capi_ffi::pacemaker::{functions, malloc_text};
+use capi_ffi::pacemaker::{entry, malloc_text};
 use core_messages::client::{Answer, Call, reference_of};
 use core_messages::scheduler::{NAME, PLAN};
 use core_xml::Document;
@@ -33,21 +33,25 @@ pub(super) fn deliver(api: &Api, message: &Document) {
     api.deliver(status_of(result, "schedulerd"), &mut reply);
 }
 
-functions! {
-    /// Asks for the transition that a CIB needs. Stores the request's name, which the caller frees.
-    ///
-    /// # Safety
-    /// `api` is null or an object that has not been freed, `cib` null or an element, and `reference` null or a place for a string.
-    export fn pcmk_schedulerd_api_graph(api: *const Api, cib: *const XmlNode, reference: *mut *mut c_char) -> c_int, or libc::EINVAL => {
-        // SAFETY: the caller's contract, passed on
-        let Some(api) = unsafe { Api::of(api) }.ok().filter(|api| api.is_connected()) else { return libc::ENOTCONN };
-        let call = Call { task: Some(PLAN), to: Some(NAME), ..Call::default() };
-        // SAFETY: null or an element, by the caller's contract
-        let request = own_request(NAME, call, unsafe { node::read(cib) }.as_ref());
-        if !reference.is_null() {
-            // SAFETY: a place for a string, by the caller's contract
-            unsafe { reference.write(malloc_text(reference_of(&request).unwrap_or_default())) };
-        }
-        code_of(api.send(&request, Expect::Reply))
+/// Asks for the transition that a CIB needs. Stores the request's name, which the caller frees.
+///
+/// # Safety
+/// `api` is null or an object that has not been freed, `cib` null or an element, and `reference` null or a place for a string.
+#[entry(on_panic = libc::EINVAL)]
+#[unsafe(no_mangle)]
+unsafe extern "C-unwind" fn pcmk_schedulerd_api_graph(
+    api: *const Api,
+    cib: *const XmlNode,
+    reference: *mut *mut c_char,
+) -> c_int {
+    // SAFETY: the caller's contract, passed on
+    let Some(api) = unsafe { Api::of(api) }.ok().filter(|api| api.is_connected()) else { return libc::ENOTCONN };
+    let call = Call { task: Some(PLAN), to: Some(NAME), ..Call::default() };
+    // SAFETY: null or an element, by the caller's contract
+    let request = own_request(NAME, call, unsafe { node::read(cib) }.as_ref());
+    if !reference.is_null() {
+        // SAFETY: a place for a string, by the caller's contract
+        unsafe { reference.write(malloc_text(reference_of(&request).unwrap_or_default())) };
     }
+    code_of(api.send(&request, Expect::Reply))
 }
