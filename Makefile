@@ -28,7 +28,7 @@ LAYOUT = --destdir "$(DESTDIR)" --prefix "$(prefix)" --libdir "$(libdir)" --sbin
 	--includedir "$(includedir)" --sysconfdir "$(sysconfdir)" --localstatedir "$(localstatedir)" \
 	--mandir "$(mandir)" --unitdir "$(unitdir)" --daemondir "$(daemondir)"
 
-# Sets, suites and aliases of src/xtask/suites.txt. make passes their settings in the environment.
+# Sets, suites and aliases of xtask/suites.txt. make passes their settings in the environment.
 SUITES = check ci release-check everything test lint audit bench browser clusters compare coverage drill fencing figures fuzz lab \
 	machines moments msrv pacemaker parity repeats sanitize sim soak traps
 
@@ -52,7 +52,7 @@ suite:
 	$(XTASK) run $(or $(NAME),$(error NAME is missing; make suites lists the names))
 
 suites:
-	@sed -n 's/^# suite/suite  /; /^[a-z]/p' src/xtask/suites.txt; echo; cat src/xtask/settings.txt
+	@sed -n 's/^# suite/suite  /; /^[a-z]/p' xtask/suites.txt; echo; cat xtask/settings.txt
 
 results setup tarball:
 	$(XTASK) $@

@@ -1,4 +1,4 @@
-# The suites that src/xtask/suites.txt marks for CI, and some parts of a release check.
+# The suites that xtask/suites.txt marks for CI, and some parts of a release check.
 name: check
 
 on:

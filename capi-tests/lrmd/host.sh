@@ -1,6 +1,6 @@
 # Creates good and bad agents and an alert agent for the programs.
 set -e
-agent=$(dirname "$0")/../../src/system-tests/components/daemons/tests/execd/agent.sh
+agent=$(dirname "$0")/../../tests/components/tests/execd/agent.sh
 mkdir -p /usr/lib/ocf/resource.d/test /usr/lib/ocf/resource.d/heartbeat /run/state
 cd /usr/lib/ocf/resource.d/test
 cp "$agent" Agent; chmod 755 Agent

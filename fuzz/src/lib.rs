@@ -29,7 +29,7 @@ mod seeds;
 pub mod services;
 pub mod sync;
 
-use testkit::random::Random;
+use virtual_hosts::random::Random;
 
 /// The format of a target's inputs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -6,7 +6,7 @@
 use fuzz::{TARGETS, Target};
 use libfuzzer_sys::{fuzz_mutator, fuzz_target, fuzzer_mutate};
 use std::sync::OnceLock;
-use testkit::random::Random;
+use virtual_hosts::random::Random;
 
 /// [`Target::mutated`] makes one of so many changes. libFuzzer makes the others, because it knows which values the code
 /// compared.

@@ -5,7 +5,7 @@ use crate::{
     exchange::kind,
     records::{self, Writer},
 };
-use testkit::random::Random;
+use virtual_hosts::random::Random;
 
 /// Numbers that often break code that uses them as a length or a count.
 pub const EDGES: [u64; 16] =

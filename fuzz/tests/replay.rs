@@ -7,7 +7,7 @@ use fuzz::{TARGETS, Target, clients};
 use nix::time::{ClockId, clock_gettime};
 use std::path::Path;
 use std::time::{Duration, Instant};
-use testkit::random::Random;
+use virtual_hosts::random::Random;
 
 /// Maximum number of changed inputs for each target. [`PROCESSOR_TIME_MAX`] may end the target earlier.
 const CHANGES_MAX: u64 = 3000;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* See ais_overview(3). Generated from src/capi/ais/ckpt by src/conventions/tests/ais_headers.rs. */
+/* See ais_overview(3). Generated from src/capi/ais/ckpt by tests/conventions/tests/ais_headers.rs. */
 
 #ifndef SYSTOLE_SA_CKPT_H
 #define SYSTOLE_SA_CKPT_H

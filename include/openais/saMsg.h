@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* See ais_overview(3). Generated from src/capi/ais/msg by src/conventions/tests/ais_headers.rs. */
+/* See ais_overview(3). Generated from src/capi/ais/msg by tests/conventions/tests/ais_headers.rs. */
 
 #ifndef SYSTOLE_SA_MSG_H
 #define SYSTOLE_SA_MSG_H

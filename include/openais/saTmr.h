@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* See ais_overview(3). Generated from src/capi/ais/tmr by src/conventions/tests/ais_headers.rs. */
+/* See ais_overview(3). Generated from src/capi/ais/tmr by tests/conventions/tests/ais_headers.rs. */
 
 #ifndef SYSTOLE_SA_TMR_H
 #define SYSTOLE_SA_TMR_H

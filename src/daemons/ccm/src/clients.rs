@@ -90,15 +90,15 @@ fn send(stream: &mut Stream, notices: &[Notice], log: &Log) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use testkit::library::Folder;
+    use tempfile::TempDir;
 
     const MEMBERSHIP: Membership = Membership { instance: 1, has_quorum: true, members: Vec::new() };
 
-    fn listen(folder: &Folder) -> (Clients, Log) {
+    fn listen(folder: &TempDir) -> (Clients, Log) {
         let mut log = Log::new(0);
         log.set_facility(0);
         let nodes = NodeList { names: vec!["n".to_owned(); 100], own: 0 };
-        (Clients::listen(folder.0.join("socket"), nodes).unwrap(), log)
+        (Clients::listen(folder.path().join("socket"), nodes).unwrap(), log)
     }
 
     fn connect(clients: &mut Clients, log: &Log) -> Stream {
@@ -109,7 +109,7 @@ mod tests {
 
     #[test]
     fn a_client_beyond_the_limit_is_refused_until_another_leaves() {
-        let folder = Folder::new("ccm-limit");
+        let folder = TempDir::new().unwrap();
         let (mut clients, log) = listen(&folder);
         let mut streams: Vec<Stream> = (0..CLIENTS_MAX).map(|_| connect(&mut clients, &log)).collect();
         assert!(connect(&mut clients, &log).receive().is_err());
@@ -119,7 +119,7 @@ mod tests {
 
     #[test]
     fn only_a_client_that_does_not_read_is_disconnected() {
-        let folder = Folder::new("ccm-idle");
+        let folder = TempDir::new().unwrap();
         let (mut clients, log) = listen(&folder);
         let idle = connect(&mut clients, &log);
         let mut reader = connect(&mut clients, &log);
@@ -133,7 +133,7 @@ mod tests {
 
     #[test]
     fn a_new_client_gets_no_membership_that_is_in_doubt() {
-        let folder = Folder::new("ccm-doubt");
+        let folder = TempDir::new().unwrap();
         let (mut clients, log) = listen(&folder);
         clients.publish(MEMBERSHIP, &log);
         assert!(connect(&mut clients, &log).receive().unwrap().is_some());

@@ -6,7 +6,7 @@
 //! - It lacks the capabilities to configure the kernel or the network.
 //!
 //! This contains agents with side effects, not hostile ones: the cluster runs the same agents without any protection.
-//! `src/system-tests/components/tools/tests/cluster_status/sandbox.sh` tests each of these properties.
+//! `tests/components/tests/cluster_status/sandbox.sh` tests each of these properties.
 
 mod connections;
 mod mounts;

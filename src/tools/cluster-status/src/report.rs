@@ -436,7 +436,7 @@ pub(crate) mod tests {
     use super::*;
 
     /// A cluster of two nodes with a failed resource, a clone in a group's place, and texts that look like markup.
-    pub(crate) const CIB: &str = include_str!("../../../system-tests/components/tools/tests/cluster_status/cib.xml");
+    pub(crate) const CIB: &str = include_str!("../../../../tests/components/tests/cluster_status/cib.xml");
 
     pub(crate) fn report() -> Report {
         let cib = Document::parse(CIB, Limits::default()).expect("valid XML");

@@ -1,6 +1,8 @@
-//! The program explains itself. Its other tests are in `src/system-tests`.
+//! The program explains itself. Cargo builds a program for the system tests only if its package has a test like this.
 
 #[test]
 fn help_shows_the_usage() {
-    testkit::library::assert_help(env!("CARGO_BIN_EXE_corosync-notifyd"));
+    let output = std::process::Command::new(env!("CARGO_BIN_EXE_corosync-notifyd")).arg("--help").output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    assert!(format!("{output:?}").to_lowercase().contains("usage"), "{output:?}");
 }

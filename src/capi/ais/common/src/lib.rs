@@ -5,7 +5,7 @@
 //! which have the numbers of `SaAisErrorT`.
 //!
 //! The headers and manual pages are generated from each crate's `types.rs` and entry points, so their comments are
-//! written for C programmers. See `src/conventions/tests/ais_headers.rs`. The contract of all functions is that of
+//! written for C programmers. See `tests/conventions/tests/ais_headers.rs`. The contract of all functions is that of
 //! ais_overview(3): a pointer is null or valid for the size that goes with it, and callbacks are callable.
 
 mod arguments;

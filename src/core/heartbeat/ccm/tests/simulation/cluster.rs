@@ -7,7 +7,7 @@ use core_heartbeat_client::ccm::Membership;
 use core_heartbeat_message::{Message, field, kind};
 use core_types::Now;
 use std::{collections::BTreeMap, time::Duration};
-use testkit::random::Random;
+use virtual_hosts::random::Random;
 
 const TIMING: Timing = Timing { keepalive: Duration::from_secs(1), deadtime: Duration::from_secs(6) };
 

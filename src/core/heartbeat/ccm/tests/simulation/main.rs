@@ -5,7 +5,7 @@ mod cluster;
 use cluster::{Cluster, Conditions};
 use core_heartbeat_client::ccm::{Membership, NODES_MAX};
 use std::collections::BTreeSet;
-use testkit::random::{Random, seeds};
+use virtual_hosts::random::{Random, seeds};
 
 /// Time in which a cluster must agree after its last fault, in milliseconds. A keepalive has 1,000.
 const RECOVERY: u64 = 120_000;

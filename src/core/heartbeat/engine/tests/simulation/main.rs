@@ -148,8 +148,8 @@ fn run_pacemaker_seed(seed: u64, daemons_forget: bool) -> Result<(), String> {
 }
 
 fn assert_seeds_pass(run: fn(u64, bool) -> Result<(), String>) {
-    let failed =
-        testkit::random::seeds(0..150).filter_map(|seed| Some(format!("seed {seed}: {}", run(seed, false).err()?)));
+    let failed = virtual_hosts::random::seeds(0..150)
+        .filter_map(|seed| Some(format!("seed {seed}: {}", run(seed, false).err()?)));
     let failed: Vec<String> = failed.take(12).collect();
     assert!(failed.is_empty(), "{failed:#?}");
 }

@@ -9,7 +9,7 @@ use core_heartbeat_resources::{DeviceCommand, Holding, Pair, Script};
 use core_types::Now;
 use std::collections::{BTreeMap, BTreeSet};
 use std::{rc::Rc, time::Duration};
-use testkit::random::Random;
+use virtual_hosts::random::Random;
 
 /// The keys of the groups. Each begins with the name of its node.
 pub(crate) const GROUPS: [&str; 3] = ["n1a", "n1b", "n2a"];

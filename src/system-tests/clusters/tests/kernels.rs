@@ -1,7 +1,0 @@
-//! The packages on nodes with their own kernels and systemd.
-
-use system_clusters::kernels;
-
-fn main() -> std::process::ExitCode {
-    harness::Program { set_up: kernels::set_up, width: harness::trials::WIDTH }.run(kernels::tests())
-}

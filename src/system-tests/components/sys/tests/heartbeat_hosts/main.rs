@@ -1,3 +1,0 @@
-//! System tests of `src/testkit/heartbeat`.
-
-mod slow;

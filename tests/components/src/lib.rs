@@ -1,0 +1,4 @@
+//! Test doubles that the comparisons of daemons and of libraries share.
+#![forbid(unsafe_code)]
+
+pub mod systemd;

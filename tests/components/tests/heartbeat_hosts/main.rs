@@ -1,0 +1,3 @@
+//! System tests of `testkit::heartbeat`.
+
+mod slow;

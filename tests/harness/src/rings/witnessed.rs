@@ -1,0 +1,308 @@
+//! A ring with a witness on each member: a program that sends messages, and logs all that it sees.
+
+use super::{
+    check,
+    log::{Change, Event, Log, Process, Quorum, Ring},
+};
+use std::{
+    collections::BTreeMap,
+    io::{self, Write},
+    path::Path,
+    process::Stdio,
+    time::Duration,
+};
+use testkit::{
+    cluster::{Build, Cluster, Part, Program, conf::NetworkSettings},
+    lan::host_name,
+    waiting::poll,
+};
+
+/// Time limit for each step, even on a busy machine.
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// A witness and its log.
+#[derive(Debug)]
+struct Witness {
+    node: u32,
+    program: Option<Program>,
+    log: Log,
+    view: View,
+    /// Number of the log's events that the view includes.
+    seen: usize,
+}
+
+/// The latest state that a witness reported.
+#[derive(Debug, Clone, Default)]
+pub struct View {
+    /// The witness's process, if it is in the group.
+    pub me: Option<Process>,
+    /// The ring and its nodes.
+    pub ring: Option<(Ring, Vec<u32>)>,
+    /// Number of rings that it has seen.
+    pub rings: usize,
+    /// The group's members.
+    pub members: Vec<Process>,
+    /// The last report of the quorum service.
+    pub quorum: Option<Quorum>,
+    /// The last report of votequorum: whether the partition is quorate, and the nodes with their states.
+    pub votes: Option<(bool, Vec<(u32, u32)>)>,
+    /// The number of its last message that was accepted.
+    pub accepted: u64,
+    /// Whether a message is on its way to the daemon.
+    pub pending: bool,
+    /// Number of marks that it has sent.
+    marks: usize,
+    /// Number of messages that it has received.
+    pub delivered: usize,
+    /// The last message from each process: at least the low bytes of its number, and its length.
+    last: BTreeMap<Process, (u64, usize)>,
+}
+
+impl View {
+    /// Applies an event of the witness's log. A lost connection resets everything except the counts.
+    fn update(&mut self, event: &Event) {
+        match event {
+            Event::Joining(me) => self.me = Some(*me),
+            Event::Lost => {
+                let View { rings, accepted, marks, delivered, .. } = *self;
+                *self = View { rings, accepted, marks, delivered, ..View::default() };
+            }
+            Event::About(..) => self.pending = true,
+            Event::Accepted(number) => (self.accepted, self.pending) = (*number, false),
+            Event::Refused(_) => self.pending = false,
+            Event::Marked => self.marks += 1,
+            Event::Delivered(from, tag, body) => {
+                self.delivered += 1;
+                self.last.insert(*from, (*tag, body.length));
+            }
+            Event::Leaving => (self.me, self.pending) = (None, false),
+            Event::Group(Change { members, .. }) => self.members.clone_from(members),
+            Event::Ring(ring, nodes) => {
+                self.rings += 1;
+                self.ring = Some((*ring, nodes.clone()));
+            }
+            Event::Quorum(quorum) => self.quorum = Some(quorum.clone()),
+            Event::Votes(quorate, nodes) => self.votes = Some((*quorate, nodes.clone())),
+        }
+    }
+
+    /// Returns whether the witness waits for its own last message.
+    #[must_use]
+    pub fn is_waiting(&self) -> bool {
+        self.pending || !self.me.is_some_and(|me| self.is_last_received(me, self.accepted))
+    }
+
+    /// Returns whether the last message from a process has this number, as far as its length shows. Always true for
+    /// number 0, which means that the process has sent nothing.
+    fn is_last_received(&self, from: Process, number: u64) -> bool {
+        number == 0
+            || self.last.get(&from).is_some_and(|(tag, length)| {
+                if *length < 8 { number & ((1 << (length * 8)) - 1) == *tag } else { number == *tag }
+            })
+    }
+}
+
+/// A cluster whose members run corosync and a witness.
+#[derive(Debug)]
+pub struct WitnessedRing {
+    witnesses: Vec<Witness>,
+    program: String,
+    traffic: (u32, usize),
+    /// The hosts.
+    pub cluster: Cluster,
+}
+
+impl WitnessedRing {
+    /// Starts a member for each build, with a witness (the compiled `program`). Logs go to `folder`. Does not wait for the ring.
+    /// With more than two members, one that was stopped in order no longer counts.
+    pub fn start(builds: &[Build], settings: NetworkSettings, program: &Path, folder: &Path) -> Result<Self, String> {
+        let quorum = if builds.len() > 2 { "\tallow_downscale: 1\n" } else { "" };
+        WitnessedRing::start_on(Cluster::start(builds, settings, quorum, folder)?, program)
+    }
+
+    /// Does the same on hosts that run no daemons yet.
+    pub fn start_on(cluster: Cluster, program: &Path) -> Result<Self, String> {
+        let program = program.display().to_string();
+        let mut ring = WitnessedRing { witnesses: Vec::new(), program, traffic: (0, 0), cluster };
+        (0..ring.cluster.size()).try_for_each(|host| ring.start_programs(host))?;
+        Ok(ring)
+    }
+
+    /// Returns whether all members run Systole's corosync.
+    #[must_use]
+    pub fn runs_only_systole(&self) -> bool {
+        self.cluster.builds().iter().all(|build| build.member.has(Part::COROSYNC))
+    }
+
+    /// Starts corosync and a witness on a host that has just booted.
+    pub fn start_programs(&mut self, host: usize) -> Result<(), String> {
+        self.cluster.start_corosync(host)?;
+        self.start_witness(host).map_err(|error| error.to_string())
+    }
+
+    /// Starts a witness on a host. It joins the group as soon as there is a daemon.
+    pub fn start_witness(&mut self, host: usize) -> io::Result<()> {
+        let seed = (self.witnesses.len() + 1).to_string();
+        let (name, mut command) = (format!("witness-{seed}"), self.cluster.command(host, &self.program)?);
+        command.arg(seed).stdin(Stdio::piped());
+        let program = Some(Program::spawn(command, self.cluster.open_log(host, &name)?)?);
+        let (node, log) = (u32::try_from(host + 1).map_err(io::Error::other)?, self.cluster.log_path(host, &name));
+        self.witnesses.push(Witness { node, program, log: Log::open(&log)?, view: View::default(), seen: 0 });
+        self.send_traffic_settings()
+    }
+
+    /// Kills a host's witnesses with SIGKILL.
+    pub fn kill_witness(&mut self, host: usize) {
+        self.witnesses.iter_mut().filter(|witness| witness.node as usize == host + 1).for_each(|witness| {
+            witness.program = None;
+        });
+    }
+
+    /// Writes a line such as `leave` or `join` to the input of a host's witness. Does nothing if the witness was
+    /// killed.
+    pub fn send_command(&mut self, host: usize, command: &str) -> io::Result<()> {
+        let of_host = self.witnesses.iter_mut().filter(|witness| witness.node as usize == host + 1);
+        for program in of_host.filter_map(|witness| witness.program.as_mut()) {
+            if let Some(input) = program.input() {
+                writeln!(input, "{command}")?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Makes every witness send `rate` messages per second (0: none) of up to `largest` bytes.
+    pub fn set_traffic(&mut self, rate: u32, largest: usize) -> io::Result<()> {
+        self.traffic = (rate, largest);
+        self.send_traffic_settings()
+    }
+
+    /// Sends the current rate and maximum message length to all running witnesses.
+    fn send_traffic_settings(&mut self) -> io::Result<()> {
+        let command = format!("send {} {}", self.traffic.0, self.traffic.1.max(1));
+        (0..self.cluster.size()).try_for_each(|host| self.send_command(host, &command))
+    }
+
+    /// Reads the logs and returns the latest state that a host's witness reported. Fails if the witness was killed.
+    pub fn view(&mut self, host: usize) -> io::Result<View> {
+        self.read_logs()?;
+        let mut of_host = self.witnesses.iter().filter(|witness| witness.node as usize == host + 1);
+        let living = of_host.find(|witness| witness.program.is_some());
+        living.map(|witness| witness.view.clone()).ok_or_else(|| io::Error::other("no witness there"))
+    }
+
+    /// Reads the new lines of all witnesses' logs and updates their views. Fails on an invalid line.
+    fn read_logs(&mut self) -> io::Result<()> {
+        for witness in &mut self.witnesses {
+            witness.log.read()?;
+            let fresh = &witness.log.events[witness.seen..];
+            fresh.iter().for_each(|event| witness.view.update(event));
+            witness.seen = witness.log.events.len();
+        }
+        Ok(())
+    }
+
+    /// Reads the witnesses' logs and polls `holds` until it returns true. Fails if `holds` fails, or after 60 seconds
+    /// with the state of all hosts. `condition` describes the wait in errors.
+    pub fn await_views(
+        &mut self,
+        condition: &str,
+        mut holds: impl FnMut(&mut WitnessedRing) -> io::Result<bool>,
+    ) -> Result<(), String> {
+        let ended = poll(TIMEOUT, || match self.read_logs().and_then(|()| holds(self)) {
+            Ok(holds) => holds.then_some(Ok(())),
+            Err(error) => Some(Err(format!("{condition}: {error}"))),
+        });
+        ended.unwrap_or_else(|| Err(format!("not within {TIMEOUT:?}: {condition}\n{}", self.describe_state())))
+    }
+
+    /// Waits until the witnesses of these hosts agree on one ring of exactly these hosts, a group of exactly their processes,
+    /// and the quorum.
+    pub fn await_agreement(&mut self, hosts: &[usize]) -> Result<(), String> {
+        let names: Vec<String> = hosts.iter().copied().map(host_name).collect();
+        self.await_views(&format!("one ring of {}", names.join(" ")), |ring| {
+            let views = hosts.iter().map(|host| ring.view(*host)).collect::<io::Result<Vec<View>>>()?;
+            Ok(views_agree(&views, hosts, ring.cluster.size()))
+        })
+    }
+
+    /// Stops the traffic and waits until each witness of these hosts has received a last message from each of them.
+    pub fn drain(&mut self, hosts: &[usize]) -> Result<(), String> {
+        self.set_traffic(0, 1).map_err(|error| error.to_string())?;
+        let views =
+            |ring: &mut WitnessedRing| hosts.iter().map(|host| ring.view(*host)).collect::<io::Result<Vec<_>>>();
+        // After one more message from each, none of the earlier ones can arrive.
+        let before = views(self).map_err(|error| error.to_string())?;
+        let (mut marks, mut marked_rings) = (0, Vec::new());
+        self.await_views("all messages delivered", |ring| {
+            let now = views(ring)?;
+            // A ring may break some time after its fault has ended. A mark then reaches only its own partition.
+            let rings: Vec<usize> = now.iter().map(|view| view.rings).collect();
+            if rings != marked_rings {
+                hosts.iter().try_for_each(|host| ring.send_command(*host, "mark"))?;
+                (marks, marked_rings) = (marks + 1, rings);
+            }
+            let senders: Vec<(Process, u64)> = now.iter().filter_map(|view| Some((view.me?, view.accepted))).collect();
+            let got = |view: &View| senders.iter().all(|(from, number)| view.is_last_received(*from, *number));
+            let marked = now.iter().zip(&before).all(|(now, before)| now.marks >= before.marks + marks);
+            Ok(marked && now.iter().all(got))
+        })
+    }
+
+    /// Returns the violated guarantees in all logs. The witnesses must have been drained.
+    pub fn judge(&mut self) -> io::Result<Vec<String>> {
+        self.read_logs()?;
+        let witnesses: Vec<check::Witness> = self
+            .witnesses
+            .iter()
+            .map(|witness| check::Witness {
+                node: witness.node,
+                is_drained: witness.program.is_some() && witness.view.me.is_some(),
+                reports_leaves: self.cluster.builds()[witness.node as usize - 1].member.has(Part::COROSYNC),
+                events: &witness.log.events,
+            })
+            .collect();
+        Ok(check::find_violations(&witnesses, self.cluster.size()))
+    }
+
+    /// Returns the number of deliveries in all logs.
+    #[must_use]
+    pub fn deliveries(&self) -> usize {
+        self.witnesses.iter().map(|witness| witness.view.delivered).sum()
+    }
+
+    /// Returns the state of all witnesses, and the last lines of the daemons' logs.
+    fn describe_state(&self) -> String {
+        let mut text = String::new();
+        for witness in self.witnesses.iter().filter(|witness| witness.program.is_some()) {
+            let View { me, ring, members, quorum, accepted, pending, last, .. } = &witness.view;
+            text += &format!(
+                "  {}: me {me:?}, ring {ring:?}, members {members:?}, quorum {quorum:?}, sent {accepted}, pending {pending}, \
+                 last received {last:?}\n",
+                host_name(witness.node as usize - 1)
+            );
+        }
+        text + &self.cluster.log_tails()
+    }
+}
+
+/// Returns whether all views show one ring of exactly `hosts` (sorted), a group of exactly their processes, and the
+/// right reports of quorum and votequorum. `votes` is the cluster's number of nodes.
+fn views_agree(views: &[View], hosts: &[usize], votes: usize) -> bool {
+    let Some(View { ring: Some((id, nodes)), .. }) = views.first() else { return false };
+    let mut members: Vec<Process> = views.iter().filter_map(|view| view.me).collect();
+    members.sort();
+    let majority = hosts.len() * 2 > votes;
+    nodes.iter().map(|node| *node as usize).eq(hosts.iter().map(|host| host + 1))
+        && views.iter().all(|view| {
+            view.ring.as_ref().is_some_and(|ring| ring.0 == *id && ring.1 == *nodes)
+                && (view.members == members || view.me.is_none())
+                && view
+                    .quorum
+                    .as_ref()
+                    .is_some_and(|now| now.quorate == majority && now.ring == *id && now.nodes == *nodes)
+                && view.votes.as_ref().is_some_and(|(quorate, states)| {
+                    *quorate == majority
+                        && states.iter().filter(|(_, state)| *state == 1).map(|(node, _)| node).eq(nodes.iter())
+                })
+        })
+}

@@ -1,0 +1,136 @@
+//! Reads `suites.txt`, the one list of suites.
+
+const LIST: &str = include_str!("../../suites.txt");
+
+/// A set of suites. Each one contains those before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Set {
+    Check,
+    Ci,
+    Release,
+    Everything,
+    /// Also the measurements, which judge nothing and so only run by name.
+    Measurements,
+}
+
+impl Set {
+    pub(super) fn named(name: &str) -> Option<Set> {
+        Some(match name {
+            "check" => Set::Check,
+            "ci" => Set::Ci,
+            "release" | "release-check" => Set::Release,
+            "everything" => Set::Everything,
+            _ => return None,
+        })
+    }
+}
+
+/// What a suite needs of the machine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Needs {
+    Nothing,
+    /// It compiles, which starves real daemons beside it.
+    Cargo,
+    /// Root on Debian 12, with upstream's packages.
+    Root,
+    /// The same, and a staged installation of Systole.
+    Stage,
+}
+
+impl Needs {
+    pub(super) fn root(self) -> bool {
+        matches!(self, Needs::Root | Needs::Stage)
+    }
+}
+
+/// What a suite starts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Start {
+    /// All test programs that are no system tests.
+    Units,
+    /// The test programs below `tests/components`.
+    Components,
+    /// One program with generated system tests, and the programs that it needs beside the stage, with `+` between them.
+    Test(&'static str, &'static str),
+    /// A program of this workspace.
+    Run(&'static str),
+    Xtask,
+    Cargo,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Suite {
+    pub(super) name: &'static str,
+    pub(super) set: Set,
+    pub(super) needs: Needs,
+    /// Its usual duration on two idle CPUs.
+    pub(super) minutes: u64,
+    pub(super) purpose: &'static str,
+    /// Its settings, unless the user gives others.
+    pub(super) defaults: Vec<(&'static str, &'static str)>,
+    pub(super) start: Start,
+    pub(super) arguments: Vec<&'static str>,
+    /// The suites of a paragraph may run side by side.
+    pub(super) paragraph: usize,
+}
+
+impl Suite {
+    fn parse(paragraph: usize, row: &'static str, command: &'static str) -> Option<Suite> {
+        let [name, set, needs, minutes, purpose] = cells(row).collect::<Vec<_>>().try_into().ok()?;
+        let set = Set::named(set).or((set == "-").then_some(Set::Measurements))?;
+        let needs = match needs {
+            "-" => Needs::Nothing,
+            "cargo" => Needs::Cargo,
+            "root" => Needs::Root,
+            "stage" => Needs::Stage,
+            _ => return None,
+        };
+
+        let mut cells = cells(command);
+        let mut words = cells.next()?.split(' ');
+        let defaults = cells.map(|cell| cell.split_once('=')).collect::<Option<_>>()?;
+        let start = match words.next()? {
+            "units" => Start::Units,
+            "components" => Start::Components,
+            "test" => {
+                let word = words.next()?;
+                word.split_once('+').map_or(Start::Test(word, ""), |(name, programs)| Start::Test(name, programs))
+            }
+            "run" => Start::Run(words.next()?),
+            "xtask" => Start::Xtask,
+            "cargo" => Start::Cargo,
+            _ => return None,
+        };
+        let (minutes, arguments) = (minutes.parse().ok()?, words.collect());
+        Some(Suite { name, set, needs, minutes, purpose, defaults, start, arguments, paragraph })
+    }
+}
+
+fn cells(line: &str) -> impl Iterator<Item = &str> {
+    line.split("  ").map(str::trim).filter(|cell| !cell.is_empty())
+}
+
+/// Returns all suites, in the order in which they run.
+pub(super) fn all() -> Vec<Suite> {
+    let mut suites = Vec::new();
+    for (paragraph, text) in LIST.split("\n\n").enumerate() {
+        let mut lines = text.lines().filter(|line| !line.starts_with('#'));
+        while let Some(row) = lines.next() {
+            let suite = lines.next().and_then(|command| Suite::parse(paragraph, row, command));
+            suites.push(suite.unwrap_or_else(|| panic!("suites.txt: this row or its command is invalid: {row}")));
+        }
+    }
+    suites
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn real_daemons_never_run_beside_a_compiler_or_a_simulation() {
+        for paragraph in all().chunk_by(|one, next| one.paragraph == next.paragraph) {
+            assert!(paragraph.iter().all(|suite| suite.needs.root() == paragraph[0].needs.root()), "{paragraph:?}");
+        }
+    }
+}
