@@ -7,7 +7,7 @@ use crate::{
     exchange::kind,
     records::{self, Writer},
 };
-use core_cib::{Cib, manager::patch_lines};
+use core_cib::{Cib, patch_lines};
 use core_ipc::{Flags, Format, decode, encode};
 use core_messages::{
     attributes, cib,

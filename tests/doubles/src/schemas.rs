@@ -1,7 +1,7 @@
 //! Fake schemas for CIBs.
 
-use core_cib::manager::Host;
 use core_cib::{CibError, Schemas, Upgraded};
+use core_cib_manager::Host;
 use core_xml::Document;
 
 /// Schemas under which every CIB is valid and none can be upgraded; and a host whose users are in the group `staff`.

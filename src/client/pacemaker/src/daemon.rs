@@ -51,7 +51,12 @@ impl Daemon {
         loop {
             match connect_until(service, least, Some(deadline)) {
                 Ok(client) => {
-                    return Ok(Daemon { buffer: vec![0; client.max_message()], client, last_id: CallId::NONE, timeout });
+                    return Ok(Daemon {
+                        buffer: vec![0; client.max_message()],
+                        client,
+                        last_id: CallId::NONE,
+                        timeout,
+                    });
                 }
                 Err(ConnectError::System(Errno::EAGAIN)) if Instant::now() < deadline => thread::sleep(RETRY_DELAY),
                 Err(error) => return Err(error.into()),

@@ -3,7 +3,7 @@
 use crate::SERVICES;
 use crate::disk::Disk;
 use crate::schemas::ThisHost;
-use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, RawReply, System};
+use core_cib_manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, RawReply, System};
 use core_messages::cib::Login;
 use core_types::Level;
 use core_xml::{Document, Limits};

@@ -1,4 +1,4 @@
-//! The CIB manager's daemon: options, environment, users, sockets, files and signals for `core_cib::manager`.
+//! The CIB manager's daemon: options, environment, users, sockets, files and signals for `core_cib_manager`.
 //!
 //! Replaces `pacemaker-based.c`, `based_io.c` (2.1.5) and `lib/common/{ipc_server,logging,mainloop}.c`. One thread serves clients
 //! and peers, another writes to disk. More threads wait for PAM to check the passwords of remote clients.

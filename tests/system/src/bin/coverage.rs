@@ -17,7 +17,7 @@ const MACHINES: [(&str, &str); 6] = [
     ("fencer", "pacemaker/fencer/src"),
     ("executor", "pacemaker/executor/src"),
     ("attribute daemon", "pacemaker/attributes/src"),
-    ("CIB manager", "pacemaker/cib/src/manager"),
+    ("CIB manager", "pacemaker/cib-manager/src"),
     ("totem", "corosync/totem/src"),
 ];
 /// A sample of the fault-point sweep, which has situations that seeds seldom reach.

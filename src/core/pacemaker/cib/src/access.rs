@@ -94,12 +94,14 @@ impl Access {
     }
 
     /// Returns the rules for a change that all nodes perform. Upstream's nodes skip invalid rules, so every node must.
-    pub(crate) fn for_all_nodes(self) -> Access {
+    #[must_use]
+    pub fn for_all_nodes(self) -> Access {
         Access { is_strict: false, ..self }
     }
 
     /// Returns whether the user is denied all access because a rule cannot be evaluated.
-    pub(crate) fn is_locked_out(&self, cib: &Document) -> bool {
+    #[must_use]
+    pub fn is_locked_out(&self, cib: &Document) -> bool {
         self.mark_elements(cib).is_err()
     }
 

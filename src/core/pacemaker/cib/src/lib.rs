@@ -4,7 +4,8 @@
 //! for each change and compares the copies. A [`Cib`] is changed in place and reverted if the request fails, so the cost of a
 //! request depends on the size of its change. The daemon and the library's file backend share this code.
 //!
-//! Left to others: whether access rules apply to a user, schemas (see [`Schemas`]), which node performs a request, and the disk.
+//! Left to others: whether access rules apply to a user, schemas (see [`Schemas`]), which node performs a request
+//! (`core_cib_manager`), and the disk.
 #![forbid(unsafe_code)]
 
 mod access;
@@ -12,24 +13,25 @@ mod admission;
 pub mod attribute;
 mod change;
 pub mod cluster_options;
+mod diff_log;
 mod difference;
 mod follower;
-pub mod manager;
 mod merge;
+mod options;
 mod query;
 mod section;
-pub mod startup;
 pub mod stored;
 
 pub use access::{Access, Decision, Permission};
 pub use admission::refusal_reason;
 pub use change::{Change, Failure, Origin, Request, Schemas, Upgraded, Versioning};
+pub use diff_log::{lines as patch_lines, lines_for as patch_lines_for};
 pub use difference::{Checks, difference, needs_old_patchset, versioned_digest};
 pub use follower::{Follower, Update};
-pub use manager::{Options, patch_lines, patch_lines_for, properties};
 pub use merge::merge_into;
+pub use options::{Options, properties};
 pub use query::Answer;
-pub use section::{part_of, xpath as section_xpath};
+pub use section::{find as find_section, part_of, xpath as section_xpath};
 
 pub use core_messages::cib::{CallOptions, CibError, Operation};
 use core_types::Release;
@@ -100,7 +102,7 @@ impl Cib {
     }
 
     /// Sets `num_updates`, the last part of the version. Returns its former value, by default 0.
-    pub(crate) fn set_num_updates(&mut self, updates: &str) -> String {
+    pub fn set_num_updates(&mut self, updates: &str) -> String {
         let root = self.document.root();
         let before = self.document.attribute(root, "num_updates").unwrap_or("0").to_owned();
         self.document.set_attribute(root, "num_updates", updates);

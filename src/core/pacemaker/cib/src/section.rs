@@ -39,7 +39,8 @@ pub fn xpath(section: &str) -> Option<String> {
 
 /// Returns the element of a section, or `None` if it is missing (`pcmk_find_cib_element()`). If the document has another root,
 /// searches the first `<cib>` in it.
-pub(crate) fn find(cib: &Document, section: Option<&str>) -> Option<Element> {
+#[must_use]
+pub fn find(cib: &Document, section: Option<&str>) -> Option<Element> {
     let top = cib.walk(cib.root()).nodes().find(|node| cib.name(*node) == Some("cib"))?;
     path(section).into_iter().try_fold(top, |node, name| cib.child(node, Some(name)))
 }

@@ -1,4 +1,4 @@
-//! The CIB on disk: file content, checks at the start, and names of the files.
+//! The CIB on disk: file content, its digest, and names of the files.
 //!
 //! Replaces `lib/cib/cib_file.c`, `based_io.c` and the series functions of `lib/common/io.c` (2.1.5). `cib.xml.sig` holds the
 //! digest of `cib.xml`. Earlier versions are kept as `cib-N.raw`, and `cib.last` holds the next N.
@@ -88,27 +88,6 @@ pub fn verify(content: Vec<u8>, digest: Digest<'_>) -> Result<Document, LoadErro
     }
 }
 
-/// Prepares a CIB from disk for a start: adds a missing status and missing parts of the version, and removes `dc-uuid`.
-/// Empties the status if `discard_status` is set. Returns whether `admin_epoch` was missing.
-pub fn prepare_for_start(document: &mut Document, discard_status: bool) -> bool {
-    let root = document.root();
-    let status = document.child(root, Some("status"));
-    if let Some(status) = status.filter(|_| discard_status) {
-        document.remove(status);
-    }
-    if discard_status || status.is_none() {
-        document.append_element(root, "status");
-    }
-    let incomplete = document.attribute(root, "admin_epoch").is_none();
-    for name in ["admin_epoch", "epoch", "num_updates"] {
-        if document.attribute(root, name).is_none() {
-            document.set_attribute(root, name, "0");
-        }
-    }
-    document.remove_attribute(root, "dc-uuid");
-    incomplete
-}
-
 /// Returns the file name of a backup.
 #[must_use]
 pub fn backup(number: u32) -> String {
@@ -182,16 +161,6 @@ mod tests {
         let document = verify(latin_1.to_vec(), Digest::Missing).unwrap();
         assert_eq!(document.attribute(document.root(), "d"), Some("für"));
         assert_eq!(verify(b"<cib d='f\xfcr'/>".to_vec(), Digest::Missing).map(drop), Ok(()));
-    }
-
-    #[test]
-    fn completed_cibs_have_a_status_and_a_version() {
-        let mut read =
-            Document::parse("<cib epoch=\"2\" dc-uuid=\"1\"><status><a/></status></cib>", Limits::default()).unwrap();
-        assert!(prepare_for_start(&mut read, true));
-        let text = read.text(read.root(), Form::Compact);
-        assert_eq!(text, "<cib epoch=\"2\" admin_epoch=\"0\" num_updates=\"0\"><status/></cib>");
-        assert!(!prepare_for_start(&mut read, false));
     }
 
     #[test]

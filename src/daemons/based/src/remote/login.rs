@@ -1,6 +1,6 @@
 //! Authenticates remote clients (`cib_remote_auth()`, `authenticate_user()`).
 
-use core_cib::manager::remote::{LOGIN_MAX, LOGIN_WITHIN};
+use core_cib_manager::remote::{LOGIN_MAX, LOGIN_WITHIN};
 use core_ipc::StreamDecoder;
 use core_messages::cib::{Login, sanitize_for_log};
 use core_types::{Level, LogLine};

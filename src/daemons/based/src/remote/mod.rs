@@ -1,13 +1,13 @@
 //! Remote clients: ports and one task for each connection.
 //!
 //! Replaces `based_remote.c` (2.1.5), which serves no other client while it waits for a client's data or for PAM.
-//! `core_cib::manager::remote` interprets logins and messages.
+//! `core_cib_manager::remote` interprets logins and messages.
 
 mod login;
 mod security;
 
 use crate::daemon::Daemon;
-use core_cib::manager::remote::{PORTS, port};
+use core_cib_manager::remote::{PORTS, port};
 use core_ipc::{ClientId, StreamDecoder, TEXT_MAX};
 use core_types::{Level, LogLine};
 use login::{Authenticator, await_login};

@@ -72,7 +72,7 @@ async fn read_cib() -> Result<Document, String> {
         let path = Path::new(paths::CIB).join(stored::LIVE);
         let mut cib = sys_cib::read_and_verify(&path, &sys_cib::digest_path(&path), &mut Vec::new())
             .map_err(|error| format!("{not_running}. {}: {error}", path.display()))?;
-        stored::prepare_for_start(&mut cib, true);
+        core_cib_manager::startup::prepare_for_start(&mut cib, true);
         Ok(cib)
     })
 }

@@ -8,11 +8,8 @@ use crate::{
     mutation::Mutation,
     part::Part,
 };
-use core_cib::{
-    CibError, Schemas, Upgraded,
-    manager::{Action, Channel, ClientIdentity, Envelope, Host, Manager, Setup, System},
-    stored,
-};
+use core_cib::{CibError, Schemas, Upgraded};
+use core_cib_manager::{Action, Channel, ClientIdentity, Envelope, Host, Manager, Setup, System, startup};
 use core_ipc::{ClientId, Flags};
 use core_messages::cib::{self, CallOptions, Command, Notification, Subscription};
 use core_types::Release;
@@ -77,7 +74,7 @@ impl Cluster {
     /// Starts a node's CIB manager with the CIB from the node's disk.
     pub(super) fn start_cib(&mut self, node: usize) {
         let mut document = self.nodes[node].disk.clone();
-        stored::prepare_for_start(&mut document, true);
+        startup::prepare_for_start(&mut document, true);
         let cib = core_cib::Cib::new(document).expect("a CIB");
         let setup = Setup {
             host: self.nodes[node].name.as_str().into(),

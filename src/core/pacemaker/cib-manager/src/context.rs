@@ -1,7 +1,7 @@
 //! A request with everything that is needed to perform it.
 
 use super::{System, messages};
-use crate::{Access, CallOptions, CibError, Operation, Origin, Request, section};
+use core_cib::{Access, CallOptions, CibError, Operation, Origin, Request, part_of};
 use core_types::Level;
 use core_xml::Document;
 use messages::RequestFields;
@@ -34,7 +34,7 @@ impl<'a> RequestContext<'a> {
         let data = if self.operation == Operation::ApplyPatch {
             data
         } else {
-            data.and_then(|data| section::part_of(self.request, data, self.section))
+            data.and_then(|data| part_of(self.request, data, self.section))
         };
         let of_request = |name| self.request.attribute(self.request.root(), name);
         Request {

@@ -1,7 +1,7 @@
 //! Messages between one manager and its peers.
 
-use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, Now, Setup, System};
 use core_cib::{CallOptions, Cib};
+use core_cib_manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, Now, Setup, System};
 use core_ipc::{Flags, TEXT_MAX, decode};
 use core_types::Level;
 use core_values::DateTime;

@@ -5,22 +5,23 @@
 //! the CIB is sent to all nodes in one order. Each node performs it, including the sender. Without a cluster, a node receives
 //! only its own messages.
 //!
-//! Left to others: connections and queues, the managers' CPG group, the disk, and the clock.
+//! Left to others: connections and queues, the managers' CPG group, the disk, and the clock. What a request does to
+//! a CIB is in `core_cib`, which libcib shares.
+#![forbid(unsafe_code)]
 
 mod access;
 mod calls;
 mod command;
 mod context;
-mod diff_log;
-mod options;
 mod peers;
 pub mod remote;
 mod reply;
 mod route;
 mod sender;
+pub mod startup;
 mod transaction;
 
-use crate::{Cib, CibError, Schemas};
+use core_cib::{Cib, CibError, Options, Schemas};
 pub use core_ipc::ClientId;
 use core_ipc::Flags;
 use core_messages::cib as messages;
@@ -28,9 +29,7 @@ pub use core_types::Now;
 use core_types::{Level, LogLine, Release};
 use core_values::{DateTime, NodeName};
 use core_xml::{Document, Escapes, Form, Limits};
-pub use diff_log::{lines as patch_lines, lines_for as patch_lines_for};
 use messages::{Notification, Subscription};
-pub use options::{Options, properties};
 pub use reply::RawReply;
 use std::collections::{BTreeMap, HashSet, VecDeque};
 use std::rc::Rc;
@@ -176,7 +175,7 @@ struct Caller {
 /// A client adds a node. The manager replies, and requests a write to disk.
 /// ```
 /// use core_cib::Cib;
-/// use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Manager, Now, Setup, System};
+/// use core_cib_manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Manager, Now, Setup, System};
 /// use core_ipc::Flags;
 /// use core_values::DateTime;
 /// use core_xml::{Document, Limits};

@@ -7,8 +7,8 @@
 //!
 //! The daemon reads the files and archives unusable ones.
 
-use crate::stored::{self, LIVE, LoadError};
-use crate::{Cib, CibError};
+use core_cib::stored::{self, LIVE, LoadError};
+use core_cib::{Cib, CibError};
 use core_types::{Level, Release};
 use core_xml::Document;
 use std::path::Path;
@@ -54,7 +54,7 @@ pub fn select_cib(
         search.report(Finding::NothingUsable);
         Cib::empty(latest, 0, release).into_document()
     });
-    if stored::prepare_for_start(&mut document, discard_status) {
+    if prepare_for_start(&mut document, discard_status) {
         search.report(Finding::NoAdminEpoch);
     }
     let cib = Cib::new(document).inspect_err(|_| search.report(Finding::NoCib))?;
@@ -185,6 +185,27 @@ fn list_backups(folder: &impl Folder) -> Vec<String> {
     names.iter().filter_map(|name| if age(name).is_some() { numbered.next() } else { Some(name) }).cloned().collect()
 }
 
+/// Prepares a CIB from disk for a start: adds a missing status and missing parts of the version, and removes `dc-uuid`.
+/// Empties the status if `discard_status` is set. Returns whether `admin_epoch` was missing.
+pub fn prepare_for_start(document: &mut Document, discard_status: bool) -> bool {
+    let root = document.root();
+    let status = document.child(root, Some("status"));
+    if let Some(status) = status.filter(|_| discard_status) {
+        document.remove(status);
+    }
+    if discard_status || status.is_none() {
+        document.append_element(root, "status");
+    }
+    let incomplete = document.attribute(root, "admin_epoch").is_none();
+    for name in ["admin_epoch", "epoch", "num_updates"] {
+        if document.attribute(root, name).is_none() {
+            document.set_attribute(root, name, "0");
+        }
+    }
+    document.remove_attribute(root, "dc-uuid");
+    incomplete
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -310,5 +331,16 @@ mod tests {
         assert!(selected.can_write);
         let mut folder = Files { files: vec![(LIVE, "<a/>".to_owned())], ..Files::default() };
         assert_eq!(select_cib(&mut folder, true, "none", Release::OLDEST).map(|_| ()), Err(CibError::Invalid));
+    }
+
+    #[test]
+    fn completed_cibs_have_a_status_and_a_version() {
+        let mut read =
+            Document::parse("<cib epoch=\"2\" dc-uuid=\"1\"><status><a/></status></cib>", core_xml::Limits::default())
+                .unwrap();
+        assert!(prepare_for_start(&mut read, true));
+        let text = read.text(read.root(), core_xml::Form::Compact);
+        assert_eq!(text, "<cib epoch=\"2\" admin_epoch=\"0\" num_updates=\"0\"><status/></cib>");
+        assert!(!prepare_for_start(&mut read, false));
     }
 }

@@ -2,7 +2,7 @@
 
 use super::context::RequestContext;
 use super::{Manager, messages};
-use crate::{Access, Cib, CibError, Operation, Versioning};
+use core_cib::{Access, Cib, CibError, Operation, Versioning};
 use core_types::Level;
 use core_xml::{Document, compare_versions};
 use std::cmp::Ordering;

@@ -1,7 +1,7 @@
 //! Selects a request's access rules, and refuses what only Systole refuses before other nodes learn of it.
 
-use super::{Manager, System, context::RequestContext, options::Options};
-use crate::{Access, CibError, change::Failure};
+use super::{Manager, System, context::RequestContext};
+use core_cib::{Access, CibError, Failure, Options};
 
 impl Manager {
     /// Reads the options again if they depend on the time.

@@ -1,7 +1,7 @@
 //! Messages of clients: replies, notifications and writes to disk.
 
-use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Manager, Now, Setup, System};
 use core_cib::{Cib, CibError};
+use core_cib_manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Manager, Now, Setup, System};
 use core_ipc::{Flags, StreamDecoder, TEXT_MAX, decode};
 use core_values::DateTime;
 use core_xml::{Document, Limits};

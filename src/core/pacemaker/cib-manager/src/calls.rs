@@ -8,7 +8,7 @@
 //! that waits for Corosync is still made.
 
 use super::{Caller, ClientId, Manager, Now, System, messages, route::ReplyTargets};
-use crate::{CallOptions, Operation};
+use core_cib::{CallOptions, Operation};
 use core_xml::Document;
 use std::collections::VecDeque;
 

@@ -1,7 +1,7 @@
 //! Peers: messages to them, comparison of CIBs, and the shutdown (`based_messages.c`).
 
 use super::{Action, Exit, Manager, Now, System, messages};
-use crate::{CibError, Operation};
+use core_cib::{CibError, Operation};
 use core_types::Level;
 use core_values::NodeName;
 use core_xml::{Document, Element, Version, cib_digest, is_cib_digest};

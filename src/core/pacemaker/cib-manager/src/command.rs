@@ -2,9 +2,10 @@
 
 use super::context::RequestContext;
 use super::route::{self, ReplyTargets, Route, RoutingFields};
-use super::{Caller, Channel, Manager, Now, System, diff_log, messages, options::Options};
-use crate::{
-    Access, Answer, CallOptions, Change, Cib, CibError, Operation, Upgraded, Versioning, change::Failure, section,
+use super::{Caller, Channel, Manager, Now, System, messages};
+use core_cib::{
+    Access, Answer, CallOptions, Change, Cib, CibError, Failure, Operation, Options, Upgraded, Versioning,
+    find_section, patch_lines,
 };
 use core_ipc::Flags;
 use core_types::{Level, Release};
@@ -228,7 +229,7 @@ impl Manager {
                         Outcome { output: Some(Output::Element(node)), ..Ok(()).into() }
                     }
                     (Ok(Answer::Element(node)), Some(copy)) => {
-                        Outcome { output: Some(Output::Of(copy.document, node)), ..Ok(()).into() }
+                        Outcome { output: Some(Output::Of(copy.into_document(), node)), ..Ok(()).into() }
                     }
                 }
             }
@@ -367,7 +368,7 @@ impl Manager {
         if let Some(rejected) = &failure.rejected {
             add_digest(&mut diff, rejected, self.setup.release, &mut self.digest_due, context.system.now);
         }
-        for line in diff_log::lines(&diff) {
+        for line in patch_lines(&diff) {
             self.log(Level::Info, "cib_perform_op", line);
         }
         if failure.error == CibError::Schema {
@@ -386,7 +387,7 @@ impl Manager {
     /// Logs the reason of a refusal, or the elements that could not be created.
     fn log_failure(&mut self, failure: &Failure) {
         let Some(answer) = &failure.answer else { return };
-        if let Some(reason) = crate::refusal_reason(answer) {
+        if let Some(reason) = core_cib::refusal_reason(answer) {
             self.log(Level::Error, "cib_process_request", format!("Refusing a change: {reason}"));
             return;
         }
@@ -412,7 +413,7 @@ impl Manager {
             if !context.is_in_place() {
                 add_digest(diff, self.cib.document(), self.setup.release, &mut self.digest_due, context.system.now);
             }
-            for line in diff_log::lines(diff) {
+            for line in patch_lines(diff) {
                 self.log(Level::Info, "cib_perform_op", line);
             }
         }
@@ -572,7 +573,7 @@ fn is_cib(data: &Document, top: Element) -> bool {
 /// Returns the digests of the sections whose replacement is reported to subscribers.
 fn section_digests(cib: &Cib) -> [Option<String>; 3] {
     let document = cib.document();
-    messages::SECTIONS.map(|(name, _)| section::find(document, Some(name)).map(|node| cib_digest(document, node)))
+    messages::SECTIONS.map(|(name, _)| find_section(document, Some(name)).map(|node| cib_digest(document, node)))
 }
 
 /// Returns a bit for each of `messages::SECTIONS` whose digest changed.

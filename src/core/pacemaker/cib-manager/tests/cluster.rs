@@ -4,8 +4,8 @@
 //! Versions never decrease. Without faults, all CIBs are equal and have every confirmed edit. After faults, all nodes get the
 //! newest CIB.
 
-use core_cib::manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, Now, Setup, System};
 use core_cib::{CallOptions, Cib, Operation, Origin, Request, Versioning, stored};
+use core_cib_manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, Now, Setup, System};
 use core_ipc::{Flags, TEXT_MAX, decode};
 use core_values::DateTime;
 use core_xml::{Document, Escapes, Form, Limits, Version, cib_digest};
@@ -234,7 +234,7 @@ impl SimulatedCluster {
         }
         self.deliver_all();
         let mut cib = parse(&self.disks[host]);
-        stored::prepare_for_start(&mut cib, true);
+        core_cib_manager::startup::prepare_for_start(&mut cib, true);
         let setup = Setup {
             host: name(host).into(),
             alone: false,

@@ -9,7 +9,7 @@
 //! A peer's message has a [`Kind`], which determines the nodes that it is for and what they do with it.
 
 use super::messages;
-use crate::Operation;
+use core_cib::Operation;
 use core_xml::Document;
 
 /// How a message is handled.

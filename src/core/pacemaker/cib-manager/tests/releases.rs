@@ -1,8 +1,8 @@
 //! Texts and digests on hosts with pacemaker 2.1.8 or later. The digests are from `cibadmin` of Debian 13.
 
-use core_cib::manager::{Action, Manager, Now, Setup, System};
 use core_cib::stored::{Digest, store, verify};
 use core_cib::{CallOptions, Cib, CibError, Operation, Origin, Request, Schemas, Upgraded, Versioning};
+use core_cib_manager::{Action, Manager, Now, Setup, System};
 use core_types::Release;
 use core_values::DateTime;
 use core_xml::{Document, Escapes, Limits, is_cib_digest, patched_digest};
