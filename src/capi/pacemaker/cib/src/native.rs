@@ -35,6 +35,8 @@ struct Native {
     /// The IPC connection. The main loop's source shares it, so that it stays valid if a callback signs off.
     ipc: RefCell<Option<Rc<Ipc>>>,
     token: RefCell<Option<CString>>,
+    /// Name of the manager's socket.
+    socket: Cell<&'static str>,
     dnotify: Cell<Option<Dnotify>>,
     watch: RefCell<Option<Watch>>,
 }
@@ -123,7 +125,8 @@ fn deliver_events(ipc: &Ipc, watched: &Watched) -> bool {
 unsafe fn on_connection_lost(cib: *mut Cib) {
     // SAFETY: the caller's contract, passed on
     let Some(native) = (unsafe { Native::of(cib) }) else { return };
-    log!(Error, c"mainloop_gio_callback", "Connection to the CIB manager closed");
+    let service = native.socket.get();
+    log!(Error, c"mainloop_gio_callback", "Connection to {service} closed");
     native.unwatch();
     native.ipc.borrow_mut().take();
     // SAFETY: of this library
@@ -172,6 +175,7 @@ unsafe fn sign_on(
     });
     let registered = connected.and_then(|ipc| {
         native.unwatch();
+        native.socket.set(service);
         *native.ipc.borrow_mut() = Some(Rc::clone(&ipc));
         if event_fd.is_null() {
             *native.watch.borrow_mut() = Some(watch(cib, &ipc));
