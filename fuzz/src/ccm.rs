@@ -1,9 +1,9 @@
 //! CCM: what its daemon reads from peers, and what its clients read from the daemon.
 
 use crate::records::{self, Writer};
-use core_ccm::{Action, Ccm, Roster, Timing};
-use core_heartbeat_client::ccm::{Member, Membership, Notice, Tracker};
-use core_heartbeat_message::{Message, decode, encode, field, frame, kind};
+use core_heartbeat_engine::ccm::{Action, Ccm, Roster, Timing};
+use core_heartbeat_messages::client::ccm::{Member, Membership, Notice, Tracker};
+use core_heartbeat_messages::{Message, decode, encode, field, frame, kind};
 use core_types::Now;
 use std::{collections::VecDeque, time::Duration};
 

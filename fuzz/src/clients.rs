@@ -2,7 +2,7 @@
 //! result of a call is right, so that all results are ignored.
 
 use crate::records;
-use core_cpg::wire::GroupName;
+use core_corosync_messages::cpg::GroupName;
 use core_types::mar::ResponseHeader;
 use core_types::{CsError, RingId};
 use corosync_client::{
@@ -183,7 +183,7 @@ pub fn quorum(input: &[u8]) {
 /// Tests libvotequorum's calls and events.
 pub fn votequorum(input: &[u8]) {
     let Some((_server, votes)) = connect_client("votequorum", input, Votequorum::connect) else { return };
-    let name = core_votequorum::wire::encode_name(b"device").expect("a short name");
+    let name = core_corosync_messages::votequorum::encode_name(b"device").expect("a short name");
     each_call(input, |call| match call % 4 {
         0 => drop(votes.info(1)),
         1 => drop(votes.track_start(7, 3)),

@@ -1,7 +1,7 @@
 //! Targets for corosync.conf and the files of uidgid.d, which are read into the map at the start and in a reload.
 
-use core_config::{ProcessOptions, TotemConfig, parse, reload, set_read_only_keys};
-use core_icmap::{KEY_MAX, Map, VALUE_MAX, valid_key};
+use core_corosync_config::map::{KEY_MAX, Map, VALUE_MAX, valid_key};
+use core_corosync_config::{ProcessOptions, TotemConfig, parse, reload, set_read_only_keys};
 use test_doubles::conf::{FakeSystemInfo, GOOD, files, totem};
 
 /// Reads a configuration as corosync does at its start. Returns the map, and totem's configuration if all is valid.
@@ -12,7 +12,7 @@ fn start(contents: &[u8]) -> (Map, Option<TotemConfig>) {
     if parsed.is_err() {
         return (map, None);
     }
-    let _ignored = core_log::Logging::new().configure(&map); // only panics matter
+    let _ignored = core_corosync_config::log::Logging::new().configure(&map); // only panics matter
     let _ignored = ProcessOptions::read(&map); // only panics matter
     let config = totem(&mut map);
     (map, config)

@@ -5,10 +5,10 @@
 use crate::mutate::edges;
 use crate::records::{self, Record};
 
-use core_engine::Engine;
-use core_engine::sync::{Step, Sync};
-use core_icmap::Map;
-use core_service::{Peer, Service, SyncStep};
+use core_corosync_config::map::Map;
+use core_corosync_engine::Engine;
+use core_corosync_engine::service::{Peer, Service, SyncStep};
+use core_corosync_engine::sync::{Step, Sync};
 use core_totem::{Action, Config, Group, Totem};
 use core_types::mar::{RequestHeader, ResponseHeader};
 use core_types::{ConnId, Guarantee, MILLIS, Nanos, NodeId, ServiceId};
@@ -104,12 +104,12 @@ impl Harness {
         let mut harness =
             Harness { engine, shell, neighbour, seen: Vec::new(), clients: [None; CLIENTS.len()], next: 0 };
         let services: Vec<Box<dyn Service>> = vec![
-            Box::new(core_cmap::Cmap::new()),
-            Box::new(core_cfg::Cfg::new()),
-            Box::new(core_cpg::Cpg::new(Shared::<FakeBufferFiles>::default())),
-            Box::new(core_monitor::Pload::new()),
-            Box::new(core_quorum::Quorum::new()),
-            Box::new(core_votequorum::Votequorum::new(Shared::<FakeStateDirectory>::default())),
+            Box::new(core_corosync_engine::cmap::Cmap::new()),
+            Box::new(core_corosync_engine::cfg::Cfg::new()),
+            Box::new(core_corosync_engine::cpg::Cpg::new(Shared::<FakeBufferFiles>::default())),
+            Box::new(core_corosync_engine::monitor::Pload::new()),
+            Box::new(core_corosync_engine::quorum::Quorum::new()),
+            Box::new(core_corosync_engine::votequorum::Votequorum::new(Shared::<FakeStateDirectory>::default())),
         ];
         harness.engine.load(&mut harness.shell, services).unwrap();
         harness.engine.start(&mut harness.shell);

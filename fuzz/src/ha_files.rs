@@ -1,8 +1,8 @@
 //! The target for Heartbeat's three files and their conversion. An input is ha.cf, haresources and authkeys, with `~`
 //! between them.
 
-use core_heartbeat_config::{Config, CorosyncLinks, NodeIds, Resources, parse_authkeys};
-use core_heartbeat_convert::{Options, Script, System, convert};
+use core_heartbeat_engine::config::{Config, CorosyncLinks, NodeIds, Resources, parse_authkeys};
+use core_heartbeat_engine::convert::{Options, Script, System, convert};
 use core_xml::{Document, Limits};
 use std::{net::IpAddr, path::Path};
 use test_doubles::conf::{FakeSystemInfo, files};
@@ -39,7 +39,8 @@ pub fn run(input: &[u8]) {
     let Ok(config) = Config::parse("ha.cf", ha_cf) else { return };
     let corosync =
         files(config.corosync_conf(&NodeIds::first(&config.nodes), CorosyncLinks::Heartbeat).as_bytes(), b"");
-    core_config::parse(&corosync, &FakeSystemInfo, &mut core_icmap::Map::new()).expect("a valid corosync.conf");
+    core_corosync_config::parse(&corosync, &FakeSystemInfo, &mut core_corosync_config::map::Map::new())
+        .expect("a valid corosync.conf");
 
     let Ok(resources) = Resources::parse("haresources", haresources, &config) else { return };
     let clean = Resources::parse("clean", &resources.clean_text(), &config).expect("a valid clean text");

@@ -1,13 +1,13 @@
 //! What Heartbeat's daemon reads: both formats of messages, and whole nodes with hostile media, FIFO and socket.
 
 use crate::records::{self, Writer};
-use core_heartbeat_config::{Config, parse_authkeys};
+use core_heartbeat_engine::config::{Config, parse_authkeys};
+use core_heartbeat_engine::messaging::{ClientId, Credentials, Identity, Permitted};
+use core_heartbeat_engine::resources::{Holding, Pair};
 use core_heartbeat_engine::{Action, Engine, Input, Setup};
-use core_heartbeat_message::{
+use core_heartbeat_messages::{
     Compression, Keys, Message, NodeName, TextStream, Value, api::Request, decode, encode, field, frame,
 };
-use core_heartbeat_messaging::{ClientId, Credentials, Identity, Permitted};
-use core_heartbeat_resources::{Holding, Pair};
 use core_types::Now;
 use std::{rc::Rc, time::Duration};
 
@@ -33,7 +33,7 @@ pub fn message(input: &[u8]) {
     let Ok(message) = decode(input) else { return };
     let message = message.without(field::AUTH);
     // the other format may be longer, and exceed the limit
-    if encode(&message).len() > core_heartbeat_message::MESSAGE_MAX {
+    if encode(&message).len() > core_heartbeat_messages::MESSAGE_MAX {
         return;
     }
     assert_eq!(decode(&encode(&message)).as_ref(), Ok(&message));
@@ -63,7 +63,7 @@ fn start(mode: &str) -> Engine {
         keys: keys(),
         identity: Identity { name, uuid: [1; 16], generation: 1 },
         hosts: String::new(),
-        ids: Some(core_heartbeat_config::NodeIds::default()),
+        ids: Some(core_heartbeat_engine::config::NodeIds::default()),
         has_crashed: false,
         rules: [("default".to_owned(), Permitted { users: vec![0], groups: Vec::new() })].into(),
         programs: Vec::new(),

@@ -1,7 +1,7 @@
 //! A host for one service. It does what the real host does, but without effects outside: it delivers multicasts to their sender
 //! in order, runs timers on a virtual clock, and checks and discards answers.
 
-use core_service::{Guarantee, Link, NodeStatus, Service};
+use core_corosync_engine::service::{Guarantee, Link, NodeStatus, Service};
 use core_types::{MILLIS, NodeId, ServiceId};
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr};

@@ -2,7 +2,7 @@
 //! reported changes, the read-only keys and the iteration. The model has its own copy of the limits in `icmap.h`.
 
 use crate::records;
-use core_icmap::{Change, Map, Value, Watch};
+use core_corosync_config::map::{Change, Map, Value, Watch};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The kinds of steps. `bytes` hold a key up to the first NUL, and a value after it.

@@ -84,19 +84,32 @@ pub const TARGETS: [Target; 41] = [
     records("qb_shared", qb::shared, seeds::shared),
     records(
         "service_cpg",
-        |input| services::run(|files| Box::new(core_cpg::Cpg::new(files.buffers.clone())), input),
+        |input| services::run(|files| Box::new(core_corosync_engine::cpg::Cpg::new(files.buffers.clone())), input),
         seeds::service_cpg,
     ),
-    records("service_cfg", |input| services::run(|_| Box::new(core_cfg::Cfg::new()), input), seeds::service_cfg),
-    records("service_cmap", |input| services::run(|_| Box::new(core_cmap::Cmap::new()), input), seeds::service_cmap),
+    records(
+        "service_cfg",
+        |input| services::run(|_| Box::new(core_corosync_engine::cfg::Cfg::new()), input),
+        seeds::service_cfg,
+    ),
+    records(
+        "service_cmap",
+        |input| services::run(|_| Box::new(core_corosync_engine::cmap::Cmap::new()), input),
+        seeds::service_cmap,
+    ),
     records(
         "service_quorum",
-        |input| services::run(|_| Box::new(core_quorum::Quorum::new()), input),
+        |input| services::run(|_| Box::new(core_corosync_engine::quorum::Quorum::new()), input),
         seeds::service_quorum,
     ),
     records(
         "service_votequorum",
-        |input| services::run(|files| Box::new(core_votequorum::Votequorum::new(files.state.clone())), input),
+        |input| {
+            services::run(
+                |files| Box::new(core_corosync_engine::votequorum::Votequorum::new(files.state.clone())),
+                input,
+            )
+        },
         seeds::service_votequorum,
     ),
     records("client_cpg", clients::cpg, seeds::clients::cpg),

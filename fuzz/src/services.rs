@@ -2,8 +2,8 @@
 
 use crate::host::{host, pass, run_until_idle};
 use crate::records;
-use core_icmap::Value;
-use core_service::{Configuration, Peer, Service, SyncStep};
+use core_corosync_config::map::Value;
+use core_corosync_engine::service::{Configuration, Peer, Service, SyncStep};
 use core_types::mar::RequestHeader;
 use core_types::{ConnId, CsError, NodeId, RingId};
 use test_doubles::{FakeBufferFiles, FakeHost, FakeStateDirectory, Shared};

@@ -1,9 +1,9 @@
 //! A target for the sync barrier: its messages, and its state machine with events in any order.
 
 use crate::records;
-use core_engine::sync::wire::Message;
-use core_engine::sync::{Step, Sync};
-use core_service::SyncStep;
+use core_corosync_engine::service::SyncStep;
+use core_corosync_engine::sync::wire::Message;
+use core_corosync_engine::sync::{Step, Sync};
 use core_types::{NodeId, RingId};
 
 /// The kinds of steps.

@@ -3,13 +3,13 @@
 use super::{group, key};
 use crate::clients::step::{EVENT, REPLY};
 use crate::records::Writer;
-use core_cfg::wire as cfg;
-use core_cmap::wire as cmap;
-use core_cpg::wire::{ipc, partial, reason};
-use core_quorum::wire as quorum;
+use core_corosync_messages::cfg;
+use core_corosync_messages::cmap;
+use core_corosync_messages::cpg::{ipc, partial, reason};
+use core_corosync_messages::quorum;
+use core_corosync_messages::votequorum as votes;
 use core_types::mar::ResponseHeader;
 use core_types::{NodeId, RingId};
-use core_votequorum::wire as votes;
 use zerocopy::{FromZeros, Immutable, IntoBytes};
 
 /// Returns what follows a reply's header.
@@ -30,7 +30,7 @@ pub(crate) fn cpg() -> Vec<Vec<u8>> {
     let next = ipc::IterationNextResponse { header: Default::default(), group, nodeid: 1, pid: 2 };
     let calls = replies(&[(0, vec![]), (1, reply_body(&members)), (2, vec![1; 8]), (3, vec![1; 8])]);
     let calls = calls.and(REPLY, 4, 1, &reply_body(&next)).and(REPLY, 0, 15, b"");
-    let address = core_cpg::wire::Address::new(1, 100, reason::JOIN);
+    let address = core_corosync_messages::cpg::Address::new(1, 100, reason::JOIN);
     let mut change = ipc::ConfchgEvent::new_zeroed();
     (change.group, change.members, change.joined, change.left) = (group, 2, 1, 1);
     let change = [&reply_body(&change)[..], [address; 4].as_bytes()].concat();

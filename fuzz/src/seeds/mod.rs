@@ -5,16 +5,20 @@ pub(crate) mod clients;
 
 use crate::records::Writer;
 use crate::{engine, icmap as map, qb, ring, services, sync as barrier};
-use core_cfg::wire as cfg;
-use core_cmap::wire as cmap;
-use core_cpg::wire::{GroupName, exec, ipc, partial, reason};
-use core_engine::sync::wire::Message;
-use core_icmap::Type;
+use core_corosync_config::map::Type;
+use core_corosync_engine::cfg::exec as cfg_exec;
+use core_corosync_engine::cmap::exec as cmap_exec;
+use core_corosync_engine::cpg::exec;
+use core_corosync_engine::sync::wire::Message;
+use core_corosync_engine::votequorum::exec::Nodeinfo;
+use core_corosync_messages::cfg;
+use core_corosync_messages::cmap;
+use core_corosync_messages::cpg::{GroupName, ipc, partial, reason};
+use core_corosync_messages::quorum;
+use core_corosync_messages::votequorum as votes;
 use core_qb::{ConnectionRequest, ConnectionResponse, TransportType};
-use core_quorum::wire as quorum;
 use core_types::mar::{MarName, MessageSource, NumberRequest, RequestHeader};
 use core_types::{NodeId, RingId};
-use core_votequorum::wire as votes;
 use services::step::{
     BUFFER, CONFIGURE, DELIVER, FILE, FULL, GONE, KEY, PASS, QUORUM, RELOADED, REQUEST, RING, SWAPPED,
 };
@@ -185,21 +189,21 @@ pub(crate) fn service_cfg() -> Vec<Vec<u8>> {
         if order != 0 {
             reason.length = reason.length.swap_bytes();
         }
-        let kill = |node| cfg::KillMessage::new(turn(node), reason);
-        let crypto = |phase| cfg::CryptoMessage::new(turn(phase));
+        let kill = |node| cfg_exec::KillMessage::new(turn(node), reason);
+        let crypto = |phase| cfg_exec::CryptoMessage::new(turn(phase));
         let from = order | 2;
         let source = MessageSource::new(turn(2), 1);
         Writer::new()
             .and(RING, 0, 0b111, b"")
-            .and(DELIVER, from, cfg::exec::RING_REENABLE, b"")
-            .and(DELIVER, from, cfg::exec::SHUTDOWN, b"")
-            .and(DELIVER, from, cfg::exec::RELOAD, source.as_bytes())
+            .and(DELIVER, from, cfg_exec::RING_REENABLE, b"")
+            .and(DELIVER, from, cfg_exec::SHUTDOWN, b"")
+            .and(DELIVER, from, cfg_exec::RELOAD, source.as_bytes())
             .and(RELOADED, 0, 0, b"")
             .and(services::step::CRYPTO, 0, 0, b"")
-            .and(DELIVER, from, cfg::exec::CRYPTO_RECONFIG, crypto(1).as_bytes())
-            .and(DELIVER, from, cfg::exec::CRYPTO_RECONFIG, crypto(2).as_bytes())
-            .and(DELIVER, from, cfg::exec::KILL_NODE, kill(2).as_bytes())
-            .and(DELIVER, from, cfg::exec::KILL_NODE, kill(1).as_bytes())
+            .and(DELIVER, from, cfg_exec::CRYPTO_RECONFIG, crypto(1).as_bytes())
+            .and(DELIVER, from, cfg_exec::CRYPTO_RECONFIG, crypto(2).as_bytes())
+            .and(DELIVER, from, cfg_exec::KILL_NODE, kill(2).as_bytes())
+            .and(DELIVER, from, cfg_exec::KILL_NODE, kill(1).as_bytes())
     };
     [both_orders(nodes), vec![calls.0, shutdown(1), shutdown(0)]].concat()
 }
@@ -244,9 +248,9 @@ pub(crate) fn service_cmap() -> Vec<Vec<u8>> {
     let nodes = |order: u8| {
         let turn = |number: u64| if order == 0 { number } else { number.swap_bytes() };
         let message = |reason| {
-            let head = cmap::Multicast::new(reason, 2);
-            let mut item = cmap::Item::new(key("abc"), Type::Binary.number(), b"xyz");
-            let mut version = cmap::Item::new(key("totem.config_version"), Type::U64.number(), &[0; 8]);
+            let head = cmap_exec::Multicast::new(reason, 2);
+            let mut item = cmap_exec::Item::new(key("abc"), Type::Binary.number(), b"xyz");
+            let mut version = cmap_exec::Item::new(key("totem.config_version"), Type::U64.number(), &[0; 8]);
             (item.value_len, version.value_len) = (turn(3), turn(8));
             if order != 0 {
                 item.key.length = item.key.length.swap_bytes();
@@ -257,8 +261,8 @@ pub(crate) fn service_cmap() -> Vec<Vec<u8>> {
         };
         Writer::new()
             .and(RING, 0, 0b11, b"")
-            .and(DELIVER, order | 2, 0, &message(cmap::reason::SYNC))
-            .and(DELIVER, order | 2, 0, &message(cmap::reason::NEW_CONFIG_VERSION))
+            .and(DELIVER, order | 2, 0, &message(cmap_exec::reason::SYNC))
+            .and(DELIVER, order | 2, 0, &message(cmap_exec::reason::NEW_CONFIG_VERSION))
             .and(RING, 0, 0b111, b"")
             .and(KEY, 8, 0, b"totem.config_version\0\x05\0\0\0\0\0\0\0")
     };
@@ -284,7 +288,8 @@ pub(crate) fn service_quorum() -> Vec<Vec<u8>> {
 }
 
 pub(crate) fn service_votequorum() -> Vec<Vec<u8>> {
-    use votes::{exec as message, ipc::request as id};
+    use core_corosync_engine::votequorum::exec as message;
+    use votes::ipc::request as id;
     let name = votes::encode_name(b"Qdevice").expect("a short name");
     let other = votes::encode_name(b"Other").expect("a short name");
     let named = body(&votes::ipc::NameRequest::new(0, name));
@@ -498,7 +503,7 @@ pub(crate) fn engine() -> Vec<Vec<u8>> {
     let join = body(&ipc::JoinRequest::new(group, 1, 1));
     let mcast = [&body(&ipc::McastRequest::new(2, 5))[..], b"hello"].concat();
     let track = body(&cmap::TrackRequest::new(key("runtime."), 15, 5));
-    let info = votes::exec::Nodeinfo { nodeid: 2, votes: 1, expected_votes: 2, flags: 1 };
+    let info = Nodeinfo { nodeid: 2, votes: 1, expected_votes: 2, flags: 1 };
     let calls = Writer::new()
         .and(REQUEST, 0, 0, &request(cmap::request::TRACK_ADD, &track))
         .and(REQUEST, 1, 0, &request(cfg::request::RELOAD, b""))

@@ -5,7 +5,7 @@
 //! another sync after the first ring change.
 
 #[allow(dead_code, reason = "shared by several tests")]
-#[path = "../../../src/core/corosync/votequorum/tests/fake/mod.rs"]
+#[path = "../../../src/core/corosync/engine/tests/votequorum/fake/mod.rs"]
 mod fake;
 
 use fake::{Cluster, Config};

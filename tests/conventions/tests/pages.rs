@@ -2,7 +2,7 @@
 //!
 //! A test of the daemon checks that it creates no key that the page lacks.
 
-use core_engine::statistics::KEYS;
+use core_corosync_engine::statistics::KEYS;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 

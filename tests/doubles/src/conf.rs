@@ -1,7 +1,7 @@
 //! A fake system to read corosync.conf on.
 
-use core_config::{Files, IpVersion, KeyError, SystemInfo, TotemConfig};
-use core_icmap::Map;
+use core_corosync_config::map::Map;
+use core_corosync_config::{Files, IpVersion, KeyError, SystemInfo, TotemConfig};
 use std::net::IpAddr;
 
 /// A system with the user `hacluster`, any group that has a name, the loopback addresses and any key. Every address is its own

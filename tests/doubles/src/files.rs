@@ -1,7 +1,7 @@
 //! Fake files of single services.
 
 use crate::Shared;
-use core_service::{BufferFiles, Peer, StateDirectory};
+use core_corosync_engine::service::{BufferFiles, Peer, StateDirectory};
 use core_types::CsError;
 use std::collections::BTreeMap;
 

@@ -1,8 +1,8 @@
 //! A fake host for one service.
 
 use crate::FakeTransport;
-use core_icmap::Map;
-use core_service::{Guarantee, Host, Request, Service, Transport};
+use core_corosync_config::map::Map;
+use core_corosync_engine::service::{Guarantee, Host, Request, Service, Transport};
 use core_types::mar::{RequestHeader, ResponseHeader};
 use core_types::{ConnId, CsError, Level, MESSAGE_SIZE_MAX, Nanos, NodeId, RingId, ServiceId};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

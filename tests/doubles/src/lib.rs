@@ -8,7 +8,9 @@
 pub mod cib;
 #[cfg(feature = "config")]
 pub mod conf;
+#[cfg(feature = "engine")]
 mod files;
+#[cfg(feature = "engine")]
 mod host;
 #[cfg(feature = "links")]
 pub mod links;
@@ -16,14 +18,22 @@ pub mod links;
 pub mod null_shell;
 #[cfg(feature = "cib")]
 mod schemas;
+#[cfg(feature = "engine")]
 mod shared;
+#[cfg(feature = "engine")]
 mod transport;
+#[cfg(feature = "engine")]
 mod watchdog;
 
+#[cfg(feature = "engine")]
 pub use files::{FakeBufferFiles, FakeStateDirectory};
+#[cfg(feature = "engine")]
 pub use host::FakeHost;
 #[cfg(feature = "cib")]
 pub use schemas::AnySchema;
+#[cfg(feature = "engine")]
 pub use shared::Shared;
+#[cfg(feature = "engine")]
 pub use transport::FakeTransport;
+#[cfg(feature = "engine")]
 pub use watchdog::FakeWatchdog;

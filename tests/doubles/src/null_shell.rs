@@ -1,10 +1,10 @@
 //! A shell without clients, network or files.
 
-use core_engine::statistics::{IpcsConn, IpcsConnStats, IpcsGlobalStats, Schedmiss, Statistics};
-use core_engine::{Destination, Shell};
-use core_icmap::Change;
+use core_corosync_config::map::Change;
+use core_corosync_engine::service::{Link, NodeStatus, Request};
+use core_corosync_engine::statistics::{IpcsConn, IpcsConnStats, IpcsGlobalStats, Schedmiss, Statistics};
+use core_corosync_engine::{Destination, Shell};
 use core_knet::{HandleStatistics, LinkStatistics};
-use core_service::{Link, NodeStatus, Request};
 use core_types::{ConnId, CsError, Level, Nanos, NodeId, RingId, ServiceId};
 use std::collections::VecDeque;
 use std::fmt;

@@ -1,7 +1,7 @@
 //! Fake links and statistics.
 
-use core_icmap::Value;
-use core_service::{Link, NodeStatus, Transport};
+use core_corosync_config::map::Value;
+use core_corosync_engine::service::{Link, NodeStatus, Transport};
 use core_types::{CsError, NodeId};
 use std::collections::BTreeMap;
 

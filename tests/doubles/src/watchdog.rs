@@ -1,7 +1,7 @@
 //! A fake watchdog.
 
 use crate::Shared;
-use core_service::Watchdog;
+use core_corosync_engine::service::Watchdog;
 use core_types::CsError;
 
 /// A `/dev/watchdog` that records what is done with it.

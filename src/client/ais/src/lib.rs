@@ -6,6 +6,7 @@
 mod client;
 mod stream;
 mod timers;
+pub mod tmr;
 
 pub use client::Client;
 pub use timers::{ArmedTimers, clock_resolution, read_clocks};

@@ -1,6 +1,6 @@
 //! The clocks, and a timerfd that follows a set of timers.
 
-use core_ais_tmr::{Clocks, Timers};
+use crate::tmr::{Clocks, Timers};
 use core_types::CsError;
 use nix::sys::timerfd::{self, Expiration, TimerFd, TimerFlags, TimerSetTimeFlags};
 use nix::time::ClockId;

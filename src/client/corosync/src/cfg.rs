@@ -4,8 +4,8 @@
 
 use crate::connection::{decode, id_of};
 use crate::{Connection, EventSource};
-use core_cfg::wire::{
-    self, ADDRESS_LEN, AddressesReply, CsName, KillRequest, NodeStatusReply, NodeStatusRequest, NodeStatusV1,
+use core_corosync_messages::cfg::{
+    self as wire, ADDRESS_LEN, AddressesReply, CsName, KillRequest, NodeStatusReply, NodeStatusRequest, NodeStatusV1,
     NumberReply, NumberRequest, RingStatusReply, TrackRequest, request, response,
 };
 use core_types::CsError;

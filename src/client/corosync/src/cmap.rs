@@ -4,11 +4,11 @@
 
 use crate::connection::{id_of, split};
 use crate::{Connection, EventSource};
-use core_cmap::wire::{
-    self, AdjustRequest, GetRequest, GetResponse, HandleRequest, HandleResponse, IterNextResponse, KeyRequest,
+use core_corosync_messages::cmap::{
+    self as wire, AdjustRequest, GetRequest, GetResponse, HandleRequest, HandleResponse, IterNextResponse, KeyRequest,
     NotifyEvent, SetMapRequest, SetRequest, TrackRequest, request,
 };
-use core_icmap::{VALUE_MAX, Value};
+use core_corosync_messages::cmap::{VALUE_MAX, Value};
 use core_types::CsError;
 use core_types::mar::{MarName, NAME_MAX, RequestHeader};
 use core_types::text::{from_vec, to_bytes};

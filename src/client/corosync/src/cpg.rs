@@ -1,12 +1,12 @@
 //! A client of the cpg service.
 //!
-//! Counterpart: `lib/cpg.c` (3.1.7). Sending a message does not wait for a reply: see `core_cpg`'s module
-//! documentation.
+//! Counterpart: `lib/cpg.c` (3.1.7). Sending a message does not wait for a reply: see the module `cpg` of
+//! `core-corosync-engine`.
 
 use crate::connection::{decode, id_of, split, split_list};
 use crate::{Connection, EVENT_MAX, EventSource, REQUEST_MAX};
-use core_cpg::wire::ipc::*;
-use core_cpg::wire::{Address, GroupName, SERVICE, partial};
+use core_corosync_messages::cpg::ipc::*;
+use core_corosync_messages::cpg::{Address, GroupName, SERVICE, partial};
 use core_types::CsError;
 use core_types::RingId;
 use core_types::mar::{RequestHeader, ResponseHeader};

@@ -4,8 +4,8 @@
 
 use crate::connection::{decode, id_of};
 use crate::{Connection, Dispatch, EventSource};
-use core_quorum::wire::{
-    self, NodelistEvent, NumberReply, NumberRequest, QuorumEvent, QuorumEventV1, request, response,
+use core_corosync_messages::quorum::{
+    self as wire, NodelistEvent, NumberReply, NumberRequest, QuorumEvent, QuorumEventV1, request, response,
 };
 use core_types::mar::RequestHeader;
 use core_types::{CsError, NodeId, RingId};

@@ -4,13 +4,13 @@
 
 use crate::connection::{decode, id_of, split, split_list};
 use crate::{Connection, EventSource};
-use core_types::mar::RequestHeader;
-use core_types::{CsError, RingId};
-use core_votequorum::wire::ipc::{
+use core_corosync_messages::votequorum::ipc::{
     ExpectedVotesEvent, InfoReply, ListedNode, MasterWinsRequest, NameRequest, NodelistEvent, NumberRequest,
     PollRequest, QuorumEvent, SetVotesRequest, TrackRequest, UpdateRequest, request, response,
 };
-use core_votequorum::wire::{self, NameField};
+use core_corosync_messages::votequorum::{self as wire, NameField};
+use core_types::mar::RequestHeader;
+use core_types::{CsError, RingId};
 use zerocopy::IntoBytes;
 
 /// An event from the daemon. `context` is the value that the client passed to [`Votequorum::track_start`].

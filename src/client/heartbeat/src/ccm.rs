@@ -1,7 +1,7 @@
 //! A client's connection to CCM, for libccmclient and libclm.
 
-use core_heartbeat_client::ccm::{Event, Notice, SOCKET, Tracker};
-use core_heartbeat_message::frame::Decoder;
+use core_heartbeat_messages::client::ccm::{Event, Notice, SOCKET, Tracker};
+use core_heartbeat_messages::frame::Decoder;
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use nix::sys::socket::{AddressFamily, SockFlag, SockType, UnixAddr, connect, socket};

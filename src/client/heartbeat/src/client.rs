@@ -1,8 +1,8 @@
-//! A client of Heartbeat's socket: sign-on, requests and messages. `core-heartbeat-client` makes the decisions.
+//! A client of Heartbeat's socket: sign-on, requests and messages. `core_heartbeat_messages::client` makes the decisions.
 
 use crate::{stream::Stream, transport::Transport};
-use core_heartbeat_client::{Inbox, Reply, Settings};
-use core_heartbeat_message::{Message, NodeName, api::Request, decode, encode, field, kind, paths};
+use core_heartbeat_messages::client::{Inbox, Reply, Settings};
+use core_heartbeat_messages::{Message, NodeName, api::Request, decode, encode, field, kind, paths};
 use nix::unistd::{getegid, geteuid};
 use std::{
     io::{self, ErrorKind},

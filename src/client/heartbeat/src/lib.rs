@@ -12,6 +12,6 @@ mod tests;
 mod transport;
 
 pub use client::Client;
-pub use core_heartbeat_client::{Event, Settings};
+pub use core_heartbeat_messages::client::{Event, Settings};
 pub use stream::Stream;
 pub use transport::Transport;

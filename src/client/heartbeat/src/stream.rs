@@ -1,7 +1,7 @@
 //! A Unix stream with libplumb's frames, as on the sockets of Heartbeat and CCM.
 
 use crate::transport::Transport;
-use core_heartbeat_message::{MESSAGE_MAX, frame};
+use core_heartbeat_messages::{MESSAGE_MAX, frame};
 use nix::sys::socket::{MsgFlags, send};
 use socket2::{Domain, SockAddr, Socket, Type};
 use std::{

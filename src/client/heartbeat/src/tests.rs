@@ -1,7 +1,7 @@
 //! A client on a pair of sockets. libhbclient's tests run it with real daemons.
 
 use crate::{Client, Stream, Transport, client::UNREAD_MAX};
-use core_heartbeat_message::{Message, NodeName, api::Request, encode, field, frame, kind};
+use core_heartbeat_messages::{Message, NodeName, api::Request, encode, field, frame, kind};
 use std::{
     io::{ErrorKind, Write},
     os::unix::net::UnixStream,

@@ -5,7 +5,6 @@
 //! corosync's `logsys.c`. `qb-blackbox` prints the files. It expects a function and a source line in each record.
 //! Systole's records contain the subsystem as the function, and line 0.
 
-use crate::format::cut;
 use core_qb::ring::{CHUNK_READY, Geometry};
 use core_types::Level;
 use std::collections::VecDeque;
@@ -148,6 +147,14 @@ fn subsystem_tag(subsystem: &str) -> u32 {
         "KNET" => 16,
         "QB" => 1 << 31,
         _ => 8, // MAIN
+    }
+}
+
+/// Cuts a text to at most `max` bytes, between two characters.
+pub fn cut(text: &mut String, max: usize) {
+    if text.len() > max {
+        let end = (0..=max).rev().find(|&at| text.is_char_boundary(at)).unwrap_or(0);
+        text.truncate(end);
     }
 }
 

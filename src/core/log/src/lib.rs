@@ -1,18 +1,13 @@
-//! Decides where log lines go and formats them.
+//! What the logs of all daemons share: the names of levels and facilities, the blackbox, and the selection of trace lines.
 //!
-//! Counterparts (3.1.7): `logsys.c`, `logconfig.c` and libqb's `log_format.c`. This crate does no I/O: the caller
-//! writes each [`Logging::line`] to the destinations of [`Logging::route`]. [`Blackbox`] keeps the newest lines of all
-//! levels. [`Trace`] selects lines of pacemaker's daemons.
+//! This crate does no I/O. [`Blackbox`] keeps the newest lines of all levels in libqb's format. [`Trace`] selects lines of
+//! Pacemaker's daemons. Corosync's `logging` section belongs to `core-corosync-config`.
 #![forbid(unsafe_code)]
 
 mod blackbox;
-mod config;
-mod format;
 mod names;
 mod trace;
 
-pub use blackbox::{Blackbox, HEADER_SIZE};
-pub use config::{CHANGED_BY, Error, Logging, Route};
-pub use format::{Record, Stamp, Target};
-pub use names::{Facility, level_name};
+pub use blackbox::{Blackbox, HEADER_SIZE, cut};
+pub use names::{Facility, level, level_name};
 pub use trace::Trace;

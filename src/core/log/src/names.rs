@@ -24,7 +24,7 @@ impl Facility {
 }
 
 /// Returns the level with this name, ignoring case (`logsys_priority_id_get`). Trace has no name.
-pub(crate) fn level(name: &str) -> Option<Level> {
+pub fn level(name: &str) -> Option<Level> {
     Some(match name.to_ascii_lowercase().as_str() {
         "emerg" => Level::Emergency,
         "alert" => Level::Alert,

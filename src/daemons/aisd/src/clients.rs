@@ -1,10 +1,10 @@
 //! The sockets of programs. Nothing here blocks, and a program that misbehaves loses only its own session.
 
 use crate::system::{log, now};
+use core_ais_engine::Server;
 use core_ais_messages::frame::{self, Reader};
 use core_ais_messages::limits::{BACKLOG_MAX, FRAME_MAX, OVERHEAD, SESSIONS_MAX};
 use core_ais_messages::{Answer, Error, Hello, Role, SOCKET, SessionId, VERSION, Welcome};
-use core_ais_replica::Server;
 use core_types::Level;
 use nix::sys::epoll::{Epoll, EpollEvent, EpollFlags};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};

@@ -1,9 +1,9 @@
 //! The connections to corosync: the group, quorum, and the map with names, addresses and permitted users.
 
 use crate::system::now;
+use core_ais_engine::{GROUP, Host, PIECE_MAX, Quorum, Server, Stamp};
 use core_ais_messages::{Error, Name};
-use core_ais_replica::{GROUP, Host, PIECE_MAX, Quorum, Server, Stamp};
-use core_cpg::wire::{GroupName, ipc::FLAG_INITIAL_TOTEM_CONF};
+use core_corosync_messages::cpg::{GroupName, ipc::FLAG_INITIAL_TOTEM_CONF};
 use core_types::{CsError, mar::track};
 use corosync_client::cmap::{Cmap, GET_MAX};
 use corosync_client::cpg::{Cpg, Event};

@@ -1,4 +1,4 @@
-//! The daemon of the AIS services. It connects `core-ais-replica` to corosync, to its clients and to the clocks.
+//! The daemon of the AIS services. It connects `core-ais-engine` to corosync, to its clients and to the clocks.
 //!
 //! Counterpart: `aisexec` (openais 1.1.4). It keeps nothing on disk and needs no orderly end: the other nodes see it leave
 //! the group. Each call passes this loop twice, so it waits in epoll itself and has no runtime.
@@ -10,8 +10,8 @@ mod system;
 
 use clap::Parser;
 use clients::Clients;
+use core_ais_engine::{Action, Identity, Server};
 use core_ais_messages::{SOCKET, Time};
-use core_ais_replica::{Action, Identity, Server};
 use core_types::{CsError, Level};
 use corosync::Corosync;
 use nix::errno::Errno;

@@ -1,8 +1,8 @@
 //! Clocks, processes and the log.
 
+use core_ais_engine::{Process, Stamp};
 use core_ais_messages::Time;
 use core_ais_messages::limits::AMF_ITEMS_MAX;
-use core_ais_replica::{Process, Stamp};
 use core_types::Level;
 use nix::sys::time::TimeValLike;
 use nix::time::ClockId;
@@ -40,7 +40,7 @@ fn parent_of(pid: u64) -> Option<u64> {
     field("PPid:")?.parse().ok().filter(|_| !has_ended)
 }
 
-/// Implements [`core_ais_replica::Processes`].
+/// Implements [`core_ais_engine::Processes`].
 pub(crate) fn processes(root: u64, depth: i32) -> Vec<Process> {
     let mut children = BTreeMap::<Option<u64>, Vec<u64>>::new();
     if depth != 0 {

@@ -1,7 +1,7 @@
 //! The local clients. They only listen, so the daemon reads nothing from them, and it never waits for one.
 
 use crate::log::Log;
-use core_heartbeat_client::ccm::{Membership, NodeList, Notice};
+use core_heartbeat_messages::client::ccm::{Membership, NodeList, Notice};
 use core_types::Level;
 use heartbeat_client::{Stream, Transport};
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};

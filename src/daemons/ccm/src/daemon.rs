@@ -2,9 +2,9 @@
 
 use crate::clients::{Clients, interest};
 use crate::log::Log;
-use core_ccm::{Action, CLIENT_NAME, Ccm, Roster, RosterError, Timing};
-use core_heartbeat_client::ccm::SOCKET;
-use core_heartbeat_message::{Message, NodeStatus, api::Request, field};
+use core_heartbeat_engine::ccm::{Action, CLIENT_NAME, Ccm, Roster, RosterError, Timing};
+use core_heartbeat_messages::client::ccm::SOCKET;
+use core_heartbeat_messages::{Message, NodeStatus, api::Request, field};
 use core_types::{Level, Now};
 use heartbeat_client::Client;
 use nix::errno::Errno;

@@ -6,7 +6,7 @@ use sys_os::variable;
 /// The daemon's log.
 pub(crate) struct Log {
     verbosity: u8,
-    targets: sys_heartbeat_daemon::Log,
+    targets: sys_heartbeat::Log,
 }
 
 impl Log {
@@ -14,7 +14,7 @@ impl Log {
     pub(crate) fn new(verbosity: u8) -> Log {
         let inherited = variable("HA_debug").and_then(|level| level.parse().ok()).unwrap_or(0);
         let file = |name| variable(name).map(Into::into);
-        let mut targets = sys_heartbeat_daemon::Log::new(c"ccm", file("HA_logfile"), file("HA_debugfile"));
+        let mut targets = sys_heartbeat::Log::new(c"ccm", file("HA_logfile"), file("HA_debugfile"));
         targets.set_facility(Some(nix::libc::LOG_DAEMON));
         Log { verbosity: verbosity.max(inherited), targets }
     }

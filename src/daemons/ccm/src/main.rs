@@ -1,4 +1,4 @@
-//! ccm(8): runs `core-ccm` as a client of Heartbeat, and reports its memberships to local programs.
+//! ccm(8): runs `core_heartbeat_engine::ccm` as a client of Heartbeat, and reports its memberships to local programs.
 //!
 //! Counterpart: `ccmmain.c` of Heartbeat 3.0.6.
 #![forbid(unsafe_code)]

@@ -2,7 +2,7 @@
 //! at any time.
 
 use crate::client_gate::User;
-use core_service::{BufferFiles, Peer};
+use core_corosync_engine::service::{BufferFiles, Peer};
 use core_types::CsError;
 use nix::fcntl::OFlag;
 use std::collections::HashMap;

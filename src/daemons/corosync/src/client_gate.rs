@@ -1,8 +1,8 @@
 //! Limits how fast clients connect and disconnect. Both take about a millisecond, as shared memory is created or
 //! removed. The event loop does one per turn and serves clients in between.
 
-use core_icmap::Map;
-use core_service::Peer;
+use core_corosync_config::map::Map;
+use core_corosync_engine::service::Peer;
 use std::os::fd::AsRawFd;
 use sys_poll::{AdmissionGate, HandshakeSlot};
 use tokio::sync::Semaphore;

@@ -2,8 +2,8 @@
 
 use crate::backlog::Backlog;
 use crate::clock;
-use core_engine::pace::{Pace, QUEUED_MAX, QUEUED_TOTAL_MAX};
-use core_service::Peer;
+use core_corosync_engine::pace::{Pace, QUEUED_MAX, QUEUED_TOTAL_MAX};
+use core_corosync_engine::service::Peer;
 use core_types::{ConnId, ServiceId};
 use std::cell::Cell;
 use std::collections::BTreeMap;

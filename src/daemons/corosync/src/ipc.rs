@@ -3,7 +3,7 @@
 use crate::client_gate::User;
 use crate::clients::{Client, describe_client};
 use crate::daemon::{Daemon, Served};
-use core_service::Peer;
+use core_corosync_engine::service::Peer;
 use core_types::{ConnId, Level, ServiceId};
 use std::io::{self, ErrorKind};
 use std::rc::Rc;

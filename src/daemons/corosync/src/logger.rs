@@ -2,8 +2,8 @@
 //! have a thread, so that a target that blocks delays neither the ring nor the other targets.
 
 use crate::blackbox::{self, NotStored};
-use core_icmap::Map;
-use core_log::{Logging, Record, Stamp, Target};
+use core_corosync_config::log::{Logging, Record, Stamp, Target};
+use core_corosync_config::map::Map;
 use core_types::{CsError, Level};
 use std::collections::HashMap;
 use std::fmt;
@@ -90,11 +90,11 @@ impl Logger {
     }
 
     /// Applies `logging.*`, opens its files and logs warnings. After an error, the old configuration stays.
-    pub(crate) fn configure(&mut self, map: &Map) -> Result<(), core_config::Error> {
+    pub(crate) fn configure(&mut self, map: &Map) -> Result<(), core_corosync_config::Error> {
         let mut logging = self.logging.clone();
         let warnings = logging.configure(map).map_err(|error| {
             let reason = error.to_string();
-            core_config::Error::at_key(error.key, reason)
+            core_corosync_config::Error::at_key(error.key, reason)
         })?;
         let mut opened = HashMap::new();
         for name in logging.files().filter(|&name| !self.files.contains_key(name)) {
@@ -103,7 +103,7 @@ impl Logger {
                 let reason = format!("parse error in config: Can't open logfile '{name}' for reason: {cause}.");
                 let mut keys = map.iter("logging.").map(|(key, _)| key);
                 let key = keys.find(|key| key.ends_with(".logfile") && map.text(key) == Some(name));
-                core_config::Error::at_key(key.unwrap_or("logging.logfile"), reason)
+                core_corosync_config::Error::at_key(key.unwrap_or("logging.logfile"), reason)
             })?;
             opened.insert(name.to_owned(), file);
         }

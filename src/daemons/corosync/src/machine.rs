@@ -1,6 +1,6 @@
 //! Gives the services access to the hardware watchdog.
 
-use core_service::Watchdog;
+use core_corosync_engine::service::Watchdog;
 use core_types::CsError;
 use std::io;
 

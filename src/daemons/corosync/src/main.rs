@@ -1,4 +1,4 @@
-//! The corosync daemon. Handles flags, signals, exit codes, files and sockets; `core-engine` makes the decisions.
+//! The corosync daemon. Handles flags, signals, exit codes, files and sockets; `core-corosync-engine` makes the decisions.
 //!
 //! Counterpart: `exec/main.c` (3.1.7). One thread runs everything but slow writes. [`daemon`] describes how the parts work together.
 #![forbid(unsafe_code)]

@@ -2,7 +2,7 @@
 
 use crate::clock;
 use crate::daemon::Daemon;
-use core_engine::statistics::SchedmissStats;
+use core_corosync_engine::statistics::SchedmissStats;
 use core_types::{Level, MILLIS, Nanos};
 use std::rc::Rc;
 use std::time::Duration;

@@ -3,8 +3,8 @@
 use crate::network::Lines;
 use crate::shell::DaemonShell;
 use crate::totem_config::totem_config;
-use core_config::{TotemConfig, TransportChange, set_reload_error, setting_changes, transport_changes};
-use core_engine::Engine;
+use core_corosync_config::{TotemConfig, TransportChange, set_reload_error, setting_changes, transport_changes};
+use core_corosync_engine::Engine;
 use core_types::{CsError, Level};
 use sys_corosync_config::{Machine, read_files};
 
@@ -23,7 +23,7 @@ pub(crate) fn reload(engine: &mut Engine, shell: &mut DaemonShell, running: &mut
         set_reload_error(engine.map(), &line);
         CsError::InvalidParam
     })?;
-    let reload = core_config::reload(&files, &running.machine, engine.map(), &running.totem);
+    let reload = core_corosync_config::reload(&files, &running.machine, engine.map(), &running.totem);
     for (subsystem, level, line) in &reload.lines {
         shell.log(subsystem, *level, format_args!("{line}"));
     }
@@ -87,7 +87,7 @@ pub(crate) fn apply_settings(engine: &mut Engine, shell: &mut DaemonShell, runni
     {
         shell.log("MAIN", Level::Error, format_args!("{reason}"));
     }
-    for change in core_config::without_reloads(&changes) {
+    for change in core_corosync_config::without_reloads(&changes) {
         let old = running.totem.clone();
         let Some(result) = running.totem.map_changed(engine.map(), change) else { continue };
         match result {

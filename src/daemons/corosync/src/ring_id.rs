@@ -2,7 +2,7 @@
 //! bytes in native byte order. A crash cannot truncate it. [`RingReserve`] decides which number is stored.
 
 use crate::state_file::StateFiles;
-use core_service::StateDirectory;
+use core_corosync_engine::service::StateDirectory;
 use core_totem::RingReserve;
 use core_types::NodeId;
 use std::io;

@@ -4,10 +4,10 @@ use crate::logger::Logger;
 use crate::ring_id::RingIds;
 use crate::stats::DaemonIo;
 use crate::{blackbox, clock};
-use core_engine::statistics::Statistics;
-use core_engine::{Destination, Shell};
-use core_icmap::Change;
-use core_service::{Link, NodeStatus, Request};
+use core_corosync_config::map::Change;
+use core_corosync_engine::service::{Link, NodeStatus, Request};
+use core_corosync_engine::statistics::Statistics;
+use core_corosync_engine::{Destination, Shell};
 use core_types::{ConnId, CsError, Level, Nanos, NodeId, RingId, ServiceId};
 use std::collections::VecDeque;
 use std::fmt;
@@ -188,7 +188,7 @@ impl Shell for DaemonShell {
         if change.key == blackbox::TRIGGER {
             self.logger.store_flight_data();
         }
-        let prefixes = core_log::CHANGED_BY.into_iter().chain(["totem."]);
+        let prefixes = core_corosync_config::log::CHANGED_BY.into_iter().chain(["totem."]);
         if prefixes.into_iter().any(|prefix| change.key.starts_with(prefix)) {
             self.settings.push(change.clone());
         }

@@ -11,10 +11,10 @@ use crate::state_file::{self, StateFiles};
 use crate::stats::DaemonIo;
 use crate::totem_config::totem_config;
 use crate::{blackbox, clock, exit};
-use core_config::{CgroupMove, Priority, ProcessOptions, Sources, TotemConfig};
-use core_engine::Engine;
-use core_icmap::Map;
-use core_service::Service;
+use core_corosync_config::map::Map;
+use core_corosync_config::{CgroupMove, Priority, ProcessOptions, Sources, TotemConfig};
+use core_corosync_engine::Engine;
+use core_corosync_engine::service::Service;
 use core_totem::Totem;
 use core_types::{COROSYNC_VERSION, Level, paths};
 use std::path::{Path, PathBuf};
@@ -57,7 +57,7 @@ pub(crate) struct Ready {
 pub(crate) fn configure(file: &Path, test: bool) -> Result<Configured, Failed> {
     let machine = Machine { file: file.to_owned() };
     let mut map = Map::new();
-    core_config::set_read_only_keys(&mut map);
+    core_corosync_config::set_read_only_keys(&mut map);
     let sources = parse(&machine, &mut map)?;
     let mut logger = Logger::new();
     if let Err(error) = logger.configure(&map) {
@@ -195,10 +195,10 @@ impl Configured {
     #[allow(clippy::type_complexity, reason = "its only caller destructures the result")]
     fn open(&mut self, files: &StateFiles) -> Result<(Engine, Network, Vec<Box<dyn Service>>, RingIds), Failed> {
         let name = match self.totem.transport {
-            core_config::TransportKind::Knet => "Kronosnet",
-            core_config::TransportKind::Udpu => "UDP/IP Unicast",
-            core_config::TransportKind::Udp => "UDP/IP Multicast",
-            core_config::TransportKind::Heartbeat => "Heartbeat",
+            core_corosync_config::TransportKind::Knet => "Kronosnet",
+            core_corosync_config::TransportKind::Udpu => "UDP/IP Unicast",
+            core_corosync_config::TransportKind::Udp => "UDP/IP Multicast",
+            core_corosync_config::TransportKind::Heartbeat => "Heartbeat",
         };
         self.logger.log("TOTEM", Level::Notice, format_args!("Initializing transport ({name})."));
         let nodeid = self.totem.nodeid;
@@ -209,7 +209,7 @@ impl Configured {
             Failed(exit::STORE_RING_ID)
         })?;
         let opened = Network::open(&self.totem, self.options.allow_knet_handle_fallback, &mut self.links);
-        if self.totem.transport == core_config::TransportKind::Knet && opened.is_ok() {
+        if self.totem.transport == core_corosync_config::TransportKind::Knet && opened.is_ok() {
             self.logger.log("TOTEM", Level::Info, format_args!("totemknet initialized"));
         }
         let network = opened.map_err(|reason| {
@@ -235,16 +235,16 @@ pub(crate) fn log_links(logger: &mut Logger, lines: &[(Level, String)]) {
 /// Returns the configured services in their start order.
 fn services(map: &Map, files: &StateFiles) -> Vec<Box<dyn Service>> {
     let mut services: Vec<Box<dyn Service>> = vec![
-        Box::new(core_cmap::Cmap::new()),
-        Box::new(core_cfg::Cfg::new()),
-        Box::new(core_cpg::Cpg::new(SharedFiles::default())),
-        Box::new(core_monitor::Pload::new()),
-        Box::new(core_monitor::Mon::new(sys_os::machine::memory_used, sys_os::machine::load_15min)),
-        Box::new(core_monitor::Wd::new(HardwareWatchdog::default())),
-        Box::new(core_quorum::Quorum::new()),
+        Box::new(core_corosync_engine::cmap::Cmap::new()),
+        Box::new(core_corosync_engine::cfg::Cfg::new()),
+        Box::new(core_corosync_engine::cpg::Cpg::new(SharedFiles::default())),
+        Box::new(core_corosync_engine::monitor::Pload::new()),
+        Box::new(core_corosync_engine::monitor::Mon::new(sys_os::machine::memory_used, sys_os::machine::load_15min)),
+        Box::new(core_corosync_engine::monitor::Wd::new(HardwareWatchdog::default())),
+        Box::new(core_corosync_engine::quorum::Quorum::new()),
     ];
     if map.text("quorum.provider") == Some("corosync_votequorum") {
-        services.push(Box::new(core_votequorum::Votequorum::new(files.clone())));
+        services.push(Box::new(core_corosync_engine::votequorum::Votequorum::new(files.clone())));
     }
     services
 }

@@ -2,7 +2,7 @@
 //!
 //! A second thread syncs them. Nothing waits for that one, since upstream never syncs.
 
-use core_service::StateDirectory;
+use core_corosync_engine::service::StateDirectory;
 use std::fs::{self, File, OpenOptions};
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::PathBuf;

@@ -2,7 +2,7 @@
 
 use crate::clients::{Client, Clients};
 use crate::network::Network;
-use core_engine::statistics::{IpcsConn, IpcsConnStats, IpcsGlobalStats, PROCNAME_MAX, Schedmiss, Statistics};
+use core_corosync_engine::statistics::{IpcsConn, IpcsConnStats, IpcsGlobalStats, PROCNAME_MAX, Schedmiss, Statistics};
 use core_knet::{HandleStatistics, HiddenFault, LinkStatistics};
 use core_types::{ConnId, NodeId};
 

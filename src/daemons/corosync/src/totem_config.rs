@@ -1,6 +1,6 @@
 //! Converts the configuration to totem's parameters.
 
-use core_config::{TotemConfig, TransportKind};
+use core_corosync_config::{TotemConfig, TransportKind};
 use core_totem::Config;
 use core_types::NodeId;
 

@@ -1,7 +1,7 @@
 //! The command line.
 
 use clap::{ArgAction, Parser};
-use core_heartbeat_resources::Holding;
+use core_heartbeat_engine::resources::Holding;
 
 /// Watches the nodes of /etc/ha.d/ha.cf, carries their messages, and runs the groups of haresources. See heartbeat(8).
 #[derive(Clone, Debug, Parser)]

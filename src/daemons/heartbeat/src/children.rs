@@ -3,7 +3,7 @@
 use crate::disk::{self, Disk, PRIVATE};
 use crate::failure::Failure;
 use crate::leftovers::{Records, find_by_name};
-use core_heartbeat_config::{Config, CorosyncLinks, Manager, NodeIds, OnExit, Problem};
+use core_heartbeat_engine::config::{Config, CorosyncLinks, Manager, NodeIds, OnExit, Problem};
 use core_heartbeat_engine::{ChildExit, Input, Program, Role};
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::{AccessFlags, Pid, access};

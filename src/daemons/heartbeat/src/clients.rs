@@ -2,8 +2,8 @@
 
 use crate::{disk::Disk, failure::Failure};
 use core_heartbeat_engine::Input;
-use core_heartbeat_message::{Compression, Message, decode, encode, frame, kind, paths};
-use core_heartbeat_messaging::{ClientId, Credentials, is_sequenced};
+use core_heartbeat_engine::messaging::{ClientId, Credentials, is_sequenced};
+use core_heartbeat_messages::{Compression, Message, decode, encode, frame, kind, paths};
 use core_types::Level;
 use nix::sys::signal::Signal;
 use nix::sys::stat::{Mode, umask};

@@ -2,8 +2,8 @@
 
 use crate::leftovers::{ends_within, is_alive};
 use crate::{arguments::Arguments, failure::Failure, files, files::Files};
-use core_heartbeat_config::Config;
-use core_heartbeat_message::field;
+use core_heartbeat_engine::config::Config;
+use core_heartbeat_messages::field;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use std::{fs, path::Path, process::ExitCode};

@@ -1,14 +1,14 @@
 //! Writes the log and the state files in a thread, so that a slow disk or syslog delays no heartbeat. Also has the private files.
 
 use crate::failure::Failure;
-use core_heartbeat_config::Logging;
-use core_heartbeat_message::paths;
+use core_heartbeat_engine::config::Logging;
+use core_heartbeat_messages::paths;
 use core_types::Level;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use std::{cell::Cell, fs, rc::Rc};
-use sys_heartbeat_daemon::Log;
+use sys_heartbeat::Log;
 use sys_os::Spool;
 
 /// Root's own folder. `/run/heartbeat` belongs to `hacluster`.

@@ -1,6 +1,6 @@
 //! Why the daemon cannot run, with the exit codes of LSB init scripts.
 
-use core_heartbeat_config::Problem;
+use core_heartbeat_engine::config::Problem;
 use std::{fmt, io, process::ExitCode};
 
 #[derive(Debug)]

@@ -1,7 +1,7 @@
 //! The FIFO through which scripts send messages.
 
 use crate::failure::Failure;
-use core_heartbeat_message::{TextStream, paths};
+use core_heartbeat_messages::{TextStream, paths};
 use nix::{fcntl::OFlag, sys::stat::Mode, unistd::mkfifo};
 use std::fs::{self, File};
 use std::io::{self, Read};

@@ -1,9 +1,11 @@
 //! Reads the configuration and resolves its names, and keeps the node's identity on disk.
 
 use crate::{arguments::Arguments, children::Command, failure::Failure, media::Plan};
-use core_heartbeat_config::{Config, GenerationSource, Manager, Problem, Resources, UuidSource, parse_authkeys};
-use core_heartbeat_message::{Keys, NodeName, Uuid, paths};
-use core_heartbeat_messaging::{Identity, Permitted};
+use core_heartbeat_engine::config::{
+    Config, GenerationSource, Manager, Problem, Resources, UuidSource, parse_authkeys,
+};
+use core_heartbeat_engine::messaging::{Identity, Permitted};
+use core_heartbeat_messages::{Keys, NodeName, Uuid, paths};
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::MetadataExt;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -84,7 +86,7 @@ impl Files {
     pub(crate) fn next_identity(&self) -> Result<Identity, Failure> {
         let uuid = match self.config.uuidfrom {
             UuidSource::File => stored_uuid()?,
-            UuidSource::NodeName => sys_heartbeat_daemon::uuid_from_name(self.node.as_str()),
+            UuidSource::NodeName => sys_heartbeat::uuid_from_name(self.node.as_str()),
         };
         Ok(Identity { name: self.node.clone(), uuid, generation: next_generation(self.config.hbgenmethod)? })
     }

@@ -2,16 +2,16 @@
 
 use crate::disk::{Disk, Health};
 use crate::{failure::Failure, serial::Serial};
-use core_heartbeat_config::{Config, Medium, Problem};
 use core_heartbeat_engine::Input;
-use core_heartbeat_message::NodeName;
-use core_heartbeat_messaging::Packet;
+use core_heartbeat_engine::config::{Config, Medium, Problem};
+use core_heartbeat_engine::messaging::Packet;
+use core_heartbeat_messages::NodeName;
 use core_types::Level;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::os::fd::AsFd;
 use std::{io, path::Path, rc::Rc, time::Duration};
-use sys_heartbeat_daemon::{Pinger, Port, broadcast_address};
+use sys_heartbeat::{Pinger, Port, broadcast_address};
 use sys_os::Family;
 use sys_poll::Readable;
 use tokio::{sync::mpsc::Sender, task::spawn_local};

@@ -3,8 +3,8 @@
 use crate::disk::NODE_IDS;
 use crate::failure::Failure;
 use crate::files::{load_state, read_optional};
-use core_heartbeat_config::NodeIds;
-use core_heartbeat_message::NodeName;
+use core_heartbeat_engine::config::NodeIds;
+use core_heartbeat_messages::NodeName;
 use core_xml::{Document, Limits};
 
 /// Returns the stored ids. Release 0.1.0+901 has stored none, so without the file they come from the CIB.

@@ -2,9 +2,9 @@
 
 use crate::{arguments::Arguments, control::PID_FILE, disk::Disk, failure::Failure, files::Files};
 use crate::{daemon::Daemon, signals};
-use core_heartbeat_config::Config;
 use core_heartbeat_engine::Ending;
-use core_heartbeat_message::paths;
+use core_heartbeat_engine::config::Config;
+use core_heartbeat_messages::paths;
 use core_types::Level;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::sys::stat::{Mode, umask};
@@ -93,7 +93,7 @@ fn prepare_process(config: &Config, arguments: &Arguments, disk: &Disk) {
         .and_then(|(_, most)| setrlimit(Resource::RLIMIT_CORE, if config.coredumps { most } else { 0 }, most))
         .unwrap_or_else(|error| warn("set the size of core dumps", &error));
     if config.realtime && !arguments.low_priority {
-        sys_heartbeat_daemon::run_in_real_time(config.rtprio.unwrap_or(1))
+        sys_heartbeat::run_in_real_time(config.rtprio.unwrap_or(1))
             .unwrap_or_else(|error| warn("get a real-time priority", &error));
         sys_os::lock_memory().unwrap_or_else(|error| warn("lock the memory", &error));
     }

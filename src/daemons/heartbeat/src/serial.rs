@@ -2,11 +2,11 @@
 
 use crate::disk::{Disk, Health};
 use core_heartbeat_engine::Input;
-use core_heartbeat_message::{TextStream, kind};
-use core_heartbeat_messaging::Packet;
+use core_heartbeat_engine::messaging::Packet;
+use core_heartbeat_messages::{TextStream, kind};
 use std::time::{Duration, Instant};
 use std::{convert::Infallible, io, rc::Rc};
-use sys_heartbeat_daemon::SerialLine;
+use sys_heartbeat::SerialLine;
 use sys_poll::Readable;
 use tokio::sync::mpsc::{Sender, UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::time::sleep;

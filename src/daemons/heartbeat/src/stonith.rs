@@ -2,9 +2,9 @@
 
 use crate::disk::{self, Disk};
 use crate::failure::Failure;
-use core_heartbeat_config::{Config, Problem, StonithParameters};
-use core_heartbeat_message::NodeName;
-use core_heartbeat_resources::DeviceCommand;
+use core_heartbeat_engine::config::{Config, Problem, StonithParameters};
+use core_heartbeat_engine::resources::DeviceCommand;
+use core_heartbeat_messages::NodeName;
 use core_types::Level;
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
@@ -24,7 +24,7 @@ const TIMEOUT: Duration = Duration::from_secs(600);
 pub(crate) fn check(config: &Config, node: &NodeName) -> Result<(), Problem> {
     let Some(device) = config.stonith_of(node) else { return Ok(()) };
     let read = |file: &Path| fs::read(file).map_err(|error| format!("cannot read {}: {error}", file.display()));
-    let values = sys_heartbeat_daemon::plugin_parameters(&device.plugin).and_then(|names| device.values(&names, read));
+    let values = sys_heartbeat::plugin_parameters(&device.plugin).and_then(|names| device.values(&names, read));
     values.map(drop).map_err(|reason| config.problem_in(device.line, reason))
 }
 
@@ -69,7 +69,7 @@ impl Stonith {
     /// Starts a command instead of the running one.
     pub(crate) fn start(&mut self, command: DeviceCommand, environment: Vec<(String, String)>) {
         self.call = None;
-        let mut stonith = Command::new(sys_heartbeat_daemon::STONITH);
+        let mut stonith = Command::new(sys_heartbeat::STONITH);
         stonith.args(["-t", &self.plugin]).envs(environment);
         if let Some(file) = &self.parameters {
             stonith.arg("-F").arg(file);

@@ -1,6 +1,6 @@
 //! Reads corosync's settings, grants the daemons access to it, and refuses its shutdown requests.
 
-use core_cfg::wire::shutdown;
+use core_corosync_messages::cfg::shutdown;
 use core_types::{CsError, Level};
 use core_values::is_true;
 use corosync_client::{Dispatch, EventSource, cfg::Cfg, cmap::Cmap, cpg::Cpg};

@@ -3,12 +3,12 @@
 //! Unlike `corosync -t`, it also starts the quorum services, which check their own settings.
 
 use crate::machine::{Machine, parse, read_totem};
-use core_icmap::{Map, Value};
-use core_log::Logging;
-use core_quorum::Quorum;
-use core_service::{Host, Link, NodeStatus, Request, Service, StateDirectory, Transport};
+use core_corosync_config::log::Logging;
+use core_corosync_config::map::{Map, Value};
+use core_corosync_engine::quorum::Quorum;
+use core_corosync_engine::service::{Host, Link, NodeStatus, Request, Service, StateDirectory, Transport};
+use core_corosync_engine::votequorum::Votequorum;
 use core_types::{ConnId, CsError, Guarantee, Level, Nanos, NodeId, RingId};
-use core_votequorum::Votequorum;
 use std::{fmt, path::Path};
 
 /// Returns the warnings with which the daemon would start, or the reason why it would not.
@@ -19,8 +19,9 @@ pub fn dry_run(file: &Path) -> Result<Vec<String>, String> {
 
     let mut logging = Logging::new();
     let locate = |error| sources.locate(error).to_string();
-    let mut warnings =
-        logging.configure(&map).map_err(|error| locate(core_config::Error::at_key(error.key, error.reason)))?;
+    let mut warnings = logging
+        .configure(&map)
+        .map_err(|error| locate(core_corosync_config::Error::at_key(error.key, error.reason)))?;
     warnings.extend_from_slice(&sources.slips);
     let (totem, options) = read_totem(&machine, &mut map, |line| warnings.push(line.to_owned())).map_err(locate)?;
 

@@ -1,4 +1,4 @@
-//! Reads Corosync's configuration on this host. The daemon and `cluster-status preflight` share it; `core_config` has the rules.
+//! Reads Corosync's configuration on this host. The daemon and `cluster-status preflight` share it; `core_corosync_config` has the rules.
 #![forbid(unsafe_code)]
 
 mod dry_run;

@@ -1,7 +1,9 @@
 //! Reads corosync.conf and `uidgid.d`, and answers queries about the local system.
 
-use core_config::{Error, Files, IpVersion, KeyError, ProcessOptions, Sources, SystemInfo, TotemConfig, Warning};
-use core_icmap::Map;
+use core_corosync_config::map::Map;
+use core_corosync_config::{
+    Error, Files, IpVersion, KeyError, ProcessOptions, Sources, SystemInfo, TotemConfig, Warning,
+};
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::net::IpAddr;
@@ -99,7 +101,7 @@ impl SystemInfo for Machine {
 
 /// Reads the configuration files into `map`. Returns where each key came from, or else the message for the user.
 pub fn parse(machine: &Machine, map: &mut Map) -> Result<Sources, String> {
-    core_config::parse(&read_files(&machine.file)?, machine, map).map_err(|error| error.to_string())
+    core_corosync_config::parse(&read_files(&machine.file)?, machine, map).map_err(|error| error.to_string())
 }
 
 /// Reads and validates totem's configuration and the process's options. `warn` gets each warning for the log.

@@ -1,7 +1,7 @@
 //! Reads the state of this node's corosync: membership, votes, and links.
 
+use core_corosync_messages::cmap::Value;
 use core_diagnosis::{NetworkFault, Votes};
-use core_icmap::Value;
 use core_types::{CsError, INTERFACE_MAX, mar::track};
 use corosync_client::{
     Dispatch, EventSource,

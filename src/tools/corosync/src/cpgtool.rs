@@ -6,7 +6,7 @@ use crate::{
     tool::{Explain, Outcome, Output, Tool, escaped},
 };
 use clap::Parser;
-use core_cpg::wire::{GroupName, ipc::iteration};
+use core_corosync_messages::cpg::{GroupName, ipc::iteration};
 use core_types::{CsError, text::from_bytes};
 use corosync_client::cpg::Cpg;
 

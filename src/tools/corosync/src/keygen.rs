@@ -2,7 +2,7 @@
 
 use crate::tool::{Failure, Outcome, Output, Tool};
 use clap::{Parser, builder::RangedU64ValueParser};
-use core_config::KEY_LENGTHS;
+use core_corosync_config::KEY_LENGTHS;
 use core_types::{paths::COROSYNC_KEY, text::to_path};
 use std::{
     fs::{File, Permissions},

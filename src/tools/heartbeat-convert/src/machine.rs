@@ -1,6 +1,6 @@
 //! Looks up the facts about this machine that a conversion needs.
 
-use core_heartbeat_convert::{Script, System};
+use core_heartbeat_engine::convert::{Script, System};
 use std::fs::File;
 use std::io::Read;
 use std::net::{IpAddr, ToSocketAddrs};
@@ -51,7 +51,7 @@ impl System for Machine {
     }
 
     fn plugin_parameters(&self, plugin: &str) -> Result<Vec<String>, String> {
-        sys_heartbeat_daemon::plugin_parameters(plugin)
+        sys_heartbeat::plugin_parameters(plugin)
     }
 
     fn read(&self, file: &Path) -> Result<Vec<u8>, String> {

@@ -1,12 +1,12 @@
 //! `heartbeat-convert`: reads Heartbeat's files and writes those of corosync and pacemaker into a new folder. It changes
-//! nothing else and calls no resource script. `core-heartbeat-convert` decides what the files contain.
+//! nothing else and calls no resource script. `core_heartbeat_engine::convert` decides what the files contain.
 #![forbid(unsafe_code)]
 
 mod machine;
 
 use clap::Parser;
-use core_heartbeat_config::{Config, Resources};
-use core_heartbeat_convert::{Address, Options, System, convert};
+use core_heartbeat_engine::config::{Config, Resources};
+use core_heartbeat_engine::convert::{Address, Options, System, convert};
 use machine::Machine;
 use std::error::Error;
 use std::fs::{self, DirBuilder, File};
@@ -27,7 +27,7 @@ struct Arguments {
     /// The folder to create for the new files
     folder: PathBuf,
     /// Read ha.cf, haresources and resource.d in this folder
-    #[arg(long, value_name = "FOLDER", default_value = core_heartbeat_message::paths::CONFIGURATION)]
+    #[arg(long, value_name = "FOLDER", default_value = core_heartbeat_messages::paths::CONFIGURATION)]
     from: PathBuf,
     /// Use this fixed address of a node for corosync
     #[arg(long, value_name = "NODE:INTERFACE=ADDRESS")]

@@ -2,7 +2,7 @@
 //!
 //! No link has that name: the script passes it as the first word of the command line.
 
-use core_config::read_sections;
+use core_corosync_config::read_sections;
 use core_diagnosis::{Redactor, Variables};
 use core_messages::exit;
 use std::io::{self, BufRead, BufWriter, Read, Write};

@@ -19,7 +19,7 @@ use std::{
     path::{Path, PathBuf},
     process::Command,
 };
-use sys_tap::Tap;
+use sys_namespaces::tap::Tap;
 
 /// Folders whose content a host loses with its power. `/tmp` is this machine's, because build results may be there.
 const VOLATILE: [&str; 2] = ["/run", "/dev/shm"];
@@ -77,8 +77,8 @@ pub fn require_rights() -> Result<(), String> {
 }
 
 fn missing_tap_device() -> Option<String> {
-    let error = File::options().read(true).write(true).open(sys_tap::DEVICE).err()?;
-    Some(format!("{}: {error} (modprobe tun; in a container, pass the device in)", sys_tap::DEVICE))
+    let error = File::options().read(true).write(true).open(sys_namespaces::tap::DEVICE).err()?;
+    Some(format!("{}: {error} (modprobe tun; in a container, pass the device in)", sys_namespaces::tap::DEVICE))
 }
 
 /// Returns which rights, packages or kernel modules virtual hosts on bridges lack here, or `None` if they lack none.
@@ -146,7 +146,7 @@ impl Fabric {
                 ];
                 // Uses this machine's process ids: only the network is the bridges'.
                 let run = move || Command::new("sh").args(["-c", script]).args(command).output();
-                let outcome = Outcome::of(&sys_tap::inside(bridges.network()?, run)?);
+                let outcome = Outcome::of(&sys_namespaces::tap::inside(bridges.network()?, run)?);
                 if outcome.success() { Ok(()) } else { Err(io::Error::other(outcome.stderr.trim().to_owned())) }
             }
         }
@@ -233,7 +233,7 @@ impl Lan {
 
     /// Returns a UDP socket of this process on a host, bound to the host's IPv4 address on a network and to any port.
     pub fn socket(&self, host: usize, network: usize) -> io::Result<UdpSocket> {
-        sys_tap::inside(self.host(host)?.network()?, move || UdpSocket::bind((address(host, network), 0)))
+        sys_namespaces::tap::inside(self.host(host)?.network()?, move || UdpSocket::bind((address(host, network), 0)))
     }
 
     /// Returns the path on this machine of a file on a host's disk. The host need not have power.

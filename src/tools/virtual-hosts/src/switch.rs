@@ -21,7 +21,7 @@ use std::{
     thread::{self, JoinHandle},
     time::{Duration, Instant},
 };
-use sys_tap::Tap;
+use sys_namespaces::tap::Tap;
 
 /// Maximum size of a frame: 1,500 bytes, the Ethernet header and a VLAN tag.
 const FRAME_MAX: usize = 1518;

@@ -3,8 +3,8 @@
 //! Each daemon reads its events at its own pace, and those about quorum separately. When a ring breaks, a message that is
 //! under way reaches only its sender's side, or is delivered in the next ring. The nodes' clocks differ by hours.
 
+use core_ais_engine::{Action, Host, Identity, Process, Quorum, Server, Stamp};
 use core_ais_messages::{Call, CallId, Event, Mode, Outcome, Reply, Request, SessionId, Time};
-use core_ais_replica::{Action, Host, Identity, Process, Quorum, Server, Stamp};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 

@@ -21,7 +21,7 @@ impl fmt::Debug for Process {
     }
 }
 
-/// A process that joined or left, and the reported reason (`core_cpg::wire::reason`).
+/// A process that joined or left, and the reported reason (`core_corosync_messages::cpg::reason`).
 pub type Reason = (Process, u32);
 
 /// An event on a host.

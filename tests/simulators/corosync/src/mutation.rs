@@ -3,13 +3,15 @@
 
 use super::message::{Id, PROBE};
 use super::voting::Voting;
-use core_cpg::wire::exec::message as cpg;
-use core_icmap::{Change, Map};
-use core_service::{Configuration, FlowControl, Guarantee, Host, Peer, Request, Service, SyncStep, Transport};
+use core_corosync_config::map::{Change, Map};
+use core_corosync_engine::cpg::exec::message as cpg;
+use core_corosync_engine::service::{
+    Configuration, FlowControl, Guarantee, Host, Peer, Request, Service, SyncStep, Transport,
+};
+use core_corosync_messages::votequorum::ipc::{PollRequest, request::QDEVICE_POLL};
 use core_totem::wire::Packet;
 use core_types::mar::RequestHeader;
 use core_types::{ConnId, CsError, Level, Nanos, NodeId, RingId, ServiceId};
-use core_votequorum::wire::ipc::{PollRequest, request::QDEVICE_POLL};
 use std::collections::VecDeque;
 use std::fmt;
 use std::rc::Rc;

@@ -1,7 +1,7 @@
 //! The configurations of votequorum that are tested.
 
 use crate::Random;
-use core_icmap::{Map, Value};
+use core_corosync_config::map::{Map, Value};
 use core_types::{MILLIS, Nanos};
 
 /// A configuration of votequorum. Every host has one vote.

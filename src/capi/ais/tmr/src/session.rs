@@ -2,10 +2,10 @@
 
 use crate::types::*;
 use ais_client::ArmedTimers;
+use ais_client::tmr::{Expiration, Timers};
 use capi_ais::types::*;
 use capi_ais::{Enum, In, InOut, Library, Out, Source};
 use capi_ffi::guard;
-use core_ais_tmr::{Expiration, Timers};
 use core_types::CsError;
 use std::os::fd::RawFd;
 
@@ -38,7 +38,7 @@ impl Source for Local {
 /// Passes a handle's timers and the time to a function.
 pub(crate) fn with_timers<T>(
     handle: SaTmrHandleT,
-    function: impl FnOnce(&mut Timers, core_ais_tmr::Clocks) -> Result<T, CsError>,
+    function: impl FnOnce(&mut Timers, ais_client::tmr::Clocks) -> Result<T, CsError>,
 ) -> Result<T, CsError> {
     LIBRARY.session(handle)?.source.0.with(function)
 }

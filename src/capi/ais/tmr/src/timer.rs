@@ -2,10 +2,10 @@
 
 use crate::session::{LIBRARY, with_timers};
 use crate::types::*;
+use ais_client::tmr::{First, Schedule};
 use capi_ais::types::*;
 use capi_ais::{Enum, In, Out, required};
 use capi_ffi::guard;
-use core_ais_tmr::{First, Schedule};
 use core_types::CsError;
 use std::ffi::c_void;
 

@@ -2,7 +2,7 @@
 
 use crate::handle::connection;
 use capi_ffi::guard;
-use core_cfg::wire::{NODE_STATUS_V1, NodeStatusV1};
+use core_corosync_messages::cfg::{NODE_STATUS_V1, NodeStatusV1};
 use core_types::CsError;
 use std::ffi::{c_char, c_uint, c_void};
 

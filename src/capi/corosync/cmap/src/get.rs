@@ -2,7 +2,7 @@
 
 use crate::handle::{connection, key};
 use capi_ffi::{guard, set_required};
-use core_icmap::Type;
+use core_corosync_messages::cmap::Type;
 use core_types::CsError;
 use corosync_client::cmap::GET_MAX;
 use std::ffi::{c_char, c_void};

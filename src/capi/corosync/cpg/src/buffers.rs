@@ -1,6 +1,6 @@
 //! The memory of zero-copy buffers: files that this process and the daemon map.
 
-use core_cpg::wire::ipc::ZcHeader;
+use core_corosync_messages::cpg::ipc::ZcHeader;
 use core_types::CsError;
 use std::ffi::c_void;
 

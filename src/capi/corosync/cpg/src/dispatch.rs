@@ -3,7 +3,7 @@
 use crate::handle::{Connection, connection};
 use crate::types::{ConfchgFn, CpgAddress, CpgName, CpgRingId, DeliverFn, TotemConfchgFn};
 use capi_ffi::{Events, Frame};
-use core_cpg::wire::Address;
+use core_corosync_messages::cpg::Address;
 use core_types::CsError;
 use corosync_client::cpg::{Bytes, Event};
 use corosync_client::{Dispatch, EventSource};

@@ -3,7 +3,7 @@
 use crate::buffers::Buffer;
 use crate::types::{CpgCallbacks, CpgModelData, CpgModelV1};
 use capi_ffi::{HandleState, Handles, Lock, guard};
-use core_cpg::wire::ipc::FLAG_INITIAL_TOTEM_CONF;
+use core_corosync_messages::cpg::ipc::FLAG_INITIAL_TOTEM_CONF;
 use core_types::CsError;
 use corosync_client::EventSource;
 use corosync_client::cpg::{ATOMIC_MAX, Cpg};

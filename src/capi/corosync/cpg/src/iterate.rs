@@ -3,7 +3,7 @@
 use crate::handle::{ITERATIONS, Iteration, connection};
 use crate::types::{CpgIterationDescription, CpgName, read_group_name};
 use capi_ffi::guard;
-use core_cpg::wire::ipc::iteration;
+use core_corosync_messages::cpg::ipc::iteration;
 use core_types::CsError;
 use std::sync::Arc;
 

@@ -1,6 +1,6 @@
 //! The structures of `corosync/cpg.h`.
 
-use core_cpg::wire::{Address, GroupName, NAME_MAX};
+use core_corosync_messages::cpg::{Address, GroupName, NAME_MAX};
 use core_types::CsError;
 use std::ffi::c_void;
 

@@ -6,7 +6,7 @@
 use crate::buffers::{create_mapped_file, remove_file};
 use crate::handle::connection;
 use capi_ffi::guard;
-use core_cpg::wire::ipc::{McastRequest, ZcHeader};
+use core_corosync_messages::cpg::ipc::{McastRequest, ZcHeader};
 use core_types::CsError;
 use corosync_client::REQUEST_MAX;
 use std::ffi::c_void;

@@ -1,6 +1,6 @@
 //! The quorum state of the local node, for a supervisor.
 
-use core_quorum::wire::track;
+use core_corosync_messages::quorum::track;
 use core_types::CsError;
 use corosync_client::{
     Dispatch, EventSource,

@@ -3,8 +3,8 @@
 use crate::handle::{Connection, connection};
 use crate::types::{ExpectedVotesNotify, NodelistNotify, QuorumNotify};
 use capi_ffi::{CRingId, Events, Frame};
+use core_corosync_messages::votequorum::ipc::ListedNode;
 use core_types::CsError;
-use core_votequorum::wire::ipc::ListedNode;
 use corosync_client::votequorum::Event;
 use corosync_client::{Dispatch, EventSource};
 use std::sync::Arc;

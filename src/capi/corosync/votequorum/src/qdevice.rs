@@ -2,8 +2,8 @@
 
 use crate::handle::connection;
 use capi_ffi::{CRingId, guard};
+use core_corosync_messages::votequorum::NameField;
 use core_types::CsError;
-use core_votequorum::wire::NameField;
 use corosync_client::votequorum::device_name;
 use std::ffi::{c_char, c_uint};
 

@@ -1,7 +1,7 @@
 //! The C types of callbacks and of the structure that registers them.
 
 use capi_ffi::CRingId;
-use core_votequorum::wire::ipc::ListedNode;
+use core_corosync_messages::votequorum::ipc::ListedNode;
 
 /// `votequorum_quorum_notification_fn_t`: handle, context, quorate, nodes (`votequorum_node_t` is laid out as
 /// [`ListedNode`]).

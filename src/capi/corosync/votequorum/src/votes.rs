@@ -2,9 +2,9 @@
 
 use crate::handle::connection;
 use capi_ffi::guard;
+use core_corosync_messages::votequorum::QDEVICE_NAME_MAX;
+use core_corosync_messages::votequorum::ipc::InfoReply;
 use core_types::CsError;
-use core_votequorum::wire::QDEVICE_NAME_MAX;
-use core_votequorum::wire::ipc::InfoReply;
 use std::ffi::c_uint;
 
 /// `struct votequorum_info`.

@@ -2,7 +2,7 @@
 
 use crate::membership::Delivery;
 use capi_ffi::{Guard, Lock};
-use core_heartbeat_client::ccm::Tracker;
+use core_heartbeat_messages::client::ccm::Tracker;
 use heartbeat_client::ccm::{Connection, FIRST_TIMEOUT};
 use std::{ffi::c_void, io, os::fd::RawFd, time::Instant};
 

@@ -1,6 +1,6 @@
 //! Events in the layout of `oc_ev_membership_t`. The library owns them, and callbacks only read them.
 
-use core_heartbeat_client::ccm::{Event, EventKind, NODES_MAX, Snapshot};
+use core_heartbeat_messages::client::ccm::{Event, EventKind, NODES_MAX, Snapshot};
 use std::ffi::{CString, c_char, c_uint, c_void};
 use std::{mem::offset_of, ptr::null, sync::Arc};
 

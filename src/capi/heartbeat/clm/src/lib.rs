@@ -7,7 +7,7 @@ mod tracking;
 mod types;
 
 use capi_ffi::{Handles, call, protect, set_required};
-use core_heartbeat_client::ccm::Snapshot;
+use core_heartbeat_messages::client::ccm::Snapshot;
 use session::Session;
 use std::ffi::{c_int, c_longlong, c_uint, c_ulong, c_void};
 use std::{ptr::NonNull, sync::Arc};

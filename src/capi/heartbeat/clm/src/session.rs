@@ -3,7 +3,7 @@
 use crate::tracking::{Listener, Scope};
 use crate::types::{CCallbacks, Error};
 use capi_ffi::Lock;
-use core_heartbeat_client::ccm::{EventKind, Snapshot, Tracker};
+use core_heartbeat_messages::client::ccm::{EventKind, Snapshot, Tracker};
 use heartbeat_client::ccm::{Connection, FIRST_TIMEOUT};
 use std::sync::Arc;
 use std::{os::fd::RawFd, time::Instant};

@@ -2,7 +2,7 @@
 
 use crate::types::{CNotification, Change, Error, OK, TrackCallback};
 use capi_ffi::call;
-use core_heartbeat_client::ccm::{NamedMember, Snapshot};
+use core_heartbeat_messages::client::ccm::{NamedMember, Snapshot};
 use std::ffi::{c_uint, c_ulong};
 
 /// The nodes that a notification lists, with the bits of `SA_TRACK_*`.

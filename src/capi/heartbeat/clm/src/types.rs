@@ -1,6 +1,6 @@
 //! The types of `saf/ais_base.h` and `saf/ais_membership.h`. Their `SaUint32T` is an `unsigned long`. Callers own all structures.
 
-use core_heartbeat_client::ccm::NamedMember;
+use core_heartbeat_messages::client::ccm::NamedMember;
 use std::ffi::{c_int, c_longlong, c_uint, c_ulong, c_ulonglong};
 
 /// `SA_OK`.

@@ -1,8 +1,8 @@
 //! The caller's functions for events and for types of messages.
 
 use crate::message::{HaMsg, Owned};
-use core_heartbeat_client::Event;
-use core_heartbeat_message::Message;
+use core_heartbeat_messages::Message;
+use core_heartbeat_messages::client::Event;
 use std::{
     cell::{Cell, RefCell},
     collections::BTreeMap,

@@ -1,7 +1,7 @@
 //! libplumb's `IPC_Channel`, as `clplumbing/ipc.h` declares it. The structures here end after the last field that is used.
 
 use crate::message::{HA_OK, HaMsg};
-use core_heartbeat_message::paths;
+use core_heartbeat_messages::paths;
 use glib_sys::{GHashTable, gboolean};
 use heartbeat_client::Transport;
 use std::{

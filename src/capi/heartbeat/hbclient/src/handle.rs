@@ -9,8 +9,8 @@ use crate::{
     message::{HaMsg, Owned},
     text::{LAST_ERROR, invalid, lasting},
 };
-use core_heartbeat_client::{Numbering, Settings};
-use core_heartbeat_message::{Message, api::Request, field};
+use core_heartbeat_messages::client::{Numbering, Settings};
+use core_heartbeat_messages::{Message, api::Request, field};
 use heartbeat_client::{Client, Transport};
 use std::{
     cell::{Cell, RefCell, RefMut},

@@ -1,7 +1,7 @@
 //! libplumb's `struct ha_msg`, as `ha_msg.h` declares it.
 
 use crate::text::{Text, invalid};
-use core_heartbeat_message::{Message, NodeName, Uuid, encode, field};
+use core_heartbeat_messages::{Message, NodeName, Uuid, encode, field};
 use std::{
     ffi::{CString, c_char, c_int, c_void},
     io,

@@ -7,8 +7,8 @@ use crate::{
     message::{HA_FAIL, HA_OK, HaMsg, Owned},
     text::{LAST_ERROR, Text, invalid, lasting},
 };
-use core_heartbeat_client::{filter_of_mode, walk_order};
-use core_heartbeat_message::{Uuid, api::Request, field};
+use core_heartbeat_messages::client::{filter_of_mode, walk_order};
+use core_heartbeat_messages::{Uuid, api::Request, field};
 use glib_sys::{GFALSE, gboolean};
 use std::{
     ffi::{CString, c_char, c_int, c_long, c_uint, c_void},

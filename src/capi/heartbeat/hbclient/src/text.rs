@@ -1,7 +1,7 @@
 //! The C strings that cross the library's border.
 
 use capi_ffi::Lock;
-use core_heartbeat_message::NodeName;
+use core_heartbeat_messages::NodeName;
 use std::{
     cell::Cell,
     collections::BTreeSet,

@@ -9,7 +9,7 @@ use crate::{
     process_wide::ProcessWide,
 };
 use capi_ffi::{entry, log};
-use core_cpg::wire::Address;
+use core_corosync_messages::cpg::Address;
 use core_peers::{Change, Host, Members};
 use core_types::text::from_bytes;
 use glib_sys::gboolean;

@@ -1,8 +1,8 @@
 //! Reads `totem.interface` sections. Values are stored when the section ends, as the link number may come last.
 
 use crate::language::{Item, strip_spaces};
+use crate::map::{Map, Type, Value};
 use crate::store::{parse_integer, store};
-use core_icmap::{Map, Type, Value};
 use std::collections::BTreeMap;
 
 /// An `interface` section that has not ended yet.

@@ -3,11 +3,11 @@
 use crate::interface::Interface;
 use crate::language::{Item, Sink, strip_spaces};
 use crate::logging::Logger;
+use crate::map::{Map, Type, Value};
 use crate::sources::Sources;
 use crate::store::{parse_integer, store};
 use crate::system_info::SystemInfo;
 use crate::{dscp, uidgid};
-use core_icmap::{Map, Type, Value};
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Section {

@@ -2,8 +2,8 @@
 //! come last.
 
 use crate::language::Item;
+use crate::map::{Map, Value};
 use crate::store::store;
-use core_icmap::{Map, Value};
 
 /// The values of a section that has not ended yet. It configures a subsystem of corosync or of another daemon.
 #[derive(Default)]

@@ -1,6 +1,6 @@
 //! Parses numbers like C's `strtoll` and `strtoull`, but refuses text after the number.
 
-use core_icmap::{Type, Value};
+use crate::map::{Type, Value};
 
 /// Returns whether a number is negative, and its digits. Skips leading white space. Returns `None` unless only digits
 /// follow the sign.

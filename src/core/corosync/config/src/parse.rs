@@ -2,11 +2,11 @@
 
 use crate::error::Error;
 use crate::items::MainFileSink;
+use crate::map::Map;
 use crate::sources::Sources;
 use crate::system_info::SystemInfo;
 use crate::uidgid::Uidgid;
 use crate::{language, slips};
-use core_icmap::Map;
 
 /// The files of a configuration. Each has a name, which messages contain.
 #[derive(Clone, Debug, Default)]

@@ -1,7 +1,7 @@
 //! Reads the options of the daemon process (`main.c`).
 
 use crate::error::Error;
-use core_icmap::Map;
+use crate::map::Map;
 
 /// Marks the keys and prefixes that clients may only read (`set_icmap_ro_keys_flag`).
 pub fn set_read_only_keys(map: &mut Map) {

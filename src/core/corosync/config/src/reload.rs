@@ -3,11 +3,11 @@
 //! Counterpart: `message_handler_req_exec_cfg_reload_config` in `cfg.c`.
 
 use crate::error::Error;
+use crate::map::{Change, Map, Value};
 use crate::parse::{Files, parse};
 use crate::sources::Sources;
 use crate::system_info::SystemInfo;
 use crate::totem::{Member, TotemConfig, TransportKind};
-use core_icmap::{Change, Map, Value};
 use core_types::{CsError, Level};
 
 /// Keys that keep their value until a restart (`remove_ro_entries`).

@@ -1,8 +1,8 @@
 //! Stores values in the map, with the reference's error messages.
 
 use crate::error::message_or_fallback;
+use crate::map::{Map, Type, Value};
 use crate::number;
-use core_icmap::{Map, Type, Value};
 
 /// Maximum size of an error message in bytes, with its NUL.
 const ERROR_SIZE: usize = 256;

@@ -2,10 +2,10 @@
 //! files of `uidgid.d`.
 
 use crate::language::{Item, Sink};
+use crate::map::Map;
 use crate::number;
 use crate::store::store;
 use crate::system_info::SystemInfo;
-use core_icmap::Map;
 
 /// `(uid_t) -1`, which is no valid user or group id.
 const INVALID_ID: u32 = u32::MAX;

@@ -1,8 +1,8 @@
 //! Compares this crate with `corosync -t`: both must accept or refuse each case with the same messages.
 
-use core_config::{Files, IpVersion, KeyError, ProcessOptions, SystemInfo, TotemConfig, Warning, parse};
-use core_icmap::{Map, Value};
-use core_log::Logging;
+use core_corosync_config::log::Logging;
+use core_corosync_config::map::{Map, Value};
+use core_corosync_config::{Files, IpVersion, KeyError, ProcessOptions, SystemInfo, TotemConfig, Warning, parse};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::Path;

@@ -1,7 +1,7 @@
 //! Tests that no file content causes a panic, and that every reload leaves a usable state.
 
-use core_config::{TotemConfig, parse, reload, without_reloads};
-use core_icmap::{Change, Map};
+use core_corosync_config::map::{Change, Map};
+use core_corosync_config::{TotemConfig, parse, reload, without_reloads};
 use proptest::prelude::*;
 use test_doubles::conf::{FakeSystemInfo, GOOD, files, totem};
 

@@ -1,7 +1,7 @@
 //! Tests what corosync 3.1.8 to 3.1.10 added, and that files which work with 3.1.7 are still accepted.
 
-use core_config::{Reload, Timers, TotemConfig, parse, reload, set_read_only_keys};
-use core_icmap::Map;
+use core_corosync_config::map::Map;
+use core_corosync_config::{Reload, Timers, TotemConfig, parse, reload, set_read_only_keys};
 use core_types::Level;
 use test_doubles::conf::{FakeSystemInfo, GOOD, files};
 

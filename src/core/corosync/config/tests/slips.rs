@@ -1,7 +1,7 @@
 //! Tests the warnings about what upstream accepts, but does not read as it was meant.
 
-use core_config::parse;
-use core_icmap::Map;
+use core_corosync_config::map::Map;
+use core_corosync_config::parse;
 use test_doubles::conf::{FakeSystemInfo, GOOD, files};
 
 /// Sections as pcs, crmsh, corosync-qdevice's manual and older versions have them. `|` stands for a line end.

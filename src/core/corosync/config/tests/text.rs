@@ -1,8 +1,8 @@
 //! Tests files as different editors save them, and errors that name the line to correct.
 
-use core_config::{Error, Sources, TotemConfig, parse};
-use core_icmap::Map;
-use core_log::Logging;
+use core_corosync_config::log::Logging;
+use core_corosync_config::map::Map;
+use core_corosync_config::{Error, Sources, TotemConfig, parse};
 use test_doubles::conf::{FakeSystemInfo, GOOD, files};
 
 /// Reads a file as the daemon does at start.

@@ -1,7 +1,7 @@
 //! Decides whether a client's request is handled now (`corosync_sending_allowed`, `cs_ipcs_msg_process`).
 
+use crate::service::{FlowControl, log};
 use crate::{Engine, Shell};
-use core_service::{FlowControl, log};
 use core_totem::Refused;
 use core_types::mar::{RequestHeader, ResponseHeader};
 use core_types::{ConnId, CsError, ServiceId};

@@ -4,10 +4,10 @@
 //! `runtime.faults.KIND.NODE`, with `.LINK` for a link. Its value is two sentences: what is wrong, and what to do.
 
 use crate::Shell;
+use crate::log;
 use crate::members::set_key;
-use core_icmap::Map;
+use core_corosync_config::map::Map;
 use core_knet::HiddenFault;
-use core_service::log;
 use core_totem::{Backoff, Totem};
 use core_types::{MILLIS, Nanos, NodeId};
 use std::collections::BTreeMap;

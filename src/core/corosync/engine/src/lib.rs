@@ -9,22 +9,29 @@
 #![forbid(unsafe_code)]
 
 mod admission;
+pub mod cfg;
+pub mod cmap;
+pub mod cpg;
 mod faults;
 mod members;
+pub mod monitor;
 pub mod pace;
+pub mod quorum;
 mod ring;
+pub mod service;
 mod shell;
 mod state;
 pub mod statistics;
 pub mod sync;
 mod timers;
+pub mod votequorum;
 
 pub use admission::Admission;
 pub use shell::{Destination, Shell};
 
+use crate::service::{Peer, Service, log};
 use crate::sync::Sync;
-use core_icmap::Map;
-use core_service::{Peer, Service, log};
+use core_corosync_config::map::Map;
 use core_totem::Totem;
 use core_types::{ConnId, CsError, MILLIS, Nanos, NodeId, RingId, ServiceId};
 use faults::Faults;
@@ -48,8 +55,8 @@ const STATISTICS_INTERVAL: Nanos = 1500 * MILLIS;
 /// # Example
 /// A node without services forms a ring of one.
 /// ```
-/// use core_engine::Engine;
-/// use core_icmap::Map;
+/// use core_corosync_engine::Engine;
+/// use core_corosync_config::map::Map;
 /// use core_totem::{Config, Totem};
 /// use core_types::{MILLIS, NodeId};
 /// # use test_doubles::null_shell::NullShell;
@@ -269,7 +276,7 @@ impl Engine {
         self.run(shell);
     }
 
-    /// Reports the result of a [`core_service::Request::Reload`]. If it is `Ok`, the map must contain the new configuration.
+    /// Reports the result of a [`crate::service::Request::Reload`]. If it is `Ok`, the map must contain the new configuration.
     pub fn reloaded(&mut self, shell: &mut dyn Shell, result: Result<(), CsError>) {
         // the client that requested the reload expects its events when it gets the reply
         self.deliver_notifications(shell);
@@ -351,7 +358,7 @@ impl Engine {
 
     /// Logs the services' state if `runtime.blackbox.dump_state` changes. Starts a gather if `runtime.force_gather` is
     /// set to another value than "no", and resets that key.
-    fn handle_command_key(&mut self, shell: &mut dyn Shell, change: &core_icmap::Change) {
+    fn handle_command_key(&mut self, shell: &mut dyn Shell, change: &core_corosync_config::map::Change) {
         let is_requested = || change.new.as_ref().is_some_and(|value| *value != "no".into());
         match change.key.as_str() {
             "runtime.blackbox.dump_state" => self.dump(shell),

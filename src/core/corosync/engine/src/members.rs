@@ -1,6 +1,6 @@
 //! Publishes the ring's members in the map (`runtime.members.*`).
 
-use core_icmap::{Map, Value};
+use core_corosync_config::map::{Map, Value};
 use core_types::NodeId;
 use std::net::IpAddr;
 

@@ -1,10 +1,10 @@
 //! Carries out the actions of totem and the steps of the sync barrier.
 
 use crate::members;
+use crate::service::{Configuration, Service, SyncStep, log};
 use crate::state::{ServiceHost, State, Timer};
 use crate::sync::Step;
 use crate::{Destination, Engine, Shell};
-use core_service::{Configuration, Service, SyncStep, log};
 use core_totem::{Action, Delivery, Group};
 use core_types::mar::RequestHeader;
 use core_types::{Guarantee, Nanos, NodeId, ServiceId};

@@ -1,8 +1,8 @@
 //! The interface between the engine and the process around it, which does all I/O.
 
+use crate::service::{Link, NodeStatus, Request};
 use crate::statistics::Statistics;
-use core_icmap::Change;
-use core_service::{Link, NodeStatus, Request};
+use core_corosync_config::map::Change;
 use core_types::{ConnId, CsError, Level, Nanos, NodeId, RingId, ServiceId};
 use std::fmt;
 use std::net::IpAddr;
@@ -32,7 +32,7 @@ pub trait Shell {
     /// Has the ring id stored, so that this node does not reuse it after a crash. If this returns false, the engine does nothing
     /// more, and the process must exit.
     fn store_ring_id(&mut self, ring: RingId) -> bool;
-    /// Opens the log files again; see `core_service::Host::reopen_logs`.
+    /// Opens the log files again; see `crate::service::Host::reopen_logs`.
     fn reopen_logs(&mut self) -> Result<(), CsError>;
     /// Reports the ring's members. Some transports monitor their interface while this node is the only one.
     fn set_members(&mut self, members: &[NodeId]);

@@ -1,12 +1,12 @@
 //! The state that a node's services share, and the [`Host`] through which they use it.
 
 use crate::members::set_key;
+use crate::service::{Guarantee, Host, Link, NodeStatus, Request, Transport};
 use crate::shell::Shell;
 use crate::statistics;
 use crate::sync::Sync;
 use crate::timers::Timers;
-use core_icmap::{Map, Value};
-use core_service::{Guarantee, Host, Link, NodeStatus, Request, Transport};
+use core_corosync_config::map::{Map, Value};
 use core_totem::{Group, Totem};
 use core_types::mar::RequestHeader;
 use core_types::{ConnId, CsError, Level, Nanos, NodeId, RingId, ServiceId};

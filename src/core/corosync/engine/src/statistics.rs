@@ -2,7 +2,7 @@
 //!
 //! Counterpart: the tables of `exec/stats.c`, `totemstats.h` and `ipcs_stats.h`.
 
-use core_icmap::Value;
+use core_corosync_config::map::Value;
 use core_knet::{HandleStatistics, HiddenFault, LinkStatistics};
 use core_totem::{PgStats, SrpStats, Totem};
 use core_types::NodeId;

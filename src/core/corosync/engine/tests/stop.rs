@@ -2,12 +2,12 @@
 
 mod network;
 
-use core_cpg::Cpg;
-use core_cpg::wire::ipc::{ConfchgEvent, JoinRequest, McastRequest, response};
-use core_cpg::wire::{Address, GroupName, reason};
-use core_engine::{Admission, Engine};
-use core_icmap::Map;
-use core_service::Peer;
+use core_corosync_config::map::Map;
+use core_corosync_engine::cpg::Cpg;
+use core_corosync_engine::service::Peer;
+use core_corosync_engine::{Admission, Engine};
+use core_corosync_messages::cpg::ipc::{ConfchgEvent, JoinRequest, McastRequest, response};
+use core_corosync_messages::cpg::{Address, GroupName, reason};
 use core_totem::{Config, Totem};
 use core_types::{ConnId, MILLIS, Nanos, NodeId, ServiceId};
 use network::{FORMED, Network, Node};

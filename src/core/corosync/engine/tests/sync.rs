@@ -1,8 +1,8 @@
 //! Test of a service with a slow sync.
 
-use core_engine::Engine;
-use core_icmap::Map;
-use core_service::{Host, Service, SyncStep};
+use core_corosync_config::map::Map;
+use core_corosync_engine::Engine;
+use core_corosync_engine::service::{Host, Service, SyncStep};
 use core_types::{Nanos, NodeId, ServiceId};
 use std::cell::Cell;
 use std::rc::Rc;

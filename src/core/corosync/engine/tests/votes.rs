@@ -2,14 +2,14 @@
 
 mod network;
 
-use core_engine::{Admission, Engine};
-use core_icmap::Map;
-use core_service::Peer;
+use core_corosync_config::map::Map;
+use core_corosync_engine::service::Peer;
+use core_corosync_engine::votequorum::Votequorum;
+use core_corosync_engine::{Admission, Engine};
+use core_corosync_messages::votequorum::ipc::{ExpectedVotesEvent, TrackRequest, response};
 use core_totem::{Config, Totem};
 use core_types::mar::track;
 use core_types::{ConnId, MILLIS, Nanos, NodeId, ServiceId};
-use core_votequorum::Votequorum;
-use core_votequorum::wire::ipc::{ExpectedVotesEvent, TrackRequest, response};
 use network::{FORMED, Network, Node};
 use std::collections::VecDeque;
 use test_doubles::null_shell::NullShell;

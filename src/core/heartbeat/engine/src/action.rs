@@ -1,9 +1,9 @@
 //! What the engine asks of its daemon.
 
-use core_heartbeat_config::NodeIds;
-use core_heartbeat_message::{Message, NodeName};
-use core_heartbeat_messaging::{ClientId, Packet};
-use core_heartbeat_resources::{DeviceCommand, Holding, Script};
+use crate::config::NodeIds;
+use crate::messaging::{ClientId, Packet};
+use crate::resources::{DeviceCommand, Holding, Script};
+use core_heartbeat_messages::{Message, NodeName};
 use core_types::Level;
 use std::rc::Rc;
 

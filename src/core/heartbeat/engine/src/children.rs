@@ -6,7 +6,7 @@
 //!   therefore stopped before corosync and pacemakerd have run for [`RECOVERY_TIME`].
 
 use crate::action::{Action, Ending};
-use core_heartbeat_config::OnExit;
+use crate::config::OnExit;
 use core_types::Level;
 use std::time::Duration;
 

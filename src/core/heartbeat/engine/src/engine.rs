@@ -2,10 +2,10 @@
 
 use crate::action::{Action, Ending};
 use crate::children::{ChildExit, Children, Program};
-use core_heartbeat_config::{Config, Group, Manager, NodeIds, TOTEM_FRAME};
-use core_heartbeat_message::{Keys, Message, NodeStatus, decode, kind};
-use core_heartbeat_messaging::{ClientAction, ClientId, Clients, Cluster, Credentials, Event, Identity, Permitted};
-use core_heartbeat_resources::{Holding, Pair, PairAction};
+use crate::config::{Config, Group, Manager, NodeIds, TOTEM_FRAME};
+use crate::messaging::{ClientAction, ClientId, Clients, Cluster, Credentials, Event, Identity, Permitted};
+use crate::resources::{Holding, Pair, PairAction};
+use core_heartbeat_messages::{Keys, Message, NodeStatus, decode, kind};
 use core_types::{Level, Now};
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 

@@ -1,7 +1,7 @@
 //! Members of a CPG group and the names of their nodes.
 
 use crate::{Compression, Host, Node, Nodes};
-use core_cpg::wire::{Address, reason};
+use core_corosync_messages::cpg::{Address, reason};
 use core_types::{Level, LogLine};
 use std::collections::BTreeSet;
 

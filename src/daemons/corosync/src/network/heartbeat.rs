@@ -3,9 +3,9 @@
 //! Heartbeat signs each message, and sends it to all nodes on all its networks. Messages may be lost, reordered or
 //! delivered twice, which totem expects of datagrams.
 
-use core_engine::Destination;
-use core_heartbeat_config::{TOTEM_CLIENT, TOTEM_FRAME};
-use core_heartbeat_message::{Message, field};
+use core_corosync_engine::Destination;
+use core_heartbeat_engine::config::{TOTEM_CLIENT, TOTEM_FRAME};
+use core_heartbeat_messages::{Message, field};
 use core_types::NodeId;
 use heartbeat_client::Client;
 use std::io;

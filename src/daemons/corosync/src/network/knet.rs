@@ -1,7 +1,7 @@
 //! Configures knet, at start and after changes of the configuration (`totemknet.c`).
 
 use super::{Lines, interfaces};
-use core_config::{KnetProtocol, Link, Member, TotemConfig, TransportChange};
+use core_corosync_config::{KnetProtocol, Link, Member, TotemConfig, TransportChange};
 use core_totem::find_device;
 use core_types::{Level, NodeId};
 use std::io;
@@ -222,7 +222,7 @@ impl Knet {
 }
 
 /// Converts the configured model, cipher, hash and key to knet's type.
-fn knet_crypto(crypto: &core_config::Crypto) -> Crypto<'_> {
+fn knet_crypto(crypto: &core_corosync_config::Crypto) -> Crypto<'_> {
     Crypto { model: &crypto.model, cipher: &crypto.cipher, hash: &crypto.hash, key: &crypto.key }
 }
 

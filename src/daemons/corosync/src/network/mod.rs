@@ -7,8 +7,8 @@ mod multicast;
 mod status;
 mod unicast;
 
-use core_config::{TotemConfig, TransportChange, TransportKind, transport_changes};
-use core_engine::Destination;
+use core_corosync_config::{TotemConfig, TransportChange, TransportKind, transport_changes};
+use core_corosync_engine::Destination;
 use core_totem::Interface;
 use core_types::{Level, NodeId};
 use knet::Knet;

@@ -1,7 +1,7 @@
 //! Implements transport udp. Its sockets are bound to the interface that [`InterfaceMonitor`] selects (`totemudp.c`).
 
 use super::{Lines, interfaces};
-use core_config::TotemConfig;
+use core_corosync_config::TotemConfig;
 use core_totem::{InterfaceMonitor, Rebind};
 use core_types::Level;
 use std::io;

@@ -1,8 +1,8 @@
 //! Reports the state of nodes and links to services (`totemknet_ifaces_get`, `totemknet_nodestatus_get`).
 
 use super::{Network, Transport};
+use core_corosync_engine::service::{Link, NodeStatus};
 use core_knet::{HandleStatistics, HiddenFault, LinkStatistics};
-use core_service::{Link, NodeStatus};
 use core_types::{CsError, NodeId};
 use std::net::IpAddr;
 

@@ -4,8 +4,8 @@
 //! is sent, so that this node forms its own ring.
 
 use super::{Lines, interfaces};
-use core_config::{TotemConfig, TransportChange};
-use core_engine::Destination;
+use core_corosync_config::{TotemConfig, TransportChange};
+use core_corosync_engine::Destination;
 use core_totem::{InterfaceMonitor, Rebind, find_device};
 use core_types::Level;
 use std::io;

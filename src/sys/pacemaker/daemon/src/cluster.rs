@@ -1,7 +1,7 @@
 //! The connection to the same daemon on other nodes, through a CPG group.
 
 use crate::{Logger, option};
-use core_cpg::wire::GroupName;
+use core_corosync_messages::cpg::GroupName;
 use core_peers::{Change, HEADER_SIZE, Host, Kind, Members, Outbox, decode, encode, offers_zlib};
 use core_types::{CsError, Level};
 use corosync_client::cpg::{Cpg, Event};

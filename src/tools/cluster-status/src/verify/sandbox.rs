@@ -7,7 +7,7 @@ use std::{
     path::Path,
     process::{Command, ExitCode},
 };
-use sys_sandbox::Error;
+use sys_namespaces::sandbox::Error;
 
 /// This program, also after an upgrade has replaced its file.
 pub(super) const PROGRAM: &str = "/proc/self/exe";
@@ -33,11 +33,12 @@ pub(crate) fn run_if_requested() -> Option<ExitCode> {
     let visible: Vec<&Path> = visible.iter().map(Path::new).collect();
 
     let mut command = Command::new(arguments.next()?);
-    let (mark, error) = match sys_sandbox::run(command.args(arguments), &visible, || sys_os::print_error(REFUSED)) {
-        Ok(code) => return Some(u8::try_from(code).unwrap_or(u8::MAX).into()),
-        Err(Error::Unavailable(error)) => (UNAVAILABLE, error),
-        Err(Error::NotExecuted(error)) => (NOT_EXECUTED, error),
-    };
+    let (mark, error) =
+        match sys_namespaces::sandbox::run(command.args(arguments), &visible, || sys_os::print_error(REFUSED)) {
+            Ok(code) => return Some(u8::try_from(code).unwrap_or(u8::MAX).into()),
+            Err(Error::Unavailable(error)) => (UNAVAILABLE, error),
+            Err(Error::NotExecuted(error)) => (NOT_EXECUTED, error),
+        };
     sys_os::print_error(format_args!("{mark}{error}\n"));
     Some(ExitCode::FAILURE)
 }

@@ -2,7 +2,7 @@
 
 use super::connect;
 use crate::tool::{Explain, Failure, Outcome, Output};
-use core_cfg::wire::{LinkStatusV1, NodeStatusV1, field_text};
+use core_corosync_messages::cfg::{LinkStatusV1, NodeStatusV1, field_text};
 use core_types::{CsError, INTERFACE_MAX, text::from_bytes};
 use corosync_client::cmap::Cmap;
 use std::collections::BTreeMap;

@@ -7,8 +7,8 @@ use crate::{
     tool::{Explain, Failure, Outcome, Output, Tool},
 };
 use clap::{CommandFactory, Parser};
-use core_cfg::wire::shutdown;
-use core_config::RELOAD_ERROR;
+use core_corosync_config::RELOAD_ERROR;
+use core_corosync_messages::cfg::shutdown;
 use core_types::CsError;
 use corosync_client::{cfg::Cfg, cmap::Cmap};
 use links::Links;

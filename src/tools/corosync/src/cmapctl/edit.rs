@@ -2,7 +2,7 @@
 
 use super::{Map, keys_of, notation};
 use crate::tool::{Explain, Failure, Outcome};
-use core_icmap::Value;
+use core_corosync_messages::cmap::Value;
 use core_types::text::{from_bytes, to_bytes, to_path};
 use std::fs;
 

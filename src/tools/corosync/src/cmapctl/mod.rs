@@ -8,8 +8,8 @@ use crate::{
     tool::{Explain, Failure, Outcome, Output, Tool},
 };
 use clap::Parser;
-use core_cmap::wire::{map, track};
-use core_icmap::Value;
+use core_corosync_messages::cmap::Value;
+use core_corosync_messages::cmap::{map, track};
 use core_types::text::{from_bytes, to_bytes};
 use corosync_client::{
     Dispatch, EventSource,

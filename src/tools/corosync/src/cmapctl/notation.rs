@@ -2,7 +2,7 @@
 
 use crate::tool::{Failure, Outcome, escaped};
 use clap::Args;
-use core_icmap::{Type, VALUE_MAX, Value};
+use core_corosync_messages::cmap::{Type, VALUE_MAX, Value};
 use core_types::text::{from_bytes, to_bytes, to_path};
 use std::{
     fs::File,

@@ -1,13 +1,14 @@
 //! `corosync-notifyd`: reports changes of members, quorum, links and clients to syslog, D-Bus and SNMP.
 //!
-//! It is an executable of its own, so that the other tools need not load libdbus. `core_notify` has the formats.
+//! It is an executable of its own, so that the other tools need not load libdbus. `event` has the formats.
 #![forbid(unsafe_code)]
 
+mod event;
 mod send;
 mod watch;
 
+use crate::event::snmp::Manager;
 use clap::{ArgGroup, Parser};
-use core_notify::snmp::Manager;
 use nix::sys::signal::{SigSet, Signal};
 use send::{Log, Signals, Traps};
 use std::{

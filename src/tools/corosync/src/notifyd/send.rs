@@ -1,6 +1,6 @@
 //! The three outputs: the log, D-Bus signals and SNMP traps.
 
-use core_notify::{
+use crate::event::{
     Event, Node, Value,
     snmp::{Envelope, Manager},
 };

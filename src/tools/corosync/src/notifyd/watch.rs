@@ -1,7 +1,7 @@
 //! Follows Corosync's members, statistics and quorum. Each has a thread, so that a slow DNS lookup delays no other kind of event.
 
-use core_cmap::wire::{map, track};
-use core_notify::{Event, Node, keys};
+use crate::event::{Event, Node, keys};
+use core_corosync_messages::cmap::{map, track};
 use core_types::{CsError, mar};
 use corosync_client::{
     Dispatch, EventSource,

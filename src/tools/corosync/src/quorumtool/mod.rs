@@ -7,8 +7,8 @@ use crate::{
     tool::{Explain, Failure, Outcome, Output, Tool},
 };
 use clap::{Parser, value_parser};
+use core_corosync_messages::votequorum::ipc::info;
 use core_types::{COROSYNC_VERSION, mar::track};
-use core_votequorum::wire::ipc::info;
 use corosync_client::{
     cfg::Cfg,
     cmap::Cmap,

@@ -2,11 +2,11 @@
 
 use crate::tool::Output;
 use clap::{Args, ValueEnum};
-use core_types::text::from_bytes;
-use core_votequorum::wire::{
+use core_corosync_messages::votequorum::{
     QDEVICE_NODEID, decode_name,
     ipc::{InfoReply, info},
 };
+use core_types::text::from_bytes;
 use corosync_client::quorum::Membership;
 use std::net::IpAddr;
 

@@ -4,8 +4,8 @@
 use crate::slow::daemon::{Conf, Daemon, wait_until};
 use crate::slow::hostile::deaf::{join_group, send_message};
 use crate::slow::machine::in_namespaces;
-use core_cpg::wire::GroupName;
-use core_engine::pace;
+use core_corosync_engine::pace;
+use core_corosync_messages::cpg::GroupName;
 use core_types::CsError;
 use corosync_client::{Dispatch, EventSource, cpg::Cpg};
 use nix::sys::signal::Signal;

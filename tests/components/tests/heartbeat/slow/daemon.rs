@@ -224,7 +224,7 @@ fn keys_change_and_a_broken_file_is_refused_while_the_daemon_runs() {
 
 #[test]
 fn clients_that_flood_or_crowd_in_are_refused() {
-    use core_heartbeat_message::{api::Request, encode, frame, paths};
+    use core_heartbeat_messages::{api::Request, encode, frame, paths};
     use std::io::{Read, Write};
     let Some(pair) = Pair::boot("oo", &format!("{SETTINGS}\napiauth test uid=root")) else { return };
     pair.start_both();

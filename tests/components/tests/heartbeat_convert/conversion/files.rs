@@ -79,7 +79,7 @@ fn samples_become_the_expected_resources_and_notes() {
         ("mirror", "", "bond0 eth3"),
         ("web", "", "eth1"),
     ] {
-        let folder = format!("{}/../../src/core/heartbeat/config/tests/samples/{name}", env!("CARGO_MANIFEST_DIR"));
+        let folder = format!("{}/../../src/core/heartbeat/engine/tests/samples/{name}", env!("CARGO_MANIFEST_DIR"));
         let read = |file| fs::read_to_string(format!("{folder}/{file}")).unwrap();
         let link = |(n, on)| format!(" --address ash{domain}:{on}=10.0.{n}.1 --address elm{domain}:{on}=10.0.{n}.2");
         let options: String = interfaces.split(' ').enumerate().map(link).collect();

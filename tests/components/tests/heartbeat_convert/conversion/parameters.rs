@@ -1,6 +1,6 @@
 //! Compares the values that the conversion starts from with those of Debian's daemon.
 
-use core_heartbeat_config::Config;
+use core_heartbeat_engine::config::Config;
 use testkit::heartbeat::{HEARTBEAT, HeartbeatHosts};
 
 #[test]

@@ -3,10 +3,10 @@
 use crate::setup::{cluster, has_warned, regroup};
 use ais_sim::requests::*;
 use ais_sim::{Client, Network, SECOND};
+use core_ais_engine::Action;
 use core_ais_messages::Error::{NoResources, QueueFull, TooBig, TryAgain};
 use core_ais_messages::limits::*;
 use core_ais_messages::{Error, Event, Mode, Reply, Request, Track, amf, ckpt, clm, evt, lck, msg};
-use core_ais_replica::Action;
 
 /// Asserts that `count` numbered requests succeed, and that the next one fails.
 #[track_caller]

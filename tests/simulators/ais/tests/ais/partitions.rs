@@ -3,9 +3,9 @@
 use crate::setup::{cluster, has_warned, regroup};
 use ais_sim::requests::*;
 use ais_sim::{Client, Network, SECOND, Votes};
+use core_ais_engine::PIECE_MAX;
 use core_ais_messages::lck::{Status, Wish};
 use core_ais_messages::{Change, Error, Event, Mode, Outcome, Reply, Request, amf, ckpt, lck, msg};
-use core_ais_replica::PIECE_MAX;
 
 const GRANTED: Outcome = Ok(Reply::Lock(Status::Granted));
 

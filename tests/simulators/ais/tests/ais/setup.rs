@@ -1,8 +1,8 @@
 //! What the tests share.
 
 use ais_sim::{Client, Network};
+use core_ais_engine::{Action, PIECE_MAX};
 use core_ais_messages::Request;
-use core_ais_replica::{Action, PIECE_MAX};
 
 /// Returns a cluster, and a session on each node that has made the requests.
 pub(crate) fn cluster<const NODES: usize>(requests: &[Request]) -> (Network, [Client; NODES]) {

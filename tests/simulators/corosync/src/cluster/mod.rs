@@ -12,7 +12,7 @@ use super::plan::{Plan, SECOND};
 use super::report::{History, Moment};
 use super::voting::DEVICE_LEASE;
 use super::{NetworkConditions, Random};
-use core_engine::Destination;
+use core_corosync_engine::Destination;
 use core_knet::wire::{self, Packet};
 use core_types::{ConnId, MILLIS, Nanos};
 use std::cmp::Reverse;

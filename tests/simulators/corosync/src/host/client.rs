@@ -4,11 +4,11 @@ use crate::{
     event_log::{Cpg, Process, Reason},
     message::Id,
 };
-use core_cpg::wire::ipc::{
+use core_corosync_messages::cpg::ipc::{
     ConfchgEvent, DeliverEvent, JoinRequest, LeaveRequest, McastRequest, PartialDeliverEvent, PartialMcastRequest,
     response,
 };
-use core_cpg::wire::{Address, GroupName, partial};
+use core_corosync_messages::cpg::{Address, GroupName, partial};
 use core_types::mar::ResponseHeader;
 use core_types::{CsError, NodeId};
 use std::collections::VecDeque;

@@ -1,9 +1,9 @@
 //! The quorum device's process on a host, and the arbiter behind all of them, which gives its vote to one ring at a time.
 
 use crate::event_log;
+use core_corosync_messages::votequorum::encode_name;
+use core_corosync_messages::votequorum::ipc::{NameRequest, PollRequest, request};
 use core_types::{CsError, MILLIS, Nanos, NodeId, RingId};
-use core_votequorum::wire::encode_name;
-use core_votequorum::wire::ipc::{NameRequest, PollRequest, request};
 use std::collections::BTreeMap;
 use zerocopy::IntoBytes;
 

@@ -15,8 +15,8 @@ use super::message::{Id, PROBE};
 use super::mutation::{FaultyService, Mutation};
 use super::plan::Plan;
 use super::voting::Voting;
-use core_engine::{Admission, Engine};
-use core_service::{Peer, Service};
+use core_corosync_engine::service::{Peer, Service};
+use core_corosync_engine::{Admission, Engine};
 use core_totem::Totem;
 use core_types::mar::ResponseHeader;
 use core_types::{ConnId, CsError, MILLIS, Nanos, NodeId, RingId, ServiceId};
@@ -202,14 +202,14 @@ fn create_services(
         None => service,
     };
     let mut services: Vec<Box<dyn Service>> = vec![
-        Box::new(core_cmap::Cmap::new()),
-        with_bug(Box::new(core_cpg::Cpg::new(Shared::<FakeBufferFiles>::default()))),
-        Box::new(core_quorum::Quorum::new()),
+        Box::new(core_corosync_engine::cmap::Cmap::new()),
+        with_bug(Box::new(core_corosync_engine::cpg::Cpg::new(Shared::<FakeBufferFiles>::default()))),
+        Box::new(core_corosync_engine::quorum::Quorum::new()),
         with_bug(Box::new(Probe::new(event_log.clone()))),
     ];
     if plan.voting != Voting::None {
         let state = SimulatedStateDirectory { event_log: event_log.clone(), files: disk.files.clone() };
-        services.push(with_bug(Box::new(core_votequorum::Votequorum::new(state))));
+        services.push(with_bug(Box::new(core_corosync_engine::votequorum::Votequorum::new(state))));
     }
     services
 }

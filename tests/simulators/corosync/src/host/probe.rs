@@ -6,7 +6,7 @@ use crate::{
     event_log::{HostEvent, SharedEventLog},
     message::{Id, PROBE},
 };
-use core_service::{Configuration, FlowControl, Guarantee, Host, Service, SyncStep};
+use core_corosync_engine::service::{Configuration, FlowControl, Guarantee, Host, Service, SyncStep};
 use core_types::mar::{RequestHeader, ResponseHeader};
 use core_types::{ConnId, CsError, NodeId, RingId, ServiceId};
 use zerocopy::{FromBytes, IntoBytes};

@@ -1,10 +1,10 @@
 //! The environment of a simulated host: disk, network and clients, as its engine uses them.
 
 use crate::event_log::{HostEvent, Process, SharedEventLog};
-use core_engine::statistics::Statistics;
-use core_engine::{Destination, Shell};
-use core_icmap::Change;
-use core_service::{Link, NodeStatus, Request, StateDirectory};
+use core_corosync_config::map::Change;
+use core_corosync_engine::service::{Link, NodeStatus, Request, StateDirectory};
+use core_corosync_engine::statistics::Statistics;
+use core_corosync_engine::{Destination, Shell};
 use core_totem::RingReserve;
 use core_types::{ConnId, CsError, Level, Nanos, NodeId, RingId, ServiceId};
 use std::collections::{BTreeMap, VecDeque};

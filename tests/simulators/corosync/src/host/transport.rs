@@ -1,7 +1,7 @@
 //! A simulated host's knet, with one link to each other host.
 
 use crate::plan::Plan;
-use core_engine::Destination;
+use core_corosync_engine::Destination;
 use core_knet::{Endpoints, Knet, Pings, Policy, SendError, Shell};
 use core_types::{Level, Nanos, NodeId};
 use std::fmt;

@@ -4,7 +4,7 @@
 
 use super::{Deliveries, Delivery, Message, Network};
 use crate::{node::node_id, part::Part};
-use core_cpg::wire::Address;
+use core_corosync_messages::cpg::Address;
 use core_peers::{Change, Host, Members};
 use core_types::{Nanos, NodeId};
 use core_values::NodeName;

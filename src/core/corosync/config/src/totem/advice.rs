@@ -2,7 +2,7 @@
 
 use super::{KnetProtocol, TotemConfig, TransportKind};
 use crate::dscp;
-use core_icmap::Map;
+use crate::map::Map;
 
 /// The longest sum of `token` and `consensus` that leaves room below a watchdog of 60 s, in milliseconds.
 const DETECTION_MAX: u64 = 40_000;

@@ -1,8 +1,8 @@
 //! Reads the settings for encryption and authentication of frames, and the key.
 
 use crate::error::Error;
+use crate::map::{Map, Type};
 use crate::system_info::{KeyError, SystemInfo};
-use core_icmap::{Map, Type};
 use core_types::paths::COROSYNC_KEY;
 use std::{fmt, ops::RangeInclusive};
 use zeroize::Zeroize;

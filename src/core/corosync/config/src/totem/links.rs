@@ -2,8 +2,8 @@
 
 use super::{KnetProtocol, Link, Member, TotemConfig, TransportKind, Warning};
 use crate::error::Error;
+use crate::map::Map;
 use crate::system_info::{IpVersion, SystemInfo};
-use core_icmap::Map;
 use core_types::{INTERFACE_MAX, NodeId};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 

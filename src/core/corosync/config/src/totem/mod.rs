@@ -11,8 +11,8 @@ mod timers;
 mod validate;
 
 use crate::error::Error;
+use crate::map::{Change, Map};
 use crate::system_info::{IpVersion, SystemInfo};
-use core_icmap::{Change, Map};
 use core_types::{INTERFACE_MAX, NodeId, PROCESSOR_COUNT_MAX};
 use std::net::IpAddr;
 

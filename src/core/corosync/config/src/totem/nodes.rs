@@ -3,8 +3,8 @@
 use super::links::{link_number_error, resolve};
 use super::{Member, TotemConfig, TransportKind};
 use crate::error::Error;
+use crate::map::Map;
 use crate::system_info::{IpVersion, SystemInfo};
-use core_icmap::Map;
 use core_types::{INTERFACE_MAX, NodeId};
 use std::net::{IpAddr, Ipv4Addr};
 

@@ -2,7 +2,7 @@
 
 use super::TotemConfig;
 use super::links::PONG_COUNT;
-use core_icmap::Map;
+use crate::map::Map;
 
 /// The default of `token_coefficient`: milliseconds that each node beyond the second adds to `token`.
 const TOKEN_COEFFICIENT: u32 = 650;
@@ -110,7 +110,7 @@ struct Reader<'a>(&'a mut Map);
 
 impl Reader<'_> {
     /// Sets `runtime.config.totem.NAME`.
-    fn publish(&mut self, name: &str, value: impl Into<core_icmap::Value>) {
+    fn publish(&mut self, name: &str, value: impl Into<crate::map::Value>) {
         let _ignored = self.0.set(&format!("runtime.config.totem.{name}"), value); // the name is valid
     }
 
@@ -142,7 +142,7 @@ impl Reader<'_> {
     /// Reads and publishes `knet_compression_level`; the default is 0.
     fn compression_level(&mut self) -> i32 {
         let value = match self.0.get("totem.knet_compression_level") {
-            Some(core_icmap::Value::I32(level)) => *level,
+            Some(crate::map::Value::I32(level)) => *level,
             _ => 0,
         };
         self.publish("knet_compression_level", value);

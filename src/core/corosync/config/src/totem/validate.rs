@@ -3,8 +3,8 @@
 use super::crypto::CRYPTO_KEYS;
 use super::{TotemConfig, TransportKind};
 use crate::error::Error;
+use crate::map::Map;
 use crate::system_info::SystemInfo;
-use core_icmap::Map;
 use core_types::INTERFACE_MAX;
 use std::net::IpAddr;
 

@@ -1,7 +1,7 @@
 //! The barrier's state machine.
 
 use super::wire::{Message, SERVICES_MAX};
-use core_service::SyncStep;
+use crate::service::SyncStep;
 use core_types::{Level, NodeId, RingId};
 use std::collections::VecDeque;
 

@@ -1,6 +1,6 @@
 //! Engines on a network without faults, on a virtual clock.
 
-use core_engine::{Destination, Engine};
+use core_corosync_engine::{Destination, Engine};
 use core_types::{MILLIS, Nanos, NodeId};
 use std::collections::VecDeque;
 use test_doubles::null_shell::NullShell;

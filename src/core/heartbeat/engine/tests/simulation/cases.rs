@@ -1,10 +1,10 @@
 //! Single situations, each with the exact result.
 
 use crate::world::{World, seconds, standby};
-use core_heartbeat_config::NodeIds;
 use core_heartbeat_engine::Input;
-use core_heartbeat_message::{Message, NodeName, api::Request, decode, field};
-use core_heartbeat_messaging::{ClientId, Credentials};
+use core_heartbeat_engine::config::NodeIds;
+use core_heartbeat_engine::messaging::{ClientId, Credentials};
+use core_heartbeat_messages::{Message, NodeName, api::Request, decode, field};
 use std::time::Duration;
 
 const FENCED: &str = "auto_failback on\nstonith_host * null n1";

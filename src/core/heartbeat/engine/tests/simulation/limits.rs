@@ -3,8 +3,8 @@
 use crate::cases::{PERMITTED, sign_on};
 use crate::world::{World, seconds, standby};
 use core_heartbeat_engine::Input;
-use core_heartbeat_message::{Message, decode, field};
-use core_heartbeat_messaging::ClientId;
+use core_heartbeat_engine::messaging::ClientId;
+use core_heartbeat_messages::{Message, decode, field};
 use std::time::Duration;
 
 /// Returns a pair with a client on each host.

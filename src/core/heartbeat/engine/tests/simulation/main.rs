@@ -6,7 +6,7 @@ mod processes;
 mod world;
 
 use core_heartbeat_engine::{Engine, Input};
-use core_heartbeat_message::{Message, field};
+use core_heartbeat_messages::{Message, field};
 use processes::{CLIENT, COROSYNC, PACEMAKERD};
 use world::{Faults, GROUPS, World, seconds, standby};
 

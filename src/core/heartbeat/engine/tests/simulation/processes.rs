@@ -1,7 +1,7 @@
 //! The programs of a host with `pacemaker on`, and the service that pacemaker runs there. All outlive Heartbeat's daemon.
 
 use crate::world::seconds;
-use core_heartbeat_config::OnExit;
+use core_heartbeat_engine::config::OnExit;
 use core_heartbeat_engine::{Program, Role};
 use std::time::Duration;
 

@@ -1,11 +1,11 @@
 //! Two hosts with their engines, scripts and fence devices, and two bad links between them, on a virtual clock.
 
 use crate::processes::{PACEMAKERD, Processes};
-use core_heartbeat_config::{Config, Manager, NodeIds, Resources, parse_authkeys};
+use core_heartbeat_engine::config::{Config, Manager, NodeIds, Resources, parse_authkeys};
+use core_heartbeat_engine::messaging::{Identity, Packet, Permitted};
+use core_heartbeat_engine::resources::{DeviceCommand, Holding, Pair, Script};
 use core_heartbeat_engine::{Action, ChildExit, Ending, Engine, Input, Setup};
-use core_heartbeat_message::{Message, encode, field};
-use core_heartbeat_messaging::{Identity, Packet, Permitted};
-use core_heartbeat_resources::{DeviceCommand, Holding, Pair, Script};
+use core_heartbeat_messages::{Message, encode, field};
 use core_types::Now;
 use std::collections::{BTreeMap, BTreeSet};
 use std::{rc::Rc, time::Duration};

@@ -9,7 +9,7 @@ use crate::{
         subjects::{SBD_KEY, checksum, is_sbd_agent},
     },
 };
-use core_config::{Section, read_sections};
+use core_corosync_config::{Section, read_sections};
 use core_fencer::Coverage;
 use core_types::paths;
 use core_values::is_true;

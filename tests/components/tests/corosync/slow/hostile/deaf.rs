@@ -3,9 +3,9 @@
 use super::{MESSAGE, Siege, ask, connect, descriptors};
 use crate::slow::daemon::{Conf, Daemon};
 use crate::slow::machine::in_namespaces;
-use core_cpg::wire::GroupName;
-use core_cpg::wire::ipc::{JoinRequest, McastRequest};
-use core_engine::pace;
+use core_corosync_engine::pace;
+use core_corosync_messages::cpg::GroupName;
+use core_corosync_messages::cpg::ipc::{JoinRequest, McastRequest};
 use std::time::{Duration, Instant};
 use sys_qb::{Client, Errno};
 use zerocopy::IntoBytes;

@@ -4,8 +4,8 @@ use super::deaf::{join_group, send_message};
 use super::{MESSAGE, SERVICES, Siege, ask, connect, noise};
 use crate::slow::daemon::{Conf, Daemon};
 use crate::slow::machine::in_namespaces;
-use core_cmap::wire as cmap;
-use core_cpg::wire::ipc as cpg;
+use core_corosync_messages::cmap;
+use core_corosync_messages::cpg::ipc as cpg;
 use core_qb::ConnectionRequest;
 use core_qb::ring::CHUNK_WRITING;
 use core_types::mar::{MarName, RequestHeader};
@@ -99,7 +99,7 @@ fn zero_copy() -> State {
 
 fn iterating() -> State {
     let clients = (join_group(b"dying", 4), connect("cmap"));
-    let group = core_cpg::wire::GroupName::new(b"dying").expect("a name");
+    let group = core_corosync_messages::cpg::GroupName::new(b"dying").expect("a name");
     let groups = cpg::IterationInitializeRequest::new(cpg::iteration::ALL, group);
     let header = RequestHeader::new(cmap::request::ITER_INIT, size_of::<cmap::KeyRequest>());
     let keys = cmap::KeyRequest { header, key: MarName::new(b"").expect("a name") };
@@ -117,10 +117,10 @@ fn tracking() -> State {
     assert_eq!(ask(&cmap, track.as_bytes()), 1);
     let sized = |id, rest: &[u8]| [RequestHeader::new(id, 16 + rest.len()).as_bytes(), rest].concat();
     let flags = core_types::mar::track::CURRENT | core_types::mar::track::CHANGES;
-    assert_eq!(ask(&cfg, &sized(core_cfg::wire::request::TRACK_START, &[0; 8])), 1);
+    assert_eq!(ask(&cfg, &sized(core_corosync_messages::cfg::request::TRACK_START, &[0; 8])), 1);
     let wanted = u64::from(flags);
-    assert_eq!(ask(&quorum, &sized(core_quorum::wire::request::TRACK_START as i32, wanted.as_bytes())), 1);
-    let start = core_votequorum::wire::ipc::request::TRACK_START as i32;
+    assert_eq!(ask(&quorum, &sized(core_corosync_messages::quorum::request::TRACK_START as i32, wanted.as_bytes())), 1);
+    let start = core_corosync_messages::votequorum::ipc::request::TRACK_START as i32;
     assert_eq!(ask(&votequorum, &sized(start, [1, wanted].as_bytes())), 1);
     Box::new((cmap, cfg, quorum, votequorum))
 }

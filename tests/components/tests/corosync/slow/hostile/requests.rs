@@ -1,8 +1,8 @@
 //! Attacks with complete messages: their contents are wrong, or there are too many of them.
 
 use super::{Attack, MESSAGE, SERVICES, ask, connect, noise};
-use core_cmap::wire as cmap;
-use core_cpg::wire::ipc as cpg;
+use core_corosync_messages::cmap;
+use core_corosync_messages::cpg::ipc as cpg;
 use core_types::mar::{MarName, RequestHeader};
 use nix::sys::stat::Mode;
 use nix::unistd::mkfifo;
@@ -241,7 +241,7 @@ fn reloads() {
 fn many_trackers() {
     let client = connect("cmap");
     let key = MarName::new(b"hostile.").expect("a name");
-    for instance in 0..core_cmap::TRACKERS_MAX as u64 {
+    for instance in 0..core_corosync_engine::cmap::TRACKERS_MAX as u64 {
         let track = cmap::TrackRequest::new(key, 15, instance);
         assert_eq!(ask(&client, track.as_bytes()), 1, "tracker {instance}");
     }

@@ -15,7 +15,7 @@ use zerocopy::IntoBytes;
 
 /// The daemon's limit on descriptors.
 const FEW: u32 = 100;
-const RELOAD: i32 = core_cfg::wire::request::RELOAD;
+const RELOAD: i32 = core_corosync_messages::cfg::request::RELOAD;
 
 /// Connects until the daemon refuses.
 fn connect_until_refused() -> (Vec<Client>, Errno) {

@@ -3,7 +3,7 @@
 use super::{MESSAGE, SERVICES, Siege, ask, connect};
 use crate::slow::daemon::{Conf, Daemon, READY, binary};
 use crate::slow::machine::{in_namespaces, report_skipped};
-use core_cmap::wire as cmap;
+use core_corosync_messages::cmap;
 use core_types::mar::{MarName, RequestHeader};
 use nix::sys::signal::Signal;
 use std::io::{BufRead, BufReader, Read};

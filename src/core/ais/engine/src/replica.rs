@@ -1,0 +1,315 @@
+//! Keeps this node's copy of the state equal to those of the group's other members.
+//!
+//! Any change of the group, the ring or quorum leads to a new round. A round ends at the same place in the order for all
+//! nodes that stay together. Its later pieces are ignored, and their senders repeat the operations in the next round, so
+//! each is applied once. The state does not change until a round has all that it needs, so an interrupted one does no harm.
+//!
+//! Corosync reports quorum outside the group's order. A node therefore reports only when it knows the quorum of the current
+//! ring. Otherwise a minority could hand out the majority's locks on the strength of the old ring's quorum.
+//!
+//! A node that boots can be quorate alone while its peer runs on, as with `two_node`. The quorum of a ring of one therefore
+//! counts only for a state that has had the quorum of a larger ring.
+
+use crate::outbox::{Outbox, Ticket};
+use crate::round::{Agreement, Round, Step};
+use crate::services::{Local, Operation, Output, Stamp, State};
+use crate::wire::{Birth, History, Packet, Piece, Report, RoundId};
+use core_ais_messages::{Error, TIME_END, Time, frame};
+use std::collections::BTreeSet;
+
+const SECOND: Time = 1_000_000_000;
+/// Time without progress after which a round is begun again.
+const STALL_TIMEOUT: Time = 30 * SECOND;
+/// Time between an invalid stream and the next round, so that a lasting fault floods neither ring nor log.
+const FAULT_DELAY: Time = SECOND;
+/// Maximum number of this node's pieces that are on their way.
+const WINDOW: u64 = 8;
+
+/// A daemon.
+#[derive(Clone, Copy, Debug)]
+pub struct Identity {
+    /// The node id.
+    pub node: u32,
+    /// A random number, which tells this run of the daemon from all others.
+    pub incarnation: u64,
+    /// The time of day at which the node has booted.
+    pub boot_time: Time,
+}
+
+/// What corosync says about quorum.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Quorum {
+    /// No provider is configured, so every ring is quorate.
+    Always,
+    /// The ring with this number is quorate.
+    Held(u64),
+    /// The ring with this number is not quorate.
+    Lacking(u64),
+}
+
+/// One node's copy of the state.
+pub(crate) struct Replica {
+    identity: Identity,
+    state: State,
+    history: Option<History>,
+    /// `None` until the state's first operation.
+    birth: Option<Birth>,
+    /// The state's steady clock minus this node's.
+    clock_offset: Time,
+    members: BTreeSet<u32>,
+    ring: Option<u64>,
+    is_alone: bool,
+    quorum: Option<Quorum>,
+    round: Option<Round>,
+    /// The quorum that this node has reported in the round.
+    reported: Option<Quorum>,
+    pieces_sent: u64,
+    rounds_begun: u64,
+    must_begin: bool,
+    must_send_birth: bool,
+    /// The time at which a node that is not synchronized begins another round.
+    retry_at: Time,
+    outbox: Outbox,
+    is_expiring: bool,
+    boot_times: Vec<(u32, Time)>,
+}
+
+impl Replica {
+    pub(crate) fn new(identity: Identity) -> Replica {
+        Replica {
+            identity,
+            state: State::default(),
+            history: None,
+            birth: None,
+            clock_offset: 0,
+            members: BTreeSet::new(),
+            ring: None,
+            is_alone: false,
+            quorum: None,
+            round: None,
+            reported: None,
+            pieces_sent: 0,
+            rounds_begun: 0,
+            must_begin: false,
+            must_send_birth: false,
+            retry_at: TIME_END,
+            outbox: Outbox::default(),
+            is_expiring: false,
+            boot_times: Vec::new(),
+        }
+    }
+
+    pub(crate) fn state(&self) -> &State {
+        &self.state
+    }
+
+    pub(crate) fn is_synchronized(&self) -> bool {
+        self.round.as_ref().is_some_and(Round::is_synchronized)
+    }
+
+    /// Returns whether programs must wait before they submit more.
+    pub(crate) fn is_full(&self) -> bool {
+        self.outbox.is_full()
+    }
+
+    pub(crate) fn submit(&mut self, operation: &Operation) -> Ticket {
+        self.outbox.push(operation)
+    }
+
+    /// Takes back an operation that waits for a round. Returns false if it is on its way, or has been applied.
+    pub(crate) fn withdraw(&mut self, ticket: Ticket) -> bool {
+        !self.is_synchronized() && self.outbox.remove(ticket)
+    }
+
+    /// Takes the boot times that the last round has brought.
+    pub(crate) fn take_boot_times(&mut self) -> Vec<(u32, Time)> {
+        std::mem::take(&mut self.boot_times)
+    }
+
+    pub(crate) fn handle_group(&mut self, members: BTreeSet<u32>) {
+        self.members = members;
+        self.set_round(None);
+    }
+
+    pub(crate) fn handle_ring(&mut self, ring: u64, size: usize) {
+        self.is_alone = size == 1;
+        if self.ring.replace(ring) != Some(ring) {
+            self.set_round(None);
+        }
+    }
+
+    pub(crate) fn handle_quorum(&mut self, quorum: Quorum) {
+        self.quorum = Some(quorum);
+        self.report();
+    }
+
+    fn set_round(&mut self, round: Option<Round>) {
+        self.must_begin = round.is_none();
+        self.must_send_birth = round.is_some();
+        self.round = round;
+        self.reported = None;
+        self.pieces_sent = 0;
+        self.outbox.rewind();
+        self.report();
+    }
+
+    /// Sends this node's report as soon as the ring's quorum is known. Begins another round if that has changed since.
+    fn report(&mut self) {
+        let term = match self.quorum.filter(|_| self.round.is_some()).zip(self.ring) {
+            Some((Quorum::Always, _)) => Some(0),
+            Some((Quorum::Held(ring), current)) if ring == current => Some(ring),
+            Some((Quorum::Lacking(ring), current)) if ring == current => None,
+            _ => return,
+        };
+        if self.reported.is_none() && !self.is_synchronized() {
+            let history = self.history.filter(|_| self.birth.is_some());
+            let is_newcomer = self.is_alone && history.is_none_or(|history| history.term == 0);
+            let report = Report {
+                members: self.members.clone(),
+                history,
+                term: term.map(|term| if is_newcomer { 0 } else { term }),
+                boot_time: self.identity.boot_time,
+            };
+            self.outbox.set_preface(frame::encode(&report));
+            self.reported = self.quorum;
+        }
+        self.must_begin |= self.reported != self.quorum;
+    }
+
+    pub(crate) fn handle_packet(&mut self, from: u32, bytes: &[u8], now: Stamp, local: &mut Local) {
+        match Packet::decode(bytes).filter(|_| self.members.contains(&from)) {
+            Some(Packet::Begin(id)) => {
+                self.retry_at = now.after(STALL_TIMEOUT);
+                self.set_round(Some(Round::new(id, &self.members)));
+            }
+            Some(Packet::Piece(piece)) => {
+                if let Err(error) = self.handle_piece(from, &piece, now, local) {
+                    local.push(Output::Warning(format!(
+                        "Invalid or missing message from node {from}: {error}; synchronizing again"
+                    )));
+                    self.round = None;
+                    self.retry_at = now.after(FAULT_DELAY);
+                }
+            }
+            Some(Packet::Birth(id, birth)) => {
+                if let Some(round) = self.round.as_mut().filter(|round| round.id() == id) {
+                    round.set_birth(from, birth);
+                }
+            }
+            // all members ignore it; if a round needs this node, the stall is logged
+            None => {}
+        }
+    }
+
+    fn handle_piece(&mut self, from: u32, piece: &Piece, now: Stamp, local: &mut Local) -> Result<(), Error> {
+        let Some(round) = self.round.as_mut().filter(|round| round.id() == piece.round) else { return Ok(()) };
+        round.push(from, piece)?;
+        self.retry_at = now.after(STALL_TIMEOUT);
+        while let Some(round) = &mut self.round
+            && let Some(step) = round.next_step(from, now.steady)?
+        {
+            match step {
+                Step::Transfer(senders) if senders.contains(&self.identity.node) => {
+                    self.outbox.set_preface(frame::encode(&self.state));
+                }
+                Step::Transfer(_) => {}
+                Step::Install(agreement) => self.install(agreement, local),
+                Step::Apply(operation, sent) => self.apply(from, operation, sent, local),
+            }
+        }
+        Ok(())
+    }
+
+    fn install(&mut self, mut agreement: Agreement, local: &mut Local) {
+        let own = std::mem::take(&mut self.state);
+        if let Some(winner) = agreement.sides.first_mut() {
+            let quorum = if agreement.is_quorate { "with" } else { "without" };
+            local.push(Output::Notice(format!(
+                "Nodes {:?} are synchronized, {quorum} quorum, on the state of {:?}",
+                self.members, winner.nodes
+            )));
+            if !agreement.needs_transfer {
+                winner.state = own;
+            }
+        }
+        // The others follow this node's clock then. Its own report would only set it back by the time of the delivery.
+        let is_leader = agreement.sides.first().and_then(|winner| winner.nodes.first()) == Some(&self.identity.node);
+        if !is_leader {
+            self.clock_offset = agreement.clock_offset;
+        }
+
+        self.state = State::combine(agreement.sides, agreement.is_quorate, local);
+        self.history = Some(agreement.history);
+        self.birth = agreement.birth;
+        self.boot_times = agreement.boot_times;
+        self.outbox.rewind();
+    }
+
+    fn apply(&mut self, from: u32, operation: Operation, sent: Stamp, local: &mut Local) {
+        if from == self.identity.node {
+            self.outbox.confirm();
+            self.is_expiring &= !matches!(operation, Operation::Expire);
+        }
+        if let Some(history) = &mut self.history {
+            history.record(from);
+            self.birth.get_or_insert(Birth { round: history.round, at: sent.steady });
+        }
+        self.state.apply(from, operation, sent, local);
+    }
+
+    /// Returns the next message for the group, with a piece of at most `limit` bytes.
+    pub(crate) fn take_packet(&mut self, limit: usize, now: Stamp) -> Option<Vec<u8>> {
+        if self.members.contains(&self.identity.node) && std::mem::take(&mut self.must_begin) {
+            self.rounds_begun += 1;
+            self.retry_at = now.after(STALL_TIMEOUT);
+            return Packet::Begin(RoundId { incarnation: self.identity.incarnation, count: self.rounds_begun })
+                .encode();
+        }
+        let index = self.pieces_sent;
+        let round = self.round.as_ref().filter(|round| index < round.pieces_from(self.identity.node) + WINDOW)?;
+        if std::mem::take(&mut self.must_send_birth) {
+            return Packet::Birth(round.id(), self.birth).encode();
+        }
+        let bytes =
+            if round.is_synchronized() { self.outbox.take_operations(limit) } else { self.outbox.take_preface(limit) };
+        if bytes.is_empty() {
+            return None;
+        }
+        self.pieces_sent += 1;
+        let sent = Stamp { steady: now.steady.saturating_add(self.clock_offset), ..now };
+        Packet::Piece(Piece { round: round.id(), index, sent, bytes }).encode()
+    }
+
+    /// Returns the steady time at which [`Replica::tick`] is due. The lowest node looks after expiry.
+    pub(crate) fn deadline(&self, now: Stamp) -> Time {
+        if !self.is_synchronized() {
+            return self.retry_at;
+        }
+        if self.is_expiring || self.members.first() != Some(&self.identity.node) {
+            return TIME_END;
+        }
+        let Stamp { steady, wall } = self.state.next_expiry();
+        let retention = (steady != TIME_END).then(|| steady.saturating_sub(self.clock_offset));
+        // the time of day may be set at any moment
+        let section = (wall != TIME_END).then(|| now.after(wall.saturating_sub(now.wall).min(SECOND)));
+        retention.into_iter().chain(section).min().unwrap_or(TIME_END)
+    }
+
+    pub(crate) fn tick(&mut self, now: Stamp, local: &mut Local) {
+        if now.steady < self.deadline(now) {
+            return;
+        }
+        if self.is_synchronized() {
+            self.is_expiring = true;
+            self.submit(&Operation::Expire);
+            return;
+        }
+        if let Some(nodes) = self.round.as_ref().map(Round::awaited) {
+            local.push(Output::Warning(format!(
+                "Calls wait for nodes {nodes:?}; check that aisd is not stopped there and has this version"
+            )));
+        }
+        self.must_begin = true;
+        self.retry_at = now.after(STALL_TIMEOUT);
+    }
+}

@@ -1,0 +1,6 @@
+//! Tests of votequorum on fake hosts.
+
+#[allow(dead_code, reason = "shared with the system tests")]
+mod fake;
+mod partitions;
+mod service;
