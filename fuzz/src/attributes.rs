@@ -56,7 +56,7 @@ pub fn attributes(input: &[u8]) {
             _ => {
                 daemon.handle_cib_notification(&message, now);
                 let recovered = values_in(&message, message.root(), "n1");
-                if core_alerts::is_relevant(&message) {
+                if core_pacemaker_daemon::alerts::is_relevant(&message) {
                     daemon.start(Some(Recovered::Cib(recovered)), now);
                 }
             }

@@ -6,10 +6,10 @@ use crate::{
     exchange::kind,
     records::{self, Writer},
 };
+use core_cib_model::values::DateTime;
 use core_messages::scheduler::{self, Request};
 use core_scheduler::{Settings, schedule};
 use core_status::{Input, Status};
-use core_values::DateTime;
 use core_xml::Document;
 
 /// CIBs with all kinds of resources, constraints and histories. Each also lends its parts to the others.

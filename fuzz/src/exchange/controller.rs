@@ -4,6 +4,7 @@
 use super::{Daemons, Exchange, Wire, each_request, host, hosts, kind, script};
 use crate::edit::{check, parse};
 use core_cib::Cib;
+use core_cib_model::values::DateTime;
 use core_controller::{Action, Agent, ConnectFailure, Controller, Now, RemoteAction, Settings};
 use core_messages::{
     cib::{CallOptions, Command, Operation},
@@ -13,7 +14,6 @@ use core_messages::{
     scheduler,
 };
 use core_status::{Input, Status};
-use core_values::DateTime;
 use core_xml::{Document, Form};
 use std::time::Duration;
 use test_doubles::cib;

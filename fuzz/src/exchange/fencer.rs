@@ -3,10 +3,10 @@
 
 use super::{Daemons, Exchange, Wire, agent_exit, each_request, host, hosts, kind, read_agent_exit, script};
 use crate::edit::{check, parse};
+use core_cib_model::values::{DateTime, NodeName};
 use core_fencer::{Action, AgentExit, ClientIdentity, Fencer, Now, RunId, Settings};
 use core_ipc::{ClientId, Flags};
 use core_messages::fencer::{self, Call, Device, Event, Level, Options, Request, Target};
-use core_values::{DateTime, NodeName};
 use core_xml::Document;
 use std::{collections::BTreeSet, time::Duration};
 

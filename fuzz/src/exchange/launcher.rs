@@ -3,11 +3,11 @@
 
 use super::{Daemons, Exchange, Wire, agent_exit, kind, read_agent_exit, script};
 use crate::edit::check;
-use core_launcher::{Action, DAEMONS, Daemon, Launcher, Liveness, Now, ProcessExit, Settings, State};
 use core_messages::{
     controller,
     launcher::{NAME, Request, pong, stopping},
 };
+use core_pacemaker_daemon::launcher::{Action, DAEMONS, Daemon, Launcher, Liveness, Now, ProcessExit, Settings, State};
 use core_xml::Document;
 use std::{collections::BTreeSet, time::Duration};
 

@@ -5,7 +5,7 @@ use crate::{
     names::{Host, Resource},
     syntax::{self, fields, keywords, settings},
 };
-use core_values::parse_interval;
+use core_cib_model::values::parse_interval;
 use std::time::Duration;
 
 /// Names and values.

@@ -14,7 +14,7 @@ pub use glib::{find_node, insert_text, items, lasting_text, list_of, look_up, st
 pub use rules::{Fragment, Sets, Subject, captures};
 pub use time::{Time, create_time, crm_time_free, current_time, read_time};
 
-use core_rules::Role;
+use core_cib_model::rules::Role;
 use core_types::Release;
 use std::ffi::c_uint;
 

@@ -3,9 +3,9 @@
 use crate::glib::edit;
 use crate::time::{Time, lower_time};
 use capi_ffi::c_str;
-use core_rules::{Agent, Context, Location, Role};
+use core_cib_model::rules::{Agent, Context, Location, Role};
+use core_cib_model::values::DateTime;
 use core_types::text::from_bytes;
-use core_values::DateTime;
 use core_xml::{Document, Element};
 use glib_sys::GHashTable;
 use libc::regmatch_t;

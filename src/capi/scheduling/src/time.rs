@@ -1,7 +1,7 @@
 //! Converts libcrmcommon's times with its public functions (crm/common/iso8601.h).
 
 use capi_ffi::pacemaker::c_text;
-use core_values::{DateTime, Notation};
+use core_cib_model::values::{DateTime, Notation};
 use std::ffi::{c_char, c_int, c_longlong};
 
 /// `crm_time_t`, which is opaque.

@@ -37,7 +37,7 @@ impl Address {
             server: Some(variable("CIB_server").filter(is_set).unwrap_or_else(|| "localhost".to_owned())),
             user: Some(variable("CIB_user").filter(is_set).unwrap_or_else(|| DAEMON_USER.to_owned())),
             password: variable("CIB_passwd"),
-            encrypted: variable("CIB_encrypted").is_none_or(|text| core_values::is_true(&text)),
+            encrypted: variable("CIB_encrypted").is_none_or(|text| core_cib_model::values::is_true(&text)),
         })
     }
 

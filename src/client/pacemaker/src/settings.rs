@@ -23,7 +23,7 @@ pub fn option(name: &str) -> Option<String> {
 /// Returns whether the value of an option such as `PCMK_debug` applies to a program: it is true, or a list with its name.
 #[must_use]
 pub fn applies_to(value: &str, program: &str) -> bool {
-    core_values::is_true(value) || value.contains(program)
+    core_cib_model::values::is_true(value) || value.contains(program)
 }
 
 /// Returns the level with this name, or notice for an unknown one (`crm_priority2int()`).

@@ -4,7 +4,6 @@ use crate::{
     backlog::{Backlog, Request},
     backup::{self, BackupFile},
 };
-use core_alerts::Event;
 use core_attributes::{
     Action, Attributes, Backup, CallId, Recovered, Reply, delete_own_values, own_values_query, status_queries,
     values_in,
@@ -15,6 +14,7 @@ use core_messages::{
     cib::{CibError, Command, Notification},
     is_privileged,
 };
+use core_pacemaker_daemon::alerts::Event;
 use core_peers::{Host, Kind};
 use core_types::{Level, Now, paths};
 use core_xml::{Document, Limits};
@@ -305,7 +305,7 @@ impl Daemon {
     /// Passes a CIB notification to the state machine. Wakes the task that reads the alerts if it concerns them.
     fn handle_cib_event(self: &Rc<Daemon>, event: &Document) {
         self.with_attributes(|attributes, now| attributes.handle_cib_notification(event, now));
-        if core_alerts::is_relevant(event) {
+        if core_pacemaker_daemon::alerts::is_relevant(event) {
             self.alerts_changed.notify_one();
         }
     }

@@ -1,8 +1,8 @@
 //! Schemas and groups of this host, for the CIB manager.
 
+use core_cib::schema::{Schemas, Severity};
 use core_cib::{CibError, Upgraded};
 use core_cib_manager::Host;
-use core_schema::{Schemas, Severity};
 use core_types::{Level, Release};
 use core_xml::Document;
 use sys_pacemaker_daemon::Logger;

@@ -259,7 +259,7 @@ impl Daemon {
                 self.machine.handle(|controller, now| controller.handle_cib_reply(number, result, now));
             }
             CibEvent::Notification(message) => {
-                if core_alerts::is_relevant(&message) {
+                if core_pacemaker_daemon::alerts::is_relevant(&message) {
                     self.alerts_changed.notify_one();
                 }
                 self.machine.handle(|controller, now| controller.handle_cib_event(&message, now));

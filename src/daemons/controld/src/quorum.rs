@@ -1,8 +1,8 @@
 //! Corosync's membership and quorum.
 
 use crate::machine::Machine;
+use core_cib_model::values::NodeName;
 use core_peers::Host;
-use core_values::NodeName;
 use corosync_client::{
     Dispatch, EventSource,
     quorum::{Event, Model, Quorum},

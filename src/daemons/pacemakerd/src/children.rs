@@ -1,9 +1,9 @@
 //! The daemons' processes and sockets.
 
+use core_cib_model::values::is_true;
 use core_ipc::BUFFER_DEFAULT;
-use core_launcher::{CHECK_TIMEOUT, Daemon, Liveness, ProcessExit, Signal};
+use core_pacemaker_daemon::launcher::{CHECK_TIMEOUT, Daemon, Liveness, ProcessExit, Signal};
 use core_types::paths::{DAEMON_PROGRAMS, RUNTIME};
-use core_values::is_true;
 use std::{path::Path, time::Instant};
 use sys_pacemaker_daemon::USER;
 use sys_process::{Exit, Watched};

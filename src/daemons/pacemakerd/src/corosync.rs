@@ -1,8 +1,8 @@
 //! Reads corosync's settings, grants the daemons access to it, and refuses its shutdown requests.
 
+use core_cib_model::values::is_true;
 use core_corosync_messages::cfg::shutdown;
 use core_types::{CsError, Level};
-use core_values::is_true;
 use corosync_client::{Dispatch, EventSource, cfg::Cfg, cmap::Cmap, cpg::Cpg};
 use std::{rc::Rc, sync::Arc, time::Duration};
 use sys_pacemaker_daemon::{GROUP, Logger};

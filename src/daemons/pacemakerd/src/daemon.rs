@@ -1,14 +1,14 @@
 //! The daemon: carries out what the launcher decides, and answers clients.
 
 use crate::{children, corosync};
+use core_cib_model::values::{parse_boolean, parse_millis};
 use core_ipc::ClientId;
-use core_launcher::{Action, DAEMONS, Daemon as Child, Launcher, Liveness, Now, Settings};
 use core_messages::{
     cib::Acknowledgement,
     launcher::{ACK, ACK_INVALID, ACK_PENDING, NACK, Request, pong, stopping},
 };
+use core_pacemaker_daemon::launcher::{Action, DAEMONS, Daemon as Child, Launcher, Liveness, Now, Settings};
 use core_types::{Level, Release};
-use core_values::{parse_boolean, parse_millis};
 use std::{
     cell::{Cell, RefCell},
     collections::BTreeMap,

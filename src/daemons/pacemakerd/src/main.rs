@@ -1,4 +1,4 @@
-//! pacemakerd: command line, processes, sockets, corosync and signals for `core_launcher`.
+//! pacemakerd: command line, processes, sockets, corosync and signals for `core_pacemaker_daemon::launcher`.
 //!
 //! Replaces `daemons/pacemakerd` (2.1.5).
 #![forbid(unsafe_code)]

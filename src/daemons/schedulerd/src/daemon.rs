@@ -1,10 +1,10 @@
 //! The state that all clients share, and the handling of their requests.
 
 use crate::inputs::{ERRORS, Inputs, OTHERS, Unsaved, WARNINGS};
+use core_cib::schema::{Acceptance, Schemas};
 use core_ipc::ClientId;
 use core_messages::scheduler::{ACK, ACK_INVALID, NACK, Request, reply};
 use core_scheduler::{Settings, first_transition, schedule};
-use core_schema::{Acceptance, Schemas};
 use core_status::{Input, Options, Status};
 use core_types::{Change, Level, Release, paths};
 use core_xml::{Document, Escapes, Form};

@@ -1,7 +1,7 @@
 //! The folder of schemas and stylesheets.
 
 use crate::{schema::Schema, stylesheet, tree::Tree};
-use core_schema::{Catalogue, Engine, Message, Schemas, Severity, Subject, Verdict};
+use core_cib::schema::{Catalogue, Engine, Message, Schemas, Severity, Subject, Verdict};
 use core_types::paths::{FETCHED_SCHEMAS, SCHEMAS};
 use core_xml::Document;
 use std::{
@@ -112,8 +112,9 @@ impl Folder {
     fn accept_quickly(&self, document: &Document, schema: &str) -> Option<Verdict> {
         let names = element_names(document);
         let compile = || {
-            let text =
-                core_schema::simplified_for(&|name| names.contains(name), schema, &|file| self.source(schema, file))?;
+            let text = core_cib::schema::simplified_for(&|name| names.contains(name), schema, &|file| {
+                self.source(schema, file)
+            })?;
             let elements = names.iter().map(|name| (*name).to_owned()).collect();
             Some(PartialSchema { name: schema.to_owned(), elements, compiled: Schema::parse(&text).ok()? })
         };
@@ -154,7 +155,7 @@ impl Engine for Folder {
         let mut messages = Vec::new();
         let compiled = schemas.entry(schema.to_owned()).or_insert_with(|| {
             let file = self.folder_of(schema).join(format!("{schema}.rng"));
-            let simplified = core_schema::simplified(schema, &|file| self.source(schema, file));
+            let simplified = core_cib::schema::simplified(schema, &|file| self.source(schema, file));
             // errors in a schema are reported for its files
             let compiled = simplified.and_then(|text| Schema::parse(&text).ok());
             let compiled = compiled.map_or_else(|| Schema::load(&file), Ok);

@@ -1,4 +1,4 @@
-//! libxml2's RELAX NG validation and libxslt's stylesheets behind a safe interface, as [`core_schema::Engine`] requires.
+//! libxml2's RELAX NG validation and libxslt's stylesheets behind a safe interface, as [`core_cib::schema::Engine`] requires.
 //!
 //! Counterpart: `validate_with_relaxng()` and `apply_transformation()` of `lib/common/schemas.c` (2.1.5). Each call converts a
 //! document to a tree of libxml2; a stylesheet's result comes back as text. Nothing is loaded from the network,

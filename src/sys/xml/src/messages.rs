@@ -1,7 +1,7 @@
 //! Captures the messages of libxml2 and libxslt while they run.
 
 use crate::ffi;
-use core_schema::{MESSAGES_MAX, Message, Place, Severity};
+use core_cib::schema::{MESSAGES_MAX, Message, Place, Severity};
 use std::ffi::{CStr, c_char, c_void};
 
 /// Maximum length of a message, in bytes.

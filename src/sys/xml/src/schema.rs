@@ -6,7 +6,7 @@ use crate::{
     messages::{ErrorCapture, store_error},
     tree::Tree,
 };
-use core_schema::Message;
+use core_cib::schema::Message;
 use std::{ffi::c_int, path::Path, ptr::NonNull};
 
 #[derive(Debug)]

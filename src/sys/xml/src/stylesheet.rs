@@ -6,7 +6,7 @@ use crate::{
     messages::Sink,
     tree::Tree,
 };
-use core_schema::{Message, Severity};
+use core_cib::schema::{Message, Severity};
 use core_types::text::from_vec;
 use core_xml::{Document, Limits};
 use std::{

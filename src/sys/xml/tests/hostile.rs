@@ -1,7 +1,7 @@
 //! Malicious documents: what libxml2 receives of them and how much it reports is limited. The tests have their own schemas, so
 //! that none must be installed.
 
-use core_schema::{MESSAGES_MAX, UpgradeMode};
+use core_cib::schema::{MESSAGES_MAX, UpgradeMode};
 use core_xml::{Document, Limits};
 use std::{fs, net::TcpListener, thread};
 use sys_xml::Folder;

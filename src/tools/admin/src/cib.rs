@@ -2,11 +2,11 @@
 
 use crate::input::Origin;
 use core_cib::attribute::Store;
+use core_cib::schema::{Acceptance, Refusal, Schemas};
 use core_messages::{
     cib::{CallOptions, CibError, Command, Operation},
     results::Code,
 };
-use core_schema::{Acceptance, Refusal, Schemas};
 use core_status::{Input, Status};
 use core_types::Release;
 use core_xml::Document;

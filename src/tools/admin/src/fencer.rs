@@ -3,12 +3,12 @@
 use crate::TIMES;
 use core_admin::monitor::FenceHistory;
 use core_agents::{ExecStatus, Outcome};
+use core_cib_model::values::NodeName;
 use core_messages::{
     fencer::{self, Call, Event, FenceResult, Notification, Options, Request, code, errno},
     results::Code,
 };
 use core_types::Release;
-use core_values::NodeName;
 use core_xml::Document;
 use nix::errno::Errno;
 use pacemaker_client::{Daemon, RequestError};

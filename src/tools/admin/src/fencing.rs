@@ -9,13 +9,13 @@ use core_admin::{
     report::{write_list, write_streams},
 };
 use core_agents::targets_in;
+use core_cib_model::values::{NodeName, Notation};
 use core_messages::{
     fencer::{HistoryEntry, Level, Offers, Options, Request, State, Target},
     results::Code,
 };
 use core_status::Markup;
 use core_types::Release;
-use core_values::{NodeName, Notation};
 use nix::errno::Errno;
 use pacemaker_client::RequestError;
 use std::{collections::BTreeMap, time::Duration};

@@ -1,7 +1,7 @@
 //! XML that a user passes to a tool.
 
 use core_admin::slips::invisible_in_tags;
-use core_schema::{Message, Schemas};
+use core_cib::schema::{Message, Schemas};
 use core_types::text::{from_bytes, to_bytes, to_path};
 use core_xml::{Document, Limits, ParseError};
 use std::{borrow::Cow, path::Path};

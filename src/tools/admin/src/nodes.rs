@@ -1,5 +1,6 @@
 //! Asks the controller and pacemakerd about their state and about nodes.
 
+use core_cib_model::values::Notation;
 use core_messages::{
     controller,
     launcher::{self, Health},
@@ -7,7 +8,6 @@ use core_messages::{
 };
 use core_status::Markup;
 use core_types::{Change::ConnectionErrorsAreShort, Release};
-use core_values::Notation;
 use core_xml::Document;
 use nix::errno::Errno;
 use pacemaker_client::{Daemon, RequestError};

@@ -7,8 +7,8 @@ use crate::{
     nodes::{self, write_health},
 };
 use core_admin::monitor::{Choice, Monitor, Sections, Surroundings};
+use core_cib::schema::Refusal;
 use core_messages::{fencer::Options, launcher::Health};
-use core_schema::Refusal;
 use core_status::{Markup, Status};
 use core_types::{Change::SummaryNamesItsSource, Release};
 use nix::errno::Errno;

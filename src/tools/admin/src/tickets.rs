@@ -5,12 +5,12 @@ use core_admin::{
     element,
     monitor::tickets::{self, Shown},
 };
+use core_cib_model::values::is_true;
 use core_messages::{
     cib::{CibError, Operation},
     results::Code,
 };
 use core_status::{Markup, Status, in_hash_order};
-use core_values::is_true;
 use core_xml::{Document, Element, is_name};
 use std::collections::BTreeMap;
 

@@ -2,8 +2,8 @@
 
 use crate::{cib, input::Origin};
 use core_admin::slips;
+use core_cib::schema::Message;
 use core_scheduler::{Constraints, Settings, errors_and_warnings, schedule};
-use core_schema::Message;
 use core_types::{Level, LogLine, Release};
 use core_xml::Document;
 

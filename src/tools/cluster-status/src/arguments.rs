@@ -1,8 +1,8 @@
 //! The command line.
 
 use clap::{Parser, Subcommand};
+use core_cib_model::values::DateTime;
 use core_types::paths;
-use core_values::DateTime;
 use std::{net::SocketAddr, path::PathBuf};
 
 /// Shows the state of this node's cluster.

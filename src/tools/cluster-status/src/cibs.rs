@@ -1,9 +1,9 @@
 //! Reads CIBs from files and from the CIB manager, in the newest schema.
 
-use core_schema::{Acceptance, Schemas};
+use core_cib::schema::{Acceptance, Schemas};
+use core_cib_model::values::DateTime;
 use core_status::Input;
 use core_types::leading_integer;
-use core_values::DateTime;
 use core_xml::Document;
 use std::{path::Path, time::Duration};
 use sys_pacemaker_daemon::Cib;

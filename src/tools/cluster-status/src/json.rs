@@ -307,7 +307,7 @@ pub(crate) fn timeline(own: &Incident<'_>, now: Millis) -> Value {
 mod tests {
     use super::*;
     use crate::{cibs::Upgrader, report::tests::report};
-    use core_values::DateTime;
+    use core_cib_model::values::DateTime;
     use core_xml::{Document, Limits};
     use std::process::Command;
     use testkit::scheduler_cases::{MISSING, Sources};

@@ -8,8 +8,8 @@ use crate::{
     text::seconds,
     verify::output::{age, tally, tally_node},
 };
+use core_cib_model::values::INFINITY;
 use core_diagnosis::journal::{Journal, Millis, Sign, downtime_of_kind};
-use core_values::INFINITY;
 use prometheus::{GaugeVec, Opts, Registry, TextEncoder};
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, time::Duration};

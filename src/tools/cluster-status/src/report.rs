@@ -2,12 +2,12 @@
 
 use crate::{cibs::input_of, corosync::Corosync, events};
 use core_agents::ocf;
+use core_cib_model::values::{DateTime, parse_score};
 use core_diagnosis::{Reach, Risks, Verdict, journal::Observation};
 use core_messages::fencer::HistoryEntry;
 use core_scheduler::{Settings, Tense, schedule, with_ticket_losses};
 use core_status::{Input, Markup, Outline, Show, Status, Task, is_probe, without_instance};
 use core_types::leading_integer;
-use core_values::{DateTime, parse_score};
 use core_xml::{Document, Element, Form, Limits};
 use std::{
     collections::{BTreeMap, BTreeSet},

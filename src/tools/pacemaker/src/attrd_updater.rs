@@ -8,6 +8,7 @@ use crate::{
     },
 };
 use clap::Args;
+use core_cib_model::values::Pattern;
 use core_messages::{
     attributes::{self, Change, Task},
     exit,
@@ -16,7 +17,6 @@ use core_types::{
     Change::{QueriesAreLocal, TransientUtilization, UpdatesHaveDelay},
     Release,
 };
-use core_values::Pattern;
 
 /// Queries and changes attributes that last until their node leaves the cluster
 #[derive(Args)]

@@ -10,9 +10,9 @@ use crate::{
 };
 use clap::Args;
 use core_cib::attribute::{Location, Node};
+use core_cib_model::values::{add_scores, format_score, parse_score};
 use core_messages::{attributes::FAIL_COUNT, cib::CibError, results::Code};
 use core_types::Release;
-use core_values::{add_scores, format_score, parse_score};
 use std::time::Duration;
 
 /// Shows or resets how often a resource has failed on a node

@@ -6,9 +6,9 @@ use crate::{
 };
 use clap::Args;
 use core_admin::rule::Verdict;
+use core_cib_model::values::DateTime;
 use core_messages::exit;
 use core_types::Release;
-use core_values::DateTime;
 
 /// Tells whether a rule with a date is in effect, has expired, or is yet to begin
 #[derive(Args)]

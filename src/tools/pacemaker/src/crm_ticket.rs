@@ -5,11 +5,11 @@ use crate::{
     cluster::cib::{self, Cib},
 };
 use clap::Args;
+use core_cib_model::values::is_true;
 use core_messages::{exit, results::Code};
 use core_scheduler::Constraints;
 use core_status::Status;
 use core_types::{Change::TicketToolHasFormats, Release};
-use core_values::is_true;
 use pacemaker_admin::tickets::{self, Edit, GRANTED};
 use std::collections::BTreeMap;
 

@@ -2,9 +2,9 @@
 
 use crate::base::{Failure, Outcome, Output, Tool};
 use clap::Args;
+use core_cib_model::values::{DateTime, Notation, Period, Span};
 use core_messages::exit;
 use core_types::Release;
-use core_values::{DateTime, Notation, Period, Span};
 use std::fmt::Display;
 
 /// Shows how pacemaker reads a date, a duration or a period of ISO 8601

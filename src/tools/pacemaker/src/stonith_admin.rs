@@ -7,12 +7,12 @@ use crate::{
 };
 use clap::Args;
 use core_agents::ExecStatus;
+use core_cib_model::values::counted;
 use core_messages::{
     fencer::{Device, Options, Request, code, errno},
     results::{Code, rc_to_legacy},
 };
 use core_types::Release;
-use core_values::counted;
 use pacemaker_admin::fencing::{self, CONNECT_TIMEOUT, Names, Validation};
 use pacemaker_client::RequestError;
 use std::{

@@ -6,11 +6,11 @@
 //! `SYSTOLE_DOUBTS=all` checks all cases instead of a sample.
 
 use crate::NOW;
+use core_cib_model::values::DateTime;
 use core_scheduler::{Plan, Settings, schedule};
+use core_scheduler_base::graph::{ActionKind, Outcome, Transition};
 use core_status::{Doubt, Input, RscFlags, RscId, Status, without_instance};
-use core_transition::graph::{ActionKind, Outcome, Transition};
 use core_types::Release;
-use core_values::DateTime;
 use core_xml::Document;
 use std::{collections::BTreeSet, env};
 

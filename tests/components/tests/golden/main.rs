@@ -12,10 +12,10 @@
 
 mod doubts;
 
+use core_cib_model::values::{DateTime, add_scores, format_score};
 use core_scheduler::{Plan, first_transition};
 use core_status::Outline;
 use core_types::Release;
-use core_values::{DateTime, add_scores, format_score};
 use core_xml::{Document, Form, Limits};
 use libtest_mimic::{Arguments, Failed, Trial};
 use pacemaker_tools::crm_simulate::{Depth, Host, Reader, Request, Sections, Source, Text, simulate};

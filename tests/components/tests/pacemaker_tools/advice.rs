@@ -1,9 +1,9 @@
 //! Asks in golden cases how resources get to other nodes, and checks the answers with a new plan: the resource must be there, and
 //! with a score that changes by one less it must not.
 
+use core_cib_model::values::{DateTime, parse_score};
 use core_scheduler::{Advice, ChangeKind, Obstacle, Plan};
 use core_status::RscFlags;
-use core_values::{DateTime, parse_score};
 use core_xml::{Document, Element, Limits};
 use pacemaker_tools::crm_simulate::{Host, Reader, Request, Source};
 use std::fs;

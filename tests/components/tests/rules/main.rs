@@ -1,3 +1,3 @@
-//! System tests of `src/core/pacemaker/rules`.
+//! System tests of `src/core/pacemaker/cib-model/src/rules`.
 
 mod slow;

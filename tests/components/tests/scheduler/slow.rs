@@ -1,9 +1,9 @@
 //! Configurations that are as bad as the schema allows: they are planned, or refused with the name of a resource.
 
+use core_cib_model::values::DateTime;
 use core_scheduler::{Plan, Settings, schedule};
 use core_status::{Input, Status};
 use core_types::Level;
-use core_values::DateTime;
 use core_xml::{Document, Limits};
 
 /// Returns a CIB with three nodes on which nothing ran yet.

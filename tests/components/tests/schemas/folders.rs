@@ -1,8 +1,8 @@
 //! Compares Systole with the reference's tools on unusual folders of schemas and stylesheets, most of them with errors. The
 //! tools read them by `PCMK_schema_directory`. Skipped with a message if the tools are missing.
 
+use core_cib::schema::Acceptance;
 use core_cib::{CallOptions, Cib, Operation, Origin, Request, Versioning};
-use core_schema::Acceptance;
 use core_xml::{Document, Form, Limits};
 use std::{fs, path::Path, process::Command};
 use sys_xml::Folder;

@@ -3,8 +3,8 @@
 //! `SYSTOLE_CIBS=folder:folder` adds the CIBs of other folders, under the schemas that they name (those of pacemaker's source,
 //! for example). Skipped with a message if the schemas or the tools are missing.
 
+use core_cib::schema::{Schemas, numbered};
 use core_cib::{CallOptions, Cib, CibError, Operation, Origin, Request, Versioning};
-use core_schema::{Schemas, numbered};
 use core_types::paths::SCHEMAS;
 use core_xml::{Document, Form, Limits};
 use std::{

@@ -81,7 +81,7 @@ pub(crate) enum Input {
     /// A fence agent has ended.
     FenceAgentExit(RunId, ProcessExit),
     /// One of the launcher's daemons has ended.
-    Exited(Part, core_launcher::ProcessExit),
+    Exited(Part, core_pacemaker_daemon::launcher::ProcessExit),
     /// The launcher's check of this life of a daemon has had its time.
     Unanswered(Part, u64),
     /// A controller connects to the remote node's executor.

@@ -7,7 +7,7 @@ use crate::{
     part::Part,
 };
 use core_ipc::ClientId;
-use core_launcher::Launcher;
+use core_pacemaker_daemon::launcher::Launcher;
 use core_types::Release;
 use core_xml::Document;
 use scenario::{Resource, Role};

@@ -1,6 +1,6 @@
 //! The programs of a node.
 
-use core_launcher::Daemon;
+use core_pacemaker_daemon::launcher::Daemon;
 
 /// A program of pacemaker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -18,7 +18,7 @@ pub(crate) enum Part {
 }
 
 impl Part {
-    /// The daemons that `pacemakerd` starts, in the order of [`core_launcher::DAEMONS`].
+    /// The daemons that `pacemakerd` starts, in the order of [`core_pacemaker_daemon::launcher::DAEMONS`].
     pub(crate) const CHILDREN: [Part; 6] =
         [Part::Cib, Part::Fencer, Part::Executor, Part::Attributes, Part::Scheduler, Part::Controller];
     /// Number of programs.
@@ -31,7 +31,7 @@ impl Part {
 
     /// Returns the launcher's name for the program, if it is one of its daemons.
     pub(crate) fn daemon(self) -> Option<Daemon> {
-        core_launcher::DAEMONS.get(self as usize).copied()
+        core_pacemaker_daemon::launcher::DAEMONS.get(self as usize).copied()
     }
 
     /// Returns whether the program is in a CPG group.

@@ -116,7 +116,7 @@ const ADMINISTRATION_TRAPS: [Trap; 5] = [
     },
     Trap {
         name: "pacemakerd does not replace a frozen daemon",
-        file: "launcher/src/launcher.rs",
+        file: "daemon/src/launcher/machine.rs",
         place: "if «misses >= MISSES_MAX» {",
         wrong: "false",
     },

@@ -110,7 +110,7 @@ fn perform(own: &FileCib, request: &Command) -> Outcome {
         Err(Failure { error, answer, rejected, .. }) => {
             if let Some(rejected) = rejected.filter(|_| cfg!(not(pacemaker_3))) {
                 // the log contains the validator's messages
-                sys_os::print_error(core_schema::numbered(&rejected.text(rejected.root(), Form::Formatted)));
+                sys_os::print_error(core_cib::schema::numbered(&rejected.text(rejected.root(), Form::Formatted)));
             }
             Outcome { result: error.rc(), output: answer.map(|answer| *answer) }
         }

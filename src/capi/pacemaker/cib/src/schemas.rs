@@ -2,8 +2,8 @@
 
 use capi_ffi::Spare;
 use capi_ffi::pacemaker::{log, log_level, log_line_of};
+use core_cib::schema::{Line, NONE, Schemas, Severity, Subject};
 use core_cib::{CallOptions, CibError};
-use core_schema::{Line, NONE, Schemas, Severity, Subject};
 use core_types::{Change, Release};
 use core_xml::{Document, Form};
 use std::path::Path;

@@ -3,7 +3,7 @@
 use crate::types::{Event, Lrmd};
 use capi_ffi::pacemaker::{Builder, KeyValue, c_text, entry, log, results, text};
 use core_agents::{ExecStatus, ocf};
-use core_values::expand_fraction;
+use core_cib_model::values::expand_fraction;
 use glib_sys::{GHashTable, GList, gpointer};
 use std::ffi::{CStr, CString, c_char, c_int};
 use std::ptr::null_mut;

@@ -11,10 +11,10 @@ use capi_scheduling::objects::{Node, Resource, name_of, source_of};
 use capi_scheduling::objects_2::{Node, Resource, name_of, source_of};
 use capi_scheduling::{Time, read_time, strings_in};
 use core_admin::{digests::Digests, rule::Verdict};
+use core_cib_model::values::DateTime;
 use core_messages::results::{RC_ERROR, RC_SCHEMA_VALIDATION, RC_UNPACK_ERROR};
 use core_status::{Input, Status};
 use core_types::Change;
-use core_values::DateTime;
 use core_xml::{Document, is_name};
 use glib_sys::GHashTable;
 use pacemaker_admin::{

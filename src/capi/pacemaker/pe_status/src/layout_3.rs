@@ -6,7 +6,7 @@ use crate::{attributes::free_table, flags, snapshot::Snapshot, working_set::free
 use capi_ffi::pacemaker::{free, malloc_text};
 use capi_scheduling::objects::{NodeDetails, NodeNames};
 use capi_scheduling::{crm_time_free, current_time, read_time};
-use core_values::DateTime;
+use core_cib_model::values::DateTime;
 use glib_sys::{GHashTable, g_list_free};
 use std::collections::HashMap;
 use std::ptr::null_mut;

@@ -8,8 +8,8 @@ use crate::results::{stonith__event_execution_status, stonith__event_exit_reason
 use crate::types::{Event, History};
 use capi_ffi::pacemaker::{entry, free, malloc_text, text};
 use core_agents::{ExecStatus, Outcome, targets_in};
+use core_cib_model::values::NodeName;
 use core_messages::fencer::{Details, Wording};
-use core_values::NodeName;
 use glib_sys::{GList, gpointer};
 use std::ffi::{CStr, c_char, c_uint};
 use std::ptr::{null, null_mut};

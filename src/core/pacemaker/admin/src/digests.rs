@@ -1,7 +1,7 @@
 //! The digests that the scheduler compares with a resource's history, for `crm_resource --digests` and `pcmk_resource_digests()`.
 
+use core_cib_model::values::parse_interval;
 use core_status::{Digested, Markup, NodeIndex, RscId, Status, Task, in_hash_order, parameters_digest};
-use core_values::parse_interval;
 use core_xml::Escapes;
 use std::{collections::BTreeMap, sync::Arc};
 

@@ -1,9 +1,9 @@
 //! Pins: the location constraints with which tools move and ban resources. Their ids begin with `cli-`.
 
 use crate::{element, forecast};
+use core_cib_model::values::{DateTime, Notation};
 use core_messages::cib::Operation;
 use core_status::{NodeIndex, Role, RscFlags, RscId, Status};
-use core_values::{DateTime, Notation};
 use core_xml::{Document, Element, cib_digest, sanitize_id};
 
 /// A constraint that keeps a resource on a node, or away from it.

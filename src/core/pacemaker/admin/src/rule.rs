@@ -1,12 +1,12 @@
 //! Tells whether a rule with a date is in effect, for `crm_rule` and `pcmk_check_rules()`.
 
+use core_cib_model::rules::{Context, Timing};
+use core_cib_model::values::DateTime;
 use core_messages::results::{
     RC_AFTER_RANGE, RC_BEFORE_RANGE, RC_DUPLICATE_ID, RC_UNDETERMINED, RC_WITHIN_RANGE, exit_code,
 };
-use core_rules::{Context, Timing};
 use core_status::Markup;
 use core_types::{Change::MoonIsUnmentioned, Release};
-use core_values::DateTime;
 use core_xml::Document;
 
 /// The result for one rule.

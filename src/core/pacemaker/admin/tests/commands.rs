@@ -5,9 +5,9 @@ use core_admin::{
     pin::{Pin, check_temporary},
     restart::{Refusal, Restart, Stop},
 };
+use core_cib_model::values::DateTime;
 use core_status::{Input, Status, Task};
 use core_types::Release;
-use core_values::DateTime;
 use core_xml::{Document, Limits};
 
 /// Returns a cluster in which nothing runs yet. The group prefers n1 with 100 points. All resources have this option.

@@ -6,7 +6,7 @@
 //!
 //! Entities of a document type are never expanded. The text is decoded already, so a declared encoding has no effect.
 
-use core_values::{is_true, parse_millis};
+use core_cib_model::values::{is_true, parse_millis};
 use quick_xml::{
     Reader, XmlVersion,
     escape::unescape,

@@ -3,8 +3,8 @@
 use crate::class::Class;
 use crate::codes::ocf;
 use crate::outcome::{ExecStatus, Outcome, reason_in};
+use core_cib_model::values::format_millis;
 use core_types::Level;
-use core_values::format_millis;
 
 /// A process for an action that has ended (`async_action_complete()`).
 #[derive(Clone, Copy, Debug)]

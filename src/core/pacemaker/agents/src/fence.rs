@@ -1,6 +1,6 @@
 //! Fence agents: their parameters, and the names in their output (`st_actions.c`, `stonith__parse_targets()`, `agents.c`).
 
-use core_values::NodeName;
+use core_cib_model::values::NodeName;
 use std::collections::BTreeMap;
 
 /// Beginning of their names.

@@ -10,6 +10,7 @@ use crate::{
     undelivered::Undelivered,
     waits::{CallId, Ending, Waits},
 };
+use core_cib_model::values::NodeName;
 use core_messages::{
     attributes::{self, Change, PROTOCOL_ATTRIBUTE, SyncPoint, Task, Witnesses},
     cib::Command,
@@ -19,7 +20,6 @@ use core_peers::{
     election::{Election, Standing},
 };
 use core_types::{Level, LogLine, Now, Release};
-use core_values::NodeName;
 use core_xml::Document;
 use std::{
     collections::{BTreeMap, BTreeSet},

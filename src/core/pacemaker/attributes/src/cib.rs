@@ -4,13 +4,13 @@ use crate::{
     nodes::{Node, Target},
     table::Attribute,
 };
+use core_cib_model::values::NodeName;
 use core_messages::{
     attributes::{ALL_DIGESTS_ATTRIBUTE, Change, NAME, SECURE_DIGESTS_ATTRIBUTE, Task, UTILIZATION},
     cib::{CLIENT_NAME, CallOptions, Command, ORIGIN, Operation, UPDATE_RESULT, changes_in, is_replacement, rc_of},
 };
 use core_peers::Host;
 use core_types::Release;
-use core_values::NodeName;
 use core_xml::{Document, Element, XPath, sanitize_id, sanitize_name};
 use std::collections::BTreeMap;
 
@@ -84,14 +84,14 @@ pub(crate) fn delete_offline(id: &str) -> Option<Command> {
 pub(crate) fn nodes_in(nodes: &Document) -> BTreeMap<String, Node> {
     let node = |node| {
         let attribute = |name| nodes.attribute(node, name);
-        let is_remote = attribute("remote_node").is_some_and(core_values::is_true);
+        let is_remote = attribute("remote_node").is_some_and(core_cib_model::values::is_true);
         let is_online = if is_remote && attribute("node_fenced").is_some_and(|time| time != "0") {
             Some(false)
         } else if is_remote {
             // a DC of pacemaker 3.0.0 also writes 0 for nodes that are online
-            attribute("in_ccm").filter(|time| *time != "0").map(core_values::is_member)
+            attribute("in_ccm").filter(|time| *time != "0").map(core_cib_model::values::is_member)
         } else {
-            attribute("crmd").map(core_values::is_controller_online)
+            attribute("crmd").map(core_cib_model::values::is_controller_online)
         };
         let name = attribute("uname").map(str::to_owned);
         Some((attribute("id")?.to_owned(), Node { name: name.map(NodeName::from), is_online, is_remote }))

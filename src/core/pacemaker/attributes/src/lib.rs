@@ -14,7 +14,7 @@
 //! A request of a user with access rules is tried on the CIB first, so that the table never has a value that the user may not set.
 //!
 //! Left to others: sockets, connections and clocks (`daemons/attrd`), access rules (the CIB manager), and the selection of alert
-//! agents (`core_alerts`).
+//! agents (`core_pacemaker_daemon::alerts`).
 #![forbid(unsafe_code)]
 
 mod alerts;

@@ -4,8 +4,8 @@
 //! may still have the name under a former id, or the id with a former name.
 
 use crate::table::key;
+use core_cib_model::values::NodeName;
 use core_peers::Host;
-use core_values::NodeName;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A `node_state`.

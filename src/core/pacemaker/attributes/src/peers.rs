@@ -5,12 +5,12 @@ use crate::{
     remotes::Comparison,
     table::{SetResult, Source, Value, is_equal, key, parse_dampening},
 };
+use core_cib_model::values::{format_millis, parse_interval};
 use core_messages::{
     attributes::{self, Change, FAIL_COUNT, Failures, LAST_FAILURE, PROTOCOL_ATTRIBUTE, Task, Witnesses},
     election,
 };
 use core_types::{Level, Now};
-use core_values::{format_millis, parse_interval};
 use core_xml::Document;
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -10,6 +10,7 @@ use crate::{
     outbox::Need,
     table::{Attribute, key},
 };
+use core_cib_model::values::{Pattern, PatternError, evaluate_increment};
 use core_messages::{
     DAEMON_USER, acting_user,
     attributes::{self, Change, Failures, NACK, SyncPoint, Task, is_used_by_cluster},
@@ -17,7 +18,6 @@ use core_messages::{
     is_privileged,
 };
 use core_types::Level;
-use core_values::{Pattern, PatternError, evaluate_increment};
 use core_xml::Document;
 use std::time::Duration;
 

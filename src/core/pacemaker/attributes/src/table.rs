@@ -3,11 +3,11 @@
 //! Each change restarts an attribute's dampening, and all its changed values are released together. Nodes that notice one event
 //! at different times, as with `ocf:pacemaker:ping`, therefore never look different in the CIB.
 
+use core_cib_model::values::parse_millis;
 use core_messages::{
     attributes::{Change, PROTOCOL_ATTRIBUTE, Task},
     is_privileged,
 };
-use core_values::parse_millis;
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,

@@ -22,12 +22,12 @@ pub mod startup;
 mod transaction;
 
 use core_cib::{Cib, CibError, Options, Schemas};
+use core_cib_model::values::{DateTime, NodeName};
 pub use core_ipc::ClientId;
 use core_ipc::Flags;
 use core_messages::cib as messages;
 pub use core_types::Now;
 use core_types::{Level, LogLine, Release};
-use core_values::{DateTime, NodeName};
 use core_xml::{Document, Escapes, Form, Limits};
 use messages::{Notification, Subscription};
 pub use reply::RawReply;
@@ -177,7 +177,7 @@ struct Caller {
 /// use core_cib::Cib;
 /// use core_cib_manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Manager, Now, Setup, System};
 /// use core_ipc::Flags;
-/// use core_values::DateTime;
+/// use core_cib_model::values::DateTime;
 /// use core_xml::{Document, Limits};
 /// # use test_doubles::AnySchema;
 ///

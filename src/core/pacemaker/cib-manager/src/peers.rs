@@ -2,8 +2,8 @@
 
 use super::{Action, Exit, Manager, Now, System, messages};
 use core_cib::{CibError, Operation};
+use core_cib_model::values::NodeName;
 use core_types::Level;
-use core_values::NodeName;
 use core_xml::{Document, Element, Version, cib_digest, is_cib_digest};
 
 /// Time after the last change at which the primary requests the peers' digests, in seconds.

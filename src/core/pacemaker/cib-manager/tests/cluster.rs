@@ -6,8 +6,8 @@
 
 use core_cib::{CallOptions, Cib, Operation, Origin, Request, Versioning, stored};
 use core_cib_manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, Now, Setup, System};
+use core_cib_model::values::DateTime;
 use core_ipc::{Flags, TEXT_MAX, decode};
-use core_values::DateTime;
 use core_xml::{Document, Escapes, Form, Limits, Version, cib_digest};
 use proptest::{collection::vec, prelude::*};
 use std::collections::{BTreeSet, VecDeque};

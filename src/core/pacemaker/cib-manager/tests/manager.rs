@@ -2,8 +2,8 @@
 
 use core_cib::{Cib, CibError};
 use core_cib_manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Manager, Now, Setup, System};
+use core_cib_model::values::DateTime;
 use core_ipc::{Flags, StreamDecoder, TEXT_MAX, decode};
-use core_values::DateTime;
 use core_xml::{Document, Limits};
 use std::time::Duration;
 use test_doubles::AnySchema;

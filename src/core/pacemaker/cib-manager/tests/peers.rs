@@ -2,9 +2,9 @@
 
 use core_cib::{CallOptions, Cib};
 use core_cib_manager::{Action, Channel, ClientId, ClientIdentity, Envelope, Exit, Manager, Now, Setup, System};
+use core_cib_model::values::DateTime;
 use core_ipc::{Flags, TEXT_MAX, decode};
 use core_types::Level;
-use core_values::DateTime;
 use core_xml::{Document, Limits};
 use std::time::Duration;
 use test_doubles::AnySchema;

@@ -3,8 +3,8 @@
 use core_cib::stored::{Digest, store, verify};
 use core_cib::{CallOptions, Cib, CibError, Operation, Origin, Request, Schemas, Upgraded, Versioning};
 use core_cib_manager::{Action, Manager, Now, Setup, System};
+use core_cib_model::values::DateTime;
 use core_types::Release;
-use core_values::DateTime;
 use core_xml::{Document, Escapes, Limits, is_cib_digest, patched_digest};
 use std::time::Duration;
 use test_doubles::AnySchema;

@@ -6,7 +6,7 @@
 
 use crate::{CibError, merge::Data};
 use bitflags::bitflags;
-use core_rules::{limits::denies_all, permission_kind, permission_xpath};
+use core_cib_model::rules::{limits::denies_all, permission_kind, permission_xpath};
 use core_xml::{Attribute, Document, Element, Step, Touched, XPath, XPathError};
 use std::{
     cell::RefCell,

@@ -4,7 +4,7 @@
 //! a change that ours refuse, and their CIBs would differ.
 
 use crate::{CallOptions, Cib, CibError, Failure, Operation, Request};
-use core_rules::limits;
+use core_cib_model::rules::limits;
 use core_xml::{Document, XPath};
 use std::{collections::HashSet, fmt::Display};
 

@@ -6,8 +6,8 @@ use crate::{
     merge::{Data, Increments, Merger, delete_targets, find_target},
     section,
 };
+use core_cib_model::values::evaluate_increment;
 use core_types::{Change as Since, Release};
-use core_values::evaluate_increment;
 use core_xml::{Document, Element, Patchset, Touched, Version, is_cib_digest};
 
 /// The origin of a request, for the attributes that record the last change.

@@ -1,7 +1,7 @@
 //! The cluster options of the CIB manager: defaults, validation and metadata (`cib_opts` in `lib/cib/cib_utils.c`, 2.1.5).
 
+use core_cib_model::values::{Description, is_positive, parse_boolean};
 use core_types::Release;
-use core_values::{Description, is_positive, parse_boolean};
 use std::ffi::CStr;
 
 /// A cluster option.
@@ -64,7 +64,7 @@ pub fn option_descriptions() -> impl Iterator<Item = Description<'static>> {
 pub fn metadata(release: Release) -> String {
     let options = option_descriptions();
     let purpose = "Options that decide who may use the CIB, and how far its clients may fall behind";
-    core_values::metadata("pacemaker-based", "Cluster options of the CIB manager", purpose, options, release)
+    core_cib_model::values::metadata("pacemaker-based", "Cluster options of the CIB manager", purpose, options, release)
 }
 
 #[cfg(test)]

@@ -19,6 +19,7 @@ mod follower;
 mod merge;
 mod options;
 mod query;
+pub mod schema;
 mod section;
 pub mod stored;
 

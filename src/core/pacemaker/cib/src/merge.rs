@@ -3,7 +3,7 @@
 //! The parser's limit on nesting also limits the recursion here.
 
 use crate::CibError;
-use core_values::evaluate_increment;
+use core_cib_model::values::evaluate_increment;
 use core_xml::{ChildIndex, Document, Element, Kind, Limits, Wanted};
 use std::collections::{HashMap, VecDeque};
 

@@ -2,9 +2,9 @@
 
 use crate::cluster_options::{ENABLE_ACL, IPC_LIMIT};
 use crate::section;
+use core_cib_model::rules::{Context, FIRST_OPTION_SET, sets_in};
+use core_cib_model::values::{DateTime, is_true};
 use core_ipc::QUEUE_MAX;
-use core_rules::{Context, FIRST_OPTION_SET, sets_in};
-use core_values::{DateTime, is_true};
 use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 

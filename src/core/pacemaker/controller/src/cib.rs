@@ -6,9 +6,9 @@ use crate::{
     timers::{Timer, Timers},
 };
 use bitflags::bitflags;
+use core_cib_model::values::{NodeName, is_controller_online, is_member, is_true};
 use core_messages::cib::{CallOptions, Command, Operation};
 use core_types::{Change, Now, Release};
-use core_values::{NodeName, is_controller_online, is_member, is_true};
 use core_xml::{Document, Element, compare_versions};
 use std::{collections::BTreeMap, time::Duration};
 

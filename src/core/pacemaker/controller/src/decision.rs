@@ -12,9 +12,9 @@ use crate::{
     state::State,
     timers::Timer,
 };
+use core_cib_model::values::NodeName;
 use core_messages::cib::Command;
-use core_transition::graph::Action as GraphAction;
-use core_values::NodeName;
+use core_scheduler_base::graph::Action as GraphAction;
 use core_xml::Document;
 use std::time::Duration;
 

@@ -2,11 +2,11 @@
 
 use crate::{cib::IN_MAINTENANCE, operation::Operation};
 use core_agents::ocf;
+use core_cib_model::values::{NodeName, pairs_in, parse_interval, parse_score};
 use core_messages::{controller::TransitionKey, scheduler::ASSUMED_CODE};
+use core_scheduler_base::graph::{Action, ActionKind, Transition};
 use core_status::{Task, split_operation_key};
-use core_transition::graph::{Action, ActionKind, Transition};
 use core_types::leading_integer;
-use core_values::{NodeName, pairs_in, parse_interval, parse_score};
 use core_xml::{Document, Element};
 use std::{collections::BTreeMap, time::Duration};
 
@@ -73,7 +73,7 @@ impl Step {
             downed: downed.filter_map(|node| graph.id(node)).map(str::to_owned).collect(),
             expected_code: meta.get("op_target_rc").and_then(|code| code.parse().ok()).unwrap_or(ocf::OK).max(0),
             assumed_code: meta.get(ASSUMED_CODE).and_then(|code| code.parse().ok()),
-            is_awaited: !meta.get("op_no_wait").is_some_and(|value| core_values::is_true(value)),
+            is_awaited: !meta.get("op_no_wait").is_some_and(|value| core_cib_model::values::is_true(value)),
             is_failure_ignored: has_meta("on_fail", "ignore"),
             is_unfencing: has_meta("stonith_action", "on"),
             is_cib_only: text("mode") == Some("cib"),
@@ -132,7 +132,7 @@ impl Graph {
         let number = |name| text(name).and_then(leading_integer).map(|(number, _)| number);
         let count = |name| number(name).and_then(|count| usize::try_from(count).ok()).unwrap_or(0);
         let time = |name| text(name).and_then(parse_interval).map(|millis| Duration::from_millis(millis.into()));
-        let failures = |name| text(name).map_or(core_values::INFINITY, parse_score);
+        let failures = |name| text(name).map_or(core_cib_model::values::INFINITY, parse_score);
 
         Graph {
             number: number("transition_id").unwrap_or(-1),

@@ -6,10 +6,10 @@ use crate::{
     peers::Peers,
 };
 use core_agents::{ExecStatus, ocf};
+use core_cib_model::values::NodeName;
 use core_messages::controller::{TRANSITION_KEY, TransitionKey};
+use core_scheduler_base::history::REPEATED;
 use core_status::{Task, split_operation_key};
-use core_transition::history::REPEATED;
-use core_values::NodeName;
 use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 

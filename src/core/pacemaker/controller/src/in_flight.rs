@@ -16,10 +16,10 @@ use crate::{
     timers::Timer,
 };
 use core_agents::ExecStatus;
+use core_cib_model::values::NodeName;
 use core_messages::{controller::TRANSITION_KEY, departure::Departure};
 use core_status::Doubt;
 use core_types::Level;
-use core_values::NodeName;
 use core_xml::Document;
 use std::time::Duration;
 

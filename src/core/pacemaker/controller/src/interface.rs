@@ -2,8 +2,8 @@
 
 use crate::operation::Agent;
 use core_agents::ExecStatus;
-use core_alerts::Event;
 use core_messages::{cib::Command, executor, fencer};
+use core_pacemaker_daemon::alerts::Event;
 use core_peers::Host;
 use core_types::{LogLine, Release, leading_integer};
 use core_xml::Document;

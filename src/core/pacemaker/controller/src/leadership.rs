@@ -10,6 +10,7 @@ use crate::{
     state::State,
     timers::Timer,
 };
+use core_cib_model::values::NodeName;
 use core_messages::{
     cib::{CallOptions, Command, Operation},
     controller::{Header, part, task},
@@ -21,7 +22,6 @@ use core_peers::{
     election::{Election, Standing, Step},
 };
 use core_types::{Level, Now, Release};
-use core_values::NodeName;
 use core_xml::Document;
 use std::{sync::Arc, time::Duration};
 

@@ -28,7 +28,7 @@ fn read_entry(cib: &Document, element: Element) -> Option<Entry> {
 /// Returns whether a `node` or `node_state` element is that of a remote node.
 fn is_remote(cib: &Document, element: Element) -> bool {
     cib.attribute(element, "type") == Some("remote")
-        || cib.attribute(element, IS_REMOTE).is_some_and(core_values::is_true)
+        || cib.attribute(element, IS_REMOTE).is_some_and(core_cib_model::values::is_true)
 }
 
 /// Returns the `node_state` of the node with this id.
@@ -118,7 +118,7 @@ pub(crate) fn correct_nodes(cib: &Document, context: &mut Context) -> bool {
 /// Records nodes as absent that are members according to the CIB alone: it was restored, or is older than this controller.
 /// Returns whether there were any.
 fn record_absent_nodes(cib: &Document, context: &mut Context) -> bool {
-    let is_member = |state: &Element| cib.attribute(*state, "in_ccm").is_some_and(core_values::is_member);
+    let is_member = |state: &Element| cib.attribute(*state, "in_ccm").is_some_and(core_cib_model::values::is_member);
     let states = elements_at(cib, &[STATUS]).filter(|state| is_member(state) && !is_remote(cib, *state));
     let is_absent = |entry: &Entry| {
         entry

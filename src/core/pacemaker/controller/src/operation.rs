@@ -1,9 +1,9 @@
 //! Operations as the DC orders them.
 
 use core_agents::{Class, ExecStatus, ocf};
+use core_cib_model::values::{pairs_in, parse_millis};
 use core_messages::controller::{TRANSITION_KEY, TransitionKey};
 use core_status::{Task, operation_key};
-use core_values::{pairs_in, parse_millis};
 use core_xml::{Document, Element};
 use std::{collections::BTreeMap, rc::Rc};
 

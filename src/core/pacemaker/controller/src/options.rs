@@ -1,11 +1,13 @@
 //! The cluster's options for controllers (`controld_control.c`, 2.1.5).
 
 use crate::interface::parse_count;
+use core_cib_model::rules::{FIRST_OPTION_SET, effective_values, sets_in};
+use core_cib_model::values::{
+    DateTime, Description, INFINITY, is_true, parse_boolean, parse_interval, parse_millis, parse_score,
+};
 use core_messages::departure::Safeguards;
-use core_rules::{FIRST_OPTION_SET, effective_values, sets_in};
 use core_status::{Input, resolve_option_names};
 use core_types::{Change, Level, Release, leading_integer};
-use core_values::{DateTime, Description, INFINITY, is_true, parse_boolean, parse_interval, parse_millis, parse_score};
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
@@ -73,7 +75,13 @@ pub fn option_descriptions(release: Release) -> impl Iterator<Item = Description
 pub fn metadata(release: Release) -> String {
     let options = option_descriptions(release);
     let purpose = "Options for elections, joining nodes, transitions and reactions to fencing";
-    core_values::metadata("pacemaker-controld", "Cluster options of the controller", purpose, options, release)
+    core_cib_model::values::metadata(
+        "pacemaker-controld",
+        "Cluster options of the controller",
+        purpose,
+        options,
+        release,
+    )
 }
 
 /// The options that this controller uses.

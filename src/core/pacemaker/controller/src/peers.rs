@@ -1,7 +1,7 @@
 //! The nodes that this controller knows. It remembers those that left.
 
+use core_cib_model::values::NodeName;
 use core_peers::{Host, Node, Nodes};
-use core_values::NodeName;
 use std::ops::{Deref, DerefMut};
 
 /// Stands for a time of joining that is unknown or does not count. `node-pending-timeout` does not apply to it.

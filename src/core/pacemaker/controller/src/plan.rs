@@ -23,10 +23,10 @@ use crate::{
     timers::Timer,
     transition::Run,
 };
+use core_cib_model::values::NodeName;
 use core_messages::{cib::CallOptions, exit, scheduler};
 use core_status::{Doubt, ReadAttributes, set_cluster_option, without_instance};
 use core_types::{Level, Now};
-use core_values::NodeName;
 use core_xml::Document;
 use std::time::Duration;
 

@@ -7,13 +7,13 @@ use crate::{
     interface::Action,
     options::{Options, SECTION},
 };
+use core_cib_model::rules::FIRST_OPTION_SET;
+use core_cib_model::values::DateTime;
 use core_messages::{
     cib::{CallOptions, CibError, concerns},
     exit,
 };
-use core_rules::FIRST_OPTION_SET;
 use core_types::Level;
-use core_values::DateTime;
 use core_xml::Document;
 
 /// Queries the CIB for the cluster's options. [`options_in_reply`] gets the answer.

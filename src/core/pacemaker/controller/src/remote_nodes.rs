@@ -1,8 +1,8 @@
 //! The remote nodes that this controller knows, including those that other controllers are connected to.
 
 use crate::cib::append;
+use core_cib_model::values::NodeName;
 use core_types::{Change, Release};
-use core_values::NodeName;
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 

@@ -4,8 +4,8 @@ use crate::{
     cib::{append, descendants},
     message::Message,
 };
+use core_cib_model::values::NodeName;
 use core_messages::controller::{TRANSITION_KEY, task};
-use core_values::NodeName;
 use core_xml::Document;
 use std::time::Duration;
 
@@ -51,7 +51,7 @@ impl Report {
         lists
             .filter_map(|list| {
                 let operations = message.elements(list).filter_map(read).collect();
-                let is_used = message.attribute(list, IS_USED).is_some_and(core_values::is_true);
+                let is_used = message.attribute(list, IS_USED).is_some_and(core_cib_model::values::is_true);
                 Some(Report { node: message.id(list)?.into(), operations, is_used })
             })
             .collect()

@@ -11,6 +11,7 @@ use crate::{
     message::Message,
     quorum::Quorum,
 };
+use core_cib_model::values::pairs_in;
 use core_messages::{
     attributes::Failures,
     cib::CallOptions,
@@ -19,7 +20,6 @@ use core_messages::{
 use core_peers::Node;
 use core_status::operation_key;
 use core_types::Level;
-use core_values::pairs_in;
 use core_xml::Document;
 use std::collections::BTreeMap;
 

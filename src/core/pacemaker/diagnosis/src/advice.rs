@@ -3,9 +3,9 @@
 //!
 //! A command must work as printed, also with upstream's tools. `make pacemaker ONLY=advice` runs each one.
 
+use core_cib_model::values::parse_millis;
 use core_scheduler::{Bond, Chapter, Ground, Motive, NodeState, enumerate};
 use core_status::Status;
-use core_values::parse_millis;
 use std::borrow::Cow;
 
 /// The beginning of the ids of the constraints with which DRBD keeps outdated copies from being promoted.

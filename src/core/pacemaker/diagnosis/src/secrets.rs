@@ -2,7 +2,7 @@
 //! and every file of a report passes a [`Redactor`].
 
 use core_agents::SECRET;
-use core_values::{Pattern, PatternError};
+use core_cib_model::values::{Pattern, PatternError};
 use core_xml::Document;
 use std::{cmp::Reverse, ops::Range};
 

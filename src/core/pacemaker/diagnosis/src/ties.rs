@@ -1,7 +1,7 @@
 //! Reads how colocations and orders tie outermost resources together.
 
+use core_cib_model::values::{INFINITY, parse_score};
 use core_status::{Role, RscId, Status};
-use core_values::{INFINITY, parse_score};
 use core_xml::Element;
 use std::collections::{BTreeMap, BTreeSet};
 

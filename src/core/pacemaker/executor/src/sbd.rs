@@ -10,12 +10,12 @@
 //! Left to sbd: the reset, when it has not seen the node online in the CIB for its timeout.
 
 use core_agents::ocf;
+use core_cib_model::values::parse_millis;
 use core_messages::{
     executor::{Operation, options},
     launcher::{self, Health},
 };
 use core_types::Release;
-use core_values::parse_millis;
 use core_xml::Document;
 use std::{collections::BTreeSet, time::Duration};
 

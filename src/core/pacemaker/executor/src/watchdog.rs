@@ -1,8 +1,8 @@
 //! Checks whether self-fencing by a watchdog works as the cluster assumes (`pcmk__valid_sbd_timeout()`). If it
 //! does not, the node must not run resources: its peers would consider it dead while it is still running.
 
+use core_cib_model::values::{parse_millis, watchdog_timeout};
 use core_types::Level;
-use core_values::{parse_millis, watchdog_timeout};
 
 /// Checks `stonith-watchdog-timeout` (`value`) against sbd's timeout (`sbd`). Returns a log line's level and text, and
 /// whether the node may continue. It may not if the option is enabled and either sbd does not run (`runs`) or sbd's

@@ -5,13 +5,13 @@
 
 use crate::levels::NodeAttributes;
 use crate::{Settings, WATCHDOG_DEVICE};
+use core_cib_model::values::{DateTime, NodeName, format_score, watchdog_timeout};
 use core_messages::departure::Safeguards;
 use core_messages::fencer::{Device, Level};
 use core_peers::Host;
-use core_placement::{Locations, apply_criteria, is_in_effect};
+use core_scheduler_base::placement::{Locations, apply_criteria, is_in_effect};
 use core_status::{Input, NodeIndex, Role, RscId, Status};
 use core_types::{Level as Priority, LogLine, Release};
-use core_values::{DateTime, NodeName, format_score, watchdog_timeout};
 use core_xml::Document;
 use std::time::Duration;
 

@@ -7,9 +7,9 @@ use crate::{
     levels::Levels,
 };
 use core_agents::{AgentDescription, targets_in};
+use core_cib_model::values::NodeName;
 use core_messages::fencer::Supports;
 use core_status::Input;
-use core_values::NodeName;
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,

@@ -10,6 +10,7 @@ use crate::nodes::Nodes;
 use crate::owner::{Owner, Watchdog};
 use core_agents::{ExecStatus, Outcome};
 use core_cib::{Follower, Update};
+use core_cib_model::values::{DateTime, NodeName};
 use core_ipc::{ClientId, Flags};
 use core_messages::fencer::{
     ACK, Event, FenceResult, NACK, Operation, Options, Report, call_in, client_name, client_of, code, device_change,
@@ -17,7 +18,6 @@ use core_messages::fencer::{
 };
 use core_peers::Host;
 use core_types::{Level, LogLine, Now, Release};
-use core_values::{DateTime, NodeName};
 use core_xml::Document;
 use std::collections::BTreeSet;
 use std::time::Duration;

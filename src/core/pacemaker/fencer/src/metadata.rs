@@ -1,7 +1,7 @@
 //! Descriptions of the parameters that all fence devices have, for users and their tools.
 
+use core_cib_model::values::Description;
 use core_types::Release;
-use core_values::Description;
 
 /// Name, type, default, what it does in a few words, and what else users should know.
 const GENERAL: [(&str, &str, &str, &str, &str); 7] = [
@@ -72,7 +72,7 @@ const ACTIONS: [&str; 6] = ["reboot", "off", "on", "list", "monitor", "status"];
 #[must_use]
 pub fn metadata(release: Release) -> String {
     with_parameters(|options| {
-        core_values::metadata("pacemaker-fenced", PARAMETERS_TITLE, PARAMETERS_PURPOSE, options, release)
+        core_cib_model::values::metadata("pacemaker-fenced", PARAMETERS_TITLE, PARAMETERS_PURPOSE, options, release)
     })
 }
 

@@ -3,8 +3,8 @@
 //! Replaces the known-node cache in `lib/cluster/membership.c` (2.1.5). Corosync only tells about members, and the CIB can be
 //! older or newer than that. Members count first, then what was learned last, by the rules of [`core_peers::Nodes`].
 
+use core_cib_model::values::NodeName;
 use core_peers::{Host, Node};
-use core_values::NodeName;
 
 /// The nodes that a fencer knows.
 #[derive(Clone, Debug)]

@@ -9,7 +9,7 @@ use crate::{
     device::{Answer, Device, Features, Task},
 };
 use core_agents::{FENCE_PREFIX, PLUGIN_AGENT};
-use core_values::NodeName;
+use core_cib_model::values::NodeName;
 use std::time::Duration;
 
 /// The actions of fence agents that switch nothing.

@@ -461,7 +461,7 @@ pub fn number_of(message: &Document) -> Option<u64> {
 /// Creates the confirmation of a peer's message. Returns `None` if the message requests none.
 #[must_use]
 pub fn confirmation(message: &Document) -> Option<Document> {
-    message.attribute(message.root(), WANTS_CONFIRMATION).filter(|wanted| core_values::is_true(wanted))?;
+    message.attribute(message.root(), WANTS_CONFIRMATION).filter(|wanted| core_cib_model::values::is_true(wanted))?;
     let mut confirmation = command(Task::Confirm, None);
     set_root_attributes(&mut confirmation, &[(CALL_ID, Some(&call_of(message)?.to_string()))]);
     Some(confirmation)

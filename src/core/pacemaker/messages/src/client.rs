@@ -282,7 +282,7 @@ impl<'a> Answer<'a> {
                 id: self.field("id"),
                 name: self.field("uname"),
                 state: self.field("crmd"),
-                is_remote: self.field("remote_node").is_some_and(core_values::is_true),
+                is_remote: self.field("remote_node").is_some_and(core_cib_model::values::is_true),
                 has_quorum: nodes::has_quorum(self.message),
             }),
             other => return Err(Fault::Task(other)),

@@ -99,7 +99,7 @@ impl KnownNode {
 /// Returns whether the answer to [`describe`] is from a partition with quorum.
 #[must_use]
 pub fn has_quorum(answer: &Document) -> bool {
-    data_in(answer).and_then(|node| answer.attribute(node, "have-quorum")).is_some_and(core_values::is_true)
+    data_in(answer).and_then(|node| answer.attribute(node, "have-quorum")).is_some_and(core_cib_model::values::is_true)
 }
 
 /// The whole answer to [`describe`].
@@ -132,7 +132,7 @@ impl NodeInfo {
             uuid: answer.id(node).map(str::to_owned),
             state: answer.attribute(node, "crmd").map(str::to_owned),
             has_quorum: has_quorum(answer),
-            is_remote: answer.attribute(node, "remote_node").is_some_and(core_values::is_true),
+            is_remote: answer.attribute(node, "remote_node").is_some_and(core_cib_model::values::is_true),
         })
     }
 }

@@ -1,8 +1,8 @@
 //! Encodes and decodes messages: a header and XML text with a NUL byte at its end. Long text is compressed.
 
+use core_cib_model::values::NodeName;
 use core_ipc::{TEXT_MAX, as_c_text, deflate, pack, unpack};
 use core_types::{CsError, mar::ResponseHeader};
-use core_values::NodeName;
 use std::mem::offset_of;
 use zerocopy::{FromBytes, Immutable, IntoBytes, KnownLayout};
 

@@ -4,7 +4,7 @@
 //! it. The latest report counts. Names ignore case, and no two nodes have the same one.
 
 use crate::Host;
-use core_values::NodeName;
+use core_cib_model::values::NodeName;
 use std::{
     collections::BTreeMap,
     ops::{Deref, DerefMut},

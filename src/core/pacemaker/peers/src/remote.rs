@@ -28,7 +28,7 @@ pub fn remote_nodes(cib: &Document) -> impl Iterator<Item = RemoteNode<'_>> {
 fn in_status(cib: &Document, state: Element) -> Option<RemoteNode<'_>> {
     let attribute = |name| cib.attribute(state, name);
     let name = attribute("id").filter(|_| attribute("remote_node") == Some("true"))?;
-    Some(RemoteNode { name, is_member: Some(attribute("in_ccm").is_none_or(core_values::is_member)) })
+    Some(RemoteNode { name, is_member: Some(attribute("in_ccm").is_none_or(core_cib_model::values::is_member)) })
 }
 
 fn in_configuration(cib: &Document, node: Element) -> Option<RemoteNode<'_>> {

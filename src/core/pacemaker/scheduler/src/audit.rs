@@ -3,12 +3,12 @@
 //! The reference logs these where it reads a setting, for each instance of a clone again. Here they are found after a transition
 //! was planned, once for each definition, so that reading the configuration stays simple.
 
+use core_cib_model::rules::limits::{self, Violation};
+use core_cib_model::values::{Pattern, parse_boolean, parse_score};
 use core_messages::departure::Safeguards;
-use core_placement::{Target, parse_resource_pattern, resolve, sets_of};
-use core_rules::limits::{self, Violation};
+use core_scheduler_base::placement::{Target, parse_resource_pattern, resolve, sets_of};
 use core_status::{DefinitionId, Operation, Role, RscFlags, RscId, Status};
 use core_types::{Change, Level, LogLine};
-use core_values::{Pattern, parse_boolean, parse_score};
 use core_xml::Element;
 use std::collections::{HashMap, HashSet};
 
@@ -239,7 +239,7 @@ fn audit_discovery(status: &Status, audit: &mut Audit) {
     const NAME: &str = "resource-discovery-enabled";
     const FUNCTION: &str = "unpack_handle_remote_attrs";
     for node in status.nodes.ids().map(|node| &status[node]) {
-        if node.attribute(NAME).is_none_or(core_values::is_true) {
+        if node.attribute(NAME).is_none_or(core_cib_model::values::is_true) {
             continue;
         }
 

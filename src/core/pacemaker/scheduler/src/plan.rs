@@ -9,11 +9,11 @@ use crate::{
     explain::{self, Explainer},
     graph, link, log, summary,
 };
+use core_cib_model::values::INFINITY;
 use core_messages::departure::Departure;
-use core_placement::Locations;
+use core_scheduler_base::placement::Locations;
 use core_status::{Input, Markup, NodeIndex, Outline, RscFlags, RscId, Status, Task};
 use core_types::{Change, Level, LogLine, Release};
-use core_values::INFINITY;
 use core_xml::Document;
 use std::collections::BTreeSet;
 
@@ -39,7 +39,7 @@ pub struct Settings {
 /// ```
 /// use core_scheduler::{Settings, schedule};
 /// use core_status::{Input, Status};
-/// use core_values::DateTime;
+/// use core_cib_model::values::DateTime;
 /// use core_xml::{Document, Limits};
 ///
 /// let cib = "<cib have-quorum='1'><configuration><nodes><node id='1' uname='n1'/></nodes><resources>\

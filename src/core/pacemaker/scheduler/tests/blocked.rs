@@ -1,8 +1,8 @@
 //! A clone runs on n1, and cannot start on n2 because n3 runs only Corosync and cannot be probed. `web` needs it, and prefers n2.
 
+use core_cib_model::values::DateTime;
 use core_scheduler::{Settings, schedule};
 use core_status::{Input, Status};
-use core_values::DateTime;
 use core_xml::{Document, Limits};
 
 const AGENT: &str = "class='ocf' provider='pacemaker' type='Dummy'";

@@ -1,8 +1,8 @@
 //! Resources on guests, where the reference decides badly.
 
+use core_cib_model::values::DateTime;
 use core_scheduler::{Settings, schedule};
 use core_status::{Input, Status};
-use core_values::DateTime;
 use core_xml::{Document, Limits};
 
 /// A group that can run on guests only, when everything is stopped.

@@ -1,9 +1,9 @@
 //! Statuses that newer releases write, or that a step of the clock, a join or a rebuilt node leaves behind.
 
+use core_cib_model::values::DateTime;
 use core_scheduler::{Plan, Settings, schedule};
 use core_status::{Input, RscFlags, Status};
 use core_types::Release;
-use core_values::DateTime;
 use core_xml::{Document, Form, Limits};
 
 const NOW: i64 = 1_800_000_000;

@@ -1,8 +1,8 @@
 //! The primary of a clone runs on n1. n2 has returned, has been probed, and has the higher promotion score.
 
+use core_cib_model::values::DateTime;
 use core_scheduler::{Settings, schedule};
 use core_status::{Input, Status};
-use core_values::DateTime;
 use core_xml::{Document, Limits};
 
 const AGENT: &str = "class='ocf' provider='pacemaker' type='Stateful'";

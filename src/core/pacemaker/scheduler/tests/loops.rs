@@ -1,9 +1,9 @@
 //! Transitions that wait for themselves in the reference.
 
+use core_cib_model::values::DateTime;
 use core_scheduler::{Settings, schedule};
 use core_status::{Input, Status};
 use core_types::Release;
-use core_values::DateTime;
 use core_xml::{Document, Limits};
 use std::collections::BTreeSet;
 

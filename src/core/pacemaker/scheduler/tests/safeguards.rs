@@ -1,10 +1,10 @@
 //! The scheduler's safeguards, each turned on and off.
 
+use core_cib_model::values::DateTime;
 use core_scheduler::{Settings, errors_and_warnings, schedule};
+use core_scheduler_base::graph::{ActionKind, Outcome, Transition};
 use core_status::{Input, Status};
-use core_transition::graph::{ActionKind, Outcome, Transition};
 use core_types::Release;
-use core_values::DateTime;
 use core_xml::{Document, Limits};
 
 const NOW: i64 = 1_800_000_000;

@@ -1,9 +1,9 @@
 //! Fail counts, which are transient attributes of nodes.
 
 use crate::{NodeIndex, RscFlags, RscId, Status, history::HistoryEntry, operation_key, without_instance};
+use core_cib_model::values::{add_scores, parse_score};
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
 use core_types::{Change, Level, leading_integer};
-use core_values::{add_scores, parse_score};
 use core_xml::compare_versions;
 use std::{cmp::Ordering, collections::BTreeMap};
 

@@ -1,8 +1,8 @@
 //! The CIB and the time from which a cluster's state is computed. Nothing changes them meanwhile.
 
 use crate::{HistoryEntry, work::STEPS_MAX};
+use core_cib_model::values::DateTime;
 use core_types::Release;
-use core_values::DateTime;
 use core_xml::{Document, Element};
 use std::{collections::HashMap, sync::OnceLock};
 

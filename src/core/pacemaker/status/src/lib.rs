@@ -7,7 +7,7 @@
 //! methods answer questions that concern several parts. `status[id]` is the node or resource with an id. A copy of a [`Status`]
 //! is independent of the original.
 //!
-//! Left to others: location constraints (core/pacemaker/placement), decisions (core/pacemaker/scheduler), and upgrading the CIB
+//! Left to others: location constraints (core/pacemaker/scheduler-base), decisions (core/pacemaker/scheduler), and upgrading the CIB
 //! to the newest schema.
 #![forbid(unsafe_code)]
 
@@ -37,7 +37,7 @@ mod ticket;
 mod work;
 
 pub use core_agents::split_operation_key;
-pub use core_rules::Role;
+pub use core_cib_model::rules::Role;
 pub use demand::{DeferredCheck, Demands, Request, RequiredAction, Runnability, StartRequirement};
 pub use digest::{Difference, Digest, Digested, Digests, digested_parameters, parameters_digest};
 pub use doubt::{Basis, Doubt, Remedy, Unsettled};
@@ -67,7 +67,7 @@ pub use table::in_hash_order;
 pub use task::{Task, operation_key};
 pub use ticket::Ticket;
 
-use core_rules::Context;
+use core_cib_model::rules::Context;
 use core_types::Change;
 use std::{
     collections::BTreeMap,
@@ -79,7 +79,7 @@ use std::{
 ///
 /// ```
 /// use core_status::{Input, Status};
-/// use core_values::DateTime;
+/// use core_cib_model::values::DateTime;
 /// use core_xml::{Document, Limits};
 ///
 /// let cib = "<cib have-quorum='1'><configuration><nodes><node id='1' uname='n1'/></nodes></configuration>\

@@ -1,9 +1,9 @@
 //! Descriptions of the scheduler's cluster options, for users and their tools.
 
 use crate::options::{Kind, options_of};
+use core_cib_model::values::Description;
 use core_messages::departure::Safeguards;
 use core_types::{Change, Release};
-use core_values::Description;
 
 /// What each option does: in a few words, and what else users should know.
 const TEXTS: [(&str, &str, &str); 32] = [
@@ -121,7 +121,13 @@ pub fn option_descriptions(release: Release) -> impl Iterator<Item = Description
 pub fn metadata(release: Release) -> String {
     let options = option_descriptions(release);
     let purpose = "Options that decide where resources run and when nodes are fenced";
-    core_values::metadata("pacemaker-schedulerd", "Cluster options of the scheduler", purpose, options, release)
+    core_cib_model::values::metadata(
+        "pacemaker-schedulerd",
+        "Cluster options of the scheduler",
+        purpose,
+        options,
+        release,
+    )
 }
 
 #[cfg(test)]

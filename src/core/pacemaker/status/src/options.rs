@@ -1,10 +1,10 @@
 //! Cluster options that the scheduler knows (`pe_opts`), with their defaults.
 
 use crate::Input;
+use core_cib_model::rules::{Context, FIRST_OPTION_SET, sets_in};
+use core_cib_model::values::{INFINITY, is_true, parse_boolean, parse_interval, parse_score};
 use core_messages::departure::Safeguards;
-use core_rules::{Context, FIRST_OPTION_SET, sets_in};
 use core_types::{Change, Release, leading_integer};
-use core_values::{INFINITY, is_true, parse_boolean, parse_interval, parse_score};
 use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 
@@ -160,7 +160,7 @@ pub(crate) const KNOWN: [(&str, Kind, &str); 30] = [
 
 /// Gives the old names of cluster options the values of the new names, if the release knows those. All code uses the old names.
 pub fn resolve_option_names(values: &mut BTreeMap<String, String>, release: Release) {
-    for (old, new) in core_values::renamed_options(release) {
+    for (old, new) in core_cib_model::values::renamed_options(release) {
         if let Some(value) = values.get(new).cloned() {
             values.insert(old.to_owned(), value);
         }
@@ -392,7 +392,7 @@ pub fn set_cluster_option(cib: &mut Document, name: &str, value: &str) {
 mod tests {
     use super::*;
     use crate::{Input, Status};
-    use core_values::DateTime;
+    use core_cib_model::values::DateTime;
     use core_xml::Limits;
 
     #[test]

@@ -1,9 +1,9 @@
 //! The first time at which a rule or a timeout changes the cluster's state without any event.
 
 use crate::Input;
-use core_rules::Context;
+use core_cib_model::rules::Context;
+use core_cib_model::values::DateTime;
 use core_types::Change;
-use core_values::DateTime;
 use std::cell::Cell;
 
 /// The earliest of the future times that were reported. All times are in seconds since 1970.

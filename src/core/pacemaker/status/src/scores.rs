@@ -1,7 +1,7 @@
 //! A resource's scores on nodes.
 
 use crate::{NodeIndex, table::table_order};
-use core_values::add_scores;
+use core_cib_model::values::add_scores;
 use std::sync::Arc;
 
 /// Where the state of a resource is checked before it starts.

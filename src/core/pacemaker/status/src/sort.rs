@@ -1,6 +1,6 @@
 //! Orders that the reference's results depend on.
 
-pub use core_values::compare_names;
+pub use core_cib_model::values::compare_names;
 use std::cmp::Ordering;
 
 /// Sorts a list as GLib does: by merging halves, of which the first is the shorter one. Some of the scheduler's comparisons are

@@ -21,7 +21,7 @@ struct Table<K> {
 
 /// Returns the hash of a key. GLib needs 0 and 1 for empty buckets.
 fn hash(key: &str) -> u32 {
-    core_values::hash_name(key.bytes()).max(2)
+    core_cib_model::values::hash_name(key.bytes()).max(2)
 }
 
 impl<K: Copy> Table<K> {

@@ -1,7 +1,7 @@
 //! Tickets, which a cluster at several sites needs to run a resource.
 
+use core_cib_model::values::is_true;
 use core_types::leading_integer;
-use core_values::is_true;
 use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 

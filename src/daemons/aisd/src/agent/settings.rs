@@ -60,7 +60,7 @@ impl Settings {
         let duration = |key| parameter(key, "10000", "a positive number of milliseconds", milliseconds);
         let resource = resource();
         let node = variable("CRM_meta_on_node").or_else(sys_os::node_name).unwrap_or_default();
-        let quiesces = parameter("quiescing", "false", "true or false", core_values::parse_boolean)?;
+        let quiesces = parameter("quiescing", "false", "true or false", core_cib_model::values::parse_boolean)?;
         Ok(Settings {
             command: variable("command").ok_or(Failure::Parameter { name: "command", expected: "set" })?,
             component: name("component", format!("safComp={resource},safSu={node}"))?,

@@ -1,8 +1,8 @@
 //! Fetches the schemas that the cluster has and this host lacks, so that its tools can read the CIB (`remoted_schemas.c`, 3.0.0).
 
 use crate::{Kind, daemon::Daemon};
+use core_cib::schema::files_in;
 use core_messages::cib::{CallOptions, Command, Operation};
-use core_schema::files_in;
 use core_types::Level;
 use core_xml::Document;
 use pacemaker_client::CibManager;

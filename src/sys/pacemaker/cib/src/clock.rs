@@ -1,6 +1,6 @@
 //! The time for rules in a CIB.
 
-use core_values::DateTime;
+use core_cib_model::values::DateTime;
 use sys_os::LocalTime;
 
 /// Returns the current time in the machine's time zone.

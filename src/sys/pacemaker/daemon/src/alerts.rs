@@ -1,11 +1,11 @@
 //! Sends alerts about events to the executor, which runs the agents.
 
 use crate::{CALL_TIMEOUT, Cib, Connection, Logger};
-use core_alerts::{Alert, Event, Moment, alerts_in};
 use core_messages::{
     cib::{CallOptions, CibError, Command as CibCommand, Operation},
     executor::{self, Command, Welcome},
 };
+use core_pacemaker_daemon::alerts::{Alert, Event, Moment, alerts_in};
 use core_types::Level;
 use std::{
     cell::{Cell, RefCell},
@@ -40,7 +40,7 @@ impl Alerts {
     pub async fn read(&self, cib: &Cib) -> bool {
         let query = CibCommand {
             operation: Operation::Query.name().to_owned(),
-            section: Some(core_alerts::PATH.to_owned()),
+            section: Some(core_pacemaker_daemon::alerts::PATH.to_owned()),
             options: CallOptions::XPATH | CallOptions::SCOPE_LOCAL,
             ..CibCommand::default()
         };

@@ -1,8 +1,8 @@
 //! Warns of a certificate that expires soon.
 
 use crate::Logger;
+use core_cib_model::values::{DateTime, Notation};
 use core_types::Level;
-use core_values::{DateTime, Notation};
 use pacemaker_client::tokio::RemoteLink;
 
 /// Seconds before a certificate's expiry from which on each connection logs a warning.

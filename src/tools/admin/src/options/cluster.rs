@@ -1,8 +1,8 @@
 //! `--list-options`: the cluster options of all daemons in one list. pcs and crmsh check users' values against it.
 
 use super::{Entry, OptionList};
+use core_cib_model::values::Description;
 use core_types::{Change, Release};
-use core_values::Description;
 use std::collections::BTreeMap;
 
 const TITLE: &str = "Options of the cluster";

@@ -3,9 +3,9 @@
 mod cluster;
 mod resource;
 
+use core_cib_model::values::Description;
 use core_status::Markup;
 use core_types::Release;
-use core_values::Description;
 
 /// An option in a list.
 struct Entry<'a> {

@@ -1,8 +1,8 @@
 //! `--list-options`: what the cluster itself reads from a resource. pcs checks users' values against it.
 
 use super::{Entry, OptionList};
+use core_cib_model::values::Description;
 use core_fencer::{ADVANCED, PARAMETERS_PURPOSE, PARAMETERS_TITLE, with_parameters};
-use core_values::Description;
 
 /// The meta-attributes of primitives: name, type, default, meaning, and the words to choose from.
 const META: [(&str, &str, &str, &str, &[&str]); 18] = [

@@ -1,11 +1,11 @@
 //! Shows the state and the future of a cluster (`pcmk__simulate()`).
 
 use super::{Item, Phase};
+use core_cib_model::values::DateTime;
 use core_messages::exit;
 use core_scheduler::{Events, Plan, Settings, Step, first_transition, inject, option_errors, schedule};
 use core_status::{Input, Status};
 use core_types::{Change, LogLine, Release, leading_integer};
-use core_values::DateTime;
 use core_xml::Document;
 use std::sync::Arc;
 

@@ -8,13 +8,13 @@ use crate::{
 };
 use access::Marking;
 use clap::Args;
+use core_cib::schema::{Line, Message, Severity, numbered};
 use core_messages::{
     cib::{CallOptions, CibError, Command, Operation},
     exit,
     launcher::{BUILD, features},
     results::Code,
 };
-use core_schema::{Line, Message, Severity, numbered};
 use core_types::{Change, Release, leading_integer};
 use core_xml::{Document, Escapes, disk_digest};
 use std::time::Duration;

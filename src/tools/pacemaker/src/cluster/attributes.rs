@@ -57,7 +57,7 @@ impl Update {
         if point.is_none() || release.has(AttributesAreConfirmed) {
             return Ok(Update { change, point, needs_query: false, release });
         }
-        let is_increment = |value| core_values::evaluate_increment("value", None, value).is_some();
+        let is_increment = |value| core_cib_model::values::evaluate_increment("value", None, value).is_some();
         let is_plain = change.name.is_some()
             && change.task != Some(Task::UpdateDelay)
             && !change.value.as_deref().is_some_and(is_increment);

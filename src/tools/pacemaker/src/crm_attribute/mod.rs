@@ -8,9 +8,9 @@ use crate::{
     cluster::attributes::Wait,
 };
 use clap::Args;
+use core_cib_model::values::Pattern;
 use core_messages::attributes::UTILIZATION;
 use core_types::Release;
-use core_values::Pattern;
 use pacemaker_admin::options::Owner;
 use request::{Basics, Request, promotion_score};
 

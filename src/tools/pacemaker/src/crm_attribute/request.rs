@@ -11,6 +11,7 @@ use crate::{
 };
 use clap::Args;
 use core_cib::attribute::{AttributeError, Location, Node, Pair, Scope};
+use core_cib_model::values::Pattern;
 use core_messages::{
     attributes::{Change, Task},
     cib::{CallOptions, CibError},
@@ -21,7 +22,6 @@ use core_types::{
     Change::{AttributeLinesAreEscaped, IncrementsOnRequest, PatternsChangeAllSections, TransientUtilization},
     Release,
 };
-use core_values::Pattern;
 
 /// The name that the CIB records with each change.
 pub(super) const CLIENT: &str = "crm_attribute";
@@ -57,7 +57,9 @@ pub(super) struct Basics {
 /// Returns the attribute with the promotion score of a resource, by default of the calling agent's.
 pub(super) fn promotion_score(resource: Option<String>) -> Option<String> {
     let mut resources = resource.into_iter().chain(sys_os::variable("OCF_RESOURCE_INSTANCE"));
-    resources.find(|resource| !resource.is_empty()).map(|resource| core_values::promotion_attribute(&resource))
+    resources
+        .find(|resource| !resource.is_empty())
+        .map(|resource| core_cib_model::values::promotion_attribute(&resource))
 }
 
 #[derive(Clone, PartialEq, Eq)]

@@ -120,7 +120,8 @@ impl Job<'_> {
         }
         let definition = status.resources.definition(rsc);
         let mut parameters = status.parameters(rsc, self.node()).into_owned();
-        let meta = definition.meta.iter().map(|(name, value)| (core_values::meta_parameter(name), value.clone()));
+        let meta =
+            definition.meta.iter().map(|(name, value)| (core_cib_model::values::meta_parameter(name), value.clone()));
         parameters
             .extend(meta.chain(status[rsc].instance.map(|number| ("CRM_meta_clone".to_owned(), number.to_string()))));
         // the name by which the cluster calls the agent

@@ -3,7 +3,7 @@
 use crate::base::{duration, given, pair};
 use clap::Args;
 use core_admin::parameter::{INSTANCE, META};
-use core_values::Span;
+use core_cib_model::values::Span;
 use std::{collections::BTreeMap, time::Duration};
 
 #[derive(Args, Default)]

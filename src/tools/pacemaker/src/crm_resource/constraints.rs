@@ -2,10 +2,10 @@
 
 use super::Job;
 use crate::base::{Outcome, Output};
+use core_cib_model::values::format_score;
 use core_scheduler::{Colocation, Constraints, Side};
 use core_status::{Markup, Outline, Role, RscId};
 use core_types::Change::ResourceToolHasNewWords;
-use core_values::format_score;
 use std::collections::HashSet;
 
 struct Tree<'a> {

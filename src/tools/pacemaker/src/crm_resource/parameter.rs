@@ -6,8 +6,8 @@ use crate::{
     cluster::cib::Cib,
 };
 use core_admin::parameter::{INSTANCE, META, Parameter, Slot, followers};
+use core_cib_model::rules::{effective_values, sets_in};
 use core_messages::{cib::Operation, exit};
-use core_rules::{effective_values, sets_in};
 use core_status::{RscId, without_instance};
 use core_types::Change::ResourceToolHasNewWords;
 use core_xml::{Document, is_name};

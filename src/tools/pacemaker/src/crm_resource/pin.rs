@@ -9,13 +9,13 @@ use core_admin::{
     element,
     pin::{Pin, Places, StoredPin, are_obeyed, check_temporary, replaced_by, restorations},
 };
+use core_cib_model::values::Notation;
 use core_messages::{
     cib::{CibError, Operation},
     exit,
 };
 use core_status::{NodeIndex, RscFlags, Status};
 use core_types::Change::ResourceToolHasNewWords;
-use core_values::Notation;
 use core_xml::Document;
 
 const SECTION: &str = "constraints";

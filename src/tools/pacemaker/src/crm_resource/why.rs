@@ -2,8 +2,8 @@
 
 use super::Job;
 use crate::base::{Outcome, given};
+use core_cib_model::values::is_true;
 use core_status::{Health, HealthStrategy, Markup, NodeIndex, Role, RscFlags, RscId};
-use core_values::is_true;
 
 impl Job<'_> {
     pub(super) fn show_reasons(&mut self) -> Outcome {

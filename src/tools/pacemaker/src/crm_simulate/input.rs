@@ -1,12 +1,12 @@
 //! Reads CIBs, and upgrades them to a schema that the scheduler knows.
 
 use crate::base::Origin;
+use core_cib::schema::{Acceptance, Refusal, Schemas};
 use core_messages::{
     cib::{self, CallOptions, CibError, Operation},
     exit,
     results::Code,
 };
-use core_schema::{Acceptance, Refusal, Schemas};
 use core_xml::Document;
 use pacemaker_client::{CibManager, RequestError};
 use std::{

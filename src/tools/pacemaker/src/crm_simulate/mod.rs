@@ -60,7 +60,9 @@ impl Arguments {
         let mut text = Text::new(request.sections, host.release_for(&cib), self.is_fancy);
         let report = simulate(cib, &request, host, &mut |item| add(item, request.sections, &mut text, output));
         output.text(&text.finish());
-        if output.verbosity == 0 && sys_os::variable("PCMK_stderr").is_some_and(|value| core_values::is_true(&value)) {
+        if output.verbosity == 0
+            && sys_os::variable("PCMK_stderr").is_some_and(|value| core_cib_model::values::is_true(&value))
+        {
             print_log(&report.option_errors, 1);
         }
         print_log(&report.log, output.verbosity);

@@ -4,7 +4,7 @@ mod edits;
 mod parts;
 mod simplified;
 
-use core_schema::Schemas;
+use core_cib::schema::Schemas;
 use core_types::paths::SCHEMAS;
 use std::path::Path;
 use sys_xml::Folder;

@@ -4,7 +4,7 @@ use crate::changes::{
     edits::{edit, edits},
     installed, sorted_messages,
 };
-use core_schema::Schemas;
+use core_cib::schema::Schemas;
 use core_xml::{Document, Limits};
 use proptest::{prelude::*, sample::Index};
 use sys_xml::Folder;

@@ -4,7 +4,7 @@ use crate::changes::{
     edits::{Edit, edit, edits},
     installed, sorted_messages,
 };
-use core_schema::{NONE, simplified};
+use core_cib::schema::{NONE, simplified};
 use core_types::paths;
 use core_xml::{Document, Limits};
 use proptest::{prelude::*, sample::Index};

@@ -4,10 +4,10 @@
 
 use super::{Deliveries, Delivery, Message, Network};
 use crate::{node::node_id, part::Part};
+use core_cib_model::values::NodeName;
 use core_corosync_messages::cpg::Address;
 use core_peers::{Change, Host, Members};
 use core_types::{Nanos, NodeId};
-use core_values::NodeName;
 use core_xml::Form;
 use corosync_sim::{
     Id, Plan,

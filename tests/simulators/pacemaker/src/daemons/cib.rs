@@ -10,10 +10,10 @@ use crate::{
 };
 use core_cib::{CibError, Schemas, Upgraded};
 use core_cib_manager::{Action, Channel, ClientIdentity, Envelope, Host, Manager, Setup, System, startup};
+use core_cib_model::values::DateTime;
 use core_ipc::{ClientId, Flags};
 use core_messages::cib::{self, CallOptions, Command, Notification, Subscription};
 use core_types::Release;
-use core_values::DateTime;
 use core_xml::{Document, Limits};
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 use test_doubles::AnySchema;

@@ -83,7 +83,10 @@ impl Cluster {
             is_restarted,
             has_run_since_boot: std::mem::replace(&mut self.nodes[node].has_had_controller, true),
             uptime: self.queue.now - self.nodes[node].booted,
-            is_stopping: self.nodes[node].launcher.as_ref().is_some_and(core_launcher::Launcher::is_stopping),
+            is_stopping: self.nodes[node]
+                .launcher
+                .as_ref()
+                .is_some_and(core_pacemaker_daemon::launcher::Launcher::is_stopping),
             cores: 2,
             release: self.nodes[node].release,
             ..Settings::default()

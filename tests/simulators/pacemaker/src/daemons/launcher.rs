@@ -7,8 +7,10 @@ use crate::{
     mutation::Mutation,
     part::Part,
 };
-use core_launcher::{Action, CHECK_TIMEOUT, DAEMONS, Launcher, Liveness, Now, ProcessExit, Settings, Signal};
 use core_messages::exit;
+use core_pacemaker_daemon::launcher::{
+    Action, CHECK_TIMEOUT, DAEMONS, Launcher, Liveness, Now, ProcessExit, Settings, Signal,
+};
 use std::time::Duration;
 
 /// Time after which the service manager starts a daemon again that was killed.

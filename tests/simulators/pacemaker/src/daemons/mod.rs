@@ -21,11 +21,11 @@ use crate::{
     events::{Event, Input, Segment},
     part::Part,
 };
-use core_launcher::ProcessExit;
 use core_messages::{
     cib::{CibError, call_of, output_of, rc_of},
     exit,
 };
+use core_pacemaker_daemon::launcher::ProcessExit;
 use core_peers::Host;
 use core_xml::Document;
 use std::time::Duration;

@@ -11,11 +11,11 @@ use crate::{
     queue::Queue,
 };
 use core_agents::ProcessExit;
+use core_cib_model::values::DateTime;
 use core_fencer::{Action, Agent, AgentExit, ClientIdentity, Fencer, Now, RunId, Settings};
 use core_ipc::{ClientId, Flags};
 use core_messages::fencer::{self, Call, Event as Subject, HistoryEntry, Notification, Operation, Options};
 use core_peers::Host;
-use core_values::DateTime;
 use core_xml::Document;
 use std::{collections::BTreeMap, rc::Rc, time::Duration};
 use virtual_hosts::random::Random;

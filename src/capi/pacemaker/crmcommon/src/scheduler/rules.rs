@@ -7,7 +7,7 @@ use capi_ffi::entry;
 use capi_ffi::pacemaker::results::{RC_UNPACK_ERROR, RC_UNSATISFIED};
 use capi_ffi::pacemaker::text;
 use capi_scheduling::{Fragment, Subject, Time, captures, lasting_text, read_time, role_of, strings_in};
-use core_rules::{Role, is_valid_rule};
+use core_cib_model::rules::{Role, is_valid_rule};
 use glib_sys::GHashTable;
 use std::ffi::{c_char, c_int, c_uint};
 use std::ptr::null;

@@ -6,8 +6,8 @@ use capi_ffi::{
     pacemaker::{copy, malloc_text, results, text},
     set,
 };
+use core_cib_model::values::{compare_names, format_score, hash_name};
 use core_types::{leading_digits, text::to_bytes};
-use core_values::{compare_names, format_score, hash_name};
 use glib_sys::{GHashTable, gboolean, gconstpointer, gpointer};
 use nix::errno::Errno;
 use std::{

@@ -242,7 +242,7 @@ unsafe extern "C-unwind" fn pcmk_xe_mask_probe_failure(entry: Option<Node>) -> b
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn crm_meta_name(name: *const c_char) -> *mut c_char {
     // SAFETY: null or a string
-    unsafe { text(name) }.map_or(null_mut(), |name| malloc_text(&core_values::meta_parameter(&name)))
+    unsafe { text(name) }.map_or(null_mut(), |name| malloc_text(&core_cib_model::values::meta_parameter(&name)))
 }
 
 /// Returns the value of a meta-attribute's parameter in a table.
@@ -251,7 +251,7 @@ unsafe extern "C-unwind" fn crm_meta_name(name: *const c_char) -> *mut c_char {
 unsafe extern "C-unwind" fn crm_meta_value(table: *mut glib_sys::GHashTable, name: *const c_char) -> *const c_char {
     // SAFETY: null or a string
     let Some(name) = unsafe { text(name) }.filter(|_| !table.is_null()) else { return std::ptr::null() };
-    let key = c_text(&core_values::meta_parameter(&name));
+    let key = c_text(&core_cib_model::values::meta_parameter(&name));
     // SAFETY: g_hash_table_lookup(): a table with strings as keys
     unsafe { glib_sys::g_hash_table_lookup(table, key.as_ptr().cast()) }.cast()
 }

@@ -1,7 +1,9 @@
 //! Booleans, scores, lengths of time and versions in strings (`util.h`; `strings.h` and `scores.h` of 3.0).
 
 use capi_ffi::{entry, jump_to, log, pacemaker::text, set};
-use core_values::{format_score, is_infinity, is_minus_infinity, is_true, parse_boolean, parse_interval, parse_millis};
+use core_cib_model::values::{
+    format_score, is_infinity, is_minus_infinity, is_true, parse_boolean, parse_interval, parse_millis,
+};
 use glib_sys::gboolean;
 use std::{
     ffi::{c_char, c_int, c_longlong, c_uint},
@@ -68,7 +70,11 @@ unsafe extern "C-unwind" fn crm_get_msec(input: *const c_char) -> c_longlong {
 unsafe extern "C-unwind" fn char2score(score: *const c_char) -> c_int {
     // SAFETY: null or a string
     let score = unsafe { text(score) }.unwrap_or_default();
-    if cfg!(pacemaker_3) { core_values::try_parse_score(&score).unwrap_or(0) } else { core_values::parse_score(&score) }
+    if cfg!(pacemaker_3) {
+        core_cib_model::values::try_parse_score(&score).unwrap_or(0)
+    } else {
+        core_cib_model::values::parse_score(&score)
+    }
 }
 
 /// Returns a score as a text that the next call overwrites.
@@ -125,7 +131,7 @@ unsafe extern "C-unwind" fn crm_parse_interval_spec(input: *const c_char) -> c_u
 #[entry(on_panic = 0)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk__add_scores(one: c_int, other: c_int) -> c_int {
-    core_values::add_scores(one, other)
+    core_cib_model::values::add_scores(one, other)
 }
 
 /// Converts an interval to milliseconds, and stores them.
@@ -143,9 +149,9 @@ unsafe extern "C-unwind" fn pcmk_parse_interval_spec(input: *const c_char, resul
 #[entry(on_panic = libc::EINVAL)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_parse_score(score: *const c_char, result: *mut c_int, default: c_int) -> c_int {
-    let default = default.clamp(-core_values::INFINITY, core_values::INFINITY);
+    let default = default.clamp(-core_cib_model::values::INFINITY, core_cib_model::values::INFINITY);
     // SAFETY: null or a string
-    let found = unsafe { text(score) }.map_or(Some(default), |score| core_values::try_parse_score(&score));
+    let found = unsafe { text(score) }.map_or(Some(default), |score| core_cib_model::values::try_parse_score(&score));
     // SAFETY: null, or a place for the result
     unsafe { set(result, found.unwrap_or(default)) };
     if found.is_some() { 0 } else { core_messages::results::RC_BAD_INPUT }

@@ -68,7 +68,7 @@ unsafe extern "C-unwind" fn pcmk_promotion_score_name(resource: *const c_char) -
     // SAFETY: null or a string
     let mut resources = unsafe { text(resource) }.into_iter().chain(sys_os::variable("OCF_RESOURCE_INSTANCE"));
     let resource = resources.find(|resource| !resource.is_empty() || !cfg!(pacemaker_3));
-    resource.map_or(null_mut(), |resource| malloc_text(&core_values::promotion_attribute(&resource)))
+    resource.map_or(null_mut(), |resource| malloc_text(&core_cib_model::values::promotion_attribute(&resource)))
 }
 
 /// Returns the port of remote nodes.

@@ -5,7 +5,7 @@ use super::{
     nodes::{create, free_xml},
 };
 use capi_ffi::pacemaker::{c_text, entry, log, malloc_text};
-use core_values::evaluate_increment;
+use core_cib_model::values::evaluate_increment;
 use glib_sys::{GFALSE, GTRUE, gboolean};
 use std::{
     ffi::{CStr, c_char, c_int},

@@ -161,7 +161,7 @@ unsafe extern "C-unwind" fn hash2field(name: Text, value: Text, element: Option<
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn hash2metafield(name: Text, value: Text, element: Option<Node>) {
     if let Some(name) = name.decoded().filter(|name| !name.contains(['#', ':'])) {
-        set_if_missing(element, &c_text(&core_values::meta_parameter(&name)), value);
+        set_if_missing(element, &c_text(&core_cib_model::values::meta_parameter(&name)), value);
     }
 }
 

@@ -8,7 +8,7 @@ use super::subject::{LocationData, PatternMatch, RuleData};
 use capi_ffi::entry;
 use capi_ffi::pacemaker::{malloc_text, text};
 use capi_scheduling::{Fragment, Time};
-use core_rules::{Context, expand_captures};
+use core_cib_model::rules::{Context, expand_captures};
 use glib_sys::{GFALSE, GHashTable, gboolean};
 use std::ffi::{c_char, c_uint};
 use std::ptr::{null, null_mut};

@@ -7,7 +7,7 @@ use super::subject::RuleData;
 use capi_ffi::entry;
 use capi_ffi::pacemaker::text;
 use capi_scheduling::{Fragment, Sets, Time};
-use core_rules::Context;
+use core_cib_model::rules::Context;
 use glib_sys::{GFALSE, GHashTable, gboolean};
 use std::ffi::{c_char, c_uint};
 use std::ptr::{null, null_mut};

@@ -6,7 +6,7 @@ use crate::attributes::{add_instance_meta, cached_parameters, clone_max, free_ta
 use crate::{flags, working_set::free_xml};
 use capi_ffi::pacemaker::{free, malloc_text};
 use capi_scheduling::string_table;
-use core_rules::referenced;
+use core_cib_model::rules::referenced;
 use core_status::{Kind, RscId, Status};
 use glib_sys::{GHashTable, g_list_free};
 use std::ffi::{c_int, c_uint};

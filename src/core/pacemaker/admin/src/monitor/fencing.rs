@@ -1,13 +1,13 @@
 //! Shows the fencer's history.
 
 use super::{Monitor, Sections};
+use core_cib_model::values::Notation;
 use core_messages::{
     exit,
     fencer::{HistoryEntry, State, Wording, sort_history},
 };
 use core_status::{Details, Markup, Outline, TimeFormat};
 use core_types::{Change, Release};
-use core_values::Notation;
 
 /// The fencer's history, the newest first.
 #[derive(Clone, Debug)]

@@ -10,8 +10,8 @@ pub use sections::Sections;
 pub use summary::one_line;
 
 use core_messages::launcher::Health;
-use core_placement::{Location, Locations};
 use core_scheduler::Constraints;
+use core_scheduler_base::placement::{Location, Locations};
 use core_status::{Counts, Details, Markup, NodeIndex, Outline, Role, Status, TimeFormat, View};
 
 /// What the user wants to see.

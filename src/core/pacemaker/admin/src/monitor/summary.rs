@@ -1,9 +1,9 @@
 //! The head of a report, and the whole cluster in one line.
 
 use super::{Monitor, Sections};
+use core_cib_model::values::{counted, is_true, parse_interval};
 use core_status::{Counts, Markup, NoQuorumPolicy, Outline, Status};
 use core_types::Change;
-use core_values::{counted, is_true, parse_interval};
 use std::collections::HashSet;
 
 /// What the CIB records about its last change: its attribute, the word in a text, and the attribute in a document.

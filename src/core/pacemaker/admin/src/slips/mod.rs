@@ -8,8 +8,8 @@ mod values;
 
 pub use text::{invisible_in_tags, line_of};
 
+use core_cib_model::values::DateTime;
 use core_spelling::{WARNINGS_MAX, name_invisible};
-use core_values::DateTime;
 use core_xml::{Document, Element};
 use std::fmt;
 

@@ -1,7 +1,7 @@
 //! Compares values with their documented forms. Each function says what becomes of a value that has another form, and what to
-//! write instead. `core_values` says how a value is read.
+//! write instead. `core_cib_model::values` says how a value is read.
 
-use core_values::{DateTime, Notation, Span, format_millis, parse_interval, parse_millis, try_parse_score};
+use core_cib_model::values::{DateTime, Notation, Span, format_millis, parse_interval, parse_millis, try_parse_score};
 
 /// The names of units that mean what Pacemaker takes them for. It looks only at their first letters.
 const UNITS: &str =

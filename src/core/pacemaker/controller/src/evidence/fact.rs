@@ -2,9 +2,9 @@
 
 use crate::history::HistoryEntry;
 use core_agents::{ExecStatus, ocf};
+use core_cib_model::values::NodeName;
 use core_messages::controller::TransitionKey;
 use core_status::{Role, Task};
-use core_values::NodeName;
 use core_xml::{Document, Element};
 use std::cmp::Ordering;
 

@@ -8,9 +8,9 @@ use crate::{
     operation::Operation,
 };
 use core_agents::ocf;
+use core_cib_model::values::NodeName;
 use core_messages::controller::TransitionKey;
 use core_status::{Doubt, Role, Task, without_instance};
-use core_values::NodeName;
 use core_xml::Document;
 use std::collections::BTreeMap;
 

@@ -15,8 +15,8 @@ use core_messages::{
     controller::TRANSITION_KEY,
     executor::{rc_of, recurring_in},
 };
+use core_scheduler_base::history::REPEATED;
 use core_status::{Task, operation_key, split_operation_key};
-use core_transition::history::REPEATED;
 use core_xml::{Document, Element};
 use std::{collections::BTreeMap, rc::Rc};
 

@@ -8,8 +8,8 @@ use crate::{
     peers::Entry,
 };
 use core_agents::{ExecStatus, ocf};
+use core_scheduler_base::history::{Record, Run};
 use core_status::Task;
-use core_transition::history::{Record, Run};
 use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 

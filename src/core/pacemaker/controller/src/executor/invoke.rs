@@ -11,8 +11,8 @@ use crate::{
 use core_agents::{ExecStatus, ocf};
 use core_messages::departure::Departure;
 use core_messages::executor::{Activation, Command, Execution, Registration, activations_in, options, rc_of};
+use core_scheduler_base::history::AgentMetadata;
 use core_status::Task;
-use core_transition::history::AgentMetadata;
 use core_types::Level;
 use core_xml::Document;
 use std::{rc::Rc, time::Duration};

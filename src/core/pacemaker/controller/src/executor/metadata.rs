@@ -3,8 +3,8 @@
 //! Each start reads it again, because the agent may have been replaced. The start runs meanwhile, and only its result waits.
 
 use crate::operation::{Agent, Finished, Operation};
+use core_scheduler_base::history::AgentMetadata;
 use core_status::Task;
-use core_transition::history::AgentMetadata;
 use std::{collections::BTreeMap, rc::Rc};
 
 /// The meta-data of known agents.

@@ -15,16 +15,16 @@ use crate::{
     peers::Entry,
 };
 use core_agents::{ExecStatus, ocf, output_lines};
+use core_cib_model::values::format_millis;
 use core_messages::{
     cib::{CallOptions, Command},
     controller::{part, task},
     departure::Departure,
     executor::{Registration, ResultNotice},
 };
+use core_scheduler_base::history::REPEATED;
 use core_status::Task;
-use core_transition::history::REPEATED;
 use core_types::Level;
-use core_values::format_millis;
 use core_xml::{Document, Element};
 
 impl Executor {
@@ -156,7 +156,7 @@ impl Executor {
 
         let is_needed =
             !context.options.has_probes || !context.is_local_node(&operation.node) || operation.task == Task::MigrateTo;
-        let is_wanted = operation.meta("record_pending").is_none_or(core_values::is_true);
+        let is_wanted = operation.meta("record_pending").is_none_or(core_cib_model::values::is_true);
         if is_wanted || (is_needed && context.depart(Departure::EvidenceOutlivesHistory, operation.key())) {
             self.store_result(&Finished::pending(operation.clone(), context.now.epoch), None, context);
         }

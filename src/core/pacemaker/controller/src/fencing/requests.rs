@@ -18,13 +18,13 @@ use crate::{
     timers::{FencingTimer, Timer},
 };
 use core_agents::{ExecStatus, Outcome};
+use core_cib_model::values::NodeName;
 use core_messages::{
     attributes::{ALL_DIGESTS_ATTRIBUTE, SECURE_DIGESTS_ATTRIBUTE, UNFENCED_ATTRIBUTE},
     fencer::{Call, Event, FenceResult, Notification, Options, Request, code},
 };
-use core_transition::graph::Action as GraphAction;
+use core_scheduler_base::graph::Action as GraphAction;
 use core_types::Level;
-use core_values::NodeName;
 use core_xml::Document;
 use std::time::Duration;
 

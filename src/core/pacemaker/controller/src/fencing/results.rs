@@ -13,6 +13,7 @@ use crate::{
     state::State,
     timers::{FencingTimer, Timer},
 };
+use core_cib_model::values::NodeName;
 use core_messages::{
     attributes::UNFENCED_ATTRIBUTE,
     cib::CallOptions,
@@ -21,7 +22,6 @@ use core_messages::{
     fencer::{Details, errno},
 };
 use core_types::Level;
-use core_values::NodeName;
 use core_xml::Document;
 use std::time::Duration;
 

@@ -1,8 +1,8 @@
 //! What a controller knows about fencing. The other files of this module add its steps.
 
 use crate::graph::FencingOrder;
-use core_transition::graph::Action as GraphAction;
-use core_values::NodeName;
+use core_cib_model::values::NodeName;
+use core_scheduler_base::graph::Action as GraphAction;
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,

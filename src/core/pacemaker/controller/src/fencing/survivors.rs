@@ -6,8 +6,8 @@
 
 use super::state::Fencing;
 use crate::{context::Context, report::Report};
+use core_cib_model::values::NodeName;
 use core_status::Doubt;
-use core_values::NodeName;
 
 impl Fencing {
     /// Stores which of the nodes in a member's reports may have run resources since their boot.

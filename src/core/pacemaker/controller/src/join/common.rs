@@ -8,8 +8,8 @@ use crate::{
     remote::Remotes,
     report::Report,
 };
+use core_cib_model::values::NodeName;
 use core_types::leading_integer;
-use core_values::NodeName;
 use core_xml::Document;
 
 /// Returns whether a controller with the feature set `member` can join a DC with the feature set `leader`.

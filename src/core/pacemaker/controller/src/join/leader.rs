@@ -21,13 +21,13 @@ use crate::{
     timers::Timer,
     transition::Run,
 };
+use core_cib_model::values::NodeName;
 use core_messages::{
     attributes::{FEATURE_SET_ATTRIBUTE, UNFENCED_ATTRIBUTE},
     cib::{CallOptions, CibError, Command, Operation, changes_status},
     departure::Departure,
 };
 use core_types::Level;
-use core_values::NodeName;
 use core_xml::Document;
 use std::collections::BTreeMap;
 

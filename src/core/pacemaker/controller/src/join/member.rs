@@ -18,9 +18,9 @@ use crate::{
     stop,
     timers::Timer,
 };
+use core_cib_model::values::NodeName;
 use core_messages::{attributes::FEATURE_SET_ATTRIBUTE, cib::CallOptions, departure::Departure, exit};
 use core_types::Level;
-use core_values::NodeName;
 use core_xml::{Document, Element};
 
 /// This node's progress in joining a DC.

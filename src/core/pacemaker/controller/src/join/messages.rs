@@ -8,9 +8,9 @@ use crate::{
     message::Message,
     report::Report,
 };
+use core_cib_model::values::NodeName;
 use core_messages::controller::{FEATURES, Header, IS_LEAVING, JOIN_ID, data_in, part, task};
 use core_types::Release;
-use core_values::NodeName;
 use core_xml::Document;
 
 /// Attribute of a confirmation that says whether its controller was started after a crash. The reference's have none.
@@ -210,7 +210,7 @@ impl Confirmation {
         Confirmation {
             sender: header.sender.to_owned(),
             number: number_in(message).unwrap_or(NO_JOIN),
-            is_restarted: message.attribute(message.root(), IS_RESTARTED).map(core_values::is_true),
+            is_restarted: message.attribute(message.root(), IS_RESTARTED).map(core_cib_model::values::is_true),
             history,
             reports: Report::read_all(message),
             evidence: Evidence::read(message),

@@ -31,7 +31,7 @@ const UP: [(&str, &str); 2] = [(IS_MEMBER, "true"), (FENCED, "0")];
 impl RemoteState {
     /// Reads a report. Returns `None` if it is incomplete.
     pub(crate) fn read(message: &Document) -> Option<RemoteState> {
-        let is_up = message.attribute(message.root(), IS_MEMBER).map(core_values::is_member)?;
+        let is_up = message.attribute(message.root(), IS_MEMBER).map(core_cib_model::values::is_member)?;
         let host = message.attribute(message.root(), CONNECTION_HOST).map(str::to_owned);
         Some(RemoteState { node: message.id(message.root())?.to_owned(), is_up, host })
     }

@@ -13,18 +13,18 @@ use crate::{
     timers::Timer,
 };
 use core_agents::{ExecStatus, ocf};
+use core_cib_model::values::NodeName;
 use core_messages::{
     cib::CallOptions,
     controller::{TRANSITION_KEY, TransitionKey, part, task},
     scheduler::{AWAIT_RESULT, PLAN_AGAIN},
 };
-use core_status::Task;
-use core_transition::{
+use core_scheduler_base::{
     graph::ActionKind,
     history::{Record, Run as Details},
 };
+use core_status::Task;
 use core_types::Level;
-use core_values::NodeName;
 
 impl Run {
     /// Marks an action as started. Then completes it if it is a pseudo action, or sends it to the fencer or to its node.

@@ -13,13 +13,13 @@ use crate::{
     timers::Timer,
 };
 use core_agents::{ExecStatus, ocf};
+use core_cib_model::values::{INFINITY, format_score};
 use core_messages::{
     cib::is_replacement,
     controller::{TRANSITION_KEY, TransitionKey, data_in},
 };
 use core_status::{Task, without_instance};
 use core_types::Level;
-use core_values::{INFINITY, format_score};
 use core_xml::{Document, Element};
 use std::{collections::BTreeSet, time::Duration};
 

@@ -7,8 +7,8 @@ use crate::{
     peers::Progress,
 };
 use core_messages::departure::Departure;
+use core_scheduler_base::graph::{Action, ActionKind, Transition};
 use core_status::Task;
-use core_transition::graph::{Action, ActionKind, Transition};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// All that decides when a ready action starts. Actions with equal needs wait in one queue.

@@ -11,11 +11,11 @@ use crate::{
     state::State,
     timers::Timer,
 };
+use core_cib_model::values::INFINITY;
 use core_messages::{controller::TransitionKey, exit};
+use core_scheduler_base::graph::{Counts, End, Outcome, Transition};
 use core_status::Task;
-use core_transition::graph::{Counts, End, Outcome, Transition};
 use core_types::Level;
-use core_values::INFINITY;
 use std::{
     collections::{BTreeMap, BTreeSet},
     rc::Rc,

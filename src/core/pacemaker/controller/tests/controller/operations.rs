@@ -430,6 +430,6 @@ fn a_join_keeps_a_digest_that_a_client_has_patched() {
     cluster.pass_seconds(5);
 
     let entry = "//lrm_rsc_op[@id='db_last_0']";
-    assert_eq!(cluster.read(entry, "crm-debug-origin").as_deref(), Some(core_transition::history::REPEATED));
+    assert_eq!(cluster.read(entry, "crm-debug-origin").as_deref(), Some(core_scheduler_base::history::REPEATED));
     assert_eq!(cluster.read(entry, "op-digest").as_deref(), Some("patched"));
 }

@@ -2,9 +2,9 @@
 
 use super::{Bench, Down, Fault, Outlook, evidence, timeouts::timeout_of};
 use crate::{Instance, advice, forecast::service_of, readiness::subjects::read_locations};
+use core_cib_model::values::INFINITY;
 use core_scheduler::{Bond, Ground, Motive, Plan, Tense, enumerate};
 use core_status::{Role, RscId, Status, Task};
-use core_values::INFINITY;
 use std::collections::BTreeSet;
 
 /// Adds a service to the entry with the same reason, or as a new entry.

@@ -8,11 +8,11 @@ use crate::{
         subjects::{is_sbd_agent, last_fencing},
     },
 };
+use core_cib_model::values::INFINITY;
 use core_fencer::Coverage;
 use core_messages::fencer::{HistoryEntry, State};
 use core_scheduler::enumerate;
 use core_status::{Status, without_instance};
-use core_values::INFINITY;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Age in seconds up to which a failed fencing predicts the next one. An older one only casts doubt on it.

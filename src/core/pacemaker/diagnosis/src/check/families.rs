@@ -4,8 +4,8 @@
 
 use super::Fault;
 use crate::ties::{Graph, outermost, read_ties};
+use core_cib_model::values::INFINITY;
 use core_status::{PlacementStrategy, RscFlags, RscId, Status};
-use core_values::INFINITY;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 /// Up to this number, each failure has its own simulation. Only that shows how unrelated resources are rebalanced.

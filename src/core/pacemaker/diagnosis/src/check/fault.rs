@@ -10,9 +10,9 @@ use crate::{
     Call, Certainty, Finding, Services, Severity,
     forecast::{Forecast, delegates, service_of, services_on},
 };
+use core_cib_model::values::INFINITY;
 use core_scheduler::{Events, enumerate};
 use core_status::{NodeIndex, Operation, Role, RscFlags, RscId, Status, operation_key};
-use core_values::INFINITY;
 use std::{
     collections::{BTreeSet, HashSet},
     fmt,

@@ -7,9 +7,9 @@ use crate::{
     readiness::subjects::{agent_name, configured, devices},
     ties::{Graph, outermost, read_ties},
 };
+use core_cib_model::values::{is_true, parse_millis};
 use core_fencer::READ_ONLY_ACTIONS;
 use core_status::{NoQuorumPolicy, RscFlags, RscId, Status, Task};
-use core_values::{is_true, parse_millis};
 use std::{collections::BTreeMap, path::Path};
 
 /// File systems that only one node may mount.

@@ -5,8 +5,8 @@ use crate::{
     Finding, Severity,
     readiness::subjects::{agent_name, devices},
 };
+use core_cib_model::values::is_true;
 use core_scheduler::enumerate;
-use core_values::is_true;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Common agents for management boards, for hosts on which their metadata is not available.

@@ -70,7 +70,7 @@ fn of_meta(name: &str, value: &str, owner: &str) -> Option<Finding> {
         "requires" => is_one_of(&["nothing", "quorum", "fencing", "unfencing"]),
         "provides" => is_one_of(&["unfencing"]),
         "multiple-active" => is_one_of(&["block", "stop_only", "stop_start", "stop_unexpected"]),
-        _ => !SWITCHES.contains(&name) || core_values::parse_boolean(value).is_some(),
+        _ => !SWITCHES.contains(&name) || core_cib_model::values::parse_boolean(value).is_some(),
     };
     if !is_valid {
         let text = format!("The meta-attribute {name} of {owner} has the invalid value '{value}'");

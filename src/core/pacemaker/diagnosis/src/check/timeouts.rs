@@ -5,9 +5,9 @@ use crate::{
     Finding, Severity,
     readiness::subjects::{devices, is_promotable, is_sbd_agent},
 };
+use core_cib_model::values::{parse_interval, parse_millis, watchdog_timeout};
 use core_scheduler::enumerate;
 use core_status::{RscId, Status, Task};
-use core_values::{parse_interval, parse_millis, watchdog_timeout};
 
 /// The longest time for `token` and `consensus` that leaves room below a watchdog of 60 s, in seconds.
 const DETECTION_MAX: i64 = 40;

@@ -5,10 +5,10 @@
 
 use super::{Operation, Presence};
 use core_agents::ocf;
+use core_cib_model::values::{is_controller_online, is_member, is_true};
 use core_messages::controller::TransitionKey;
+use core_scheduler_base::history::REPEATED;
 use core_status::Task;
-use core_transition::history::REPEATED;
-use core_values::{is_controller_online, is_member, is_true};
 use core_xml::{Document, Element};
 use std::{
     collections::{BTreeMap, HashSet},

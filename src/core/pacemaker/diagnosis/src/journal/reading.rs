@@ -65,7 +65,7 @@ pub(super) fn is_remote(cib: &Document, name: &str) -> bool {
 /// Returns whether a node is recorded as out of the cluster, or as fenced.
 pub(super) fn is_recorded_down(cib: &Document, id: &str) -> bool {
     cib.with_id(id).iter().filter(|element| cib.is_named(**element, "node_state")).any(|state| {
-        cib.attribute(*state, "in_ccm").is_some_and(|text| !core_values::is_member(text))
+        cib.attribute(*state, "in_ccm").is_some_and(|text| !core_cib_model::values::is_member(text))
             || ["join", "expected"].iter().all(|name| cib.attribute(*state, name) == Some("down"))
             || cib.attribute(*state, "node_fenced").is_some_and(|time| time != "0")
     })

@@ -256,7 +256,7 @@ impl Recorder {
     fn regain_sight(&mut self, moment: Moment<'_>) {
         let Sight::Lost(since) = self.sight else { return };
         let Some(cib) = self.cib().filter(|_| self.finder.has_dc()) else { return };
-        let has_quorum = cib.attribute(cib.root(), "have-quorum").is_some_and(core_values::is_true);
+        let has_quorum = cib.attribute(cib.root(), "have-quorum").is_some_and(core_cib_model::values::is_true);
         self.sight = Sight::Clear;
         self.record(Fact::Gap(since), moment);
         self.record(Fact::Quorum(has_quorum), moment);

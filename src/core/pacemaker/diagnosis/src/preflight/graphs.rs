@@ -2,8 +2,8 @@
 
 use super::abridge;
 use crate::Call;
+use core_scheduler_base::graph::{End, Outcome, Transition};
 use core_status::split_operation_key;
-use core_transition::graph::{End, Outcome, Transition};
 use core_xml::{Document, Element};
 use std::collections::{BTreeMap, BTreeSet};
 

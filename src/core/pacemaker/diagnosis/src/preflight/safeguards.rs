@@ -1,9 +1,9 @@
 //! Selects the safeguards that can apply to a configuration.
 
 use crate::{Finding, Severity};
+use core_cib_model::values::{parse_interval, parse_millis};
 use core_messages::departure::Departure;
 use core_status::{RscFlags, Status};
-use core_values::{parse_interval, parse_millis};
 
 /// What a configuration must have for a safeguard to apply.
 #[derive(Clone, Copy)]

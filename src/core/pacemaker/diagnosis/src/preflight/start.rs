@@ -10,13 +10,13 @@ use crate::{
 };
 use core_agents::{Class, SECRET};
 use core_cib::Cib;
+use core_cib_model::rules::limits;
+use core_cib_model::values::parse_interval;
 use core_fencer::{Coverage, WATCHDOG_DEVICE, changed_parameters};
 use core_messages::departure::Safeguards;
-use core_rules::limits;
 use core_scheduler::{Settings, schedule};
 use core_status::Status;
 use core_types::{COROSYNC_VERSION, Release, UnknownRelease};
-use core_values::parse_interval;
 use core_xml::compare_versions;
 
 /// How the daemons' warnings about a setting without effect begin.

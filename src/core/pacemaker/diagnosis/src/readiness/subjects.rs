@@ -4,11 +4,11 @@ use crate::{
     secrets::is_sensitive,
     ties::{Graph, outermost, read_ties},
 };
+use core_cib_model::values::INFINITY;
 use core_fencer::DeviceQuery;
 use core_messages::fencer::{HistoryEntry, State};
-use core_placement::{Locations, is_in_effect};
+use core_scheduler_base::placement::{Locations, is_in_effect};
 use core_status::{Discovery, NodeIndex, Role, RscFlags, RscId, Status};
-use core_values::INFINITY;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 

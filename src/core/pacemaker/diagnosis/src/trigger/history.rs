@@ -5,8 +5,8 @@ use crate::{
     journal::{Millis, node_states, transient_attributes},
     preview::{Edit, edits},
 };
+use core_cib_model::values::{is_controller_online, is_member, is_true};
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE, SHUTDOWN_ATTRIBUTE};
-use core_values::{is_controller_online, is_member, is_true};
 use core_xml::{Document, Element, Version};
 use std::{
     borrow::Cow,

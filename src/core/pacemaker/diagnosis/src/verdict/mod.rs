@@ -5,10 +5,10 @@ mod fencing;
 
 use crate::{Finding, Risks, Severity, abridge, advice, journal::Observation, plan, shell_word};
 use core_agents::ocf;
+use core_cib_model::values::format_score;
 use core_messages::fencer::HistoryEntry;
 use core_scheduler::{Ground, Happening, Plan, Tense, enumerate, with_ticket_losses};
 use core_status::{NodeIndex, Role, RscFlags, RscId, Status};
-use core_values::format_score;
 use std::collections::{HashMap, HashSet};
 
 /// What is known about a cluster beside its CIB.

@@ -3,8 +3,8 @@
 use super::{Query, Site, messages::NO_SECRET};
 use crate::readiness::{report::Tested, subjects::agent_name};
 use core_agents::{Agent, Backend};
+use core_cib_model::values::meta_parameter;
 use core_status::{RscFlags, RscId};
-use core_values::meta_parameter;
 use std::{collections::BTreeMap, time::Duration};
 
 pub(super) const VALIDATE: &str = "validate-all";

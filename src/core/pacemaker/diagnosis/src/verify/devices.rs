@@ -14,9 +14,9 @@ use crate::{
     },
 };
 use core_agents::{AgentDescription, targets_in};
+use core_cib_model::values::parse_millis;
 use core_fencer::{Agent, Coverage, DeviceQuery};
 use core_status::{NodeIndex, RscId};
-use core_values::parse_millis;
 use std::cell::OnceCell;
 
 /// The exit status of `status` for a node without power.

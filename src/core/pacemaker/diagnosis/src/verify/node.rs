@@ -9,10 +9,10 @@ use crate::{
         subjects::{SBD_KEY, checksum, is_sbd_agent},
     },
 };
+use core_cib_model::values::is_true;
 use core_corosync_config::{Section, read_sections};
 use core_fencer::Coverage;
 use core_types::paths;
-use core_values::is_true;
 
 /// The files with the environment of Pacemaker's daemons.
 pub const PACEMAKER_SETTINGS: [&str; 2] = ["/etc/default/pacemaker", "/etc/sysconfig/pacemaker"];

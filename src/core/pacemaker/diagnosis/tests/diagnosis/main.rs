@@ -15,10 +15,10 @@ mod variables;
 mod verdict;
 mod verify;
 
+use core_cib_model::values::DateTime;
 use core_scheduler::{Events, Plan, Settings, inject, schedule};
 use core_status::{Input, Status};
 use core_types::Release;
-use core_values::DateTime;
 use core_xml::{Document, Form, Limits};
 
 fn pairs(set: &str, id: &str, pairs: &[(&str, &str)]) -> String {

@@ -2,6 +2,7 @@
 
 use super::{Setup, device, edited};
 use core_agents::AgentDescription;
+use core_cib_model::values::DateTime;
 use core_diagnosis::{
     Severity, Surroundings,
     preflight::{
@@ -13,7 +14,6 @@ use core_diagnosis::{
 use core_scheduler::{Settings, schedule};
 use core_status::{Input, Status};
 use core_types::Release;
-use core_values::DateTime;
 use core_xml::Document;
 
 fn input(cib: Document) -> Input {

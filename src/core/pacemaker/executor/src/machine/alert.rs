@@ -6,9 +6,9 @@ use super::{
     requests::{INVALID, NO_ROOM},
 };
 use core_agents::{ExecStatus, Invocation, ProcessExit};
+use core_cib_model::values::format_millis;
 use core_messages::executor::Request;
 use core_types::{Change, Level};
-use core_values::format_millis;
 use std::time::Duration;
 
 /// Maximum number of running alert agents. Further ones are refused with ENOBUFS.

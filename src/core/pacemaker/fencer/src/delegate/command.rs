@@ -6,9 +6,9 @@ use crate::action::{Action, AgentExit, RunId};
 use crate::agent::agent_for;
 use crate::device::{Device, is_fencing};
 use core_agents::{Class, Ended, ExecStatus, Outcome, ProcessExit, StartError, output_lines};
+use core_cib_model::values::NodeName;
 use core_messages::fencer::{FenceResult, code};
 use core_types::{Level, LogLine, Now};
-use core_values::NodeName;
 use std::collections::BTreeMap;
 use std::time::Duration;
 

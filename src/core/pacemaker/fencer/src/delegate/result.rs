@@ -6,12 +6,12 @@ use super::{Delegate, RequestContext};
 use crate::action::{Action, RunId};
 use crate::device::is_fencing;
 use core_agents::{ExecStatus, Outcome, output_lines};
+use core_cib_model::values::NodeName;
 use core_messages::departure::Departure;
 use core_messages::fencer::{
     Event, FenceResult, Fencing, Operation, Options, Report, client_of, fenced, notification, options_in,
 };
 use core_types::{Level, Now};
-use core_values::NodeName;
 use core_xml::Document;
 use std::collections::VecDeque;
 

@@ -4,9 +4,9 @@ use super::job::{Job, Order, SearchId};
 use super::{Delegate, RequestContext};
 use crate::device::{Answer, Task};
 use core_agents::{ExecStatus, Outcome};
+use core_cib_model::values::NodeName;
 use core_messages::fencer::{FenceResult, Offers, Supports, code};
 use core_types::{Level, Now};
-use core_values::NodeName;
 use std::collections::BTreeSet;
 
 /// What the devices are needed for.

@@ -7,9 +7,9 @@ use crate::action::{Action, RunId};
 use crate::device::is_fencing;
 use core_agents::targets_in;
 use core_agents::{ExecStatus, Outcome};
+use core_cib_model::values::NodeName;
 use core_messages::fencer::{Device as Definition, FenceResult, code};
 use core_types::{Level, Now};
-use core_values::NodeName;
 
 /// Agents of the device. The second one is for internal use in the reference.
 const AGENTS: [&str; 2] = ["fence_watchdog", "fence_watchdog_internal"];

@@ -5,7 +5,7 @@ mod parameters;
 mod targets;
 
 use core_agents::{NO_HOST_ARGUMENT, targets_in};
-use core_values::NodeName;
+use core_cib_model::values::NodeName;
 pub(crate) use metadata::Features;
 pub(crate) use parameters::{HostCheck, Parameters, is_fencing};
 

@@ -1,7 +1,7 @@
 //! Parameters of a fence device that are for pacemaker, not for the agent.
 
+use core_cib_model::values::parse_interval;
 use core_types::{Change, Level, LogLine, Release, leading_integer};
-use core_values::parse_interval;
 use std::collections::{BTreeMap, btree_map::Entry};
 
 /// Name of the parameter with the action, which pacemaker sets.

@@ -1,6 +1,6 @@
 //! Nodes that a device can fence, as `pcmk_host_map` names them. `core_agents` reads the other lists.
 
-use core_values::NodeName;
+use core_cib_model::values::NodeName;
 
 /// Returns the nodes in a map with their ports (`build_port_aliases()`): `n1:1;n2:2,3`. A backslash makes a separator part of a
 /// port.

@@ -2,8 +2,8 @@
 
 use super::phase::Phase;
 use super::timeouts::Times;
+use core_cib_model::values::NodeName;
 use core_messages::fencer::{ActionSettings, Offer, Supports};
-use core_values::NodeName;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,10 +2,10 @@
 
 use crate::nodes::Nodes;
 use core_agents::ExecStatus;
+use core_cib_model::values::NodeName;
 use core_messages::departure::Safeguards;
 use core_messages::fencer::FenceResult;
 use core_types::Release;
-use core_values::NodeName;
 use std::collections::BTreeSet;
 use std::time::Duration;
 

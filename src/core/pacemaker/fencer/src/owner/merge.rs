@@ -7,10 +7,10 @@ use super::work::{ActiveOperation, Conclusion};
 use super::{Owner, presumed_failure};
 use crate::{Action, Now};
 use core_agents::ExecStatus;
+use core_cib_model::values::NodeName;
 use core_messages::departure::Departure;
 use core_messages::fencer::{Event, FenceResult, Fencing, Options, notification, timeout_update, total_timeout};
 use core_types::Level;
-use core_values::NodeName;
 use std::time::Duration;
 
 /// Maximum time that unfencing waits for the target's fencer to join.

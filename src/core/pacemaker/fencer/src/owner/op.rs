@@ -3,8 +3,8 @@
 use super::work::ActiveOperation;
 use crate::{Now, TEXT_MAX};
 use core_agents::{ExecStatus, Outcome};
+use core_cib_model::values::NodeName;
 use core_messages::fencer::{FenceResult, Fencing, HistoryEntry, Options, State, code};
-use core_values::NodeName;
 use core_xml::Document;
 use std::time::Duration;
 

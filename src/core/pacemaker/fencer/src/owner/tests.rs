@@ -13,12 +13,12 @@ mod watchdogs;
 use super::{Owner, Watchdog};
 use crate::{Action, Now};
 use core_agents::{ExecStatus, Outcome};
+use core_cib_model::values::NodeName;
 use core_messages::fencer::{
     self as messages, ActionSettings, Call, Event, FenceResult, Fencing, HistoryEntry, Level, Notification, Offer,
     Offers, Options, Report, Request, State, Supports, Target, history_in, identify_client, is_reply,
 };
 use core_types::Release;
-use core_values::NodeName;
 use core_xml::Document;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;

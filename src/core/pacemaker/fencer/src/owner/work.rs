@@ -8,10 +8,10 @@ use super::phase::{Phase, Plan};
 use super::timeouts::{Times, duration, with_margin};
 use crate::{Action, WATCHDOG_DEVICE};
 use core_agents::{ExecStatus, Outcome};
+use core_cib_model::values::NodeName;
 use core_messages::departure::Departure;
 use core_messages::fencer::{FenceResult, Fencing, Offer, Report, code};
 use core_types::{Change, Level};
-use core_values::NodeName;
 use std::collections::BTreeSet;
 use std::time::Duration;
 

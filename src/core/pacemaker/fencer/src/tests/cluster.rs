@@ -245,7 +245,7 @@ impl Cluster {
 
     fn read_cib(&mut self, node: &str) {
         let cib = Document::parse(CIB, core_xml::Limits::default()).unwrap();
-        self.with(node, |fencer, now| fencer.replace_cib(cib, core_values::DateTime::EPOCH, now));
+        self.with(node, |fencer, now| fencer.replace_cib(cib, core_cib_model::values::DateTime::EPOCH, now));
         self.deliver();
     }
 }

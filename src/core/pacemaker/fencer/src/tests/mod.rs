@@ -10,9 +10,9 @@ mod runs;
 
 use crate::{Action, Agent, AgentExit, ClientIdentity, Fencer, Now, RunId, Settings};
 use core_agents::ProcessExit;
+use core_cib_model::values::DateTime;
 use core_ipc::{ClientId, Flags};
 use core_messages::fencer::{Call, Device, FenceResult, Notification, Offers, Options, Request};
-use core_values::DateTime;
 use core_xml::{Document, Form};
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -4,7 +4,7 @@ use super::{
     ACTION, CALL_ID, CODE, INTERVAL, OPERATION, ORIGIN, Operation, RESOURCE_ID, START_DELAY, TIMEOUT, USER_DATA,
     set_number, set_root_attributes,
 };
-use core_values::{append_pairs, pairs_in};
+use core_cib_model::values::{append_pairs, pairs_in};
 use core_xml::Document;
 use std::collections::BTreeMap;
 

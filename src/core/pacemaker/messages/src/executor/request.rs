@@ -5,8 +5,8 @@ use super::{
     ORIGIN, Operation, PROTOCOL_VERSION, PROVIDER, RESOURCE, RESOURCE_ID, START_DELAY, TIMEOUT, TYPE, USER_DATA,
     VERSION_MIN, options, protocol_version, set_root_attributes,
 };
+use core_cib_model::values::{append_pairs, pairs_in};
 use core_types::Release;
-use core_values::{append_pairs, pairs_in};
 use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 

@@ -6,7 +6,7 @@ use super::{
     Options, REGISTER, TARGET, TIMEOUT, TYPE, command_with_data, find_element, find_with_attribute, owned_attribute,
 };
 use crate::cib::Acknowledgement;
-use core_values::NodeName;
+use core_cib_model::values::NodeName;
 use core_xml::Document;
 
 const TOLERANCE: &str = "st_tolerance";

@@ -1,7 +1,7 @@
 //! Definitions of fence devices and of fencing topologies. Elements of the CIB have the same form as those in messages.
 
 use super::{DEVICE, ORIGIN, owned_attribute};
-use core_values::{append_pairs, pairs_in};
+use core_cib_model::values::{append_pairs, pairs_in};
 use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 

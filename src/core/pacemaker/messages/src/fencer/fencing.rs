@@ -5,7 +5,7 @@ use super::{
     Operation, Options, REPLY, TARGET, TIMEOUT, TYPE, command, find_element, find_with_attribute, options_in,
     owned_attribute,
 };
-use core_values::NodeName;
+use core_cib_model::values::NodeName;
 use core_xml::{Document, Element};
 
 /// Attribute with the id of the forwarding node's operation.

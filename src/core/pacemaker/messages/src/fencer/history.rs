@@ -5,7 +5,7 @@ use super::{
     ORIGIN, Operation, Options, SUBTYPE, State, TARGET, TYPE, code, find_element, owned_attribute,
 };
 use core_agents::{ExecStatus, Outcome};
-use core_values::NodeName;
+use core_cib_model::values::NodeName;
 use core_xml::{Document, Element};
 
 const LIST: &str = "st_history";
@@ -134,7 +134,7 @@ pub fn history_in(message: &Document) -> Vec<HistoryEntry> {
 #[must_use]
 pub fn is_differential(message: &Document) -> bool {
     let list = find_element(message, LIST);
-    list.and_then(|list| message.attribute(list, DIFFERENTIAL)).is_some_and(core_values::is_true)
+    list.and_then(|list| message.attribute(list, DIFFERENTIAL)).is_some_and(core_cib_model::values::is_true)
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use super::{
     ACTION, CALL_DATA, CALL_ID, CLIENT_NAME, DELEGATE, DEVICE, FENCING_ID, FenceResult, NOTIFY, OPERATION, ORIGIN,
     Report, SUBTYPE, TARGET, TIMEOUT, TYPE, find_element, owned_attribute,
 };
-use core_values::NodeName;
+use core_cib_model::values::NodeName;
 use core_xml::Document;
 use std::time::Duration;
 

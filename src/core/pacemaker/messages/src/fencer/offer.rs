@@ -2,7 +2,7 @@
 
 use super::{ACTION, CALL_DATA, DEVICE, FENCING_ID, FenceResult, TARGET, find_with_attribute, owned_attribute};
 use bitflags::bitflags;
-use core_values::append_pairs;
+use core_cib_model::values::append_pairs;
 use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 
@@ -74,7 +74,7 @@ impl ActionSettings {
         let number = |name| message.integer(node, name).unwrap_or(0).max(0);
         ActionSettings {
             required: number(REQUIRED) != 0,
-            disallowed: message.attribute(node, DISALLOWED).is_some_and(core_values::is_true),
+            disallowed: message.attribute(node, DISALLOWED).is_some_and(core_cib_model::values::is_true),
             timeout: number(ACTION_TIMEOUT),
             delay_max: number(DELAY_MAX),
             delay_base: number(DELAY_BASE),

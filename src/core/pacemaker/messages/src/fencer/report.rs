@@ -5,7 +5,7 @@ use super::{
     FenceResult, Fencing, MERGED, NAME, NOTIFY, OPERATION, ORIGIN, Operation, REPLY, SUBTYPE, State, TARGET, TYPE,
     owned_attribute,
 };
-use core_values::NodeName;
+use core_cib_model::values::NodeName;
 use core_xml::Document;
 
 /// Creates the reply to a request: the result, and the attributes by which the requester recognizes its call.

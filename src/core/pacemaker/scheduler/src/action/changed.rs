@@ -5,12 +5,12 @@ use super::{
     fence::unfence_for_device,
 };
 use crate::{ActionFlags, Draft, Key, OrderFlags, Reason};
+use core_cib_model::values::format_millis;
 use core_status::{
     DeferredCheck, DefinitionId, Difference, Digests, Failures, History, HistoryEntry, NodeIndex, PARAMETER_CHANGE,
     RscFlags, RscId, Status, Task,
 };
 use core_types::Change;
-use core_values::format_millis;
 use core_xml::Element;
 use rustc_hash::FxHashMap;
 

@@ -3,9 +3,9 @@
 
 use super::{notify::Notifications, primitive};
 use crate::{Action, ActionFlags, ActionId, Draft, OrderFlags, assign::sort_by_number};
+use core_cib_model::values::{INFINITY, is_true};
 use core_status::{Kind, RscFlags, RscId, Task};
 use core_types::Change;
-use core_values::{INFINITY, is_true};
 
 /// Creates the actions of a resource and of everything inside it.
 pub(super) fn create_actions(draft: &mut Draft, notifications: &mut Notifications, rsc: RscId) {

@@ -4,9 +4,9 @@
 //! notifications themselves follow when it is known which actions will run.
 
 use crate::{Action, ActionFlags, ActionId, Draft, Key, OrderFlags};
+use core_cib_model::values::INFINITY;
 use core_status::{NodeIndex, Role, RscFlags, RscId, Status, Task};
 use core_types::Change;
-use core_values::INFINITY;
 use rustc_hash::FxHashMap;
 
 /// Pairs of tasks for which the notifications after the first come before those before the second.

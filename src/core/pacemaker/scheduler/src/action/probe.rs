@@ -3,10 +3,10 @@
 use super::{fence::order_after_unfencing, remote::has_lost_connection};
 use crate::{Draft, Key, OrderFlags, assign::sort_by_number};
 use core_agents::ocf;
-use core_placement::Locations;
+use core_cib_model::values::{INFINITY, is_true};
+use core_scheduler_base::placement::Locations;
 use core_status::{Basis, Discovery, Doubt, Kind, NodeIndex, Remedy, Role, RscFlags, RscId, Status, Task, Unsettled};
 use core_types::Change;
-use core_values::{INFINITY, is_true};
 
 /// Creates the probes that are needed on all nodes. Fences a remote node that cannot be probed any more.
 pub(super) fn schedule_probes(draft: &mut Draft) {

@@ -1,8 +1,8 @@
 //! Which resources have their nodes, what those nodes have left, and how nodes compare for the next resource.
 
 use super::{capacity::Capacity, instances};
+use core_cib_model::values::INFINITY;
 use core_status::{NodeIndex, PlacementStrategy, Role, RscFlags, RscId, Scores, Status, sort::sort_list};
-use core_values::INFINITY;
 use std::cmp::Ordering;
 
 /// What is assigned to a node.

@@ -2,9 +2,9 @@
 
 use super::{Placing, decides_node};
 use crate::{Cause, Colocation, constraint::Side};
+use core_cib_model::values::INFINITY;
 use core_status::{Kind, NodeIndex, PlacementStrategy, RscId, Status};
 use core_types::Change;
-use core_values::INFINITY;
 use std::{
     cmp::Ordering,
     collections::{BTreeMap, HashSet},

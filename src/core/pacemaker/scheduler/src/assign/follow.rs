@@ -4,9 +4,9 @@
 
 use super::{Assignments, Placing, has_usable_node};
 use crate::{Colocation, ColocationId, constraint::Place};
+use core_cib_model::values::{INFINITY, add_scores, is_true};
 use core_status::{Entry, Kind, NodeIndex, Role, RscFlags, RscId, Status, parse_at_least};
 use core_types::Change;
-use core_values::{INFINITY, add_scores, is_true};
 
 /// Applies a colocation to its dependent, or to a member or instance that has taken it over.
 pub(super) fn follow(placing: &mut Placing<'_>, dependent: RscId, id: ColocationId) {

@@ -11,9 +11,9 @@ use super::{
     preference::{MergeOptions, Preferences},
 };
 use crate::{Cause, Colocations, constraint::Side};
+use core_cib_model::values::INFINITY;
 use core_status::{Entry, Kind, NodeIndex, RscFlags, RscId, Scores, Status, sort::sort_list};
 use core_types::Change;
-use core_values::INFINITY;
 use std::{cmp::Ordering, collections::HashMap};
 
 /// The assignment of one clone's or bundle's instances.

@@ -20,10 +20,10 @@ use crate::{
     Cause, Colocation, ColocationId, Colocations, Trace,
     constraint::{Side, Tickets},
 };
-use core_placement::Locations;
+use core_cib_model::values::INFINITY;
+use core_scheduler_base::placement::Locations;
 use core_status::{Kind, NodeIndex, PlacementStrategy, Replica, RscFlags, RscId, Scores, Status};
 use core_types::Change;
-use core_values::INFINITY;
 use follow::decides_node;
 use instance::Distribution;
 use preference::{MergeOptions, Preferences};
@@ -339,7 +339,7 @@ impl Placer<'_> {
     /// Restricts a replica's content to the node inside its container, and adds the steps that assign it.
     fn place_content(&mut self, replica: &Replica) {
         let Some((content, node)) = replica.child.zip(replica.node) else { return };
-        let may_run = core_placement::banned_by_threshold(self.placing.status, content, node).is_none();
+        let may_run = core_scheduler_base::placement::banned_by_threshold(self.placing.status, content, node).is_none();
         for (other, entry) in self.placing.status[content].allowed.iter_mut() {
             if other != node {
                 entry.score = -INFINITY;

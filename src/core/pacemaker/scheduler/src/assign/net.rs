@@ -3,9 +3,9 @@
 //! The sums for each resource are computed once. See `preference` for what "reachable" means.
 
 use super::preference::{Link, MergeInput, Preferences};
+use core_cib_model::values::INFINITY;
 use core_status::{RscId, Scores};
 use core_types::Change;
-use core_values::INFINITY;
 use std::{
     collections::{HashMap, hash_map::Entry},
     rc::Rc,
@@ -179,10 +179,10 @@ mod tests {
         assign::preference::MergeOptions,
         constraint::{self, Side},
     };
-    use core_placement::Locations;
+    use core_cib_model::values::DateTime;
+    use core_scheduler_base::placement::Locations;
     use core_status::{Input, Status};
     use core_types::Release;
-    use core_values::DateTime;
     use core_xml::{Document, Limits};
     use std::fmt::Write as _;
 

@@ -8,10 +8,10 @@ use crate::{
     ColocationId, Colocations,
     constraint::{Place, Side},
 };
-use core_placement::Locations;
+use core_cib_model::values::{INFINITY, add_scores};
+use core_scheduler_base::placement::Locations;
 use core_status::{RscId, Scores, Status};
 use core_types::Change;
-use core_values::{INFINITY, add_scores};
 use rustc_hash::FxHashSet;
 use std::collections::HashMap;
 

@@ -2,8 +2,8 @@
 
 use super::{Placing, capacity::ban_full_nodes};
 use crate::Cause;
+use core_cib_model::values::INFINITY;
 use core_status::{Intent, NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Status, Trust};
-use core_values::INFINITY;
 
 /// Assigns a primitive to a node or to none.
 pub(super) fn choose_node(placing: &mut Placing<'_>, rsc: RscId, prefer: Option<NodeIndex>) {

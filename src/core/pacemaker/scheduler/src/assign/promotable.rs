@@ -8,9 +8,9 @@ use crate::{
     Cause, ColocationId,
     constraint::{Side, Tickets},
 };
+use core_cib_model::values::{INFINITY, add_scores};
 use core_status::{NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Status, sort::sort_list, without_instance};
 use core_types::Change;
-use core_values::{INFINITY, add_scores};
 use std::collections::{HashMap, HashSet};
 
 /// The choice of roles for all promotable clones.

@@ -1,9 +1,9 @@
 //! Sorts resources again if capacity is limited, because the first ones get it.
 
 use super::Placing;
+use core_cib_model::values::INFINITY;
 use core_status::{NodeIndex, RscId, Scores};
 use core_types::Change;
-use core_values::INFINITY;
 use std::cmp::Reverse;
 
 /// Sorts resources by priority, by their scores where they are active, and by their scores on the best nodes. The scores

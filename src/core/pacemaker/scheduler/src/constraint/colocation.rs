@@ -1,8 +1,8 @@
 //! Colocations, and the order in which they count for each resource.
 
+use core_cib_model::values::INFINITY;
 use core_status::{Kind, NodeIndex, Role, RscFlags, RscId, Status, sort::insert_sorted};
 use core_types::Change;
-use core_values::INFINITY;
 use core_xml::Element;
 use rustc_hash::FxHashSet;
 use std::{cmp::Reverse, ops::Index, sync::Arc};
@@ -56,7 +56,7 @@ impl Colocation {
     #[must_use]
     pub fn configured_id(&self, status: &Status) -> Option<String> {
         let (source, ends) = (self.source?, [Some(self.dependent), Some(self.primary)]);
-        let mut sets = core_placement::sets_of(status, source).into_iter().flatten();
+        let mut sets = core_scheduler_base::placement::sets_of(status, source).into_iter().flatten();
         let set = sets.find(|set| ends.iter().all(|end| set.members.contains(end)));
         set.map(|set| set.id).or_else(|| status.input.cib.id(source).map(str::to_owned))
     }

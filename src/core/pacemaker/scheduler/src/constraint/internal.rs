@@ -3,6 +3,7 @@
 use crate::{
     ActionId, Cause, Colocation, Colocations, Draft, OrderFlags, Trace, action::unfencing_of, assign::sort_by_number,
 };
+use core_cib_model::values::INFINITY;
 use core_status::{
     Group, Kind, NodeIndex, PlacementStrategy, Role, RscFlags, RscId,
     Task::{
@@ -10,7 +11,6 @@ use core_status::{
     },
 };
 use core_types::Change;
-use core_values::INFINITY;
 
 /// Preference of a connection for the node of its container, if it may run behind another connection.
 const NEAR_CONTAINER: i32 = 10_000;

@@ -14,7 +14,7 @@ pub(crate) use ticket::Tickets;
 
 use crate::{Draft, Settings, Trace};
 use configured::Constraint;
-use core_placement::{Locations, apply_criteria_with_observer, is_in_effect};
+use core_scheduler_base::placement::{Locations, apply_criteria_with_observer, is_in_effect};
 use core_status::{Input, RscId, Status};
 use core_xml::Element;
 use std::borrow::Cow;

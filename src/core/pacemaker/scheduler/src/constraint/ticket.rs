@@ -1,8 +1,8 @@
 //! Ticket constraints, which make resources depend on a ticket.
 
 use crate::{Cause, Draft, Trace};
+use core_cib_model::values::INFINITY;
 use core_status::{Role, RscId, Status};
-use core_values::INFINITY;
 use std::collections::HashSet;
 
 /// What happens when a ticket is lost.

@@ -1,8 +1,8 @@
 //! The numbers behind the choice of nodes, as users see them: scores of resources, and capacity.
 
+use core_cib_model::values::format_score;
 use core_status::{Kind, Markup, NodeIndex, Outline, RscId, Status, in_hash_order};
 use core_types::Change;
-use core_values::format_score;
 use std::collections::BTreeMap;
 
 /// Returns the reference's name for the step in which the scores of a resource are used.

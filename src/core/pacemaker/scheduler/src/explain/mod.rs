@@ -10,9 +10,9 @@ mod story;
 mod text;
 
 use crate::{ColocationId, Settings};
-use core_placement::Criterion;
+use core_cib_model::values::{INFINITY, add_scores};
+use core_scheduler_base::placement::Criterion;
 use core_status::{NodeIndex, RscFlags, RscId, Scores, Status};
-use core_values::{INFINITY, add_scores};
 use detail::PlacementDetail;
 use std::collections::BTreeMap;
 

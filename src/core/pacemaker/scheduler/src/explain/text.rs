@@ -2,9 +2,9 @@
 
 use super::{Cause, Part, Trace};
 use crate::{Action, ActionFlags, ColocationId, Colocations, Draft, Reason, summary::reason_of};
-use core_placement::Locations;
+use core_cib_model::values::{INFINITY, add_scores, format_score};
+use core_scheduler_base::placement::Locations;
 use core_status::{Markup, NodeIndex, Outline, Role, RscId, Task};
-use core_values::{INFINITY, add_scores, format_score};
 
 /// A location constraint with the score `-INFINITY`.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,9 +4,9 @@
 //! resource seemed to be stopped.
 
 use crate::{Action, ActionFlags, ActionId, Assignments, Draft, Link, Order, OrderFlags};
+use core_cib_model::values::is_true;
 use core_status::{Role, RscId, Task};
 use core_types::Change;
-use core_values::is_true;
 
 /// Marks actions that were visited. Each visit has its own number, so that nothing must be cleared.
 #[derive(Default)]

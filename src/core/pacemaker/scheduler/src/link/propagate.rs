@@ -11,8 +11,8 @@ use super::{
 use crate::{
     ActionFlags, ActionId, Assignments, Colocations, Draft, Link, LinkId, OrderFlags, action, assign::nth_instance,
 };
+use core_cib_model::values::is_true;
 use core_status::{NodeIndex, Role, RscId, Task};
-use core_values::is_true;
 
 /// An item on the list of work.
 #[derive(Clone, Copy, Debug)]

@@ -8,8 +8,8 @@ use super::{
 };
 use core_agents::ExecStatus;
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
+use core_scheduler_base::history::Record;
 use core_status::{Status, set_cluster_option, split_operation_key};
-use core_transition::history::Record;
 use core_xml::{Document, Element};
 
 /// Events that a user wants to see the consequences of.

@@ -7,12 +7,12 @@ use super::{
 };
 use crate::Plan;
 use core_agents::ExecStatus;
+use core_cib_model::values::INFINITY;
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
+use core_scheduler_base::graph::{Action, ActionKind, End, Outcome, Transition};
+use core_scheduler_base::history::Record;
 use core_status::{Status, operation_key};
-use core_transition::graph::{Action, ActionKind, End, Outcome, Transition};
-use core_transition::history::Record;
 use core_types::leading_integer;
-use core_values::INFINITY;
 use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 

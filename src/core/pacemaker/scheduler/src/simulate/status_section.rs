@@ -2,9 +2,9 @@
 
 use super::ORIGIN;
 use core_agents::Class;
-use core_transition::history::Record;
+use core_cib_model::values::evaluate_increment;
+use core_scheduler_base::history::Record;
 use core_types::{Change, Release};
-use core_values::evaluate_increment;
 use core_xml::{Document, Element};
 use std::collections::HashMap;
 

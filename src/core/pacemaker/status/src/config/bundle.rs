@@ -5,7 +5,7 @@
 
 use super::{container::Containers, create_generated, remote::connection_definition, to_map};
 use crate::{Bundle, Definition, Discovery, Entry, Kind, Operation, Replica, RscFlags, RscId, Scores, Status};
-use core_values::INFINITY;
+use core_cib_model::values::INFINITY;
 use core_xml::{Element, sanitize_id};
 use std::collections::BTreeMap;
 

@@ -2,9 +2,9 @@
 
 use super::{create_configured, parse_count};
 use crate::{CloneKind, Kind, RscFlags, RscId, Status};
-use core_rules::limits::INSTANCES_MAX;
+use core_cib_model::rules::limits::INSTANCES_MAX;
+use core_cib_model::values::is_true;
 use core_types::Level;
-use core_values::is_true;
 use core_xml::Element;
 
 /// Reads a clone's options and creates its instances.

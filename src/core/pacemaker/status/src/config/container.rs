@@ -2,10 +2,10 @@
 //!
 //! A changed parameter restarts a container, so they equal the reference's, blank for blank.
 
+use core_cib_model::rules::limits::REPLICAS_MAX;
+use core_cib_model::values::parse_boolean;
 use core_messages::executor::REMOTE_PORT;
-use core_rules::limits::REPLICAS_MAX;
 use core_types::paths;
-use core_values::parse_boolean;
 use core_xml::{Document, Element};
 use std::{collections::BTreeMap, fmt::Write as _};
 

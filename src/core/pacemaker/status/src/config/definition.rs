@@ -2,7 +2,7 @@
 
 use super::{parse_utilization, template::Parts};
 use crate::{Definition, DefinitionId, NodeIndex, RscId, Status};
-use core_rules::{Context, sets_among};
+use core_cib_model::rules::{Context, sets_among};
 use core_xml::Element;
 use std::collections::BTreeMap;
 

@@ -8,9 +8,9 @@ use crate::{
     Definition, DefinitionId, Discovery, Entry, Group, Kind, NoQuorumPolicy, NodeIndex, NodeIndices, Recovery,
     Resource, Role, RscFlags, RscId, Scores, Status, parse_at_least,
 };
+use core_cib_model::values::{INFINITY, is_true, parse_boolean, parse_interval, parse_score};
 use core_types::Change;
 use core_types::Level;
-use core_values::{INFINITY, is_true, parse_boolean, parse_interval, parse_score};
 use core_xml::Element;
 
 /// Creates the configured resources.

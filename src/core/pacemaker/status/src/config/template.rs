@@ -1,7 +1,7 @@
 //! Templates, from which primitives inherit.
 
 use crate::{Input, Operation};
-use core_rules::referenced;
+use core_cib_model::rules::referenced;
 use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 

@@ -1,8 +1,8 @@
 //! Records that a resource is active on a node.
 
 use crate::{Entry, NodeIndex, Recovery, Role, RscFlags, RscId, Status};
+use core_cib_model::values::INFINITY;
 use core_types::Change;
-use core_values::INFINITY;
 
 /// Records that a resource and its parents are active on a node. Gives an unmanaged
 /// resource the score `INFINITY` there, and applies `multiple-active`. Unless `has_failed` is set, adds its

@@ -5,8 +5,8 @@ use crate::{
     Intent, NoQuorumPolicy, Node, NodeIndex, NodeKind, Role, RscFlags, Standby, Status, Trust,
     config::add_node_attributes, parse_at_least,
 };
+use core_cib_model::values::{INFINITY, is_true};
 use core_types::Level;
-use core_values::{INFINITY, is_true};
 use core_xml::Element;
 
 /// Reads the `node_state` of a node. A remote node must wait for most of it until the state of its connection is known.

@@ -2,7 +2,7 @@
 
 use crate::config::{create_generated, create_instance, link_remote_node};
 use crate::{Definition, Intent, NodeIndex, RscFlags, RscId, Status, without_instance};
-use core_values::INFINITY;
+use core_cib_model::values::INFINITY;
 use core_xml::Element;
 use std::collections::BTreeMap;
 

@@ -9,8 +9,8 @@ use super::active::add_running;
 use crate::{
     Basis, NodeIndex, OnFail, Remedy, RequiredAction, Role, RscFlags, RscId, Standby, Status, Task, Trust, Unsettled,
 };
+use core_cib_model::values::INFINITY;
 use core_messages::departure::Departure;
-use core_values::INFINITY;
 
 /// What brings a failed resource back to health where it is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

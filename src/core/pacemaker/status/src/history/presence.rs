@@ -1,8 +1,8 @@
 //! Decides from a `node_state` whether a cluster node is online, and whether it must be fenced.
 
 use crate::Input;
+use core_cib_model::values::{is_controller_online, is_member};
 use core_types::{Change, Release};
-use core_values::{is_controller_online, is_member};
 use core_xml::Element;
 
 /// How far a node's controller has joined the DC.

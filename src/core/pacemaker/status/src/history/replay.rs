@@ -14,9 +14,9 @@ use crate::{
     Unsettled,
 };
 use core_agents::ocf;
+use core_cib_model::values::INFINITY;
 use core_messages::departure::Departure;
 use core_types::Change;
-use core_values::INFINITY;
 
 /// The state of a replay.
 pub(super) struct Replay<'a> {

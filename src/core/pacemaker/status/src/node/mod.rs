@@ -7,8 +7,8 @@ pub use states::{Intent, RemoteState, Standby, Trust};
 pub use table::Nodes;
 
 use crate::{NodeIndex, RscId, Status, scores::Discovery};
+use core_cib_model::values::is_true;
 use core_messages::{attributes::FAIL_COUNT, departure::Departure};
-use core_values::is_true;
 use std::collections::BTreeMap;
 
 /// The type of a node in the configuration.

@@ -6,8 +6,8 @@ use super::{
 };
 use crate::{Bundle, CloneKind, NodeIndex, Role, RscFlags, RscId, Status, sort::compare_names};
 use core_agents::ocf;
+use core_cib_model::values::counted;
 use core_types::Change;
-use core_values::counted;
 use std::collections::BTreeMap;
 
 /// How an instance of a clone is shown.

@@ -3,7 +3,7 @@
 use super::{Details, Markup, Outline, TimeFormat, View};
 use crate::{Failure, Status, is_probe, split_operation_key};
 use core_agents::{ExecStatus, ocf};
-use core_values::{Notation, format_millis_with};
+use core_cib_model::values::{Notation, format_millis_with};
 use core_xml::escaped;
 
 impl<'a> View<'a> {

@@ -18,7 +18,7 @@ pub use outline::{Outline, printable};
 pub use view::{Details, View};
 
 use crate::{RscFlags, Status};
-use core_values::DateTime;
+use core_cib_model::values::DateTime;
 
 /// Formats times in seconds since 1970 for users, in their time zone.
 #[derive(Clone, Copy, Debug)]

@@ -93,7 +93,7 @@ impl View<'_> {
     /// Shows a primitive under a name, unless the cluster has added it for itself.
     pub(super) fn print_primitive(self, rsc: RscId, name: &str, node: Option<NodeIndex>, outline: &mut Outline) {
         if self.has(Details::INTERNALS)
-            || !self.status.resources.meta(rsc, "internal_rsc").is_some_and(core_values::is_true)
+            || !self.status.resources.meta(rsc, "internal_rsc").is_some_and(core_cib_model::values::is_true)
         {
             outline.styled_item(class_of(&self.status[rsc]), self.describe_primitive(rsc, name, node));
         }

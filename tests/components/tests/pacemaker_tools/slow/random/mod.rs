@@ -12,7 +12,7 @@ mod changes;
 mod clusters;
 mod histories;
 
-use core_values::DateTime;
+use core_cib_model::values::DateTime;
 use core_xml::Form;
 use pacemaker_tools::crm_simulate::{Depth, Host, Reader, Request, Sections, Source, Text, simulate};
 use std::{

@@ -9,8 +9,8 @@ use capi_ffi::{
     pacemaker::{allocate, text},
     set,
 };
+use core_cib_model::values::{DateTime, Period, Span};
 use core_types::Release;
-use core_values::{DateTime, Period, Span};
 use nix::errno::Errno;
 use std::{
     ffi::{c_char, c_int},

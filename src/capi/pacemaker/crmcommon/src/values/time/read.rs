@@ -6,7 +6,7 @@ use capi_ffi::{
     pacemaker::{c_text, malloc_text, text},
     set,
 };
-use core_values::{DateTime, calendar};
+use core_cib_model::values::{DateTime, calendar};
 use std::{
     ffi::{c_char, c_int, c_longlong},
     ptr::null_mut,

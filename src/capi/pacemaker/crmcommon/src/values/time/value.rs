@@ -1,6 +1,6 @@
 //! `crm_time_t`, which is a moment, a duration, or nothing yet.
 
-use core_values::{DateTime, Notation, Span};
+use core_cib_model::values::{DateTime, Notation, Span};
 use std::ffi::c_int;
 
 /// The flags of `crm_time_as_string()`.

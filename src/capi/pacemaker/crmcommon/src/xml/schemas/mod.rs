@@ -6,7 +6,7 @@ mod validation;
 use super::decode;
 use capi_ffi::Spare;
 use capi_ffi::pacemaker::{entry, log, log_line_of};
-use core_schema::{Acceptance, Line, Schemas};
+use core_cib::schema::{Acceptance, Line, Schemas};
 use core_types::Level;
 use core_xml::Document;
 use glib_sys::{GFALSE, gboolean};

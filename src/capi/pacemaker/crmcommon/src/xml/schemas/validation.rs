@@ -4,7 +4,7 @@ use super::{number, replace, with_schemas};
 use crate::xml::{Text, constant, escapes};
 use capi_ffi::pacemaker::{c_text, entry};
 use core_cib::CibError;
-use core_schema::{NONE, Subject, UpgradeMode, numbered};
+use core_cib::schema::{NONE, Subject, UpgradeMode, numbered};
 use core_types::Level;
 use core_xml::Form;
 use glib_sys::{GFALSE, GTRUE, gboolean};

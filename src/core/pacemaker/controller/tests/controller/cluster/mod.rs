@@ -5,6 +5,7 @@ mod executor;
 mod fencer;
 
 use core_cib::Cib;
+use core_cib_model::values::DateTime;
 use core_controller::{Action, Agent, Alert, Controller, Now, RemoteAction, Settings, State};
 use core_messages::{
     attributes::{Task, changes_in},
@@ -15,7 +16,6 @@ use core_messages::{
 use core_peers::Host;
 use core_status::{Doubt, Input, Node, RscFlags, Status, split_operation_key};
 use core_types::Level;
-use core_values::DateTime;
 use core_xml::{Document, Limits};
 use executor::Executors;
 use std::{

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::owner::history::OPERATIONS_MAX;
-use core_values::NodeName;
+use core_cib_model::values::NodeName;
 
 fn done(action: &str) -> (String, State) {
     (format!("{action} n3"), State::Done)

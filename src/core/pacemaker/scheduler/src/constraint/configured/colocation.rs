@@ -2,9 +2,9 @@
 
 use super::{Constraint, Subjects, parse_role};
 use crate::{Colocation, Colocations, OrderFlags};
-use core_placement::{ResourceSet, Target, resolve};
+use core_cib_model::values::{INFINITY, parse_boolean, parse_score};
+use core_scheduler_base::placement::{ResourceSet, Target, resolve};
 use core_status::{Role, RscFlags, RscId, Status, Task};
-use core_values::{INFINITY, parse_boolean, parse_score};
 use std::sync::Arc;
 
 /// A resource in a role.

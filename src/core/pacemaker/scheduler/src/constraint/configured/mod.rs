@@ -8,7 +8,7 @@ mod order;
 
 use super::ticket::Dependence;
 use crate::{Draft, End, Order, OrderFlags};
-use core_placement::{ResourceSet, Target, resolve, sets_of};
+use core_scheduler_base::placement::{ResourceSet, Target, resolve, sets_of};
 use core_status::{Role, RscId};
 use core_xml::{Document, Element};
 

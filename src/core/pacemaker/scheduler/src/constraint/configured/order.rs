@@ -2,10 +2,10 @@
 
 use super::{Constraint, Subjects};
 use crate::{ActionId, OrderFlags};
-use core_placement::ResourceSet;
+use core_cib_model::values::{is_true, parse_boolean, parse_score};
+use core_scheduler_base::placement::ResourceSet;
 use core_status::{RscId, Task, parse_at_least};
 use core_types::Change;
-use core_values::{is_true, parse_boolean, parse_score};
 
 /// The `kind` of an ordering constraint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,10 +2,10 @@
 
 use super::{ChangeKind, ProposedChange};
 use crate::{Colocations, explain::Explainer};
+use core_cib_model::values::{INFINITY, format_score};
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
-use core_placement::Locations;
+use core_scheduler_base::placement::Locations;
 use core_status::{NodeIndex, PlacementStrategy, Role, RscId, Status, without_instance};
-use core_values::{INFINITY, format_score};
 use core_xml::{Document, Element};
 use std::collections::BTreeSet;
 

@@ -9,8 +9,8 @@ mod candidate;
 
 use crate::{Settings, explain::Explainer, schedule};
 use candidate::{Candidate, Survey};
+use core_cib_model::values::{INFINITY, format_score};
 use core_status::{Input, Markup, NoQuorumPolicy, NodeIndex, Outline, RscFlags, RscId, Status};
-use core_values::{INFINITY, format_score};
 use core_xml::Document;
 
 /// Maximum number of times that the scheduler runs before the search ends with the best result so far.

@@ -5,8 +5,8 @@ use crate::{
     Cause, ColocationId, Reason, action::DEFINITION_CHANGE, constraint::Side, explain::Part, summary::reason_of,
 };
 use core_agents::{ExecStatus, ocf};
+use core_cib_model::values::INFINITY;
 use core_status::{NoQuorumPolicy, NodeIndex, Role, RscFlags, RscId, Standby, Status, Task};
-use core_values::INFINITY;
 use std::{
     collections::{BTreeSet, HashSet},
     iter::successors,
@@ -454,7 +454,7 @@ impl<'a> Inquest<'a> {
         }
         let rank = |node: &NodeIndex| {
             let own = self.promotion_parts().filter(|part| part.node == *node);
-            own.fold(0, |sum, part| core_values::add_scores(sum, part.score))
+            own.fold(0, |sum, part| core_cib_model::values::add_scores(sum, part.score))
         };
         let rival = siblings.iter().filter_map(|other| status[*other].assigned).max_by_key(rank);
         let part = rival.and_then(|rival| Some((strongest(self.promotion_parts(), rival, Some(node))?.0, rival)));

@@ -1,7 +1,7 @@
 //! Turns a story into sentences.
 
 use super::{Bond, Breakdown, Chapter, Ground, Happening, Motive, NodeState, Readings, Story};
-use core_values::INFINITY;
+use core_cib_model::values::INFINITY;
 
 /// Whether a story is about a planned transition or a past one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

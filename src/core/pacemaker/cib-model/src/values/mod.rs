@@ -1,0 +1,38 @@
+//! Values in configurations and messages as pacemaker reads them: booleans, scores, times, dates, patterns and lists of names with values.
+//!
+//! Replaces the parsers in `lib/common/{strings,scores,options,nvpair,iso8601}.c` (2.1.5). Each format has only this one
+//! definition. Numbers in C's format are parsed by `core_types`.
+//!
+//! Left to others: sets of name-value pairs with rules, which only apply at certain times (`core_cib_model::rules`).
+
+mod boolean;
+pub mod calendar;
+mod date;
+mod duration;
+mod fraction;
+mod metadata;
+mod names;
+mod node_name;
+mod node_state;
+mod pairs;
+mod pattern;
+mod score;
+mod span;
+mod watchdog;
+
+pub use boolean::{is_true, parse_boolean};
+pub use date::{DateTime, Notation};
+pub use duration::{format_millis, format_millis_with, parse_interval, parse_millis};
+pub use fraction::expand_fraction;
+pub use metadata::{Description, metadata, renamed_options};
+pub use names::{compare_names, hash_name, meta_parameter, promotion_attribute};
+pub use node_name::NodeName;
+pub use node_state::{is_controller_online, is_member};
+pub use pairs::{append_pairs, pairs_in};
+pub use pattern::{Matcher, Pattern, PatternError};
+pub use score::{
+    INFINITY, add_scores, evaluate_increment, format_score, is_infinity, is_minus_infinity, is_positive, parse_score,
+    try_parse_score,
+};
+pub use span::{Period, Span, counted};
+pub use watchdog::watchdog_timeout;
