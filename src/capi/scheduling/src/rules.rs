@@ -3,8 +3,10 @@
 use crate::glib::edit;
 use crate::time::{Time, lower_time};
 use capi_ffi::c_str;
-use core_cib_model::rules::{Agent, Context, Location, Role};
-use core_cib_model::values::DateTime;
+use core_cib_model::{
+    rules::{Agent, Context, Location, Role},
+    values::DateTime,
+};
 use core_types::text::from_bytes;
 use core_xml::{Document, Element};
 use glib_sys::GHashTable;

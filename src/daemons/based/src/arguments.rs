@@ -1,7 +1,7 @@
 //! The command line.
 
 use clap::Args;
-use core_cib::cluster_options::metadata;
+use core_cib_model::options::{Daemon, metadata};
 use std::{ffi::OsString, path::PathBuf};
 use sys_pacemaker_daemon::arguments::{self, Command};
 
@@ -34,7 +34,7 @@ pub(crate) struct Options {
 pub(crate) fn parse(words: impl Iterator<Item = OsString>) -> Command<Options> {
     arguments::parse("pacemaker-based", words, |Arguments { stand_alone, disk_writes, cib_root }, line| {
         if line.has_operand("metadata") {
-            return Command::Print(metadata(sys_pacemaker_daemon::nearest_release()));
+            return Command::Print(metadata(Daemon::CibManager, sys_pacemaker_daemon::nearest_release()));
         }
         let writes = !stand_alone || (disk_writes && line.has_in_order(["stand_alone", "disk_writes"]));
         Command::Run(Options { stand_alone, writes, root: cib_root, verbose: line.verbose })
@@ -73,6 +73,9 @@ mod tests {
 
     #[test]
     fn the_operand_metadata_prints_the_cluster_options() {
-        assert_eq!(parsed(&["metadata"]), Command::Print(metadata(sys_pacemaker_daemon::nearest_release())));
+        assert_eq!(
+            parsed(&["metadata"]),
+            Command::Print(metadata(Daemon::CibManager, sys_pacemaker_daemon::nearest_release()))
+        );
     }
 }

@@ -1,6 +1,7 @@
 //! The command line.
 
 use clap::Args;
+use core_cib_model::options::{self, Daemon};
 use std::ffi::OsString;
 use sys_pacemaker_daemon::arguments::{self, Command};
 
@@ -14,7 +15,7 @@ struct Arguments;
 pub(crate) fn parse(words: impl Iterator<Item = OsString>) -> Command<u8> {
     arguments::parse("pacemaker-controld", words, |Arguments, line| {
         if line.has_operand("metadata") {
-            Command::Print(core_controller::metadata(sys_pacemaker_daemon::nearest_release()))
+            Command::Print(options::metadata(Daemon::Controller, sys_pacemaker_daemon::nearest_release()))
         } else if line.has_operand("version") {
             // crmsh reads this
             Command::Print(format!("CRM Version: {}\n", arguments::version()))

@@ -1,6 +1,7 @@
 //! The command line.
 
 use clap::Args;
+use core_cib_model::options::{self, Daemon};
 use std::ffi::OsString;
 use sys_pacemaker_daemon::arguments::{self, Command};
 
@@ -14,7 +15,7 @@ struct Arguments;
 pub(crate) fn parse(words: impl Iterator<Item = OsString>) -> Command<u8> {
     arguments::parse("pacemaker-schedulerd", words, |Arguments, line| {
         if line.has_operand("metadata") {
-            return Command::Print(core_status::metadata(sys_pacemaker_daemon::nearest_release()));
+            return Command::Print(options::metadata(Daemon::Scheduler, sys_pacemaker_daemon::nearest_release()));
         }
         line.run_without_operands(line.verbose)
     })
@@ -31,7 +32,7 @@ mod tests {
     #[test]
     fn the_manual_page_has_each_cluster_option_with_its_default() {
         let page = include_str!("../../../../man/pacemaker-schedulerd.7").replace('\\', "");
-        let metadata = core_status::metadata(core_types::Release::OLDEST);
+        let metadata = options::metadata(Daemon::Scheduler, core_types::Release::OLDEST);
         let parameters: Vec<&str> = metadata.split("<parameter name=\"").skip(1).collect();
         assert!(!parameters.is_empty());
         for parameter in parameters {

@@ -1,6 +1,7 @@
 //! The files in which the scheduler's inputs are saved, so that users can see later why the cluster did something.
 
-use core_status::default_option;
+use core_cib_model::options;
+use core_types::Release;
 use core_xml::{Document, cib_digest};
 use std::{fs, io, path::PathBuf};
 
@@ -52,7 +53,8 @@ impl Inputs {
     /// Chooses the file for an input. `limit` is the value of the series' option.
     pub(crate) fn reserve(&mut self, cib: &Document, series: Series, limit: Option<&str>) -> Result<Slot, Unsaved> {
         let parse = |limit: &str| limit.parse().ok();
-        let limit = limit.and_then(parse).or_else(|| default_option(series.option).and_then(parse)).unwrap_or(-1);
+        let default = || parse(options::find(series.option, Release::OLDEST)?.default);
+        let limit = limit.and_then(parse).or_else(default).unwrap_or(-1);
         if limit == 0 {
             (self.last_digest, self.last_file) = (None, None);
             return Err(Unsaved::Disabled);

@@ -5,7 +5,7 @@ use core_admin::{
     element,
     monitor::tickets::{self, Shown},
 };
-use core_cib_model::values::is_true;
+use core_cib_model::{status::names, values::is_true};
 use core_messages::{
     cib::{CibError, Operation},
     results::Code,
@@ -45,7 +45,7 @@ pub fn write_states(found: &[Document], markup: &mut Markup) {
     for part in found {
         // as upstream, show an empty list as a ticket without attributes
         let is_empty = part.child(part.root(), None).is_none();
-        let is_shown = |node: &Element| part.is_named(*node, "ticket_state") || (is_empty && *node == part.root());
+        let is_shown = |node: &Element| part.is_named(*node, names::TICKET_STATE) || (is_empty && *node == part.root());
         for state in part.walk(part.root()).nodes().filter(is_shown) {
             markup.begin("ticket").attributes_of(part, state).end();
         }
@@ -146,7 +146,7 @@ impl Edit<'_> {
         let replaced = old.filter(|old| self.removed.iter().any(|name| old.attribute(old.root(), name).is_some()));
         let is_replaced = replaced.is_some();
 
-        let mut state = replaced.unwrap_or_else(|| element("ticket_state", &[("id", id)]));
+        let mut state = replaced.unwrap_or_else(|| element(names::TICKET_STATE, &[("id", id)]));
         state.remove_attributes(state.root(), |name| self.removed.iter().any(|deleted| deleted == name));
         for (name, value) in in_hash_order(self.values) {
             state.set_attribute(state.root(), name, value);

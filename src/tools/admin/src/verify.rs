@@ -3,6 +3,7 @@
 use crate::{cib, input::Origin};
 use core_admin::slips;
 use core_cib::schema::Message;
+use core_cib_model::options::{self, Daemon, Description};
 use core_scheduler::{Constraints, Settings, errors_and_warnings, schedule};
 use core_types::{Level, LogLine, Release};
 use core_xml::Document;
@@ -37,8 +38,8 @@ pub fn problems_in(
 /// Returns a warning for each value that Pacemaker accepts, but probably not as it was meant. Each starts with its place in
 /// the origin, if that is known.
 pub fn slips_in(cib: &Document, origin: &Origin, release: Release) -> Vec<String> {
-    let options = core_controller::option_descriptions(release).chain(core_status::option_descriptions(release));
-    let options = options.flat_map(|option| option.spellings(release));
+    let options = options::of(Daemon::Controller, release).chain(options::of(Daemon::Scheduler, release));
+    let options = options.flat_map(|option| Description::of(option).spellings(release));
     let options: Vec<_> = options.map(|(option, _)| (option.name, option.kind)).collect();
 
     let text = origin.text();

@@ -4,7 +4,7 @@ use core_cib::schema::{Acceptance, Schemas};
 use core_cib_model::values::DateTime;
 use core_status::Input;
 use core_types::leading_integer;
-use core_xml::Document;
+use core_xml::{Document, Version};
 use std::{path::Path, time::Duration};
 use sys_pacemaker_daemon::Cib;
 use sys_xml::Folder;
@@ -111,4 +111,9 @@ impl Upgrader {
         let reasons: Vec<String> = self.0.take_messages().iter().map(ToString::to_string).collect();
         Err(format!("{path} does not match its schema: {}", reasons.join("; ")))
     }
+}
+
+/// Returns the version of a CIB as text.
+pub(crate) fn version(cib: &Document) -> String {
+    Version::of(cib, cib.root(), Version::default()).to_string()
 }

@@ -3,10 +3,10 @@
 use core_agents::ocf;
 use core_diagnosis::journal::{self, Entry, Journal, Millis};
 use core_messages::fencer::Details;
-use core_xml::{Document, Version};
-use serde_json::{Map, Value, json};
+use serde::Serialize;
 use std::{
     collections::BTreeMap,
+    fmt,
     time::{Duration, Instant},
 };
 
@@ -16,16 +16,87 @@ const INCIDENT_GAP: Duration = Duration::from_secs(10);
 const FACTS_MAX: usize = 2000;
 const PAUSE: Millis = 60_000;
 
-/// An event: its kind and what is known about it.
-pub(crate) type Event = Map<String, Value>;
+/// Something that has happened. The names of the variants and fields are those in the JSON, which leaves out what is unknown.
+#[derive(Clone, Debug, Serialize)]
+#[serde(tag = "event", rename_all = "lowercase")]
+pub(crate) enum Event {
+    /// The connection to this node's CIB manager is `lost` or `restored`.
+    Connection { state: &'static str },
+    /// A node has entered a state.
+    Membership { node: String, state: &'static str },
+    /// The cluster has another DC, or none.
+    Dc {
+        #[serde(skip_serializing_if = "Option::is_none")]
+        node: Option<String>,
+    },
+    /// The cluster has quorum, or has lost it.
+    Quorum { quorate: bool },
+    /// The first action of a transition is recorded.
+    Transition { transition: i64, controller: String },
+    /// An operation has begun, or has ended with a `code`.
+    Action {
+        resource: String,
+        task: String,
+        interval: u32,
+        node: String,
+        result: &'static str,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        code: Option<i32>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        reason: Option<String>,
+    },
+    /// A transient attribute has a new value, which is left out if it refers to a secret.
+    Attribute {
+        node: String,
+        name: String,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        value: Option<String>,
+    },
+    /// A node was fenced, or could not be.
+    Fencing {
+        #[serde(skip_serializing_if = "Option::is_none")]
+        node: Option<String>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        task: Option<String>,
+        result: &'static str,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        reason: Option<String>,
+        #[serde(rename = "by", skip_serializing_if = "Option::is_none")]
+        delegate: Option<String>,
+        #[serde(rename = "for", skip_serializing_if = "Option::is_none")]
+        client: Option<String>,
+    },
+    /// A slow viewer has missed this many events.
+    Missed { count: u64 },
+}
 
-/// Returns an event of this kind with those fields of the object `details` that are not null.
-fn new_event(kind: &str, details: Value) -> Event {
-    let mut event = Event::from_iter([("event".to_owned(), kind.into())]);
-    if let Value::Object(details) = details {
-        event.extend(details.into_iter().filter(|(_, value)| !value.is_null()));
+/// An event as viewers get it.
+#[derive(Debug, Serialize)]
+pub(crate) struct Notice {
+    #[serde(flatten)]
+    pub(crate) event: Event,
+    /// The id of its incident. A report of missed events has neither that nor a time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    incident: Option<String>,
+    /// Seconds since 1970.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    time: Option<i64>,
+}
+
+impl Notice {
+    pub(crate) fn new(event: Event, incident: String, time: i64) -> Notice {
+        Notice { event, incident: Some(incident), time: Some(time) }
     }
-    event
+
+    /// Creates the notice that tells a slow viewer how many events it has missed.
+    pub(crate) fn missed(count: u64) -> Notice {
+        Notice { event: Event::Missed { count }, incident: None, time: None }
+    }
+
+    /// Returns the notice as a line of JSON. Like all our JSON, it has its keys in alphabetical order.
+    pub(crate) fn line(&self) -> String {
+        crate::json::line(&serde_json::json!(self))
+    }
 }
 
 /// The id that all events of an incident, such as a failover, share. It is the version of the CIB with the first of
@@ -74,84 +145,72 @@ impl Incidents {
     }
 }
 
-/// Returns the event that the connection to this node's CIB manager is lost, or established again.
-pub(crate) fn connection_event(is_connected: bool) -> Event {
-    new_event("connection", json!({ "state": if is_connected { "restored" } else { "lost" } }))
-}
+impl Event {
+    /// Creates the event that the connection to this node's CIB manager is lost, or established again.
+    pub(crate) fn of_connection(is_connected: bool) -> Event {
+        Event::Connection { state: if is_connected { "restored" } else { "lost" } }
+    }
 
-/// Returns the event of a change of the CIB.
-pub(crate) fn cib_event(event: &journal::Event) -> Event {
-    match event {
-        journal::Event::Membership(node, state) => {
-            new_event("membership", json!({ "node": node, "state": state.name() }))
+    /// Creates the event of a change of the CIB.
+    pub(crate) fn of_change(event: journal::Event) -> Event {
+        match event {
+            journal::Event::Membership(node, state) => Event::Membership { node, state: state.name() },
+            journal::Event::Dc(node) => Event::Dc { node },
+            journal::Event::Quorum(quorate) => Event::Quorum { quorate },
+            journal::Event::Transition { number, controller } => Event::Transition { transition: number, controller },
+            journal::Event::Operation(operation) => Event::Action {
+                resource: operation.resource,
+                task: operation.task.name().to_owned(),
+                interval: operation.interval,
+                node: operation.node,
+                result: operation.code.map_or("started", ocf::describe),
+                code: operation.code,
+                reason: operation.reason,
+            },
+            journal::Event::Attribute { node, name, value } => Event::Attribute { node, name, value },
         }
-        journal::Event::Dc(node) => new_event("dc", json!({ "node": node })),
-        journal::Event::Quorum(has_quorum) => new_event("quorum", json!({ "quorate": has_quorum })),
-        journal::Event::Transition { number, controller } => {
-            new_event("transition", json!({ "transition": number, "controller": controller }))
+    }
+
+    /// Creates the event that a node was fenced, or could not be.
+    pub(crate) fn of_fencing(details: &Details) -> Event {
+        Event::Fencing {
+            node: details.target.as_deref().map(str::to_owned),
+            task: details.action.clone(),
+            result: if details.result.is_success() { "ok" } else { "failed" },
+            reason: journal::describe_fence_failure(&details.result),
+            delegate: details.delegate.clone(),
+            client: details.client_name.clone(),
         }
-        journal::Event::Operation(operation) => new_event(
-            "action",
-            json!({
-                "resource": operation.resource,
-                "task": operation.task.name(),
-                "interval": operation.interval,
-                "node": operation.node,
-                "result": operation.code.map_or("started", ocf::describe),
-                "code": operation.code,
-                "reason": operation.reason,
-            }),
-        ),
-        journal::Event::Attribute { node, name, value } => {
-            new_event("attribute", json!({ "node": node, "name": name, "value": value }))
-        }
+    }
+
+    /// Returns whether the event only matters to programs, so that the page leaves it out.
+    pub(crate) fn is_detail(&self) -> bool {
+        matches!(self, Event::Transition { .. } | Event::Action { code: None, .. })
     }
 }
 
-/// Returns the event that a node was fenced, or could not be.
-pub(crate) fn fencing_event(details: &Details) -> Event {
-    let is_success = details.result.is_success();
-    let reason = journal::describe_fence_failure(&details.result);
-    new_event(
-        "fencing",
-        json!({
-            "node": details.target.as_deref(),
-            "task": details.action,
-            "result": if is_success { "ok" } else { "failed" },
-            "reason": reason,
-            "by": details.delegate,
-            "for": details.client_name,
-        }),
-    )
-}
-
-/// Returns the version of a CIB as text.
-pub(crate) fn version(cib: &Document) -> String {
-    Version::of(cib, cib.root(), Version::default()).to_string()
-}
-
-/// Returns an event as a sentence.
-pub(crate) fn describe(event: &Event) -> String {
-    let field = |name: &str| match event.get(name) {
-        Some(Value::String(text)) => text.clone(),
-        Some(value) => value.to_string(),
-        None => String::new(),
-    };
-    let reason = event.get("reason").map(|_| format!(": {}", field("reason"))).unwrap_or_default();
-    match field("event").as_str() {
-        "membership" => format!("{} is {}", field("node"), field("state")),
-        "connection" => format!("the connection to pacemaker on this node is {}", field("state")),
-        "dc" if event.contains_key("node") => format!("{} leads the cluster", field("node")),
-        "dc" => "no node leads the cluster".to_owned(),
-        "quorum" if field("quorate") == "true" => "the cluster has quorum".to_owned(),
-        "quorum" => "the cluster has lost its quorum".to_owned(),
-        "transition" => format!("transition {}", field("transition")),
-        "action" => {
-            format!("{} of {} on {}: {}{reason}", field("task"), field("resource"), field("node"), field("result"))
+/// Writes the event as a sentence.
+impl fmt::Display for Event {
+    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let text = |field: &Option<String>| field.clone().unwrap_or_default();
+        let suffix = |reason: &Option<String>| reason.as_ref().map(|text| format!(": {text}")).unwrap_or_default();
+        match self {
+            Event::Connection { state } => write!(to, "the connection to pacemaker on this node is {state}"),
+            Event::Membership { node, state } => write!(to, "{node} is {state}"),
+            Event::Dc { node: Some(node) } => write!(to, "{node} leads the cluster"),
+            Event::Dc { node: None } => write!(to, "no node leads the cluster"),
+            Event::Quorum { quorate: true } => write!(to, "the cluster has quorum"),
+            Event::Quorum { quorate: false } => write!(to, "the cluster has lost its quorum"),
+            Event::Transition { transition, .. } => write!(to, "transition {transition}"),
+            Event::Action { resource, task, node, result, reason, .. } => {
+                write!(to, "{task} of {resource} on {node}: {result}{}", suffix(reason))
+            }
+            Event::Attribute { node, name, value } => write!(to, "attribute {name} of {node} is {}", text(value)),
+            Event::Fencing { node, task, result, reason, .. } => {
+                write!(to, "fencing of {} ({}): {result}{}", text(node), text(task), suffix(reason))
+            }
+            Event::Missed { .. } => write!(to, "missed"),
         }
-        "fencing" => format!("fencing of {} ({}): {}{reason}", field("node"), field("task"), field("result")),
-        "attribute" => format!("attribute {} of {} is {}", field("name"), field("node"), field("value")),
-        other => other.to_owned(),
     }
 }
 
@@ -160,7 +219,7 @@ mod tests {
     use super::*;
     use crate::report::tests::CIB;
     use core_diagnosis::journal::Finder;
-    use core_xml::Limits;
+    use core_xml::{Document, Limits};
 
     /// A finder, and the CIB that it follows.
     struct Follower(Finder, String);
@@ -176,8 +235,8 @@ mod tests {
             self.1 = self.1.replacen(old, new, 1);
             self.0
                 .events_in(&parse("<diff/>"), &parse(&self.1))
-                .iter()
-                .map(|event| describe(&cib_event(event)))
+                .into_iter()
+                .map(|event| Event::of_change(event).to_string())
                 .collect()
         }
 
@@ -188,8 +247,8 @@ mod tests {
             );
             self.0
                 .events_in(&parse(&patchset), &parse(&self.1))
-                .iter()
-                .map(|event| describe(&cib_event(event)))
+                .into_iter()
+                .map(|event| Event::of_change(event).to_string())
                 .collect()
         }
     }
@@ -219,6 +278,26 @@ mod tests {
         assert_eq!(follower.replace("join=\"member\"", "join=\"pending\""), NONE);
         assert_eq!(follower.replace("join=\"pending\"", "join=\"member\""), NONE);
         assert_eq!(follower.replace("dc-uuid=\"1\"", "dc-uuid=\"2\""), ["n2 leads the cluster"]);
+    }
+
+    #[test]
+    fn a_line_of_json_has_sorted_keys_and_no_nulls() {
+        let fencing = Event::Fencing {
+            node: Some("n2".to_owned()),
+            task: None,
+            result: "ok",
+            reason: None,
+            delegate: Some("n1".to_owned()),
+            client: Some("admin".to_owned()),
+        };
+        let line = |event| Notice::new(event, "0.1.5".to_owned(), 9).line();
+
+        assert_eq!(
+            line(fencing).trim_end(),
+            r#"{"by":"n1","event":"fencing","for":"admin","incident":"0.1.5","node":"n2","result":"ok","time":9}"#
+        );
+        assert_eq!(line(Event::Dc { node: None }).trim_end(), r#"{"event":"dc","incident":"0.1.5","time":9}"#);
+        assert_eq!(Notice::missed(3).line().trim_end(), r#"{"count":3,"event":"missed"}"#);
     }
 
     #[test]

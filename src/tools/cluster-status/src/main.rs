@@ -118,16 +118,16 @@ async fn run(arguments: &Arguments) -> Result<u8, String> {
 async fn print_events(viewer: &Viewer, is_json: bool) {
     let mut events = viewer.events();
     loop {
-        let line: Arc<str> = match events.recv().await {
-            Ok(line) => line,
-            Err(RecvError::Lagged(count)) => server::missed_events(count).into(),
+        let notice = match events.recv().await {
+            Ok(notice) => notice,
+            Err(RecvError::Lagged(count)) => Arc::new(events::Notice::missed(count)),
             Err(RecvError::Closed) => return,
         };
         if is_json {
-            sys_os::print(line);
-        } else if let Ok(event) = serde_json::from_str(&line) {
+            sys_os::print(notice.line());
+        } else {
             let at = time(sys_cib::now().timestamp());
-            sys_os::print(format!("{at} {}\n", printable(&events::describe(&event))));
+            sys_os::print(format!("{at} {}\n", printable(&notice.event.to_string())));
         }
     }
 }

@@ -1,13 +1,18 @@
 //! What users see of a cluster at one time, as plain data. Parameters of resources are left out, because they can be secret.
 
-use crate::{cibs::input_of, corosync::Corosync, events};
+use crate::{
+    cibs::{self, input_of},
+    corosync::Corosync,
+};
 use core_agents::ocf;
-use core_cib_model::values::{DateTime, parse_score};
+use core_cib_model::{
+    status::OperationEntry,
+    values::{DateTime, parse_score},
+};
 use core_diagnosis::{Reach, Risks, Verdict, journal::Observation};
 use core_messages::fencer::HistoryEntry;
 use core_scheduler::{Settings, Tense, schedule, with_ticket_losses};
 use core_status::{Input, Markup, Outline, Show, Status, Task, is_probe, without_instance};
-use core_types::leading_integer;
 use core_xml::{Document, Element, Form, Limits};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -179,7 +184,7 @@ impl Report {
         let shown = Document::parse(&markup.into_text(), Limits::default());
         let shown = shown.unwrap_or_else(|_| Document::new("status")); // written above, and no longer than a CIB may be
         let field = |name| cib.attribute(cib.root(), name);
-        let operations = cib.walk(cib.root()).nodes().filter_map(|node| cib.attribute(node, "last-rc-change"));
+        let operations = OperationEntry::all_below(cib, cib.root());
         let running = status.resources.ids().filter_map(|rsc| {
             let (task, node) = status[rsc].pending.as_ref()?;
             Some((task.name().to_owned(), status.resources.printable_id(rsc).to_owned(), status[*node].name.clone()))
@@ -207,10 +212,10 @@ impl Report {
             has_quorum: status.options.has_quorum,
             is_fencing_enabled: status.options.fencing_enabled,
             is_in_maintenance: status.options.maintenance_mode,
-            version: events::version(cib),
+            version: cibs::version(cib),
             cib_size,
             configured_at: field("cib-last-written").and_then(|text| parse_time(text, &now)),
-            last_result_at: operations.filter_map(leading_integer).map(|(time, _)| time).max(),
+            last_result_at: operations.filter_map(OperationEntry::changed_at).max(),
             nodes: read_nodes(&status, &shown),
             resources: read_resources(&status, &shown),
             running,

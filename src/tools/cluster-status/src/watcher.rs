@@ -8,7 +8,7 @@ use crate::{
     cibs::{self, ANSWER_TIMEOUT, BUFFER, HANGING, NAME, NOT_RUNNING, Upgrader, input_of},
     corosync::{self, Corosync},
     disks::Disks,
-    events::{self, Event, Incidents},
+    events::{Event, Incidents, Notice},
     fence_log::{FenceLog, logged_runs, recorded_runs},
     fencer, journal,
     questions::{self, Checked},
@@ -26,7 +26,6 @@ use core_messages::{
     fencer::{HistoryEntry, State},
 };
 use core_xml::Document;
-use serde_json::Value;
 use std::{
     cell::RefCell,
     collections::VecDeque,
@@ -89,7 +88,7 @@ pub(crate) struct Viewer {
     pub(crate) views: watch::Receiver<Arc<View>>,
     pub(crate) disks: Arc<Disks>,
     pub(crate) journal: journal::Shared,
-    events: broadcast::Sender<Arc<str>>,
+    events: broadcast::Sender<Arc<Notice>>,
     cib_requests: mpsc::Sender<oneshot::Sender<Document>>,
 }
 
@@ -100,7 +99,7 @@ impl Viewer {
     }
 
     /// Returns the events from now on, each as a line of JSON.
-    pub(crate) fn events(&self) -> broadcast::Receiver<Arc<str>> {
+    pub(crate) fn events(&self) -> broadcast::Receiver<Arc<Notice>> {
         self.events.subscribe()
     }
 
@@ -131,7 +130,7 @@ struct Known {
 pub(crate) struct Watcher {
     upgrader: Upgrader,
     views: watch::Sender<Arc<View>>,
-    events: broadcast::Sender<Arc<str>>,
+    events: broadcast::Sender<Arc<Notice>>,
     disks: Arc<Disks>,
     cib_requests: RefCell<mpsc::Receiver<oneshot::Sender<Document>>>,
     known: RefCell<Known>,
@@ -285,7 +284,7 @@ impl Watcher {
             self.publish_view(Some(Report::of_problem(problem, self.known.borrow().corosync.clone())), None);
         }
         if earlier.is_none() {
-            self.send_events(vec![events::connection_event(false)]);
+            self.send_events(vec![Event::of_connection(false)]);
         }
     }
 
@@ -320,14 +319,14 @@ impl Watcher {
 
     fn replace_cib(&self, whole: Document) {
         let earlier = self.update(|known| {
-            known.version = events::version(&whole);
+            known.version = cibs::version(&whole);
             known.problem.take()
         });
         if self.record(|recorder, moment| recorder.handle_cib(whole, moment)) == Update::Lost {
             self.lost.notify_one();
         }
         if earlier.is_some() {
-            self.send_events(vec![events::connection_event(true)]);
+            self.send_events(vec![Event::of_connection(true)]);
         }
     }
 
@@ -338,24 +337,22 @@ impl Watcher {
             self.lost.notify_one();
         }
         if let Some(cib) = self.recorder.borrow().cib() {
-            self.update(|known| known.version = events::version(cib));
+            self.update(|known| known.version = cibs::version(cib));
         }
-        self.send_events(found.iter().map(events::cib_event).collect());
+        self.send_events(found.into_iter().map(Event::of_change).collect());
     }
 
     /// Sends events to viewers, with the time and the id of their incident.
     pub(crate) fn send_events(&self, found: Vec<Event>) {
         let Known { incidents, version, recent, .. } = &mut *self.known.borrow_mut();
-        for mut event in found {
+        for event in found {
             let now = sys_cib::now().timestamp();
-            // the page leaves out what only matters to programs
-            if event["event"] != "transition" && event.get("result").is_none_or(|result| result != "started") {
-                recent.push_front((now, events::describe(&event)));
+            if !event.is_detail() {
+                recent.push_front((now, event.to_string()));
                 recent.truncate(RECENT_MAX);
             }
-            event.insert("incident".to_owned(), incidents.id(version, Instant::now()).into());
-            event.insert("time".to_owned(), now.into());
-            let _ignored = self.events.send(crate::json::line(&Value::Object(event)).into()); // there may be no viewer
+            let notice = Notice::new(event, incidents.id(version, Instant::now()), now);
+            let _ignored = self.events.send(Arc::new(notice)); // there may be no viewer
         }
     }
 
@@ -365,7 +362,7 @@ impl Watcher {
             let report = |details: &_| {
                 self.record(|recorder, moment| recorder.handle_fencing(details, moment));
                 self.fenced.notify_one();
-                self.send_events(vec![events::fencing_event(details)]);
+                self.send_events(vec![Event::of_fencing(details)]);
             };
             let store = |history: Vec<HistoryEntry>| {
                 self.record(|recorder, moment| recorder.handle_fence_history(&history, moment));

@@ -10,6 +10,7 @@ use crate::{
     },
 };
 use clap::Args;
+use core_cib_model::status::names;
 use core_messages::{
     attributes,
     cib::Operation,
@@ -150,7 +151,7 @@ fn remove(name: &str, output: &mut Output, release: Release) -> Outcome {
     remove_from_fencer(node, release).or_fail(problem("the fencer"))?;
     cib::with(Arguments::NAME, output, release, |cib, _| {
         // a configured node without a state would be fenced
-        for (section, element) in [("nodes", "node"), ("status", "node_state")] {
+        for (section, element) in [("nodes", "node"), ("status", names::NODE_STATE)] {
             let mut data = Document::new(element);
             node.write(&mut data);
             cib.change(Operation::Delete, section, data).or_fail(problem("the CIB"))?;

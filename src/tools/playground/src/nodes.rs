@@ -6,6 +6,7 @@ use super::{
     page,
     setup::{NETWORK, Setup},
 };
+use core_cib_model::status::names::{JOIN, NODE_STATE};
 use std::{
     fmt::Write,
     fs, io,
@@ -67,9 +68,9 @@ impl Nodes {
         nodes.install_files(setup)?;
         (0..nodes.names.len()).try_for_each(|host| nodes.boot(host))?;
 
-        let joined = "cibadmin --query --scope status | grep -c '<node_state.* join=\"member\"'";
+        let joined = format!("cibadmin --query --scope status | grep -c '<{NODE_STATE}.* {JOIN}=\"member\"'");
         let has_formed =
-            || nodes.run(0, TOOL_TIMEOUT, joined).is_ok_and(|count| count.trim().parse() == Ok(nodes.size()));
+            || nodes.run(0, TOOL_TIMEOUT, &joined).is_ok_and(|count| count.trim().parse() == Ok(nodes.size()));
         if poll(Duration::from_secs(CLUSTER_TIMEOUT.into()), || has_formed().then_some(())).is_none() {
             let logs = ["/var/log/corosync/corosync.log", "/var/log/pacemaker/pacemaker.log"]
                 .map(|log| tail(&fs::read_to_string(nodes.lan().disk(0, log)).unwrap_or_default(), 10));

@@ -4,6 +4,7 @@
 //! run in another way: other agent classes, alerts, bundles, remote connections and the watchdog.
 
 use super::setup::{CLUSTER_NAME, Kind, Node, Setup};
+use core_cib_model::status::names;
 use core_types::paths::{FENCE_AGENTS, OCF_AGENTS};
 use core_xml::{Document, Element, Form, Limits};
 use std::collections::BTreeSet;
@@ -208,7 +209,7 @@ impl Rewriter {
 
     /// Makes the attributes permanent that agents had set on a node. Rules depend on them, and stubs would not set them.
     fn keep_transient_attributes(&mut self, node: Element, name: &str) {
-        let states = self.all("node_state").into_iter().filter(|state| self.get(*state, "uname") == name);
+        let states = self.all(names::NODE_STATE).into_iter().filter(|state| self.get(*state, "uname") == name);
         for pair in states.flat_map(|state| self.below(state, "nvpair")).collect::<Vec<_>>() {
             let name = self.get(pair, "name");
             if !HISTORY.iter().any(|prefix| name.starts_with(prefix)) && self.pairs(node, &name).is_empty() {

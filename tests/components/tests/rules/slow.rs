@@ -1,7 +1,6 @@
 //! Compares random rules, dates and times with libpe_rules. Skipped without Debian's pacemaker-dev.
 
-use core_cib_model::rules::rules_hold;
-use core_cib_model::values::DateTime;
+use core_cib_model::{rules::rules_hold, values::DateTime};
 use core_xml::{Document, Limits};
 use proptest::{
     prelude::{Just, Strategy, any, prop_oneof},

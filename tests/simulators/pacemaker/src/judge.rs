@@ -411,8 +411,8 @@ impl Cluster {
         let states = cib.walk(cib.root()).nodes().filter(|node| cib.name(*node) == Some("node_state"));
         let is_member = |state: &core_xml::Element| {
             let text = |name| cib.attribute(*state, name).unwrap_or_default();
-            let is_online = core_cib_model::values::is_member(text("in_ccm"))
-                && core_cib_model::values::is_controller_online(text("crmd"));
+            let view = core_cib_model::status::NodeState::new(cib, *state);
+            let is_online = view.is_member() == Some(true) && view.has_controller() == Some(true);
             is_online && text("join") == "member" && text("expected") == "member"
         };
         let well = states.filter(is_member).count();

@@ -123,8 +123,8 @@ const ADMINISTRATION_TRAPS: [Trap; 5] = [
     Trap {
         name: "the second refresh in a second starts no transition",
         file: "controller/src/diff.rs",
-        place: "        «finding_for_deletion(path)»\n",
-        wrong: "if !path.contains(\"/lrm_resource[\") || path.contains(\"_op[\") { finding_for_deletion(path) } else { return Vec::new() }",
+        place: "«found.push(finding_for_deletion(place))»",
+        wrong: "if !matches!(place.part(), Some(NodePart::Resource { entry: None, .. })) { found.push(finding_for_deletion(place)) }",
     },
     Trap {
         name: "the former id of a rebuilt node stays in the CIB",

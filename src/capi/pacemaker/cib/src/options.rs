@@ -1,14 +1,19 @@
-//! The CIB manager's cluster options in GLib's tables. `core_cib::cluster_options` defines the options.
+//! The CIB manager's cluster options in GLib's tables. `core_cib_model::options` defines the options.
 
 use crate::convert::{c_text, text};
 use capi_ffi::pacemaker::{entry, log};
-use core_cib::cluster_options::{CLUSTER_OPTIONS, ClusterOption, metadata};
 use core_cib::properties;
+use core_cib_model::options::{self, ClusterOption, Daemon, metadata};
 use glib_sys::{GFALSE, GHashTable, GTRUE, gboolean};
 use std::ffi::{CStr, CString, c_char};
 use std::ptr::null;
 use std::sync::OnceLock;
 use sys_xml::node::{self, XmlNode};
+
+/// Returns the CIB manager's options, which are the same in all releases.
+fn known_options() -> impl Iterator<Item = ClusterOption> {
+    options::of(Daemon::CibManager, core_types::Release::OLDEST)
+}
 
 /// Returns a table's value, or null if it has none.
 ///
@@ -46,10 +51,10 @@ unsafe fn option_value(table: *mut GHashTable, option: &ClusterOption) -> *const
     let found = unsafe { lookup(table, &name) };
     // SAFETY: null or a string of the table
     if let Some(value) = unsafe { text(found) } {
-        if option.is_valid(&value) {
+        if option.accepts(&value) {
             return found;
         }
-        let (name, default) = (option.name, option.default.to_string_lossy());
+        let (name, default) = (option.name, option.default);
         log!(
             Error,
             FUNCTION,
@@ -57,11 +62,12 @@ unsafe fn option_value(table: *mut GHashTable, option: &ClusterOption) -> *const
         );
     }
     if table.is_null() {
-        return option.default.as_ptr();
+        // SAFETY: g_intern_string(): a string, of which it keeps a copy for ever
+        return unsafe { glib_sys::g_intern_string(c_text(option.default).as_ptr()) };
     }
     // SAFETY: the caller's contract, passed on
     unsafe {
-        insert(table, option.name, &option.default.to_string_lossy());
+        insert(table, option.name, option.default);
         lookup(table, &name)
     }
 }
@@ -74,7 +80,7 @@ unsafe fn option_value(table: *mut GHashTable, option: &ClusterOption) -> *const
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn cib_metadata() {
     static TEXT: OnceLock<CString> = OnceLock::new();
-    let text = TEXT.get_or_init(|| c_text(&metadata(pacemaker_client::nearest_release())));
+    let text = TEXT.get_or_init(|| c_text(&metadata(Daemon::CibManager, pacemaker_client::nearest_release())));
     // SAFETY: printf(3): uses C's own buffer, so that the output stays in order with that of the program
     unsafe { libc::printf(c"%s".as_ptr(), text.as_ptr()) };
 }
@@ -86,9 +92,9 @@ unsafe extern "C-unwind" fn cib_metadata() {
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn verify_cib_options(options: *mut GHashTable) {
-    for option in &CLUSTER_OPTIONS {
+    for option in known_options() {
         // SAFETY: the caller's contract, passed on
-        unsafe { option_value(options, option) };
+        unsafe { option_value(options, &option) };
     }
 }
 
@@ -101,9 +107,9 @@ unsafe extern "C-unwind" fn verify_cib_options(options: *mut GHashTable) {
 unsafe extern "C-unwind" fn cib_pref(options: *mut GHashTable, name: *const c_char) -> *const c_char {
     // SAFETY: null or a string, by the caller's contract
     let Some(name) = (unsafe { text(name) }) else { return null() };
-    match CLUSTER_OPTIONS.iter().find(|option| option.name.eq_ignore_ascii_case(&name)) {
+    match known_options().find(|option| option.name.eq_ignore_ascii_case(&name)) {
         // SAFETY: the caller's contract, passed on
-        Some(option) => unsafe { option_value(options, option) },
+        Some(option) => unsafe { option_value(options, &option) },
         None => null(),
     }
 }

@@ -9,7 +9,7 @@ use crate::working_set::release;
 use capi_ffi::pacemaker::{c_text, text};
 use capi_ffi::{entry, set};
 use capi_scheduling::{items, list_of};
-use core_cib_model::values::DateTime;
+use core_cib_model::{status::names, values::DateTime};
 use core_status::{History, HistoryEntry, Input, Status};
 use core_xml::Document;
 use glib_sys::{GFALSE, GList, gboolean};
@@ -92,13 +92,13 @@ unsafe extern "C-unwind" fn find_operations(
             |wanted: &str, id: &str| if cfg!(pacemaker_3) { wanted == id } else { wanted.eq_ignore_ascii_case(id) };
         let counted = nodes_with_history(status);
         let mut found = Vec::new();
-        for state in elements_at((*set).input, &["status"], "node_state") {
+        for state in elements_at((*set).input, &["status"], names::NODE_STATE) {
             let Some(name) = node::attribute(state, "uname") else { continue };
             let counts = counted.iter().any(|counted| counted.eq_ignore_ascii_case(&name));
             if !counts || wanted_node.as_ref().is_some_and(|wanted| !wanted.eq_ignore_ascii_case(&name)) {
                 continue;
             }
-            for history in elements_at(state, &["lrm", "lrm_resources"], "lrm_resource") {
+            for history in elements_at(state, &[names::LRM, names::LRM_RESOURCES], names::LRM_RESOURCE) {
                 let id = node::attribute(history, "id").unwrap_or_default();
                 if wanted_rsc.as_ref().is_none_or(|wanted| is_rsc(wanted, &id)) {
                     let labels = [(c"resource", &*id), (c"uname", &*name)];
@@ -114,7 +114,7 @@ unsafe extern "C-unwind" fn find_operations(
 #[entry]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn calculate_active_ops(operations: *const GList, start: *mut c_int, stop: *mut c_int) {
-    let mut list = Document::new("lrm_resource");
+    let mut list = Document::new(names::LRM_RESOURCE);
     // SAFETY: the module's contract
     for operation in unsafe { items(operations).map(|operation| node::attributes_of(operation)) } {
         let operation = operation.unwrap_or_else(|| Document::new("none"));

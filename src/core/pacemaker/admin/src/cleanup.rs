@@ -1,5 +1,6 @@
 //! Requests that make the cluster forget failures and histories, or invent a failure.
 
+use core_cib_model::status::names;
 use core_messages::{
     attributes::Failures,
     client::{HistoryChange, reprobe_data},
@@ -73,7 +74,7 @@ pub fn nodes_of(status: &Status, rsc: RscId, wants_all: bool) -> Vec<NodeIndex> 
 fn request(status: &Status, task: &str, node: Option<NodeIndex>, mut data: Document) -> Result<Document, String> {
     let mut host = node;
     if let Some(node) = node.map(|node| &status[node]) {
-        data.set_attribute(data.root(), "on_node", &node.name);
+        data.set_attribute(data.root(), names::ON_NODE, &node.name);
         if let Some(connection) = node.connection.filter(|_| data.attribute(data.root(), "mode").is_none()) {
             let router = status.current_node(connection);
             let router = router

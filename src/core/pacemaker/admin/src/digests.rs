@@ -1,6 +1,6 @@
 //! The digests that the scheduler compares with a resource's history, for `crm_resource --digests` and `pcmk_resource_digests()`.
 
-use core_cib_model::values::parse_interval;
+use core_cib_model::{status::names, values::parse_interval};
 use core_status::{Digested, Markup, NodeIndex, RscId, Status, Task, in_hash_order, parameters_digest};
 use core_xml::Escapes;
 use std::{collections::BTreeMap, sync::Arc};
@@ -51,7 +51,7 @@ impl<'a> Digests<'a> {
                     is_activation,
                     entry.interval > 0,
                     !entry.is_last_failure(),
-                    input.cib.attribute(entry.element, "op-restart-digest").is_some(),
+                    entry.view(&input.cib).text(names::OP_RESTART_DIGEST).is_some(),
                     entry.call,
                 )
             });

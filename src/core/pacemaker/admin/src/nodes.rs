@@ -1,5 +1,6 @@
 //! Nodes and their controllers, as `crmadmin` and libpacemaker show them.
 
+use core_cib_model::status::names;
 use core_messages::nodes::{NodeInfo, Pong};
 use core_status::Markup;
 use core_xml::{Document, XPath, XPathError};
@@ -60,5 +61,5 @@ pub fn write_controller(Pong { host, state, result }: &Pong, is_asked_as_dc: boo
 pub fn write_info(node: &NodeInfo, markup: &mut Markup) {
     markup.begin("node-info").attribute("nodeid", node.id).attribute("uname", &node.name);
     markup.optional("id", node.uuid.as_ref()).optional("crmd", node.state.as_ref());
-    markup.attribute("have-quorum", node.has_quorum).attribute("remote_node", node.is_remote).end();
+    markup.attribute("have-quorum", node.has_quorum).attribute(names::REMOTE_NODE, node.is_remote).end();
 }

@@ -1,7 +1,9 @@
 //! Tells whether a rule with a date is in effect, for `crm_rule` and `pcmk_check_rules()`.
 
-use core_cib_model::rules::{Context, Timing};
-use core_cib_model::values::DateTime;
+use core_cib_model::{
+    rules::{Context, Timing},
+    values::DateTime,
+};
 use core_messages::results::{
     RC_AFTER_RANGE, RC_BEFORE_RANGE, RC_DUPLICATE_ID, RC_UNDETERMINED, RC_WITHIN_RANGE, exit_code,
 };

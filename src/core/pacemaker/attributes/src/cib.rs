@@ -4,7 +4,14 @@ use crate::{
     nodes::{Node, Target},
     table::Attribute,
 };
-use core_cib_model::values::NodeName;
+use core_cib_model::{
+    patchset::{Change as CibChange, ChangeKind, NodePart, Place},
+    status::{
+        NodeState,
+        names::{CRMD, IN_CCM, NODE_FENCED, NODE_STATE, NODE_STATES, REMOTE_NODE, STATUS, TRANSIENT_ATTRIBUTES, UNAME},
+    },
+    values::NodeName,
+};
 use core_messages::{
     attributes::{ALL_DIGESTS_ATTRIBUTE, Change, NAME, SECURE_DIGESTS_ATTRIBUTE, Task, UTILIZATION},
     cib::{CLIENT_NAME, CallOptions, Command, ORIGIN, Operation, UPDATE_RESULT, changes_in, is_replacement, rc_of},
@@ -14,9 +21,6 @@ use core_types::Release;
 use core_xml::{Document, Element, XPath, sanitize_id, sanitize_name};
 use std::collections::BTreeMap;
 
-const STATUS: &str = "status";
-const NODE_STATE: &str = "node_state";
-const ATTRIBUTES: &str = "transient_attributes";
 const SET: &str = "instance_attributes";
 const PAIR: &str = "nvpair";
 
@@ -29,16 +33,15 @@ fn query(path: String, options: CallOptions) -> Command {
 /// Returns the queries for [`crate::Attributes::handle_status`]: values first, then nodes. An error stands for no result.
 #[must_use]
 pub fn status_queries() -> [Command; 2] {
-    let path = format!("/cib/{STATUS}/{NODE_STATE}");
     [
-        query(format!("{path}/{ATTRIBUTES}"), CallOptions::MULTIPLE),
-        query(path, CallOptions::MULTIPLE | CallOptions::NO_CHILDREN),
+        query(format!("{NODE_STATES}/{TRANSIENT_ATTRIBUTES}"), CallOptions::MULTIPLE),
+        query(NODE_STATES.to_owned(), CallOptions::MULTIPLE | CallOptions::NO_CHILDREN),
     ]
 }
 
 /// Returns the path of the attributes of the node with an id.
 fn path_of(id: &str) -> String {
-    format!("/cib/{STATUS}/{NODE_STATE}[@id='{id}']/{ATTRIBUTES}")
+    format!("{NODE_STATES}[@id='{id}']/{TRANSIENT_ATTRIBUTES}")
 }
 
 /// Returns the query for the values of the local node, from which a daemon without a backup continues ([`values_in`]).
@@ -53,7 +56,7 @@ pub fn own_values_query(own: &Host) -> Command {
 pub fn delete_own_values(own: &Host) -> Command {
     let mut path = path_of(&own.node.to_string());
     if !own.name.contains('\'') {
-        path += &format!("|/cib/{STATUS}/{NODE_STATE}[@uname='{}']/{ATTRIBUTES}", own.name);
+        path += &format!("|{NODE_STATES}[@uname='{}']/{TRANSIENT_ATTRIBUTES}", own.name);
     }
     delete(path)
 }
@@ -76,27 +79,35 @@ pub(crate) fn delete_values(id: &str) -> Option<Command> {
 
 /// Returns the command that removes an offline node's values. It has no effect if the node has come back meanwhile.
 pub(crate) fn delete_offline(id: &str) -> Option<Command> {
-    let is_offline = "not(@crmd) or @crmd='offline' or @crmd='0'";
-    (!id.contains('\'')).then(|| delete(format!("/cib/{STATUS}/{NODE_STATE}[@id='{id}'][{is_offline}]/{ATTRIBUTES}")))
+    let is_offline = format!("not(@{CRMD}) or @{CRMD}='offline' or @{CRMD}='0'");
+    (!id.contains('\'')).then(|| delete(format!("{NODE_STATES}[@id='{id}'][{is_offline}]/{TRANSIENT_ATTRIBUTES}")))
 }
 
 /// Returns the nodes in the result of a query, by id.
 pub(crate) fn nodes_in(nodes: &Document) -> BTreeMap<String, Node> {
-    let node = |node| {
-        let attribute = |name| nodes.attribute(node, name);
-        let is_remote = attribute("remote_node").is_some_and(core_cib_model::values::is_true);
-        let is_online = if is_remote && attribute("node_fenced").is_some_and(|time| time != "0") {
-            Some(false)
-        } else if is_remote {
-            // a DC of pacemaker 3.0.0 also writes 0 for nodes that are online
-            attribute("in_ccm").filter(|time| *time != "0").map(core_cib_model::values::is_member)
-        } else {
-            attribute("crmd").map(core_cib_model::values::is_controller_online)
-        };
-        let name = attribute("uname").map(str::to_owned);
-        Some((attribute("id")?.to_owned(), Node { name: name.map(NodeName::from), is_online, is_remote }))
+    let node = |element| {
+        let state = NodeState::new(nodes, element);
+        let name = state.name().map(NodeName::from);
+        Some((state.id()?.to_owned(), Node { name, is_online: keeps_values(state), is_remote: state.is_remote() }))
     };
     found_in(nodes, NODE_STATE).into_iter().filter_map(node).collect()
+}
+
+/// Returns whether a node is up as far as its transient attributes go, or `None` if its state does not say.
+///
+/// Unlike [`NodeState::is_online`], this must agree with the XPath of [`delete_offline`], and must not take a doubtful remote node
+/// for one that has left.
+fn keeps_values(state: NodeState<'_>) -> Option<bool> {
+    if !state.is_remote() {
+        state.has_controller()
+    } else if state.is_fenced() {
+        Some(false)
+    } else if state.text(IN_CCM) == Some("0") {
+        // A DC of Pacemaker 3.0.0 also writes this for remote nodes that are online.
+        None
+    } else {
+        state.is_member()
+    }
 }
 
 /// Returns the values in a node's element as updates, with ids that are not the default ones.
@@ -137,7 +148,10 @@ pub(crate) fn stored_in(values: &Document) -> BTreeMap<&str, BTreeMap<&str, Stor
         Some((values.attribute(pair, "name")?, stored))
     };
     let pairs = |node| values.elements(node).flat_map(|set| values.elements(set)).filter_map(pair).collect();
-    found_in(values, ATTRIBUTES).into_iter().filter_map(|node| Some((values.id(node)?, pairs(node)))).collect()
+    found_in(values, TRANSIENT_ATTRIBUTES)
+        .into_iter()
+        .filter_map(|node| Some((values.id(node)?, pairs(node))))
+        .collect()
 }
 
 /// Returns the elements that a query found. A single one is the root of the result.
@@ -224,7 +238,7 @@ impl Pair {
 /// Returns the path of a node's value in any set.
 fn path_of_value(node: &str, name: &str) -> String {
     format!(
-        "/cib/{STATUS}/{NODE_STATE}[@id={}]/{ATTRIBUTES}/*/{PAIR}[@name={}]",
+        "{NODE_STATES}[@id={}]/{TRANSIENT_ATTRIBUTES}/*/{PAIR}[@name={}]",
         XPath::literal(node),
         XPath::literal(name)
     )
@@ -266,11 +280,11 @@ fn modify<'a>(pairs: impl Iterator<Item = &'a Pair>, user: Option<String>) -> Co
 /// Appends a node with one empty set to the data of a change. Returns the set.
 fn append_set(data: &mut Document, Target { id, new_name }: &Target, set_type: &str, set: &str) -> Element {
     let mut parent = data.root();
-    for (element, id) in [(NODE_STATE, id.as_str()), (ATTRIBUTES, id), (set_type, set)] {
+    for (element, id) in [(NODE_STATE, id.as_str()), (TRANSIENT_ATTRIBUTES, id), (set_type, set)] {
         parent = data.append_element(parent, element);
         data.set_attribute(parent, "id", id);
         if let Some(host) = new_name.as_ref().filter(|_| element == NODE_STATE) {
-            data.set_attribute(parent, "uname", host);
+            data.set_attribute(parent, UNAME, host);
         }
     }
     parent
@@ -295,18 +309,17 @@ pub(crate) fn try_write(mut pairs: Vec<Pair>, user: &str) -> Command {
 }
 
 /// Returns the `nvpair`s that a client other than an attribute daemon has written to the status, each after its `change`.
-fn pairs_written_by_client(notification: &Document) -> Vec<(Element, Element)> {
+fn pairs_written_by_client(notification: &Document) -> Vec<(CibChange<'_>, Element)> {
     let field = |name| notification.attribute(notification.root(), name);
     let result = notification.child(notification.root(), Some(UPDATE_RESULT));
     let diff = result.and_then(|result| notification.child(result, None));
     let Some(diff) = diff.filter(|_| !is_replacement(notification) && field(CLIENT_NAME) != Some(NAME)) else {
         return Vec::new();
     };
-    let is_in_status = |change: &Element| {
-        notification.attribute(*change, "path").is_some_and(|path| path.starts_with(&format!("/cib/{STATUS}")))
-    };
-    let changes = notification.elements(diff).filter(is_in_status);
-    let elements = changes.flat_map(|change| notification.walk(change).nodes().map(move |node| (change, node)));
+    let changes = CibChange::all_in(notification, diff)
+        .filter(|change| !matches!(change.place(), Place::Top | Place::Configuration));
+    let elements =
+        changes.flat_map(|change| notification.walk(change.element()).nodes().map(move |node| (change, node)));
     elements.filter(|(_, node)| notification.name(*node) == Some(PAIR)).collect()
 }
 
@@ -325,13 +338,12 @@ pub(crate) struct PatchedDigests<'a> {
 }
 
 /// Returns the unfencing digests that such a client has changed.
-pub(crate) fn patched_digests(notification: &Document) -> Vec<PatchedDigests<'_>> {
-    let read = |(change, pair)| {
-        let (_, below) = notification.attribute(change, "path")?.split_once(&format!("/{NODE_STATE}[@id='"))?;
-        let (id, _) = below.split_once('\'')?;
+pub(crate) fn patched_digests<'a>(notification: &'a Document) -> Vec<PatchedDigests<'a>> {
+    let read = |(change, pair): (CibChange<'a>, Element)| {
+        let id = change.place().node()?;
         let (name, value) = (notification.attribute(pair, "name")?, notification.attribute(pair, "value")?);
-        let is_patch = notification.attribute(change, "operation") == Some("modify")
-            && [ALL_DIGESTS_ATTRIBUTE, SECURE_DIGESTS_ATTRIBUTE].contains(&name);
+        let is_patch =
+            change.kind == ChangeKind::Modify && [ALL_DIGESTS_ATTRIBUTE, SECURE_DIGESTS_ATTRIBUTE].contains(&name);
         is_patch.then_some(PatchedDigests { id, name, value })
     };
     let is_made = rc_of(notification).is_none_or(|rc| rc == 0);
@@ -347,27 +359,20 @@ pub(crate) fn is_written_by_peer(notification: &Document, own: &NodeName) -> boo
 /// Returns the ids of the cluster nodes from which a notification's request has deleted all attributes.
 pub(crate) fn erased_nodes(notification: &Document) -> Vec<u32> {
     let changes = changes_in(notification).filter(|_| !is_replacement(notification)).unwrap_or_default();
-    let id_in = |path: &str| {
-        let (_, last) = path.rsplit_once('/')?;
-        last.strip_prefix(ATTRIBUTES)?.strip_prefix("[@id='")?.strip_suffix("']")?.parse().ok()
-    };
-    changes.iter().filter(|change| change.operation == "delete").filter_map(|change| id_in(change.path)).collect()
+    let deletions = changes.into_iter().filter(|change| change.kind == ChangeKind::Delete);
+    let erased = deletions.map(CibChange::place).filter(|place| place.part() == Some(NodePart::Attributes));
+    erased.filter_map(|place| place.node()?.parse().ok()).collect()
 }
 
 /// Returns whether a notification may report that nodes changed, or that attributes were removed or replaced.
 pub(crate) fn is_relevant(notification: &Document) -> bool {
-    const NODE: [&str; 5] = ["crmd", "in_ccm", "uname", "remote_node", "node_fenced"];
     let Some(changes) = changes_in(notification) else { return true };
     let is_replacement = is_replacement(notification);
-    changes.into_iter().any(|change| {
-        let below_node = change.path.split_once(&format!("/{NODE_STATE}[")).and_then(|(_, node)| node.split_once(']'));
-        match below_node {
-            Some((_, "")) if change.operation == "modify" => change.attributes.iter().any(|name| NODE.contains(name)),
-            Some((_, "")) => true,
-            Some((_, below)) => {
-                (is_replacement || change.operation == "delete") && below.starts_with(&format!("/{ATTRIBUTES}"))
-            }
-            None => change.concerns(&format!("/cib/{STATUS}")),
+    changes.into_iter().any(|change| match change.place().part() {
+        Some(NodePart::State) => {
+            change.kind != ChangeKind::Modify || change.modifies_any(&[CRMD, IN_CCM, UNAME, REMOTE_NODE, NODE_FENCED])
         }
+        Some(part) => part.is_in_attributes() && (is_replacement || change.kind == ChangeKind::Delete),
+        None => change.concerns(&format!("/cib/{STATUS}")),
     })
 }

@@ -2,9 +2,12 @@
 
 use super::{Action, Exit, Manager, Now, System, messages};
 use core_cib::{CibError, Operation};
-use core_cib_model::values::NodeName;
+use core_cib_model::{
+    status::{Join, NodeState},
+    values::NodeName,
+};
 use core_types::Level;
-use core_xml::{Document, Element, Version, cib_digest, is_cib_digest};
+use core_xml::{Document, Version, cib_digest, is_cib_digest};
 
 /// Time after the last change at which the primary requests the peers' digests, in seconds.
 const DIGEST_CHECK_DELAY: u64 = 5;
@@ -41,9 +44,8 @@ fn has_only_more_updates(version: Version, other: Version) -> bool {
 
 /// Returns whether a CIB has a node as a member that the DC has admitted.
 fn has_joined(cib: &Document, node: &NodeName) -> bool {
-    let states = cib.child(cib.root(), Some("status")).into_iter().flat_map(|status| cib.elements(status));
-    let is_of_node = |state: &Element| cib.attribute(*state, "uname").is_some_and(|name| *node == name);
-    states.filter(is_of_node).any(|state| cib.attribute(state, "join") == Some("member"))
+    let mut own = NodeState::all_in(cib).filter(|state| state.name().is_some_and(|name| *node == name));
+    own.any(|state| state.join() == Some(Join::Member))
 }
 
 impl Manager {

@@ -3,6 +3,7 @@
 //! Counterpart: `lib/cib/cib_attrs.c`. New sets and attributes get the same ids, because users' scripts and access rules name them.
 
 use crate::{CallOptions, CibError, Operation, section};
+use core_cib_model::status::names::{NODE_STATE, REMOTE_NODE, STATUS, TICKETS, TRANSIENT_ATTRIBUTES};
 use core_messages::{cib::Command, results::Code};
 use core_types::{Change, Release};
 use core_xml::{Document, XPath, sanitize_id};
@@ -53,14 +54,15 @@ impl Node {
     /// [`CibError::NotFound`] for an unknown node, or the query has failed.
     pub fn find(store: &mut impl Store, name: &str) -> Result<Node, Code> {
         const FOLD: &str = "'ABCDEFGHIJKLMNOPQRSTUVWXYZ','abcdefghijklmnopqrstuvwxyz'";
-        const PLACES: [(&str, &str); 4] = [
+        let remote_states = format!("{STATUS}/{NODE_STATE}[@{REMOTE_NODE}='true']");
+        let places = [
             ("configuration/nodes/node", "uname"),
             ("configuration/resources/primitive[@class='ocf'][@provider='pacemaker'][@type='remote']", "id"),
             ("configuration/resources/primitive/meta_attributes/nvpair[@name='remote-node']", "value"),
-            ("status/node_state[@remote_node='true']", "id"),
+            (remote_states.as_str(), "id"),
         ];
         let name = XPath::literal(&name.to_ascii_lowercase());
-        let paths = PLACES.map(|(path, field)| format!("/cib/{path}[translate(@{field},{FOLD})={name}]"));
+        let paths = places.map(|(path, field)| format!("/cib/{path}[translate(@{field},{FOLD})={name}]"));
         select(store, paths.join("|"), None)?.first().and_then(Node::read).ok_or(CibError::NotFound.into())
     }
 
@@ -192,8 +194,8 @@ impl Location {
         let node = || self.node().map(|node| having("id", Some(&node.id)));
         let sets = match self.scope() {
             Scope::Cluster | Scope::Defaults => element.to_owned(),
-            Scope::Tickets => format!("tickets//{element}"),
-            Scope::Transient => format!("node_state{}//transient_attributes", node()?),
+            Scope::Tickets => format!("{TICKETS}//{element}"),
+            Scope::Transient => format!("{NODE_STATE}{}//{TRANSIENT_ATTRIBUTES}", node()?),
             Scope::Permanent | Scope::Other => format!("node{}//{element}", node()?),
         };
         let section = section::xpath(self.home()).ok_or(CibError::NoMessage)?;
@@ -310,10 +312,10 @@ impl Location {
         let set = wrap(element, &[("id", set)], pair);
         Ok(match self.scope() {
             Scope::Cluster | Scope::Defaults | Scope::Other => wrap(&self.section, &[], &set),
-            Scope::Tickets => wrap("status", &[], &wrap("tickets", &[], &set)),
+            Scope::Tickets => wrap(STATUS, &[], &wrap(TICKETS, &[], &set)),
             Scope::Transient => {
                 let id = [("id", self.node()?.id.as_str())];
-                wrap("node_state", &id, &wrap("transient_attributes", &id, &set))
+                wrap(NODE_STATE, &id, &wrap(TRANSIENT_ATTRIBUTES, &id, &set))
             }
             Scope::Permanent => match self.node()? {
                 Node { id, is_remote: false } => wrap("node", &[("id", id)], &set),

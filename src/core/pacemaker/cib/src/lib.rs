@@ -12,7 +12,6 @@ mod access;
 mod admission;
 pub mod attribute;
 mod change;
-pub mod cluster_options;
 mod diff_log;
 mod difference;
 mod follower;

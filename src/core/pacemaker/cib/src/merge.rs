@@ -3,7 +3,7 @@
 //! The parser's limit on nesting also limits the recursion here.
 
 use crate::CibError;
-use core_cib_model::values::evaluate_increment;
+use core_cib_model::{status::names, values::evaluate_increment};
 use core_xml::{ChildIndex, Document, Element, Kind, Limits, Wanted};
 use std::collections::{HashMap, VecDeque};
 
@@ -43,7 +43,7 @@ impl Merger {
     ) -> Result<bool, CibError> {
         let same = |node: &Element| cib.name(*node) == data.name(element) && cib.id(*node) == data.id(element);
         // each result of an operation would otherwise visit the histories of all earlier nodes
-        let state = data.is_named(element, "node_state").then(|| cib.elements(top).find(same)).flatten();
+        let state = data.is_named(element, names::NODE_STATE).then(|| cib.elements(top).find(same)).flatten();
         let Some(found) = state.or_else(|| cib.walk(top).nodes().find(same)) else { return Ok(false) };
         self.merge(cib, found, (data, element))?;
         Ok(true)

@@ -1,9 +1,11 @@
 //! Cluster options that the CIB manager uses (`cib_read_config()`).
 
-use crate::cluster_options::{ENABLE_ACL, IPC_LIMIT};
 use crate::section;
-use core_cib_model::rules::{Context, FIRST_OPTION_SET, sets_in};
-use core_cib_model::values::{DateTime, is_true};
+use core_cib_model::{
+    options::{ENABLE_ACL, IPC_LIMIT},
+    rules::{Context, FIRST_OPTION_SET, sets_in},
+    values::{DateTime, is_true},
+};
 use core_ipc::QUEUE_MAX;
 use core_xml::{Document, Element};
 use std::collections::BTreeMap;
@@ -26,10 +28,10 @@ impl Options {
         let sets = property_sets(cib);
         let properties = merge_properties(cib, &sets, now);
         let number = |text: &str| text.trim().parse().ok().filter(|limit| *limit > 0);
-        let limit = properties.get(IPC_LIMIT.name).and_then(|text| number(text));
+        let limit = properties.get(IPC_LIMIT).and_then(|text| number(text));
         let vary = sets.iter().any(|set| cib.child(*set, Some("rule")).is_some());
         Options {
-            access_rules: properties.get(ENABLE_ACL.name).is_some_and(|text| is_true(text)),
+            access_rules: properties.get(ENABLE_ACL).is_some_and(|text| is_true(text)),
             ipc_limit: limit.unwrap_or(QUEUE_MAX),
             vary,
         }
@@ -111,5 +113,11 @@ mod tests {
         for (value, limit) in [("1000", 1000), ("0", 500), ("-1", 500), ("x", 500)] {
             assert_eq!(options(&set("a", "0", "cluster-ipc-limit", value)).ipc_limit, limit);
         }
+    }
+
+    #[test]
+    fn the_default_queue_limit_is_the_documented_one() {
+        let documented = core_cib_model::options::find(IPC_LIMIT, core_types::Release::OLDEST).unwrap();
+        assert_eq!(documented.default, QUEUE_MAX.to_string());
     }
 }

@@ -3,11 +3,8 @@
 //! The attribute daemons write to the CIB on their own. A plan from a CIB that lacks their changes would stop resources whose
 //! rules need an attribute, ignore a failure count, or unfence a node again.
 
-use crate::{
-    cib::{STATUS, descendants, elements_at, is_online},
-    context::Context,
-    timers::Timer,
-};
+use crate::{context::Context, timers::Timer};
+use core_cib_model::status::NodeState;
 use core_types::Level;
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
@@ -38,14 +35,10 @@ impl Awaited {
     /// Returns when that of the last one ends.
     fn keep_missing(&mut self, cib: &Document, now: Duration) -> Option<Duration> {
         let mut before = std::mem::take(&mut self.0);
-        for state in elements_at(cib, &[STATUS]).filter(|state| is_online(cib, *state)) {
-            let node = cib.attribute(state, "uname").unwrap_or_default().to_ascii_lowercase();
+        for state in NodeState::all_in(cib).filter(|state| state.is_online() == Some(true)) {
+            let node = state.name().unwrap_or_default().to_ascii_lowercase();
             let Some(mut values) = before.remove(&node) else { continue };
-            let attributes = cib.child(state, Some("transient_attributes"));
-            for pair in attributes.into_iter().flat_map(|attributes| descendants(cib, attributes, "nvpair")) {
-                let (Some(name), Some(text)) = (cib.attribute(pair, "name"), cib.attribute(pair, "value")) else {
-                    continue;
-                };
+            for (name, text) in state.attributes() {
                 if values.get(name).is_some_and(|value| value.text.as_deref().is_none_or(|awaited| awaited == text)) {
                     values.remove(name);
                 }

@@ -1,6 +1,7 @@
 //! The change of the CIB or the result that aborts a transition, in the words of upstream's log (`controld_te_utils.c`).
 
-use crate::{cib::NODE_STATE, diff::changed_element, peers::Peers};
+use crate::peers::Peers;
+use core_cib_model::{patchset::Change, status::names};
 use core_xml::{Document, Element, Version};
 use std::iter::successors;
 
@@ -33,7 +34,8 @@ impl Cause {
         };
 
         let (operation, path) = (text(change, "operation"), text(change, "path"));
-        let element = if element == change { changed_element(message, change).unwrap_or(change) } else { element };
+        let result = Change::of(message, change).and_then(Change::result);
+        let element = result.filter(|_| element == change).unwrap_or(element);
         let (kind, id) = (name_of(element), text(element, "id"));
         let version = version_after(message, change);
         let mut details = format!("cib={version} path={path}");
@@ -41,11 +43,15 @@ impl Cause {
         let subject = match kind {
             _ if operation == "delete" => format!("deletion of {}", path.rsplit('/').next().unwrap_or(path)),
             "nvpair" => format!("{id} doing {operation} {}={}", text(element, "name"), text(element, "value")),
-            "lrm_rsc_op" => {
-                details = format!("magic={} cib={version}", text(element, "transition-magic"));
-                format!("operation {} '{operation}' on {}", text(element, "operation_key"), text(element, "on_node"))
+            names::LRM_RSC_OP => {
+                details = format!("magic={} cib={version}", text(element, names::TRANSITION_MAGIC));
+                format!(
+                    "operation {} '{operation}' on {}",
+                    text(element, names::OPERATION_KEY),
+                    text(element, names::ON_NODE)
+                )
             }
-            NODE_STATE | "node" => format!("{kind} '{operation}' on {}", peers.name_of(id).unwrap_or(id)),
+            names::NODE_STATE | "node" => format!("{kind} '{operation}' on {}", peers.name_of(id).unwrap_or(id)),
             _ => format!("{kind}.{id} '{operation}'"),
         };
         Cause { subject, details }

@@ -6,24 +6,17 @@ use crate::{
     timers::{Timer, Timers},
 };
 use bitflags::bitflags;
-use core_cib_model::values::{NodeName, is_controller_online, is_member, is_true};
+use core_cib_model::{
+    status::names::{CRMD, DEBUG_ORIGIN, EXPECTED, IN_CCM, JOIN, LRM, LRM_RESOURCES, NODE_STATE, UNAME},
+    values::NodeName,
+};
 use core_messages::cib::{CallOptions, Command, Operation};
 use core_types::{Change, Now, Release};
 use core_xml::{Document, Element, compare_versions};
 use std::{collections::BTreeMap, time::Duration};
 
-pub(crate) const STATUS: &str = "status";
-/// Attribute of a node's state or of a result that says why it was written.
-pub(crate) const ORIGIN: &str = "crm-debug-origin";
-pub(crate) const NODE_STATE: &str = "node_state";
-/// The XPath of all of them. One that begins with `//` would make each CIB manager visit all histories.
-pub(crate) const NODE_STATES: &str = "/cib/status/node_state";
 /// XPath of the configured nodes.
 pub(crate) const NODE_ENTRIES: &str = "/cib/configuration/nodes/node";
-/// Attribute that marks the state of a node with pacemaker_remote.
-pub(crate) const IS_REMOTE: &str = "remote_node";
-/// Attribute that says whether a remote node is in maintenance mode.
-pub(crate) const IN_MAINTENANCE: &str = "node_in_maintenance";
 /// Options of changes that the DC makes. They do not need quorum.
 pub(crate) const AS_DC: CallOptions = CallOptions::SCOPE_LOCAL.union(CallOptions::QUORUM_OVERRIDE);
 /// Seconds that the CIB manager gets for an answer, for each node and once more.
@@ -191,7 +184,7 @@ pub(crate) fn append_state(
     form: StateForm,
     origin: &str,
 ) -> Element {
-    let state = append(document, document.root(), NODE_STATE, &[("id", &node.id), ("uname", &node.name)]);
+    let state = append(document, document.root(), NODE_STATE, &[("id", &node.id), (UNAME, &node.name)]);
     // if another one has left, the CIB may say that it had stopped
     let expected = peer.expected().name();
     let expected =
@@ -200,24 +193,24 @@ pub(crate) fn append_state(
     let member = form.text(peer.member_since(), ["true", "false"]);
     let online = form.text(peer.online_since(), ["online", "offline"]);
     let attributes = [
-        (Fields::CLUSTER, "in_ccm", Some(member.as_str())),
-        (Fields::PEER, "crmd", Some(online.as_str())),
-        (Fields::JOIN, "join", Some(if has_joined { "member" } else { "down" })),
-        (Fields::EXPECTED, "expected", expected),
+        (Fields::CLUSTER, IN_CCM, Some(member.as_str())),
+        (Fields::PEER, CRMD, Some(online.as_str())),
+        (Fields::JOIN, JOIN, Some(if has_joined { "member" } else { "down" })),
+        (Fields::EXPECTED, EXPECTED, expected),
     ];
     for (field, name, value) in attributes {
         if let Some(value) = value.filter(|_| fields.contains(field)) {
             document.set_attribute(state, name, value);
         }
     }
-    document.set_attribute(state, ORIGIN, origin);
+    document.set_attribute(state, DEBUG_ORIGIN, origin);
     state
 }
 
 /// Appends an empty history to the state of the node with this id. Returns the element for its resources.
 pub(crate) fn append_history(document: &mut Document, state: Element, id: &str) -> Element {
-    let history = append(document, state, "lrm", &[("id", id)]);
-    append(document, history, "lrm_resources", &[])
+    let history = append(document, state, LRM, &[("id", id)]);
+    append(document, history, LRM_RESOURCES, &[])
 }
 
 /// Appends an element with attributes to `parent`, and returns it.
@@ -262,10 +255,4 @@ pub(crate) fn elements_at<'a>(cib: &'a Document, path: &[&str]) -> impl Iterator
 /// Returns the elements with a name in the subtree of `top`.
 pub(crate) fn descendants<'a>(cib: &'a Document, top: Element, name: &'a str) -> impl Iterator<Item = Element> + 'a {
     cib.walk(top).nodes().filter(move |node| cib.name(*node) == Some(name))
-}
-
-/// Returns whether a `node_state` says that its node is online.
-pub(crate) fn is_online(cib: &Document, state: Element) -> bool {
-    let has = |name, is_set: fn(&str) -> bool| cib.attribute(state, name).is_some_and(is_set);
-    has("in_ccm", is_member) && (has("crmd", is_controller_online) || has(IS_REMOTE, is_true))
 }

@@ -1,7 +1,7 @@
 //! What each step of a part gets from the controller, and where it leaves its decisions.
 
 use crate::{
-    cib::{Call, Calls, NODE_STATES, StateForm, delete},
+    cib::{Call, Calls, StateForm, delete},
     decision::{Decision, Decisions, Next},
     evidence::Evidence,
     interface::{Action, Settings},
@@ -12,6 +12,7 @@ use crate::{
     state::State,
     timers::{Timer, Timers},
 };
+use core_cib_model::status::names::{LRM, LRM_RESOURCE, LRM_RESOURCES, NODE_STATES, TRANSIENT_ATTRIBUTES, UNAME};
 use core_messages::{
     attributes::{self, Change, Task},
     cib::{CallOptions, Command},
@@ -149,18 +150,18 @@ impl Context<'_> {
     /// may differ in case.
     pub(crate) fn state_path(&self, name: &str) -> String {
         let id = self.remote_name(name).map(str::to_owned).or_else(|| Some(self.peers.entry_of(name)?.id));
-        let (attribute, value) = id.as_deref().map_or(("uname", name), |id| ("id", id));
+        let (attribute, value) = id.as_deref().map_or((UNAME, name), |id| ("id", id));
         format!("{NODE_STATES}[@{attribute}={}]", XPath::literal(value))
     }
 
     /// Returns the XPath of a resource's history on a node.
     pub(crate) fn history_path(&self, node: &str, resource: &str) -> String {
-        format!("{}/lrm/lrm_resources/lrm_resource[@id={}]", self.state_path(node), XPath::literal(resource))
+        format!("{}/{LRM}/{LRM_RESOURCES}/{LRM_RESOURCE}[@id={}]", self.state_path(node), XPath::literal(resource))
     }
 
     /// Returns the XPath of a node's transient attribute.
     pub(crate) fn attribute_path(&self, node: &str, name: &str) -> String {
-        format!("{}/transient_attributes/*/nvpair[@name={}]", self.state_path(node), XPath::literal(name))
+        format!("{}/{TRANSIENT_ATTRIBUTES}/*/nvpair[@name={}]", self.state_path(node), XPath::literal(name))
     }
 
     /// Returns the CIB options for changing the status of this node and its remote nodes. During an election, and while

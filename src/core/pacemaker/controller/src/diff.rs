@@ -1,10 +1,14 @@
 //! What a change of the CIB means for the transition: results of its actions, or a reason for another transition.
 
+use core_cib_model::{
+    patchset::{Change, ChangeKind, NodePart, Place, StatusChange},
+    status::ResourceHistory,
+};
 use core_messages::{
     attributes::{FAIL_COUNT, LAST_FAILURE},
     cib::UPDATE_RESULT,
 };
-use core_xml::{Document, Element, Kind};
+use core_xml::{Document, Element};
 
 /// Reasons for a new transition.
 const TICKETS: &str = "Ticket attribute change";
@@ -49,17 +53,10 @@ impl Found {
     /// Returns the id of the node, the resource and the new `lrm_rsc_op` if nothing but the digests of that entry have changed.
     pub(crate) fn patched_digests<'a>(&'a self, notification: &'a Document) -> Option<(&'a str, &'a str, Element)> {
         let Finding::Result(entry, node) = &self.finding else { return None };
-        let resource = id_in(notification.attribute(self.change, "path")?, "lrm_resource")?;
-        let list = notification.child(self.change, Some("change-list"))?;
-        let is_digest = |changed| notification.attribute(changed, "name").is_some_and(|name| name.ends_with("-digest"));
-        notification.elements(list).all(is_digest).then_some((node, resource, *entry))
+        let change = Change::of(notification, self.change).filter(|change| change.kind == ChangeKind::Modify)?;
+        let NodePart::Resource { id: Some(resource), .. } = change.place().part()? else { return None };
+        change.attributes().all(|(name, _)| name.ends_with("-digest")).then_some((node, resource, *entry))
     }
-}
-
-/// Returns the value of an element's id in a path, such as `node_state[@id='1']`.
-fn id_in<'a>(path: &'a str, element: &str) -> Option<&'a str> {
-    let (_, rest) = path.split_once(&format!("/{element}[@id='"))?;
-    rest.split_once('\'').map(|(id, _)| id)
 }
 
 /// Returns what the patchset in a CIB notification means for the transition. Of equal findings in a row, only the first is listed.
@@ -72,131 +69,84 @@ pub(crate) fn findings(notification: &Document) -> Vec<Found> {
         return located(findings_in_v1_patchset(notification, diff), diff).collect();
     }
 
-    let changes = notification.elements(diff).filter(|change| notification.name(*change) == Some("change"));
+    let changes = Change::all_in(notification, diff);
     let mut found: Vec<Found> =
-        changes.flat_map(|change| located(findings_in_change(notification, change), change)).collect();
+        changes.flat_map(|change| located(findings_in_change(notification, change), change.element())).collect();
     found.dedup_by(|later, earlier| later.finding == earlier.finding);
     found
 }
 
-/// Returns what a `change` has created, or the element as it is after a modification.
-pub(crate) fn changed_element(notification: &Document, change: Element) -> Option<Element> {
-    match notification.attribute(change, "operation")? {
-        "create" => notification.child(change, None),
-        "modify" => notification.child(notification.child(change, Some("change-result"))?, None),
-        _ => None,
-    }
-}
-
-/// Returns the findings in one `change` of a patchset.
-fn findings_in_change(notification: &Document, change: Element) -> Vec<Finding> {
-    let attribute = |name| notification.attribute(change, name).unwrap_or_default();
-    let (operation, path) = (attribute("operation"), attribute("path"));
-    let result = changed_element(notification, change);
-    let is_comment = result.is_some_and(|result| matches!(notification.kind(result), Kind::Comment(_)));
-    if is_comment || (operation == "move" && !path.contains("/cib/configuration/resources")) {
+/// Returns the findings in one change of a patchset.
+fn findings_in_change(notification: &Document, change: Change<'_>) -> Vec<Finding> {
+    // Only among resources does the order matter.
+    if change.kind == ChangeKind::Move && !change.path.starts_with("/cib/configuration/resources") {
         return Vec::new();
     }
 
-    let name = result.and_then(|result| notification.name(result)).unwrap_or_default();
-    let finding = if path.starts_with("/cib/configuration") || name == "configuration" {
-        Finding::Event("Configuration change")
-    } else if path.contains("/tickets") || name == "tickets" {
-        Finding::Event(TICKETS)
-    } else if operation == "delete" {
-        finding_for_deletion(path)
-    } else if path.contains("/transient_attributes") || name == "transient_attributes" {
-        let pair = result.filter(|_| name == "nvpair" && path.contains("/instance_attributes"));
-        let name = pair.and_then(|pair| notification.attribute(pair, "name"));
-        name.map_or(Finding::Event(ATTRIBUTES), |name| Finding::Attribute(name.to_owned()))
-    } else {
-        let mut found = Vec::new();
-        if let Some(result) = result {
-            collect_findings(notification, result, name, path, &mut found);
-        }
-        return found;
-    };
-    vec![finding]
+    let result = change.result();
+    if change.place() == Place::Configuration || result.is_some_and(|new| notification.is_named(new, "configuration")) {
+        return vec![Finding::Event("Configuration change")];
+    }
+
+    let cib = result.filter(|new| notification.is_named(*new, "cib"));
+    let mut found = Vec::from_iter(cib.and_then(|cib| finding_for_configuration(notification, cib)));
+    for change in StatusChange::decode(change) {
+        add_findings(change, &mut found);
+    }
+    found
 }
 
-/// Returns the finding for the deleted part of the status at `path`.
-fn finding_for_deletion(path: &str) -> Finding {
-    let Some(node) = id_in(path, "node_state").map(str::to_owned) else { return Finding::Event("Node state removal") };
-    if id_in(path, "nvpair").is_some_and(|id| id.contains(FAIL_COUNT) || id.contains(LAST_FAILURE)) {
-        return Finding::FailureCleared(node);
-    }
-    match id_in(path, "lrm_rsc_op") {
-        Some(entry) => Finding::Deleted(node, entry.to_owned()),
-        // also if the node is expected to go down: it may still be there, and the resource is no longer monitored
-        None if path.contains("/lrm_resource[") => Finding::Event("Resource state removal"),
-        None if path.contains("/lrm") => Finding::StateDeleted(node, "Resource state removal"),
-        None if path.contains("/transient_attributes") => Finding::StateDeleted(node, ATTRIBUTES),
-        None => Finding::StateDeleted(node, "Node state removal"),
-    }
+/// Returns the finding for a `cib` element in a patchset that brings a configuration with it.
+fn finding_for_configuration(document: &Document, cib: Element) -> Option<Finding> {
+    document.child(cib, Some("configuration")).map(|_| Finding::Event("Non-status-only change"))
 }
 
-/// Adds the findings in a new or changed element to `found`. `name` is the element's name, and `path` that of its
-/// change.
-fn collect_findings(document: &Document, node: Element, name: &str, path: &str, found: &mut Vec<Finding>) {
-    let of_path = || id_in(path, "node_state").unwrap_or_default().to_owned();
-    let entries = |resource: Element, node: &str| -> Vec<(Element, String)> {
-        document.elements(resource).map(|entry| (entry, node.to_owned())).collect()
-    };
-    match name {
-        "cib" => {
-            if document.child(node, Some("configuration")).is_some() {
-                found.push(Finding::Event("Non-status-only change"));
-            }
-            if let Some(status) = document.child(node, Some("status")) {
-                collect_findings(document, status, "status", path, found);
-            }
-        }
-        "status" => {
-            for child in document.elements(node) {
-                collect_findings(document, child, document.name(child).unwrap_or_default(), path, found);
-            }
-        }
-        "tickets" => found.push(Finding::Event(TICKETS)),
-        "node_state" => {
-            if document.child(node, Some("transient_attributes")).is_some() {
-                found.push(Finding::Event(ATTRIBUTES));
-            }
-            let resources =
-                document.child(node, Some("lrm")).and_then(|lrm| document.child(lrm, Some("lrm_resources")));
-            if let (Some(resources), Some(id)) = (resources, document.id(node)) {
-                found.push(finding_for_resources(document, resources, id));
-            }
-        }
-        "lrm" => {
-            if let Some(resources) = document.child(node, Some("lrm_resources")) {
-                found.push(finding_for_resources(document, resources, document.id(node).unwrap_or_default()));
-            }
-        }
-        "lrm_resources" => found.push(finding_for_resources(document, node, &of_path())),
-        "lrm_resource" => {
-            let results = entries(node, &of_path());
-            found.extend(results.into_iter().map(|(entry, id)| Finding::Result(entry, id)));
-            if document.attribute(node, "shutdown-lock") == Some("0") {
+/// Adds what a change of the status means for the transition to `found`.
+fn add_findings(change: StatusChange<'_>, found: &mut Vec<Finding>) {
+    let id_of = |node: Option<&str>| node.unwrap_or_default().to_owned();
+    match change {
+        StatusChange::Tickets => found.push(Finding::Event(TICKETS)),
+        StatusChange::Attribute(name) => found.push(Finding::Attribute(name.to_owned())),
+        StatusChange::Attributes => found.push(Finding::Event(ATTRIBUTES)),
+        StatusChange::Resources { node, histories } => found.push(finding_for_resources(&histories, &id_of(node))),
+        StatusChange::Resource { node, history } => {
+            found.extend(history.entries().map(|entry| Finding::Result(entry.element(), id_of(node))));
+            if history.shutdown_lock() == Some(0) {
                 found.push(Finding::Event("Shutdown lock cleared"));
             }
         }
-        "lrm_rsc_op" => found.push(Finding::Result(node, of_path())),
-        _ => {}
+        StatusChange::Entry { node, entry } => found.push(Finding::Result(entry.element(), id_of(node))),
+        StatusChange::Removal(place) => found.push(finding_for_deletion(place)),
     }
 }
 
-/// Returns the results below an `lrm_resources` element: [`Finding::Result`] for a single entry of a single resource,
-/// else [`Finding::Results`].
-fn finding_for_resources(document: &Document, resources: Element, node: &str) -> Finding {
-    let entries = document.elements(resources).flat_map(|resource| document.elements(resource));
-    let results: Vec<(Element, String)> = entries.map(|entry| (entry, node.to_owned())).collect();
-    match (document.elements(resources).nth(1), results) {
-        (None, mut results) if results.len() == 1 => {
-            let (entry, node) = results.remove(0);
-            Finding::Result(entry, node)
+/// Returns the finding for a deleted part of the status.
+fn finding_for_deletion(place: Place<'_>) -> Finding {
+    let Place::Node { id: Some(node), part } = place else { return Finding::Event("Node state removal") };
+    let node = node.to_owned();
+    match part {
+        NodePart::AttributeSet { pair: Some(id), .. } if id.contains(FAIL_COUNT) || id.contains(LAST_FAILURE) => {
+            Finding::FailureCleared(node)
         }
-        (_, results) => Finding::Results(results),
+        NodePart::Attributes | NodePart::AttributeSet { .. } => Finding::StateDeleted(node, ATTRIBUTES),
+        NodePart::Resource { entry: Some(entry), .. } => Finding::Deleted(node, entry.to_owned()),
+        // also if the node is expected to go down: it may still be there, and the resource is no longer monitored
+        NodePart::Resource { entry: None, .. } => Finding::Event("Resource state removal"),
+        NodePart::History | NodePart::Resources => Finding::StateDeleted(node, "Resource state removal"),
+        NodePart::State | NodePart::Other => Finding::StateDeleted(node, "Node state removal"),
     }
+}
+
+/// Returns the results in a node's list of resources: [`Finding::Result`] for a single entry of a single resource,
+/// else [`Finding::Results`].
+fn finding_for_resources(histories: &[ResourceHistory<'_>], node: &str) -> Finding {
+    let entries = histories.iter().flat_map(|history| history.entries());
+    let mut results: Vec<(Element, String)> = entries.map(|entry| (entry.element(), node.to_owned())).collect();
+    if histories.len() == 1 && results.len() == 1 {
+        let (entry, node) = results.remove(0);
+        return Finding::Result(entry, node);
+    }
+    Finding::Results(results)
 }
 
 /// Returns the findings in a difference of the old format, which managers send for CIBs of old versions. Its elements are nested as
@@ -211,7 +161,10 @@ fn findings_in_v1_patchset(document: &Document, diff: Element) -> Vec<Finding> {
         document.walk(removed).nodes().any(|node| document.attribute(node, "__crm_diff_marker__").is_some())
     });
     let mut found = Vec::from_iter(has_removals.then_some(Finding::Event("Resource op removal")));
-    collect_findings(document, cib, "cib", "", &mut found);
+    found.extend(finding_for_configuration(document, cib));
+    for change in StatusChange::decode_additions(document, cib) {
+        add_findings(change, &mut found);
+    }
     found
 }
 

@@ -1,8 +1,11 @@
 //! Reads the scheduler's transition graph into types. `transition` runs it.
 
-use crate::{cib::IN_MAINTENANCE, operation::Operation};
+use crate::operation::Operation;
 use core_agents::ocf;
-use core_cib_model::values::{NodeName, pairs_in, parse_interval, parse_score};
+use core_cib_model::{
+    status::names::{MIGRATE_SOURCE, MIGRATE_TARGET, NODE_IN_MAINTENANCE, ON_NODE, OPERATION_KEY},
+    values::{NodeName, pairs_in, parse_interval, parse_score},
+};
 use core_messages::{controller::TransitionKey, scheduler::ASSUMED_CODE};
 use core_scheduler_base::graph::{Action, ActionKind, Transition};
 use core_status::{Task, split_operation_key};
@@ -55,18 +58,18 @@ impl Step {
         let has_meta = |name, value: &str| meta.get(name).is_some_and(|own| own.eq_ignore_ascii_case(value));
         let millis = |name| Duration::from_millis(meta.get(name).and_then(|text| text.parse().ok()).unwrap_or(0));
 
-        let hosts = match (text("router_node"), meta.get("migrate_source"), meta.get("migrate_target")) {
+        let hosts = match (text("router_node"), meta.get(MIGRATE_SOURCE), meta.get(MIGRATE_TARGET)) {
             (Some(router), ..) => vec![router],
             (None, Some(source), Some(target)) => vec![*source, *target],
-            _ => text("on_node").into_iter().collect(),
+            _ => text(ON_NODE).into_iter().collect(),
         };
         let downed = graph.child(action.element, Some("downed")).into_iter().flat_map(|list| graph.elements(list));
 
         Step {
             action,
             task: Task::of(text("operation").unwrap_or_default()),
-            key: owned("operation_key"),
-            node: owned("on_node"),
+            key: owned(OPERATION_KEY),
+            node: owned(ON_NODE),
             node_id: owned("on_node_uuid"),
             router: text("router_node").map(str::to_owned),
             hosts: hosts.into_iter().map(str::to_owned).collect(),
@@ -212,7 +215,7 @@ impl Maintenance {
     pub(crate) fn read_all(document: &Document, action: Element) -> Vec<Maintenance> {
         let list = document.child(action, Some("maintenance"));
         let read = |node| {
-            let is_in_maintenance = document.integer(node, IN_MAINTENANCE).unwrap_or(0) != 0;
+            let is_in_maintenance = document.integer(node, NODE_IN_MAINTENANCE).unwrap_or(0) != 0;
             Some(Maintenance { node: document.id(node)?.to_owned(), is_in_maintenance })
         };
         list.into_iter().flat_map(|list| document.elements(list)).filter_map(read).collect()

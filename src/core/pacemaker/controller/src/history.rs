@@ -1,13 +1,12 @@
 //! Reads resource histories from the CIB, its patchsets and messages into types. `executor` writes them.
 
-use crate::{
-    cib::{ORIGIN, STATUS, descendants, elements_at},
-    diff::Found,
-    peers::Peers,
-};
+use crate::{diff::Found, peers::Peers};
 use core_agents::{ExecStatus, ocf};
-use core_cib_model::values::NodeName;
-use core_messages::controller::{TRANSITION_KEY, TransitionKey};
+use core_cib_model::{
+    status::{NodeState, OperationEntry},
+    values::NodeName,
+};
+use core_messages::controller::TransitionKey;
 use core_scheduler_base::history::REPEATED;
 use core_status::{Task, split_operation_key};
 use core_xml::{Document, Element};
@@ -31,7 +30,7 @@ pub(crate) enum Origin {
 impl Origin {
     /// Returns the origin of an entry.
     pub(crate) fn of(document: &Document, entry: Element) -> Origin {
-        match document.attribute(entry, ORIGIN) {
+        match OperationEntry::new(document, entry).origin() {
             Some(STORED | STORED_BY_3_0) => Origin::Executor,
             Some(REPEATED) => Origin::Join,
             _ => Origin::Other,
@@ -61,22 +60,22 @@ pub(crate) struct HistoryEntry<'a> {
 impl<'a> HistoryEntry<'a> {
     /// Reads an entry. Returns `None` if it is incomplete.
     pub(crate) fn read(document: &'a Document, element: Element) -> Option<HistoryEntry<'a>> {
-        let text = |name| document.attribute(element, name);
-        let number = |name| document.integer(element, name);
+        let entry = OperationEntry::new(document, element);
 
-        let operation = text("operation_key")?;
+        let operation = entry.key()?;
         let (resource, task, interval) = split_operation_key(operation)?;
         let task = Task::of(task);
         Some(HistoryEntry {
-            key: TransitionKey::parse(text(TRANSITION_KEY)?)?,
-            status: ExecStatus::of(number("op-status")?),
-            code: match number("rc-code").unwrap_or(-1) {
+            key: TransitionKey::parse(entry.transition_key()?)?,
+            status: ExecStatus::of(entry.status()?),
+            // Upstream's `process_graph_event()` has these defaults, so a result without an exit code is a failure.
+            code: match entry.code().unwrap_or(-1) {
                 ocf::DEGRADED => ocf::OK,
                 ocf::DEGRADED_PROMOTED => ocf::PROMOTED,
                 code => code,
             },
-            call: number("call-id").unwrap_or(-1),
-            migration_target: if task == Task::MigrateTo { text("migrate_target") } else { None },
+            call: entry.call().unwrap_or(-1),
+            migration_target: if task == Task::MigrateTo { entry.migration_target() } else { None },
             origin: Origin::of(document, element),
             operation,
             resource,
@@ -128,9 +127,9 @@ impl<'a> Histories<'a> {
     /// Reads the histories of the nodes whose names match.
     pub(crate) fn of_nodes(cib: &'a Document, is_meant: impl Fn(&str) -> bool) -> Histories<'a> {
         let mut histories = Histories::default();
-        for state in elements_at(cib, &[STATUS]) {
-            if let Some(node) = cib.attribute(state, "uname").filter(|node| is_meant(node)) {
-                histories.add(node, cib, descendants(cib, state, "lrm_rsc_op"));
+        for state in NodeState::all_in(cib) {
+            if let Some(node) = state.name().filter(|node| is_meant(node)) {
+                histories.add(node, cib, OperationEntry::all_below(cib, state.element()).map(OperationEntry::element));
             }
         }
         histories

@@ -6,7 +6,6 @@
 //! Upstream's controller reports nothing. The DC then repeats the action, which the executor runs after the first one.
 
 use crate::{
-    cib::descendants,
     context::Context,
     decision::JoinDecision,
     evidence::Evidence,
@@ -16,8 +15,8 @@ use crate::{
     timers::Timer,
 };
 use core_agents::ExecStatus;
-use core_cib_model::values::NodeName;
-use core_messages::{controller::TRANSITION_KEY, departure::Departure};
+use core_cib_model::{status::OperationEntry, values::NodeName};
+use core_messages::departure::Departure;
 use core_status::Doubt;
 use core_types::Level;
 use core_xml::Document;
@@ -86,9 +85,9 @@ impl InFlight {
         if self.is_empty() {
             return;
         }
-        let has_ended = |entry: &_| document.integer(*entry, "op-status") != Some(ExecStatus::Pending as i32);
-        let results = descendants(document, document.root(), "lrm_rsc_op").filter(has_ended);
-        let keys: Vec<&str> = results.filter_map(|entry| document.attribute(entry, TRANSITION_KEY)).collect();
+        let entries = OperationEntry::all_below(document, document.root());
+        let results = entries.filter(|entry| entry.status() != Some(ExecStatus::Pending as i32));
+        let keys: Vec<&str> = results.filter_map(OperationEntry::transition_key).collect();
         self.remove(|entry| keys.contains(&entry.key.as_str()), context);
     }
 

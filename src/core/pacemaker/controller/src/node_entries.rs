@@ -4,14 +4,18 @@
 //! a former DC has written late. The scheduler would then fence a healthy node, or overlook the resources on it.
 
 use crate::{
-    cib::{
-        AS_DC, Fields, IS_REMOTE, NODE_ENTRIES, NODE_STATE, NODE_STATES, STATUS, append, append_state, elements_at,
-        is_online, modify,
-    },
+    cib::{AS_DC, Fields, NODE_ENTRIES, append, append_state, elements_at, modify},
     context::Context,
     decision::JoinDecision,
     history::Histories,
     peers::{Entry, Expected, Peer, Progress},
+};
+use core_cib_model::status::{
+    NodeState,
+    names::{
+        EXPECTED, IN_CCM, LRM, LRM_RESOURCE, LRM_RSC_OP, NODE_STATE, NODE_STATES, SHUTDOWN_LOCK, STATUS,
+        TRANSIENT_ATTRIBUTES,
+    },
 };
 use core_messages::{cib::CallOptions, departure::Departure};
 use core_types::Level;
@@ -27,14 +31,13 @@ fn read_entry(cib: &Document, element: Element) -> Option<Entry> {
 
 /// Returns whether a `node` or `node_state` element is that of a remote node.
 fn is_remote(cib: &Document, element: Element) -> bool {
-    cib.attribute(element, "type") == Some("remote")
-        || cib.attribute(element, IS_REMOTE).is_some_and(core_cib_model::values::is_true)
+    cib.attribute(element, "type") == Some("remote") || NodeState::of(cib, element).is_some_and(NodeState::is_remote)
 }
 
-/// Returns the `node_state` of the node with this id.
-fn find_state(cib: &Document, id: u32) -> Option<Element> {
+/// Returns the state of the node with this id.
+fn find_state(cib: &Document, id: u32) -> Option<NodeState<'_>> {
     let id = id.to_string();
-    elements_at(cib, &[STATUS]).find(|state| cib.id(*state) == Some(&id))
+    NodeState::all_in(cib).find(|state| state.id() == Some(&id))
 }
 
 /// Writes the state of some nodes. A node whose state is unknown only gets one if a controller has written one before.
@@ -50,7 +53,7 @@ pub(crate) fn write_states(nodes: &[u32], fields: Fields, origin: &str, context:
             let mut status = Document::new(STATUS);
             let state = append_state(&mut status, &entry, peer, fields, context.state_form(), origin);
             // attribute daemons add nodes, too
-            unknown.push((format!("{NODE_STATES}[@id='{}'][@in_ccm]", entry.id), status.extract(state)));
+            unknown.push((format!("{NODE_STATES}[@id='{}'][@{IN_CCM}]", entry.id), status.extract(state)));
         }
     }
     if known.first_child(known.root()).is_some() {
@@ -93,7 +96,7 @@ pub(crate) fn correct_nodes(cib: &Document, context: &mut Context) -> bool {
     let entries = elements_at(cib, &NODES).filter(|node| !is_remote(cib, *node));
     let entries: Vec<Entry> = entries.filter_map(|node| read_entry(cib, node)).collect();
     let is_listed = |id: u32| context.peers.get(id).is_some_and(|peer| entries.contains(&Entry::of(peer)));
-    let has_state = |id: u32| find_state(cib, id).is_some_and(|state| is_online(cib, state));
+    let has_state = |id: u32| find_state(cib, id).is_some_and(|state| state.is_online() == Some(true));
     let has_joined = context.peers.ids(|peer| peer.progress() == Progress::Confirmed && peer.is_active());
     let mut missing: Vec<u32> = has_joined.into_iter().filter(|id| !is_listed(*id) || !has_state(*id)).collect();
     missing.retain(|id| context.depart(Departure::DeletedNodesRejoin, format!("node {id}")));
@@ -118,15 +121,14 @@ pub(crate) fn correct_nodes(cib: &Document, context: &mut Context) -> bool {
 /// Records nodes as absent that are members according to the CIB alone: it was restored, or is older than this controller.
 /// Returns whether there were any.
 fn record_absent_nodes(cib: &Document, context: &mut Context) -> bool {
-    let is_member = |state: &Element| cib.attribute(*state, "in_ccm").is_some_and(core_cib_model::values::is_member);
-    let states = elements_at(cib, &[STATUS]).filter(|state| is_member(state) && !is_remote(cib, *state));
+    let states = NodeState::all_in(cib).filter(|state| state.is_member() == Some(true) && !state.is_remote());
     let is_absent = |entry: &Entry| {
         entry
             .id
             .parse()
             .is_ok_and(|id| !context.may_return(id) && context.peers.get(id).is_none_or(|peer| !peer.is_present()))
     };
-    let absent: Vec<Entry> = states.filter_map(|state| read_entry(cib, state)).filter(is_absent).collect();
+    let absent: Vec<Entry> = states.filter_map(|state| read_entry(cib, state.element())).filter(is_absent).collect();
     for entry in &absent {
         let mut status = Document::new(STATUS);
         append_state(&mut status, entry, &Peer::default(), Fields::all(), context.state_form(), "populate_cib_nodes");
@@ -149,7 +151,7 @@ fn delete_refuted_histories(cib: &Document, context: &mut Context) -> bool {
     refuted
         .retain(|(node, resource)| context.depart(Departure::EvidenceOutlivesHistory, format!("{resource} on {node}")));
     for (node, resource) in &refuted {
-        let path = format!("{}//lrm_resource[@id={}]", context.state_path(node), XPath::literal(resource));
+        let path = format!("{}//{LRM_RESOURCE}[@id={}]", context.state_path(node), XPath::literal(resource));
         context.delete_from_cib(format!("the outdated history of {resource}"), path, AS_DC);
     }
     !refuted.is_empty()
@@ -181,7 +183,7 @@ fn delete_former_identities(cib: &Document, context: &mut Context) -> bool {
 /// Marks nodes as expected members whose controllers were lost before they answered an offer. Their states from the time when only
 /// corosync ran say that nothing runs there. Returns whether there were any.
 fn mark_unaccounted_nodes(cib: &Document, context: &mut Context) -> bool {
-    let is_trusted = |state| cib.attribute(state, "in_ccm").is_some() && cib.attribute(state, "expected").is_none();
+    let is_trusted = |state: NodeState<'_>| state.is_member().is_some() && state.expected().is_none();
     let mut lost = context
         .peers
         .ids(|peer| peer.is_unaccounted() && !peer.is_online() && find_state(cib, peer.id()).is_some_and(is_trusted));
@@ -201,20 +203,20 @@ pub(crate) fn expect_member(id: u32, context: &mut Context) -> bool {
 
     let mut status = Document::new(STATUS);
     let root = status.root();
-    append(&mut status, root, NODE_STATE, &[("id", &id.to_string()), ("expected", "member")]);
+    append(&mut status, root, NODE_STATE, &[("id", &id.to_string()), (EXPECTED, "member")]);
     context.write_cib("the state of a lost node", modify(STATUS, status, AS_DC));
     true
 }
 
 /// Removes a node's transient attributes.
 pub(crate) fn delete_attributes(name: &str, context: &mut Context) {
-    let path = format!("{}/transient_attributes", context.state_path(name));
+    let path = format!("{}/{TRANSIENT_ATTRIBUTES}", context.state_path(name));
     context.delete_from_cib(format!("the transient attributes of {name}"), path, CallOptions::SCOPE_LOCAL);
 }
 
 /// Deletes a fenced node's resource history, shutdown locks and transient attributes in the CIB.
 pub(crate) fn delete_state(name: &str, options: CallOptions, context: &mut Context) {
-    let path = format!("{0}/lrm|{0}/transient_attributes", context.state_path(name));
+    let path = format!("{0}/{LRM}|{0}/{TRANSIENT_ATTRIBUTES}", context.state_path(name));
     context.delete_from_cib(format!("all state for node {name}"), path, options);
 }
 
@@ -222,8 +224,8 @@ pub(crate) fn delete_state(name: &str, options: CallOptions, context: &mut Conte
 pub(crate) fn former_history_path(name: &str, context: &Context) -> String {
     let state = context.state_path(name);
     if context.options.locks_at_shutdown {
-        format!("{state}//lrm_rsc_op|{state}//lrm_resource[not(@shutdown-lock != '0')]")
+        format!("{state}//{LRM_RSC_OP}|{state}//{LRM_RESOURCE}[not(@{SHUTDOWN_LOCK} != '0')]")
     } else {
-        format!("{state}/lrm")
+        format!("{state}/{LRM}")
     }
 }

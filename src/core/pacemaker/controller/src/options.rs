@@ -1,88 +1,19 @@
 //! The cluster's options for controllers (`controld_control.c`, 2.1.5).
 
 use crate::interface::parse_count;
-use core_cib_model::rules::{FIRST_OPTION_SET, effective_values, sets_in};
-use core_cib_model::values::{
-    DateTime, Description, INFINITY, is_true, parse_boolean, parse_interval, parse_millis, parse_score,
+use core_cib_model::{
+    options::{self, Daemon},
+    rules::{FIRST_OPTION_SET, effective_values, sets_in},
+    values::{DateTime, is_true, parse_interval, parse_millis, parse_score},
 };
 use core_messages::departure::Safeguards;
-use core_status::{Input, resolve_option_names};
-use core_types::{Change, Level, Release, leading_integer};
+use core_status::Input;
+use core_types::{Level, Release};
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
 /// The section of the CIB with the options.
 pub(crate) const SECTION: &str = "crm_config";
-
-/// Name, type, default, and what the option does.
-const OPTIONS: [(&str, &str, &str, &str); 17] = [
-    ("dc-version", "string", "none", "Which version the elected controller (DC) runs; the DC sets it"),
-    ("cluster-infrastructure", "string", "corosync", "The messaging layer that the cluster runs on"),
-    ("cluster-name", "string", "", "A name for the cluster, which rules can use as #cluster-name"),
-    ("dc-deadtime", "time", "20s", "How long a starting node waits for a DC before it votes"),
-    ("cluster-recheck-interval", "time", "15min", "Maximum time without a check of the cluster's state; 0 for none"),
-    ("load-threshold", "percentage", "80%", "Load of a node's processors from which on it gets fewer operations"),
-    (
-        "node-action-limit",
-        "integer",
-        "0",
-        "Maximum number of operations at the same time on a node; 0 for twice its cores",
-    ),
-    ("fence-reaction", "string", "stop", "What a node does when it hears that it was fenced: stop or panic"),
-    ("election-timeout", "time", "2min", "Time after which an election ends without the missing votes"),
-    ("shutdown-escalation", "time", "20min", "Time after which a node stops without the DC's permission"),
-    ("join-integration-timeout", "time", "3min", "How long the DC waits for answers to its offers to join"),
-    ("join-finalization-timeout", "time", "30min", "How long the DC waits for nodes to complete their join"),
-    ("transition-delay", "time", "0s", "Delay before the cluster reacts to an event, during which others may follow"),
-    (
-        "stonith-watchdog-timeout",
-        "time",
-        "0",
-        "Time after which a lost node with sbd has reset itself; 0 if this does not count",
-    ),
-    ("stonith-max-attempts", "integer", "10", "How often fencing of a node may fail in a row before the cluster waits"),
-    ("no-quorum-policy", "select", "stop", "What the cluster does with its resources when it does not have quorum"),
-    ("shutdown-lock", "boolean", "false", "Whether resources wait for a node that was shut down cleanly"),
-];
-/// Former names of options. They count if the current name is not set.
-const OLD_NAMES: [(&str, &str); 3] = [
-    ("join-integration-timeout", "crmd-integration-timeout"),
-    ("join-finalization-timeout", "crmd-finalization-timeout"),
-    ("transition-delay", "crmd-transition-delay"),
-];
-/// What `no-quorum-policy` can be.
-const POLICIES: [&str; 6] = ["stop", "freeze", "ignore", "demote", "suicide", "fence"];
-
-/// Returns what `no-quorum-policy` can be in a release.
-fn policies(release: Release) -> &'static [&'static str] {
-    if release.has(Change::QuorumPolicyFence) { &POLICIES } else { &POLICIES[..5] }
-}
-
-/// Describes the controller's cluster options.
-pub fn option_descriptions(release: Release) -> impl Iterator<Item = Description<'static>> {
-    OPTIONS.into_iter().map(move |(name, kind, default, text)| Description {
-        name,
-        kind,
-        default: Some(default).filter(|default| !default.is_empty()),
-        short: text,
-        long: text,
-        words: if kind == "select" { policies(release) } else { &[] },
-    })
-}
-
-/// Returns the options' metadata in the format of resource agents.
-#[must_use]
-pub fn metadata(release: Release) -> String {
-    let options = option_descriptions(release);
-    let purpose = "Options for elections, joining nodes, transitions and reactions to fencing";
-    core_cib_model::values::metadata(
-        "pacemaker-controld",
-        "Cluster options of the controller",
-        purpose,
-        options,
-        release,
-    )
-}
 
 /// The options that this controller uses.
 #[derive(Clone, Debug)]
@@ -128,23 +59,6 @@ impl Default for Options {
     }
 }
 
-/// Returns whether a text is a possible value of an option.
-fn is_valid(name: &str, kind: &str, text: &str, release: Release) -> bool {
-    let is_one_of = |words: &[&str]| words.iter().any(|word| word.eq_ignore_ascii_case(text));
-    match (name, kind) {
-        // any other value means twice sbd's timeout
-        ("stonith-watchdog-timeout", _) => true,
-        ("fence-reaction", _) => is_one_of(&["stop", "panic"]),
-        ("stonith-max-attempts", _) => parse_score(text) > 0,
-        (_, "time") => parse_interval(text).is_some(),
-        (_, "integer") => leading_integer(text).is_some() || parse_score(text).abs() == INFINITY,
-        (_, "percentage") => leading_integer(text).is_some_and(|(number, rest)| number >= 0 && rest.starts_with('%')),
-        (_, "select") => is_one_of(policies(release)),
-        (_, "boolean") => parse_boolean(text).is_some(),
-        _ => true,
-    }
-}
-
 /// Returns the valid options in `values` under their current names. Adds log lines about the others to `problems`.
 fn valid_values<'a>(
     values: &'a BTreeMap<String, String>,
@@ -152,14 +66,14 @@ fn valid_values<'a>(
     problems: &mut Vec<(Level, String)>,
 ) -> BTreeMap<&'static str, &'a str> {
     let mut valid = BTreeMap::new();
-    for (name, kind, ..) in OPTIONS {
-        let old = OLD_NAMES.iter().find(|(current, _)| *current == name && !values.contains_key(name));
-        let used = old.map_or(name, |(_, old)| old);
+    for option in options::of(Daemon::Controller, release) {
+        let name = option.name;
+        let used = option.former_name.filter(|_| !values.contains_key(name)).unwrap_or(name);
         let Some(text) = values.get(used) else { continue };
         if used != name {
             problems.push((Level::Warning, format!("Cluster option '{used}' is deprecated: call it '{name}'")));
         }
-        if is_valid(name, kind, text, release) {
+        if option.accepts(text) {
             valid.insert(name, text.as_str());
         } else {
             let text = format!("Using default value for cluster option '{name}' because '{text}' is invalid");
@@ -187,19 +101,24 @@ impl Options {
     pub(crate) fn new(section: Document, now: &DateTime, release: Release) -> Options {
         let sets = sets_in(&section, section.root(), "cluster_property_set", FIRST_OPTION_SET);
         let mut values = effective_values(&section, &sets, &now.for_release(release));
-        resolve_option_names(&mut values, release);
+        options::resolve_new_names(&mut values, release);
         let mut problems = Vec::new();
         let valid = valid_values(&values, release, &mut problems);
-        let default = |name: &str| OPTIONS.iter().find(|row| row.0 == name).map_or("", |row| row.2);
+        let default = |name: &str| options::find(name, release).map_or("", |option| option.default);
         let value = |name: &str| valid.get(name).copied().unwrap_or_else(|| default(name));
+        // The scheduler reports invalid values of its own options.
+        let of_scheduler = |name: &str| {
+            let configured = values.get(name).map(String::as_str);
+            options::find(name, release).map(|option| option.value_or_default(configured))
+        };
         let time = |text: &str| Duration::from_millis(parse_interval(text).unwrap_or(0).into());
         // with 0, a wait would either never end or end at once
         let timeout =
             |name: &str| Some(time(value(name))).filter(|time| !time.is_zero()).unwrap_or(time(default(name)));
         let watchdog_timeout = Some(value("stonith-watchdog-timeout")).filter(|text| parse_millis(text) != Some(0));
-        let pending_timeout = values.get("node-pending-timeout").filter(|_| release.has(Change::NodePendingTimeout));
+
         Options {
-            pending_timeout: pending_timeout.map(|text| time(text)).filter(|time| !time.is_zero()),
+            pending_timeout: of_scheduler("node-pending-timeout").map(time).filter(|time| !time.is_zero()),
             leader_timeout: timeout("dc-deadtime"),
             election_timeout: timeout("election-timeout"),
             recheck_interval: time(value("cluster-recheck-interval")),
@@ -207,9 +126,7 @@ impl Options {
             integration_timeout: timeout("join-integration-timeout"),
             finalization_timeout: timeout("join-finalization-timeout"),
             delay: time(value("transition-delay")),
-            network_delay: time(
-                values.get("cluster-delay").filter(|text| parse_interval(text).is_some()).map_or("60s", |text| text),
-            ),
+            network_delay: of_scheduler("cluster-delay").map(time).unwrap_or_default(),
             load_threshold: f64::from(parse_count(value("load-threshold"))) / 100.0,
             jobs_max: parse_count(value("node-action-limit")),
             fencing_attempts_max: parse_score(value("stonith-max-attempts")).unsigned_abs(),
@@ -219,7 +136,7 @@ impl Options {
                 .iter()
                 .any(|policy| value("no-quorum-policy").eq_ignore_ascii_case(policy)),
             locks_at_shutdown: is_true(value("shutdown-lock")),
-            has_probes: values.get("enable-startup-probes").and_then(|text| parse_boolean(text)).unwrap_or(true),
+            has_probes: of_scheduler("enable-startup-probes").is_some_and(is_true),
             watchdog_timeout: watchdog_timeout.map(str::to_owned),
             has_cluster_name: valid.contains_key("cluster-name"),
             safeguards: Safeguards::parse(values.get(Safeguards::PROPERTY).map_or("", String::as_str)),
@@ -277,7 +194,9 @@ mod tests {
 
     #[test]
     fn timeouts_of_0_have_their_defaults_and_delays_of_0_are_off() {
-        let times: Vec<(&str, &str)> = OPTIONS.iter().filter(|row| row.1 == "time").map(|row| (row.0, "0")).collect();
+        let all = options::of(Daemon::Controller, Release::OLDEST).map(options::Description::of);
+        let times: Vec<(&str, &str)> =
+            all.filter(|option| option.kind == "time").map(|option| (option.name, "0")).collect();
         let options = options_with(&times);
         let Options { leader_timeout, election_timeout, escalation, integration_timeout, finalization_timeout, .. } =
             options;
@@ -288,7 +207,8 @@ mod tests {
 
     #[test]
     fn former_names_count_unless_the_current_ones_are_set() {
-        let old = OLD_NAMES.map(|(_, old)| (old, "7s"));
+        let old =
+            ["crmd-integration-timeout", "crmd-finalization-timeout", "crmd-transition-delay"].map(|old| (old, "7s"));
         let options = options_with(&[&old[..], &[("transition-delay", "1s")]].concat());
         let times = [options.integration_timeout, options.finalization_timeout, options.delay];
         assert_eq!(times.map(|time| time.as_secs()), [7, 7, 1]);

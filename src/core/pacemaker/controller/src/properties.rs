@@ -7,8 +7,7 @@ use crate::{
     interface::Action,
     options::{Options, SECTION},
 };
-use core_cib_model::rules::FIRST_OPTION_SET;
-use core_cib_model::values::DateTime;
+use core_cib_model::{rules::FIRST_OPTION_SET, values::DateTime};
 use core_messages::{
     cib::{CallOptions, CibError, concerns},
     exit,

@@ -1,13 +1,11 @@
 //! The remote nodes that this controller knows, including those that other controllers are connected to.
 
 use crate::cib::append;
-use core_cib_model::values::NodeName;
+use core_cib_model::{status::names, values::NodeName};
 use core_types::{Change, Release};
 use core_xml::Document;
 use std::{collections::BTreeMap, time::Duration};
 
-/// Whether a node is a member of the cluster.
-pub(crate) const IS_MEMBER: &str = "in_ccm";
 /// Attribute of a report that names the cluster node with the connection.
 pub(crate) const CONNECTION_HOST: &str = "connection_host";
 
@@ -71,7 +69,12 @@ impl RemoteNodes {
         let root = list.root();
         // the recipient could not tell when a host was lost, and might take a later loss for that one
         for (node, host) in self.hosts.iter().filter(|(_, host)| host.lost_at.is_none()) {
-            append(&mut list, root, "node", &[("id", node), ("node_state", "member"), (CONNECTION_HOST, &host.name)]);
+            append(
+                &mut list,
+                root,
+                "node",
+                &[("id", node), (names::NODE_STATE, "member"), (CONNECTION_HOST, &host.name)],
+            );
         }
         Some(list)
     }

@@ -11,7 +11,7 @@ use crate::{
     message::Message,
     quorum::Quorum,
 };
-use core_cib_model::values::pairs_in;
+use core_cib_model::{status::names, values::pairs_in};
 use core_messages::{
     attributes::Failures,
     cib::CallOptions,
@@ -79,7 +79,7 @@ pub(crate) fn answer_node_list(request: &Document, context: &mut Context) {
     let mut nodes = Document::new("nodes");
     let root = nodes.root();
     for peer in context.peers.iter() {
-        let attributes = [("id", &*peer.id().to_string()), ("uname", peer.name()), ("in_ccm", peer.state_name())];
+        let attributes = [("id", &*peer.id().to_string()), ("uname", peer.name()), (names::IN_CCM, peer.state_name())];
         append(&mut nodes, root, "node", &attributes);
     }
     send_reply(request, &nodes, "handle_node_list", context);
@@ -102,12 +102,12 @@ pub(crate) fn answer_node_info(request: &Document, quorum: &Quorum, context: &mu
         request.attribute(root, "uname").and_then(|name| context.remote_nodes.find(context.remote_name(name)?));
     if let Some((name, is_up)) = remote {
         let state = if is_up { "member" } else { "lost" };
-        let values = [("uuid", name), ("uname", name), ("crmd", state), ("remote_node", "true")];
+        let values = [("uuid", name), ("uname", name), ("crmd", state), (names::REMOTE_NODE, "true")];
         attributes.extend(values.map(|(name, value)| (name, value.to_owned())));
     } else if let Some(peer) = found {
         let id = peer.id().to_string();
         attributes.extend([("id", id.clone()), ("uuid", id), ("uname", peer.name().to_string())]);
-        attributes.extend([("crmd", peer.state_name().to_owned()), ("remote_node", "false".to_owned())]);
+        attributes.extend([("crmd", peer.state_name().to_owned()), (names::REMOTE_NODE, "false".to_owned())]);
     }
     for (name, value) in attributes {
         info.set_attribute(node, name, &value);
@@ -140,7 +140,7 @@ pub(crate) fn handle_forget(header: &Header<'_>, message: &Document, fencing: &m
 pub(crate) fn clear_failures(message: &Document, executor: &mut Executor, context: &mut Context) {
     let Some(data) = data_in(message) else { return };
     let resource = message.child(data, Some("primitive")).and_then(|resource| message.id(resource));
-    let host = message.attribute(data, "on_node").map(str::to_owned);
+    let host = message.attribute(data, names::ON_NODE).map(str::to_owned);
     let (Some(resource), Some(host)) = (resource.map(str::to_owned), host) else {
         context.log(Level::Warning, "handle_failcount_op", "Ignoring clear_failcount without resource or node");
         return;
@@ -175,7 +175,7 @@ pub(crate) fn handle_deletion(
         return executor.handle_executor_request(message, leadership, connected, context);
     }
     let resource = message.child(data, Some("primitive")).and_then(|resource| message.id(resource));
-    let (Some(resource), Some(host)) = (resource, message.attribute(data, "on_node")) else { return };
+    let (Some(resource), Some(host)) = (resource, message.attribute(data, names::ON_NODE)) else { return };
     let mut command = delete(context.history_path(host, resource), CallOptions::empty());
     command.user = user_of(message).map(str::to_owned);
     context.call_cib(Call::Delete(format!("the history of {resource} on {host}")), command);

@@ -2,10 +2,11 @@
 //! does not inherit it. Only the DC reads the whole CIB, so it tells the other controllers.
 
 use crate::{
-    cib::{STATUS, append, descendants, elements_at},
+    cib::{append, descendants, elements_at},
     context::Context,
     message::Message,
 };
+use core_cib_model::status::{NodeState, ResourceHistory};
 use core_messages::controller::task;
 use core_status::{Doubt, without_instance};
 use core_xml::Document;
@@ -36,8 +37,8 @@ impl<'a> Subjects<'a> {
         }
 
         // A removed resource or connection lives on as an orphan while it has a history.
-        let histories = elements_at(cib, &[STATUS]).flat_map(|state| descendants(cib, state, "lrm_resource"));
-        subjects.names.extend(histories.filter_map(|history| cib.id(history)));
+        let histories = NodeState::all_in(cib).flat_map(NodeState::resources);
+        subjects.names.extend(histories.filter_map(ResourceHistory::id));
         subjects
     }
 

@@ -1,7 +1,7 @@
 //! The end of a controller. The DC stops the node's resources first.
 
 use crate::{
-    cib::{Fields, STATUS},
+    cib::Fields,
     context::Context,
     decision::Decision,
     evidence::Evidence,
@@ -14,6 +14,7 @@ use crate::{
     state::State,
     timers::Timer,
 };
+use core_cib_model::status::names::STATUS;
 use core_messages::{
     controller::task,
     departure::Departure,

@@ -4,8 +4,10 @@
 //! executor runs the agents.
 
 use core_agents::{ExecStatus, ocf};
-use core_cib_model::rules::{effective_values, sets_in};
-use core_cib_model::values::{DateTime, expand_fraction, is_true, parse_millis};
+use core_cib_model::{
+    rules::{effective_values, sets_in},
+    values::{DateTime, expand_fraction, is_true, parse_millis},
+};
 use core_messages::cib::concerns;
 use core_types::{Change, Release};
 use core_xml::{Document, Element};

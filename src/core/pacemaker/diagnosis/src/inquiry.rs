@@ -9,12 +9,13 @@ use crate::{
     plan,
     trigger::{History, Search},
 };
+use core_cib_model::status::{ResourceHistory, names};
 use core_scheduler::{Happening, Plan, Story};
 use core_status::{HistoryEntry, Input, RscId, Status, Task};
 use std::{collections::BTreeSet, ops::ControlFlow};
 
 /// The attributes by which an operation is recognised in the history.
-const IDENTITY: [&str; 3] = ["transition-key", "operation_key", "last-rc-change"];
+const IDENTITY: [&str; 3] = [names::TRANSITION_KEY, names::OPERATION_KEY, names::LAST_RC_CHANGE];
 
 /// The story of an episode.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -100,9 +101,9 @@ fn find_trail(status: &Status, rsc: RscId, local_node: &str) -> Option<Trail> {
     let names: Vec<&str> =
         status.resources.primitives(rsc).into_iter().map(|part| status.resources.printable_id(part)).collect();
     let histories =
-        names.iter().flat_map(|name| cib.with_id(name)).filter(|element| cib.is_named(**element, "lrm_resource"));
+        names.iter().flat_map(|name| cib.with_id(name)).filter_map(|element| ResourceHistory::of(cib, *element));
     let entries =
-        histories.flat_map(|history| cib.elements(*history)).filter_map(|element| HistoryEntry::read(input, element));
+        histories.flat_map(ResourceHistory::entries).filter_map(|entry| HistoryEntry::read(input, entry.element()));
     let last = entries
         .filter(|entry| {
             matches!(entry.task, Task::Start | Task::Stop | Task::MigrateFrom | Task::Promote | Task::Demote)
@@ -114,7 +115,7 @@ fn find_trail(status: &Status, rsc: RscId, local_node: &str) -> Option<Trail> {
     let nodes = status.dc.filter(is_other).map_or_else(|| status.nodes.ids().filter(is_other).collect(), |dc| vec![dc]);
     let elsewhere =
         Elsewhere { at: last.changed?, nodes: nodes.into_iter().map(|node| status[node].name.clone()).collect() };
-    let identity = IDENTITY.map(|name| cib.attribute(last.element, name).map(str::to_owned));
+    let identity = IDENTITY.map(|name| last.view(cib).text(name).map(str::to_owned));
     (!elsewhere.nodes.is_empty()).then_some(Trail { identity, elsewhere, is_passed: false })
 }
 

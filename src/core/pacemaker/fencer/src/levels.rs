@@ -4,8 +4,10 @@
 //! and from clients of this node. Other fencers do not get them.
 
 use crate::Output;
-use core_cib_model::rules::limits::{LEVEL_DEVICES_MAX, LEVEL_TEXT_MAX};
-use core_cib_model::values::{Pattern, PatternError};
+use core_cib_model::{
+    rules::limits::{LEVEL_DEVICES_MAX, LEVEL_TEXT_MAX},
+    values::{Pattern, PatternError},
+};
 use core_messages::fencer::{FenceResult, Level, Target, code};
 use core_types::Level as Priority;
 use std::collections::BTreeMap;

@@ -1,6 +1,6 @@
 //! Descriptions of the parameters that all fence devices have, for users and their tools.
 
-use core_cib_model::values::Description;
+use core_cib_model::options::Description;
 use core_types::Release;
 
 /// Name, type, default, what it does in a few words, and what else users should know.
@@ -72,7 +72,13 @@ const ACTIONS: [&str; 6] = ["reboot", "off", "on", "list", "monitor", "status"];
 #[must_use]
 pub fn metadata(release: Release) -> String {
     with_parameters(|options| {
-        core_cib_model::values::metadata("pacemaker-fenced", PARAMETERS_TITLE, PARAMETERS_PURPOSE, options, release)
+        core_cib_model::options::format_metadata(
+            "pacemaker-fenced",
+            PARAMETERS_TITLE,
+            PARAMETERS_PURPOSE,
+            options,
+            release,
+        )
     })
 }
 

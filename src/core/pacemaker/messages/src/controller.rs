@@ -95,7 +95,7 @@ pub const JOIN_ID: &str = "join_id";
 /// Whether the DC is about to stop.
 pub const IS_LEAVING: &str = "dc-leaving";
 /// Key of an action, as [`TransitionKey`] reads it.
-pub const TRANSITION_KEY: &str = "transition-key";
+pub const TRANSITION_KEY: &str = core_cib_model::status::names::TRANSITION_KEY;
 /// Load of a node.
 pub const LOAD: &str = "crm-limit-mode";
 /// Maximum number of operations that a node runs at the same time.

@@ -81,7 +81,7 @@ pub struct Safeguards {
 
 impl Safeguards {
     /// The cluster property that turns safeguards off.
-    pub const PROPERTY: &str = "disabled-safeguards";
+    pub const PROPERTY: &str = core_cib_model::options::SAFEGUARDS;
 
     /// Reads a value of [`Safeguards::PROPERTY`]: `all`, `none`, or names separated by commas or spaces. Case is ignored.
     #[must_use]

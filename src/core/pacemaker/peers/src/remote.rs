@@ -1,5 +1,6 @@
 //! The remote nodes and guests that a CIB names (`crm_remote_peer_cache_refresh()`).
 
+use core_cib_model::status::{NodeState, names};
 use core_xml::{Document, Element};
 
 /// A remote node or a guest.
@@ -19,16 +20,15 @@ pub fn is_connection(provider: Option<&str>, kind: Option<&str>) -> bool {
 
 /// Returns the nodes in a CIB's status, and then those in its configuration. Most nodes are in both.
 pub fn remote_nodes(cib: &Document) -> impl Iterator<Item = RemoteNode<'_>> {
-    let states = cib.child(cib.root(), Some("status")).into_iter().flat_map(|status| cib.elements(status));
     let resources = cib.child(cib.root(), Some("configuration")).and_then(|top| cib.child(top, Some("resources")));
     let configured = resources.into_iter().flat_map(|top| cib.walk(top).nodes());
-    states.filter_map(|state| in_status(cib, state)).chain(configured.filter_map(|node| in_configuration(cib, node)))
+    NodeState::all_in(cib).filter_map(in_status).chain(configured.filter_map(|node| in_configuration(cib, node)))
 }
 
-fn in_status(cib: &Document, state: Element) -> Option<RemoteNode<'_>> {
-    let attribute = |name| cib.attribute(state, name);
-    let name = attribute("id").filter(|_| attribute("remote_node") == Some("true"))?;
-    Some(RemoteNode { name, is_member: Some(attribute("in_ccm").is_none_or(core_cib_model::values::is_member)) })
+fn in_status(state: NodeState<'_>) -> Option<RemoteNode<'_>> {
+    // Upstream selects these states by an XPath, which knows no other spelling of true.
+    let name = state.id().filter(|_| state.text(names::REMOTE_NODE) == Some("true"))?;
+    Some(RemoteNode { name, is_member: Some(state.is_member().unwrap_or(true)) })
 }
 
 fn in_configuration(cib: &Document, node: Element) -> Option<RemoteNode<'_>> {

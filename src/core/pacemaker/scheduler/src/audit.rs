@@ -3,8 +3,11 @@
 //! The reference logs these where it reads a setting, for each instance of a clone again. Here they are found after a transition
 //! was planned, once for each definition, so that reading the configuration stays simple.
 
-use core_cib_model::rules::limits::{self, Violation};
-use core_cib_model::values::{Pattern, parse_boolean, parse_score};
+use core_cib_model::{
+    rules::limits::{self, Violation},
+    status::NodeState,
+    values::{Pattern, parse_boolean, parse_score},
+};
 use core_messages::departure::Safeguards;
 use core_scheduler_base::placement::{Target, parse_resource_pattern, resolve, sets_of};
 use core_status::{DefinitionId, Operation, Role, RscFlags, RscId, Status};
@@ -284,13 +287,11 @@ fn audit_nodes(status: &Status, audit: &mut Audit) {
         let subject = format!("nodes of type 'ping' (such as {name})");
         audit.deprecate_setting("ping", "pe_create_node", &subject, "");
     }
-    let section = cib.child(cib.root(), Some("status"));
-    let states = section.into_iter().flat_map(|section| cib.elements(section));
-    for state in states.filter(|state| cib.is_named(*state, "node_state")) {
-        if cib.id(state).is_none() && status.has(Change::MoreWarnings) {
+    for state in NodeState::all_in(cib) {
+        if state.id().is_none() && status.has(Change::MoreWarnings) {
             audit.error("unpack_status", "Ignoring invalid node_state entry without id".to_owned());
         }
-        let (Some(id), Some(name)) = (cib.id(state), cib.attribute(state, "uname")) else { continue };
+        let (Some(id), Some(name)) = (state.id(), state.name()) else { continue };
         if status.nodes.find_any(id, name).is_none() {
             let text =
                 format!("Ignoring recorded node state for '{name}' because it is no longer in the configuration");

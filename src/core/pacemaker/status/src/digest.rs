@@ -2,6 +2,7 @@
 
 use crate::{NodeIndex, RscId, StartRequirement, Status, Task, history::HistoryEntry};
 use core_agents::is_pacemaker_parameter;
+use core_cib_model::status::names;
 use core_xml::{Document, Element, Escapes, compare_versions, disk_digest, disk_digests};
 use rustc_hash::FxHashMap;
 use std::{
@@ -95,7 +96,10 @@ pub fn digested_parameters(parameters: &BTreeMap<String, String>) -> BTreeMap<St
 /// Returns whether a parameter belongs to the cluster and not to the agent.
 fn is_internal(name: &str) -> bool {
     name.starts_with("CRM_meta_")
-        || matches!(name, "id" | "crm_feature_set" | "op-digest" | "on_node" | "on_node_uuid" | "pcmk_external_ip")
+        || matches!(
+            name,
+            "id" | "crm_feature_set" | names::OP_DIGEST | names::ON_NODE | "on_node_uuid" | "pcmk_external_ip"
+        )
 }
 
 /// The digests that were computed.
@@ -127,7 +131,7 @@ impl Digests {
     /// Returns the digests of an operation's configured parameters, with how they differ from the recorded ones. Caches the result.
     pub fn compare(status: &mut Status, rsc: RscId, entry: &HistoryEntry, node: NodeIndex) -> Digests {
         let input = status.input.clone();
-        let field = |name| input.cib.attribute(entry.element, name);
+        let field = |name| entry.view(&input.cib).text(name);
         let key = (node, rsc, entry.task.clone(), entry.interval);
         let mut digests = match status.digests.by_operation.remove(&key) {
             Some(known) => known,
@@ -136,13 +140,13 @@ impl Digests {
         let restart_digest = if status.digests.outdated.contains(&entry.element) {
             Some("calculated-failure-timeout")
         } else {
-            field("op-restart-digest")
+            field(names::OP_RESTART_DIGEST)
         };
         let differs = |known: &Digest| restart_digest.is_some_and(|recorded| !known.matches(recorded));
         digests.change = if digests.restart.as_ref().is_some_and(differs) {
             Difference::Restart
         } else {
-            match field("op-digest") {
+            match field(names::OP_DIGEST) {
                 None => Difference::Unknown,
                 Some(recorded) if digests.all.matches(recorded) => Difference::None,
                 Some(_) if entry.interval == 0 && digests.change == Difference::Restart => Difference::Restart,
@@ -208,7 +212,7 @@ impl Digested {
         overrides: &Parameters,
     ) -> Digested {
         let input = &status.input;
-        let recorded = |name| entry.and_then(|entry| input.cib.attribute(entry.element, name));
+        let recorded = |name| entry.and_then(|entry| entry.view(&input.cib).text(name));
         let own_version = input.release.feature_set().to_string();
         let version = recorded("crm_feature_set")
             .or_else(|| input.cib.attribute(input.cib.root(), "crm_feature_set"))
@@ -236,7 +240,7 @@ impl Digested {
         let is_old = version != own_version && compare_versions(version, SECURE_WITH_META) == Ordering::Less;
         let private = match entry {
             None => Some(" passwd password user "),
-            Some(_) => recorded("op-secure-params"),
+            Some(_) => recorded(names::OP_SECURE_PARAMS),
         };
         let is_in = |list: &str, name: &str| list.contains(&format!(" {name} "));
         let mut public = if is_old { parameters.into_owned() } else { all.clone() };
@@ -247,11 +251,11 @@ impl Digested {
             let is_device = status.resources.definition(rsc).is_of_class("stonith");
             public.retain(|name, _| !(is_internal(name) || (is_device && is_pacemaker_parameter(name))));
         }
-        let restart = (recorded("op-restart-digest").is_some()
+        let restart = (recorded(names::OP_RESTART_DIGEST).is_some()
             || entry.is_some_and(|entry| status.digests.outdated.contains(&entry.element)))
         .then(|| {
             let mut restart = all.clone();
-            if let Some(list) = recorded("op-force-restart") {
+            if let Some(list) = recorded(names::OP_FORCE_RESTART) {
                 restart.retain(|name, _| is_in(list, name));
             }
             restart

@@ -1,7 +1,10 @@
 //! The CIB and the time from which a cluster's state is computed. Nothing changes them meanwhile.
 
 use crate::{HistoryEntry, work::STEPS_MAX};
-use core_cib_model::values::DateTime;
+use core_cib_model::{
+    status::{NodeState, ResourceHistory},
+    values::DateTime,
+};
 use core_types::Release;
 use core_xml::{Document, Element};
 use std::{collections::HashMap, sync::OnceLock};
@@ -55,27 +58,11 @@ impl Input {
         self.cib.child(self.configuration?, Some(name))
     }
 
-    /// Returns the children of the section `status` that have this name.
-    pub fn status_elements<'a>(&'a self, name: &'a str) -> impl Iterator<Item = Element> + 'a {
-        let section = self.cib.child(self.cib.root(), Some("status"));
-        section
-            .into_iter()
-            .flat_map(|section| self.cib.elements(section))
-            .filter(move |own| self.cib.is_named(*own, name))
-    }
-
-    /// Returns the histories of resources (`lrm_resource`) in a `node_state`, in document order.
-    pub fn histories_in(&self, state: Element) -> impl Iterator<Item = Element> + '_ {
-        let cib = &self.cib;
-        let list = cib.child(state, Some("lrm")).and_then(|executor| cib.child(executor, Some("lrm_resources")));
-        list.into_iter().flat_map(|list| cib.elements(list)).filter(|history| cib.is_named(*history, "lrm_resource"))
-    }
-
     /// Returns the histories of all resources on the node with this name, in document order.
     #[must_use]
     pub fn recorded_resources(&self, node: &str) -> Vec<Element> {
-        let state = self.status_elements("node_state").find(|state| self.cib.attribute(*state, "uname") == Some(node));
-        state.map_or_else(Vec::new, |state| self.histories_in(state).collect())
+        let state = NodeState::find(&self.cib, node);
+        state.into_iter().flat_map(NodeState::resources).map(ResourceHistory::element).collect()
     }
 
     /// Returns the recorded operations of a resource on a node in document order.
@@ -83,21 +70,19 @@ impl Input {
     pub fn recorded_operations(&self, node: &str, rsc: &str) -> Vec<HistoryEntry> {
         let histories = self.histories.get_or_init(|| self.index_histories());
         let elements = histories.get(node).and_then(|of_node| of_node.get(rsc));
-        let operations = elements.into_iter().flatten().flat_map(|element| self.cib.elements(*element));
-        operations
-            .filter(|operation| self.cib.is_named(*operation, "lrm_rsc_op"))
-            .filter_map(|operation| HistoryEntry::read(self, operation))
-            .collect()
+        let entries =
+            elements.into_iter().flatten().flat_map(|element| ResourceHistory::new(&self.cib, *element).entries());
+        entries.filter_map(|entry| HistoryEntry::read(self, entry.element())).collect()
     }
 
     fn index_histories(&self) -> Histories {
         let mut found = Histories::new();
-        for state in self.status_elements("node_state") {
-            let Some(name) = self.cib.attribute(state, "uname") else { continue };
+        for state in NodeState::all_in(&self.cib) {
+            let Some(name) = state.name() else { continue };
             let of_node = found.entry(name.to_owned()).or_default();
-            for history in self.histories_in(state) {
-                if let Some(id) = self.cib.id(history) {
-                    of_node.entry(id.to_owned()).or_default().push(history);
+            for history in state.resources() {
+                if let Some(id) = history.id() {
+                    of_node.entry(id.to_owned()).or_default().push(history.element());
                 }
             }
         }

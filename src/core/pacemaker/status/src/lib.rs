@@ -21,7 +21,6 @@ mod history;
 mod ids;
 mod input;
 mod log;
-mod metadata;
 mod node;
 mod operation;
 mod options;
@@ -46,13 +45,9 @@ pub use history::{Failure, History, HistoryEntry, PARAMETER_CHANGE};
 pub use ids::{DefinitionId, NodeIndex, RscId};
 pub use input::Input;
 pub use log::Log;
-pub use metadata::{metadata, option_descriptions};
 pub use node::{Intent, Node, NodeKind, Nodes, RemoteState, Standby, Trust};
 pub use operation::{OnFail, Operations, Settings, is_probe, parse_at_least};
-pub use options::{
-    HealthStrategy, KnownOption, NoQuorumPolicy, Options, PlacementStrategy, default_option, find_option,
-    resolve_option_names, set_cluster_option,
-};
+pub use options::{HealthStrategy, NoQuorumPolicy, Options, PlacementStrategy, find_option, set_cluster_option};
 pub use print::{
     Counts, Details, Health, Markup, Outline, Show, TimeFormat, View, command_line, printable, version_line,
 };

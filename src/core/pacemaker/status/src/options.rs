@@ -1,10 +1,13 @@
-//! Cluster options that the scheduler knows (`pe_opts`), with their defaults.
+//! The values of the cluster options that the scheduler uses. `core_cib_model::options` has their types and defaults.
 
 use crate::Input;
-use core_cib_model::rules::{Context, FIRST_OPTION_SET, sets_in};
-use core_cib_model::values::{INFINITY, is_true, parse_boolean, parse_interval, parse_score};
+use core_cib_model::{
+    options::{self, ClusterOption, Daemon},
+    rules::{Context, FIRST_OPTION_SET, sets_in},
+    values::{INFINITY, is_true, parse_interval, parse_score},
+};
 use core_messages::departure::Safeguards;
-use core_types::{Change, Release, leading_integer};
+use core_types::{Change, Release};
 use core_xml::{Document, Element};
 use std::collections::BTreeMap;
 
@@ -110,89 +113,6 @@ pub struct Options {
     pub invalid: Vec<(&'static str, String)>,
 }
 
-/// The type of an option, by which its value is checked.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Kind {
-    Boolean,
-    Time,
-    Number,
-    /// One of these words, without regard to case.
-    Word(&'static [&'static str]),
-}
-
-const STRATEGIES: &[&str] = &["default", "utilization", "minimal", "balanced"];
-const HEALTH: &[&str] = &["none", "migrate-on-red", "only-green", "progressive", "custom"];
-const POLICIES: &[&str] = &["stop", "freeze", "ignore", "demote", "suicide", "fence"];
-
-/// The options of all releases, with their defaults.
-pub(crate) const KNOWN: [(&str, Kind, &str); 30] = [
-    ("no-quorum-policy", Kind::Word(POLICIES), "stop"),
-    ("symmetric-cluster", Kind::Boolean, "true"),
-    ("maintenance-mode", Kind::Boolean, "false"),
-    ("start-failure-is-fatal", Kind::Boolean, "true"),
-    ("enable-startup-probes", Kind::Boolean, "true"),
-    ("shutdown-lock", Kind::Boolean, "false"),
-    ("shutdown-lock-limit", Kind::Time, "0"),
-    ("stonith-enabled", Kind::Boolean, "true"),
-    ("stonith-action", Kind::Word(&["reboot", "off", "poweroff"]), "reboot"),
-    ("stonith-timeout", Kind::Time, "60s"),
-    ("have-watchdog", Kind::Boolean, "false"),
-    ("concurrent-fencing", Kind::Boolean, "false"),
-    ("startup-fencing", Kind::Boolean, "true"),
-    ("priority-fencing-delay", Kind::Time, "0"),
-    ("cluster-delay", Kind::Time, "60s"),
-    ("batch-limit", Kind::Number, "0"),
-    ("migration-limit", Kind::Number, "-1"),
-    ("stop-all-resources", Kind::Boolean, "false"),
-    ("stop-orphan-resources", Kind::Boolean, "true"),
-    ("stop-orphan-actions", Kind::Boolean, "true"),
-    ("remove-after-stop", Kind::Boolean, "false"),
-    ("pe-error-series-max", Kind::Number, "-1"),
-    ("pe-warn-series-max", Kind::Number, "5000"),
-    ("pe-input-series-max", Kind::Number, "4000"),
-    ("node-health-strategy", Kind::Word(HEALTH), "none"),
-    ("node-health-base", Kind::Number, "0"),
-    ("node-health-green", Kind::Number, "0"),
-    ("node-health-yellow", Kind::Number, "0"),
-    ("node-health-red", Kind::Number, "-INFINITY"),
-    ("placement-strategy", Kind::Word(STRATEGIES), "default"),
-];
-
-/// Gives the old names of cluster options the values of the new names, if the release knows those. All code uses the old names.
-pub fn resolve_option_names(values: &mut BTreeMap<String, String>, release: Release) {
-    for (old, new) in core_cib_model::values::renamed_options(release) {
-        if let Some(value) = values.get(new).cloned() {
-            values.insert(old.to_owned(), value);
-        }
-    }
-}
-
-/// Returns the options of a release, with their types and defaults.
-pub(crate) fn options_of(release: Release) -> impl Iterator<Item = (&'static str, Kind, &'static str)> {
-    let text = |value: bool| if value { "true" } else { "false" };
-    let changed = KNOWN.into_iter().map(move |(name, kind, default)| match name {
-        "concurrent-fencing" => (name, kind, text(release.fences_concurrently())),
-        "no-quorum-policy" if !release.has(Change::QuorumPolicyFence) => (name, Kind::Word(&POLICIES[..5]), default),
-        _ => (name, kind, default),
-    });
-    let fences_remote = text(!release.has(Change::RemoteFencingNeedsQuorum));
-    let added = [
-        (Change::NodePendingTimeout, ("node-pending-timeout", Kind::Time, "0")),
-        (Change::FenceRemoteWithoutQuorum, ("fence-remote-without-quorum", Kind::Boolean, fences_remote)),
-    ];
-    changed.chain(added.into_iter().filter(move |(change, _)| release.has(*change)).map(|(_, option)| option))
-}
-
-/// Returns whether a value has the syntax of an option's type. A number may be followed by other text.
-fn is_valid(kind: Kind, value: &str) -> bool {
-    match kind {
-        Kind::Boolean => parse_boolean(value).is_some(),
-        Kind::Time => parse_interval(value).is_some(),
-        Kind::Number => value.ends_with("INFINITY") || leading_integer(value).is_some(),
-        Kind::Word(words) => words.iter().any(|word| word.eq_ignore_ascii_case(value)),
-    }
-}
-
 impl Options {
     /// Reads the options in a CIB (`unpack_config()`). Invalid values are replaced by defaults.
     pub(crate) fn read(input: &Input, context: &Context<'_>) -> Options {
@@ -202,12 +122,12 @@ impl Options {
             let sets = sets_in(cib, section, "cluster_property_set", FIRST_OPTION_SET);
             context.merge_sets(cib, &sets, false, &mut values);
         }
-        resolve_option_names(&mut values, release);
+        options::resolve_new_names(&mut values, release);
         let mut invalid = Vec::new();
-        for (name, kind, default) in options_of(release) {
-            if !values.get(name).is_some_and(|value| is_valid(kind, value)) {
-                let replaced = values.insert(name.to_owned(), default.to_owned());
-                invalid.extend(replaced.map(|value| (name, value)));
+        for option in upstream_options(release) {
+            if !values.get(option.name).is_some_and(|value| option.accepts(value)) {
+                let replaced = values.insert(option.name.to_owned(), option.default.to_owned());
+                invalid.extend(replaced.map(|value| (option.name, value)));
             }
         }
         let text = |name: &str| values.get(name).map_or("", String::as_str);
@@ -300,35 +220,15 @@ impl Options {
     }
 }
 
-/// Returns the default of an option. Returns `None` for unknown options.
+/// Returns the options that upstream's scheduler knows. Only they get defaults among the cluster's values, which C programs can list.
+fn upstream_options(release: Release) -> impl Iterator<Item = ClusterOption> {
+    options::of(Daemon::Scheduler, release).filter(|option| option.name != options::SAFEGUARDS)
+}
+
+/// Returns the option of upstream's scheduler with this name. Ignores case.
 #[must_use]
-pub fn default_option(name: &str) -> Option<&'static str> {
-    KNOWN.iter().find(|(known, ..)| *known == name).map(|(_, _, default)| *default)
-}
-
-/// An option that the scheduler knows.
-#[derive(Clone, Copy, Debug)]
-pub struct KnownOption {
-    /// The name.
-    pub name: &'static str,
-    /// The value that replaces a missing or invalid one.
-    pub default: &'static str,
-    kind: Kind,
-}
-
-impl KnownOption {
-    /// Returns whether a value has the syntax of the option's type.
-    #[must_use]
-    pub fn accepts(&self, value: &str) -> bool {
-        is_valid(self.kind, value)
-    }
-}
-
-/// Returns a release's option with this name. Ignores case.
-#[must_use]
-pub fn find_option(release: Release, name: &str) -> Option<KnownOption> {
-    let (name, kind, default) = options_of(release).find(|(known, ..)| known.eq_ignore_ascii_case(name))?;
-    Some(KnownOption { name, default, kind })
+pub fn find_option(release: Release, name: &str) -> Option<ClusterOption> {
+    upstream_options(release).find(|option| option.name.eq_ignore_ascii_case(name))
 }
 
 /// Returns whether a resource needs or provides unfencing. The reference decides this before it applies templates and rules.

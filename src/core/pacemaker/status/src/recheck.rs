@@ -1,8 +1,7 @@
 //! The first time at which a rule or a timeout changes the cluster's state without any event.
 
 use crate::Input;
-use core_cib_model::rules::Context;
-use core_cib_model::values::DateTime;
+use core_cib_model::{rules::Context, values::DateTime};
 use core_types::Change;
 use std::cell::Cell;
 

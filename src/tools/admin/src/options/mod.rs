@@ -3,7 +3,7 @@
 mod cluster;
 mod resource;
 
-use core_cib_model::values::Description;
+use core_cib_model::options::Description;
 use core_status::Markup;
 use core_types::Release;
 

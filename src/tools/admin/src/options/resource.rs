@@ -1,7 +1,7 @@
 //! `--list-options`: what the cluster itself reads from a resource. pcs checks users' values against it.
 
 use super::{Entry, OptionList};
-use core_cib_model::values::Description;
+use core_cib_model::options::Description;
 use core_fencer::{ADVANCED, PARAMETERS_PURPOSE, PARAMETERS_TITLE, with_parameters};
 
 /// The meta-attributes of primitives: name, type, default, meaning, and the words to choose from.

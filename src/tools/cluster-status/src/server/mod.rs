@@ -5,7 +5,7 @@ pub(crate) mod listener;
 
 pub(crate) use listener::{Limits, serve};
 
-use crate::{json, metrics::metrics, page, watcher::Viewer};
+use crate::{events::Notice, json, metrics::metrics, page, watcher::Viewer};
 use axum::{
     Router,
     body::{Body, Bytes},
@@ -137,16 +137,11 @@ async fn stream_events(State(shared): State<Shared>) -> Response {
     let lines = BroadcastStream::new(shared.viewer.events()).map(move |event| {
         let _held = &slot;
         Ok::<_, Infallible>(Bytes::from(match event {
-            Ok(event) => event.to_string(),
-            Err(BroadcastStreamRecvError::Lagged(count)) => missed_events(count),
+            Ok(notice) => notice.line(),
+            Err(BroadcastStreamRecvError::Lagged(count)) => Notice::missed(count).line(),
         }))
     });
     ([(header::CONTENT_TYPE, "application/x-ndjson")], Body::from_stream(lines)).into_response()
-}
-
-/// Returns the JSON event that reports to a slow viewer how many events it has missed.
-pub(crate) fn missed_events(count: u64) -> String {
-    json::line(&serde_json::json!({ "event": "missed", "count": count }))
 }
 
 /// Listens on a Unix socket. Replaces a socket that an earlier run has left. Fails if another kind of file has that
@@ -192,10 +187,10 @@ mod tests {
 
     #[tokio::test]
     async fn a_slow_reader_is_told_of_the_first_event_beyond_the_limit() {
-        for (count, expected) in [(1024, "\"connection\"".to_owned()), (1025, missed_events(1))] {
+        for (count, expected) in [(1024, "\"connection\"".to_owned()), (1025, Notice::missed(1).line())] {
             let (watcher, shared) = watch();
             let mut lines = stream_events(State(shared)).await.into_body().into_data_stream();
-            watcher.send_events(vec![events::connection_event(true); count]);
+            watcher.send_events(vec![events::Event::of_connection(true); count]);
 
             let first = lines.next().await.expect("an event").expect("a line");
             assert!(String::from_utf8_lossy(&first).contains(&expected), "{first:?}");

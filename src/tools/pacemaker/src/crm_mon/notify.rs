@@ -2,6 +2,7 @@
 
 use crate::agents;
 use core_agents::{ExecStatus, Invocation, ocf};
+use core_cib_model::status::OperationEntry;
 use core_messages::{
     cib::patchset_in,
     controller::TransitionKey,
@@ -9,7 +10,7 @@ use core_messages::{
 };
 use core_status::split_operation_key;
 use core_types::{Level, Release};
-use core_xml::{Document, Element};
+use core_xml::Document;
 use std::time::{Duration, Instant};
 use sys_os::Syslog;
 use sys_process::{Child, Input};
@@ -43,16 +44,16 @@ impl Notifier {
     /// Reports the operations in a change of the CIB.
     pub(super) fn report_change(&mut self, notification: &Document) {
         let Some(patchset) = patchset_in(notification) else { return };
-        for operation in patchset.walk(patchset.root()).nodes().filter(|node| patchset.is_named(*node, "lrm_rsc_op")) {
-            self.report_operation(&patchset, operation);
+        for operation in OperationEntry::all_below(&patchset, patchset.root()) {
+            self.report_operation(operation);
         }
     }
 
-    fn report_operation(&mut self, patchset: &Document, operation: Element) -> Option<()> {
-        let field = |name| patchset.attribute(operation, name);
-        let (resource, task, _) = split_operation_key(field("operation_key").or(field("id"))?)?;
-        let (code, status) = (patchset.integer(operation, "rc-code")?, patchset.integer(operation, "op-status")?);
-        let expected = TransitionKey::parse_expected_code(field("transition-key")?)?;
+    fn report_operation(&mut self, operation: OperationEntry<'_>) -> Option<()> {
+        let (resource, task, _) = split_operation_key(operation.key().or(operation.id())?)?;
+        let code = operation.code()?;
+        let status = operation.status()?;
+        let expected = TransitionKey::parse_expected_code(operation.transition_key()?)?;
         let description = match ExecStatus::of(status) {
             ExecStatus::Done if code != expected => ocf::describe_in(self.release, code),
             // a probe that found nothing is no news
@@ -60,7 +61,7 @@ impl Notifier {
             other => other.name_in(self.release),
         };
         self.run(
-            &[("node", field("on_node")?), ("rsc", resource), ("task", task), ("desc", description)],
+            &[("node", operation.node()?), ("rsc", resource), ("task", task), ("desc", description)],
             [code, expected, status],
         );
         Some(())

@@ -4,6 +4,7 @@ use super::Job;
 use crate::base::{Failure, Outcome};
 use core_admin::digests::Digests;
 use core_agents::ExecStatus;
+use core_cib_model::status::{NodeState, names};
 use core_messages::exit;
 use core_status::{Details, History, HistoryEntry, Markup, View};
 
@@ -11,14 +12,14 @@ impl Job<'_> {
     pub(super) fn show_operations(&mut self, wants_all: bool) -> Outcome {
         let (status, input) = (self.status, &self.status.input);
         let mut operations = Vec::new();
-        for state in input.status_elements("node_state") {
-            let node = input.cib.attribute(state, "uname").and_then(|name| status.nodes.find(name));
+        for state in NodeState::all_in(&input.cib) {
+            let node = state.name().and_then(|name| status.nodes.find(name));
             let node = node.filter(|node| {
                 self.node().is_none_or(|wanted| wanted == *node)
                     && (status[*node].online || status.options.fencing_enabled)
             });
             for (node, id, element) in
-                input.histories_in(state).filter_map(|history| Some((node?, input.cib.id(history)?, history)))
+                state.resources().filter_map(|history| Some((node?, history.id()?, history.element())))
             {
                 let history = History::read(input, element);
                 if self.options.resource.as_ref().is_none_or(|wanted| wanted.eq_ignore_ascii_case(id))
@@ -44,7 +45,7 @@ impl Job<'_> {
             (entry, ExecStatus::of(entry.status).name_in(self.status.input.release), resources.find(id));
         let (time, duration) = (
             entry.changed.map(sys_os::text_of_time),
-            entry.changed.and(self.status.input.cib.attribute(entry.element, "exec-time")),
+            entry.changed.and(entry.view(&self.status.input.cib).text(names::EXEC_TIME)),
         );
         let resource = rsc.map_or_else(
             || format!("Unknown resource {id}"),
@@ -70,7 +71,7 @@ impl Job<'_> {
                     .map(|part| part.as_deref().unwrap_or_default());
                 markup.attribute("rsc", resources.printable_id(rsc)).attribute("agent", agent.join(":"));
             }
-            markup.optional("last-rc-change", time).optional("exec-time", duration).end();
+            markup.optional(names::LAST_RC_CHANGE, time).optional(names::EXEC_TIME, duration).end();
         });
     }
 

@@ -11,6 +11,7 @@ use capi_scheduling::objects::{Node, NodeDetails, Resource, Scheduler, name_of};
 #[cfg(not(pacemaker_3))]
 use capi_scheduling::objects_2::{Details as NodeDetails, Node, Resource, WorkingSet as Scheduler, name_of};
 use capi_scheduling::{find_node, items};
+use core_cib_model::status::names::{NODE_STATE, TRANSIENT_ATTRIBUTES};
 use glib_sys::{GFALSE, gboolean};
 use std::ffi::{c_char, c_int, c_uint, c_void};
 use std::ptr::{null, null_mut};
@@ -138,7 +139,7 @@ unsafe extern "C-unwind" fn pcmk_cib_node_shutdown(cib: *mut XmlNode, node: *con
     // SAFETY: the module's contract
     let Some(node) = unsafe { text(node) }.filter(|name| !cib.is_null() && !name.contains('\'')) else { return null() };
     let path =
-        format!("//node_state[@uname='{node}']/transient_attributes/instance_attributes/nvpair[@name='shutdown']");
+        format!("//{NODE_STATE}[@uname='{node}']/{TRANSIENT_ATTRIBUTES}/instance_attributes/nvpair[@name='shutdown']");
     // SAFETY: strings, the caller's CIB, and null or an element of it
     unsafe {
         let pair = get_xpath_object(c_text(&path).as_ptr(), cib, TRACE);

@@ -7,6 +7,7 @@ use capi_ffi::{
     set, set_with,
 };
 use core_agents::{ExecStatus, has_failed, is_impossible, is_probe, records_parameters, split_operation_key};
+use core_cib_model::status::names;
 use core_messages::controller::TransitionKey;
 use core_types::leading_integer;
 use core_xml::{is_name, sanitize_id};
@@ -233,8 +234,8 @@ unsafe extern "C-unwind" fn pcmk_xe_is_probe(entry: Option<Node>) -> bool {
 #[entry(on_panic = false)]
 #[unsafe(no_mangle)]
 unsafe extern "C-unwind" fn pcmk_xe_mask_probe_failure(entry: Option<Node>) -> bool {
-    let field = |name| entry.and_then(|entry| number(entry, name)?.try_into().ok()).unwrap_or(0);
-    entry.is_some_and(is_probe_entry) && is_impossible(field(c"op-status"), field(c"rc-code"))
+    let field = |name| entry.and_then(|entry| number(entry, &c_text(name))?.try_into().ok()).unwrap_or(0);
+    entry.is_some_and(is_probe_entry) && is_impossible(field(names::OP_STATUS), field(names::RC_CODE))
 }
 
 /// Returns the name of a meta-attribute's parameter for free(3).

@@ -3,6 +3,7 @@
 //! Schemas allow anything in the histories of resources, and stylesheets copy them. So the rest of a CIB is upgraded without them.
 
 use crate::schema::{Engine, Line, Schemas, Update, UpgradeMode};
+use core_cib_model::status::NodeState;
 use core_xml::{Document, Element, Form};
 
 /// The attribute of the root that changes with each result.
@@ -19,8 +20,7 @@ pub(crate) struct Remembered {
 
 /// Returns the element `lrm` of each node.
 fn histories(cib: &Document) -> Vec<Element> {
-    let states = cib.child(cib.root(), Some("status")).into_iter().flat_map(|status| cib.elements(status));
-    states.filter_map(|state| cib.child(state, Some("lrm"))).collect()
+    NodeState::all_in(cib).filter_map(NodeState::history).collect()
 }
 
 /// Returns the counter, unless a schema could refuse it.

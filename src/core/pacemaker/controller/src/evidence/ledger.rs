@@ -1,6 +1,7 @@
 //! The latest fact about each resource on each node.
 
 use super::fact::{Fact, Stage};
+use core_cib_model::{status::names, values::NodeName};
 
 use crate::{
     cib::{append, descendants},
@@ -8,7 +9,6 @@ use crate::{
     operation::Operation,
 };
 use core_agents::ocf;
-use core_cib_model::values::NodeName;
 use core_messages::controller::TransitionKey;
 use core_status::{Doubt, Role, Task, without_instance};
 use core_xml::Document;
@@ -138,7 +138,7 @@ impl Evidence {
     /// Records an operation that was sent to a node, and that the CIB may never show.
     pub(crate) fn record_order(&mut self, operation: &Operation) {
         let Some(key) = operation.key.as_deref().and_then(TransitionKey::parse) else { return };
-        let Some(fact) = Fact::of_order(&operation.task, &key, operation.meta("migrate_target")) else { return };
+        let Some(fact) = Fact::of_order(&operation.task, &key, operation.meta(names::MIGRATE_TARGET)) else { return };
 
         if let Stage::Leaving(target) = &fact.stage {
             self.record(target, &operation.resource, Fact::of_arrival(&key), Source::Live);

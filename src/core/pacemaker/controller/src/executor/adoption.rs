@@ -2,19 +2,16 @@
 
 use super::{
     cancel::delete_history_entry,
-    history::{History, is_last_failure},
+    history::History,
     state::{Executor, Pending},
 };
 use crate::{
-    cib::{ORIGIN, descendants},
     context::Context,
     operation::{Agent, Finished, Operation},
 };
 use core_agents::ExecStatus;
-use core_messages::{
-    controller::TRANSITION_KEY,
-    executor::{rc_of, recurring_in},
-};
+use core_cib_model::status::{OperationEntry, ResourceHistory, is_last_failure, names::DEBUG_ORIGIN};
+use core_messages::executor::{rc_of, recurring_in};
 use core_scheduler_base::history::REPEATED;
 use core_status::{Task, operation_key, split_operation_key};
 use core_xml::{Document, Element};
@@ -47,11 +44,13 @@ impl Executor {
         known: Option<&Known>,
         context: &mut Context,
     ) -> bool {
-        for resource in descendants(status, status.root(), "lrm_resource") {
-            let (Some(id), Some(agent)) = (status.id(resource), Agent::of(status, resource)) else { continue };
+        for resource in ResourceHistory::all_below(status, status.root()) {
+            let (Some(id), Some(agent)) = (resource.id(), Agent::of(status, resource.element())) else { continue };
             let mut history = History::new(agent.clone());
-            let read = |entry| Some((status.id(entry)?, read_result(status, entry, node, &agent)?));
-            let results: Vec<(&str, Finished)> = status.elements(resource).filter_map(read).collect();
+            let results: Vec<(&str, Finished)> = resource
+                .entries()
+                .filter_map(|entry| Some((entry.id()?, read_result(status, entry, node, &agent)?)))
+                .collect();
             let changes = results
                 .iter()
                 .filter(|(_, finished)| finished.operation.interval == 0 && !finished.operation.is_probe());
@@ -89,7 +88,8 @@ impl Executor {
     /// Keeps a history entry whose digests a client has changed, as `pcs stonith update-scsi-devices` does to avoid a restart. The
     /// next join would otherwise write the old ones back.
     pub(crate) fn adopt_digests(&mut self, node: &str, resource: &str, document: &Document, entry: Element) {
-        let call = document.integer(entry, "call-id").filter(|_| !document.id(entry).is_some_and(is_last_failure));
+        let view = OperationEntry::new(document, entry);
+        let call = view.call().filter(|_| !view.id().is_some_and(is_last_failure));
         let history = self.histories.get_mut(node).and_then(|histories| histories.get_mut(resource));
         if let Some(finished) = history.zip(call).and_then(|(history, call)| history.find_call(call)) {
             finished.adopted = Some(copy_entry(document, entry));
@@ -100,22 +100,21 @@ impl Executor {
 /// Returns a copy of an `lrm_rsc_op` entry, as a join writes it.
 fn copy_entry(document: &Document, entry: Element) -> Rc<Document> {
     let mut copy = document.extract(entry);
-    copy.set_attribute(copy.root(), ORIGIN, REPEATED);
+    copy.set_attribute(copy.root(), DEBUG_ORIGIN, REPEATED);
     Rc::new(copy)
 }
 
 /// Reads an `lrm_rsc_op` entry. Returns `None` if it is incomplete.
-fn read_result(status: &Document, entry: Element, node: &str, agent: &Agent) -> Option<Finished> {
-    let (attribute, number) = (|name| status.attribute(entry, name), |name| status.integer(entry, name));
-    let (resource, task, interval) = split_operation_key(attribute("operation_key")?)?;
+fn read_result(status: &Document, entry: OperationEntry<'_>, node: &str, agent: &Agent) -> Option<Finished> {
+    let (resource, task, interval) = split_operation_key(entry.key()?)?;
     let operation = Operation {
         agent: agent.clone(),
         interval,
-        key: attribute(TRANSITION_KEY).map(str::to_owned),
+        key: entry.transition_key().map(str::to_owned),
         ..Operation::new(node, resource, Task::of(task))
     };
-    let result = (number("rc-code")?, ExecStatus::of(number("op-status")?));
-    let time = attribute("last-rc-change").and_then(|time| time.parse::<u32>().ok()).unwrap_or(0);
-    let finished = Finished::without_agent(operation, number("call-id")?, result, "", time.into());
-    Some(Finished { adopted: Some(copy_entry(status, entry)), ..finished })
+    let result = (entry.code()?, ExecStatus::of(entry.status()?));
+    let time = entry.changed_at().and_then(|time| u32::try_from(time).ok()).unwrap_or(0);
+    let finished = Finished::without_agent(operation, entry.call()?, result, "", time.into());
+    Some(Finished { adopted: Some(copy_entry(status, entry.element())), ..finished })
 }

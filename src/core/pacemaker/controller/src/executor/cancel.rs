@@ -14,6 +14,7 @@ use crate::{
     timers::Timer,
 };
 use core_agents::{ExecStatus, ocf};
+use core_cib_model::status::names::{CALL_ID, LRM_RSC_OP, TRANSITION_KEY};
 use core_messages::{cib::CallOptions, executor::Command};
 use core_types::Level;
 use core_xml::XPath;
@@ -44,7 +45,7 @@ impl Executor {
             }
             None => {
                 context.log(Level::Info, "do_lrm_cancel", format!("Nothing known about operation {key}"));
-                delete_history_entry(wanted, call.map(|call| ("call-id", call.to_string())), context);
+                delete_history_entry(wanted, call.map(|call| (CALL_ID, call.to_string())), context);
                 self.answer_request(request, (ocf::OK, ExecStatus::Done), context);
             }
         }
@@ -112,7 +113,7 @@ impl Executor {
         let Pending { operation, has_result, cancel_requests, .. } = pending;
         if !cancel_requests.is_empty() {
             // the entry of an operation that has not run yet has no call id
-            delete_history_entry(&operation, operation.key.clone().map(|key| ("transition-key", key)), context);
+            delete_history_entry(&operation, operation.key.clone().map(|key| (TRANSITION_KEY, key)), context);
         }
         // a DC also takes the deletion for an answer, but there may be no entry
         for request in cancel_requests {
@@ -129,6 +130,6 @@ pub(super) fn delete_history_entry(operation: &Operation, only: Option<(&str, St
     let id = operation.key();
     let only = only.map(|(name, value)| format!(" and @{name}={}", XPath::literal(&value))).unwrap_or_default();
     let history = context.history_path(&operation.node, &operation.resource);
-    let path = format!("{history}/lrm_rsc_op[@id={}{only}]", XPath::literal(&id));
+    let path = format!("{history}/{LRM_RSC_OP}[@id={}{only}]", XPath::literal(&id));
     context.call_cib(crate::cib::Call::Delete(format!("the history of {id}")), delete(path, CallOptions::empty()));
 }

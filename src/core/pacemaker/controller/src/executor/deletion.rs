@@ -12,6 +12,7 @@ use crate::{
     properties::write_property,
 };
 use core_agents::{ExecStatus, ocf};
+use core_cib_model::status::names::{LRM_RSC_OP, OPERATION_KEY};
 use core_messages::{
     cib::{CallOptions, CibError},
     controller::{part, task},
@@ -122,7 +123,7 @@ impl Executor {
         if let Some(histories) = self.histories.get_mut(node) {
             histories.remove(resource);
         }
-        let path = format!("{}/lrm_rsc_op", context.history_path(node, resource));
+        let path = format!("{}/{LRM_RSC_OP}", context.history_path(node, resource));
         delete_history(format!("the history of {resource}"), path, CallOptions::empty(), context);
     }
 
@@ -142,8 +143,8 @@ pub(super) fn delete_history(what: String, path: String, options: CallOptions, c
 /// Deletes the entry of a resource's last failure on a node. With an operation `key`, only a failure of that operation is deleted.
 pub(super) fn delete_failure_entry(node: &str, resource: &str, key: Option<&str>, context: &mut Context) {
     let entry = XPath::literal(&core_status::operation_key(resource, "last_failure", 0));
-    let only = key.map(|key| format!(" and @operation_key={}", XPath::literal(key))).unwrap_or_default();
-    let path = format!("{}/lrm_rsc_op[@id={entry}{only}]", context.history_path(node, resource));
+    let only = key.map(|key| format!(" and @{OPERATION_KEY}={}", XPath::literal(key))).unwrap_or_default();
+    let path = format!("{}/{LRM_RSC_OP}[@id={entry}{only}]", context.history_path(node, resource));
     delete_history(format!("the last failure of {resource}"), path, CallOptions::empty(), context);
 }
 

@@ -2,12 +2,16 @@
 
 use super::metadata::Metadata;
 use crate::{
-    cib::{NODE_STATE, STATUS, append, append_history},
+    cib::{append, append_history},
     context::Context,
     operation::{Agent, Finished, Operation},
     peers::Entry,
 };
 use core_agents::{ExecStatus, ocf};
+use core_cib_model::status::{
+    is_last_failure,
+    names::{LRM_RESOURCE, NODE_STATE, STATUS, UNAME},
+};
 use core_scheduler_base::history::{Record, Run};
 use core_status::Task;
 use core_xml::{Document, Element};
@@ -154,15 +158,10 @@ impl History {
     }
 }
 
-/// Returns whether the entry with this id is that of a resource's last failure.
-pub(crate) fn is_last_failure(id: &str) -> bool {
-    id.ends_with("_last_failure_0")
-}
-
 /// Appends an `lrm_resource` element without operations, and returns it.
 pub(super) fn append_resource(document: &mut Document, parent: Element, id: &str, agent: &Agent) -> Element {
     let resource =
-        append(document, parent, "lrm_resource", &[("id", id), ("type", &agent.kind), ("class", &agent.class)]);
+        append(document, parent, LRM_RESOURCE, &[("id", id), ("type", &agent.kind), ("class", &agent.class)]);
     if let Some(provider) = &agent.provider {
         document.set_attribute(resource, "provider", provider);
     }
@@ -173,7 +172,7 @@ pub(super) fn append_resource(document: &mut Document, parent: Element, id: &str
 pub(crate) fn status_for(node: &Entry, resource: &str, agent: &Agent) -> (Document, Element) {
     let mut status = Document::new(STATUS);
     let root = status.root();
-    let state = append(&mut status, root, NODE_STATE, &[("id", &node.id), ("uname", &node.name)]);
+    let state = append(&mut status, root, NODE_STATE, &[("id", &node.id), (UNAME, &node.name)]);
     let resources = append_history(&mut status, state, &node.id);
     let element = append_resource(&mut status, resources, resource, agent);
     (status, element)

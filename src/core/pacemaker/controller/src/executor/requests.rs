@@ -14,6 +14,7 @@ use crate::{
     operation::{Agent, Finished, Operation},
 };
 use core_agents::{ExecStatus, ocf};
+use core_cib_model::status::names::{LRM, ON_NODE};
 use core_messages::{
     cib::CallOptions,
     controller::{Header, data_in, part, task, user_of},
@@ -61,7 +62,7 @@ impl Executor {
             (task::FAIL, _) => self.fail_resource(&requester, message, data, context),
             (task::REPROBE, _) | (_, Task::Reprobe) => {
                 let node = target_node(message, data, context);
-                let is_for_all = data.and_then(|data| message.attribute(data, "on_node")).is_none();
+                let is_for_all = data.and_then(|data| message.attribute(data, ON_NODE)).is_none();
                 let remote = if context.is_local_node(&node) {
                     self.refreshed_remotes(is_for_all, connected, context)
                 } else {
@@ -175,7 +176,7 @@ impl Executor {
             self.cancel_recurring(|operation| operation.node == node, context);
             self.unregister_fence_devices(node, context);
             self.forget_resources(node);
-            let path = format!("{}/lrm", context.state_path(node));
+            let path = format!("{}/{LRM}", context.state_path(node));
             delete_history(format!("the history of {node}"), path, CallOptions::empty(), context);
         }
         context.set_node_attribute(node, "probe_complete", None);
@@ -227,7 +228,7 @@ fn read_operation(message: &Document, data: Option<Element>, task: Task, context
 
 /// Returns the node that a request is for: this one, or a remote node.
 fn target_node(message: &Document, data: Option<Element>, context: &Context) -> String {
-    let named = data.and_then(|data| message.attribute(data, "on_node"));
+    let named = data.and_then(|data| message.attribute(data, ON_NODE));
     named.filter(|node| !context.is_local_node(node)).unwrap_or(&context.own.name).to_owned()
 }
 

@@ -5,7 +5,7 @@ use super::{
     state::{Executor, Pending, Requester},
 };
 use crate::{
-    cib::{IS_REMOTE, NODE_STATE, ORIGIN, STATUS, modify},
+    cib::modify,
     context::Context,
     decision::Decision,
     history::STORED,
@@ -15,7 +15,10 @@ use crate::{
     peers::Entry,
 };
 use core_agents::{ExecStatus, ocf, output_lines};
-use core_cib_model::values::format_millis;
+use core_cib_model::{
+    status::names::{DEBUG_ORIGIN, NODE_STATE, REMOTE_NODE, SHUTDOWN_LOCK, STATUS},
+    values::format_millis,
+};
 use core_messages::{
     cib::{CallOptions, Command},
     controller::{part, task},
@@ -177,7 +180,7 @@ impl Executor {
             || (operation.task == Task::Monitor && finished.code == ocf::NOT_RUNNING);
         if let Some(since) = locked_since {
             let since = if context.options.locks_at_shutdown && is_stopped { since } else { 0 };
-            status.set_attribute(resource, "shutdown-lock", &since.to_string());
+            status.set_attribute(resource, SHUTDOWN_LOCK, &since.to_string());
         }
         write_result(&mut status, resource, finished, STORED, &operation.node, &self.metadata, context);
         modify(STATUS, status, context.history_options() | CallOptions::CAN_CREATE)
@@ -303,9 +306,9 @@ fn empty_status(operation: &Operation, context: &Context) -> (Document, core_xml
     let node = Entry { id, name: operation.node.as_str().into() };
     let (mut status, resource) = status_for(&node, &operation.resource, &operation.agent);
     if let Some(state) = status.child(status.root(), Some(NODE_STATE)) {
-        status.set_attribute(state, ORIGIN, STORED);
+        status.set_attribute(state, DEBUG_ORIGIN, STORED);
         if !is_local {
-            status.set_attribute(state, IS_REMOTE, "true");
+            status.set_attribute(state, REMOTE_NODE, "true");
         }
     }
     (status, resource)

@@ -14,6 +14,7 @@ use crate::{
     timers::Timer,
 };
 use core_agents::{ExecStatus, ocf};
+use core_cib_model::status::names;
 use core_messages::{
     controller::TransitionKey,
     departure::Departure,
@@ -97,7 +98,7 @@ impl Executor {
     /// So is a migration to a lost member. Its failure would restart the resource, but one that queues behind it can succeed.
     pub(crate) fn report_running(&self, node: String, context: &Context) -> Report {
         let is_doomed = |operation: &Operation| {
-            let target = operation.meta("migrate_target").and_then(|name| context.peers.find(name));
+            let target = operation.meta(names::MIGRATE_TARGET).and_then(|name| context.peers.find(name));
             operation.task == Task::MigrateTo && target.is_some_and(|target| !target.is_member())
         };
         let is_meant = |operation: &Operation| {

@@ -2,7 +2,7 @@
 
 use super::state::{Fencing, HISTORY_DELAY};
 use crate::{
-    cib::{AS_DC, Call, Fields, STATUS, append_state, modify, query},
+    cib::{AS_DC, Call, Fields, append_state, modify, query},
     context::Context,
     decision::{Decision, JoinDecision, RemoteDecision},
     interface::{Action, Alert},
@@ -13,7 +13,10 @@ use crate::{
     state::State,
     timers::{FencingTimer, Timer},
 };
-use core_cib_model::values::NodeName;
+use core_cib_model::{
+    status::names::{EXPECTED, JOIN, STATUS},
+    values::NodeName,
+};
 use core_messages::{
     attributes::UNFENCED_ATTRIBUTE,
     cib::CallOptions,
@@ -206,7 +209,7 @@ pub(crate) fn join_after_fencing(context: &mut Context) {
 /// Asks the CIB whether this node was recorded as fenced. A new controller that joined before its fencer was ready got no notification.
 pub(super) fn look_for_own_fencing(context: &mut Context) {
     if context.state == State::Member && !context.settings.is_restarted {
-        let path = format!("{}[@join='down' and @expected='down']", context.state_path(&context.own.name));
+        let path = format!("{}[@{JOIN}='down' and @{EXPECTED}='down']", context.state_path(&context.own.name));
         context.call_cib(Call::OwnFencing, query(Some(&path), CallOptions::XPATH | CallOptions::NO_CHILDREN));
     }
 }

@@ -1,14 +1,14 @@
 //! What the DC and the members both need for a join.
 
 use crate::{
-    cib::{Fields, STATUS, append_history, append_state},
+    cib::{Fields, append_history, append_state},
     context::Context,
     executor::Executor,
     peers::Entry,
     remote::Remotes,
     report::Report,
 };
-use core_cib_model::values::NodeName;
+use core_cib_model::{status::names::STATUS, values::NodeName};
 use core_types::leading_integer;
 use core_xml::Document;
 

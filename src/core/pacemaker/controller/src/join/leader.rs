@@ -6,7 +6,7 @@ use super::{
     replaced::{are_nodes_replaced, declared_down, is_replaced_by_user},
 };
 use crate::{
-    cib::{AS_DC, Call, Fields, STATUS, modify},
+    cib::{AS_DC, Call, Fields, modify},
     context::Context,
     decision::{Decision, JoinDecision, Next},
     evidence::Evidence,
@@ -21,7 +21,7 @@ use crate::{
     timers::Timer,
     transition::Run,
 };
-use core_cib_model::values::NodeName;
+use core_cib_model::{status::names::STATUS, values::NodeName};
 use core_messages::{
     attributes::{FEATURE_SET_ATTRIBUTE, UNFENCED_ATTRIBUTE},
     cib::{CallOptions, CibError, Command, Operation, changes_status},

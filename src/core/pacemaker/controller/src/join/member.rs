@@ -6,7 +6,7 @@ use super::{
     messages::{Answer, Confirmation, JoinRequest, Offer, Verdict},
 };
 use crate::{
-    cib::{AS_DC, Call, NODE_ENTRIES, NODE_STATES, append, descendants, modify, query},
+    cib::{AS_DC, Call, NODE_ENTRIES, append, descendants, modify, query},
     context::Context,
     decision::{Decision, FencingDecision, JoinDecision},
     executor::Executor,
@@ -18,7 +18,7 @@ use crate::{
     stop,
     timers::Timer,
 };
-use core_cib_model::values::NodeName;
+use core_cib_model::{status::names::NODE_STATES, values::NodeName};
 use core_messages::{attributes::FEATURE_SET_ATTRIBUTE, cib::CallOptions, departure::Departure, exit};
 use core_types::Level;
 use core_xml::{Document, Element};

@@ -1,14 +1,15 @@
 //! The four messages of a join, in their order: [`Offer`], [`JoinRequest`], [`Answer`] and [`Confirmation`].
 
 use crate::{
-    cib::{NODE_STATE, STATUS, descendants},
-    evidence::Evidence,
-    interface::Settings,
-    leadership::Dc,
-    message::Message,
-    report::Report,
+    cib::descendants, evidence::Evidence, interface::Settings, leadership::Dc, message::Message, report::Report,
 };
-use core_cib_model::values::NodeName;
+use core_cib_model::{
+    status::{
+        ResourceHistory,
+        names::{NODE_STATE, STATUS},
+    },
+    values::NodeName,
+};
 use core_messages::controller::{FEATURES, Header, IS_LEAVING, JOIN_ID, data_in, part, task};
 use core_types::Release;
 use core_xml::Document;
@@ -205,7 +206,7 @@ impl Confirmation {
             for state in descendants(message, message.root(), NODE_STATE) {
                 status.insert_copy(status.root(), None, message, state);
             }
-            Reported { status, is_empty: descendants(message, own_state, "lrm_resource").next().is_none() }
+            Reported { status, is_empty: ResourceHistory::all_below(message, own_state).next().is_none() }
         });
         Confirmation {
             sender: header.sender.to_owned(),

@@ -2,8 +2,13 @@
 //!
 //! Up to 2.1.6, the CIB manager has a notification for that. Later, the controller infers it from each patch (`do_cib_updated()`).
 
-use crate::cib::descendants;
-use core_messages::cib::{CLIENT_NAME, Notification, SECTIONS, SUBTYPE, is_replacement, may_have_lost_states};
+use core_cib_model::{
+    patchset::{Change as CibChange, NodePart},
+    status::{Join, names},
+};
+use core_messages::cib::{
+    CLIENT_NAME, Notification, SECTIONS, SUBTYPE, changes_in, is_replacement, may_have_lost_states,
+};
 use core_types::{Change, Release};
 use core_xml::Document;
 
@@ -29,11 +34,10 @@ pub(super) fn are_nodes_replaced(notification: &Document, release: Release) -> b
 
 /// Returns the ids of the nodes that a notification's patch turns into ones that have stopped.
 pub(super) fn declared_down(notification: &Document) -> Vec<u32> {
-    let text = |element, name| notification.attribute(element, name);
-    let is_down = |change| text(change, "name") == Some("expected") && text(change, "value") == Some("down");
-    let changes = descendants(notification, notification.root(), "change");
-    let changes = changes.filter(|change| descendants(notification, *change, "change-attr").any(is_down));
-    let id_of =
-        |change| text(change, "path")?.strip_prefix("/cib/status/node_state[@id='")?.strip_suffix("']")?.parse().ok();
-    changes.filter_map(id_of).collect()
+    let is_down =
+        |(name, value): (&str, Option<&str>)| name == names::EXPECTED && value.map(Join::parse) == Some(Join::Down);
+    let changes = changes_in(notification).unwrap_or_default().into_iter();
+    let places = changes.filter(|change| change.attributes().any(is_down)).map(CibChange::place);
+    let states = places.filter(|place| place.part() == Some(NodePart::State));
+    states.filter_map(|place| place.node()?.parse().ok()).collect()
 }

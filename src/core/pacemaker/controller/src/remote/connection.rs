@@ -15,6 +15,7 @@ use crate::{
     timers::{ConnectionTimer, Timer},
 };
 use core_agents::{ExecStatus, ocf};
+use core_cib_model::status::names::LRM;
 use core_messages::{
     cib::CallOptions,
     departure::Departure::RemoteNodesFenceThemselves,
@@ -154,7 +155,7 @@ impl Remotes {
         context.decide(FencingDecision::ReviewWatchdogs);
         if is_migration {
             // the resources there go on, and the former controller's entries in the CIB say which ones there are
-            let path = format!("{}/lrm", context.state_path(node));
+            let path = format!("{}/{LRM}", context.state_path(node));
             context.call_cib(Call::RemoteHistory(node.clone()), query(Some(&path), CallOptions::XPATH));
             context.remote_nodes.set_up(node, true);
         } else {

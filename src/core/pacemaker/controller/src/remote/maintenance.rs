@@ -5,13 +5,17 @@
 
 use super::{remotes::Remotes, state::write_remote_state};
 use crate::{
-    cib::{Call, IN_MAINTENANCE, NODE_STATE, NODE_STATES, descendants, query},
+    cib::{Call, descendants, query},
     context::Context,
     executor::{self, Executor},
     graph::Maintenance,
 };
+use core_cib_model::{
+    patchset::{Change, ChangeKind},
+    status::names::{NODE_IN_MAINTENANCE, NODE_STATE, NODE_STATES},
+};
 use core_messages::{
-    cib::{CallOptions, Changed, CibError, changes_in},
+    cib::{CallOptions, CibError, changes_in},
     executor::{Command, options},
 };
 use core_xml::Document;
@@ -26,7 +30,7 @@ impl Remotes {
     pub(crate) fn write_maintenance(&self, changes: &[Maintenance], context: &mut Context) {
         for Maintenance { node, is_in_maintenance } in changes.iter().filter(|change| self.is_connected(&change.node)) {
             let value = if *is_in_maintenance { "1" } else { "0" };
-            write_remote_state(node, &[(IN_MAINTENANCE, value)], "remote_ra_maintenance", context);
+            write_remote_state(node, &[(NODE_IN_MAINTENANCE, value)], "remote_ra_maintenance", context);
         }
     }
 
@@ -76,14 +80,14 @@ impl Remotes {
 /// Asks the CIB for the remote nodes in maintenance mode, unless the answer is already on its way.
 pub(super) fn read_maintenance(context: &mut Context) {
     if !context.calls.has(|call| *call == Call::Maintenance) {
-        let path = format!("{NODE_STATES}[@{IN_MAINTENANCE}='1']");
+        let path = format!("{NODE_STATES}[@{NODE_IN_MAINTENANCE}='1']");
         context.call_cib(Call::Maintenance, query(Some(&path), CallOptions::XPATH | CallOptions::NO_CHILDREN));
     }
 }
 
 /// Returns whether a change sets `node_in_maintenance`, or may add or remove a whole `node_state`.
-fn may_change_mode(change: &Changed<'_>) -> bool {
+fn may_change_mode(change: &Change<'_>) -> bool {
     let is_shallow = change.path.matches('/').count() <= NODE_STATES.matches('/').count();
-    let replaces_states = change.operation != "modify" && is_shallow && change.concerns(NODE_STATES);
-    replaces_states || change.attributes.contains(&IN_MAINTENANCE)
+    let replaces_states = change.kind != ChangeKind::Modify && is_shallow && change.concerns(NODE_STATES);
+    replaces_states || change.modifies_any(&[NODE_IN_MAINTENANCE])
 }

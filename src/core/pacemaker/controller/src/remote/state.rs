@@ -2,7 +2,7 @@
 
 use super::remotes::Remotes;
 use crate::{
-    cib::{IS_REMOTE, NODE_STATE, ORIGIN, STATUS, append, append_history, modify},
+    cib::{append, append_history, modify},
     context::Context,
     decision::{Decision, RemoteDecision},
     executor::Executor,
@@ -10,9 +10,13 @@ use crate::{
     leadership::Leadership,
     message::Message,
     node_entries::{delete_state, former_history_path},
-    remote_nodes::{CONNECTION_HOST, IS_MEMBER, RemoteState},
+    remote_nodes::{CONNECTION_HOST, RemoteState},
     start_state::write_remote_start_state,
     transition::Run,
+};
+use core_cib_model::status::{
+    names::{DEBUG_ORIGIN, IN_CCM, NODE_FENCED, NODE_STATE, REMOTE_NODE, STATUS, TRANSIENT_ATTRIBUTES, UNAME},
+    parse_membership,
 };
 use core_messages::{
     attributes::{self, Task},
@@ -23,15 +27,13 @@ use core_peers::Host;
 use core_types::{Change, Level};
 use core_xml::{Document, Element};
 
-/// When a remote node was fenced; 0 after it is back.
-const FENCED: &str = "node_fenced";
 /// The state of a node that is up.
-const UP: [(&str, &str); 2] = [(IS_MEMBER, "true"), (FENCED, "0")];
+const UP: [(&str, &str); 2] = [(IN_CCM, "true"), (NODE_FENCED, "0")];
 
 impl RemoteState {
     /// Reads a report. Returns `None` if it is incomplete.
     pub(crate) fn read(message: &Document) -> Option<RemoteState> {
-        let is_up = message.attribute(message.root(), IS_MEMBER).map(core_cib_model::values::is_member)?;
+        let is_up = message.attribute(message.root(), IN_CCM).map(parse_membership)?;
         let host = message.attribute(message.root(), CONNECTION_HOST).map(str::to_owned);
         Some(RemoteState { node: message.id(message.root())?.to_owned(), is_up, host })
     }
@@ -45,7 +47,7 @@ impl RemoteState {
             let dc = leadership.dc().filter(|_| !context.leads)?;
             Message::new(task::REMOTE_STATE, part::LEADER, part::CONTROLLER, Some(&dc.name))
         };
-        Some(message.with("id", &self.node).with(IS_MEMBER, self.is_up))
+        Some(message.with("id", &self.node).with(IN_CCM, self.is_up))
     }
 }
 
@@ -55,7 +57,7 @@ fn bool_text(is_set: bool) -> &'static str {
 
 /// Appends a remote node's `node_state` with further XML attributes to a status section, and returns it.
 fn append_remote_state(status: &mut Document, node: &str, attributes: &[(&str, &str)], origin: &str) -> Element {
-    let all = [&[(IS_REMOTE, "true"), ("id", node), ("uname", node)], attributes, &[(ORIGIN, origin)]].concat();
+    let all = [&[(REMOTE_NODE, "true"), ("id", node), (UNAME, node)], attributes, &[(DEBUG_ORIGIN, origin)]].concat();
     append(status, status.root(), NODE_STATE, &all)
 }
 
@@ -87,7 +89,7 @@ pub(super) fn record_remote_up(node: &str, greeting: &Greeting, context: &mut Co
     let mut old = vec![former_history_path(node, context)];
     if !uptime.is_some_and(|uptime| context.remote_nodes.has_outlived_host(node, uptime, context.now.monotonic)) {
         forget_attributes(node, context);
-        old.push(format!("{}/transient_attributes", context.state_path(node)));
+        old.push(format!("{}/{TRANSIENT_ATTRIBUTES}", context.state_path(node)));
     }
     context.delete_from_cib(format!("the former state of {node}"), old.join("|"), options);
     if let Some(state) = greeting.start_state.as_deref().filter(|_| release.has(Change::RemoteStartState)) {
@@ -108,7 +110,7 @@ pub(super) fn record_remote_up(node: &str, greeting: &Greeting, context: &mut Co
 /// Records a remote node as down, in the CIB and at the DC, and deletes its attributes. Its history stays.
 pub(super) fn record_remote_down(node: &str, context: &mut Context) {
     forget_attributes(node, context);
-    let path = format!("{}/transient_attributes", context.state_path(node));
+    let path = format!("{}/{TRANSIENT_ATTRIBUTES}", context.state_path(node));
     context.delete_from_cib(format!("the transient attributes of {node}"), path, context.history_options());
     announce_down(node, context);
 }
@@ -124,7 +126,7 @@ pub(crate) fn record_fenced_guest(node: &str, context: &mut Context) {
 /// Reports a remote node as down, to the DC and in the CIB.
 fn announce_down(node: &str, context: &mut Context) {
     context.decide(RemoteDecision::Report(RemoteState { node: node.to_owned(), is_up: false, host: None }));
-    write_remote_state(node, &[(IS_MEMBER, "false")], "remote_node_down", context);
+    write_remote_state(node, &[(IN_CCM, "false")], "remote_node_down", context);
 }
 
 /// Makes the attribute daemons remove all values of a node.
@@ -184,7 +186,7 @@ fn set_remote_state(node: &str, is_up: bool, run: &Run, context: &mut Context) {
         context.abort_transition("Node failure");
         context.decide(Decision::FailActions { node: node.to_owned(), reason: "the node is offline" });
     }
-    write_remote_state(node, &[(IS_MEMBER, bool_text(is_up))], FUNCTION, context);
+    write_remote_state(node, &[(IN_CCM, bool_text(is_up))], FUNCTION, context);
 }
 
 /// Sets XML attributes of a remote node's `node_state` in the CIB. Creates the element if it is missing.
@@ -198,7 +200,7 @@ pub(super) fn write_remote_state(node: &str, attributes: &[(&str, &str)], origin
 /// Records that a remote node was fenced, as the DC. It counts as up until its connection was closed.
 pub(crate) fn record_fenced_remote(node: &str, context: &mut Context) {
     let now = context.now.epoch.to_string();
-    write_remote_state(node, &[(FENCED, &now)], "send_stonith_update", context);
+    write_remote_state(node, &[(NODE_FENCED, &now)], "send_stonith_update", context);
 
     // The attribute daemons keep the node's other values: its fence agent may have set one for the recovery.
     context.set_node_attribute(node, attributes::UNFENCED_ATTRIBUTE, None);

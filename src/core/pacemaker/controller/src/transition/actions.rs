@@ -2,7 +2,7 @@
 
 use super::run::Run;
 use crate::{
-    cib::{AS_DC, STATUS, modify},
+    cib::{AS_DC, modify},
     context::Context,
     decision::{Decision, FencingDecision, Next, RemoteDecision},
     executor::status_for,
@@ -13,7 +13,7 @@ use crate::{
     timers::Timer,
 };
 use core_agents::{ExecStatus, ocf};
-use core_cib_model::values::NodeName;
+use core_cib_model::{status::names::STATUS, values::NodeName};
 use core_messages::{
     cib::CallOptions,
     controller::{TRANSITION_KEY, TransitionKey, part, task},

@@ -13,10 +13,13 @@ use crate::{
     timers::Timer,
 };
 use core_agents::{ExecStatus, ocf};
-use core_cib_model::values::{INFINITY, format_score};
+use core_cib_model::{
+    status::OperationEntry,
+    values::{INFINITY, format_score},
+};
 use core_messages::{
     cib::is_replacement,
-    controller::{TRANSITION_KEY, TransitionKey, data_in},
+    controller::{TransitionKey, data_in},
 };
 use core_status::{Task, without_instance};
 use core_types::Level;
@@ -41,7 +44,7 @@ struct Report<'a> {
 
 /// Returns whether an element is a result whose transition key cannot be read.
 fn is_result_with_bad_key(document: &Document, entry: Element) -> bool {
-    document.attribute(entry, TRANSITION_KEY).is_some_and(|key| TransitionKey::parse(key).is_none())
+    OperationEntry::new(document, entry).transition_key().is_some_and(|key| TransitionKey::parse(key).is_none())
 }
 
 impl Run {
@@ -143,8 +146,7 @@ impl Run {
     pub(crate) fn handle_direct_results(&mut self, message: &Document, context: &mut Context) {
         let Some(state) = data_in(message) else { return };
         let id = message.id(state).unwrap_or_default().to_owned();
-        let entries: Vec<Element> =
-            message.walk(state).nodes().filter(|node| message.name(*node) == Some("lrm_rsc_op")).collect();
+        let entries: Vec<Element> = OperationEntry::all_below(message, state).map(OperationEntry::element).collect();
         let mut report = Report { document: message, is_copy: false, failures: BTreeSet::new() };
         for entry in entries {
             self.handle_outcome(&mut report, entry, &id, context);

@@ -26,6 +26,7 @@ use crate::{
     readiness::subjects::{agent_name, configured, instance_on, is_promotable},
     trigger::set_attribute,
 };
+use core_cib_model::status::NodeState;
 use core_fencer::Coverage;
 use core_scheduler::{Events, inject};
 use core_status::{Input, Role, RscFlags, RscId, Status};
@@ -97,7 +98,7 @@ pub struct Risks {
 /// Returns the state of a cluster. A CIB without the state of any node stands for a cluster whose nodes have all just started.
 pub(crate) fn started(input: Input) -> Status {
     let status = Status::read(input);
-    if status.input.status_elements("node_state").next().is_some() {
+    if NodeState::all_in(&status.input.cib).next().is_some() {
         return status;
     }
     let members = status.nodes.ids().filter(|node| !status.is_guest_or_remote(*node));

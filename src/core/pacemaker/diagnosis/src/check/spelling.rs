@@ -104,9 +104,7 @@ fn owner_of(cib: &Document, element: Element) -> Option<&str> {
 /// Returns the findings for all names in the configuration.
 pub(super) fn find(status: &Status) -> Vec<Finding> {
     let (cib, release) = (&status.input.cib, status.input.release);
-    let options = core_cib::cluster_options::option_descriptions()
-        .chain(core_controller::option_descriptions(release))
-        .chain(core_status::option_descriptions(release));
+    let options = core_cib_model::options::all(release);
     let options: Vec<&str> = options.map(|option| option.name).chain(["fencing-reaction"]).collect();
 
     let judge = |element: Element| {

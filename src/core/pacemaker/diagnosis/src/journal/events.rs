@@ -4,8 +4,12 @@
 //! difference from what is known, not an element of a patchset.
 
 use super::{Operation, Presence};
-use core_agents::ocf;
-use core_cib_model::values::{is_controller_online, is_member, is_true};
+use core_agents::{ExecStatus, ocf};
+use core_cib_model::{
+    patchset::{Change, NodePart, Place},
+    status::{Join, NodeState, OperationEntry},
+    values::is_true,
+};
 use core_messages::controller::TransitionKey;
 use core_scheduler_base::history::REPEATED;
 use core_status::Task;
@@ -13,7 +17,6 @@ use core_xml::{Document, Element};
 use std::{
     collections::{BTreeMap, HashSet},
     hash::{BuildHasher, BuildHasherDefault, DefaultHasher},
-    iter::successors,
 };
 
 /// Number of results after which those are forgotten that the CIB no longer has.
@@ -78,45 +81,34 @@ fn hash(value: impl std::hash::Hash) -> u64 {
     BuildHasherDefault::<DefaultHasher>::default().hash_one(value)
 }
 
-/// Returns what tells an `lrm_rsc_op` from all others.
-fn identity(document: &Document, element: Element) -> u64 {
-    let field = |name| document.attribute(element, name);
-    let names = ["operation_key", "on_node", "transition-key", "op-status", "rc-code", "call-id"];
+/// Returns what tells a history entry from all others.
+fn identity(entry: OperationEntry<'_>) -> u64 {
     // a recurring operation keeps its call id
-    let is_repeated =
-        field("op-status") != Some("-1") && field("operation_key").is_some_and(|key| !key.ends_with("_0"));
-    hash((names.map(field), field("last-rc-change").filter(|_| is_repeated)))
+    let has_ended = entry.status() != Some(ExecStatus::Pending as i32);
+    let is_repeated = has_ended && entry.key().is_some_and(|key| !key.ends_with("_0"));
+    let time = if is_repeated { entry.changed_at() } else { None };
+    hash((entry.key(), entry.node(), entry.transition_key(), entry.status(), entry.code(), entry.call(), time))
 }
 
-/// Returns the id of the element with this name in the path of a change.
-pub(super) fn id_in<'a>(path: &'a str, name: &str) -> Option<&'a str> {
-    path.split('/').find_map(|step| step.strip_prefix(name)?.strip_prefix("[@id='")?.split('\'').next())
+/// A history entry in a patchset or a CIB.
+struct Found<'a> {
+    entry: OperationEntry<'a>,
+    /// The id of its node.
+    holder: &'a str,
+    /// Whether it was written into an existing history, and not together with a whole one.
+    is_addition: bool,
 }
 
-/// Returns each `lrm_rsc_op` in a patchset or a CIB, with the path of its change and the id of its node.
-fn entries_in(document: &Document) -> impl Iterator<Item = (Element, &str, &str)> {
-    document.elements(document.root()).flat_map(move |change| {
-        let path = document.attribute(change, "path").unwrap_or_default();
-        let in_path = id_in(path, "node_state");
-        let entries = document.walk(change).nodes().filter(|element| document.is_named(*element, "lrm_rsc_op"));
-        entries.filter_map(move |entry| {
-            let mut owners = successors(Some(entry), |element| document.parent(*element));
-            let holder = in_path.or_else(|| document.id(owners.find(|owner| document.is_named(*owner, "node_state"))?));
-            Some((entry, path, holder?))
+/// Returns each history entry in a patchset or a CIB.
+fn entries_in(document: &Document) -> impl Iterator<Item = Found<'_>> {
+    document.elements(document.root()).flat_map(move |top| {
+        let place = Change::of(document, top).map_or(Place::Top, Change::place);
+        let is_addition = matches!(place.part(), Some(NodePart::Resources | NodePart::Resource { .. }));
+        OperationEntry::all_below(document, top).filter_map(move |entry| {
+            let holder = place.node().or_else(|| NodeState::around(document, entry.element())?.id())?;
+            Some(Found { entry, holder, is_addition })
         })
     })
-}
-
-/// Returns the states of all nodes.
-pub(crate) fn node_states(cib: &Document) -> impl Iterator<Item = Element> {
-    let states = cib.child(cib.root(), Some("status")).into_iter().flat_map(|section| cib.elements(section));
-    states.filter(|state| cib.is_named(*state, "node_state"))
-}
-
-/// Returns the names and values of the transient attributes in a node's state.
-pub(crate) fn transient_attributes(cib: &Document, state: Element) -> impl Iterator<Item = (&str, &str)> {
-    let elements = cib.child(state, Some("transient_attributes")).into_iter().flat_map(|all| cib.walk(all).nodes());
-    elements.filter_map(|pair| cib.attribute(pair, "name").zip(cib.attribute(pair, "value")))
 }
 
 /// Returns the `uname` of the node with this id, or the id itself if the CIB has none.
@@ -135,8 +127,8 @@ impl Finder {
 
     /// Returns the operations in a patchset that are not known yet. `cib` is the CIB before or afterwards.
     pub(super) fn new_operations(&self, patchset: &Document, cib: &Document) -> Vec<Operation> {
-        let new = entries_in(patchset).filter(|(entry, ..)| !self.seen.contains(&identity(patchset, *entry)));
-        new.filter_map(|(entry, _, holder)| Operation::read(patchset, entry, node_name(cib, holder))).collect()
+        let new = entries_in(patchset).filter(|found| !self.seen.contains(&identity(found.entry)));
+        new.filter_map(|found| Operation::read(found.entry, node_name(cib, found.holder))).collect()
     }
 
     /// Returns the events in a patchset, with the operations of a node in the order of their calls. `cib` is the CIB afterwards.
@@ -145,16 +137,14 @@ impl Finder {
         let (mut events, mut past, mut operations) = (Vec::new(), Vec::new(), Vec::new());
         let mut renewals = BTreeMap::new();
         self.compare_states(cib, &mut events);
-        for (entry, path, holder) in entries_in(patchset) {
+        for Found { entry, holder, is_addition } in entries_in(patchset) {
             let node = node_name(cib, holder);
-            let is_new = self.seen.insert(identity(patchset, entry));
+            let is_new = self.seen.insert(identity(entry));
             // a whole CIB also has the entries from before a node's loss
-            *renewals.entry(node).or_insert(true) &=
-                is_new || patchset.attribute(entry, "crm-debug-origin") == Some(REPEATED);
+            *renewals.entry(node).or_insert(true) &= is_new || entry.origin() == Some(REPEATED);
             if is_new {
-                let is_current =
-                    path.contains("/lrm_resources") || self.nodes.get(node).is_some_and(|own| own.has_history);
-                operations.extend(Operation::read(patchset, entry, node).map(|operation| (operation, is_current)));
+                let is_current = is_addition || self.nodes.get(node).is_some_and(|own| own.has_history);
+                operations.extend(Operation::read(entry, node).map(|operation| (operation, is_current)));
             }
         }
         for (node, is_renewed) in renewals {
@@ -194,28 +184,27 @@ impl Finder {
     }
 
     fn note_histories(&mut self, cib: &Document) {
-        let names = node_states(cib).filter(|state| cib.child(*state, Some("lrm")).is_some());
-        for name in names.filter_map(|state| cib.attribute(state, "uname")) {
+        let states = NodeState::all_in(cib).filter(|state| state.history().is_some());
+        for name in states.filter_map(NodeState::name) {
             self.nodes.entry(name.to_owned()).or_default().has_history = true;
         }
     }
 
     /// Adds the changes of the DC, the quorum, the membership and the transient attributes.
     fn compare_states(&mut self, cib: &Document, events: &mut Vec<Event>) {
-        let states: BTreeMap<&str, Element> =
-            node_states(cib).filter_map(|state| Some((cib.attribute(state, "uname")?, state))).collect();
+        let states: BTreeMap<&str, NodeState<'_>> =
+            NodeState::all_in(cib).filter_map(|state| Some((state.name()?, state))).collect();
         for (name, node) in &mut self.nodes {
-            node.was_erased = states
-                .get(name.as_str())
-                .is_none_or(|state| node.was_erased && cib.child(*state, Some("lrm")).is_none());
+            node.was_erased =
+                states.get(name.as_str()).is_none_or(|state| node.was_erased && state.history().is_none());
         }
-        for state in node_states(cib) {
-            let Some(name) = cib.attribute(state, "uname") else { continue };
+        for state in NodeState::all_in(cib) {
+            let Some(name) = state.name() else { continue };
             let node = self.nodes.entry(name.to_owned()).or_default();
-            node.compare_attributes(name, cib, state, events);
+            node.compare_attributes(name, state, events);
             // the results of its connection say more about a remote node, in all releases
-            if !cib.attribute(state, "remote_node").is_some_and(is_true) {
-                events.extend(node.enter(name, node.membership(cib, state)));
+            if !state.is_remote() {
+                events.extend(node.enter(name, node.membership(state)));
             }
         }
         let dc = cib.attribute(cib.root(), "dc-uuid").filter(|id| !id.is_empty()).map(|id| node_name(cib, id));
@@ -267,23 +256,21 @@ impl Finder {
 
 /// Returns whether a connection has migrated from `host` to another node, so that its stop there means nothing.
 fn is_active_elsewhere(cib: &Document, connection: &str, host: &str) -> bool {
-    cib.with_id(&format!("{connection}_last_0")).iter().any(|entry| {
-        let field = |name| cib.attribute(*entry, name);
-        field("operation") == Some("migrate_from") && field("on_node") != Some(host)
-    })
+    let elements = cib.with_id(&format!("{connection}_last_0"));
+    let mut entries = elements.iter().filter_map(|element| OperationEntry::of(cib, *element));
+    entries.any(|entry| entry.task() == Some(Task::MigrateFrom.name()) && entry.node() != Some(host))
 }
 
 impl Node {
     /// Returns the state that a cluster node has entered, if any. An election makes all nodes join again, which is none.
-    fn membership(&self, cib: &Document, state: Element) -> Option<Presence> {
-        let field = |name| cib.attribute(state, name);
+    fn membership(&self, state: NodeState<'_>) -> Option<Presence> {
         // without it, a user has erased the status
-        let is_in_cluster = is_member(field("in_ccm")?);
+        let is_in_cluster = state.is_member()?;
         let was_active = matches!(self.state, Some(Presence::Joining | Presence::Online));
-        match (is_in_cluster && field("crmd").is_some_and(is_controller_online), was_active) {
-            (true, _) if field("join") == Some("member") => Some(Presence::Online),
+        match (state.is_online()?, was_active) {
+            (true, _) if state.join() == Some(Join::Member) => Some(Presence::Online),
             (true, false) => Some(Presence::Joining),
-            (false, true) if field("expected") == Some("down") || (self.is_leaving && is_in_cluster) => {
+            (false, true) if state.expected() == Some(Join::Down) || (self.is_leaving && is_in_cluster) => {
                 Some(Presence::Stopped)
             }
             (false, true) => Some(Presence::Lost),
@@ -301,8 +288,8 @@ impl Node {
     }
 
     /// Adds an event for each transient attribute with a new value. Values that start with `lrm://` are left out.
-    fn compare_attributes(&mut self, node: &str, cib: &Document, state: Element, events: &mut Vec<Event>) {
-        let pairs: BTreeMap<&str, &str> = transient_attributes(cib, state).collect();
+    fn compare_attributes(&mut self, node: &str, state: NodeState<'_>, events: &mut Vec<Event>) {
+        let pairs: BTreeMap<&str, &str> = state.attributes().collect();
         self.attributes.retain(|name, value| pairs.get(name.as_str()) == Some(&value.as_str()));
         for (name, value) in pairs {
             if self.attributes.contains_key(name) {

@@ -36,7 +36,6 @@ pub use operation::Operation;
 pub use recorder::{Moment, Recorder};
 pub use sentry::{Sample, Sentry};
 
-pub(crate) use events::{node_states, transient_attributes};
 pub(crate) use fact::shorten;
 
 use serde::{Deserialize, Serialize};

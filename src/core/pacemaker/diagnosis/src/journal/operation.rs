@@ -2,9 +2,9 @@
 
 use super::{Cause, Level, Millis, Origin, Place, fact::shorten};
 use core_agents::{ExecStatus, ocf};
+use core_cib_model::status::OperationEntry;
 use core_messages::controller::TransitionKey;
 use core_status::{Task, split_operation_key};
-use core_xml::{Document, Element};
 
 /// Age from which a result is old news, such as one from another partition. The clocks of nodes may differ a little.
 const FRESH_MAX: Millis = 3000;
@@ -43,26 +43,25 @@ pub struct Operation {
 }
 
 impl Operation {
-    /// Reads an `lrm_rsc_op` in the history of a node.
-    pub(super) fn read(document: &Document, element: Element, node: &str) -> Option<Operation> {
-        let field = |name| document.attribute(element, name);
-        let (resource, task, interval) = split_operation_key(field("operation_key")?)?;
-        let status = ExecStatus::of(document.integer(element, "op-status").unwrap_or(0));
+    /// Reads an entry in the history of a node. One without an exit code counts as failed, as it does for the controller.
+    pub(super) fn read(entry: OperationEntry<'_>, node: &str) -> Option<Operation> {
+        let (resource, task, interval) = split_operation_key(entry.key()?)?;
+        let status = ExecStatus::of(entry.status().unwrap_or(0));
         Some(Operation {
             resource: resource.to_owned(),
             node: node.to_owned(),
             task: Task::of(task),
             interval,
-            code: (status != ExecStatus::Pending).then(|| document.integer(element, "rc-code").unwrap_or(-1)),
-            reason: field("exit-reason").filter(|reason| !reason.is_empty()).map(str::to_owned),
+            code: (status != ExecStatus::Pending).then(|| entry.code().unwrap_or(-1)),
+            reason: entry.exit_reason().filter(|reason| !reason.is_empty()).map(str::to_owned),
             status,
-            call: document.integer(element, "call-id").unwrap_or(-1),
-            began: field("last-rc-change").and_then(|time| time.parse().ok()),
-            took: document.integer(element, "exec-time").unwrap_or(0).max(0).into(),
+            call: entry.call().unwrap_or(-1),
+            began: entry.changed_at(),
+            took: entry.duration().unwrap_or(0).max(0).into(),
             took_max: None,
             has_run_before: false,
-            target: field("migrate_target").map(str::to_owned),
-            key: field("transition-key").and_then(TransitionKey::parse).filter(|key| key.transition >= 0),
+            target: entry.migration_target().map(str::to_owned),
+            key: entry.transition_key().and_then(TransitionKey::parse).filter(|key| key.transition >= 0),
         })
     }
 

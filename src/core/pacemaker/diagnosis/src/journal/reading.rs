@@ -1,6 +1,10 @@
 //! What the recorder reads from a CIB and its patchsets, apart from events.
 
 use super::{Fact, Level, Millis, Operation, Place, events::node_name, fact::shorten, reasons::primitives_named};
+use core_cib_model::{
+    patchset::{self, Change, ChangeKind, NodePart},
+    status::{Join, NodeState, names},
+};
 use core_status::{Role, RscFlags, Status, Task, without_instance};
 use core_xml::{Document, Element};
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,32 +14,27 @@ const IDS_MAX: usize = 5;
 
 /// Returns whether a patchset changes whether a node takes part in the cluster.
 pub(super) fn changes_membership(patchset: &Document) -> bool {
-    let changes = patchset.elements(patchset.root()).filter_map(|change| patchset.child(change, Some("change-list")));
-    let mut names = changes.flat_map(|list| patchset.elements(list)).filter_map(|one| patchset.attribute(one, "name"));
-    names.any(|name| matches!(name, "in_ccm" | "crmd" | "expected" | "node_fenced"))
+    let membership = [names::IN_CCM, names::CRMD, names::EXPECTED, names::NODE_FENCED];
+    Change::all_in(patchset, patchset.root()).any(|change| change.modifies_any(&membership))
 }
 
 /// Returns whether a patchset can make the CIB unlike the one that the DC has just planned on.
 pub(super) fn disturbs_plan(patchset: &Document) -> bool {
-    let is_deletion = |change| patchset.attribute(change, "operation") == Some("delete");
-    let mut changes = patchset.elements(patchset.root());
-    changes.any(|change| is_deletion(change) || configuration_path(patchset, change).is_some())
+    let mut changes = Change::all_in(patchset, patchset.root());
+    changes.any(|change| change.kind == ChangeKind::Delete || is_in_configuration(change))
         || changes_membership(patchset)
 }
 
-fn configuration_path(patchset: &Document, change: Element) -> Option<&str> {
-    patchset.attribute(change, "path").filter(|path| path.starts_with("/cib/configuration"))
+fn is_in_configuration(change: Change<'_>) -> bool {
+    change.place() == patchset::Place::Configuration
 }
 
 /// Returns the fact of a change of the configuration. It has ids and the names of nodes, but no values.
 pub(super) fn describe_change(patchset: &Document, cib: &Document) -> Fact {
     let mut ids = BTreeSet::new();
-    for change in patchset.elements(patchset.root()) {
-        let Some(path) = configuration_path(patchset, change) else { continue };
-        let outermost = path.split("[@id='").nth(1).and_then(|rest| rest.split('\'').next());
-        ids.extend(
-            outermost.or_else(|| patchset.id(patchset.child(change, None)?)).map(|id| shorten(node_name(cib, id))),
-        );
+    for change in Change::all_in(patchset, patchset.root()).filter(|change| is_in_configuration(*change)) {
+        let outermost = change.path.split("[@id='").nth(1).and_then(|rest| rest.split('\'').next());
+        ids.extend(outermost.or_else(|| patchset.id(change.result()?)).map(|id| shorten(node_name(cib, id))));
     }
     Fact::Configuration(ids.into_iter().take(IDS_MAX).collect())
 }
@@ -64,10 +63,9 @@ pub(super) fn is_remote(cib: &Document, name: &str) -> bool {
 
 /// Returns whether a node is recorded as out of the cluster, or as fenced.
 pub(super) fn is_recorded_down(cib: &Document, id: &str) -> bool {
-    cib.with_id(id).iter().filter(|element| cib.is_named(**element, "node_state")).any(|state| {
-        cib.attribute(*state, "in_ccm").is_some_and(|text| !core_cib_model::values::is_member(text))
-            || ["join", "expected"].iter().all(|name| cib.attribute(*state, name) == Some("down"))
-            || cib.attribute(*state, "node_fenced").is_some_and(|time| time != "0")
+    cib.with_id(id).iter().filter_map(|element| NodeState::of(cib, *element)).any(|state| {
+        let has_stopped = state.join() == Some(Join::Down) && state.expected() == Some(Join::Down);
+        state.is_member() == Some(false) || has_stopped || state.is_fenced()
     })
 }
 
@@ -93,8 +91,8 @@ pub(super) fn fences_after_failures(cib: &Document) -> bool {
 
 /// Returns whether a patchset changes more than the CIB's version and the histories of resources.
 pub(super) fn changes_more_than_results(patchset: &Document) -> bool {
-    let mut paths = patchset.elements(patchset.root()).filter_map(|change| patchset.attribute(change, "path"));
-    paths.any(|path| path != "/cib" && !path.contains("/lrm["))
+    let mut changes = Change::all_in(patchset, patchset.root());
+    changes.any(|change| change.path != "/cib" && !change.place().part().is_some_and(NodePart::is_in_history))
 }
 
 /// Returns the configured timeout of an operation.

@@ -1,10 +1,8 @@
 //! Knows for how long a failure can have gone unnoticed. A monitor's interval only limits that while the monitor runs, which it
 //! does not in maintenance or while it is disabled.
 
-use super::{
-    Fact, Millis, Operation, Place,
-    events::{id_in, node_name},
-};
+use super::{Fact, Millis, Operation, Place, events::node_name};
+use core_cib_model::patchset::{Change, ChangeKind, NodePart};
 use core_status::{Task, split_operation_key};
 use core_xml::Document;
 use std::collections::BTreeMap;
@@ -25,12 +23,11 @@ impl Vigil {
 
     /// Takes note of the monitors that a patchset cancels.
     pub(super) fn handle_change(&mut self, patchset: &Document, cib: &Document, now: Millis) {
-        for change in patchset.elements(patchset.root()) {
-            if patchset.attribute(change, "operation") == Some("delete")
-                && let Some(path) = patchset.attribute(change, "path")
-                && let Some((resource, "monitor", interval @ 1..)) =
-                    id_in(path, "lrm_rsc_op").and_then(split_operation_key)
-                && let Some(node) = id_in(path, "node_state")
+        for change in Change::all_in(patchset, patchset.root()) {
+            if change.kind == ChangeKind::Delete
+                && let Some(node) = change.place().node()
+                && let Some(NodePart::Resource { entry: Some(entry), .. }) = change.place().part()
+                && let Some((resource, "monitor", interval @ 1..)) = split_operation_key(entry)
             {
                 let place = Place { resource: resource.to_owned(), node: node_name(cib, node).to_owned() };
                 let last = self.0.entry(place).or_default();

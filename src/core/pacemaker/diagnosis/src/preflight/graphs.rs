@@ -2,6 +2,7 @@
 
 use super::abridge;
 use crate::Call;
+use core_cib_model::status::names;
 use core_scheduler_base::graph::{End, Outcome, Transition};
 use core_status::split_operation_key;
 use core_xml::{Document, Element};
@@ -20,8 +21,8 @@ impl Key {
     fn read(graph: &Document, action: Element) -> Key {
         let get = |name| graph.attribute(action, name).unwrap_or_default();
         let is_pseudo = graph.is_named(action, "pseudo_event");
-        let node = get("on_node");
-        let key = get("operation_key");
+        let node = get(names::ON_NODE);
+        let key = get(names::OPERATION_KEY);
 
         let parts = if get("operation") == "stonith" { None } else { split_operation_key(key) };
         let resource = parts.map(|(resource, ..)| resource.to_owned());

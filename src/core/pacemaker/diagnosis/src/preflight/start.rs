@@ -10,8 +10,7 @@ use crate::{
 };
 use core_agents::{Class, SECRET};
 use core_cib::Cib;
-use core_cib_model::rules::limits;
-use core_cib_model::values::parse_interval;
+use core_cib_model::{rules::limits, values::parse_interval};
 use core_fencer::{Coverage, WATCHDOG_DEVICE, changed_parameters};
 use core_messages::departure::Safeguards;
 use core_scheduler::{Settings, schedule};

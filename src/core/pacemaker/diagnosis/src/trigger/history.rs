@@ -2,10 +2,13 @@
 
 use super::{Author, status::set_attribute};
 use crate::{
-    journal::{Millis, node_states, transient_attributes},
+    journal::Millis,
     preview::{Edit, edits},
 };
-use core_cib_model::values::{is_controller_online, is_member, is_true};
+use core_cib_model::{
+    status::{Join, NodeState, ticket_states},
+    values::is_true,
+};
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE, SHUTDOWN_ATTRIBUTE};
 use core_xml::{Document, Element, Version};
 use std::{
@@ -111,7 +114,7 @@ impl History {
         if is_reconfigured || is_first {
             self.compare_configuration(cib, &mut batch);
         }
-        node_states(cib).for_each(|state| self.compare_node(cib, state, &mut batch.steps));
+        NodeState::all_in(cib).for_each(|state| self.compare_node(state, &mut batch.steps));
         self.compare_tickets(cib, &mut batch.steps);
 
         if is_first {
@@ -156,13 +159,12 @@ impl History {
     /// count follows, the failure seems to last for ever, and the CIB does not explain what the DC is doing.
     pub(crate) fn with_failure_times<'a>(&self, cib: &'a Document) -> Cow<'a, Document> {
         let mut complete = Cow::Borrowed(cib);
-        for state in node_states(cib) {
-            let Some((node, known)) = cib.attribute(state, "uname").and_then(|name| self.nodes.get_key_value(name))
-            else {
+        for state in NodeState::all_in(cib) {
+            let Some((node, known)) = state.name().and_then(|name| self.nodes.get_key_value(name)) else {
                 continue;
             };
 
-            let present: BTreeSet<&str> = transient_attributes(cib, state).map(|(name, _)| name).collect();
+            let present: BTreeSet<&str> = state.attributes().map(|(name, _)| name).collect();
             for name in present.iter().filter_map(|name| last_failure_name(name)) {
                 if let Some(time) = known.attributes.get(&name).filter(|_| !present.contains(&*name)) {
                     set_attribute(complete.to_mut(), node, &name, Some(time));
@@ -213,22 +215,20 @@ impl History {
             || matches!(name, "standby" | "maintenance" | SHUTDOWN_ATTRIBUTE)
     }
 
-    fn compare_node(&mut self, cib: &Document, state: Element, steps: &mut Vec<Step>) {
-        let field = |name| cib.attribute(state, name);
-        let Some(node) = field("uname") else { return };
+    fn compare_node(&mut self, state: NodeState<'_>, steps: &mut Vec<Step>) {
+        let Some(node) = state.name() else { return };
         let old = self.nodes.remove(node).unwrap_or_default();
-        let pairs = transient_attributes(cib, state).map(|(name, value)| (name.to_owned(), value.to_owned()));
+        let pairs = state.attributes().map(|(name, value)| (name.to_owned(), value.to_owned()));
         let mut new = Node { attributes: pairs.collect(), ..old };
 
         // An election makes all nodes join again, so `join` only counts for a node that was away.
-        let has_joined = old.is_online || field("join") == Some("member");
-        let is_remote = field("remote_node").is_some_and(is_true);
-        let has_controller = has_joined && field("crmd").is_some_and(is_controller_online);
-        new.is_online = field("in_ccm").map_or(old.is_online, |text| is_member(text) && (is_remote || has_controller));
+        let is_remote = state.is_remote();
+        let has_joined = is_remote || old.is_online || state.join() == Some(Join::Member);
+        new.is_online = state.is_online().map_or(old.is_online, |is_online| is_online && has_joined);
         if new.is_online != old.is_online {
             if old.is_online {
                 let has_asked = old.attributes.get(SHUTDOWN_ATTRIBUTE).is_some_and(|time| time != "0");
-                new.is_lost = !has_asked && (is_remote || field("expected") != Some("down"));
+                new.is_lost = !has_asked && (is_remote || state.expected() != Some(Join::Down));
             }
             steps.push(Step::Membership { node: node.to_owned(), is_online: new.is_online, is_lost: new.is_lost });
         }
@@ -256,10 +256,8 @@ impl History {
     }
 
     fn compare_tickets(&mut self, cib: &Document, steps: &mut Vec<Step>) {
-        let section = cib.child(cib.root(), Some("status")).and_then(|status| cib.child(status, Some("tickets")));
         let is_set = |ticket, name| cib.attribute(ticket, name).is_some_and(is_true);
-        let tickets = section.into_iter().flat_map(|section| cib.elements(section));
-        let usable = tickets.filter(|ticket| is_set(*ticket, "granted") && !is_set(*ticket, "standby"));
+        let usable = ticket_states(cib).filter(|ticket| is_set(*ticket, "granted") && !is_set(*ticket, "standby"));
         let usable: BTreeSet<String> = usable.filter_map(|ticket| cib.id(ticket)).map(str::to_owned).collect();
 
         let changed = usable.symmetric_difference(&self.usable_tickets);
@@ -286,7 +284,7 @@ mod tests {
             history.observe(&cib, false, 0);
 
             let cib = history.with_failure_times(&cib);
-            node_states(&cib).flat_map(|state| transient_attributes(&cib, state)).filter(|pair| pair.1 == "900").count()
+            NodeState::all_in(&cib).flat_map(NodeState::attributes).filter(|pair| pair.1 == "900").count()
         });
         assert_eq!(times, [1, 1, 0]);
     }

@@ -1,10 +1,10 @@
 //! Edits the status section of a copy of the CIB.
 
-use crate::journal::node_states;
+use core_cib_model::status::{NodeState, names};
 use core_xml::{Document, Element};
 
 fn find_state(cib: &Document, node: &str) -> Option<Element> {
-    node_states(cib).find(|state| cib.attribute(*state, "uname") == Some(node))
+    NodeState::find(cib, node).map(NodeState::element)
 }
 
 /// Returns the element at a path below `top`, and creates what is missing.
@@ -25,7 +25,7 @@ pub(crate) fn set_attribute(cib: &mut Document, node: &str, name: &str, value: O
     old.into_iter().for_each(|pair| cib.remove(pair));
 
     let Some(value) = value else { return };
-    let set = descend(cib, state, ["transient_attributes", "instance_attributes"]);
+    let set = descend(cib, state, [names::TRANSIENT_ATTRIBUTES, "instance_attributes"]);
     let pair = cib.append_element(set, "nvpair");
     for (field, text) in [("id", &*format!("undo-{node}-{name}")), ("name", name), ("value", value)] {
         cib.set_attribute(pair, field, text);
@@ -37,18 +37,20 @@ pub(super) fn set_membership(cib: &mut Document, node: &str, is_online: bool) {
     let Some(state) = find_state(cib, node) else { return };
     set_attribute(cib, node, "standby", (!is_online).then_some("true"));
     if is_online {
-        for (name, value) in [("in_ccm", "true"), ("crmd", "online"), ("join", "member"), ("expected", "member")] {
+        for (name, value) in
+            [(names::IN_CCM, "true"), (names::CRMD, "online"), (names::JOIN, "member"), (names::EXPECTED, "member")]
+        {
             cib.set_attribute(state, name, value);
         }
-    } else if let Some(history) = cib.child(state, Some("lrm")) {
+    } else if let Some(history) = NodeState::new(cib, state).history() {
         cib.remove(history);
     }
 }
 
 pub(super) fn set_ticket(cib: &mut Document, name: &str, is_usable: bool) {
-    let section = descend(cib, cib.root(), ["status", "tickets"]);
+    let section = descend(cib, cib.root(), [names::STATUS, names::TICKETS]);
     let known = cib.elements(section).find(|ticket| cib.id(*ticket) == Some(name));
-    let ticket = known.unwrap_or_else(|| cib.append_element(section, "ticket_state"));
+    let ticket = known.unwrap_or_else(|| cib.append_element(section, names::TICKET_STATE));
     for (field, value) in [("id", name), ("granted", if is_usable { "true" } else { "false" }), ("standby", "false")] {
         cib.set_attribute(ticket, field, value);
     }

@@ -3,7 +3,7 @@
 use super::{Query, Site, messages::NO_SECRET};
 use crate::readiness::{report::Tested, subjects::agent_name};
 use core_agents::{Agent, Backend};
-use core_cib_model::values::meta_parameter;
+use core_cib_model::{status::names, values::meta_parameter};
 use core_status::{RscFlags, RscId};
 use std::{collections::BTreeMap, time::Duration};
 
@@ -36,7 +36,7 @@ fn start_parameters(site: Site<'_>, rsc: RscId, timeout: Duration) -> BTreeMap<S
     let mut meta = status.resources.definition(rsc).meta.clone();
     let mut set = |name: &str, value: &dyn ToString| meta.insert(name.to_owned(), value.to_string());
     set("timeout", &timeout.as_millis());
-    set("on_node", &status[node].name);
+    set(names::ON_NODE, &status[node].name);
     set("on_node_uuid", &status[node].id);
 
     let top = &status[status.resources.top_level(rsc)];

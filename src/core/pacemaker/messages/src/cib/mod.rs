@@ -14,7 +14,7 @@ pub use error::CibError;
 pub use foreign::{changes_status, is_replacement, may_have_lost_states};
 pub use login::{Login, LoginError, login, sanitize_for_log};
 pub use notification::{
-    Changed, Kind, Notification, SECTIONS, SUBTYPE, UPDATE_RESULT, change, changes_in, concerns, patchset_in, replaced,
+    Kind, Notification, SECTIONS, SUBTYPE, UPDATE_RESULT, change, changes_in, concerns, patchset_in, replaced,
 };
 pub use operation::{CallOptions, Operation};
 pub use peer::{is_repair, ping, pong, to_peers, upgrade, whole_cib};

@@ -4,6 +4,7 @@ use super::{
     CALL_ID, CLIENT_ID, CLIENT_NAME, NAME, NOTIFY, OBJECT_TYPE, OPERATION, ORIGIN, Operation, RC, TYPE, UPDATE,
     append_wrapped_copy, set_root_attributes,
 };
+use core_cib_model::patchset::Change;
 use core_xml::{Document, Element};
 
 /// Name of the event that a notification is about.
@@ -126,45 +127,13 @@ pub fn patchset_in(notification: &Document) -> Option<Document> {
     notification.child(holder, None).map(|patchset| notification.extract(patchset))
 }
 
-/// A change in a notification.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Changed<'a> {
-    /// What happened: `create`, `delete`, `move` or `modify`.
-    pub operation: &'a str,
-    /// The element's path; that of its parent if the element is new.
-    pub path: &'a str,
-    /// Names of the attributes that a modification has set or removed.
-    pub attributes: Vec<&'a str>,
-}
-
-impl Changed<'_> {
-    /// Returns whether the change may concern the element at `path`, or something below it.
-    #[must_use]
-    pub fn concerns(&self, path: &str) -> bool {
-        let is_at_or_below = |one: &str, other| {
-            let rest: Option<&str> = one.strip_prefix(other);
-            rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['/', '[']))
-        };
-        is_at_or_below(self.path, path) || (self.operation != "modify" && is_at_or_below(path, self.path))
-    }
-}
-
 /// Returns the changes in a notification of [`change`]. `None` if it does not list them, as with a replaced CIB or a patchset in
 /// the old format.
 #[must_use]
-pub fn changes_in(notification: &Document) -> Option<Vec<Changed<'_>>> {
+pub fn changes_in(notification: &Document) -> Option<Vec<Change<'_>>> {
     let holder = notification.child(notification.root(), Some(UPDATE_RESULT))?;
     let diff = notification.child(holder, None).filter(|diff| notification.attribute(*diff, "format") == Some("2"))?;
-    let change = |node| {
-        let list = notification.child(node, Some("change-list"));
-        let attributes = list.into_iter().flat_map(|list| notification.elements(list));
-        Some(Changed {
-            operation: notification.attribute(node, "operation")?,
-            path: notification.attribute(node, "path")?,
-            attributes: attributes.filter_map(|attribute| notification.attribute(attribute, "name")).collect(),
-        })
-    };
-    Some(notification.elements(diff).filter_map(change).collect())
+    Some(Change::all_in(notification, diff).collect())
 }
 
 /// Returns whether a notification of the CIB manager may report a change of the element at `path`, or of something below it.
@@ -201,21 +170,6 @@ mod tests {
         let patchset = patchset_in(&notify).expect("a patchset");
         assert_eq!(patchset.name(patchset.root()), Some("diff"));
         assert!(patchset_in(&change(&Document::new("cib"), &request, -5, None, &Document::new("diff"))).is_none());
-    }
-
-    #[test]
-    fn changes_concern_what_is_below_them_unless_they_set_attributes() {
-        let changed = |operation, path| Changed { operation, path, attributes: Vec::new() };
-        let path = "/cib/configuration/alerts";
-        for (operation, other, expected) in [
-            ("modify", "/cib", false),
-            ("create", "/cib/configuration", true),
-            ("delete", "/cib/configuration/alerts[@id='a']/alert", true),
-            ("modify", "/cib/configuration/alerts/alert", true),
-            ("create", "/cib/status", false),
-        ] {
-            assert_eq!(changed(operation, other).concerns(path), expected, "{operation} {other}");
-        }
     }
 
     #[test]

@@ -2,6 +2,7 @@
 //! reads from it whether changed parameters require a restart, and which parameters `crm_report` must hide.
 
 use core_agents::{AgentDescription, AgentParameter, MetadataError};
+use core_cib_model::status::names;
 use core_status::{digested_parameters, parameters_digest};
 use core_xml::{Escapes, compare_versions};
 use std::{cmp::Ordering, collections::BTreeMap};
@@ -75,15 +76,15 @@ impl AgentMetadata {
             let (list, names) = self.parameter_names(requires_restart);
             let digested = parameters.iter().filter(|(name, _)| names.contains(&name.as_str()));
             let digested = digested.map(|(name, value)| (name.clone(), value.clone())).collect();
-            attributes.push(("op-force-restart", list));
-            attributes.push(("op-restart-digest", parameters_digest(&digested, escapes).to_string()));
+            attributes.push((names::OP_FORCE_RESTART, list));
+            attributes.push((names::OP_RESTART_DIGEST, parameters_digest(&digested, escapes).to_string()));
         }
         let (list, names) = self.parameter_names(|parameter| parameter.is_private);
         if !names.is_empty() {
             let mut public = digested_parameters(parameters);
             public.retain(|name, _| !names.contains(&name.as_str()));
-            attributes.push(("op-secure-params", list));
-            attributes.push(("op-secure-digest", parameters_digest(&public, escapes).to_string()));
+            attributes.push((names::OP_SECURE_PARAMS, list));
+            attributes.push((names::OP_SECURE_DIGEST, parameters_digest(&public, escapes).to_string()));
         }
         attributes
     }

@@ -7,6 +7,7 @@ mod agent;
 pub use agent::AgentMetadata;
 
 use core_agents::{ExecStatus, has_failed, ocf};
+use core_cib_model::status::{OperationEntry, ResourceHistory, names};
 use core_messages::controller::TransitionKey;
 use core_status::{digested_parameters, operation_key, parameters_digest};
 use core_xml::{Document, Element, Escapes};
@@ -129,9 +130,11 @@ impl Entry<'_> {
     /// has none.
     fn write(&self, cib: &mut Document, history: Element, exit_reason: &str) {
         let record = self.record;
-        let is_same = |entry: &Element| cib.name(*entry) == Some("lrm_rsc_op") && cib.id(*entry) == Some(&self.id);
-        let known = cib.elements(history).find(is_same);
-        let entry = known.unwrap_or_else(|| cib.append_element(history, "lrm_rsc_op"));
+        let known = ResourceHistory::new(cib, history)
+            .entries()
+            .find(|entry| entry.id() == Some(&self.id))
+            .map(OperationEntry::element);
+        let entry = known.unwrap_or_else(|| cib.append_element(history, names::LRM_RSC_OP));
         let made_up = || {
             let (action, expected_code, controller) =
                 (record.call.into(), record.expected_code, NO_CONTROLLER.to_owned());
@@ -145,28 +148,28 @@ impl Entry<'_> {
         let number = |number: i64| number.to_string();
         for (name, value) in [
             ("id", self.id.as_str()),
-            ("operation_key", self.key),
-            ("operation", self.task),
-            ("crm-debug-origin", record.origin),
+            (names::OPERATION_KEY, self.key),
+            (names::OPERATION, self.task),
+            (names::DEBUG_ORIGIN, record.origin),
             ("crm_feature_set", requester.or(dc).unwrap_or(&oldest)),
-            ("transition-key", &transition),
-            ("transition-magic", &format!("{status}:{};{transition}", record.code)),
-            ("exit-reason", exit_reason),
-            ("on_node", record.node.unwrap_or_default()),
-            ("call-id", &number(record.call.into())),
-            ("rc-code", &number(record.code.into())),
-            ("op-status", &status),
-            ("interval", &number(record.interval.into())),
-            ("last-rc-change", &number(record.time)),
-            ("exec-time", &number(times.0.into())),
-            ("queue-time", &number(times.1.into())),
+            (names::TRANSITION_KEY, &transition),
+            (names::TRANSITION_MAGIC, &format!("{status}:{};{transition}", record.code)),
+            (names::EXIT_REASON, exit_reason),
+            (names::ON_NODE, record.node.unwrap_or_default()),
+            (names::CALL_ID, &number(record.call.into())),
+            (names::RC_CODE, &number(record.code.into())),
+            (names::OP_STATUS, &status),
+            (names::INTERVAL, &number(record.interval.into())),
+            (names::LAST_RC_CHANGE, &number(record.time)),
+            (names::EXEC_TIME, &number(times.0.into())),
+            (names::QUEUE_TIME, &number(times.1.into())),
         ] {
-            if name != "on_node" || record.node.is_some() {
+            if name != names::ON_NODE || record.node.is_some() {
                 cib.set_attribute(entry, name, value);
             }
         }
         if matches!(self.task, "migrate_to" | "migrate_from") {
-            for name in ["migrate_source", "migrate_target"] {
+            for name in [names::MIGRATE_SOURCE, names::MIGRATE_TARGET] {
                 if let Some(node) = record.parameter(&format!("CRM_meta_{name}")) {
                     cib.set_attribute(entry, name, node);
                 }
@@ -174,7 +177,7 @@ impl Entry<'_> {
         }
         if let Some(parameters) = record.parameters {
             let escapes = Escapes::of_feature_set(dc.or(requester).unwrap_or(&oldest));
-            cib.set_attribute(entry, "op-digest", &parameters_digest(&digested_parameters(parameters), escapes));
+            cib.set_attribute(entry, names::OP_DIGEST, &parameters_digest(&digested_parameters(parameters), escapes));
             let agent = record.run.and_then(|run| run.agent);
             for (name, value) in
                 agent.map(|agent| agent.history_attributes(record.interval, parameters, escapes)).unwrap_or_default()

@@ -1,8 +1,10 @@
 //! Location constraints.
 
 use crate::placement::{Criterion, Target, resolve, sets_of};
-use core_cib_model::rules::{Context, Location as RuleLocation, expand_captures, referenced};
-use core_cib_model::values::{INFINITY, Pattern, PatternError, add_scores, is_true};
+use core_cib_model::{
+    rules::{Context, Location as RuleLocation, expand_captures, referenced},
+    values::{INFINITY, Pattern, PatternError, add_scores, is_true},
+};
 use core_status::{Discovery, Entry, HealthStrategy, Kind, NodeIndex, Role, RscId, Scores, Status};
 use core_types::Change;
 use core_xml::Element;

@@ -1,7 +1,6 @@
 //! The resources that a constraint names: directly, in sets, by tags or by templates.
 
-use core_cib_model::rules::referenced;
-use core_cib_model::values::parse_boolean;
+use core_cib_model::{rules::referenced, values::parse_boolean};
 use core_status::{RscId, Status};
 use core_xml::Element;
 use std::collections::BTreeMap;

@@ -5,7 +5,7 @@ use super::{
     fence::unfence_for_device,
 };
 use crate::{ActionFlags, Draft, Key, OrderFlags, Reason};
-use core_cib_model::values::format_millis;
+use core_cib_model::{status::names, values::format_millis};
 use core_status::{
     DeferredCheck, DefinitionId, Difference, Digests, Failures, History, HistoryEntry, NodeIndex, PARAMETER_CHANGE,
     RscFlags, RscId, Status, Task,
@@ -195,15 +195,15 @@ impl Recorded<'_> {
             return Remedy::Cancel;
         }
         let digests = Digests::compare(status, self.rsc, entry, self.node);
-        let recorded = |name| status.input.cib.attribute(entry.element, name);
+        let recorded = |name| entry.view(&status.input.cib).text(name);
         match digests.change {
             Difference::None => Remedy::Unchanged,
-            _ if lacks_private && recorded("op-secure-digest").is_some_and(|own| digests.public.matches(own)) => {
+            _ if lacks_private && recorded(names::OP_SECURE_DIGEST).is_some_and(|own| digests.public.matches(own)) => {
                 Remedy::Unverifiable
             }
             Difference::Restart => Remedy::Repeat,
             _ if entry.interval > 0 => Remedy::Reschedule,
-            _ if recorded("op-restart-digest").is_some() => Remedy::Reload,
+            _ if recorded(names::OP_RESTART_DIGEST).is_some() => Remedy::Reload,
             _ => Remedy::Repeat,
         }
     }
@@ -212,7 +212,7 @@ impl Recorded<'_> {
         let status = &self.draft.status;
         let (id, node, interval) =
             (&status[self.rsc].id, &status[self.node].name, format_millis(entry.interval.into()));
-        let magic = status.input.cib.attribute(entry.element, "transition-magic").unwrap_or("<null>");
+        let magic = entry.view(&status.input.cib).magic().unwrap_or("<null>");
         self.draft.add_remark(format!(
             "Only 'private' parameters to {interval}-interval {task} for {id} on {node} changed: {magic}"
         ));
@@ -240,9 +240,9 @@ impl Recorded<'_> {
     fn cancel(&mut self, entry: &HistoryEntry) {
         let action = cancel(self.draft, self.rsc, &entry.task, entry.interval, self.node);
         let is_wanted =
-            self.draft.status.has(Change::ActionsOverrideMeta) || self.draft[action].meta("call-id").is_none();
-        if let Some(call) = self.draft.status.input.cib.attribute(entry.element, "call-id").filter(|_| is_wanted) {
-            self.draft.actions[action].set_meta("call-id", call);
+            self.draft.status.has(Change::ActionsOverrideMeta) || self.draft[action].meta(names::CALL_ID).is_none();
+        if let Some(call) = entry.view(&self.draft.status.input.cib).text(names::CALL_ID).filter(|_| is_wanted) {
+            self.draft.actions[action].set_meta(names::CALL_ID, call);
         }
         self.draft.order((self.rsc, Task::Stop), action, OrderFlags::OPTIONAL);
     }

@@ -1,6 +1,7 @@
 //! The actions that fence and unfence a node. They are optional until something requires them.
 
 use crate::{ActionId, Draft, OrderFlags};
+use core_cib_model::status::names;
 use core_messages::attributes::UNFENCED_ATTRIBUTE;
 use core_status::{Basis, Digest, Digests, NodeIndex, NodeKind, RscFlags, RscId, Status, Task, Unsettled};
 use std::borrow::Cow;
@@ -21,7 +22,7 @@ pub(crate) fn fencing_of(draft: &mut Draft, node: NodeIndex, method: Option<&str
         return known;
     }
     let fence = draft.actions.ensure_for_cluster(&key, Task::Fence, Some(node));
-    for (name, value) in [("on_node", name), ("on_node_uuid", id), ("stonith_action", method)] {
+    for (name, value) in [(names::ON_NODE, name), ("on_node_uuid", id), ("stonith_action", method)] {
         draft[fence].add_meta(name, value);
     }
     if draft.status.options.unfencing && add_device_digests(draft, fence, node) && draft.status.can_fence(node) {

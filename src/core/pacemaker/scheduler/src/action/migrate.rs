@@ -2,6 +2,7 @@
 
 use super::cleanup::delete_from_executor;
 use crate::{ActionFlags, Draft, OrderFlags};
+use core_cib_model::status::names;
 use core_status::{NodeIndex, RscFlags, RscId, Status, Task};
 
 /// Returns whether a primitive can move from `source` to its assigned node without a restart. A migration that has begun can
@@ -34,8 +35,8 @@ pub(super) fn create_migration(draft: &mut Draft, rsc: RscId, source: NodeIndex)
     draft[start].flags |= ActionFlags::PSEUDO;
     draft[first].needs = draft[start].needs;
     for action in departure.into_iter().chain([arrival]) {
-        draft.actions[action].add_meta("migrate_source", &draft.status[source].name);
-        draft.actions[action].add_meta("migrate_target", &draft.status[target].name);
+        draft.actions[action].add_meta(names::MIGRATE_SOURCE, &draft.status[source].name);
+        draft.actions[action].add_meta(names::MIGRATE_TARGET, &draft.status[target].name);
     }
     if let Some(departure) = departure.filter(|_| !draft.status[rsc].is_connection) {
         draft[departure].set_meta("record-pending", "true");

@@ -1,6 +1,7 @@
 //! Writes an action of the graph.
 
 use crate::{ActionFlags, ActionId, Draft, Key, action::connection_host};
+use core_cib_model::status::names;
 use core_messages::controller::task::MAINTENANCE;
 use core_messages::departure::Departure;
 use core_status::{NodeIndex, RscFlags, RscId, Status, Task, operation_key};
@@ -140,9 +141,9 @@ pub(super) fn write_action(draft: &Draft, graph: &mut Document, parent: Element,
         ("mode", mode),
         ("id", Some(&*number)),
         ("operation", Some(action.task.name())),
-        ("operation_key", Some(key_in_history.as_ref().unwrap_or(&key))),
+        (names::OPERATION_KEY, Some(key_in_history.as_ref().unwrap_or(&key))),
         ("internal_operation_key", key_in_history.is_some().then_some(&key)),
-        ("on_node", node.map(|node| &*draft.status[node].name)),
+        (names::ON_NODE, node.map(|node| &*draft.status[node].name)),
         ("on_node_uuid", node.map(|node| &*draft.status[node].id)),
         ("router_node", router.map(|router| &*draft.status[router].name)),
     ];
@@ -170,7 +171,7 @@ pub(super) fn write_action(draft: &Draft, graph: &mut Document, parent: Element,
         for node in nodes_with_changed_maintenance(&draft.status) {
             let entry = append_node(graph, list, &draft.status[node].id);
             let value = if draft.status[node].maintenance { "1" } else { "0" };
-            graph.set_attribute(entry, "node_in_maintenance", value);
+            graph.set_attribute(entry, names::NODE_IN_MAINTENANCE, value);
         }
     }
 }
@@ -261,7 +262,7 @@ fn attributes_of(draft: &Draft, id: ActionId, shown_node: Option<NodeIndex>) -> 
 /// Adds meta-attributes with the name and id of an action's node.
 fn add_node_meta(draft: &Draft, attributes: &mut Attributes, node: Option<NodeIndex>) {
     if let Some(node) = node {
-        attributes.set_meta("on_node", &draft.status[node].name);
+        attributes.set_meta(names::ON_NODE, &draft.status[node].name);
         attributes.set_meta("on_node_uuid", &draft.status[node].id);
     }
 }

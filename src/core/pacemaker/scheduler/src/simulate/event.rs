@@ -7,6 +7,7 @@ use super::{
     status_section::{Agent, StatusSection},
 };
 use core_agents::ExecStatus;
+use core_cib_model::status::names;
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
 use core_scheduler_base::history::Record;
 use core_status::{Status, set_cluster_option, split_operation_key};
@@ -147,7 +148,7 @@ impl Injector<'_> {
         for name in &events.failed {
             self.steps.push(Step::Membership(NodeEvent::Failure, name.clone()));
             let state = self.section.set_membership(name, &self.node_id(name), true);
-            self.section.cib.set_attribute(state, "in_ccm", "false");
+            self.section.cib.set_attribute(state, names::IN_CCM, "false");
         }
     }
 
@@ -180,12 +181,12 @@ impl Injector<'_> {
     fn set_ticket(&mut self, ticket: &str, attribute: &str, value: &str) {
         let cib = &mut self.section.cib;
         let mut parent = cib.root();
-        for name in ["status", "tickets"] {
+        for name in [names::STATUS, names::TICKETS] {
             parent = cib.child(parent, Some(name)).unwrap_or_else(|| cib.append_element(parent, name));
         }
         let known = cib.elements(parent).find(|state| cib.id(*state) == Some(ticket));
         let state = known.unwrap_or_else(|| {
-            let state = cib.append_element(parent, "ticket_state");
+            let state = cib.append_element(parent, names::TICKET_STATE);
             cib.set_attribute(state, "id", ticket);
             state
         });

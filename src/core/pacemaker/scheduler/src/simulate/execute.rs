@@ -7,7 +7,7 @@ use super::{
 };
 use crate::Plan;
 use core_agents::ExecStatus;
-use core_cib_model::values::INFINITY;
+use core_cib_model::{status::names, values::INFINITY};
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
 use core_scheduler_base::graph::{Action, ActionKind, End, Outcome, Transition};
 use core_scheduler_base::history::Record;
@@ -69,7 +69,7 @@ impl Plan {
         let mut simulator = Simulator { status: self.status(), graph, section, steps: Vec::new(), failing, now };
         let mut transition = Transition::read(graph);
         while let Some(action) = transition.start_next() {
-            let target = graph.attribute(action.element, "on_node").filter(|_| action.kind == ActionKind::Fencing);
+            let target = graph.attribute(action.element, names::ON_NODE).filter(|_| action.kind == ActionKind::Fencing);
             let is_unfencing =
                 || parameters_of(graph, action.element).get(FENCE_ACTION).is_some_and(|task| task == "on");
             if target.is_some_and(|target| !is_unfencing() && !can_fence(target)) {
@@ -95,14 +95,14 @@ impl Simulator<'_> {
         let text = |name| graph.attribute(element, name).unwrap_or_default().to_owned();
         match action.kind {
             ActionKind::Pseudo => {
-                let node = graph.attribute(element, "on_node").map(str::to_owned);
-                self.steps.push(Step::Pseudo { key: text("operation_key"), node });
+                let node = graph.attribute(element, names::ON_NODE).map(str::to_owned);
+                self.steps.push(Step::Pseudo { key: text(names::OPERATION_KEY), node });
             }
             ActionKind::Cluster => {
                 let rsc = graph.child(element, Some("primitive")).and_then(|rsc| graph.id(rsc)).map(str::to_owned);
-                self.steps.push(Step::Cluster { task: text("operation"), node: text("on_node"), rsc });
+                self.steps.push(Step::Cluster { task: text("operation"), node: text(names::ON_NODE), rsc });
             }
-            ActionKind::Fencing => self.simulate_fencing(element, text("on_node")),
+            ActionKind::Fencing => self.simulate_fencing(element, text(names::ON_NODE)),
             ActionKind::Resource => return self.simulate_resource_action(action),
         }
         Outcome::Done
@@ -115,7 +115,7 @@ impl Simulator<'_> {
         if !action.eq_ignore_ascii_case("on") {
             let id = self.status.nodes.find(&node).map_or(node.as_str(), |node| &self.status[node].id);
             let state = self.section.set_membership(&node, id, false);
-            self.section.cib.set_attribute(state, "crm-debug-origin", "simulate_fencing_action");
+            self.section.cib.set_attribute(state, names::DEBUG_ORIGIN, "simulate_fencing_action");
             self.section.erase_node_status(&node);
         }
         self.steps.push(Step::Fencing { node, action });
@@ -130,7 +130,7 @@ impl Simulator<'_> {
         if task == "probe_again" {
             return Outcome::Done;
         }
-        let node = text(element, "on_node").unwrap_or_default();
+        let node = text(element, names::ON_NODE).unwrap_or_default();
         let Some((primitive, id)) =
             graph.child(element, Some("primitive")).and_then(|primitive| Some((primitive, graph.id(primitive)?)))
         else {

@@ -2,7 +2,10 @@
 
 use super::ORIGIN;
 use core_agents::Class;
-use core_cib_model::values::evaluate_increment;
+use core_cib_model::{
+    status::{NodeState, OperationEntry, ResourceHistory, names},
+    values::evaluate_increment,
+};
 use core_scheduler_base::history::Record;
 use core_types::{Change, Release};
 use core_xml::{Document, Element};
@@ -18,7 +21,7 @@ pub(super) struct Agent<'a> {
 
 /// The state of a node in the CIB.
 #[derive(Clone, Debug)]
-struct NodeState {
+struct IndexedState {
     element: Element,
     /// Histories of resources by name.
     histories: HashMap<String, Element>,
@@ -29,7 +32,7 @@ struct NodeState {
 pub(super) struct StatusSection {
     pub(super) cib: Document,
     section: Element,
-    nodes: HashMap<String, NodeState>,
+    nodes: HashMap<String, IndexedState>,
     /// Number of changes, by which the CIB's version rises.
     changes: u32,
     release: Release,
@@ -48,12 +51,10 @@ impl StatusSection {
         let root = cib.root();
         let section = child_or_new(&mut cib, root, "status");
         let mut nodes = HashMap::new();
-        for element in cib.elements(section).filter(|state| cib.name(*state) == Some("node_state")) {
-            let Some(name) = cib.attribute(element, "uname") else { continue };
-            let lists = cib.elements(element).flat_map(|lrm| cib.elements(lrm)).flat_map(|list| cib.elements(list));
-            let histories = lists.filter(|rsc| cib.name(*rsc) == Some("lrm_resource"));
-            let histories = histories.filter_map(|rsc| Some((cib.id(rsc)?.to_owned(), rsc))).collect();
-            nodes.entry(name.to_owned()).or_insert(NodeState { element, histories });
+        for state in NodeState::all_in(&cib) {
+            let Some(name) = state.name() else { continue };
+            let histories = state.resources().filter_map(|rsc| Some((rsc.id()?.to_owned(), rsc.element()))).collect();
+            nodes.entry(name.to_owned()).or_insert(IndexedState { element: state.element(), histories });
         }
         StatusSection { cib, section, nodes, changes: 0, release, drops_stale_digests: false }
     }
@@ -95,13 +96,13 @@ impl StatusSection {
         }
         // a node that is still joining may have a state without a name
         let is_meant =
-            |state: &Element| self.cib.id(*state) == Some(id) && self.cib.attribute(*state, "uname").is_none();
+            |state: &Element| self.cib.id(*state) == Some(id) && self.cib.attribute(*state, names::UNAME).is_none();
         let nameless = self.cib.elements(self.section).find(is_meant);
-        let element = nameless.unwrap_or_else(|| self.cib.append_element(self.section, "node_state"));
+        let element = nameless.unwrap_or_else(|| self.cib.append_element(self.section, names::NODE_STATE));
         self.cib.set_attribute(element, "id", id);
-        self.cib.set_attribute(element, "uname", name);
+        self.cib.set_attribute(element, names::UNAME, name);
         self.changes += 1;
-        self.nodes.insert(name.to_owned(), NodeState { element, histories: HashMap::new() });
+        self.nodes.insert(name.to_owned(), IndexedState { element, histories: HashMap::new() });
         element
     }
 
@@ -110,11 +111,11 @@ impl StatusSection {
         let element = self.ensure_node_state(name, id);
         let (controller, join) = if is_member { ("online", "member") } else { ("offline", "down") };
         for (name, value) in [
-            ("in_ccm", if is_member { "true" } else { "false" }),
-            ("crmd", controller),
-            ("join", join),
-            ("expected", join),
-            ("crm-debug-origin", ORIGIN),
+            (names::IN_CCM, if is_member { "true" } else { "false" }),
+            (names::CRMD, controller),
+            (names::JOIN, join),
+            (names::EXPECTED, join),
+            (names::DEBUG_ORIGIN, ORIGIN),
         ] {
             self.cib.set_attribute(element, name, value);
         }
@@ -126,7 +127,7 @@ impl StatusSection {
     pub(super) fn erase_node_status(&mut self, name: &str) {
         let Some(state) = self.nodes.get_mut(name) else { return };
         state.histories.clear();
-        for part in ["lrm", "transient_attributes"] {
+        for part in [names::LRM, names::TRANSIENT_ATTRIBUTES] {
             if let Some(part) = self.cib.child(state.element, Some(part)) {
                 self.cib.remove(part);
                 self.changes += 1;
@@ -158,12 +159,12 @@ impl StatusSection {
         }
         let cib = &mut self.cib;
         let id = cib.id(state.element).unwrap_or_default().to_owned();
-        let executor = child_or_new(cib, state.element, "lrm");
+        let executor = child_or_new(cib, state.element, names::LRM);
         if cib.id(executor).is_none() {
             cib.set_attribute(executor, "id", &id);
         }
-        let list = child_or_new(cib, executor, "lrm_resources");
-        let history = cib.append_element(list, "lrm_resource");
+        let list = child_or_new(cib, executor, names::LRM_RESOURCES);
+        let history = cib.append_element(list, names::LRM_RESOURCE);
         for (name, value) in
             [("id", Some(new_name)), ("class", agent.class), ("provider", agent.provider), ("type", agent.name)]
         {
@@ -177,15 +178,18 @@ impl StatusSection {
 
     /// Records an operation as the newest one of a resource.
     pub(super) fn record(&mut self, node: &str, history: Element, record: &Record<'_>) {
-        let calls = self.cib.elements(history).filter_map(|entry| self.cib.integer(entry, "call-id"));
+        let calls = ResourceHistory::new(&self.cib, history).entries().filter_map(OperationEntry::call);
         let call = calls.max().unwrap_or(0).max(0).saturating_add(1);
         let node = self.release.has(Change::SimulationsRecordAsControllers).then_some(node);
         Record { call, node, ..record.clone() }.write(&mut self.cib, history);
         if self.drops_stale_digests {
+            let entries = ResourceHistory::new(&self.cib, history).entries();
             let written: Vec<Element> =
-                self.cib.elements(history).filter(|entry| self.cib.integer(*entry, "call-id") == Some(call)).collect();
+                entries.filter(|entry| entry.call() == Some(call)).map(OperationEntry::element).collect();
             for entry in written {
-                self.cib.remove_attributes(entry, |name| ["op-restart-digest", "op-secure-digest"].contains(&name));
+                self.cib.remove_attributes(entry, |name| {
+                    [names::OP_RESTART_DIGEST, names::OP_SECURE_DIGEST].contains(&name)
+                });
             }
         }
         self.changes += 1;
@@ -198,7 +202,7 @@ impl StatusSection {
         } else if !self.release.has(Change::NewWording) {
             return "value++".to_owned();
         }
-        let attributes = self.cib.child(state, Some("transient_attributes")).into_iter();
+        let attributes = NodeState::new(&self.cib, state).attribute_sets().into_iter();
         let mut pairs = attributes.flat_map(|sets| self.cib.elements(sets)).flat_map(|set| self.cib.elements(set));
         let known = pairs.find(|pair| self.cib.attribute(*pair, "name") == Some(name));
         known.and_then(|pair| self.cib.integer(pair, "value")).unwrap_or(0).saturating_add(1).to_string()
@@ -208,7 +212,7 @@ impl StatusSection {
     pub(super) fn set_attribute(&mut self, state: Element, name: &str, value: &str) {
         let cib = &mut self.cib;
         let id = cib.id(state).unwrap_or_default().to_owned();
-        let attributes = child_or_new(cib, state, "transient_attributes");
+        let attributes = child_or_new(cib, state, names::TRANSIENT_ATTRIBUTES);
         let set = child_or_new(cib, attributes, "instance_attributes");
         for element in [attributes, set] {
             if cib.id(element).is_none() {

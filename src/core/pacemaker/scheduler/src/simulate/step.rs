@@ -1,5 +1,6 @@
 //! Steps of a simulation, as users see them.
 
+use core_cib_model::status::names::NODE_STATE;
 use core_status::{Markup, Outline};
 
 /// A step of a simulation.
@@ -140,7 +141,7 @@ impl Step {
                 outline.line(format_args!("Pretending action {action} failed with rc={code}"));
             }
             Step::Attribute { name, value, node } => {
-                outline.item(format_args!("Injecting attribute {name}={value} into /node_state '{node}'"));
+                outline.item(format_args!("Injecting attribute {name}={value} into /{NODE_STATE} '{node}'"));
             }
             Step::ClusterState { name, value } => outline.item(format_args!("Setting {name}: {value}")),
             Step::Membership(NodeEvent::Up, node) => outline.item(format_args!("Bringing node {node} online")),
@@ -174,7 +175,7 @@ impl Step {
             }
             Step::Attribute { name, value, node } => {
                 markup.begin("inject_attr").attribute("name", name).attribute("value", value);
-                markup.attribute("node_path", "/node_state").attribute("cib_node", node).end();
+                markup.attribute("node_path", format!("/{NODE_STATE}")).attribute("cib_node", node).end();
             }
             // these are attributes of the element that contains all events
             Step::ClusterState { name, value } => {

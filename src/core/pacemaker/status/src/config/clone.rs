@@ -2,8 +2,7 @@
 
 use super::{create_configured, parse_count};
 use crate::{CloneKind, Kind, RscFlags, RscId, Status};
-use core_cib_model::rules::limits::INSTANCES_MAX;
-use core_cib_model::values::is_true;
+use core_cib_model::{rules::limits::INSTANCES_MAX, values::is_true};
 use core_types::Level;
 use core_xml::Element;
 

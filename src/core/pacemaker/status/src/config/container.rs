@@ -2,8 +2,7 @@
 //!
 //! A changed parameter restarts a container, so they equal the reference's, blank for blank.
 
-use core_cib_model::rules::limits::REPLICAS_MAX;
-use core_cib_model::values::parse_boolean;
+use core_cib_model::{rules::limits::REPLICAS_MAX, values::parse_boolean};
 use core_messages::executor::REMOTE_PORT;
 use core_types::paths;
 use core_xml::{Document, Element};

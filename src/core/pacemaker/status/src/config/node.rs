@@ -2,8 +2,7 @@
 
 use super::parse_utilization;
 use crate::{Node, NodeIndex, NodeKind, Status, Trust};
-use core_cib_model::rules::sets_in;
-use core_cib_model::values::parse_score;
+use core_cib_model::{rules::sets_in, values::parse_score};
 use core_types::Change;
 use core_xml::Element;
 use std::collections::BTreeMap;

@@ -148,7 +148,7 @@ fn has_arrived_unseen(status: &Status, doubt: &Doubt, node: NodeIndex) -> bool {
     let is_success = |entry: &HistoryEntry| {
         entry.task == Task::MigrateTo
             && entry.code == ocf::OK
-            && input.cib.attribute(entry.element, "migrate_target") == Some(&doubt.node)
+            && entry.view(&input.cib).migration_target() == Some(&doubt.node)
     };
     status.nodes.ids().any(|source| {
         let history = input.recorded_operations(&status[source].name, &doubt.resource);

@@ -1,9 +1,11 @@
 //! Entries of the history: operations that ran on a node, with their results.
 
 use crate::{Input, Task, sort::sort_list};
+use core_agents::ocf;
+use core_cib_model::status::{OperationEntry, ResourceHistory, is_last_failure};
 use core_messages::controller::TransitionKey;
-use core_types::{Change, leading_integer};
-use core_xml::{Document, Element, parse_integer};
+use core_types::Change;
+use core_xml::{Document, Element};
 use std::cmp::Ordering;
 
 /// An operation in the history (`lrm_rsc_op`).
@@ -37,39 +39,29 @@ impl HistoryEntry {
     /// Reads an entry. Returns `None` if it has no task.
     #[must_use]
     pub fn read(input: &Input, element: Element) -> Option<HistoryEntry> {
-        let (mut id, mut key, mut task, mut exit_reason, mut interval) = ("", None, None, "", 0);
-        let (mut code, mut expected_code, mut status, mut call, mut changed) = (0, None, UNKNOWN_STATUS, -1, None);
-        // there can be millions of attributes, so each is visited once
-        for attribute in input.cib.attributes(element) {
-            let value = attribute.value();
-            let number = || leading_integer(value).map(|(number, _)| number);
-            match attribute.name() {
-                "id" => id = value,
-                "operation_key" => key = Some(value),
-                "operation" => task = Some(Task::of(value)),
-                "interval" => interval = number().and_then(|interval| u32::try_from(interval).ok()).unwrap_or(0),
-                "rc-code" => code = parse_integer(value),
-                "transition-key" => expected_code = TransitionKey::parse_expected_code(value),
-                "op-status" => status = parse_integer(value),
-                "call-id" => call = parse_integer(value),
-                "last-rc-change" => changed = number(),
-                "exit-reason" => exit_reason = value,
-                _ => {}
-            }
-        }
+        let fields = OperationEntry::new(&input.cib, element).fields();
+        let id = fields.id.unwrap_or_default();
+
+        // The defaults are those of upstream's `unpack_rsc_op()` and `pe__is_newer_op()`.
         Some(HistoryEntry {
             element,
+            task: Task::of(fields.task?),
             id: id.to_owned(),
-            key: key.unwrap_or(id).to_owned(),
-            task: task?,
-            interval,
-            code,
-            expected_code,
-            status,
-            call,
-            changed,
-            exit_reason: exit_reason.to_owned(),
+            key: fields.key.unwrap_or(id).to_owned(),
+            interval: fields.interval.unwrap_or(0),
+            code: fields.code.unwrap_or(ocf::OK),
+            expected_code: fields.transition_key.and_then(TransitionKey::parse_expected_code),
+            status: fields.status.unwrap_or(UNKNOWN_STATUS),
+            call: fields.call.unwrap_or(-1),
+            changed: fields.changed_at,
+            exit_reason: fields.exit_reason.unwrap_or_default().to_owned(),
         })
+    }
+
+    /// Returns the entry as it is in the CIB that it was read from, for its other attributes.
+    #[must_use]
+    pub fn view<'a>(&self, cib: &'a Document) -> OperationEntry<'a> {
+        OperationEntry::new(cib, self.element)
     }
 
     /// Compares the times of two operations. `same_node` says whether entries that do not name their node
@@ -77,7 +69,7 @@ impl HistoryEntry {
     #[must_use]
     pub fn compare(&self, other: &HistoryEntry, input: &Input, same_node: bool) -> Ordering {
         let cib = &input.cib;
-        let node = |entry: &HistoryEntry| cib.attribute(entry.element, "on_node");
+        let node = |entry: &HistoryEntry| entry.view(cib).node();
         let same_node = match (node(self), node(other)) {
             (Some(one), Some(other)) => one.eq_ignore_ascii_case(other),
             (one, other) if input.release.has(Change::ResultsNameTheirNodes) => one == other,
@@ -109,14 +101,14 @@ impl HistoryEntry {
     /// Returns whether this is the entry that keeps a resource's last failure.
     #[must_use]
     pub fn is_last_failure(&self) -> bool {
-        self.id.ends_with("_last_failure_0")
+        is_last_failure(&self.id)
     }
 
     /// Compares two operations by their transition numbers, for when one has not ended. Within one transition or
     /// between different controllers, the pending one is newer. Returns `Equal` without valid `transition-magic`.
     fn compare_transitions(&self, other: &HistoryEntry, cib: &Document) -> Ordering {
         let key = |entry: &HistoryEntry| {
-            let (_, key) = cib.attribute(entry.element, "transition-magic")?.split_once(';')?;
+            let (_, key) = entry.view(cib).magic()?.split_once(';')?;
             TransitionKey::parse(key)
         };
         let (Some(one), Some(two)) = (key(self), key(other)) else { return Ordering::Equal };
@@ -152,9 +144,9 @@ impl History {
     /// Reads the history of a resource (`lrm_resource`).
     #[must_use]
     pub fn read(input: &Input, element: Element) -> History {
-        let cib = &input.cib;
-        let operations = cib.elements(element).filter(|entry| cib.is_named(*entry, "lrm_rsc_op"));
-        let mut unsorted: Vec<HistoryEntry> = operations.filter_map(|entry| HistoryEntry::read(input, entry)).collect();
+        let entries = ResourceHistory::new(&input.cib, element).entries();
+        let mut unsorted: Vec<HistoryEntry> =
+            entries.filter_map(|entry| HistoryEntry::read(input, entry.element())).collect();
         if unsorted.len() < 2 {
             return History::of_sorted(unsorted);
         }

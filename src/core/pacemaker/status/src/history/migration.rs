@@ -6,6 +6,7 @@
 use super::PENDING;
 use crate::{HistoryEntry, NodeIndex, RscId, Status, Task};
 use core_agents::ocf;
+use core_cib_model::status::names;
 use core_messages::{controller::TransitionKey, departure::Departure};
 use std::cmp::Ordering;
 
@@ -60,11 +61,11 @@ impl<'a> Migration<'a> {
         entry: &'a HistoryEntry,
     ) -> Option<Migration<'a>> {
         let side = |attribute| {
-            let name = status.input.cib.attribute(entry.element, attribute)?;
+            let name = entry.view(&status.input.cib).text(attribute)?;
             let node = status.nodes.find(name).filter(|node| status[*node].online);
             Some(Side { name, node, operations: status.input.recorded_operations(name, &status[rsc].id) })
         };
-        let (source, target) = (side("migrate_source")?, side("migrate_target")?);
+        let (source, target) = (side(names::MIGRATE_SOURCE)?, side(names::MIGRATE_TARGET)?);
         let here = if entry.task == Task::MigrateTo { source.name } else { target.name };
         (here == status[node].name).then_some(Migration {
             status,
@@ -117,7 +118,7 @@ impl<'a> Migration<'a> {
 
     /// Returns what a failed `migrate_from` has left.
     pub(super) fn after_failure_on_target(&self) -> Aftermath {
-        let is_ours = |entry: &HistoryEntry| self.attribute(entry, "migrate_target") == Some(self.target.name);
+        let is_ours = |entry: &HistoryEntry| self.attribute(entry, names::MIGRATE_TARGET) == Some(self.target.name);
         let departure =
             self.only(&self.source, &Task::MigrateTo, is_ours).filter(|entry| has_ended_with(entry, ocf::OK));
         // nothing migrates from where it is stopped. A stop that is the source's last action is newer, whatever the two clocks say
@@ -139,7 +140,7 @@ impl<'a> Migration<'a> {
 
     /// Returns the target's `migrate_from`. That of an earlier migration between these nodes has ended before this one began.
     fn arrival(&self) -> Option<&HistoryEntry> {
-        let is_ours = |entry: &HistoryEntry| self.attribute(entry, "migrate_source") == Some(self.source.name);
+        let is_ours = |entry: &HistoryEntry| self.attribute(entry, names::MIGRATE_SOURCE) == Some(self.source.name);
         self.only(&self.target, &Task::MigrateFrom, is_ours).filter(|arrival| {
             !self.has_later_action(&self.target, arrival, true) || self.follows(arrival, self.entry) != Some(false)
         })
@@ -168,7 +169,9 @@ impl<'a> Migration<'a> {
 
     /// Returns whether any operation on a node has a known exit code.
     fn has_result(&self, side: &Side<'_>) -> bool {
-        side.operations.iter().any(|entry| entry.code != ocf::UNKNOWN && self.attribute(entry, "rc-code").is_some())
+        side.operations
+            .iter()
+            .any(|entry| entry.code != ocf::UNKNOWN && self.attribute(entry, names::RC_CODE).is_some())
     }
 
     /// Returns whether the resource was started, stopped, migrated or found stopped on the other node after the migration.
@@ -198,8 +201,9 @@ impl<'a> Migration<'a> {
 
     /// Returns whether an entry of the other node follows a step, as far as terms and transition numbers show that.
     fn follows(&self, entry: &HistoryEntry, step: &HistoryEntry) -> Option<bool> {
-        let key =
-            |entry| TransitionKey::parse(self.attribute(entry, "transition-key")?).filter(|key| key.transition >= 0);
+        let key = |entry| {
+            TransitionKey::parse(self.attribute(entry, names::TRANSITION_KEY)?).filter(|key| key.transition >= 0)
+        };
         let (own, other) = (key(step)?, key(entry)?);
         let order = |key: TransitionKey| other.compare_transitions(&key);
         if let Some(order) = order(own) {
@@ -216,6 +220,6 @@ impl<'a> Migration<'a> {
     }
 
     fn attribute(&self, entry: &HistoryEntry, name: &str) -> Option<&'a str> {
-        self.status.input.cib.attribute(entry.element, name)
+        entry.view(&self.status.input.cib).text(name)
     }
 }

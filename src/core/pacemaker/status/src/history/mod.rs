@@ -21,7 +21,8 @@ pub use entry::{History, HistoryEntry};
 pub use expiry::PARAMETER_CHANGE;
 
 use crate::{Doubt, NodeIndex, Role, RscFlags, RscId, Status, Task};
-use core_types::{Change, leading_integer};
+use core_cib_model::status::{NodeState, ResourceHistory, names, ticket_states};
+use core_types::Change;
 use core_xml::Element;
 use replay::Replay;
 
@@ -43,16 +44,15 @@ pub struct Failure {
 pub(crate) fn read(status: &mut Status) {
     let input = status.input.clone();
     let cib = &input.cib;
-    if cib.child(cib.root(), Some("status")).is_none() {
+    if cib.child(cib.root(), Some(names::STATUS)).is_none() {
         return;
     }
-    let tickets = input.status_elements("tickets").flat_map(|tickets| cib.elements(tickets));
-    for state in tickets.filter(|state| cib.is_named(*state, "ticket_state")) {
+    for state in ticket_states(cib) {
         if let Some(id) = cib.id(state).filter(|id| !id.is_empty()) {
             status.tickets.entry(id.to_owned()).or_default().update(cib, state);
         }
     }
-    for state in input.status_elements("node_state") {
+    for state in NodeState::all_in(&input.cib) {
         if let Some(node) = node_of(status, state) {
             node_state::read_state(status, node, state);
         }
@@ -67,10 +67,9 @@ pub(crate) fn read(status: &mut Status) {
 }
 
 /// Returns the node that a `node_state` is about.
-fn node_of(status: &Status, state: Element) -> Option<NodeIndex> {
-    let cib = &status.input.cib;
-    let name = cib.attribute(state, "uname").or_else(|| status.has(Change::NamelessNodesAreSeen).then_some(""));
-    status.nodes.find_any(cib.id(state)?, name?)
+fn node_of(status: &Status, state: NodeState<'_>) -> Option<NodeIndex> {
+    let name = state.name().or_else(|| status.has(Change::NamelessNodesAreSeen).then_some(""));
+    status.nodes.find_any(state.id()?, name?)
 }
 
 /// Reads the history of each node once.
@@ -86,7 +85,7 @@ impl Reader<'_> {
     fn read_ready_nodes(&mut self, is_last: bool) -> bool {
         let input = self.status.input.clone();
         let mut has_read = false;
-        for state in input.status_elements("node_state") {
+        for state in NodeState::all_in(&input.cib) {
             let node = node_of(self.status, state).filter(|node| is_history_ready(self.status, *node, is_last));
             let Some(node) = node.filter(|node| !self.status[*node].is_history_read) else { continue };
             self.status[node].is_history_read = true;
@@ -96,12 +95,12 @@ impl Reader<'_> {
                 node_state::read_remote_attributes(self.status, node, state);
             }
             let mut has_filler = false;
-            for history in input.histories_in(state) {
-                let rsc = self.read_resource(node, history);
+            for history in state.resources() {
+                let rsc = self.read_resource(node, history.element());
                 has_filler |= rsc.is_some_and(|rsc| self.status[rsc].is(RscFlags::ORPHAN_IN_CONTAINER));
             }
             if has_filler {
-                input.histories_in(state).for_each(|history| orphan::link_filler(self.status, history));
+                state.resources().for_each(|history| orphan::link_filler(self.status, history.element()));
             }
         }
         has_read
@@ -175,8 +174,8 @@ fn is_history_ready(status: &Status, node: NodeIndex, is_last: bool) -> bool {
 /// Reads a lock of a resource to a node that shut down. If the lock has expired,
 /// requires that the resource's history there is deleted.
 fn read_lock(status: &mut Status, rsc: RscId, node: NodeIndex, element: Element) {
-    let text = status.input.cib.attribute(element, "shutdown-lock");
-    let Some(time) = text.and_then(leading_integer).map(|(time, _)| time).filter(|time| *time != 0) else { return };
+    let lock = ResourceHistory::new(&status.input.cib, element).shutdown_lock();
+    let Some(time) = lock.filter(|time| *time != 0) else { return };
     let limit = status.options.shutdown_lock_limit;
     if limit > 0 && status.input.now.timestamp() > time.saturating_add(limit) {
         status.require(rsc, Task::DeleteHistory, node);

@@ -3,21 +3,23 @@
 use super::presence::{Membership, Presence};
 use crate::{
     Intent, NoQuorumPolicy, Node, NodeIndex, NodeKind, Role, RscFlags, Standby, Status, Trust,
-    config::add_node_attributes, parse_at_least,
+    config::add_node_attributes,
 };
-use core_cib_model::values::{INFINITY, is_true};
+use core_cib_model::{
+    status::NodeState,
+    values::{INFINITY, is_true},
+};
 use core_types::Level;
-use core_xml::Element;
 
 /// Reads the `node_state` of a node. A remote node must wait for most of it until the state of its connection is known.
-pub(super) fn read_state(status: &mut Status, id: NodeIndex, state: Element) {
+pub(super) fn read_state(status: &mut Status, id: NodeIndex, state: NodeState<'_>) {
     let input = status.input.clone();
     if status.is_guest_or_remote(id) {
-        status[id].remote.was_fenced = parse_at_least(input.cib.attribute(state, "node_fenced"), 0) != 0;
+        status[id].remote.was_fenced = state.is_fenced();
         return;
     }
-    add_node_attributes(status, id, input.cib.child(state, Some("transient_attributes")), true);
-    let membership = Membership::read(&input, state);
+    add_node_attributes(status, id, state.attribute_sets(), true);
+    let membership = Membership::read(state);
     let has_fencing = status.options.fencing_enabled;
     let node = &mut status[id];
     node.trust = Trust::Clean;
@@ -102,14 +104,12 @@ pub(super) fn follow_connection(status: &mut Status, id: NodeIndex) {
 }
 
 /// Reads the attributes of a remote node or guest.
-pub(super) fn read_remote_attributes(status: &mut Status, node: NodeIndex, state: Element) {
-    let input = status.input.clone();
-    let cib = &input.cib;
-    status[node].remote.knows_maintenance = parse_at_least(cib.attribute(state, "node_in_maintenance"), 0) != 0;
+pub(super) fn read_remote_attributes(status: &mut Status, node: NodeIndex, state: NodeState<'_>) {
+    status[node].remote.knows_maintenance = state.is_in_maintenance();
     if !status[node].remote.requires_reset {
         status[node].trust = Trust::Clean;
     }
-    add_node_attributes(status, node, cib.child(state, Some("transient_attributes")), true);
+    add_node_attributes(status, node, state.attribute_sets(), true);
     let is_unmanaged = status[node].connection.is_some_and(|connection| !status[connection].is(RscFlags::MANAGED));
     status[node].maintenance |= is_unmanaged;
     obey_attributes(&mut status[node]);

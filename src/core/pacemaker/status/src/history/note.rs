@@ -22,7 +22,7 @@ impl Incident<'_> {
     /// Adds the operation to [`Status::failures`], unless its node is offline or already has a failure with the same key.
     pub(super) fn record(self, status: &mut Status) {
         let Incident { rsc, node, entry, .. } = self;
-        let key = |entry: &HistoryEntry| status.input.cib.attribute(entry.element, "operation_key");
+        let key = |entry: &HistoryEntry| entry.view(&status.input.cib).key();
         let is_same = |known: &Failure| match (key(&known.entry), key(entry)) {
             _ if known.node != node => false,
             // in the old wording, all entries without a key are one failure
@@ -110,7 +110,7 @@ impl Incident<'_> {
                 0 => format!("Ignoring expired {key} failure on {node}"),
                 _ => format!("Rescheduling {key} after failure expired on {node}"),
             };
-            let magic = status.input.cib.attribute(self.entry.element, "transition-magic").unwrap_or("(null)");
+            let magic = self.entry.view(&status.input.cib).magic().unwrap_or("(null)");
             format!("{text} | actual={} expected={} magic={magic}", self.code, self.entry.expected())
         });
     }

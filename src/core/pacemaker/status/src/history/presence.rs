@@ -1,19 +1,7 @@
 //! Decides from a `node_state` whether a cluster node is online, and whether it must be fenced.
 
-use crate::Input;
-use core_cib_model::values::{is_controller_online, is_member};
+use core_cib_model::status::{Join, NodeState};
 use core_types::{Change, Release};
-use core_xml::Element;
-
-/// How far a node's controller has joined the DC.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Join {
-    Down,
-    Pending,
-    Member,
-    Banned,
-    Unknown,
-}
 
 /// What the DC has recorded about a cluster node.
 #[derive(Clone, Copy, Debug)]
@@ -40,23 +28,15 @@ pub(super) enum Presence {
     Faulty(&'static str),
 }
 
-impl Join {
-    fn parse(text: &str) -> Join {
-        let known =
-            [("down", Join::Down), ("pending", Join::Pending), ("member", Join::Member), ("banned", Join::Banned)];
-        known.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(text)).map_or(Join::Unknown, |(_, join)| join)
-    }
-}
-
 impl Membership {
-    pub(super) fn read(input: &Input, state: Element) -> Membership {
-        let text = |name| input.cib.attribute(state, name);
+    /// Reads a node's state, with the defaults of upstream's `determine_online_status()`.
+    pub(super) fn read(state: NodeState<'_>) -> Membership {
         Membership {
-            in_cluster: text("in_ccm").map(is_member),
-            member_since: text("in_ccm").and_then(|text| text.parse().ok()).filter(|time| *time > 1),
-            has_controller: text("crmd").is_some_and(is_controller_online),
-            join: text("join").map_or(Join::Unknown, Join::parse),
-            expected: text("expected").map_or(Join::Down, Join::parse),
+            in_cluster: state.is_member(),
+            member_since: state.member_since(),
+            has_controller: state.has_controller().unwrap_or(false),
+            join: state.join().unwrap_or(Join::Unknown),
+            expected: state.expected().unwrap_or(Join::Down),
         }
     }
 
@@ -70,7 +50,7 @@ impl Membership {
     }
 
     /// Returns whether the node counts as online. With fencing, every member does, because it is fenced if it is faulty.
-    /// During its shutdown, only its controller counts.
+    /// During its shutdown, only its controller counts. Upstream's scheduler differs from [`NodeState::is_online`] in that.
     pub(super) fn is_online(self, has_fencing: bool, is_leaving: bool) -> bool {
         let is_member = self.in_cluster == Some(true);
         match (has_fencing, is_leaving) {

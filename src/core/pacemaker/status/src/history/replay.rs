@@ -125,7 +125,7 @@ impl<'a> Replay<'a> {
             }
             Task::Promote => self.resource().role = Role::Promoted,
             Task::MigrateTo if self.status[self.node].is_unclean() => {
-                let target = self.status.input.cib.attribute(entry.element, "migrate_target");
+                let target = entry.view(&self.status.input.cib).migration_target();
                 if let Some(target) = target.and_then(|target| self.status.nodes.find(target)) {
                     self.status.require(self.rsc, Task::Stop, target);
                 }

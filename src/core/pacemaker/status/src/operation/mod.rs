@@ -5,8 +5,10 @@ mod on_fail;
 pub use on_fail::OnFail;
 
 use crate::{DefinitionId, NodeIndex, Operation, Role, RscId, Status, Task};
-use core_cib_model::rules::{Context, sets_in};
-use core_cib_model::values::{DateTime, parse_millis};
+use core_cib_model::{
+    rules::{Context, sets_in},
+    values::{DateTime, parse_millis},
+};
 use core_types::{Change, leading_integer};
 use on_fail::Failing;
 use rustc_hash::FxHashMap;

@@ -3,7 +3,10 @@
 use super::{Details, Markup, Outline, TimeFormat, View};
 use crate::{Failure, Status, is_probe, split_operation_key};
 use core_agents::{ExecStatus, ocf};
-use core_cib_model::values::{Notation, format_millis_with};
+use core_cib_model::{
+    status::names,
+    values::{Notation, format_millis_with},
+};
 use core_xml::escaped;
 
 impl<'a> View<'a> {
@@ -27,22 +30,22 @@ impl<'a> View<'a> {
     pub fn write_failures(self, format: TimeFormat, markup: &mut Markup) {
         let status = self.status;
         markup.list("failures", self.failures(), |markup, Failure { entry, node, .. }| {
-            let field = |name| status.input.cib.attribute(entry.element, name);
+            let field = |name| entry.view(&status.input.cib).text(name);
             markup
                 .begin("failure")
-                .attribute(if field("operation_key").is_some() { "op_key" } else { "id" }, &entry.key)
+                .attribute(if field(names::OPERATION_KEY).is_some() { "op_key" } else { "id" }, &entry.key)
                 .attribute("node", &status[*node].name)
                 .attribute("exitstatus", ocf::describe_in(status.input.release, entry.code))
                 // the reference escapes this twice
-                .attribute("exitreason", escaped(field("exit-reason").unwrap_or("none")))
+                .attribute("exitreason", escaped(field(names::EXIT_REASON).unwrap_or("none")))
                 .attribute("exitcode", entry.code)
-                .optional("call", field("call-id"))
+                .optional("call", field(names::CALL_ID))
                 .attribute("status", ExecStatus::of(entry.status).name_in(status.input.release));
             if let Some(time) = entry.changed.filter(|time| *time > 0) {
                 markup
-                    .attribute("last-rc-change", (format.local)(time).text(Notation::Calendar))
-                    .optional("queued", field("queue-time"))
-                    .optional("exec", field("exec-time"))
+                    .attribute(names::LAST_RC_CHANGE, (format.local)(time).text(Notation::Calendar))
+                    .optional("queued", field(names::QUEUE_TIME))
+                    .optional("exec", field(names::EXEC_TIME))
                     .attribute("interval", entry.interval)
                     .attribute("task", entry.task.name());
             }
@@ -52,19 +55,19 @@ impl<'a> View<'a> {
 }
 
 fn as_values(status: &Status, Failure { entry, node, .. }: &Failure, format: TimeFormat) -> String {
-    let field = |name| status.input.cib.attribute(entry.element, name).filter(|value| !value.is_empty());
+    let field = |name| entry.view(&status.input.cib).text(name).filter(|value| !value.is_empty());
     let mut text = format!(
         "{} on {} '{}' ({}): call={}, status='{}'",
         entry.key,
         status[*node].name,
         ocf::describe_in(status.input.release, entry.code),
         entry.code,
-        field("call-id").unwrap_or("unknown"),
+        field(names::CALL_ID).unwrap_or("unknown"),
         ExecStatus::of(entry.status).name_in(status.input.release)
     );
-    text.extend(field("exit-reason").map(|reason| format!(", exitreason='{reason}'")));
+    text.extend(field(names::EXIT_REASON).map(|reason| format!(", exitreason='{reason}'")));
     text.extend(entry.changed.map(|time| format!(", last-rc-change='{}'", (format.readable)(time))));
-    for (label, name) in [("queued", "queue-time"), ("exec", "exec-time")] {
+    for (label, name) in [("queued", names::QUEUE_TIME), ("exec", names::EXEC_TIME)] {
         text.extend(field(name).map(|millis| format!(", {label}={millis}ms")));
     }
     text
@@ -87,7 +90,7 @@ fn as_sentence(status: &Status, Failure { entry, node, .. }: &Failure, format: T
     };
     let mut text = format!("{id} {operation} on {} {result}", status[*node].name);
     text.extend(entry.changed.map(|time| format!(" at {}", (format.readable)(time))));
-    let duration = status.input.cib.attribute(entry.element, "exec-time").and_then(|millis| millis.parse().ok());
+    let duration = entry.view(&status.input.cib).duration().and_then(|millis| u64::try_from(millis).ok());
     text.extend(duration.filter(|millis| *millis > 0).map(|millis| format!(" after {}", format_millis(millis))));
     text
 }

@@ -3,6 +3,7 @@
 use super::{Details, Markup, Outline, TimeFormat, View};
 use crate::{FailCount, HistoryEntry, NodeIndex, RscId, Task, is_probe, sort::sort_list};
 use core_agents::ocf;
+use core_cib_model::status::{NodeState, names};
 use core_types::Change;
 use core_xml::Element;
 
@@ -22,12 +23,12 @@ impl<'a> View<'a> {
     /// Returns the records of each node that is online.
     fn records(self) -> Vec<(NodeIndex, Vec<Record<'a>>)> {
         let (status, input) = (self.status, &self.status.input);
-        let nodes = input.status_elements("node_state").filter_map(|state| {
-            let id = input.cib.id(state)?;
+        let nodes = NodeState::all_in(&input.cib).filter_map(|state| {
+            let id = state.id()?;
             let node = self.shown_nodes().find(|node| status[*node].id.eq_ignore_ascii_case(id))?;
             status[node]
                 .online
-                .then(|| (node, input.histories_in(state).filter_map(|history| self.record(node, history)).collect()))
+                .then(|| (node, state.resources().filter_map(|history| self.record(node, history.element())).collect()))
         });
         nodes.collect()
     }
@@ -62,13 +63,12 @@ impl<'a> View<'a> {
 
     /// Returns an operation's interval, and its times if they are shown.
     fn times(self, entry: &HistoryEntry, format: TimeFormat) -> impl Iterator<Item = (&'static str, String)> {
-        let millis =
-            |name| (name, self.status.input.cib.attribute(entry.element, name).map(|millis| format!("{millis}ms")));
+        let millis = |name| (name, entry.view(&self.status.input.cib).text(name).map(|millis| format!("{millis}ms")));
         let times = [
             ("interval", (entry.interval > 0).then(|| format!("{}ms", entry.interval))),
-            ("last-rc-change", entry.changed.filter(|time| *time > 0).map(format.readable)),
-            millis("exec-time"),
-            millis("queue-time"),
+            (names::LAST_RC_CHANGE, entry.changed.filter(|time| *time > 0).map(format.readable)),
+            millis(names::EXEC_TIME),
+            millis(names::QUEUE_TIME),
         ];
         let count = if self.has(Details::TIMING) { times.len() } else { 1 };
         times.into_iter().take(count).filter_map(|(name, value)| Some((name, value?)))

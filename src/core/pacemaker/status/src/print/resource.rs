@@ -215,7 +215,7 @@ pub(super) fn failed_probe(status: &Status, rsc: RscId, node: Option<NodeIndex>)
     let name = content(rsc).or_else(|| content(status.resources.top_level(rsc))).unwrap_or(&status[rsc].id);
     let failure = status.failures.iter().find(|failure| {
         let entry = &failure.entry;
-        let recorded_node = status.input.cib.attribute(entry.element, "on_node");
+        let recorded_node = entry.view(&status.input.cib).node();
         entry.is_impossible_probe()
             && recorded_node.is_some_and(|own| node.is_none_or(|node| own.eq_ignore_ascii_case(&status[node].name)))
             && entry.key.strip_suffix("_monitor_0") == Some(name)

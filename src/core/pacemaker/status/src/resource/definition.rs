@@ -1,8 +1,10 @@
 //! What the configuration says about a resource.
 
 use crate::{Input, NodeIndex, RscId, Status};
-use core_cib_model::rules::{Agent, Context};
-use core_cib_model::values::{parse_boolean, parse_interval};
+use core_cib_model::{
+    rules::{Agent, Context},
+    values::{parse_boolean, parse_interval},
+};
 use core_xml::Element;
 use std::{borrow::Cow, collections::BTreeMap};
 

@@ -2,7 +2,10 @@
 
 use super::{ChangeKind, ProposedChange};
 use crate::{Colocations, explain::Explainer};
-use core_cib_model::values::{INFINITY, format_score};
+use core_cib_model::{
+    status::names,
+    values::{INFINITY, format_score},
+};
 use core_messages::attributes::{FAIL_COUNT, LAST_FAILURE};
 use core_scheduler_base::placement::Locations;
 use core_status::{NodeIndex, PlacementStrategy, Role, RscId, Status, without_instance};
@@ -270,7 +273,7 @@ fn set_nvpair(cib: &mut Document, element: Element, kind: &str, name: &str, valu
 /// Removes the failures of a resource on a node and its history there, as `crm_resource --cleanup` does.
 fn clean_up(cib: &mut Document, rsc: &str, node: &str) {
     let Some(status) = cib.child(cib.root(), Some("status")) else { return };
-    let state = cib.elements(status).find(|state| cib.attribute(*state, "uname") == Some(node));
+    let state = cib.elements(status).find(|state| cib.attribute(*state, names::UNAME) == Some(node));
     let Some(state) = state else { return };
     let is_meant = |name: &str| without_instance(name) == rsc || name == rsc;
     let is_failure = |name: &str| {
@@ -279,7 +282,7 @@ fn clean_up(cib: &mut Document, rsc: &str, node: &str) {
     };
     let is_obsolete = |element: &Element| match cib.name(*element) {
         Some("nvpair") => cib.attribute(*element, "name").is_some_and(is_failure),
-        Some("lrm_resource") => cib.id(*element).is_some_and(is_meant),
+        Some(names::LRM_RESOURCE) => cib.id(*element).is_some_and(is_meant),
         _ => false,
     };
     let obsolete: Vec<Element> = cib.walk(state).nodes().filter(is_obsolete).collect();
