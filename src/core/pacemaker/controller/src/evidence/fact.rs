@@ -11,7 +11,7 @@ use std::cmp::Ordering;
 /// How far the operation behind a fact has got.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
-    /// A start, a promotion or a `migrate_from` was sent.
+    /// The operation was sent.
     Sent,
     /// A migration to this other node was sent.
     Leaving(NodeName),
@@ -74,6 +74,16 @@ impl Fact {
         };
         let stage = Stage::Ended(u32::try_from(entry.call).unwrap_or(GIVEN_UP));
         Some(Fact { role, key: entry.key.clone(), stage, task: Some(entry.task.clone()) })
+    }
+
+    /// Returns what a pending stop or demotion says about the result that it has overwritten in its history.
+    pub(super) fn of_overwritten(entry: &HistoryEntry) -> Option<Fact> {
+        let role = match entry.task {
+            Task::Stop if entry.is_pending() => Role::Started,
+            Task::Demote if entry.is_pending() => Role::Promoted,
+            _ => return None,
+        };
+        Some(Fact { role, key: entry.key.clone(), stage: Stage::Sent, task: Some(entry.task.clone()) })
     }
 
     /// Returns what a migration with this key says about its target.

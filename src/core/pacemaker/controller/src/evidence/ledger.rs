@@ -165,6 +165,15 @@ impl Evidence {
 
     fn record_latest(&mut self, histories: &Histories, is_live: fn(&HistoryEntry) -> bool) {
         for (node, entries) in histories.iter() {
+            // A controller that has started since has never seen the result that a pending entry overwrote.
+            for entry in entries {
+                if let Some(fact) = Fact::of_overwritten(entry)
+                    && self.fact(node, entry.resource).is_none()
+                {
+                    self.record(node, entry.resource, fact, Source::History);
+                }
+            }
+
             // A failed probe is missing information. While it is in the history, the scheduler recovers from it.
             let Some((entry, fact)) = latest(entries.iter().filter(|entry| !entry.is_inconclusive())) else { continue };
             let source = if is_live(entry) { Source::Live } else { Source::History };
