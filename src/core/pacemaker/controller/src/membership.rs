@@ -136,7 +136,9 @@ fn accept_stop_request(id: u32, context: &mut Context) {
     let name = peer.name().clone();
 
     let is_interrupted = peer.announces_stop() && peer.expected() != Expected::Down;
-    let is_unaccounted = is_interrupted && context.evidence.active_on(&name).next().is_some();
+    // Before its first join, this controller has neither evidence nor histories.
+    let may_be_busy = !context.has_joined || context.evidence.active_on(&name).next().is_some();
+    let is_unaccounted = is_interrupted && may_be_busy;
     if is_unaccounted && context.depart(Departure::UnaccountedNodesAreLost, name) {
         return;
     }

@@ -33,7 +33,7 @@ const STARTUP_TIME: Duration = Duration::from_secs(2);
 /// Attribute of a controller's last message before an orderly exit. The reference ignores it.
 const HAS_STOPPED: &str = "has_stopped";
 /// Attribute of a shutdown request whose sender will send that last message.
-const ANNOUNCES_STOP: &str = "announces_stop";
+pub(crate) const ANNOUNCES_STOP: &str = "announces_stop";
 
 /// The progress of this controller's shutdown.
 #[derive(Clone, Copy, Debug, Default)]
@@ -203,13 +203,18 @@ impl Stop {
     }
 }
 
+/// Returns how the sender of a message will leave, given that it wants to stop.
+pub(crate) fn way_of_leaving(message: &Document) -> Leaving {
+    let announces_stop = message.attribute(message.root(), ANNOUNCES_STOP).is_some();
+    if announces_stop { Leaving::WithNotice } else { Leaving::Silently }
+}
+
 /// Marks a node as leaving. The DC also sets the node's `shutdown` attribute, which makes the scheduler stop its
 /// resources.
 pub(crate) fn handle_stop_request(from: &str, message: &Document, context: &mut Context) {
     context.evidence.merge(Evidence::read(message));
     if let Some(peer) = context.peers.find_mut(from) {
-        let announces_stop = message.attribute(message.root(), ANNOUNCES_STOP).is_some();
-        peer.mark_leaving(if announces_stop { Leaving::WithNotice } else { Leaving::Silently });
+        peer.mark_leaving(way_of_leaving(message));
     }
     if context.leads {
         let text = format!("Creating shutdown request for {from} (state={})", context.state.name());

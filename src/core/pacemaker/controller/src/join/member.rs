@@ -48,7 +48,7 @@ impl MemberJoin {
     /// Accepts the sender of a join offer as the DC, and queries the local CIB's version for the answer. Exits if the
     /// feature sets are incompatible. Looks for the DC again if another one is known.
     pub(crate) fn handle_offer(&mut self, offer: Offer, leadership: &mut Leadership, context: &mut Context) {
-        let Offer { dc, feature_set, number, is_dc_leaving } = offer;
+        let Offer { dc, feature_set, number, dc_leaving } = offer;
         let own = context.feature_set();
         if !can_join(&feature_set, &own) {
             let text = format!("Local feature set ({own}) is incompatible with DC's ({feature_set})");
@@ -71,9 +71,7 @@ impl MemberJoin {
         if becomes_pending || context.state == State::Pending {
             context.start_timer(Timer::Leader, context.options.leader_timeout);
         }
-        if is_dc_leaving {
-            mark_leaving_dc(&dc, context);
-        }
+        mark_leaving_dc(&dc, dc_leaving, context);
         self.withdraw_confirmation();
         if let Some(number) = number {
             context.call_cib(Call::Version(number), query(None, CallOptions::NO_CHILDREN));
@@ -129,7 +127,7 @@ impl MemberJoin {
     /// If rejected, exits.
     pub(crate) fn handle_answer(&mut self, answer: Answer, leadership: &mut Leadership, context: &mut Context) {
         const FUNCTION: &str = "do_cl_join_finalize_respond";
-        let Answer { dc, number, verdict, is_dc_leaving, evidence } = answer;
+        let Answer { dc, number, verdict, dc_leaving, evidence } = answer;
         if verdict == Verdict::Rejected {
             let text = format!("Shutting down because cluster join with leader {} failed", dc.name);
             context.log(Level::Error, FUNCTION, text);
@@ -143,9 +141,7 @@ impl MemberJoin {
             context.decide(Decision::LookForLeader { input: "I_JOIN_RESULT" });
             return;
         }
-        if is_dc_leaving {
-            mark_leaving_dc(&dc, context);
-        }
+        mark_leaving_dc(&dc, dc_leaving, context);
         context.evidence.merge(evidence);
 
         self.has_named_targets = false;
@@ -192,10 +188,10 @@ impl MemberJoin {
     }
 }
 
-/// Records that the DC wants to stop.
-fn mark_leaving_dc(dc: &Dc, context: &mut Context) {
+/// Records whether the DC wants to stop.
+fn mark_leaving_dc(dc: &Dc, leaving: Leaving, context: &mut Context) {
     if let Some(peer) = context.peers.find_mut(&dc.name) {
-        peer.mark_leaving(Leaving::Silently);
+        peer.mark_leaving(leaving);
     }
 }
 

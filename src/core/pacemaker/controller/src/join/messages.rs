@@ -1,7 +1,8 @@
 //! The four messages of a join, in their order: [`Offer`], [`JoinRequest`], [`Answer`] and [`Confirmation`].
 
 use crate::{
-    cib::descendants, evidence::Evidence, interface::Settings, leadership::Dc, message::Message, report::Report,
+    cib::descendants, evidence::Evidence, interface::Settings, leadership::Dc, message::Message, peers::Leaving,
+    report::Report, stop,
 };
 use core_cib_model::{
     status::{
@@ -50,8 +51,16 @@ pub(super) struct Round {
 impl Round {
     fn message(self, task: &str, to: &str) -> Message {
         let message = Message::new(task, part::CONTROLLER, part::LEADER, Some(to));
-        message.with(JOIN_ID, self.number).with(IS_LEAVING, self.is_dc_leaving)
+        let message = message.with(JOIN_ID, self.number).with(IS_LEAVING, self.is_dc_leaving);
+
+        // A node that has just started has missed the request to stop.
+        if self.is_dc_leaving { message.with(stop::ANNOUNCES_STOP, true) } else { message }
     }
+}
+
+/// Returns whether and how the DC that has sent a message is leaving.
+fn dc_leaving_in(message: &Document) -> Leaving {
+    if has_flag(message, IS_LEAVING) { stop::way_of_leaving(message) } else { Leaving::No }
 }
 
 /// The DC's offer to join its cluster.
@@ -63,7 +72,7 @@ pub(crate) struct Offer {
     pub(super) feature_set: String,
     /// Number of the join. An offer without one gets no answer.
     pub(super) number: Option<i32>,
-    pub(super) is_dc_leaving: bool,
+    pub(super) dc_leaving: Leaving,
 }
 
 impl Offer {
@@ -73,7 +82,7 @@ impl Offer {
             dc: Dc::of(header),
             feature_set: message.attribute(message.root(), FEATURES).unwrap_or("3.0.14").to_owned(),
             number: number_in(message),
-            is_dc_leaving: has_flag(message, IS_LEAVING),
+            dc_leaving: dc_leaving_in(message),
         }
     }
 
@@ -152,7 +161,7 @@ pub(crate) struct Answer {
     pub(super) number: i32,
     pub(super) verdict: Verdict,
     pub(super) evidence: Evidence,
-    pub(super) is_dc_leaving: bool,
+    pub(super) dc_leaving: Leaving,
 }
 
 impl Answer {
@@ -163,7 +172,7 @@ impl Answer {
             number: number_in(message).unwrap_or(NO_JOIN),
             verdict: if has_flag(message, task::WELCOME) { Verdict::Accepted } else { Verdict::Rejected },
             evidence: Evidence::read(message),
-            is_dc_leaving: has_flag(message, IS_LEAVING),
+            dc_leaving: dc_leaving_in(message),
         }
     }
 
@@ -261,10 +270,10 @@ mod tests {
     fn messages_of_the_dc_are_read_as_written() {
         let offer = receive(Offer::message(ROUND, "n2", Release::OLDEST), Offer::read);
         assert_eq!((&*offer.dc.name, &*offer.feature_set), ("n1", "3.16.1"));
-        assert_eq!((offer.number, offer.is_dc_leaving), (Some(7), true));
+        assert_eq!((offer.number, offer.dc_leaving), (Some(7), Leaving::WithNotice));
         for verdict in [Verdict::Accepted, Verdict::Rejected] {
             let answer = receive(Answer::message(ROUND, "n2", verdict, &Evidence::default()), Answer::read);
-            assert_eq!((answer.number, answer.verdict, answer.is_dc_leaving), (7, verdict, true));
+            assert_eq!((answer.number, answer.verdict, answer.dc_leaving), (7, verdict, Leaving::WithNotice));
         }
     }
 
