@@ -7,6 +7,8 @@ use std::collections::BTreeMap;
 pub const FENCE_PREFIX: &str = "fence_";
 /// Agent that runs a Linux-HA plugin, which its parameter `plugin` names.
 pub const PLUGIN_AGENT: &str = "fence_legacy";
+/// Exit reason of an operation on a device that has failed only because the fencer has ended.
+pub const FENCER_LOST: &str = "Lost connection to fencer";
 
 /// Parameters of a device that only pacemaker uses.
 const PACEMAKER_PARAMETERS: [&str; 9] = [

@@ -29,7 +29,8 @@ pub use codes::{lsb, nagios, ocf};
 pub use description::{AgentAction, AgentDescription, AgentParameter, MetadataError};
 pub use ended::Ended;
 pub use fence::{
-    FENCE_PREFIX, FenceAction, HOST_ARGUMENT, NO_HOST_ARGUMENT, PLUGIN_AGENT, is_pacemaker_parameter, targets_in,
+    FENCE_PREFIX, FENCER_LOST, FenceAction, HOST_ARGUMENT, NO_HOST_ARGUMENT, PLUGIN_AGENT, is_pacemaker_parameter,
+    targets_in,
 };
 pub use fence_metadata::complete_fence_metadata;
 pub use metadata::{plugin_metadata, script_metadata, unit_metadata};

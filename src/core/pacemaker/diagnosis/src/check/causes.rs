@@ -3,6 +3,7 @@
 use super::{Bench, Down, Fault, Outlook, evidence, timeouts::timeout_of};
 use crate::{Instance, advice, forecast::service_of, readiness::subjects::read_locations};
 use core_cib_model::values::INFINITY;
+use core_agents::FENCER_LOST;
 use core_scheduler::{Bond, Ground, Motive, Plan, Tense, enumerate};
 use core_status::{Role, RscId, Status, Task};
 use std::collections::BTreeSet;
@@ -18,7 +19,15 @@ pub(super) fn add_down(all: &mut Vec<Down>, name: &str, down: Down) {
 /// Returns the nodes on which a fence device has failed, and has not been started since.
 pub(super) fn nodes_of_failed_device(status: &Status, device: RscId) -> Vec<&str> {
     let has_recovered = |node| status[device].running_on.contains(&node);
-    let failed = status.nodes.ids().filter(|node| status.recorded_failures(*node, device).count > 0);
+    // The fencer goes on using a device whatever its fail count, so a restart of the fencer says nothing about the device.
+    let has_only_lost_fencer = |node| {
+        let mut failures =
+            status.failures.iter().filter(|failure| failure.rsc == device && failure.node == node).peekable();
+        failures.peek().is_some() && failures.all(|failure| failure.entry.exit_reason == FENCER_LOST)
+    };
+    let has_failed = |node| status.recorded_failures(node, device).count > 0 && !has_only_lost_fencer(node);
+    let failed = status.nodes.ids().filter(|node| has_failed(*node));
+
     // a device that runs elsewhere has worked since, unless the cluster has given up on it here
     let is_exhausted = |node| status.recorded_failures(node, device).count >= status[device].migration_threshold.max(1);
     let failed =

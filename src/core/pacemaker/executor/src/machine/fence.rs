@@ -2,7 +2,7 @@
 
 use super::operation::{Operation, State, unsigned_millis};
 use super::{Action, Executor, Now, OperationId};
-use core_agents::{Class, ExecStatus, Outcome, ocf};
+use core_agents::{Class, ExecStatus, FENCER_LOST, Outcome, ocf};
 use core_messages::fencer::{self, Call, Options, Request, code, provider_namespace};
 use core_types::Level;
 use std::time::Duration;
@@ -18,8 +18,6 @@ pub(super) enum Device {
     /// Started, but the fencer was lost since.
     Lost,
 }
-
-const LOST: &str = "Lost connection to fencer";
 
 /// Returns a result with the fencer's generic error code.
 fn failed(status: ExecStatus, reason: &str) -> Outcome {
@@ -47,7 +45,7 @@ impl Device {
             Device::Stopped => Outcome::new(code::ERROR, ExecStatus::NoFenceDevice),
             Device::Lost => {
                 *self = Device::Stopped;
-                failed(ExecStatus::NotConnected, LOST)
+                failed(ExecStatus::NotConnected, FENCER_LOST)
             }
         }
     }
@@ -173,7 +171,7 @@ impl Executor {
             affected.extend(resource.pending.drain(..));
         }
         for id in affected {
-            self.complete_device_operation(id, failed(ExecStatus::NotConnected, LOST), now);
+            self.complete_device_operation(id, failed(ExecStatus::NotConnected, FENCER_LOST), now);
         }
         self.start_ready_operations(now);
     }
