@@ -291,7 +291,12 @@ impl Cluster {
             Role::Stopped => self.nodes[node].resources.remove(&resource),
             _ => self.nodes[node].resources.insert(resource, role),
         };
-        if before > Some(role) {
+        if before.is_none() && role > Role::Stopped {
+            self.judge.record_activation(&self.nodes, node, resource);
+        }
+
+        // Its fencing has already ended what a node without its disks could do for users.
+        if before > Some(role) && self.has_disks(node) {
             self.harm.record_stop(resource);
         }
     }

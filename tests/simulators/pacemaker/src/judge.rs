@@ -16,7 +16,7 @@ pub enum Rule {
     /// A resource that may run once never runs twice.
     Once,
     /// Whenever the DC plans, it has evidence of each resource that is active on its members. Only after the death of a
-    /// member's executor may startup probes stand in for that.
+    /// member's executor may startup probes stand in for that. Whoever turns them off must keep a CIB manager running.
     Evidence,
     /// Only nodes with quorum fence outside their partition, and no node fences one that has stopped cleanly.
     Fencing,
@@ -74,6 +74,8 @@ pub(crate) struct Judge {
     stopped: BTreeMap<usize, CleanStop>,
     /// Resources that may have been active when their node's executor died, and that were not monitored since.
     unrecorded: BTreeSet<(usize, Resource)>,
+    /// The CIB managers that were running when each resource became active on a node.
+    activations: BTreeMap<(usize, Resource), Witnesses>,
     /// When a DC last requested the fencing of each node.
     requested: BTreeMap<usize, Duration>,
     /// The resources of a storm's cluster.
@@ -97,8 +99,23 @@ pub(crate) struct Judge {
 #[derive(Clone)]
 struct CleanStop {
     at: Duration,
-    /// The other nodes' CIB managers with their lives. When all have ended, the node is unseen, and startup fencing applies.
-    witnesses: Vec<(usize, u64)>,
+    /// When the other nodes' CIB managers have all ended, the node is unseen, and startup fencing applies.
+    witnesses: Witnesses,
+}
+
+/// The CIB managers that were running at some time, by their nodes and lives. Only they have the status of that time.
+#[derive(Clone)]
+struct Witnesses(Vec<(usize, u64)>);
+
+impl Witnesses {
+    fn among<'a>(nodes: impl Iterator<Item = (usize, &'a Node)>) -> Witnesses {
+        let running = nodes.filter(|(_, node)| node.is_running(Part::Cib));
+        Witnesses(running.map(|(index, node)| (index, node.life(Part::Cib))).collect())
+    }
+
+    fn have_ended(&self, nodes: &[Node]) -> bool {
+        self.0.iter().all(|(node, life)| nodes[*node].life(Part::Cib) != *life)
+    }
 }
 
 /// Time without votes after which the next one belongs to another election.
@@ -125,8 +142,7 @@ impl Judge {
 
     /// Records that pacemaker has stopped cleanly on a node. Fencing that node afterwards is a violation.
     pub(crate) fn record_clean_stop(&mut self, nodes: &[Node], node: usize, now: Duration) {
-        let others = nodes.iter().enumerate().filter(|(index, other)| *index != node && other.is_running(Part::Cib));
-        let witnesses = others.map(|(index, other)| (index, other.life(Part::Cib))).collect();
+        let witnesses = Witnesses::among(nodes.iter().enumerate().filter(|(index, _)| *index != node));
         self.stopped.insert(node, CleanStop { at: now, witnesses });
     }
 
@@ -135,10 +151,17 @@ impl Judge {
         self.unrecorded.extend(resources.map(|resource| (node, resource)));
     }
 
+    /// Records that a resource has become active on a node.
+    pub(crate) fn record_activation(&mut self, nodes: &[Node], node: usize, resource: Resource) {
+        self.activations.insert((node, resource), Witnesses::among(nodes.iter().enumerate()));
+    }
+
     /// Returns whether a DC may be left to find a resource by its startup probe, because the executor's memory of it is gone.
-    pub(crate) fn may_need_probe(&self, node: usize, resource: Resource) -> bool {
+    pub(crate) fn may_need_probe(&self, nodes: &[Node], node: usize, resource: Resource) -> bool {
         let has_probes = self.scenario.as_ref().is_none_or(|judge| judge.configuration().has_probes());
-        has_probes && self.unrecorded.contains(&(node, resource))
+        let is_forgotten = self.activations.get(&(node, resource)).is_some_and(|seen| seen.have_ended(nodes));
+
+        (has_probes || is_forgotten) && self.unrecorded.contains(&(node, resource))
     }
 
     /// Records that pacemaker starts again on a node, which may therefore be fenced again.
@@ -326,9 +349,7 @@ impl Judge {
         let target = nodes.iter().position(|node| node.name == port)?;
         let since = self.requested.get(&target).map_or(since, |requested| since.min(*requested));
         let (by_name, name) = (&nodes[by].name, &nodes[target].name);
-        let is_known =
-            |stop: &CleanStop| stop.witnesses.iter().any(|(node, life)| nodes[*node].life(Part::Cib) == *life);
-        if self.stopped.get(&target).is_some_and(|stop| stop.at <= since && is_known(stop)) {
+        if self.stopped.get(&target).is_some_and(|stop| stop.at <= since && !stop.witnesses.have_ended(nodes)) {
             self.record_violation(Rule::Fencing, format!("{by_name} fenced {name}, which had stopped cleanly"));
         }
         if self.only_daemons {

@@ -70,11 +70,15 @@ impl Cluster {
         flaw.or_else(|| self.find_dc_flaw())
     }
 
+    /// Returns whether no device has cut a node off from the disks.
+    pub(crate) fn has_disks(&self, node: usize) -> bool {
+        self.judge.scenario.as_ref().is_none_or(|judge| !judge.is_cut_off(Host(node)))
+    }
+
     /// Reboots the members that have ended pacemaker because they were fenced from their disks. Nothing else brings them back.
     pub(super) fn reboot_hosts_without_disks(&mut self) {
         for node in 0..self.members().len() {
-            let is_cut_off = self.judge.scenario.as_ref().is_some_and(|judge| judge.is_cut_off(Host(node)));
-            if is_cut_off && self.nodes[node].has_power && !self.has_cluster_layer(node) {
+            if !self.has_disks(node) && self.nodes[node].has_power && !self.has_cluster_layer(node) {
                 self.reboot(node);
             }
         }

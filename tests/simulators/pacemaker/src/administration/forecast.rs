@@ -32,15 +32,24 @@ pub(crate) fn run(cluster: &mut Cluster, scenario: &Scenario) -> Result<Duration
     let outlook = outlooks.swap_remove(cluster.random.below(outlooks.len() as u64) as usize);
     let host = Host::named(outlook.fault.node()).expect("a host of the scenario");
     cluster.trace(&format!("PREDICTED {outlook:?}"));
-    let before = services(cluster);
+
+    // A member that has missed its own fencing from the disks does not know of it, and neither does the CIB.
+    let unaware: Vec<usize> = (0..cluster.members().len()).filter(|node| !cluster.has_disks(*node)).collect();
+    let before = services(cluster, &unaware);
+
     let mut administrator = Administrator::new(cluster);
     administrator.take_step(Step::PowerOff(host))?;
     administrator.wait(RECOVERY)?;
-    let lost: BTreeSet<&str> = before.difference(&services(cluster)).map(|(resource, _)| resource.id()).collect();
+    let lost: BTreeSet<&str> =
+        before.difference(&services(cluster, &unaware)).map(|(resource, _)| resource.id()).collect();
     let predicted: BTreeSet<&str> = outlook.down.iter().flat_map(|down| &down.resources).map(String::as_str).collect();
     // the check cannot know which starts will wait for the connection
     let is_uncertain = host == Host::REMOTE && scenario.configuration.connects_for_ever() && !outlook.is_survived();
-    if lost != predicted && !is_uncertain {
+    // A fail count can outlive the history that tells a broken device from a restart of its fencer.
+    let blames_device =
+        !outlook.unfenced.is_empty() && outlook.down.iter().any(|down| down.reason.contains("has failed on"));
+    let is_cautious = blames_device && lost.is_subset(&predicted);
+    if lost != predicted && !is_uncertain && !is_cautious {
         return Err((Rule::Forecast, format!("without {host:?}, {lost:?} are down, but the check says {predicted:?}")));
     }
     Ok(waited)
@@ -65,9 +74,10 @@ fn predict(cluster: &Cluster) -> Result<Vec<Outlook>, Flaw> {
     Ok(check.outlooks().iter().filter(|outlook| matches!(outlook.fault, Fault::Loss { .. })).cloned().collect())
 }
 
-/// Returns the roles in which each resource works on any node that has its disks. A promoted instance also counts as started.
-fn services(cluster: &Cluster) -> BTreeSet<(Resource, Role)> {
-    let has_disks = |node: &usize| cluster.judge.scenario.as_ref().is_none_or(|judge| !judge.is_cut_off(Host(*node)));
-    let instances = (0..cluster.nodes.len()).filter(has_disks).flat_map(|node| &cluster.nodes[node].resources);
+/// Returns the roles in which each resource works on any node that has its disks, or is `unaware` that it lacks them. A
+/// promoted instance also counts as started.
+fn services(cluster: &Cluster, unaware: &[usize]) -> BTreeSet<(Resource, Role)> {
+    let working = (0..cluster.nodes.len()).filter(|node| cluster.has_disks(*node) || unaware.contains(node));
+    let instances = working.flat_map(|node| &cluster.nodes[node].resources);
     instances.flat_map(|(resource, role)| [(*resource, *role), (*resource, Role::Started)]).collect()
 }

@@ -400,7 +400,7 @@ impl Cluster {
 
             for resource in member.resources.keys() {
                 let is_unknown = own.machine.possible_role(&member.name, resource.id()) == core_status::Role::Stopped;
-                if is_unknown && !self.judge.may_need_probe(node, *resource) {
+                if is_unknown && !self.judge.may_need_probe(&self.nodes, node, *resource) {
                     let text =
                         format!("{} has no evidence of {} on {}", self.nodes[dc].name, resource.id(), member.name);
                     self.judge.lack_of_evidence.get_or_insert(text);
