@@ -2,16 +2,15 @@
 # make demo            shows two virtual nodes, and a virtual IP that survives a power loss (as root)
 # make playground      starts three virtual nodes to play with (as root); CIB=backup.xml rehearses yours
 #
-# make test            runs the tests that need neither root nor upstream, like cargo test
-# make lint            runs rustfmt, clippy, rustdoc and the linters for scripts
 # make check           runs the tests for each change; as root, installs packages, but enables no service
 # make ci              also runs the linters, the packages' tests and some real clusters
 # make release-check   runs all that a release needs, for hours; goes on where it was
-# make suites          lists all suites with their settings
-# make suite NAME=soak runs one of them; ONLY= selects its tests
-# make results         shows the newest result of each suite
+# make suites          describes the suites, their parts and settings. Each suite is a target, such as:
+#   make test          the tests that need neither root nor upstream, like cargo test
+#   make lint          rustfmt, clippy, rustdoc and the linters for scripts
+#   make bench         measures upstream beside Systole
+# make results         shows the newest result of each part
 # make setup           installs and downloads what system tests need, for running them with cargo
-# make bench           measures upstream beside Systole
 #
 # make deb             builds Debian packages in target/deb; SIGNING_KEY= signs their repository
 # make tarball         packs the sources and those of all crates in target/tarball
@@ -28,9 +27,9 @@ LAYOUT = --destdir "$(DESTDIR)" --prefix "$(prefix)" --libdir "$(libdir)" --sbin
 	--includedir "$(includedir)" --sysconfdir "$(sysconfdir)" --localstatedir "$(localstatedir)" \
 	--mandir "$(mandir)" --unitdir "$(unitdir)" --daemondir "$(daemondir)"
 
-# Sets, suites and aliases of xtask/suites.txt. make passes their settings in the environment.
-SUITES = check ci release-check everything test lint audit bench browser clusters compare coverage drill fencing figures fuzz lab \
-	machines moments msrv pacemaker parity repeats sanitize sim soak traps
+# See xtask/suites.txt. make passes their settings in the environment.
+SETS = check ci release-check
+SUITES = abi audit bench chaos clusters components fuzz guides kernels lint packages parity rings sanitize sim status test traps upstream
 
 all:
 	$(XTASK) build
@@ -45,14 +44,11 @@ demo:
 playground:
 	$(NEED_CARGO) $(RUN) playground -- playground --cib="$$CIB"
 
-$(SUITES):
+$(SETS) $(SUITES):
 	$(XTASK) run $@
 
-suite:
-	$(XTASK) run $(or $(NAME),$(error NAME is missing; make suites lists the names))
-
 suites:
-	@sed -n 's/^# suite/suite  /; /^[a-z]/p' xtask/suites.txt; echo; cat xtask/settings.txt
+	@cat xtask/help.txt; echo; sed -n 's/^# \(part\)\(  *set\)/\1  \2/p' xtask/suites.txt; grep '^[a-z]' xtask/suites.txt | LC_ALL=C sort
 
 results setup tarball:
 	$(XTASK) $@
@@ -66,4 +62,4 @@ install uninstall:
 clean:
 	$(CARGO) clean
 
-.PHONY: all help demo playground $(SUITES) suite suites results setup tarball deb install uninstall clean
+.PHONY: all help demo playground $(SETS) $(SUITES) suites results setup tarball deb install uninstall clean

@@ -1,4 +1,4 @@
-# The suites that xtask/suites.txt marks for CI, and some parts of a release check.
+# The parts that xtask/suites.txt marks for CI, and some of a release check.
 name: check
 
 on:
@@ -27,11 +27,11 @@ jobs:
       matrix:
         command:
           - make ci
-          - make suite NAME=components-slow
-          - make suite NAME=cts-exec TEST_BUILD=1
+          - make components ONLY=slow
+          - make upstream ONLY=cts-exec TEST_BUILD=1
           - make sanitize
           - make audit
-          - make msrv
+          - make audit ONLY=msrv
           - make deb
     steps:
       - uses: actions/checkout@v4
@@ -39,7 +39,7 @@ jobs:
           fetch-depth: 0 # a version has the number of commits
           persist-credentials: false
       - run: rustup component add clippy rustfmt
-      - if: matrix.command == 'make msrv'
+      - if: matrix.command == 'make audit ONLY=msrv'
         run: rustup toolchain install --profile minimal "$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)"
       - run: ${{ matrix.command }}
       - if: failure()

@@ -1,4 +1,4 @@
-//! `make audit`: checks the dependencies with cargo-deny and the workflow with actionlint. `make msrv`: builds with the minimum
+//! `make audit`: checks the dependencies with cargo-deny and the workflow with actionlint. `make audit ONLY=msrv`: builds with the minimum
 //! supported Rust version.
 
 use crate::{Result, build, crates::Crates, layout, packages, run, tally::Tally};

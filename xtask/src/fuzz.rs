@@ -21,9 +21,9 @@ struct Paths {
     corpus: PathBuf,
 }
 
-/// Fuzzes `TARGET`, or all targets, each for `SECONDS`. `keep` replaces the committed corpus by the inputs that were found.
+/// Fuzzes the target in `ONLY`, or all targets, each for `SECONDS`. `keep` replaces the committed corpus by the inputs that were found.
 pub fn fuzz(keep: bool) -> Result<()> {
-    let (target, seconds) = (settings::text("TARGET"), settings::parse("SECONDS", 20)?);
+    let (target, seconds) = (settings::text("ONLY"), settings::parse("SECONDS", 20)?);
     let paths = build()?;
     let known = target_names(&paths.corpus)?;
     let wanted: Vec<&String> = known.iter().filter(|name| target.is_empty() || target == **name).collect();

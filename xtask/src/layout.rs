@@ -191,11 +191,6 @@ impl Layout {
     pub(crate) fn is_searched_first(&self) -> bool {
         self.prefix().trim_end_matches('/') == SEARCHED_FIRST
     }
-    /// Returns the layout with the names that earlier versions used for libraries and units.
-    pub(crate) fn former(&self) -> Layout {
-        let unitdir = given_or(&self.unitdir, || self.system_folder("lib/systemd/system"));
-        Layout { libdir: self.multiarch(), unitdir, ..self.clone() }
-    }
     /// Returns the folder with `pkgconfig`, which is Debian's multiarch folder by default.
     fn multiarch(&self) -> String {
         self.below_prefix(&self.libdir, &format!("lib/{}-linux-gnu", std::env::consts::ARCH))

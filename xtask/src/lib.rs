@@ -30,7 +30,6 @@ pub mod debootstrap;
 pub mod declarations;
 pub mod families;
 pub mod format;
-mod former;
 pub mod fuzz;
 pub mod generation;
 pub mod install;

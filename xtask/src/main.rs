@@ -27,13 +27,9 @@ enum Task {
     Tarball,
     /// Prints the licences of everything that is linked into libraries and daemons.
     Copyright,
-    /// Runs suites. Their settings are environment variables; `make suites` lists both.
-    Run {
-        /// Suites, sets of them such as `check`, or targets of make.
-        #[arg(required = true)]
-        names: Vec<String>,
-    },
-    /// Prints the newest result of each suite.
+    /// Runs a suite, or a set such as `check`. The settings are environment variables; `make suites` lists both.
+    Run { name: String },
+    /// Prints the newest result of each part of a suite.
     Results,
     /// Installs and downloads what the tests of components compare with.
     Setup,
@@ -61,7 +57,7 @@ fn main() -> ExitCode {
         Task::Deb { key } => deb::deb(&key),
         Task::Tarball => tarball::tarball(),
         Task::Copyright => deb::print_copyright(),
-        Task::Run { names } => suites::run(&names),
+        Task::Run { name } => suites::run(&name),
         Task::Results => suites::print_results(),
         Task::Setup => packages::for_check().and_then(|()| debian_13::system().map(drop)),
         Task::Format => format::check(),

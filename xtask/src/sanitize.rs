@@ -10,7 +10,7 @@ use virtual_hosts::cluster::power::install_script;
 pub const SANITIZER: &str = "SYSTOLE_SANITIZER";
 
 /// Selects the component tests that load C libraries.
-const LIBRARY_TESTS: &str = "tests/ais tests/ccm tests/lib";
+const LIBRARY_TESTS: [&str; 3] = ["tests/ais", "tests/ccm", "tests/lib"];
 
 /// Builds the libraries, and starts the suites that load them.
 pub fn sanitize() -> Result<()> {
@@ -42,10 +42,14 @@ fn build_libraries(folder: &Path) -> Result<()> {
 /// Runs the tests. Each library must have been loaded, and there must be no report, not even from a child that no test watches.
 fn run_tests(folder: &Path) -> Result<()> {
     let mut tally = Tally::default();
-    for (suite, only) in [("components", LIBRARY_TESTS), ("components-slow", LIBRARY_TESTS), ("c-programs", "")] {
+    let slow = LIBRARY_TESTS.map(|test| format!("slow/{test}")).join(" ");
+    for (suite, only) in [("components", &*LIBRARY_TESTS.join(" ")), ("components", &slow), ("abi", "programs")] {
         let mut runner = Command::new(layout::program()?);
         runner.args(["run", suite]).env(SANITIZER, folder.join("run"));
-        tally.record(suite, run::run(runner.envs([("ONLY", only), ("TEST_BUILD", "1"), ("DEBIAN_13", "yes")])));
+        tally.record(
+            &format!("{suite} {only}"),
+            run::run(runner.envs([("ONLY", only), ("TEST_BUILD", "1"), ("DEBIAN_13", "yes")])),
+        );
     }
 
     let loaded = fs::read_to_string(folder.join("loaded")).unwrap_or_default();

@@ -75,13 +75,13 @@ struct Setup {
     subscriber: String,
 }
 
-pub(super) fn measure(stage: &Stage) -> Result<Table> {
+pub(super) fn measure(stack: &str, stage: &Stage) -> Result<Table> {
     let sizes = if settings::is_set("RESOURCES") { vec![settings::parse("RESOURCES", 0)?] } else { SIZES.to_vec() };
-    let sides = match settings::text("STACK").as_str() {
+    let sides = match stack {
         "" => &Side::BOTH[..],
         "upstream" => &[Side::Reference],
         "systole" => &[Side::Systole],
-        other => return Err(format!("STACK={other}: use upstream or systole")),
+        other => return Err(format!("ONLY=busy/{other}: use upstream or systole")),
     };
 
     hosts::set_up()?;

@@ -31,7 +31,7 @@ use table::{Figure, Table};
 use testkit::compile::{self, Against};
 use xtask::{Result, layout, packages, settings, stage::Stage};
 
-/// Measures upstream beside Systole. `make suites` explains the settings `ONLY` and `FIGURE`.
+/// Measures upstream beside Systole. `make suites` explains the setting `ONLY`.
 #[derive(Parser)]
 struct Choice {
     /// Seconds for each figure. Figures of messages in rings take a quarter of this.
@@ -40,7 +40,7 @@ struct Choice {
     /// Measure the tables of the manual, and write the new values into it.
     #[arg(long)]
     manual: bool,
-    /// Repeat one fault with the settings of `make repeats`.
+    /// Repeat one fault with the settings of `make bench ONLY=repeats`.
     #[arg(long)]
     repeats: bool,
     #[arg(skip)]
@@ -97,7 +97,7 @@ impl Choice {
             Part::Failover => failover::measure(figure, stage),
             Part::Takeover => takeover::measure(stage),
             Part::Remotes => remotes::measure(stage),
-            Part::Busy => busy::measure(stage),
+            Part::Busy => busy::measure(figure, stage),
             Part::Alone => alone::measure(self.seconds, stage),
             Part::Ring => rings::measure(self.seconds, figure, stage),
             Part::Faults => faults::measure(figure, stage),
@@ -130,11 +130,11 @@ fn bench(mut choice: Choice) -> Result<()> {
         return repeats::repeats(harness::stage()?);
     }
 
-    let mut figure = String::new();
-    if settings::is_set("ONLY") {
-        let part = Part::from_str(&settings::text("ONLY"), false);
-        choice.only = Some(part.map_err(|reason| format!("ONLY: {reason}; make suites lists the parts"))?);
-        figure = settings::text("FIGURE");
+    let only = settings::text("ONLY");
+    let (part, figure) = only.split_once('/').unwrap_or((&only, ""));
+    if !part.is_empty() {
+        let part = Part::from_str(part, false);
+        choice.only = Some(part.map_err(|reason| format!("ONLY: {reason}; make suites lists the measurements"))?);
     }
     packages::for_check()?;
     let stage = harness::stage()?;
@@ -142,7 +142,7 @@ fn bench(mut choice: Choice) -> Result<()> {
     if choice.manual {
         return manual::renew(|part, figure| choice.measure(Part::from_str(part, false)?, figure, stage));
     }
-    Part::value_variants().iter().try_for_each(|part| choice.measure(*part, &figure, stage).map(drop))
+    Part::value_variants().iter().try_for_each(|part| choice.measure(*part, figure, stage).map(drop))
 }
 
 /// Returns a script that prints a daemon's resident memory in KiB, without that of its children. It must run on the daemon's

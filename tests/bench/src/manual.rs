@@ -1,4 +1,4 @@
-//! `make figures`: renews the tables of the manual's page on performance, and their rows in the README.
+//! `make bench ONLY=figures`: renews the tables of the manual's page on performance, and their rows in the README.
 //!
 //! The page decides what is measured. The line above a table has its command, and a row's first cell names its figure.
 
@@ -15,7 +15,7 @@ const CAPTION: &str = "`make bench ONLY=";
 /// Returns the part and the figure in a line, if it is above a table.
 fn command_in(line: &str) -> Option<(&str, &str)> {
     let (settings, _) = line.strip_prefix(CAPTION)?.split_once("` at commit ")?;
-    Some(settings.split_once(" FIGURE=").unwrap_or((settings, "")))
+    Some(settings.split_once('/').unwrap_or((settings, "")))
 }
 
 /// Returns the cells of a line; none if it is no row.
@@ -85,8 +85,7 @@ mod tests {
         let table = |command, commit, value| {
             format!("{CAPTION}{command}` at commit {commit}.\n\n| figure | x |\n|---|--:|\n| a | {value} |\n")
         };
-        let page =
-            |commit, value| format!("{}\n{}", table("ring FIGURE=start", "old", 1), table("ring", commit, value));
+        let page = |commit, value| format!("{}\n{}", table("ring/start", "old", 1), table("ring", commit, value));
         let rows = |name| [["b", "7", "", "", ""], [name, "2", "3", "", ""]].map(|row| row.map(str::to_owned));
         assert_eq!(renew_table(&page("old", 1), ("ring", ""), "new", &rows("a")), Ok(page("new", 2)));
         assert!(renew_table(&page("old", 1), ("ring", ""), "new", &rows("c")).is_err());

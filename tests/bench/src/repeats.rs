@@ -1,4 +1,4 @@
-//! `make repeats`: repeats a fault many times on real clusters, and counts or times what happens.
+//! `make bench ONLY=repeats`: repeats a fault many times on real clusters, and counts or times what happens.
 
 use clap::ValueEnum;
 use harness::hosts;
@@ -91,11 +91,9 @@ pub(super) fn repeats(stage: &Stage) -> Result<()> {
         members: settings::parse("MEMBERS", Members(vec![SYSTOLE; 2]))?,
         rounds: settings::parse("ROUNDS", 50)?,
         token: settings::parse("TOKEN", NetworkSettings::KNET.token)?,
-        token_coefficient: settings::is_set("TOKEN_COEFFICIENT")
-            .then(|| settings::parse("TOKEN_COEFFICIENT", 0))
-            .transpose()?,
         resources: settings::parse("RESOURCES", 0)?,
-        sticky: settings::is_set("STICKY"),
+        token_coefficient: None,
+        sticky: false,
     };
     if matches!(plan.only, Fault::Split | Fault::RandomSplit) && plan.members.len() != 2 {
         return Err("a split needs exactly two members, such as `systole,systole`".to_owned());

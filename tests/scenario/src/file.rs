@@ -191,7 +191,7 @@ impl Scenario {
         if !is_simulated {
             self.unsimulated.get_or_insert_with(|| {
                 format!(
-                    "{place}: the simulator lacks `{keyword}`; run this file on real daemons: make drill SCRIPT=FILE"
+                    "{place}: the simulator lacks `{keyword}`; run this file on real daemons: make chaos ONLY=FILE.scenario"
                 )
             });
         }

@@ -1,7 +1,7 @@
 //! The scenario language, random scenarios, and the rules that a pacemaker cluster must keep.
 //!
-//! A [`Scenario`] comes from a file or a seed, and has a configuration and [`Step`]s. `make drill` carries it out on real daemons, and `make sim`
-//! on their state machines. `make moments` disturbs each [`Story`] at each of its moments. All report to a [`Judge`] what agents and the power switch see.
+//! A [`Scenario`] comes from a file or a seed, and has a configuration and [`Step`]s. `make chaos` carries it out on real daemons, and `make sim`
+//! on their state machines. `make sim ONLY=fault-points` disturbs each [`Story`] at each of its moments. All report to a [`Judge`] what agents and the power switch see.
 //!
 //! Left to them: hosts, agents, tools and the clock.
 #![forbid(unsafe_code)]

@@ -1,4 +1,4 @@
-//! The stories that `make moments` disturbs: each is one thing that a cluster does, from one calm to the next.
+//! The stories that `make sim ONLY=fault-points` disturbs: each is one thing that a cluster does, from one calm to the next.
 
 use crate::{
     agent::{Action, Misbehaviour, Pace, Role},

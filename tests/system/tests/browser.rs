@@ -1,4 +1,4 @@
-//! `make browser`: shows the page of cluster-status in Chromium, and that it follows a failover without being loaded again. All nodes
+//! `make status ONLY=browser`: shows the page of cluster-status in Chromium, and that it follows a failover without being loaded again. All nodes
 //! must name the failover alike in their events, and tell a clean stop from a loss.
 
 use harness::{Test, hosts};

@@ -1,4 +1,4 @@
-//! `make drill`: the file `SCRIPT`, or else `SEEDS` random scenarios and the stored sample, on `MEMBERS`.
+//! `make chaos`: the scenario file in `ONLY`, or else `SEEDS` random scenarios and the stored sample, on `MEMBERS`.
 
 use harness::Test;
 use scenario::Scenario;
@@ -8,14 +8,18 @@ use xtask::{Result, layout, settings};
 
 fn main() -> std::process::ExitCode {
     // The model cluster needs fewer packages than a file may.
-    let set_up = if settings::is_set("SCRIPT") { system_tests::scenarios::set_up } else { xtask::packages::for_drill };
+    let set_up = if script().is_some() { system_tests::scenarios::set_up } else { xtask::packages::for_drill };
     harness::Program { set_up, width: 4 }.run(tests())
+}
+
+fn script() -> Option<String> {
+    Some(settings::text("ONLY")).filter(|only| only.ends_with(".scenario"))
 }
 
 fn tests() -> Result<Vec<Test>> {
     let members = |count| settings::parse("MEMBERS", Members(vec![SYSTOLE; count]));
-    if settings::is_set("SCRIPT") {
-        let scenario = Scenario::read(&layout::root().join(settings::text("SCRIPT")))?;
+    if let Some(script) = script() {
+        let scenario = Scenario::read(&layout::root().join(script))?;
         let members = members(scenario.members().len())?;
         return Ok(vec![Test::new("script", move |stage| {
             drill::run("script", &scenario, &members, stage).map(|logs| println!("logs are in {}", logs.display()))
@@ -30,5 +34,5 @@ fn tests() -> Result<Vec<Test>> {
     for seed in (settings::parse("FROM", 0)?..=u64::MAX).take(settings::parse("SEEDS", 12)?) {
         tests.push(drill::test(&format!("seed/{seed}"), &drill::generate(seed)?, &members));
     }
-    Ok(tests)
+    Ok(harness::select(tests))
 }

@@ -15,11 +15,12 @@ fn main() -> std::process::ExitCode {
 }
 
 fn tests() -> Result<Vec<Test>> {
-    let (only, fault, seed) = (settings::text("ONLY"), settings::text("FAULT"), settings::parse("FROM", FIXED_SEED)?);
+    let (only, seed) = (settings::text("ONLY"), settings::parse("FROM", FIXED_SEED)?);
+    let (ring, fault) = only.split_once(':').unwrap_or((&only, ""));
     let select = |trials: Vec<Trial>| {
         trials.into_iter().filter_map(|mut trial| {
-            trial.faults.retain(|own| own.name.contains(&fault));
-            (trial.name().contains(&only) && !trial.faults.is_empty()).then_some(trial)
+            trial.faults.retain(|own| own.name.contains(fault));
+            (trial.name().contains(ring) && !trial.faults.is_empty()).then_some(trial)
         })
     };
 

@@ -11,7 +11,7 @@ fn main() -> std::process::ExitCode {
 fn tests() -> Result<Vec<Test>> {
     let test = |name: &str, command: String| Test::skippable(name, move || pass(&command));
     let (from, count) = (settings::parse("FROM", 0_u64)?, settings::parse("SEEDS", 1000_u64)?);
-    if settings::is_set("FIGURES") {
+    if settings::text("ONLY") == "figures" {
         return Ok(vec![test("figures", "sim figures".to_owned())]);
     }
     if settings::is_set("TRACE") {

@@ -11,6 +11,12 @@ pub use xtask::packages::DEBIAN;
 /// Why the cases are missing.
 pub const MISSING: &str = "pacemaker's sources are not in the target folder; `make setup` downloads them";
 
+/// Returns `n` for a sample of every `n`th case, or 1 with the setting `CASES=all`.
+#[must_use]
+pub fn step(n: usize) -> usize {
+    if xtask::settings::text("CASES") == "all" { 1 } else { n }
+}
+
 const SIMULATOR: &str = "usr/sbin/crm_simulate";
 
 /// The sources of a release of pacemaker, with its built schemas in the folder `schemas`.

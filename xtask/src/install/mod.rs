@@ -6,7 +6,7 @@ pub(crate) mod stack;
 pub(crate) mod verify_units;
 
 use crate::{
-    Result, build, former,
+    Result, build,
     generation::Generation,
     layout::{self, LIBRARIES, Layout, VIEWER},
     manual, run,
@@ -54,7 +54,7 @@ impl Item {
     }
 }
 
-/// Installs the release build, removes files that earlier versions left, and prints the number of items.
+/// Installs the release build and prints the number of items.
 pub fn install(layout: &Layout) -> Result<()> {
     let mut built = build::release_folder()?;
     let stripped = tempfile::tempdir().map_err(|error| format!("no temporary directory: {error}"))?;
@@ -67,7 +67,6 @@ pub fn install(layout: &Layout) -> Result<()> {
         record_features(Path::new(PACEMAKERD), Path::new(PACEMAKER_FEATURES));
     }
     let count = install_from(layout, &built)?;
-    former::remove(layout)?;
     if layout.is_system() && layout.destdir.is_empty() {
         run::run(&mut Command::new("/sbin/ldconfig"))?;
     }
@@ -101,14 +100,14 @@ fn record_features(pacemakerd: &Path, file: &Path) {
     }
 }
 
-/// Removes the installed files and links, then empty folders, then files of earlier versions. Keeps changed
+/// Removes the installed files and links, then empty folders. Keeps changed
 /// configuration files, and the record of pacemaker's release, which another installation may use.
 pub fn uninstall(layout: &Layout) -> Result<()> {
     // files are removed whatever they contain
     for item in all_items(layout, Path::new(""))?.iter().rev() {
         remove_item(item)?;
     }
-    former::remove(layout)
+    Ok(())
 }
 
 /// Installs everything, with the libraries and daemons from the folder `built`. Returns the number of items.

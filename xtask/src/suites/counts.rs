@@ -6,7 +6,7 @@
 /// The reason of `#[ignore]` for functions that tests start as child programs. They are not tests.
 const CHILD_PROGRAM: &str = "child program";
 
-/// The reason for unit tests that the suite `unit-as-root` runs and counts.
+/// The reason for unit tests that `components/private` runs and counts.
 const AS_ROOT: &str = "needs root or upstream";
 
 /// The results of a test program.

@@ -1,4 +1,4 @@
-//! Runs one suite's programs, each with a log and a deadline, and counts their tests.
+//! Runs one part's programs, each with a log and a deadline, and counts their tests.
 //!
 //! Unlike `cargo test`, this runs test programs in parallel, because most of them wait for daemons and timeouts. nextest would do
 //! that, too, but Debian does not package it, and it cannot count a test that finds at run time that it must be skipped.
@@ -24,21 +24,21 @@ use virtual_hosts::waiting::tail;
 /// Programs that run at the same time, for each processor.
 const PER_PROCESSOR: usize = 2;
 
-/// A program is killed after this multiple of its suite's usual duration, but not before [`SHORTEST_TIMEOUT`].
+/// A program is killed after this multiple of its part's usual duration, but not before [`SHORTEST_TIMEOUT`].
 const PATIENCE: u64 = 4;
 const SHORTEST_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 
-/// The settings that can make a suite as long as the user likes.
+/// The settings that can make a part as long as the user likes.
 const LENGTHS: [&str; 4] = ["MINUTES", "ROUNDS", "SECONDS", "SEEDS"];
 
 /// Interval between checks whether a program has exited.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// A suite that is ready to run.
+/// A part that is ready to run.
 pub(super) struct Job<'a> {
     pub(super) chosen: &'a Chosen,
     pub(super) programs: &'a [TestProgram],
-    /// What the runner adds to the environment, unless the suite or the user sets it.
+    /// What the runner adds to the environment, unless the part or the user sets it.
     pub(super) variables: &'a [(&'static str, String)],
     pub(super) logs: PathBuf,
     /// Whether the output of a single program is also printed.
@@ -74,21 +74,21 @@ impl Job<'_> {
     }
 
     fn environment(&self) -> BTreeMap<&str, &str> {
-        let Chosen { suite, only } = self.chosen;
+        let Chosen { part, only } = self.chosen;
         let mut environment = BTreeMap::from([(COUNTS_SKIPS, "1"), ("ONLY", "")]);
         environment.extend(self.variables.iter().map(|(name, value)| (*name, value.as_str())));
-        environment.extend(suite.defaults.iter().copied());
+        environment.extend(part.defaults.iter().copied());
         environment.retain(|name, _| *name == "ONLY" || name.starts_with("SYSTOLE_") || !settings::is_set(name));
         environment.extend((!only.is_empty()).then_some(("ONLY", only.as_str())));
         environment
     }
 
-    /// Returns the suite's programs with their names.
+    /// Returns the part's programs with their names.
     fn commands(&self) -> Result<Vec<(String, Command)>> {
-        let suite = &self.chosen.suite;
-        let one = |command| vec![(suite.name.to_owned(), command)];
+        let part = &self.chosen.part;
+        let one = |command| vec![(part.name.to_owned(), command)];
         let tests = |option, only| {
-            let own = self.programs.iter().filter(|program| program.belongs_to(suite.start));
+            let own = self.programs.iter().filter(|program| program.belongs_to(part.start));
             let command = |program: &TestProgram| {
                 let mut command = Command::new(&program.executable);
                 command.arg(option).current_dir(&program.folder);
@@ -97,7 +97,7 @@ impl Job<'_> {
             own.filter(|program| settings::selects(only, &program.name)).map(command).collect()
         };
 
-        Ok(match suite.start {
+        Ok(match part.start {
             // A test reports in its output that it was skipped.
             Start::Units | Start::Components => tests("--show-output", self.environment()["ONLY"]),
             Start::Test(..) => tests("--include-ignored", ""),
@@ -108,18 +108,18 @@ impl Job<'_> {
     }
 
     fn run_program(&self, name: &str, mut command: Command, is_shown: bool) -> Counts {
-        let suite = &self.chosen.suite;
+        let part = &self.chosen.part;
         let log = self.logs.join(format!("{}.log", name.replace('/', "-")));
-        let usual = Duration::from_secs(suite.minutes * 60 * PATIENCE).max(SHORTEST_TIMEOUT);
+        let usual = Duration::from_secs(part.minutes * 60 * PATIENCE).max(SHORTEST_TIMEOUT);
         let timeout = if LENGTHS.into_iter().any(settings::is_set) { Duration::MAX } else { usual };
-        command.args(&suite.arguments).envs(self.environment()).env_remove("MAKEFLAGS").env_remove("LD_LIBRARY_PATH");
+        command.args(&part.arguments).envs(self.environment()).env_remove("MAKEFLAGS").env_remove("LD_LIBRARY_PATH");
         let outcome = run_into(&mut command, &log, timeout, is_shown);
 
         let output = String::from_utf8_lossy(&fs::read(&log).unwrap_or_default()).into_owned();
         let mut counts = Counts::read(&output);
         counts.skipped.iter().for_each(|reason| println!("skipped: {name}: {reason}"));
         match outcome {
-            Ok(()) if matches!(suite.start, Start::Run(_) | Start::Xtask | Start::Cargo) => counts.passed = 1,
+            Ok(()) if matches!(part.start, Start::Run(_) | Start::Xtask | Start::Cargo) => counts.passed = 1,
             Ok(()) => {}
             Err(reason) => {
                 counts.failed = counts.failed.max(1);

@@ -1,16 +1,15 @@
-//! Reads `suites.txt`, the one list of suites.
+//! Reads `suites.txt`, the one list of the suites' parts.
 
 const LIST: &str = include_str!("../../suites.txt");
 
-/// A set of suites. Each one contains those before it.
+/// A set of parts. Each one contains those before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Set {
     Check,
     Ci,
     Release,
-    Everything,
-    /// Also the measurements, which judge nothing and so only run by name.
-    Measurements,
+    /// Also those that only run by name, such as the measurements.
+    ByName,
 }
 
 impl Set {
@@ -18,14 +17,13 @@ impl Set {
         Some(match name {
             "check" => Set::Check,
             "ci" => Set::Ci,
-            "release" | "release-check" => Set::Release,
-            "everything" => Set::Everything,
+            "release-check" => Set::Release,
             _ => return None,
         })
     }
 }
 
-/// What a suite needs of the machine.
+/// What a part needs of the machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Needs {
     Nothing,
@@ -43,7 +41,7 @@ impl Needs {
     }
 }
 
-/// What a suite starts.
+/// What a part starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Start {
     /// All test programs that are no system tests.
@@ -58,8 +56,10 @@ pub(super) enum Start {
     Cargo,
 }
 
+/// What a suite runs and records as one.
 #[derive(Clone, Debug)]
-pub(super) struct Suite {
+pub(super) struct Part {
+    /// The suite's name for its main part, or else `suite/part`.
     pub(super) name: &'static str,
     pub(super) set: Set,
     pub(super) needs: Needs,
@@ -70,14 +70,27 @@ pub(super) struct Suite {
     pub(super) defaults: Vec<(&'static str, &'static str)>,
     pub(super) start: Start,
     pub(super) arguments: Vec<&'static str>,
-    /// The suites of a paragraph may run side by side.
+    /// The parts of a paragraph may run side by side.
     pub(super) paragraph: usize,
 }
 
-impl Suite {
-    fn parse(paragraph: usize, row: &'static str, command: &'static str) -> Option<Suite> {
+impl Part {
+    pub(super) fn suite(&self) -> &'static str {
+        self.name.split_once('/').map_or(self.name, |(suite, _)| suite)
+    }
+
+    /// Returns the name of its logs and of its result.
+    pub(super) fn file_name(&self) -> String {
+        self.name.replace('/', "-")
+    }
+
+    fn parse(paragraph: usize, row: &'static str, command: &'static str) -> Option<Part> {
         let [name, set, needs, minutes, purpose] = cells(row).collect::<Vec<_>>().try_into().ok()?;
-        let set = Set::named(set).or((set == "-").then_some(Set::Measurements))?;
+        let set = match set {
+            "-" => Set::ByName,
+            "release" => Set::Release,
+            _ => Set::named(set)?,
+        };
         let needs = match needs {
             "-" => Needs::Nothing,
             "cargo" => Needs::Cargo,
@@ -102,7 +115,7 @@ impl Suite {
             _ => return None,
         };
         let (minutes, arguments) = (minutes.parse().ok()?, words.collect());
-        Some(Suite { name, set, needs, minutes, purpose, defaults, start, arguments, paragraph })
+        Some(Part { name, set, needs, minutes, purpose, defaults, start, arguments, paragraph })
     }
 }
 
@@ -110,17 +123,17 @@ fn cells(line: &str) -> impl Iterator<Item = &str> {
     line.split("  ").map(str::trim).filter(|cell| !cell.is_empty())
 }
 
-/// Returns all suites, in the order in which they run.
-pub(super) fn all() -> Vec<Suite> {
-    let mut suites = Vec::new();
+/// Returns the parts of all suites, in the order in which they run.
+pub(super) fn all() -> Vec<Part> {
+    let mut parts = Vec::new();
     for (paragraph, text) in LIST.split("\n\n").enumerate() {
         let mut lines = text.lines().filter(|line| !line.starts_with('#'));
         while let Some(row) = lines.next() {
-            let suite = lines.next().and_then(|command| Suite::parse(paragraph, row, command));
-            suites.push(suite.unwrap_or_else(|| panic!("suites.txt: this row or its command is invalid: {row}")));
+            let part = lines.next().and_then(|command| Part::parse(paragraph, row, command));
+            parts.push(part.unwrap_or_else(|| panic!("suites.txt: this row or its command is invalid: {row}")));
         }
     }
-    suites
+    parts
 }
 
 #[cfg(test)]
@@ -130,7 +143,7 @@ mod tests {
     #[test]
     fn real_daemons_never_run_beside_a_compiler_or_a_simulation() {
         for paragraph in all().chunk_by(|one, next| one.paragraph == next.paragraph) {
-            assert!(paragraph.iter().all(|suite| suite.needs.root() == paragraph[0].needs.root()), "{paragraph:?}");
+            assert!(paragraph.iter().all(|part| part.needs.root() == paragraph[0].needs.root()), "{paragraph:?}");
         }
     }
 }

@@ -10,68 +10,63 @@ pub mod skips;
 
 use crate::{Result, debian_12, debian_13, layout, packages, pool, run, sanitize::SANITIZER, settings, stage};
 use job::Job;
-use list::{Needs, Set, Start, Suite};
+use list::{Needs, Part, Set, Start};
 use programs::TestProgram;
 use results::{HEADING, Results, Verdict};
 use selection::Chosen;
 use std::{fs, thread, time::Instant};
 use virtual_hosts::{lan, rights};
 
-/// With one of these settings, a run says nothing about the whole suite on these sources, so its result is not stored.
-const VARIATIONS: &str = "CIB DEBIAN_13 FAULT FIGURES FORMER FROM LINEUPS MEMBERS MINUTES REJUDGE RESOURCES ROUNDS SCRIPT \
-    SECONDS SEEDS STACK_ROOT STAGED TARGET TOKEN TRACE TREE";
+/// With one of these settings, a run says nothing about the whole part on these sources, so its result is not stored.
+const VARIATIONS: &str = "CIB DEBIAN_13 FORMER FROM LINEUPS MEMBERS MINUTES REJUDGE RESOURCES ROUNDS SECONDS SEEDS STACK_ROOT \
+    STAGED TOKEN TRACE TREE";
 
-/// The number of suites that run at the same time.
+/// The number of parts that run at the same time.
 const LANES: usize = 2;
 
 /// Fresh seeds begin here, above all that tests name.
 const FIRST_FRESH_SEED: u64 = 100_000_000;
 
-/// Runs suites, sets and aliases, also after a failure, and prints one table.
-pub fn run(names: &[String]) -> Result<()> {
+/// Runs a suite or a set, also after a failure, and prints one table.
+pub fn run(name: &str) -> Result<()> {
     let (begin, only) = (Instant::now(), settings::text("ONLY"));
-    let mut chosen = names.iter().map(|name| selection::select(name, &only)).collect::<Result<Vec<_>>>()?.concat();
-    chosen.sort_by_key(|chosen| chosen.suite.paragraph);
+    let mut chosen = selection::select(name, &only)?;
 
-    if let [name] = names
-        && ["check", "lint"].contains(&name.as_str())
-        && !debian_12::is_this_machine()
-        && rights::missing_rights().is_none()
-    {
+    if ["check", "lint"].contains(&name) && !debian_12::is_this_machine() && rights::missing_rights().is_none() {
         return debian_12::make(&[name, &format!("ONLY={only}")]);
     }
 
-    let mut runner = Runner::new(names.iter().filter_map(|name| Set::named(name)).max())?;
+    let mut runner = Runner::new(Set::named(name))?;
     runner.leave_out(&mut chosen)?;
     let programs = runner.prepare(&chosen)?;
-    for paragraph in chosen.chunk_by(|one, next| one.suite.paragraph == next.suite.paragraph) {
+    for paragraph in chosen.chunk_by(|one, next| one.part.paragraph == next.part.paragraph) {
         runner.run_side_by_side(paragraph, &programs, chosen.len() == 1);
     }
     runner.conclude(begin)
 }
 
-/// Prints the newest stored result of each suite that a release needs.
+/// Prints the newest stored result of each part that a release needs.
 pub fn print_results() -> Result<()> {
     let results = Results::of_sources()?;
     println!("{HEADING}");
-    for suite in list::all().iter().filter(|suite| suite.set <= Set::Release) {
-        println!("{}", results.newest(suite.name).unwrap_or_else(|| format!("{:21}  not run", suite.name)));
+    for part in list::all().iter().filter(|part| part.set <= Set::Release) {
+        println!("{}", results.newest(&part.file_name()).unwrap_or_else(|| format!("{:24}  not run", part.name)));
     }
     Ok(())
 }
 
 /// Installs what ordinary Rust tests compare with. Generated tests do their own set-up.
-fn set_up_upstream(suite: &Suite) -> Result<()> {
-    if suite.needs != Needs::Root {
+fn set_up_upstream(part: &Part) -> Result<()> {
+    if part.needs != Needs::Root {
         return Ok(());
     }
     packages::for_check()?;
-    let default = if suite.defaults.contains(&("DEBIAN_13", "no")) { "no" } else { "yes" };
+    let default = if part.defaults.contains(&("DEBIAN_13", "no")) { "no" } else { "yes" };
     if settings::parse("DEBIAN_13", default.to_owned())? == "no" { Ok(()) } else { debian_13::system().map(drop) }
 }
 
 struct Runner {
-    /// The largest set that was asked for.
+    /// The set that was asked for, or `None` for a suite.
     set: Option<Set>,
     /// Whether the stage has the build of the suites instead of that for release.
     is_test_build: bool,
@@ -89,14 +84,14 @@ impl Runner {
         Ok(Runner { set, is_test_build, results: Results::of_sources()?, rows: Vec::new() })
     }
 
-    /// Returns the name under which a run is stored. Only the whole suite on the release build has the plain name.
-    fn key(&self, Chosen { suite, only }: &Chosen) -> Option<String> {
+    /// Returns the name under which a run is stored. Only the whole part on the release build has the plain name.
+    fn key(&self, Chosen { part, only }: &Chosen) -> Option<String> {
         let is_whole = only.is_empty() && !VARIATIONS.split(' ').chain([SANITIZER]).any(settings::is_set);
-        let build = if self.is_test_build && suite.needs == Needs::Stage { "-test-build" } else { "" };
-        is_whole.then(|| format!("{}{build}", suite.name))
+        let build = if self.is_test_build && part.needs == Needs::Stage { "-test-build" } else { "" };
+        is_whole.then(|| format!("{}{build}", part.file_name()))
     }
 
-    /// Removes the suites that need not or cannot run. Only `make check` may pass without those that cannot.
+    /// Removes the parts that need not or cannot run. Only `make check` may pass without those that cannot.
     fn leave_out(&mut self, chosen: &mut Vec<Chosen>) -> Result<()> {
         if self.set >= Some(Set::Release) || settings::is_set("RESUME") {
             chosen.retain(|chosen| {
@@ -109,21 +104,21 @@ impl Runner {
             || (self.set.is_some() && !debian_12::is_this_machine()).then(|| "needs Debian 12".to_owned());
         let Some(reason) = lan::missing_rights().or_else(other_system) else { return Ok(()) };
         // Some benchmarks work without root, and the others say so themselves.
-        let is_hindered = |chosen: &mut Chosen| chosen.suite.needs.root() && chosen.suite.set != Set::Measurements;
-        for Chosen { suite, .. } in chosen.extract_if(.., is_hindered) {
+        let is_hindered = |chosen: &mut Chosen| chosen.part.needs.root() && chosen.part.set != Set::ByName;
+        for Chosen { part, .. } in chosen.extract_if(.., is_hindered) {
             if self.set != Some(Set::Check) {
-                return Err(format!("the suite {} can't run here: {reason}", suite.name));
+                return Err(format!("the part {} can't run here: {reason}", part.name));
             }
-            self.rows.push((Verdict::Skipped, self.results.row(suite.name, Verdict::Skipped, 0.0, &reason)));
+            self.rows.push((Verdict::Skipped, self.results.row(part.name, Verdict::Skipped, 0.0, &reason)));
         }
         Ok(())
     }
 
-    /// Installs, builds and stages all that the suites need, so that no compiler runs beside them.
+    /// Installs, builds and stages all that the parts need, so that no compiler runs beside them.
     fn prepare(&self, chosen: &[Chosen]) -> Result<Vec<TestProgram>> {
         let is_given = settings::is_set("STAGED") || settings::is_set("TREE");
-        let must_stage = !is_given && chosen.iter().any(|chosen| chosen.suite.needs == Needs::Stage);
-        let mut starts: Vec<Start> = chosen.iter().map(|chosen| chosen.suite.start).collect();
+        let must_stage = !is_given && chosen.iter().any(|chosen| chosen.part.needs == Needs::Stage);
+        let mut starts: Vec<Start> = chosen.iter().map(|chosen| chosen.part.start).collect();
         starts.extend((must_stage && self.is_test_build).then_some(Start::Components));
 
         // A mistyped path should not cost a build.
@@ -134,7 +129,7 @@ impl Runner {
 
         packages::for_build()?;
         let programs = thread::scope(|scope| {
-            let upstream = scope.spawn(|| chosen.iter().try_for_each(|chosen| set_up_upstream(&chosen.suite)));
+            let upstream = scope.spawn(|| chosen.iter().try_for_each(|chosen| set_up_upstream(&chosen.part)));
             let programs = programs::build(&starts);
             upstream.join().expect("the thread does not panic").and(programs)
         })?;
@@ -150,7 +145,7 @@ impl Runner {
             ("FROM", (FIRST_FRESH_SEED + u64::from(self.results.sources)).to_string()),
         ];
         let job = |chosen| {
-            let name = self.key(chosen).unwrap_or_else(|| format!("{}-part", chosen.suite.name));
+            let name = self.key(chosen).unwrap_or_else(|| format!("{}-selection", chosen.part.file_name()));
             let logs = self.results.folder.join(name);
             let _ignored = fs::remove_dir_all(&logs); // it only exists after an earlier run
             Job { chosen, programs, variables: &variables, logs, is_shown }
@@ -166,7 +161,7 @@ impl Runner {
     }
 
     fn run_job(&self, job: &Job<'_>) -> (Verdict, String) {
-        let Suite { name, minutes, purpose, .. } = job.chosen.suite;
+        let Part { name, minutes, purpose, .. } = job.chosen.part;
         println!("== {name} (about {minutes} min): {purpose}");
 
         let begin = Instant::now();
@@ -199,13 +194,13 @@ impl Runner {
         let count = |wanted| self.rows.iter().filter(|(verdict, _)| *verdict == wanted).count();
         let [passed, failed, skipped] = [Verdict::Passed, Verdict::Failed, Verdict::Skipped].map(count);
         let minutes = begin.elapsed().as_secs_f64() / 60.0;
-        println!("suites: {passed} passed, {failed} failed, {skipped} skipped, in {minutes:.1} minutes");
+        println!("parts: {passed} passed, {failed} failed, {skipped} skipped, in {minutes:.1} minutes");
 
         if self.set == Some(Set::Release) && !self.has_same_sources() {
             return Err("the sources have changed during the run; run it again".to_owned());
         }
         if failed > 0 || (skipped > 0 && self.set != Some(Set::Check)) {
-            return Err(format!("not all suites have passed; their logs are in {}", self.results.folder.display()));
+            return Err(format!("not all parts have passed; their logs are in {}", self.results.folder.display()));
         }
         Ok(())
     }

@@ -20,7 +20,7 @@ pub(super) struct TestProgram {
 }
 
 impl TestProgram {
-    /// Returns whether a suite runs this program. Only its place decides.
+    /// Returns whether a part runs this program. Only its place decides.
     pub(super) fn belongs_to(&self, start: Start) -> bool {
         match (self.name.split_once("/tests/"), start) {
             (Some(("components", _)), _) => start == Start::Components,
@@ -30,7 +30,7 @@ impl TestProgram {
     }
 }
 
-/// Builds the programs that these suites start. For unit or component tests, that is the whole workspace.
+/// Builds the programs that these parts start. For unit or component tests, that is the whole workspace.
 pub(super) fn build(starts: &[Start]) -> Result<Vec<TestProgram>> {
     let targets = starts.iter().flat_map(|start| match start {
         Start::Units | Start::Components => ["--lib", "--bins", "--tests"].map(str::to_owned).to_vec(),

@@ -1,4 +1,4 @@
-//! Stores the suites' logs and results by the hash of the sources, so that a run can be resumed.
+//! Stores the parts' logs and results by the hash of the sources, so that a run can be resumed.
 
 use crate::{Result, layout};
 use sha2::{Digest, Sha256};
@@ -12,9 +12,9 @@ const FILES: [&str; 3] = ["Cargo.lock", "Cargo.toml", "Makefile"];
 const FOLDERS: [&str; 10] =
     ["capi-tests", "conf", "fuzz", "include", "man", "packaging", "pkgconfig", "src", "tests", "xtask"];
 
-pub(super) const HEADING: &str = "suite                  result   minutes  sources   tests";
+pub(super) const HEADING: &str = "part                      result   minutes  sources   tests";
 
-/// How a suite has ended.
+/// How a part has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
     Passed,
@@ -67,24 +67,24 @@ impl Results {
     }
 
     /// Returns a row for the table below [`HEADING`].
-    pub(super) fn row(&self, suite: &str, verdict: Verdict, minutes: f64, summary: &str) -> String {
-        format!("{suite:21}  {:7}  {minutes:7.1}  {:08x}  {summary}", verdict.word(), self.sources)
+    pub(super) fn row(&self, part: &str, verdict: Verdict, minutes: f64, summary: &str) -> String {
+        format!("{part:24}  {:7}  {minutes:7.1}  {:08x}  {summary}", verdict.word(), self.sources)
     }
 
-    pub(super) fn store(&self, suite: &str, row: &str) -> Result<()> {
-        let path = self.folder.join(suite).with_extension("result");
+    pub(super) fn store(&self, part: &str, row: &str) -> Result<()> {
+        let path = self.folder.join(part).with_extension("result");
         fs::write(&path, row).map_err(|error| format!("{}: {error}", path.display()))
     }
 
-    /// Returns a suite's row if its last run with these sources has passed.
-    pub(super) fn passed(&self, suite: &str) -> Option<String> {
-        let row = fs::read_to_string(self.folder.join(suite).with_extension("result")).ok()?;
+    /// Returns a part's row if its last run with these sources has passed.
+    pub(super) fn passed(&self, part: &str) -> Option<String> {
+        let row = fs::read_to_string(self.folder.join(part).with_extension("result")).ok()?;
         (row.split_whitespace().nth(1) == Some(Verdict::Passed.word())).then_some(row)
     }
 
-    /// Returns a suite's row for these sources, or else its newest one with a mark.
-    pub(super) fn newest(&self, suite: &str) -> Option<String> {
-        let file = |folder: &Path| folder.join(suite).with_extension("result");
+    /// Returns a part's row for these sources, or else its newest one with a mark.
+    pub(super) fn newest(&self, part: &str) -> Option<String> {
+        let file = |folder: &Path| folder.join(part).with_extension("result");
         fs::read_to_string(file(&self.folder)).ok().or_else(|| {
             let others = fs::read_dir(self.folder.parent()?).ok()?.flatten().map(|entry| file(&entry.path()));
             let newest = others.max_by_key(|path| path.metadata().and_then(|metadata| metadata.modified()).ok())?;

@@ -1,153 +1,124 @@
-//! Turns the names on the command line into suites. Most targets of `make` are aliases.
+//! Turns a target of `make` and its `ONLY` into parts to run.
 
-use super::list::{self, Set, Suite};
-use crate::{Result, settings::is_named};
+use super::list::{self, Part, Set};
+use crate::{Result, settings};
 
-/// Targets of `make` that stand for suites with other names.
-const ALIASES: [(&str, &str); 13] = [
-    ("browser", "browser browser-layout"),
-    ("test", "unit"),
-    ("lint", "format clippy rustdoc"),
-    ("compare", "c-programs"),
-    ("sim", "simulations"),
-    ("moments", "fault-points"),
-    ("traps", "mutations"),
-    ("drill", "chaos"),
-    ("repeats", "repeated-faults"),
-    ("clusters", "rings arm64 soak"),
-    ("machines", "kernels"),
-    ("fencing", "cts-fencing"),
-    ("lab", "cts-lab"),
-];
-
-/// The words of `make pacemaker ONLY=`, each with its suites. Other words select tests of [`FAILOVER`].
-const PACEMAKER: [(&str, &str); 19] = [
-    ("long", "components-slow libraries-debian-13 abi-debian-13 packages"),
-    ("shells", "shells"),
-    ("tools", "cts-cli"),
-    ("crmsh", "crmsh"),
-    ("migration", "migration"),
-    ("upgrade", "debian-upgrade"),
-    ("release", "release-upgrade"),
-    ("rpm", "rpm"),
-    ("regression-exec", "cts-exec"),
-    ("regression-remote", "cts-exec-remote"),
-    ("regression-fencing", "cts-fencing-debian-13"),
-    ("guide", "guides"),
-    ("layouts", "installations"),
-    ("service", "status-service"),
-    ("forecasts", "status-check"),
-    ("breakages", "status-verify"),
-    ("incidents", "status-journal"),
-    ("preflight", "status-preflight"),
-    ("advice", "status-advice"),
-];
-
-const FAILOVER: &str = "failover";
-const STORED: &str = "stored-scenarios";
-const PLAYGROUND: &str = "playground";
-
-/// A suite to run.
+/// A part to run.
 #[derive(Clone, Debug)]
 pub(super) struct Chosen {
-    pub(super) suite: Suite,
-    /// Its value of `ONLY`; empty for the whole suite.
+    pub(super) part: Part,
+    /// Its value of `ONLY`; empty for all its tests.
     pub(super) only: String,
 }
 
-/// Returns the suites for a name. With a set, `only` selects suites. Otherwise it is passed on to them.
+impl Chosen {
+    fn whole(part: Part) -> Chosen {
+        Chosen { part, only: String::new() }
+    }
+}
+
+/// Returns what a set or a suite runs, in the order of `suites.txt`.
 pub(super) fn select(name: &str, only: &str) -> Result<Vec<Chosen>> {
-    if let Some(set) = Set::named(name) {
-        return of_set(set, only);
-    }
-    match (name, only) {
-        ("pacemaker", _) => of_pacemaker(only),
-        ("clusters", "soak" | "arm64") => named(only, ""),
-        ("clusters", _) if !only.is_empty() => named("rings", only),
-        _ => named(ALIASES.iter().find(|(alias, _)| *alias == name).map_or(name, |(_, suites)| suites), only),
+    match Set::named(name) {
+        Some(set) => of_set(set, only),
+        None => of_suite(name, only),
     }
 }
 
-fn named(names: &str, only: &str) -> Result<Vec<Chosen>> {
-    let find = |name| {
-        let suite = list::all().into_iter().find(|suite| suite.name == name);
-        let suite = suite.ok_or_else(|| format!("no suite has the name `{name}`; make suites lists them"))?;
-        Ok(Chosen { suite, only: only.to_owned() })
-    };
-    names.split(' ').map(find).collect()
-}
-
+/// Returns the set's parts whose names contain a word of `only`.
 fn of_set(set: Set, only: &str) -> Result<Vec<Chosen>> {
-    let aliased = if only.is_empty() { Vec::new() } else { select(only, "").unwrap_or_default() };
-    let is_wanted = |suite: &Suite| {
-        suite.name.contains(only)
-            || suite.purpose.contains(only)
-            || aliased.iter().any(|chosen| chosen.suite.name == suite.name)
-    };
-    let within =
-        |set| -> Vec<_> { list::all().into_iter().filter(|suite| suite.set <= set && is_wanted(suite)).collect() };
-
-    // `make check` also finds what it usually leaves to CI.
-    let suites = [within(set), within(Set::Ci)].into_iter().find(|suites| !suites.is_empty());
-    let suites =
-        suites.ok_or_else(|| format!("no suite's name or purpose contains `{only}`; make suites lists them"))?;
-    Ok(suites.into_iter().map(|suite| Chosen { suite, only: String::new() }).collect())
-}
-
-fn of_pacemaker(only: &str) -> Result<Vec<Chosen>> {
-    let (mut chosen, mut others) = (Vec::new(), Vec::new());
-    for word in only.trim().split(' ') {
-        let before = chosen.len();
-        for (_, suites) in PACEMAKER.iter().filter(|(name, _)| is_named(name, word)) {
-            chosen.extend(named(suites, "")?);
-        }
-        if word.is_empty() || is_named(word, PLAYGROUND) {
-            chosen.extend(named(PLAYGROUND, word)?);
-        }
-        if word.is_empty() || is_named(word, "flight") {
-            chosen.extend(named(STORED, word)?);
-        }
-        if word.is_empty() || chosen.len() == before {
-            others.push(word);
-        }
-    }
-
-    if !others.is_empty() {
-        chosen.extend(named(FAILOVER, &others.join(" "))?);
+    let is_wanted = |part: &Part| part.set <= set && settings::selects(only, part.name);
+    let chosen: Vec<Chosen> = list::all().into_iter().filter(is_wanted).map(Chosen::whole).collect();
+    if chosen.is_empty() {
+        return Err(format!("no part of this set has `{only}` in its name; make suites lists them"));
     }
     Ok(chosen)
+}
+
+/// Returns the parts that the words of `only` name. Without words, that is the main part, or all if the suite has none.
+fn of_suite(suite: &str, only: &str) -> Result<Vec<Chosen>> {
+    let mut parts = list::all();
+    parts.retain(|part| part.suite() == suite);
+    if parts.is_empty() {
+        return Err(format!("no suite has the name `{suite}`; make suites lists them"));
+    }
+
+    if only.trim().is_empty() {
+        if parts.iter().any(|part| part.name == suite) {
+            parts.retain(|part| part.name == suite);
+        }
+        return Ok(parts.into_iter().map(Chosen::whole).collect());
+    }
+
+    let words = only.split_whitespace().map(|word| resolve(suite, &parts, word)).collect::<Result<Vec<_>>>()?;
+    let mut chosen = Vec::new();
+    for part in parts {
+        let tests: Vec<&str> = words.iter().filter(|(name, _)| *name == part.name).map(|(_, test)| *test).collect();
+        if tests.contains(&"") {
+            chosen.push(Chosen::whole(part));
+        } else if !tests.is_empty() {
+            chosen.push(Chosen { part, only: tests.join(" ") });
+        }
+    }
+    Ok(chosen)
+}
+
+/// Returns the name of the part that a word addresses, and what it selects there. A word that begins with no part's name is for the
+/// main part.
+fn resolve<'w>(suite: &str, parts: &[Part], word: &'w str) -> Result<(&'static str, &'w str)> {
+    let find = |name: &str| parts.iter().map(|part| part.name).find(|own| *own == name);
+    let (first, rest) = word.split_once('/').unwrap_or((word, ""));
+    if let Some(name) = find(&format!("{suite}/{first}")) {
+        return Ok((name, rest));
+    }
+
+    find(suite).map(|main| (main, word)).ok_or_else(|| {
+        let names: Vec<&str> = parts.iter().filter_map(|part| Some(part.name.split_once('/')?.1)).collect();
+        format!("ONLY={word}: the parts of {suite} are {}", names.join(", "))
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::collections::BTreeSet;
 
     fn names(name: &str, only: &str) -> Vec<String> {
-        let describe = |chosen: Chosen| format!("{} {}", chosen.suite.name, chosen.only).trim().to_owned();
+        let describe = |chosen: Chosen| format!("{} {}", chosen.part.name, chosen.only).trim().to_owned();
         select(name, only).unwrap().into_iter().map(describe).collect()
     }
 
     #[test]
-    fn each_target_of_the_makefile_has_suites() {
-        let rest = include_str!("../../../Makefile").split_once("\nSUITES =").expect("a list of targets").1;
-        let targets: Vec<&str> = rest.split("\n\n").next().unwrap().split_whitespace().collect();
-        assert!(targets.len() > 20);
-        for target in targets.into_iter().filter(|word| *word != "\\") {
-            assert!(!names(target, "").is_empty(), "{target}");
-        }
+    fn each_suite_is_a_target_of_make_and_has_help() {
+        let suites: BTreeSet<&str> = list::all().iter().map(Part::suite).collect();
+        assert!(suites.len() <= 20, "add a part to a suite instead");
+
+        let targets = include_str!("../../../Makefile").lines().find_map(|line| line.strip_prefix("SUITES = "));
+        assert_eq!(targets.unwrap().split(' ').collect::<BTreeSet<_>>(), suites);
+
+        let described = include_str!("../../help.txt").lines().filter(|line| line.contains('?'));
+        assert_eq!(described.filter_map(|line| line.split(' ').next()).collect::<BTreeSet<_>>(), suites);
     }
 
     #[test]
-    fn released_settings_keep_their_meaning() {
-        assert_eq!(names("pacemaker", "guide paf sbd"), ["guides", "failover paf sbd"]);
-        assert_eq!(names("pacemaker", "regression").len(), 3);
-        assert_eq!(names("pacemaker", "playground-cibs"), ["playground playground-cibs"]);
-        assert_eq!(names("pacemaker", "flight-start"), ["stored-scenarios flight-start"]);
-        assert_eq!(names("clusters", "udpu"), ["rings udpu"]);
-        assert_eq!(names("clusters", "soak"), ["soak"]);
-        assert_eq!(names("check", "clippy"), ["clippy"]);
-        assert_eq!(names("check", "Debian packages"), ["packages"]);
-        assert!(names("everything", "pacemaker").len() > 20);
-        assert!(select("check", "nothing like this").is_err());
+    fn a_suite_runs_its_main_part_or_else_all() {
+        assert_eq!(names("parity", ""), ["parity"]);
+        assert_eq!(names("lint", ""), ["lint/format", "lint/clippy", "lint/rustdoc"]);
+        assert!(select("parity/alone", "").is_err());
+    }
+
+    #[test]
+    fn a_word_selects_a_part_or_its_tests() {
+        assert_eq!(names("clusters", "paf soak sbd"), ["clusters/soak", "clusters paf sbd"]);
+        assert_eq!(names("sim", "fault-points/switch/*"), ["sim/fault-points switch/*"]);
+        assert_eq!(names("components", "tests/ais slow slow/libcib"), ["components tests/ais", "components/slow"]);
+        assert!(select("lint", "spelling").is_err_and(|reason| reason.ends_with("format, clippy, rustdoc")));
+    }
+
+    #[test]
+    fn a_set_is_narrowed_by_the_names_of_its_parts() {
+        assert_eq!(names("check", "lint"), ["lint/format"]);
+        assert_eq!(names("ci", "clippy"), ["lint/clippy"]);
+        assert!(select("check", "clippy").is_err());
     }
 }

@@ -354,7 +354,7 @@ mod tests {
         let mut files: Vec<_> = files.map(|file| file.expect("a case").path()).collect();
         files.retain(|file| file.extension().is_some_and(|extension| extension == "xml"));
         files.sort();
-        let step = if std::env::var("CASES").is_ok_and(|cases| cases == "all") { 1 } else { 10 };
+        let step = testkit::scheduler_cases::step(10);
         let (upgrader, mut marks, mut missed) = (Upgrader::open().expect("the schemas"), 0, Vec::new());
         for path in files.iter().step_by(step) {
             let Some(expected) = marks_of_crm_mon(path) else { continue };

@@ -216,7 +216,7 @@ fn tools_learn_that_there_is_no_cluster() {
     assert_eq!(["cib_ro", "crmd", "pacemakerd"].map(is_refused), [false, false, true]);
 }
 
-/// Debian's `crmadmin` pings as sbd does. `make pacemaker ONLY=sbd` has sbd itself.
+/// Debian's `crmadmin` pings as sbd does. `make clusters ONLY=sbd` has sbd itself.
 #[test]
 fn sbd_gets_the_state_of_a_pacemakerd_once_a_controller_relies_on_the_watchdog() {
     let Some(host) = host() else { return };

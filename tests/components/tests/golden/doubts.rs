@@ -3,7 +3,7 @@
 //! A case is settled, and loses the history of a node, of a resource, or all of it, as by a refresh. Nothing has failed. So before
 //! the probes have ended, the plan with doubts must disturb nothing that the plan without them leaves alone.
 //!
-//! `SYSTOLE_DOUBTS=all` checks all cases instead of a sample.
+//! `CASES=all` checks all cases instead of a sample.
 
 use crate::NOW;
 use core_cib_model::values::DateTime;
@@ -12,7 +12,7 @@ use core_scheduler_base::graph::{ActionKind, Outcome, Transition};
 use core_status::{Doubt, Input, RscFlags, RscId, Status, without_instance};
 use core_types::Release;
 use core_xml::Document;
-use std::{collections::BTreeSet, env};
+use std::collections::BTreeSet;
 
 /// One in this many cases is in the sample.
 const SAMPLE: usize = 8;
@@ -24,8 +24,7 @@ const CHANGES: [&str; 6] = ["start", "stop", "promote", "demote", "migrate_to", 
 
 /// Returns whether the case with this name is checked.
 pub(crate) fn is_sampled(name: &str) -> bool {
-    env::var("SYSTOLE_DOUBTS").is_ok_and(|value| value == "all")
-        || name.bytes().map(usize::from).sum::<usize>() % SAMPLE == 0
+    name.bytes().map(usize::from).sum::<usize>() % testkit::scheduler_cases::step(SAMPLE) == 0
 }
 
 fn read(cib: &Document, release: Release) -> Status {

@@ -108,7 +108,7 @@ fn manager_death_looks_the_same_in_all_combinations() {
 }
 
 #[test]
-#[ignore = "takes minutes: make suite NAME=shells"]
+#[ignore = "takes minutes: make components ONLY=shells"]
 fn crm_and_pcs_print_the_same_in_all_combinations() {
     if can_run(&["/usr/sbin/cibadmin", "/usr/sbin/crm", "/usr/sbin/pcs"]) {
         compare("shells", SHELLS, 200);

@@ -1,6 +1,6 @@
 //! Reads the state of clusters with the reference's libraries and with Systole's.
 //!
-//! The CIBs are a sample of the reference's scheduler cases. `SYSTOLE_EVERY=1` takes all of them.
+//! The CIBs are a sample of the reference's scheduler cases. `CASES=all` takes all of them.
 
 use std::{fs, path::Path};
 use testkit::{
@@ -40,7 +40,7 @@ fn assert_contains(output: &str, expected: &[&str]) {
 
 #[test]
 fn all_fields_equal_those_of_the_reference() {
-    let every = std::env::var("SYSTOLE_EVERY").map_or(EVERY, |every| every.parse().expect("a number"));
+    let every = testkit::scheduler_cases::step(EVERY);
     for generation in Generation::all() {
         let Some(sources) = Sources::find(env!("CARGO_TARGET_TMPDIR"), generation.version) else {
             skipped(&format!("the cases of {}: {MISSING}", generation.version));

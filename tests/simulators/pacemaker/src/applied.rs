@@ -1,4 +1,4 @@
-//! Which safeguards have applied in the runs of this process. `make coverage` asks for that.
+//! Which safeguards have applied in the runs of this process. `make sim ONLY=coverage` asks for that.
 
 use core_types::LogLine;
 use std::{

@@ -1,4 +1,4 @@
-//! `make sim` and `make moments`: run seeds and cases of the simulated pacemaker clusters on all processors.
+//! `make sim` and `make sim ONLY=fault-points`: run seeds and cases of the simulated pacemaker clusters on all processors.
 
 use pacemaker_sim::{Kind, Outcome, Violation, fencing, moments, run, run_file, run_twice, shrink, trace_failover};
 use std::{

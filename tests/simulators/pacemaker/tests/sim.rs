@@ -20,7 +20,7 @@ const UPGRADES: u64 = 8;
 const STORY_SEEDS: usize = 20;
 /// One in this many cases of each story is played.
 const MOMENT_SAMPLE: usize = 400;
-/// The cases of `make moments` that have failed in the past.
+/// The cases of `make sim ONLY=fault-points` that have failed in the past.
 const FAILED_MOMENTS: &str = include_str!("failed-moments.txt");
 /// Number of seeds within which each bug must be noticed.
 const BUG_SEEDS: u64 = 80;

@@ -1,4 +1,4 @@
-//! `make coverage`: shows which lines of the daemons' state machines no simulation reaches, and which safeguards never apply.
+//! `make sim ONLY=coverage`: shows which lines of the daemons' state machines no simulation reaches, and which safeguards never apply.
 
 use core_messages::departure::Departure;
 use std::{

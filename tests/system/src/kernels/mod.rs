@@ -1,4 +1,4 @@
-//! `make machines`: runs the trials whose members have their own kernels, systemd and packages, and makes their images.
+//! `make kernels`: runs the trials whose members have their own kernels, systemd and packages, and makes their images.
 
 use harness::{
     Test,

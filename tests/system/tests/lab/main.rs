@@ -1,4 +1,4 @@
-//! `make lab`: runs pacemaker's own CTS lab (`cts/lab` in Debian's sources) on virtual hosts, each test on a new cluster.
+//! `make upstream ONLY=cts-lab`: runs pacemaker's own CTS lab (`cts/lab` in Debian's sources) on virtual hosts, each test on a new cluster.
 //!
 //! This module starts the hosts and boots those that were fenced. `driver.py` runs and judges one test. The lab reaches the hosts
 //! through `enter`, and starts their daemons with `service`.

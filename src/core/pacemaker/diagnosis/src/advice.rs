@@ -1,7 +1,7 @@
 //! Says what to repair. No advice weakens what can protect data: a colocation, an order, a group, the constraint of a fence
 //! handler, fencing or quorum.
 //!
-//! A command must work as printed, also with upstream's tools. `make pacemaker ONLY=advice` runs each one.
+//! A command must work as printed, also with upstream's tools. `make status ONLY=advice` runs each one.
 
 use core_cib_model::values::parse_millis;
 use core_scheduler::{Bond, Chapter, Ground, Motive, NodeState, enumerate};

@@ -1,6 +1,6 @@
 //! Runs Debian's tools and Systole's on the CIBs of the reference's scheduler tests.
 //!
-//! `SYSTOLE_EVERY=1` takes all of them, which needs an hour, and also shows the differences that the manual lists.
+//! `CASES=all` takes all of them, which needs an hour, and also shows the differences that the manual lists.
 
 use core_xml::{Document, Form, Limits};
 use std::{fs, os::unix::process::CommandExt, path::PathBuf, process::Command};
@@ -70,7 +70,7 @@ fn compare(version: &str) {
     files.sort();
     assert!(files.len() > 700);
     let mut differences = Vec::new();
-    let every = std::env::var("SYSTOLE_EVERY").map_or(EVERY, |every| every.parse().expect("a number"));
+    let every = testkit::scheduler_cases::step(EVERY);
     let rare = RARE.into_iter().chain((version == "3.0.0").then_some("leftover-pending-monitor"));
     let rare: Vec<PathBuf> = rare.map(|name| sources.cases().join(format!("xml/{name}.xml"))).collect();
     for file in files.iter().step_by(every).chain(&rare) {

@@ -165,7 +165,7 @@ fn with_golden_cases(test: &str, check: impl Fn(&str, &Path) + Sync) {
     let mut files: Vec<PathBuf> = files.map(|file| file.expect("the folder can be read").path()).collect();
     files.retain(|file| !EXCEPTIONS.iter().any(|name| file.file_stem().is_some_and(|stem| stem == *name)));
     files.sort();
-    let share = if env::var("CASES").is_ok_and(|cases| cases == "all") { 1 } else { SHARE };
+    let share = testkit::scheduler_cases::step(SHARE);
     let chosen: Vec<PathBuf> = files.into_iter().skip(SEED % share).step_by(share).collect();
     let count = thread::available_parallelism().map_or(1, usize::from);
     thread::scope(|scope| {

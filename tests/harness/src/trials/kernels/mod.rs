@@ -12,7 +12,7 @@ mod units;
 use super::{Step, TWO_NODES, Trial};
 use testkit::cluster::{DEBIAN, DEBIAN_13, Member, SYSTOLE, conf::NetworkSettings};
 
-/// Returns the trials of `make machines`, the longest first. Clusters of only Debian's daemons are the controls.
+/// Returns the trials of `make kernels`, the longest first. Clusters of only Debian's daemons are the controls.
 #[must_use]
 pub fn kernel_trials() -> Vec<Trial> {
     let [debian, debian_13, systole] = [DEBIAN, DEBIAN_13, SYSTOLE].map(Member::with_kernel);

@@ -1,4 +1,4 @@
-//! Carries out a [`scenario::Scenario`]: the same configurations, commands and faults as `make drill`.
+//! Carries out a [`scenario::Scenario`]: the same configurations, commands and faults as `make chaos`.
 
 mod calm;
 pub(crate) mod forecast;

@@ -37,13 +37,12 @@ use scenario::Scenario;
 use std::{num::NonZero, path::Path, sync::LazyLock};
 use xtask::{Result, layout, settings, stage::Stage};
 
+/// How often upstream runs a scenario at most, to show whether it has several outcomes.
+const UPSTREAM_RUNS: usize = 3;
+
 /// Returns the number of clusters that run at the same time.
 pub fn at_once() -> Result<usize> {
-    count_of("AT_ONCE", 12)
-}
-
-fn count_of(setting: &str, default: usize) -> Result<usize> {
-    settings::parse(setting, NonZero::new(default).unwrap_or(NonZero::<usize>::MIN)).map(NonZero::get)
+    settings::parse("AT_ONCE", const { NonZero::new(12).unwrap() }).map(NonZero::get)
 }
 
 /// Returns the first resource that has run twice in a scenario's timeline.
@@ -83,7 +82,7 @@ fn lab(stage: Stage, count: usize) -> Result<Lab> {
         former: former.transpose()?,
         lineups: lineups.split_terminator(',').map(lineup).collect::<Result<_>>()?,
         is_resuming: settings::is_set("REJUDGE"),
-        upstream_runs: count_of("UPSTREAM_RUNS", 3)?,
+        upstream_runs: UPSTREAM_RUNS,
         width: (at_once()? / count).max(1),
         is_verbose: count == 1,
     })

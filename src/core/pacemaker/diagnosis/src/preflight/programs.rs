@@ -1,6 +1,6 @@
 //! Checks the symbols that programs import against Systole's libraries, for each kind of installation.
 //!
-//! Those libraries are not installed yet, so `exports.txt` lists their symbols. `make pacemaker ONLY=preflight` keeps it true.
+//! Those libraries are not installed yet, so `exports.txt` lists their symbols. `make status ONLY=preflight` keeps it true.
 
 use super::{abridge, unexamined};
 use crate::{Finding, Severity};

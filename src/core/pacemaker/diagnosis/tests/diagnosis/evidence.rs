@@ -1,4 +1,4 @@
-//! Weighs the evidence about lost nodes. `make pacemaker ONLY=incidents` does that with real faults.
+//! Weighs the evidence about lost nodes. `make status ONLY=journal` does that with real faults.
 
 use crate::{Setup, after, device, edited, input, transit, verify::fencing};
 use core_diagnosis::journal::{

@@ -1,4 +1,4 @@
-//! Reads a stored journal. `make moments` compares what the recorder writes with the truth.
+//! Reads a stored journal. `make sim ONLY=fault-points` compares what the recorder writes with the truth.
 
 use crate::{Setup, after, input, with_result};
 use core_diagnosis::journal::{Entry, Journal, Lane, Millis, Moment, Origin, Phase, Present, Recorder, downtime};

@@ -1,4 +1,4 @@
-//! Judges small clusters whose state comes from simulated transitions. `make pacemaker ONLY=forecasts` compares the answers
+//! Judges small clusters whose state comes from simulated transitions. `make status ONLY=check` compares the answers
 //! with real clusters.
 
 mod check;

@@ -1,4 +1,4 @@
-//! The judgements of `preflight`. `make pacemaker ONLY=preflight` runs it on upstream's clusters.
+//! The judgements of `preflight`. `make status ONLY=preflight` runs it on upstream's clusters.
 
 use super::{Setup, device, edited};
 use core_agents::AgentDescription;

@@ -1,4 +1,4 @@
-//! `verify` on scripted hosts, and what the check makes of it. `make pacemaker ONLY=breakages` uses real ones.
+//! `verify` on scripted hosts, and what the check makes of it. `make status ONLY=verify` uses real ones.
 
 use crate::{
     Setup,

@@ -1,4 +1,4 @@
-//! Tests the pages in Chromium at desktop and phone width, light and dark. `make browser` runs these tests, and then opens the page
+//! Tests the pages in Chromium at desktop and phone width, light and dark. `make status ONLY=layout` runs these tests, and then opens the page
 //! on a real cluster. Screenshots go to the directory that `SCREENSHOTS` names.
 
 mod chromium;
@@ -88,7 +88,7 @@ impl Site {
 }
 
 #[test]
-#[ignore = "needs Chromium: make browser"]
+#[ignore = "needs Chromium: make status ONLY=layout"]
 fn a_pair_shows_roles_and_follows_a_failure() {
     let mut site = Site::start(scenes::pair(&[]));
     site.inspect("pair-check", "/check");
@@ -115,7 +115,7 @@ fn a_pair_shows_roles_and_follows_a_failure() {
 }
 
 #[test]
-#[ignore = "needs Chromium: make browser"]
+#[ignore = "needs Chromium: make status ONLY=layout"]
 fn a_seventh_tab_shows_silence_and_errors_within_ten_seconds_and_recovers() {
     let mut site = Site::start(scenes::pair(&[]));
     for _ in 0..7 {
@@ -141,7 +141,7 @@ fn a_seventh_tab_shows_silence_and_errors_within_ten_seconds_and_recovers() {
 }
 
 #[test]
-#[ignore = "needs Chromium: make browser"]
+#[ignore = "needs Chromium: make status ONLY=layout"]
 fn the_focus_shows_a_reason_and_survives_an_update_with_the_selection() {
     let mut site = Site::start(scenes::pair(&[]));
     site.browser.open(&format!("http://{}/", site.address));
@@ -159,7 +159,7 @@ fn the_focus_shows_a_reason_and_survives_an_update_with_the_selection() {
 }
 
 #[test]
-#[ignore = "needs Chromium: make browser"]
+#[ignore = "needs Chromium: make status ONLY=layout"]
 fn a_large_cluster_shows_problems_first_and_keeps_the_readers_place() {
     let mut site = Site::start(scenes::large());
     site.inspect("large-check", "/check");
@@ -189,7 +189,7 @@ fn a_large_cluster_shows_problems_first_and_keeps_the_readers_place() {
 }
 
 #[test]
-#[ignore = "needs Chromium: make browser"]
+#[ignore = "needs Chromium: make status ONLY=layout"]
 fn a_timeline_follows_the_order_of_events_and_marks_an_ongoing_outage() {
     let mut site = Site::start(scenes::pair(&[]));
     site.inspect("incidents", "/incidents");
@@ -208,7 +208,7 @@ fn a_timeline_follows_the_order_of_events_and_marks_an_ongoing_outage() {
 }
 
 #[test]
-#[ignore = "needs Chromium: make browser"]
+#[ignore = "needs Chromium: make status ONLY=layout"]
 fn the_layout_checker_notices_each_flaw() {
     let mut site = Site::start(scenes::pair(&[]));
     site.inspect("preview", "/preview");

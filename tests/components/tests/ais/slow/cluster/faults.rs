@@ -15,7 +15,7 @@ const GRANTED: Outcome = Ok(Reply::Lock(lck::Status::Granted));
 
 /// Returns how often a step's program runs. Ten times make 10,000 writes and more than 1,000 holders.
 fn repeats() -> u32 {
-    std::env::var("SYSTOLE_AIS_REPEATS").map_or(1, |count| count.parse().expect("a number"))
+    std::env::var("ROUNDS").map_or(1, |count| count.parse().expect("a number"))
 }
 
 /// Runs a program on the first hosts at once, each with its own arguments.

@@ -1,4 +1,4 @@
-# Advice about systemd's units. `make pacemaker ONLY=service` runs it on a node with the packages.
+# Advice about systemd's units. `make status ONLY=service` runs it on a node with the packages.
 
 rm /etc/default/sbd
 cat > /etc/corosync/corosync.conf << END
