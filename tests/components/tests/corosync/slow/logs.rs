@@ -45,15 +45,17 @@ fn lines_and_their_order_match_the_reference() {
                 &format!("{REFERENCE} is not installed"),
             );
         }
-        fs::remove_file("/var/lib/corosync/ringid_1").expect("removed");
-        let reference = log_lines(REFERENCE);
-        if reference.first() != systole.first() {
+        let version = Command::new(REFERENCE).env_remove("LD_LIBRARY_PATH").arg("-v").output().expect("it runs");
+        assert!(version.status.success(), "{version:?}");
+        if !String::from_utf8_lossy(&version.stdout).contains("version '3.1.7'") {
             return report_skipped(
                 "logs::lines_and_their_order_match_the_reference",
                 &format!("{REFERENCE} is not version 3.1.7"),
             );
         }
-        assert_eq!(systole, reference);
+
+        fs::remove_file("/var/lib/corosync/ringid_1").expect("removed");
+        assert_eq!(systole, log_lines(REFERENCE));
     });
 }
 
