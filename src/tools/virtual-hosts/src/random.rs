@@ -1,33 +1,23 @@
 //! Reproducible random numbers: xoshiro256++ seeded by splitmix64.
 
+use rand_xoshiro::{
+    Xoshiro256PlusPlus,
+    rand_core::{RngCore, SeedableRng},
+};
+
 /// A generator. The same seed gives the same numbers on every machine.
 #[derive(Clone, Debug)]
-pub struct Random([u64; 4]);
+pub struct Random(Xoshiro256PlusPlus);
 
 impl Random {
     /// Creates a generator from a seed.
     pub fn new(seed: u64) -> Self {
-        let mut state = seed;
-        Random(std::array::from_fn(|_| {
-            state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-            let z = (state ^ (state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-            let z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-            z ^ (z >> 31)
-        }))
+        Random(Xoshiro256PlusPlus::seed_from_u64(seed))
     }
 
     /// Returns the next number.
     pub fn draw(&mut self) -> u64 {
-        let s = &mut self.0;
-        let result = s[0].wrapping_add(s[3]).rotate_left(23).wrapping_add(s[0]);
-        let t = s[1] << 17;
-        s[2] ^= s[0];
-        s[3] ^= s[1];
-        s[1] ^= s[2];
-        s[0] ^= s[3];
-        s[2] ^= t;
-        s[3] = s[3].rotate_left(45);
-        result
+        self.0.next_u64()
     }
 
     /// Returns a number below `bound`, which must not be 0.
@@ -61,4 +51,21 @@ pub fn seeds(usual: std::ops::Range<u64>) -> std::ops::Range<u64> {
     let Ok(given) = std::env::var("SEEDS") else { return usual };
     let range = given.split_once("..").and_then(|(from, to)| Some(from.parse().ok()?..to.parse().ok()?));
     range.expect("SEEDS is a range, such as 0..10000")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Stored seeds and the mutation tests depend on these numbers.
+    #[test]
+    fn a_seed_keeps_its_numbers() {
+        for (seed, expected) in [
+            (0, [0x5317_5d61_490b_23df, 0x61da_6f3d_c380_d507, 0x5c0f_df91_ec9a_7bfc]),
+            (u64::MAX, [0x56cc_f8ce_948e_27b2, 0xe685_8843_2e5a_5b90, 0xe3e9_b5a4_8119_ca8b]),
+        ] {
+            let mut random = Random::new(seed);
+            assert_eq!(expected.map(|_| random.draw()), expected);
+        }
+    }
 }
