@@ -39,8 +39,7 @@ pub(super) struct Fact {
     pub(super) role: Role,
     pub(super) key: TransitionKey,
     pub(super) stage: Stage,
-    /// `None` in a result from a node with release 0.2.0, which does not send it.
-    pub(super) task: Option<Task>,
+    pub(super) task: Task,
 }
 
 impl Fact {
@@ -52,7 +51,7 @@ impl Fact {
             Task::MigrateTo => (Role::Started, Stage::Leaving(migration_target?.into())),
             _ => return None,
         };
-        Some(Fact { role, key: key.clone(), stage, task: Some(task.clone()) })
+        Some(Fact { role, key: key.clone(), stage, task: task.clone() })
     }
 
     /// Returns what follows from a one-time operation in a history. One that has failed may or may not have had its effect.
@@ -73,7 +72,7 @@ impl Fact {
             _ => return None,
         };
         let stage = Stage::Ended(u32::try_from(entry.call).unwrap_or(GIVEN_UP));
-        Some(Fact { role, key: entry.key.clone(), stage, task: Some(entry.task.clone()) })
+        Some(Fact { role, key: entry.key.clone(), stage, task: entry.task.clone() })
     }
 
     /// Returns what a pending stop or demotion says about the result that it has overwritten in its history.
@@ -83,12 +82,12 @@ impl Fact {
             Task::Demote if entry.is_pending() => Role::Promoted,
             _ => return None,
         };
-        Some(Fact { role, key: entry.key.clone(), stage: Stage::Sent, task: Some(entry.task.clone()) })
+        Some(Fact { role, key: entry.key.clone(), stage: Stage::Sent, task: entry.task.clone() })
     }
 
     /// Returns what a migration with this key says about its target.
     pub(super) fn of_arrival(key: &TransitionKey) -> Fact {
-        Fact { role: Role::Started, key: key.clone(), stage: Stage::Arriving, task: Some(Task::MigrateFrom) }
+        Fact { role: Role::Started, key: key.clone(), stage: Stage::Arriving, task: Task::MigrateFrom }
     }
 
     pub(super) fn is_active(&self) -> bool {
@@ -114,20 +113,12 @@ impl Fact {
             return Some(order == Ordering::Greater);
         }
 
-        Some(match (&self.stage, &old.stage) {
-            (Stage::Ended(call), Stage::Ended(old_call)) if self.task.is_none() || old.task.is_none() => {
-                // The same result is worth more with its task.
-                (call.wrapping_add(1), self.task.is_some()) >= (old_call.wrapping_add(1), old.task.is_some())
-            }
-            _ => self.position() >= old.position(),
-        })
+        Some(self.position() >= old.position())
     }
 
     /// Returns the place of the fact within its transition.
     fn position(&self) -> impl Ord {
-        // A result of an unknown task ends a migration, but settles no start.
-        let task = self.task.as_ref().unwrap_or(&Task::MigrateTo);
-        let step = SEQUENCE.iter().position(|step| step == task);
+        let step = SEQUENCE.iter().position(|step| *step == self.task);
 
         // A late result replaces the timeout that the DC has recorded for the same action.
         let progress = match self.stage {
@@ -162,9 +153,7 @@ impl Fact {
     pub(super) fn write(&self, data: &mut Document, element: Element) {
         data.set_attribute(element, "role", &format!("{:?}", self.role));
         data.set_attribute(element, "key", &self.key.to_string());
-        if let Some(task) = &self.task {
-            data.set_attribute(element, "task", task.name());
-        }
+        data.set_attribute(element, "task", self.task.name());
         match &self.stage {
             Stage::Sent => {}
             Stage::Fenced(role) => data.set_attribute(element, "fenced", &format!("{role:?}")),
@@ -188,14 +177,7 @@ impl Fact {
         };
 
         let role = Role::parse(text("role")?)?;
-        let implied = match stage {
-            Stage::Sent if role == Role::Promoted => Some(Task::Promote),
-            // This also stands for a start, whose result is later than both.
-            Stage::Sent | Stage::Arriving | Stage::Outlasted => Some(Task::MigrateFrom),
-            Stage::Leaving(_) => Some(Task::MigrateTo),
-            Stage::Ended(_) | Stage::Fenced(_) => None,
-        };
-        let task = text("task").map(Task::of).or(implied);
+        let task = Task::of(text("task")?);
         Some(Fact { role, key: TransitionKey::parse(text("key")?)?, stage, task })
     }
 }

@@ -81,17 +81,6 @@ proptest! {
 }
 
 #[test]
-fn facts_of_release_0_2_are_ordered_without_their_tasks() {
-    let dc = TransitionKey::controller_in_term(DCS[0], 1);
-    for (stage, role) in [("call='4'", Role::Stopped), ("call='6'", Role::Started), ("", Role::Started)] {
-        let mut evidence = collect(&[cib("stop", &format!("1:1:0:{dc}"), &result(5, 0))]);
-        let fact = format!("<fact id='db' role='Started' key='2:1:0:{dc}' {stage}/>");
-        evidence.merge(Evidence::read(&parse(&format!("<data><evidence id='n1'>{fact}</evidence></data>"))));
-        assert_eq!(evidence.role(&"n1".into(), "db"), role, "{stage}");
-    }
-}
-
-#[test]
 fn a_new_result_under_an_upstream_dc_replaces_a_fact_with_a_term() {
     for origin in ["do_update_resource", "controld_update_resource_history"] {
         let key = format!("1:1:0:{}", TransitionKey::controller_in_term(DCS[0], 1));
