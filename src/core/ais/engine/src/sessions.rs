@@ -134,7 +134,7 @@ impl Sessions {
             self.timeouts.remove(&(time, caller.session, caller.call));
         }
         match pending.mode {
-            Mode::Wait | Mode::WaitFor(_) | Mode::Unacknowledged => self.answer(caller, outcome),
+            Mode::Wait | Mode::WaitFor(_) => self.answer(caller, outcome),
             Mode::Callback => {
                 session.completed += 1;
                 self.post(caller.session, |mailbox| {

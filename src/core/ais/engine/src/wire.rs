@@ -28,7 +28,7 @@ pub(crate) enum Packet {
     /// Ends the current round, and begins another.
     Begin(RoundId),
     Piece(Piece),
-    /// Precedes the sender's [`Report`]. Release 0.1.0+901 neither sends nor reads it.
+    /// Precedes the sender's [`Report`]. Release 0.3.0 could not decode a report that contained it.
     Birth(RoundId, Option<Birth>),
 }
 

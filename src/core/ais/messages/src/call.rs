@@ -45,8 +45,6 @@ pub enum Mode {
     WaitFor(Time),
     /// In [`Event::Completed`], unless the answer, which comes at once, is an error.
     Callback,
-    /// As with `Wait`. The libSaMsg of release 0.1.0+901 uses it for messages without an acknowledgement.
-    Unacknowledged,
 }
 
 /// The result of a request.
