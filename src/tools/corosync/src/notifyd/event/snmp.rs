@@ -1,28 +1,25 @@
 //! Encodes events as the SNMPv2c traps of COROSYNC-MIB (RFC 3416), and parses the address of their receiver.
 
-use crate::event::{Event, Node, Value};
+use crate::event::{Event, Field, Node, Value};
 use std::{net::Ipv6Addr, str::FromStr};
+use yasna::{DERWriter, DERWriterSeq, Tag, TagClass, models::ObjectIdentifier};
 
 const TRAP_PORT: u16 = 162;
 const VERSION_2C: u32 = 1;
 
-// BER tags
-const INTEGER: u8 = 0x02;
-const OCTET_STRING: u8 = 0x04;
-const OBJECT_ID: u8 = 0x06;
-const SEQUENCE: u8 = 0x30;
-const UNSIGNED: u8 = 0x42;
-const TIME_TICKS: u8 = 0x43;
-const TRAP: u8 = 0xa7;
+// The tags of SNMP's own types.
+const UNSIGNED: Tag = Tag { tag_class: TagClass::Application, tag_number: 2 };
+const TIME_TICKS: Tag = Tag { tag_class: TagClass::Application, tag_number: 3 };
+const TRAP: Tag = Tag { tag_class: TagClass::ContextSpecific, tag_number: 7 };
 
-/// `sysUpTime.0`, encoded: 1.3.6.1.2.1.1.3.0.
-const UPTIME: &[u8] = &[0x2b, 6, 1, 2, 1, 1, 3, 0];
-/// `snmpTrapOID.0`: 1.3.6.1.6.3.1.1.4.1.0.
-const TRAP_ID: &[u8] = &[0x2b, 6, 1, 6, 3, 1, 1, 4, 1, 0];
-/// `corosync`: 1.3.6.1.4.1.35488, and its two branches.
-const COROSYNC: &[u8] = &[0x2b, 6, 1, 4, 1, 0x82, 0x95, 0x20];
-const NOTICES: u8 = 0;
-const OBJECTS: u8 = 1;
+/// `sysUpTime.0`.
+const UPTIME: &[u64] = &[1, 3, 6, 1, 2, 1, 1, 3, 0];
+/// `snmpTrapOID.0`.
+const TRAP_ID: &[u64] = &[1, 3, 6, 1, 6, 3, 1, 1, 4, 1, 0];
+/// `corosync`, and its two branches.
+const COROSYNC: &[u64] = &[1, 3, 6, 1, 4, 1, 35488];
+const NOTICES: u64 = 0;
+const OBJECTS: u64 = 1;
 
 /// The receiver of traps.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,44 +81,49 @@ impl Envelope<'_> {
             Event::Link { .. } => 4,
         };
 
-        let variable = |id: &[u8], value: Vec<u8>| element(SEQUENCE, &[element(OBJECT_ID, id), value].concat());
-        let mut variables = variable(UPTIME, number(TIME_TICKS, self.time));
-        variables.extend(variable(TRAP_ID, element(OBJECT_ID, &[COROSYNC, &[NOTICES, notice]].concat())));
-        for (object, value) in event.fields(local) {
-            let value = match value {
-                Value::Text(text) => element(OCTET_STRING, text.as_bytes()),
-                Value::Id(id) => number(UNSIGNED, id),
-                Value::Link(link) => number(INTEGER, link.into()),
-            };
-            variables.extend(variable(&[COROSYNC, &[OBJECTS, object]].concat(), value));
+        let write_trap = |trap: &mut DERWriterSeq<'_>| {
+            // The zeros are the error status and the error index.
+            for number in [self.request, 0, 0] {
+                trap.next().write_u16(number);
+            }
+            trap.next().write_sequence(|list| self.write_variables(list, notice, event.fields(local)));
+        };
+        let write_message = |message: &mut DERWriterSeq<'_>| {
+            message.next().write_u32(VERSION_2C);
+            message.next().write_bytes(self.community.as_bytes());
+            message.next().write_tagged_implicit(TRAP, |trap| trap.write_sequence(write_trap));
+        };
+        Some(yasna::construct_der(|writer| writer.write_sequence(write_message)))
+    }
+
+    /// Writes the two variables that begin every trap, and then the event's fields.
+    fn write_variables(&self, list: &mut DERWriterSeq<'_>, notice: u64, fields: Vec<Field<'_>>) {
+        write_variable(list, UPTIME, |value| write_number(value, TIME_TICKS, self.time));
+
+        let notice = ObjectIdentifier::new([COROSYNC, &[NOTICES, notice]].concat());
+        write_variable(list, TRAP_ID, |value| value.write_oid(&notice));
+
+        for (object, field) in fields {
+            write_variable(list, &[COROSYNC, &[OBJECTS, object.into()]].concat(), |value| match field {
+                Value::Text(text) => value.write_bytes(text.as_bytes()),
+                Value::Id(id) => write_number(value, UNSIGNED, id),
+                Value::Link(link) => value.write_u8(link),
+            });
         }
-
-        // The zeros are the error status and the error index.
-        let header = [self.request.into(), 0, 0].map(|value| number(INTEGER, value)).concat();
-        let trap = element(TRAP, &[header, element(SEQUENCE, &variables)].concat());
-        let community = element(OCTET_STRING, self.community.as_bytes());
-        Some(element(SEQUENCE, &[number(INTEGER, VERSION_2C), community, trap].concat()))
     }
 }
 
-/// Encodes a tag, the content's length and the content.
-fn element(tag: u8, content: &[u8]) -> Vec<u8> {
-    let length = content.len().to_be_bytes();
-    let length = &length[content.len().max(1).leading_zeros() as usize / 8..];
-
-    let mut bytes = vec![tag];
-    if content.len() >= 0x80 {
-        bytes.push(0x80 | length.len() as u8);
-    }
-    bytes.extend(length);
-    bytes.extend(content);
-    bytes
+/// Adds an object's id and its value to a list of variables.
+fn write_variable(list: &mut DERWriterSeq<'_>, id: &[u64], write_value: impl FnOnce(DERWriter<'_>)) {
+    list.next().write_sequence(|variable| {
+        variable.next().write_oid(&ObjectIdentifier::from_slice(id));
+        write_value(variable.next());
+    });
 }
 
-/// Encodes a number in the fewest bytes that leave its sign bit clear.
-fn number(tag: u8, value: u32) -> Vec<u8> {
-    let value = u64::from(value);
-    element(tag, &value.to_be_bytes()[(value.leading_zeros() as usize - 1) / 8..])
+/// Writes a number of one of SNMP's own types.
+fn write_number(writer: DERWriter<'_>, tag: Tag, number: u32) {
+    writer.write_tagged_implicit(tag, |writer| writer.write_u32(number));
 }
 
 #[cfg(test)]
@@ -129,16 +131,21 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_and_lengths_grow_at_their_boundaries() {
-        assert_eq!(number(INTEGER, 0), [2, 1, 0]);
-        assert_eq!(number(INTEGER, 127), [2, 1, 127]);
-        assert_eq!(number(INTEGER, 128), [2, 2, 0, 128]);
-        assert_eq!(number(UNSIGNED, u32::MAX), [0x42, 5, 0, 255, 255, 255, 255]);
+    fn a_trap_has_the_shortest_numbers_and_lengths() {
+        let envelope = Envelope { community: "public", request: 128, time: u32::MAX };
+        let event = Event::Link { peer: 1 << 31, link: 0, is_up: false };
+        let trap = envelope.encode(&event, &Node { name: "n1".to_owned(), id: 1 }).unwrap();
 
-        assert_eq!(element(OCTET_STRING, &[]), [4, 0]);
-        assert_eq!(element(OCTET_STRING, &[9; 127])[..3], [4, 127, 9]);
-        assert_eq!(element(OCTET_STRING, &[9; 128])[..4], [4, 0x81, 128, 9]);
-        assert_eq!(element(OCTET_STRING, &[9; 256])[..5], [4, 0x82, 1, 0, 9]);
+        // The header, and then one variable on each line.
+        let expected = "3081ad02010104067075626c6963a7819f02020080020100020100308192\
+            301106082b06010201010300430500ffffffff\
+            3018060a2b060106030101040100060a2b060104018295200004\
+            3010060a2b06010401829520010104026e31\
+            300f060a2b060104018295200105420101\
+            3013060a2b06010401829520010242050080000000\
+            300f060a2b06010401829520013c020100\
+            301a060a2b06010401829520013d040c646973636f6e6e6563746564";
+        assert_eq!(trap.iter().map(|byte| format!("{byte:02x}")).collect::<String>(), expected);
     }
 
     #[test]
