@@ -123,19 +123,19 @@ fn each_call(input: &[u8], mut call: impl FnMut(u8)) {
 
 /// Tests libcpg's calls and events.
 pub fn cpg(input: &[u8]) {
-    let Some((_server, cpg)) = connect_client("cpg", input, || Cpg::connect(1)) else { return };
+    let Some((_server, cpg)) = connect_client("cpg", input, || Cpg::connect_with_flags(1)) else { return };
     let group = GroupName::new(b"group").expect("a short name");
     each_call(input, |call| match call % 7 {
         0 => drop(cpg.join(group)),
-        1 => drop(cpg.membership(group)),
-        2 => drop(cpg.local_get()),
+        1 => drop(cpg.members(group)),
+        2 => drop(cpg.local_node()),
         3 => drop(cpg.iteration_initialize(3, None)),
         4 => drop(cpg.iteration_next(1)),
         5 => drop(cpg.leave(group)),
         _ => drop(cpg.buffer_mcast(1)),
     });
     let _ignored = cpg.dispatch(Dispatch::All, |_| {});
-    let _ignored = cpg.dispatch(Dispatch::All, |_| {});
+    while let Ok(Some(_)) = cpg.try_next_event() {}
 }
 
 /// Tests libcfg's calls and events.
@@ -154,23 +154,25 @@ pub fn cfg(input: &[u8]) {
 
 /// Tests libcmap's calls and events.
 pub fn cmap(input: &[u8]) {
-    let Some((_server, cmap)) = connect_client("cmap", input, Cmap::<u32>::connect) else { return };
+    let Some((_server, cmap)) = connect_client("cmap", input, Cmap::connect) else { return };
     each_call(input, |call| match call % 7 {
         0 => drop(cmap.get(b"totem.version", 0)),
         1 => drop(cmap.get(b"totem.version", 100)),
         2 => drop(cmap.iter_init(Some(b"totem."))),
         3 => drop(cmap.iter_next(1)),
-        4 => drop(cmap.track_add(Some(b"totem."), 7, 5)),
+        4 => drop(cmap.track_add(Some(b"totem."), 7, ())),
         5 => drop(cmap.track_delete(1)),
         _ => drop(cmap.set(b"abc", 6, &[1, 2, 3, 4])),
     });
-    let _ignored = cmap.dispatch(Dispatch::All, |_| {});
+    while let Ok(Some(_)) = cmap.try_next_event() {}
 }
 
 /// Tests libquorum's calls and events.
 pub fn quorum(input: &[u8]) {
     for model in [quorum::Model::V0, quorum::Model::V1] {
-        let Some((_server, (quorum, _))) = connect_client("quorum", input, || Quorum::connect(model)) else { return };
+        let Some((_server, quorum)) = connect_client("quorum", input, || Quorum::connect_with_model(model)) else {
+            return;
+        };
         each_call(input, |call| match call % 3 {
             0 => drop(quorum.is_quorate()),
             1 => drop(quorum.track_start(3)),

@@ -5,13 +5,15 @@
 use crate::connection::{decode, id_of};
 use crate::{Connection, EventSource};
 use core_corosync_messages::cfg::{
-    self as wire, ADDRESS_LEN, AddressesReply, CsName, KillRequest, NodeStatusReply, NodeStatusRequest, NodeStatusV1,
-    NumberReply, NumberRequest, RingStatusReply, TrackRequest, request, response,
+    self as wire, ADDRESS_LEN, AddressesReply, CsName, KillRequest, NodeStatusReply, NodeStatusRequest, NumberReply,
+    NumberRequest, RingStatusReply, TrackRequest, request, response,
 };
 use core_types::CsError;
 use core_types::mar::{NAME_MAX, RequestHeader};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use zerocopy::IntoBytes;
+
+pub use core_corosync_messages::cfg::{LinkStatusV1, NodeStatusV1, field_text, shutdown};
 
 /// Maximum number of addresses read from a reply. A daemon sends at most [`core_types::INTERFACE_MAX`].
 const ADDRESSES_MAX: usize = 256;
@@ -28,6 +30,13 @@ pub struct Interface {
     pub name: Vec<u8>,
     /// Its status.
     pub status: Vec<u8>,
+}
+
+/// The event that a client wants Corosync to shut down. Answer it with [`Cfg::reply_to_shutdown`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ShutdownRequest {
+    /// One of [`shutdown`], as that client has sent it.
+    pub flags: u32,
 }
 
 impl Cfg {
@@ -88,12 +97,12 @@ impl Cfg {
         self.connection.command(KillRequest::new(nodeid, name).as_bytes())
     }
 
-    /// Requests a shutdown of the local node with `flags` ([`wire::shutdown`]) and waits for the decision.
+    /// Requests a shutdown of the local node with `flags` ([`shutdown`]) and waits for the decision.
     pub fn try_shutdown(&self, flags: u32) -> Result<(), CsError> {
         self.connection.command(NumberRequest::new(request::TRY_SHUTDOWN, flags).as_bytes())
     }
 
-    /// Accepts or refuses a shutdown. Ignores the daemon's result, as the reference does.
+    /// Accepts a shutdown, or refuses it with 0. Ignores the daemon's result, as the reference does.
     pub fn reply_to_shutdown(&self, response: u32) -> Result<(), CsError> {
         let request = NumberRequest::new(request::REPLY_TO_SHUTDOWN, response);
         self.connection.try_command(&[request.as_bytes()]).map(drop)
@@ -132,16 +141,16 @@ impl Cfg {
 }
 
 impl EventSource for Cfg {
-    /// The flags of a shutdown that this client must accept or refuse.
-    type Event<'a> = u32;
+    type Event = ShutdownRequest;
+    type RawEvent<'a> = ShutdownRequest;
 
     fn connection(&self) -> &Connection {
         &self.connection
     }
 
-    fn decode(&self, message: &mut [u8]) -> Result<Option<u32>, CsError> {
+    fn decode(&self, message: &mut [u8]) -> Result<Option<ShutdownRequest>, CsError> {
         match id_of(message)? {
-            response::TEST_SHUTDOWN => Ok(Some(decode::<NumberReply>(message)?.number)),
+            response::TEST_SHUTDOWN => Ok(Some(ShutdownRequest { flags: decode::<NumberReply>(message)?.number })),
             _ => Err(CsError::Library),
         }
     }

@@ -1,6 +1,20 @@
-//! A client of the cmap service.
+//! A client of the cmap service, which holds Corosync's settings, state and statistics under dotted keys.
 //!
-//! Counterpart: `lib/cmap.c` (3.1.7). `T` is the caller's data for a tracker. It comes back with each of its events.
+//! Counterpart: `lib/cmap.c` (3.1.7).
+//!
+//! ```no_run
+//! use corosync_client::{EventSource, cmap::Cmap};
+//!
+//! let map = Cmap::connect()?;
+//! println!("cluster {:?}", map.text("totem.cluster_name"));
+//!
+//! map.track_prefix("runtime.members.")?;
+//! for event in map.events() {
+//!     let event = event?;
+//!     println!("{} is now {:?}", event.key, event.new);
+//! }
+//! # Ok::<(), corosync_client::CsError>(())
+//! ```
 
 use crate::connection::{id_of, split};
 use crate::{Connection, EventSource};
@@ -8,7 +22,6 @@ use core_corosync_messages::cmap::{
     self as wire, AdjustRequest, GetRequest, GetResponse, HandleRequest, HandleResponse, IterNextResponse, KeyRequest,
     NotifyEvent, SetMapRequest, SetRequest, TrackRequest, request,
 };
-use core_corosync_messages::cmap::{VALUE_MAX, Value};
 use core_types::CsError;
 use core_types::mar::{MarName, NAME_MAX, RequestHeader};
 use core_types::text::{from_vec, to_bytes};
@@ -17,11 +30,15 @@ use std::ffi::{CStr, CString};
 use sys_lock::{Guard, Lock};
 use zerocopy::IntoBytes;
 
+pub use core_corosync_messages::cmap::{Type, VALUE_MAX, Value, map, track};
+
 /// Maximum length of a value that a get returns, in bytes: a string with its NUL.
 pub const GET_MAX: usize = VALUE_MAX + 1;
+/// The flags of a tracker that reports all kinds of change.
+const EVERY_CHANGE: i32 = track::ADD | track::DELETE | track::MODIFY;
 
-/// A connection to the cmap service.
-pub struct Cmap<T> {
+/// A connection to the cmap service. `T` is the caller's data for a tracker, which comes back with each of its events.
+pub struct Cmap<T = ()> {
     connection: Connection,
     trackers: Lock<Trackers<T>>,
 }
@@ -54,7 +71,7 @@ pub struct Entry {
     pub kind: u8,
 }
 
-/// A value in an event. Type 0 without bytes means that there is no value.
+/// A value in a [`RawEvent`]. Type 0 without bytes means that there is no value.
 #[derive(Clone, Copy, Debug)]
 pub struct EventValue<'a> {
     /// Its type.
@@ -63,9 +80,9 @@ pub struct EventValue<'a> {
     pub bytes: &'a [u8],
 }
 
-/// A change that a tracker reports.
+/// A change that a tracker reports, with the numbers and bytes that the daemon has sent.
 #[derive(Clone, Debug)]
-pub struct Event<'a> {
+pub struct RawEvent<'a, T = ()> {
     /// The tracker's handle, as [`Cmap::track_add`] returned it.
     pub tracker: u64,
     /// The kind of change (`CMAP_TRACK_*`).
@@ -76,6 +93,48 @@ pub struct Event<'a> {
     pub new: EventValue<'a>,
     /// The value before the change.
     pub old: EventValue<'a>,
+    /// The tracker's data.
+    pub data: T,
+}
+
+/// What has happened to a key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Change {
+    /// It is new.
+    Added,
+    /// It has another value.
+    Modified,
+    /// It is gone.
+    Deleted,
+}
+
+/// A change that a tracker reports.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Event<T = ()> {
+    /// The tracker's handle.
+    pub tracker: u64,
+    /// The kind of change.
+    pub change: Change,
+    /// The key.
+    pub key: String,
+    /// The value after the change. `None` if the key was deleted, or the value is malformed.
+    pub new: Option<Value>,
+    /// The value before the change. `None` if the key was added, or the value is malformed.
+    pub old: Option<Value>,
+    /// The tracker's data.
+    pub data: T,
+}
+
+impl<T> From<RawEvent<'_, T>> for Event<T> {
+    fn from(event: RawEvent<'_, T>) -> Self {
+        let value = |raw: EventValue<'_>| Value::from_client(raw.kind, raw.bytes).ok();
+        let (change, new, old) = match event.event {
+            track::ADD => (Change::Added, value(event.new), None),
+            track::DELETE => (Change::Deleted, None, value(event.old)),
+            _ => (Change::Modified, value(event.new), value(event.old)),
+        };
+        Event { tracker: event.tracker, change, key: from_vec(event.key.into_bytes()), new, old, data: event.data }
+    }
 }
 
 /// Returns a key in wire format. `CS_ERR_NAME_TOO_LONG` if it has [`NAME_MAX`] bytes or more.
@@ -83,13 +142,25 @@ fn encode_key(key: &[u8]) -> Result<MarName, CsError> {
     MarName::new(key).filter(|_| key.len() < NAME_MAX).ok_or(CsError::NameTooLong)
 }
 
-impl<T: Clone> Cmap<T> {
+impl Cmap {
     /// Connects to the local daemon.
     pub fn connect() -> Result<Self, CsError> {
         Self::connect_with_buffer(crate::REQUEST_MAX)
     }
 
-    /// Connects for messages of up to `buffer` bytes.
+    /// Requests an event for each change of a key. Returns the tracker's handle, for [`Cmap::track_delete`].
+    pub fn track(&self, key: &str) -> Result<u64, CsError> {
+        self.track_add(Some(&to_bytes(key)), EVERY_CHANGE, ())
+    }
+
+    /// Like [`Cmap::track`], for all keys that begin with a prefix.
+    pub fn track_prefix(&self, prefix: &str) -> Result<u64, CsError> {
+        self.track_add(Some(&to_bytes(prefix)), EVERY_CHANGE | track::PREFIX, ())
+    }
+}
+
+impl<T: Clone> Cmap<T> {
+    /// Connects for messages of up to `buffer` bytes, and for trackers with any data.
     pub fn connect_with_buffer(buffer: usize) -> Result<Self, CsError> {
         let connection = Connection::open(wire::SERVICE, buffer)?;
         let trackers = Lock::new(Trackers { last_instance: 0, live: BTreeMap::new() });
@@ -105,12 +176,17 @@ impl<T: Clone> Cmap<T> {
         Ok(self.connection.request::<HandleResponse>(request)?.handle)
     }
 
-    /// Chooses the map (`CMAP_MAP_*`).
+    /// Chooses the map ([`map`]).
     pub fn set_map(&self, map: i32) -> Result<(), CsError> {
         self.connection.command(SetMapRequest::new(map).as_bytes())
     }
 
-    /// Sets a key. `kind` is the value's type (`CMAP_VALUETYPE_*`).
+    /// Sets a key.
+    pub fn set_value(&self, key: &str, value: &Value) -> Result<(), CsError> {
+        value.with_bytes(|bytes| self.set(&to_bytes(key), value.kind().number(), bytes))
+    }
+
+    /// Sets a key from bytes. `kind` is the value's type (`CMAP_VALUETYPE_*`).
     pub fn set(&self, key: &[u8], kind: u8, value: &[u8]) -> Result<(), CsError> {
         self.connection.try_command(&[SetRequest::new(encode_key(key)?, kind, value).as_bytes(), value])?
     }
@@ -234,7 +310,7 @@ impl<T: Clone> Cmap<T> {
         handle
     }
 
-    /// Ends a tracker. Its events that are still queued do not reach the callback.
+    /// Ends a tracker. Its events that are still queued are not reported.
     pub fn track_delete(&self, tracker: u64) -> Result<(), CsError> {
         let header = RequestHeader::new(request::TRACK_DELETE, size_of::<HandleRequest>());
         let instance = self.request_handle(HandleRequest { header, handle: tracker }.as_bytes())?;
@@ -243,29 +319,30 @@ impl<T: Clone> Cmap<T> {
 }
 
 impl<T: Clone> EventSource for Cmap<T> {
-    /// A change, with its tracker's data.
-    type Event<'a> = (Event<'a>, T);
+    type Event = Event<T>;
+    type RawEvent<'a> = RawEvent<'a, T>;
 
     fn connection(&self) -> &Connection {
         &self.connection
     }
 
     /// Returns `None` if the change's tracker has been deleted.
-    fn decode<'a>(&self, message: &'a mut [u8]) -> Result<Option<(Event<'a>, T)>, CsError> {
+    fn decode<'a>(&self, message: &'a mut [u8]) -> Result<Option<RawEvent<'a, T>>, CsError> {
         if id_of(message)? != wire::response::NOTIFY {
             return Err(CsError::Library);
         }
         let (head, values) = split::<NotifyEvent>(message)?;
         let Some((tracker, data)) = self.lock_trackers().live.get(&head.instance).cloned() else { return Ok(None) };
         let (new, old) = split_values(values, head.new_len, head.old_len).ok_or(CsError::Library)?;
-        let event = Event {
+        let event = RawEvent {
             tracker,
             event: head.event,
             key: CStr::from_bytes_until_nul(&head.key.value).map_err(|_| CsError::Library)?.to_owned(),
             new: EventValue { kind: head.new_kind, bytes: new },
             old: EventValue { kind: head.old_kind, bytes: old },
+            data,
         };
-        Ok(Some((event, data)))
+        Ok(Some(event))
     }
 }
 

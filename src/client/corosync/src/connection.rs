@@ -4,6 +4,7 @@ use crate::Dispatch;
 use core_types::CsError;
 use core_types::mar::ResponseHeader;
 use std::os::fd::{AsFd, BorrowedFd, RawFd};
+use std::time::Instant;
 use sys_lock::Lock;
 use sys_qb::Client;
 use zerocopy::{FromBytes, IntoBytes};
@@ -18,7 +19,7 @@ const RECEIVE_TIMEOUT: i32 = 1;
 /// A connection to a service of the local daemon. It is readable when there are events.
 pub struct Connection {
     pub(crate) client: Client,
-    /// Room for an event, between calls of [`Connection::dispatch`].
+    /// Room for an event, between calls of [`Connection::with_buffer`].
     buffer: Lock<Vec<u8>>,
 }
 
@@ -100,24 +101,60 @@ impl Connection {
         mode: Dispatch,
         mut handle: impl FnMut(&mut [u8]) -> Result<(), CsError>,
     ) -> Result<(), CsError> {
-        let buffer = || self.buffer.lock();
-        let mut room = std::mem::take(&mut *buffer());
+        self.with_buffer(|room| {
+            loop {
+                match self.next_event(room, if mode.waits() { -1 } else { 0 })? {
+                    Some(length) if mode.is_one() => return handle(&mut room[..length]),
+                    Some(length) => handle(&mut room[..length])?,
+                    None if mode.waits() => {}
+                    None => return mode.result_without_event(),
+                }
+            }
+        })
+    }
+
+    /// Passes messages to `decode` until it returns an event. Returns `None` if `deadline` has passed and no message is left.
+    pub(crate) fn read_until<T>(
+        &self,
+        deadline: Option<Instant>,
+        mut decode: impl FnMut(&mut [u8]) -> Result<Option<T>, CsError>,
+    ) -> Result<Option<T>, CsError> {
+        self.with_buffer(|room| {
+            loop {
+                let timeout = deadline.map_or(-1, milliseconds_until);
+                let Some(length) = self.next_event(room, timeout)? else {
+                    // A signal ends the wait early, so only an attempt after the deadline is the last one.
+                    if timeout == 0 {
+                        return Ok(None);
+                    }
+                    continue;
+                };
+
+                if let Some(event) = decode(&mut room[..length])? {
+                    return Ok(Some(event));
+                }
+            }
+        })
+    }
+
+    /// Lends `read` a buffer for events, and then reads the notifications of those that it has received. No lock is held meanwhile.
+    fn with_buffer<T>(&self, read: impl FnOnce(&mut [u8]) -> Result<T, CsError>) -> Result<T, CsError> {
+        let mut room = std::mem::take(&mut *self.buffer.lock());
         room.try_reserve_exact(EVENT_MAX - room.len()).map_err(|_| CsError::NoMemory)?;
         room.resize(EVENT_MAX, 0);
-        let mut handle_all = || loop {
-            match self.next_event(&mut room, if mode.waits() { -1 } else { 0 })? {
-                Some(length) if mode.is_one() => return handle(&mut room[..length]),
-                Some(length) => handle(&mut room[..length])?,
-                None if mode.waits() => {}
-                None => return mode.result_without_event(),
-            }
-        };
-        let result = handle_all();
+
+        let result = read(&mut room);
         // the next call reports a lost connection
         let _ignored = self.client.drain_notifications();
-        *buffer() = room;
+        *self.buffer.lock() = room;
         result
     }
+}
+
+/// Returns the time that is left as a timeout for poll(2), rounded up.
+fn milliseconds_until(deadline: Instant) -> i32 {
+    let left = deadline.saturating_duration_since(Instant::now());
+    i32::try_from(left.as_nanos().div_ceil(1_000_000)).unwrap_or(i32::MAX)
 }
 
 /// Copies a `T` from the start of a message, and returns the rest, too. `CS_ERR_LIBRARY` if the message is too short.

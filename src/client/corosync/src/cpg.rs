@@ -1,12 +1,11 @@
-//! A client of the cpg service.
+//! A client of closed process groups (CPG). All members of a group receive its messages and membership changes in the same order.
 //!
-//! Counterpart: `lib/cpg.c` (3.1.7). Sending a message does not wait for a reply: see the module `cpg` of
-//! `core-corosync-engine`.
+//! Counterpart: `lib/cpg.c` (3.1.7). The [crate's page](crate) has an example.
 
 use crate::connection::{decode, id_of, split, split_list};
-use crate::{Connection, EVENT_MAX, EventSource, REQUEST_MAX};
+use crate::{Connection, EVENT_MAX, EventSource, REQUEST_MAX, retry};
 use core_corosync_messages::cpg::ipc::*;
-use core_corosync_messages::cpg::{Address, GroupName, SERVICE, partial};
+use core_corosync_messages::cpg::{SERVICE, partial};
 use core_types::CsError;
 use core_types::RingId;
 use core_types::mar::{RequestHeader, ResponseHeader};
@@ -17,10 +16,15 @@ use std::time::Duration;
 use sys_lock::{Guard, Lock};
 use zerocopy::IntoBytes;
 
+pub use core_corosync_messages::cpg::ipc::{FLAG_INITIAL_TOTEM_CONF, iteration};
+pub use core_corosync_messages::cpg::{Address, GroupName, reason};
+
 /// Maximum length of a message that is sent at once, in bytes. Longer messages are sent in fragments.
 pub const ATOMIC_MAX: usize = REQUEST_MAX - 1024;
 /// Maximum number of buffers that one message may be passed in.
 pub const PIECES_MAX: usize = 63;
+/// `CPG_TYPE_AGREED`: all members receive all messages in the same order.
+const AGREED: u32 = 2;
 /// Maximum number of senders whose fragments are reassembled at the same time. Messages of further senders are lost.
 const ASSEMBLIES_MAX: usize = 4096;
 
@@ -41,7 +45,7 @@ struct Reassembler {
     bytes: Vec<u8>,
 }
 
-/// A message's bytes.
+/// A message's bytes, as [`EventSource::dispatch`] lends them. The receiver may change them.
 pub enum Bytes<'a> {
     /// The bytes in the event buffer, as they were received.
     Received(&'a mut [u8]),
@@ -61,8 +65,9 @@ impl Deref for Bytes<'_> {
 }
 
 /// An event for a member of a group.
-pub enum Event<'a> {
-    /// A message. The receiver may change its bytes.
+#[derive(Clone, Debug)]
+pub enum Event<B = Vec<u8>> {
+    /// A message. Its sender receives it, too.
     Message {
         /// The group.
         group: GroupName,
@@ -71,7 +76,7 @@ pub enum Event<'a> {
         /// The sender's process.
         pid: u32,
         /// The message.
-        bytes: Bytes<'a>,
+        bytes: B,
     },
     /// A change of the group's membership.
     Change {
@@ -84,8 +89,8 @@ pub enum Event<'a> {
         /// Processes that joined.
         joined: Vec<Address>,
     },
-    /// A new ring.
-    Totem {
+    /// A new ring: the nodes have changed, with or without members of the group.
+    Ring {
         /// The ring.
         ring: RingId,
         /// Its members.
@@ -93,14 +98,37 @@ pub enum Event<'a> {
     },
 }
 
+impl From<Event<Bytes<'_>>> for Event {
+    fn from(event: Event<Bytes<'_>>) -> Event {
+        match event {
+            Event::Message { group, nodeid, pid, bytes } => {
+                let bytes = match bytes {
+                    Bytes::Received(bytes) => bytes.to_vec(),
+                    Bytes::Assembled(bytes) => bytes,
+                };
+                Event::Message { group, nodeid, pid, bytes }
+            }
+            Event::Change { group, members, left, joined } => Event::Change { group, members, left, joined },
+            Event::Ring { ring, members } => Event::Ring { ring, members },
+        }
+    }
+}
+
 impl Cpg {
-    /// Connects to the local daemon. `flags` are sent with each join ([`FLAG_INITIAL_TOTEM_CONF`]).
-    pub fn connect(flags: u32) -> Result<Self, CsError> {
+    /// Connects to the local daemon.
+    pub fn connect() -> Result<Self, CsError> {
+        Self::connect_with_flags(0)
+    }
+
+    /// Connects with flags for each join. With [`FLAG_INITIAL_TOTEM_CONF`], an [`Event::Ring`] reports the current ring.
+    pub fn connect_with_flags(flags: u32) -> Result<Self, CsError> {
         let connection = Connection::open(SERVICE, crate::REQUEST_MAX)?;
         Ok(Cpg { connection, flags, assemblies: Lock::default() })
     }
 
-    /// Joins a group. Retries without a limit while the daemon reports that the connection is still leaving a group.
+    /// Joins a group. A connection can be in one group, and a process can be in a group only once.
+    ///
+    /// Retries without a limit while the daemon reports that the connection is still leaving a group.
     /// With the reference's daemon this never ends, because it never lets a connection join again.
     pub fn join(&self, group: GroupName) -> Result<(), CsError> {
         self.retry_while_busy(JoinRequest::new(group, std::process::id(), self.flags).as_bytes())
@@ -128,7 +156,24 @@ impl Cpg {
         self.connection.try_command(&[header.as_bytes()]).map(drop)
     }
 
-    /// Multicasts a message to the group. `pieces` are the buffers that it consists of. Does not wait for a reply
+    /// Sends a message of any length to all members of the group. Waits while the daemon has no room for it, so a program that
+    /// sends much must also read its events.
+    ///
+    /// The daemon does not confirm a message: it has been sent when it comes back as an [`Event::Message`]. Upstream's daemon can
+    /// drop a message during a membership change.
+    ///
+    /// # Errors
+    /// `CS_ERR_INTERRUPT` if the ring changed during a message of more than [`ATOMIC_MAX`] bytes. Send it again.
+    pub fn send(&self, message: &[u8]) -> Result<(), CsError> {
+        retry(Duration::MAX, || self.try_send(message))
+    }
+
+    /// Like [`Cpg::send`], but returns `CS_ERR_TRY_AGAIN` if the daemon has no room.
+    pub fn try_send(&self, message: &[u8]) -> Result<(), CsError> {
+        self.mcast(AGREED, &[message])
+    }
+
+    /// Multicasts a message to the group, as `cpg_mcast_joined` does. `pieces` are the buffers that it consists of. Does not wait for a reply
     /// unless it is longer than [`ATOMIC_MAX`]. `CS_ERR_TRY_AGAIN` if the daemon is short of room,
     /// `CS_ERR_INVALID_PARAM` for more than [`PIECES_MAX`] buffers.
     pub fn mcast(&self, guarantee: u32, pieces: &[&[u8]]) -> Result<(), CsError> {
@@ -180,14 +225,14 @@ impl Cpg {
     }
 
     /// Returns a group's members.
-    pub fn membership(&self, group: GroupName) -> Result<Vec<Address>, CsError> {
+    pub fn members(&self, group: GroupName) -> Result<Vec<Address>, CsError> {
         let header = RequestHeader::new(request::MEMBERSHIP, size_of::<MembershipRequest>());
         let reply: MembershipResponse = self.connection.request(MembershipRequest { header, group }.as_bytes())?;
         reply.members.get(..reply.count as usize).map(<[_]>::to_vec).ok_or(CsError::Library)
     }
 
     /// Returns the local node's id.
-    pub fn local_get(&self) -> Result<u32, CsError> {
+    pub fn local_node(&self) -> Result<u32, CsError> {
         let header = RequestHeader::new(request::LOCAL_GET, size_of::<RequestHeader>());
         self.connection.request::<LocalGetResponse>(header.as_bytes()).map(|reply| reply.nodeid)
     }
@@ -212,7 +257,7 @@ impl Cpg {
     }
 
     /// Shares a file of `map_size` bytes with the daemon. The daemon removes the file's name and writes its address for
-    /// the file to the [`ZcHeader`]. Ignores the result in the reply. CS_ERR_NAME_TOO_LONG if the path does not fit.
+    /// the file to its header. Ignores the result in the reply. CS_ERR_NAME_TOO_LONG if the path does not fit.
     pub fn buffer_alloc(&self, path: &[u8], map_size: u64) -> Result<(), CsError> {
         let header = RequestHeader::new(request::ZC_ALLOC, size_of::<ZcAllocRequest>());
         let mut request = ZcAllocRequest { header, map_size, path: [0; ZC_PATH_MAX] };
@@ -264,14 +309,15 @@ impl Cpg {
 const _: () = assert!(EVENT_MAX >= size_of::<DeliverEvent>() + ATOMIC_MAX);
 
 impl EventSource for Cpg {
-    type Event<'a> = Event<'a>;
+    type Event = Event;
+    type RawEvent<'a> = Event<Bytes<'a>>;
 
     fn connection(&self) -> &Connection {
         &self.connection
     }
 
     /// Returns `None` for a fragment that completes no message.
-    fn decode<'a>(&self, message: &'a mut [u8]) -> Result<Option<Event<'a>>, CsError> {
+    fn decode<'a>(&self, message: &'a mut [u8]) -> Result<Option<Self::RawEvent<'a>>, CsError> {
         match id_of(message)? {
             response::DELIVER => {
                 let DeliverEvent { group, nodeid, pid, msglen, .. } = decode(message)?;
@@ -296,7 +342,7 @@ impl EventSource for Cpg {
             response::TOTEM_CONFCHG => {
                 let (head, rest) = split::<TotemConfchgEvent>(message)?;
                 let ring = RingId { representative: core_types::NodeId(head.representative), seq: head.seq };
-                Ok(Some(Event::Totem { ring, members: split_list(rest, head.count)?.0 }))
+                Ok(Some(Event::Ring { ring, members: split_list(rest, head.count)?.0 }))
             }
             _ => Err(CsError::Library),
         }

@@ -1,6 +1,5 @@
-//! How the events of a service reach a client.
+//! The modes of the C libraries' dispatch functions.
 
-use crate::Connection;
 use core_types::CsError;
 
 /// The end of a dispatch (`cs_dispatch_flags_t`).
@@ -46,23 +45,5 @@ impl Dispatch {
     /// `CS_ERR_TRY_AGAIN` if a single event was requested.
     pub fn result_without_event(self) -> Result<(), CsError> {
         if self.is_one() { Err(CsError::TryAgain) } else { Ok(()) }
-    }
-}
-
-/// A client of a service that sends events.
-pub trait EventSource {
-    /// An event, which may borrow from its message.
-    type Event<'a>;
-
-    /// Returns the connection to the service.
-    fn connection(&self) -> &Connection;
-
-    /// Returns the event in a message, or `None` if there is nothing to report. `CS_ERR_LIBRARY` if the message is unknown or
-    /// malformed.
-    fn decode<'a>(&self, message: &'a mut [u8]) -> Result<Option<Self::Event<'a>>, CsError>;
-
-    /// Calls `on_event` for events until the mode or an error ends the dispatch. A lost connection is `CS_ERR_LIBRARY`.
-    fn dispatch(&self, mode: Dispatch, mut on_event: impl FnMut(Self::Event<'_>)) -> Result<(), CsError> {
-        self.connection().dispatch(mode, |message| self.decode(message).map(|event| event.map_or((), &mut on_event)))
     }
 }

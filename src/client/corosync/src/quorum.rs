@@ -1,15 +1,24 @@
-//! A client of the quorum service.
+//! A client of the quorum service, which reports the members of this node's partition and whether it is quorate.
 //!
 //! Counterpart: `lib/quorum.c` (3.1.7).
+//!
+//! ```no_run
+//! let quorum = corosync_client::quorum::Quorum::connect()?;
+//! quorum.track()?;
+//! while !quorum.next_membership()?.is_quorate {}
+//! # Ok::<(), corosync_client::CsError>(())
+//! ```
 
 use crate::connection::{decode, id_of};
-use crate::{Connection, Dispatch, EventSource};
+use crate::{Connection, EventSource};
 use core_corosync_messages::quorum::{
     self as wire, NodelistEvent, NumberReply, NumberRequest, QuorumEvent, QuorumEventV1, request, response,
 };
 use core_types::mar::RequestHeader;
 use core_types::{CsError, NodeId, RingId};
 use zerocopy::IntoBytes;
+
+pub use core_types::mar::track;
 
 /// Which events the daemon sends (`quorum_model_t`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,14 +44,7 @@ impl Model {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// Whether this partition is quorate, and its members.
-    Quorum {
-        /// 1 if the partition is quorate.
-        quorate: u32,
-        /// The ring.
-        ring: RingId,
-        /// Its members.
-        members: Vec<u32>,
-    },
+    Quorum(Membership),
     /// A new ring.
     Nodelist {
         /// The ring.
@@ -71,6 +73,7 @@ pub struct Membership {
 pub struct Quorum {
     connection: Connection,
     model: Model,
+    has_provider: bool,
 }
 
 /// Returns a request that consists of a header only.
@@ -79,35 +82,45 @@ fn header_only(id: u32) -> RequestHeader {
 }
 
 impl Quorum {
-    /// Connects to the local daemon. Also returns its type of quorum: 1 with a provider, 0 without.
-    pub fn connect(model: Model) -> Result<(Self, u32), CsError> {
+    /// Connects to the local daemon, for the events of [`Model::V1`].
+    pub fn connect() -> Result<Self, CsError> {
+        Self::connect_with_model(Model::V1)
+    }
+
+    /// Connects for the events of a model.
+    pub fn connect_with_model(model: Model) -> Result<Self, CsError> {
         Self::connect_with_buffer(model, crate::REQUEST_MAX)
     }
 
     /// Connects for messages of up to `buffer` bytes.
-    pub fn connect_with_buffer(model: Model, buffer: usize) -> Result<(Self, u32), CsError> {
+    pub fn connect_with_buffer(model: Model, buffer: usize) -> Result<Self, CsError> {
         let connection = Connection::open(wire::SERVICE, buffer)?;
-        let quorum = Quorum { connection, model };
-        let kind = match model {
-            Model::V0 => quorum.request_number(header_only(request::GET_TYPE).as_bytes())?,
+        let kind: NumberReply = match model {
+            Model::V0 => connection.request(header_only(request::GET_TYPE).as_bytes())?,
             Model::V1 => {
-                quorum.request_number(NumberRequest::new(request::MODEL_GET_TYPE as i32, wire::model::V1).as_bytes())?
+                connection.request(NumberRequest::new(request::MODEL_GET_TYPE as i32, wire::model::V1).as_bytes())?
             }
         };
-        Ok((quorum, kind))
+        Ok(Quorum { connection, model, has_provider: kind.number != 0 })
     }
 
-    /// Sends a request and returns the number in its reply, or the daemon's error.
-    fn request_number(&self, request: &[u8]) -> Result<u32, CsError> {
-        Ok(self.connection.request::<NumberReply>(request)?.number)
+    /// Returns whether `corosync.conf` names a quorum provider. Without one, every partition is quorate.
+    pub fn has_provider(&self) -> bool {
+        self.has_provider
     }
 
-    /// Returns 1 if this partition is quorate, else 0.
-    pub fn is_quorate(&self) -> Result<u32, CsError> {
-        self.request_number(header_only(request::GET_QUORATE).as_bytes())
+    /// Returns whether this partition is quorate.
+    pub fn is_quorate(&self) -> Result<bool, CsError> {
+        let reply: NumberReply = self.connection.request(header_only(request::GET_QUORATE).as_bytes())?;
+        Ok(reply.number != 0)
     }
 
-    /// Requests the events that `flags` ([`wire::track`]) select.
+    /// Requests events for the current state and for each change.
+    pub fn track(&self) -> Result<(), CsError> {
+        self.track_start(track::CURRENT | track::CHANGES)
+    }
+
+    /// Requests the events that `flags` ([`track`]) select.
     pub fn track_start(&self, flags: u32) -> Result<(), CsError> {
         self.connection.command(NumberRequest::new(request::TRACK_START as i32, flags).as_bytes())
     }
@@ -120,17 +133,16 @@ impl Quorum {
     /// Waits for the next [`Event::Quorum`]. `CS_ERR_LIBRARY` if the connection is lost.
     pub fn next_membership(&self) -> Result<Membership, CsError> {
         loop {
-            let mut next = None;
-            self.dispatch(Dispatch::One, |event| next = Some(event))?;
-            if let Some(Event::Quorum { quorate, ring, members }) = next {
-                return Ok(Membership { is_quorate: quorate != 0, ring, members });
+            if let Event::Quorum(membership) = self.next_event()? {
+                return Ok(membership);
             }
         }
     }
 }
 
 impl EventSource for Quorum {
-    type Event<'a> = Event;
+    type Event = Event;
+    type RawEvent<'a> = Event;
 
     fn connection(&self) -> &Connection {
         &self.connection
@@ -148,12 +160,12 @@ fn decode_event(model: Model, id: i32, message: &[u8]) -> Result<Event, CsError>
             let head = decode::<QuorumEvent>(message)?;
             let [members] = decode_node_lists::<QuorumEvent, 1>(message, [head.members])?;
             let ring = RingId { representative: NodeId(0), seq: head.ring_seq };
-            Ok(Event::Quorum { quorate: head.quorate as u32, ring, members })
+            Ok(Event::Quorum(Membership { is_quorate: head.quorate != 0, ring, members }))
         }
         (Model::V1, response::QUORUM_V1) => {
             let head = decode::<QuorumEventV1>(message)?;
             let [members] = decode_node_lists::<QuorumEventV1, 1>(message, [head.members])?;
-            Ok(Event::Quorum { quorate: head.quorate as u32, ring: head.ring.into(), members })
+            Ok(Event::Quorum(Membership { is_quorate: head.quorate != 0, ring: head.ring.into(), members }))
         }
         (Model::V1, response::NODELIST_V1) => {
             let head = decode::<NodelistEvent>(message)?;
@@ -180,7 +192,7 @@ mod tests {
         let head = QuorumEvent::new(true, RingId { representative: NodeId(1), seq: 8 }, 2);
         let message = wire::event(&head, &[NodeId(1), NodeId(2)]);
         let ring = RingId { representative: NodeId(0), seq: 8 };
-        let expected = Event::Quorum { quorate: 1, ring, members: vec![1, 2] };
+        let expected = Event::Quorum(Membership { is_quorate: true, ring, members: vec![1, 2] });
         assert_eq!(decode_event(Model::V0, response::NOTIFICATION, &message), Ok(expected));
         assert_eq!(decode_event(Model::V1, response::NOTIFICATION, &message), Err(CsError::Library));
         assert_eq!(decode_event(Model::V0, response::NODELIST_V1, &message), Err(CsError::Library));

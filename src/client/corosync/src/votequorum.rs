@@ -5,13 +5,16 @@
 use crate::connection::{decode, id_of, split, split_list};
 use crate::{Connection, EventSource};
 use core_corosync_messages::votequorum::ipc::{
-    ExpectedVotesEvent, InfoReply, ListedNode, MasterWinsRequest, NameRequest, NodelistEvent, NumberRequest,
-    PollRequest, QuorumEvent, SetVotesRequest, TrackRequest, UpdateRequest, request, response,
+    ExpectedVotesEvent, MasterWinsRequest, NameRequest, NodelistEvent, NumberRequest, PollRequest, QuorumEvent,
+    SetVotesRequest, TrackRequest, UpdateRequest, request, response,
 };
-use core_corosync_messages::votequorum::{self as wire, NameField};
+use core_corosync_messages::votequorum::{self as wire};
 use core_types::mar::RequestHeader;
 use core_types::{CsError, RingId};
 use zerocopy::IntoBytes;
+
+pub use core_corosync_messages::votequorum::NameField;
+pub use core_corosync_messages::votequorum::ipc::{InfoReply, ListedNode, info, track};
 
 /// An event from the daemon. `context` is the value that the client passed to [`Votequorum::track_start`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,8 +23,8 @@ pub enum Event {
     Quorum {
         /// The client's value.
         context: u64,
-        /// 1 if the partition is quorate.
-        quorate: u32,
+        /// Whether the partition is quorate.
+        is_quorate: bool,
         /// The nodes. Node 0 is the quorum device.
         nodes: Vec<ListedNode>,
     },
@@ -84,7 +87,7 @@ impl Votequorum {
         self.connection.command(SetVotesRequest { header, votes, nodeid }.as_bytes())
     }
 
-    /// Requests the events that `flags` ([`wire::ipc::track`]) select. Each event contains `context`.
+    /// Requests the events that `flags` ([`track`]) select. Each event contains `context`.
     pub fn track_start(&self, context: u64, flags: u32) -> Result<(), CsError> {
         self.connection.command(TrackRequest::new(context, flags).as_bytes())
     }
@@ -121,7 +124,8 @@ impl Votequorum {
 }
 
 impl EventSource for Votequorum {
-    type Event<'a> = Event;
+    type Event = Event;
+    type RawEvent<'a> = Event;
 
     fn connection(&self) -> &Connection {
         &self.connection
@@ -138,7 +142,7 @@ fn decode_event(id: i32, message: &[u8]) -> Result<Event, CsError> {
         response::QUORUM => {
             let (head, rest) = split::<QuorumEvent>(message)?;
             let (nodes, _) = split_list(rest, head.count)?;
-            Ok(Event::Quorum { context: head.context, quorate: head.quorate, nodes })
+            Ok(Event::Quorum { context: head.context, is_quorate: head.quorate != 0, nodes })
         }
         response::NODELIST => {
             let (head, rest) = split::<NodelistEvent>(message)?;
@@ -162,7 +166,7 @@ mod tests {
         let mut head = QuorumEvent::new(true, 7, 1);
         let node = ListedNode { nodeid: 3, state: 2 };
         let message = [head.as_bytes(), node.as_bytes()].concat();
-        let expected = Event::Quorum { context: 7, quorate: 1, nodes: vec![node] };
+        let expected = Event::Quorum { context: 7, is_quorate: true, nodes: vec![node] };
         assert_eq!(decode_event(response::QUORUM, &message), Ok(expected));
         for count in [2, u32::MAX] {
             head.count = count;

@@ -3,16 +3,13 @@
 use crate::system::now;
 use core_ais_engine::{GROUP, Host, PIECE_MAX, Quorum, Server, Stamp};
 use core_ais_messages::{Error, Name};
-use core_corosync_messages::cpg::{GroupName, ipc::FLAG_INITIAL_TOTEM_CONF};
 use core_types::{CsError, mar::track};
 use corosync_client::cmap::{Cmap, GET_MAX};
-use corosync_client::cpg::{Cpg, Event};
+use corosync_client::cpg::{Cpg, Event, FLAG_INITIAL_TOTEM_CONF, GroupName};
 use corosync_client::{Dispatch, EventSource, quorum};
 use std::os::fd::{AsFd, BorrowedFd};
 use std::time::{Duration, Instant};
 
-/// `CPG_TYPE_AGREED`.
-const AGREED: u32 = 2;
 /// Time for which each step of the start waits for corosync.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 const START_POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -21,7 +18,6 @@ const START_POLL_INTERVAL: Duration = Duration::from_millis(20);
 pub(crate) struct Corosync {
     group: Cpg,
     quorum: quorum::Quorum,
-    has_quorum_provider: bool,
     map: Cmap<()>,
     has_ring: bool,
     /// A message that corosync had no room for.
@@ -42,7 +38,7 @@ fn patiently<T>(mut step: impl FnMut() -> Result<T, CsError>) -> Result<T, CsErr
 }
 
 /// Passes the next event of a service to `on_event`, if there is one.
-fn next<S: EventSource>(service: &S, on_event: impl FnMut(S::Event<'_>)) -> Result<(), CsError> {
+fn next<S: EventSource>(service: &S, on_event: impl FnMut(S::RawEvent<'_>)) -> Result<(), CsError> {
     match service.dispatch(Dispatch::OneNonblocking, on_event) {
         Err(CsError::TryAgain) => Ok(()),
         result => result,
@@ -65,17 +61,17 @@ fn describe(map: &Cmap<()>, nodes: &[u32]) -> Vec<Host> {
 impl Corosync {
     /// Connects. `CS_ERR_SECURITY` if the other end does not run as root, since any user can take corosync's socket names.
     pub(crate) fn connect() -> Result<Corosync, CsError> {
-        let group = patiently(|| Cpg::connect(FLAG_INITIAL_TOTEM_CONF))?;
+        let group = patiently(|| Cpg::connect_with_flags(FLAG_INITIAL_TOTEM_CONF))?;
         let map = patiently(Cmap::connect)?;
         if !group.connection().is_served_by_root() || !map.connection().is_served_by_root() {
             return Err(CsError::Security);
         }
-        let (quorum, kind) = patiently(|| quorum::Quorum::connect(quorum::Model::V0))?;
-        Ok(Corosync { group, quorum, has_quorum_provider: kind != 0, map, has_ring: false, refused: None })
+        let quorum = patiently(|| quorum::Quorum::connect_with_model(quorum::Model::V0))?;
+        Ok(Corosync { group, quorum, map, has_ring: false, refused: None })
     }
 
     pub(crate) fn node(&self) -> Result<u32, CsError> {
-        patiently(|| self.group.local_get())
+        patiently(|| self.group.local_node())
     }
 
     /// Returns whether corosync is configured for real-time scheduling.
@@ -85,7 +81,7 @@ impl Corosync {
 
     /// Joins the group, and returns when the server knows the ring.
     pub(crate) fn join(&mut self, server: &mut Server) -> Result<(), CsError> {
-        if self.has_quorum_provider {
+        if self.quorum.has_provider() {
             patiently(|| self.quorum.track_start(track::CHANGES))?;
         } else {
             server.handle_quorum(Quorum::Always);
@@ -112,7 +108,7 @@ impl Corosync {
             Event::Change { members, .. } => {
                 server.handle_group(members.iter().map(|member| member.nodeid).collect());
             }
-            Event::Totem { ring, members } => {
+            Event::Ring { ring, members } => {
                 self.has_ring = true;
                 server.handle_ring(ring.seq, describe(&self.map, &members));
             }
@@ -122,8 +118,8 @@ impl Corosync {
     /// Passes the next news about quorum to the server, if there are any.
     pub(crate) fn receive_quorum(&mut self, server: &mut Server) -> Result<(), CsError> {
         next(&self.quorum, |event| {
-            if let quorum::Event::Quorum { quorate, ring, .. } = event {
-                server.handle_quorum(if quorate == 0 { Quorum::Lacking(ring.seq) } else { Quorum::Held(ring.seq) });
+            if let quorum::Event::Quorum(quorum::Membership { is_quorate, ring, .. }) = event {
+                server.handle_quorum(if is_quorate { Quorum::Held(ring.seq) } else { Quorum::Lacking(ring.seq) });
             }
         })
     }
@@ -131,7 +127,7 @@ impl Corosync {
     /// Sends the server's messages. Returns false if corosync has no room for all of them yet.
     pub(crate) fn send(&mut self, server: &mut Server, now: Stamp) -> Result<bool, CsError> {
         while let Some(packet) = self.refused.take().or_else(|| server.take_packet(PIECE_MAX, now)) {
-            match self.group.mcast(AGREED, &[&packet]) {
+            match self.group.try_send(&packet) {
                 Err(CsError::TryAgain) => {
                     self.refused = Some(packet);
                     return Ok(false);

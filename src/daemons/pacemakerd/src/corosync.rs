@@ -1,12 +1,16 @@
 //! Reads corosync's settings, grants the daemons access to it, and refuses its shutdown requests.
 
-use core_cib_model::values::is_true;
-use core_corosync_messages::cfg::shutdown;
 use core_types::{CsError, Level};
-use corosync_client::{Dispatch, EventSource, cfg::Cfg, cmap::Cmap, cpg::Cpg};
+use core_cib_model::values::is_true;
+use corosync_client::{
+    EventSource,
+    cfg::{Cfg, shutdown},
+    cmap::{Cmap, Value},
+    cpg::Cpg,
+    tokio::Client,
+};
 use std::{rc::Rc, sync::Arc, time::Duration};
 use sys_pacemaker_daemon::{GROUP, Logger};
-use sys_poll::Readable;
 use tokio::{
     task::spawn_blocking,
     time::{sleep, timeout},
@@ -20,8 +24,6 @@ const BUSY_ATTEMPTS: u64 = 30;
 const TIMEOUT: Duration = Duration::from_secs(5);
 /// Pause between attempts after the connection was lost.
 const PAUSE: Duration = Duration::from_secs(1);
-/// `CMAP_VALUETYPE_UINT8`
-const UINT8: u8 = 2;
 /// Maximum length of a setting, in bytes.
 const SETTING_MAX: usize = 64;
 /// The reply that refuses a shutdown request.
@@ -50,7 +52,7 @@ async fn retry<T: Send + 'static>(
 /// Allows the cluster's group to use corosync. Returns whether corosync logs debug messages; `None` if it cannot be reached.
 pub(crate) async fn read_settings(logger: &Logger) -> Option<bool> {
     const FUNCTION: &str = "mcp_read_config";
-    let map = match retry(Cmap::<()>::connect).await {
+    let map = match retry(Cmap::connect).await {
         Ok(map) => map,
         Err(error) => {
             let text = format!("Could not connect to Corosync CMAP: {error} | rc={}", error as i32);
@@ -64,7 +66,7 @@ pub(crate) async fn read_settings(logger: &Logger) -> Option<bool> {
     }
     match sys_os::group_id(GROUP).ok().flatten() {
         Some(group) => {
-            if let Err(error) = map.set(format!("uidgid.gid.{group}").as_bytes(), UINT8, &[1]) {
+            if let Err(error) = map.set_value(&format!("uidgid.gid.{group}"), &Value::U8(1)) {
                 let text = format!("Could not authorize group with Corosync: {error} | group={group}");
                 logger.log(Level::Warning, FUNCTION, &text);
             }
@@ -102,25 +104,16 @@ pub(crate) async fn track_shutdown_requests(logger: &Logger) -> Option<Arc<Cfg>>
 
 /// Logs and refuses each of corosync's shutdown requests, until the connection is lost.
 async fn refuse_shutdown_requests(cfg: &Arc<Cfg>, logger: &Logger) {
-    let Ok(readable) = Readable::of(cfg.connection()) else { return };
-    while let Ok(mut ready) = readable.ready().await {
-        let mut requests = Vec::new();
-        if cfg.dispatch(Dispatch::All, |flags| requests.push(flags)).is_err() {
-            return;
-        }
-        for flags in &requests {
-            let kind = match *flags {
-                shutdown::IMMEDIATE => "immediate",
-                shutdown::REGARDLESS => "forced",
-                _ => "optional",
-            };
-            let text = format!("Corosync wants to shut down: {kind}");
-            logger.log(Level::Info, "cfg_shutdown_callback", &text);
-            let _ignored = cfg.reply_to_shutdown(NO); // corosync has ended
-        }
-        if requests.is_empty() {
-            ready.clear_ready();
-        }
+    let Ok(cfg) = Client::<Cfg>::new(Arc::clone(cfg)) else { return };
+    while let Ok(request) = cfg.next_event().await {
+        let kind = match request.flags {
+            shutdown::IMMEDIATE => "immediate",
+            shutdown::REGARDLESS => "forced",
+            _ => "optional",
+        };
+        let text = format!("Corosync wants to shut down: {kind}");
+        logger.log(Level::Info, "cfg_shutdown_callback", &text);
+        let _ignored = cfg.session().reply_to_shutdown(NO); // corosync has ended
     }
 }
 
@@ -148,7 +141,7 @@ pub(crate) async fn stay_connected(mut cfg: Arc<Cfg>, logger: Rc<Logger>, return
 
 /// Returns whether a connection to corosync's CPG service succeeds. Waits for a corosync that hangs.
 async fn accepts_connections() -> bool {
-    matches!(spawn_blocking(|| Cpg::connect(0).is_ok()).await, Ok(true))
+    matches!(spawn_blocking(|| Cpg::connect().is_ok()).await, Ok(true))
 }
 
 /// Returns whether corosync accepts a connection within [`TIMEOUT`].

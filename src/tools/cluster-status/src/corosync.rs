@@ -1,12 +1,11 @@
 //! Reads the state of this node's corosync: membership, votes, and links.
 
-use core_corosync_messages::cmap::Value;
 use core_diagnosis::{NetworkFault, Votes};
-use core_types::{CsError, INTERFACE_MAX, mar::track};
+use core_types::{CsError, INTERFACE_MAX};
 use corosync_client::{
-    Dispatch, EventSource,
+    EventSource,
     cfg::Cfg,
-    cmap::Cmap,
+    cmap::{Cmap, Value, map},
     quorum::{Event, Membership, Model, Quorum},
     votequorum::Votequorum,
 };
@@ -20,8 +19,6 @@ use tokio::{task::spawn_blocking, time::timeout};
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(10);
 /// Default of a quorum device's `sync_timeout`, in milliseconds.
 const DEVICE_SYNC_TIMEOUT: i64 = 30_000;
-/// The cmap map with statistics (`CMAP_MAP_STATS`).
-const STATISTICS: i32 = 1;
 /// Size of the IPC buffers in bytes. With the libraries' 1 MiB, the connections would take 15 of a container's 64 MiB of `/dev/shm`.
 const BUFFER: usize = 64 << 10;
 
@@ -136,10 +133,10 @@ pub(crate) struct Session {
 
 impl Session {
     pub(crate) fn connect() -> Result<Session, CsError> {
-        let (quorum, _) = Quorum::connect_with_buffer(Model::V1, BUFFER)?;
-        quorum.track_start(track::CURRENT | track::CHANGES)?;
+        let quorum = Quorum::connect_with_buffer(Model::V1, BUFFER)?;
+        quorum.track()?;
         let statistics = Cmap::connect_with_buffer(BUFFER)?;
-        statistics.set_map(STATISTICS)?;
+        statistics.set_map(map::STATS)?;
 
         Ok(Session {
             membership: quorum.next_membership()?,
@@ -154,12 +151,12 @@ impl Session {
     /// Takes the events that have arrived. Returns whether the membership or the quorum has changed.
     pub(crate) fn follow_membership(&mut self) -> Result<bool, CsError> {
         let mut has_changed = false;
-        self.quorum.dispatch(Dispatch::All, |event| {
-            if let Event::Quorum { quorate, ring, members } = event {
-                self.membership = Membership { is_quorate: quorate != 0, ring, members };
+        while let Some(event) = self.quorum.try_next_event()? {
+            if let Event::Quorum(membership) = event {
+                self.membership = membership;
                 has_changed = true;
             }
-        })?;
+        }
         Ok(has_changed)
     }
 

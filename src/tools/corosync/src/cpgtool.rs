@@ -55,8 +55,7 @@ impl Arguments {
 impl Tool for Arguments {
     fn run(self, output: &mut Output) -> Outcome {
         let _deadline = Deadline::start();
-        let entries =
-            self.read_entries(&Cpg::connect(0).or_numbered("Could not initialize corosync cpg API error")?)?;
+        let entries = self.read_entries(&Cpg::connect().or_numbered("Could not initialize corosync cpg API error")?)?;
         match (self.names, self.delimiter.and_then(|text| text.chars().next())) {
             (true, None) => entries.iter().for_each(|entry| output.line(&entry.group)),
             (true, Some(mark)) => {

@@ -27,7 +27,7 @@ impl Events for CfgEvents {
 
     fn prepare(handle: &Connection, _: Dispatch, frame: &mut Frame, length: usize) -> Result<Option<Call>, CsError> {
         let request = handle.cfg.decode(frame.event(length))?;
-        Ok(handle.callbacks.shutdown.zip(request).map(|(function, flags)| Call(function, flags)))
+        Ok(handle.callbacks.shutdown.zip(request).map(|(function, request)| Call(function, request.flags)))
     }
 
     unsafe fn call(handle: u64, &Call(function, flags): &Call) {

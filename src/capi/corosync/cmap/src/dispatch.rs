@@ -42,7 +42,7 @@ impl Events for CmapEvents {
     }
 
     fn prepare(handle: &Connection, mode: Dispatch, frame: &mut Frame, length: usize) -> Result<Option<Call>, CsError> {
-        let Some((event, callback)) = handle.cmap.decode(frame.event(length))? else {
+        let Some(event) = handle.cmap.decode(frame.event(length))? else {
             // the tracker has been deleted. As in the reference, a dispatch of a single event fails
             return if mode.is_one() { Err(CsError::BadHandle) } else { Ok(None) };
         };
@@ -50,7 +50,7 @@ impl Events for CmapEvents {
         let name = event.key.to_bytes();
         key[..name.len()].copy_from_slice(name);
         let (new, old) = (notify_value(event.new), notify_value(event.old));
-        Ok(Some(Call { callback, tracker: event.tracker, event: event.event, key, new, old }))
+        Ok(Some(Call { callback: event.data, tracker: event.tracker, event: event.event, key, new, old }))
     }
 
     unsafe fn call(handle: u64, call: &Call) {

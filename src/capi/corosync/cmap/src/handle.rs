@@ -4,8 +4,8 @@ use crate::types::Callback;
 use capi_ffi::{HandleState, Handles, guard};
 use core_types::CsError;
 use core_types::mar::NAME_MAX;
-use corosync_client::EventSource;
 use corosync_client::cmap::Cmap;
+use corosync_client::{EventSource, REQUEST_MAX};
 use std::ffi::{c_char, c_int, c_void};
 use std::sync::Arc;
 
@@ -34,7 +34,8 @@ pub(crate) unsafe fn key<'a>(pointer: *const c_char) -> Result<&'a [u8], CsError
 
 /// Connects to the cmap service of the local corosync. Returns a new handle and its connection.
 fn connect() -> Result<(u64, Arc<Connection>), CsError> {
-    let connection = Arc::new(Connection { cmap: Cmap::connect()?, handle_state: HandleState::default() });
+    let connection =
+        Arc::new(Connection { cmap: Cmap::connect_with_buffer(REQUEST_MAX)?, handle_state: HandleState::default() });
     Ok((HANDLES.insert(connection.clone()), connection))
 }
 

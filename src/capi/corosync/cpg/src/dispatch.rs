@@ -59,7 +59,7 @@ impl Events for CpgEvents {
                     (CpgName::from(&group), list(&members)?, list(&left)?, list(&joined)?);
                 functions.confchg.map(|function| Call::Change { function, group, members, left, joined })
             }
-            Some(Event::Totem { ring, members }) => {
+            Some(Event::Ring { ring, members }) => {
                 let ring = CpgRingId { nodeid: ring.representative.0, seq: ring.seq };
                 let (members, count) = (frame.lists().add(&members)?.cast_const(), members.len() as u32);
                 functions.totem_confchg.map(|function| Call::Totem { function, ring, members, count })

@@ -47,7 +47,7 @@ pub(crate) fn connection(handle: u64) -> Result<Arc<Connection>, CsError> {
 /// connection succeeded.
 fn initialize(callbacks: CpgModelV1, context: *mut c_void) -> Result<u64, CsError> {
     let connection = Connection {
-        cpg: Cpg::connect(callbacks.flags)?,
+        cpg: Cpg::connect_with_flags(callbacks.flags)?,
         callbacks,
         handle_state: HandleState::new(context),
         iterations: Lock::default(),

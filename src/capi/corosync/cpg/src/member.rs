@@ -84,7 +84,7 @@ unsafe extern "C-unwind" fn cpg_membership_get(
         if members.is_null() || count.is_null() {
             return Err(CsError::InvalidParam);
         }
-        let found = connection(handle)?.cpg.membership(group)?;
+        let found = connection(handle)?.cpg.members(group)?;
         for (index, member) in found.iter().enumerate() {
             // SAFETY: there is room for all members by this function's contract
             unsafe { members.add(index).write(member.into()) };
@@ -107,7 +107,7 @@ unsafe extern "C-unwind" fn cpg_local_get(handle: u64, nodeid: *mut c_uint) -> u
         if nodeid.is_null() {
             return Err(CsError::InvalidParam);
         }
-        let local = connection.cpg.local_get()?;
+        let local = connection.cpg.local_node()?;
         // SAFETY: valid for a write by this function's contract
         unsafe { capi_ffi::set(nodeid, local) };
         Ok(())

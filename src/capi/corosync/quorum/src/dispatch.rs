@@ -4,7 +4,7 @@ use crate::handle::{Connection, connection};
 use crate::types::{Functions, NodelistV1, NotifyV0, QuorumV1};
 use capi_ffi::{CRingId, Events, Frame};
 use core_types::CsError;
-use corosync_client::quorum::Event;
+use corosync_client::quorum::{Event, Membership};
 use corosync_client::{Dispatch, EventSource};
 use std::sync::Arc;
 
@@ -40,12 +40,14 @@ impl Events for QuorumEvents {
         let mut room = frame.lists();
         let mut list = |nodes: &[u32]| Ok::<List, CsError>((nodes.len() as u32, room.add(nodes)?));
         let call = match (&handle.functions, event) {
-            (&Functions::V0 { notify: Some(notify) }, Some(Event::Quorum { quorate, ring, members })) => {
-                Some(Call::V0 { notify, quorate, ring: ring.seq, members: list(&members)? })
-            }
-            (&Functions::V1 { quorum: Some(notify), .. }, Some(Event::Quorum { quorate, ring, members })) => {
-                Some(Call::V1 { notify, quorate, ring: ring.into(), members: list(&members)? })
-            }
+            (
+                &Functions::V0 { notify: Some(notify) },
+                Some(Event::Quorum(Membership { is_quorate, ring, members })),
+            ) => Some(Call::V0 { notify, quorate: is_quorate.into(), ring: ring.seq, members: list(&members)? }),
+            (
+                &Functions::V1 { quorum: Some(notify), .. },
+                Some(Event::Quorum(Membership { is_quorate, ring, members })),
+            ) => Some(Call::V1 { notify, quorate: is_quorate.into(), ring: ring.into(), members: list(&members)? }),
             (&Functions::V1 { nodelist: Some(notify), .. }, Some(Event::Nodelist { ring, members, joined, left })) => {
                 let (members, joined, left) = (list(&members)?, list(&joined)?, list(&left)?);
                 Some(Call::Nodelist { notify, ring: ring.into(), members, joined, left })

@@ -24,7 +24,8 @@ pub(crate) fn connection(handle: u64) -> Result<Arc<Connection>, CsError> {
 
 /// Connects. Returns the handle and the daemon's quorum type.
 fn initialize(model: Model, functions: Functions, context: *mut c_void) -> Result<(u64, u32), CsError> {
-    let (quorum, kind) = Quorum::connect(model)?;
+    let quorum = Quorum::connect_with_model(model)?;
+    let kind = u32::from(quorum.has_provider());
     let connection = Connection { quorum, functions, handle_state: HandleState::new(context) };
     Ok((HANDLES.insert(Arc::new(connection)), kind))
 }

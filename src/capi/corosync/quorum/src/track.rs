@@ -18,7 +18,7 @@ unsafe extern "C-unwind" fn quorum_getquorate(handle: u64, quorate: *mut c_int) 
             return Err(CsError::InvalidParam);
         }
         // SAFETY: valid for a write by this function's contract
-        unsafe { capi_ffi::set(quorate, connection.quorum.is_quorate()? as c_int) };
+        unsafe { capi_ffi::set(quorate, c_int::from(connection.quorum.is_quorate()?)) };
         Ok(())
     })
 }

@@ -1,10 +1,9 @@
 //! The quorum state of the local node, for a supervisor.
 
-use core_corosync_messages::quorum::track;
 use core_types::CsError;
 use corosync_client::{
     Dispatch, EventSource,
-    quorum::{Event, Model, Quorum as Service},
+    quorum::{Event, Model, Quorum as Service, track},
 };
 use std::os::fd::{AsFd, BorrowedFd};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -18,7 +17,7 @@ pub(crate) struct Quorum {
 impl Quorum {
     /// Connects, and waits for the first state.
     pub(crate) fn connect() -> Result<Quorum, CsError> {
-        let (service, _) = Service::connect(Model::V0)?;
+        let service = Service::connect_with_model(Model::V0)?;
         service.track_start(track::CHANGES)?;
         let quorum = Quorum { service, quorate: AtomicBool::new(false) };
         quorum.dispatch(Dispatch::One)?;
@@ -38,8 +37,8 @@ impl Quorum {
     /// Reads events as `flags` selects, and records the quorum state that they report.
     fn dispatch(&self, flags: Dispatch) -> Result<(), CsError> {
         self.service.dispatch(flags, |event| {
-            if let Event::Quorum { quorate, .. } = event {
-                self.quorate.store(quorate != 0, Ordering::Relaxed);
+            if let Event::Quorum(membership) = event {
+                self.quorate.store(membership.is_quorate, Ordering::Relaxed);
             }
         })
     }

@@ -36,9 +36,15 @@ impl Events for VotequorumEvents {
     fn prepare(handle: &Connection, _: Dispatch, frame: &mut Frame, length: usize) -> Result<Option<Call>, CsError> {
         let functions = &handle.callbacks;
         let call = match handle.votequorum.decode(frame.event(length))? {
-            Some(Event::Quorum { context, quorate, nodes }) => {
+            Some(Event::Quorum { context, is_quorate, nodes }) => {
                 let (count, nodes) = (nodes.len() as u32, frame.lists().add(&nodes)?);
-                functions.quorum.map(|notify| Call::Quorum { notify, context, quorate, nodes, count })
+                functions.quorum.map(|notify| Call::Quorum {
+                    notify,
+                    context,
+                    quorate: is_quorate.into(),
+                    nodes,
+                    count,
+                })
             }
             Some(Event::Nodelist { context, ring, members }) => {
                 let (ring, count, members) = (ring.into(), members.len() as u32, frame.lists().add(&members)?);

@@ -1,10 +1,9 @@
 //! The connection to the same daemon on other nodes, through a CPG group.
 
 use crate::{Logger, option};
-use core_corosync_messages::cpg::GroupName;
 use core_peers::{Change, HEADER_SIZE, Host, Kind, Members, Outbox, decode, encode, offers_zlib};
 use core_types::{CsError, Level};
-use corosync_client::cpg::{Cpg, Event};
+use corosync_client::cpg::{Cpg, Event, GroupName};
 use corosync_client::{Dispatch, EventSource};
 use pacemaker_client::cluster::{ATTEMPTS, retry_while_busy};
 use std::cell::{Cell, RefCell};
@@ -14,8 +13,6 @@ use sys_poll::Readable;
 use tokio::sync::Notify;
 use tokio::task::yield_now;
 
-/// `CPG_TYPE_AGREED`
-const AGREED: u32 = 2;
 /// Number of events that are handled before clients are served.
 const EVENTS_MAX: usize = 32;
 /// Delay before queued messages are passed to corosync again.
@@ -68,13 +65,13 @@ impl Cluster {
         let failed = |error: CsError| {
             logger.log(Level::Error, FUNCTION, &format!("Could not connect to the CPG API: {error}"));
         };
-        let cpg = retry_while_busy(ATTEMPTS, || Cpg::connect(0)).map_err(failed).ok()?;
+        let cpg = retry_while_busy(ATTEMPTS, Cpg::connect).map_err(failed).ok()?;
         // another user may have taken corosync's socket
         if !cpg.connection().is_served_by_root() {
             logger.log(Level::Error, FUNCTION, "CPG provider is not authentic");
             return None;
         }
-        let Ok(node) = retry_while_busy(ATTEMPTS, || cpg.local_get()) else {
+        let Ok(node) = retry_while_busy(ATTEMPTS, || cpg.local_node()) else {
             logger.log(Level::Error, FUNCTION, "Could not get local node id from the CPG API");
             return None;
         };
@@ -142,7 +139,7 @@ impl Cluster {
 
     /// Passes queued messages to corosync as far as it has room. Returns whether the queue is empty.
     fn flush(&self) -> bool {
-        self.outbox.borrow_mut().flush(|message| self.cpg.mcast(AGREED, &[message]).is_ok())
+        self.outbox.borrow_mut().flush(|message| self.cpg.try_send(message).is_ok())
     }
 
     /// Reports events until the connection is lost or this process is removed from the group.
@@ -192,7 +189,7 @@ impl Cluster {
                     evicted = !self.apply_membership_change(change);
                     on_event(ClusterEvent::Members(self.members.borrow().hosts()));
                 }
-                Event::Totem { .. } => {}
+                Event::Ring { .. } => {}
             });
             match result {
                 Err(CsError::TryAgain) => return ReadResult::All,

@@ -28,7 +28,7 @@ fn has_knet(transport: &str) -> bool {
 impl Links {
     pub(super) fn read() -> Outcome<Links> {
         let cfg = connect()?;
-        let map = Cmap::<()>::connect().or_numbered("Could not initialize corosync cmap API error")?;
+        let map = Cmap::connect().or_numbered("Could not initialize corosync cmap API error")?;
         let own = cfg.local_node().or_numbered("Could not get the local node id, the error is:")?;
         let listed = map.nodes().or_numbered("Could not get nodelist from cmap. error")?;
         if listed.is_empty() {

@@ -78,7 +78,7 @@ fn reload(output: &mut Output) -> Outcome {
     output.line("Reloading corosync.conf...");
     output.flush()?;
     let result = Cfg::connect().or_named(NOT_CONNECTED)?.reload_config();
-    let reason = Cmap::<()>::connect().ok().and_then(|map| map.text(RELOAD_ERROR));
+    let reason = Cmap::connect().ok().and_then(|map| map.text(RELOAD_ERROR));
     if result.is_ok() {
         output.line("Done");
     }

@@ -22,9 +22,9 @@ impl Edit {
         let delete = |key: &str| map.delete(&to_bytes(key)).or_named(format_args!("Can't delete key {key}. Error"));
         let try_delete = |key: &String| delete(key).unwrap_or_else(|failure| failure.warn());
         match self {
-            Edit::Set(key, value) => value
-                .with_bytes(|bytes| map.set(&to_bytes(key), value.kind().number(), bytes))
-                .or_named(format_args!("Failed to set key {key}. Error"))?,
+            Edit::Set(key, value) => {
+                map.set_value(key, value).or_named(format_args!("Failed to set key {key}. Error"))?
+            }
             Edit::Delete(key) => delete(key)?,
             Edit::TryDelete(key) => try_delete(key),
             Edit::DeletePrefix(prefix) => keys_of(map, prefix)?.iter().for_each(try_delete),

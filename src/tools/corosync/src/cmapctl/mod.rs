@@ -8,12 +8,9 @@ use crate::{
     tool::{Explain, Failure, Outcome, Output, Tool},
 };
 use clap::Parser;
-use core_corosync_messages::cmap::Value;
-use core_corosync_messages::cmap::{map, track};
-use core_types::text::{from_bytes, to_bytes};
 use corosync_client::{
-    Dispatch, EventSource,
-    cmap::{Cmap, Event},
+    EventSource,
+    cmap::{Change, Cmap, Event, Value, map},
 };
 use edit::Edit;
 use notation::Style;
@@ -122,19 +119,17 @@ impl Arguments {
         if keys.is_empty() { Err(Failure::silent(1)) } else { Ok(()) }
     }
 
-    fn describe_change(&self, event: Event<'_>) -> Option<String> {
-        let (verb, value) = match event.event {
-            track::ADD => ("create", event.new),
-            track::DELETE => ("delete", event.old),
-            _ => ("modify", event.new),
+    fn describe_change(&self, event: Event) -> Option<String> {
+        let (verb, value) = match event.change {
+            Change::Added => ("create", event.new?),
+            Change::Deleted => ("delete", event.old?),
+            Change::Modified => ("modify", event.new?),
         };
-        let value = Value::from_client(value.kind, value.bytes).ok()?;
-        Some(format!("{verb}> {}", self.style.describe(&from_bytes(event.key.to_bytes()), &value)))
+        Some(format!("{verb}> {}", self.style.describe(&event.key, &value)))
     }
 
     fn add_trackers(&self, map: &Map) -> Outcome {
-        let flags = track::ADD | track::DELETE | track::MODIFY | if self.track_prefix { track::PREFIX } else { 0 };
-        let add = |key: &String| map.track_add(Some(&to_bytes(key)), flags, ()).map(drop);
+        let add = |key: &String| if self.track_prefix { map.track_prefix(key) } else { map.track(key) }.map(drop);
         self.words.iter().try_for_each(add).or_named("Failed to add tracking function. Error")
     }
 
@@ -149,10 +144,10 @@ impl Arguments {
         });
         loop {
             output.flush()?;
-            let dispatched = map.dispatch(Dispatch::One, |(event, ())| {
-                self.describe_change(event).into_iter().for_each(|line| output.line(line));
-            });
-            dispatched.or_named("Dispatch error")?;
+            let event = map.next_event().or_named("Dispatch error")?;
+            if let Some(line) = self.describe_change(event) {
+                output.line(line);
+            }
         }
     }
 }

@@ -31,7 +31,7 @@ pub(crate) fn start(resolves_names: bool) -> Result<(Node, Receiver<Option<Event
     members.track_add(Some(keys::MEMBERS.as_bytes()), track::ADD | track::MODIFY | track::PREFIX, ())?;
     follow(sender.clone(), move || next_member(&members, resolves_names))?;
 
-    let (quorum, _) = Quorum::connect(Model::V0)?;
+    let quorum = Quorum::connect_with_model(Model::V0)?;
     quorum.track_start(mar::track::CHANGES)?;
     let mut was_quorate = false;
     follow(sender.clone(), move || {
@@ -69,7 +69,7 @@ struct Change {
 
 fn next_change(map: &Cmap<()>) -> Result<Change, CsError> {
     let mut change = None;
-    map.dispatch(Dispatch::One, |(event, ())| {
+    map.dispatch(Dispatch::One, |event| {
         let text = event.new.bytes.split(|byte| *byte == 0).next().unwrap_or_default();
         let text = String::from_utf8_lossy(text).into_owned();
         change = Some(Change { kind: event.event, key: event.key.to_string_lossy().into_owned(), text });

@@ -12,7 +12,7 @@ use core_types::{COROSYNC_VERSION, mar::track};
 use corosync_client::{
     cfg::Cfg,
     cmap::Cmap,
-    quorum::{Membership, Model, Quorum},
+    quorum::{Membership, Quorum},
     votequorum::Votequorum,
 };
 use report::{Member, Style};
@@ -70,11 +70,10 @@ struct Services {
 impl Services {
     fn connect() -> Outcome<Services> {
         let map = Cmap::connect().map_err(|_| Failure::new("Cannot initialize CMAP service"))?;
-        let (quorum, kind) =
-            Quorum::connect(Model::V1).map_err(|_| Failure::new("Cannot initialize QUORUM service"))?;
+        let quorum = Quorum::connect().map_err(|_| Failure::new("Cannot initialize QUORUM service"))?;
         let no_cfg = |_| Failure::new("Cannot initialise CFG service");
         let cfg = Cfg::connect().map_err(no_cfg)?;
-        let provider = map.text("quorum.provider").filter(|_| kind != 0);
+        let provider = map.text("quorum.provider").filter(|_| quorum.has_provider());
         let votes = (provider.as_deref() == Some("corosync_votequorum")).then(Votequorum::connect).transpose();
         let votes = votes.map_err(|_| Failure::new("Cannot initialise VOTEQUORUM service"))?;
         Ok(Services { own: cfg.local_node().map_err(no_cfg)?, map, quorum, cfg, provider, votes })

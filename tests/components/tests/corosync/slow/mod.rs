@@ -12,5 +12,6 @@ mod machine;
 mod manual;
 mod newer;
 mod refused;
+mod rust_client;
 mod senders;
 mod sick;

@@ -68,7 +68,7 @@ fn messages_longer_than_a_ring_buffer_do_not_accumulate() {
     in_namespaces("senders::messages_longer_than_a_ring_buffer_do_not_accumulate", || {
         Conf::default().write();
         let daemon = Daemon::start_serving();
-        let client = Cpg::connect(0).expect("a connection");
+        let client = Cpg::connect().expect("a connection");
         client.join(GroupName::new(b"sender").expect("a name")).expect("a member");
         let payload = vec![7; 1_200_000];
         for number in 0..3 * pace::QUEUED_MAX / payload.len() {
@@ -111,7 +111,7 @@ fn a_message_of_too_many_buffers_is_refused() {
     in_namespaces("senders::a_message_of_too_many_buffers_is_refused", || {
         Conf::default().write();
         let daemon = Daemon::start_serving();
-        let client = Cpg::connect(0).expect("a connection");
+        let client = Cpg::connect().expect("a connection");
         assert_ne!(client.mcast(2, &[b"x".as_slice(); 63]), Err(CsError::InvalidParam));
         assert_eq!(client.mcast(2, &[b"x".as_slice(); 64]), Err(CsError::InvalidParam));
         daemon.stop(Signal::SIGTERM).assert("a sender", 0, "exiting normally");

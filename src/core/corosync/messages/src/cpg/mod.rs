@@ -5,7 +5,9 @@
 
 pub mod ipc;
 
+use core_types::CsError;
 use std::fmt;
+use std::str::FromStr;
 use zerocopy::{FromBytes, Immutable, IntoBytes, KnownLayout};
 
 /// The IPC socket's name.
@@ -53,6 +55,15 @@ impl GroupName {
     /// Returns whether both names are valid and equal (`mar_name_compare`).
     pub fn is(&self, other: &GroupName) -> bool {
         self.get().is_some_and(|name| other.get() == Some(name))
+    }
+}
+
+impl FromStr for GroupName {
+    type Err = CsError;
+
+    /// Returns a name without a NUL at its end, or `CS_ERR_NAME_TOO_LONG`. Some C programs count that NUL as part of the name.
+    fn from_str(name: &str) -> Result<Self, CsError> {
+        GroupName::new(name.as_bytes()).ok_or(CsError::NameTooLong)
     }
 }
 

@@ -1,0 +1,17 @@
+//! Prints the members of this node's partition and whether it is quorate, now and after each change, until Corosync exits.
+
+use corosync_client::{CsError, quorum::Quorum, retry};
+use std::time::Duration;
+
+/// Time for which Corosync may be busy with a membership change.
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+fn main() -> Result<(), CsError> {
+    let quorum = retry(TIMEOUT, Quorum::connect)?;
+    retry(TIMEOUT, || quorum.track())?;
+
+    loop {
+        let membership = quorum.next_membership()?;
+        println!("members {:?}, quorate: {}", membership.members, membership.is_quorate);
+    }
+}

@@ -1,0 +1,148 @@
+//! Runs the crate `corosync-client` and its examples with Systole's daemon and with upstream's, over both kinds of IPC.
+
+use crate::slow::daemon::{CONF, Conf, Daemon, READY, binary};
+use crate::slow::machine::{in_namespaces, report_skipped};
+use corosync_client::cmap::{Change, Cmap, Value};
+use corosync_client::cpg::{ATOMIC_MAX, Cpg, Event};
+use corosync_client::{CsError, EventSource, retry, votequorum::Votequorum};
+use nix::sys::signal::Signal;
+use std::path::Path;
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+const UPSTREAM: &str = "/usr/sbin/corosync";
+/// Maximum duration of one step, on a busy host too.
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Runs `body` with each daemon and kind of IPC. The only node expects two votes, so it is not quorate.
+fn with_each_daemon(test: &str, body: impl Fn(Daemon)) {
+    in_namespaces(&format!("rust_client::{test}"), || {
+        for program in [binary(), UPSTREAM] {
+            if program == UPSTREAM && !Path::new(UPSTREAM).exists() {
+                return report_skipped(test, &format!("{UPSTREAM} is not installed"));
+            }
+
+            for system in ["qb_ipc_type: shm", "qb_ipc_type: socket"] {
+                println!("{program} with {system}");
+                let conf = Conf { system, ..Conf::default() }.text();
+                std::fs::write(CONF, conf.replace("quorum {", "quorum {\n expected_votes: 2"))
+                    .expect("a configuration");
+
+                let mut daemon = Daemon::start(Command::new(program).arg("-f"));
+                daemon.wait_for(READY);
+                body(daemon);
+            }
+        }
+    });
+}
+
+#[test]
+fn the_examples_receive_their_own_message() {
+    with_each_daemon("the_examples_receive_their_own_message", |daemon| {
+        for example in [env!("CARGO_BIN_EXE_example-send-message"), env!("CARGO_BIN_EXE_example-send-message-tokio")] {
+            let outcome = Daemon::start(&mut Command::new(example)).end();
+            outcome.assert(example, 0, "members of greetings: 1\nnode 1 says hello\n");
+        }
+        daemon.stop(Signal::SIGTERM);
+    });
+}
+
+#[test]
+fn the_examples_follow_quorum_until_the_daemon_exits() {
+    with_each_daemon("the_examples_follow_quorum_until_the_daemon_exits", |daemon| {
+        let examples = [env!("CARGO_BIN_EXE_example-follow-quorum"), env!("CARGO_BIN_EXE_example-follow-quorum-tokio")];
+        let mut followers = examples.map(|example| Daemon::start(&mut Command::new(example)));
+        for follower in &mut followers {
+            follower.wait_for("members [1], quorate: false");
+        }
+
+        retry(TIMEOUT, || Votequorum::connect()?.set_expected(1)).expect("one vote is expected");
+        for follower in &mut followers {
+            follower.wait_for("members [1], quorate: true");
+        }
+
+        daemon.stop(Signal::SIGTERM);
+        for (follower, example) in followers.into_iter().zip(examples) {
+            follower.end().assert(example, 1, "Error: Library");
+        }
+    });
+}
+
+#[test]
+fn a_task_receives_short_and_fragmented_messages_in_order_while_another_sends() {
+    with_each_daemon("a_task_receives_short_and_fragmented_messages_in_order_while_another_sends", |daemon| {
+        // The short ones exceed the ring buffer for requests, so that the sender has to wait.
+        let mut messages: Vec<Vec<u8>> = (0..500_u32).map(|number| number.to_be_bytes().repeat(1000)).collect();
+        messages.insert(250, vec![7; 2 * ATOMIC_MAX + 1]);
+
+        let exchange = async {
+            let cpg = corosync_client::tokio::Cpg::connect().await.expect("a connection");
+            cpg.join("ordered".parse().expect("a name")).await.expect("a member");
+
+            let send = async {
+                for message in &messages {
+                    cpg.send(message.clone()).await.expect("the message is sent");
+                }
+            };
+            let receive = async {
+                let mut received = Vec::new();
+                while received.len() < messages.len() {
+                    if let Event::Message { bytes, .. } = cpg.next_event().await.expect("an event") {
+                        received.push(bytes);
+                    }
+                }
+                received
+            };
+            tokio::time::timeout(TIMEOUT, async { tokio::join!(send, receive).1 }).await
+        };
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
+        let received = runtime.block_on(exchange).expect("all messages arrive in time");
+
+        let first_wrong = received.iter().zip(&messages).position(|(received, sent)| received != sent);
+        assert_eq!(first_wrong, None);
+        daemon.stop(Signal::SIGTERM);
+    });
+}
+
+#[test]
+fn a_wait_ends_at_its_timeout_and_the_iterator_after_a_lost_connection() {
+    with_each_daemon("a_wait_ends_at_its_timeout_and_the_iterator_after_a_lost_connection", |daemon| {
+        let cpg = retry(TIMEOUT, Cpg::connect).expect("a connection");
+
+        let wait = Duration::from_millis(50);
+        let start = Instant::now();
+        // A connection in no group gets only the event for the first ring, if that formed late.
+        while cpg.next_event_timeout(wait).expect("the connection stays").is_some() {}
+        assert!(start.elapsed() >= wait);
+        assert!(matches!(cpg.try_next_event(), Ok(None)));
+
+        daemon.stop(Signal::SIGTERM);
+        let errors: Vec<CsError> = cpg.events().filter_map(Result::err).take(2).collect();
+        assert_eq!(errors, [CsError::Library]);
+    });
+}
+
+#[test]
+fn a_tracker_reports_typed_changes() {
+    with_each_daemon("a_tracker_reports_typed_changes", |daemon| {
+        let map = retry(TIMEOUT, Cmap::connect).expect("a connection");
+        map.track_prefix("example.").expect("a tracker");
+
+        let number = Value::U32(7);
+        let text = Value::String(b"seven".to_vec());
+        map.set_value("example.key", &number).expect("the key is added");
+        map.set_value("example.key", &text).expect("the key is changed");
+        map.delete(b"example.key").expect("the key is deleted");
+
+        for expected in [
+            (Change::Added, None, Some(number.clone())),
+            (Change::Modified, Some(number), Some(text.clone())),
+            (Change::Deleted, Some(text), None),
+        ] {
+            let event = map.next_event_timeout(TIMEOUT).expect("the connection stays").expect("an event");
+            assert_eq!(event.key, "example.key");
+            assert_eq!((event.change, event.old, event.new), expected);
+        }
+        daemon.stop(Signal::SIGTERM);
+    });
+}
